@@ -156,7 +156,7 @@ foreach(folder IN ITEMS
     harness/time harness/stats harness/check harness/config harness/pace harness/async
     harness/faults harness/run harness/agents harness/gate harness/capacity harness/tidy
     harness/report harness/claims harness/metrics workloads deploy/local deploy/inject drivers
-    program dashboards)
+    program dashboards tests)
   if(EXISTS ${PROJECT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()

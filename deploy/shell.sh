@@ -28,9 +28,11 @@ server_packages=(
 # Chromium, which opens HTML reports. Prometheus (with promtool) and its Pushgateway read what
 # lockmark exports. tmux is the terminal in which progress is looked at; xmllint, groff, fish and
 # zsh read what is written for them. mold links the test programs. git is what ./release works on.
+# HAProxy, twemproxy (nutcracker) and stunnel stand in for the proxies of production clusters.
 test_packages=(
   libhdrhistogram-java python3 chromium prometheus prometheus-pushgateway
   tmux libxml2-utils groff-base fish zsh mold git
+  haproxy nutcracker stunnel4
 )
 # What fetches, builds and runs the real lock clients of deploy/interop and the checkers of
 # deploy/schema, as package:program. Where the program is on PATH, the package is not missing: a
@@ -107,7 +109,7 @@ install_without_services() {
   # Nor at the next boot, where systemd is the one that boots. Only for what was installed just now.
   local service
   for service in redis-server etcd postgresql pgbouncer prometheus prometheus-pushgateway \
-    openssh-server:ssh munge slurmctld slurmd; do
+    haproxy nutcracker stunnel4 openssh-server:ssh munge slurmctld slurmd; do
     case " $* " in
       *" ${service%:*} "*)
         if [ -d /run/systemd/system ]; then

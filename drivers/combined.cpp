@@ -1,5 +1,6 @@
 #include "drivers/combined.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace lockmark {
@@ -88,6 +89,13 @@ class read_write_driver final : public driver {
     return writers_->connections(d) + readers_->connections(d);
   }
   std::uint32_t logins_at_once() const override { return writers_->logins_at_once(); }
+  std::vector<std::string> permissions() const override {
+    std::vector<std::string> both = writers_->permissions();
+    for (std::string& command : readers_->permissions()) {
+      if (std::ranges::find(both, command) == both.end()) both.push_back(std::move(command));
+    }
+    return both;
+  }
   task<server_counters> counters(loop& l, time_point deadline) override {
     return writers_->counters(l, deadline);
   }
@@ -118,6 +126,7 @@ class counted_driver final : public driver {
   }
   std::uint64_t connections(const demand& d) const override { return inside_->connections(d); }
   std::uint32_t logins_at_once() const override { return inside_->logins_at_once(); }
+  std::vector<std::string> permissions() const override { return inside_->permissions(); }
   task<server_counters> counters(loop& l, time_point deadline) override {
     return counting_->counters(l, deadline);
   }

@@ -58,6 +58,9 @@ inline constexpr duration creating_within = std::chrono::seconds{20};
 struct names {
   std::string run;                // [a-z0-9]+, unique among runs
   std::vector<std::string> keys;  // request::key is an index into this
+  // The job's `prefix`, placed before "lockmark" in every name: "app:lockmark:<run>:<key>".
+  // Printable ASCII without spaces; a driver quotes it, or refuses what its server cannot store.
+  std::string prefix{};
 };
 
 // The client, the key and the deadline of one call. `client` counts within the instance, from 0;
@@ -168,6 +171,10 @@ struct instance {
   std::uint32_t logins = logins_in_all;
   duration login_within = std::chrono::hours{1};
   std::function<void()> on_login{};
+  // Called on the session's loop with the cause of each call that ends as `unavailable` or in
+  // doubt, and of each lost session: the server's error or the socket's. The harness counts equal
+  // texts, so they contain no key, owner or other value that varies by call, and no password.
+  std::function<void(std::string_view text)> on_error = [](std::string_view) {};
 };
 
 // The load that a run will put on the servers.
@@ -176,6 +183,14 @@ struct demand {
   std::uint32_t clients = 1;  // of each instance
   duration lease{};
   duration session_timeout{};  // ZooKeeper's
+  // For comparison with the server's timeouts. For a random hold or think time, a value that about
+  // one draw in a thousand exceeds.
+  duration wait{};
+  duration longest_hold{};
+  duration longest_think{};
+  // For comparison with the server's quotas: roughly the most grants that the job can produce,
+  // warm-up included. 0: only the server's speed limits them.
+  std::uint64_t max_grants = 0;
 
   std::uint64_t clients_in_all() const { return std::uint64_t{instances} * clients; }
 };
@@ -184,6 +199,9 @@ struct demand {
 struct finding {
   bool fatal = false;  // false: the run can go on, and the sentence is reported with its result
   std::string sentence;
+  // The server did not allow a check; the sentence says which, and how to allow it. Only `doctor`
+  // shows these.
+  bool unchecked = false;
 };
 
 // The server's description of itself, for the run's provenance: ("server.version", "7.0.15"). A
@@ -212,7 +230,13 @@ class driver {
     co_return std::vector<finding>{};
   }
 
-  // Removes everything that the run may have left on the server, including locks in doubt.
+  // The commands that give the target's user ("lockmark" if it has none) the least rights that any
+  // run of this lock needs with these options and this prefix. One command per element, ready to
+  // paste into the server's own client, without a password. Needs no connection. Empty: unknown.
+  virtual std::vector<std::string> permissions() const { return {}; }
+
+  // Removes everything that the run may have left on the server, including locks in doubt. Throws
+  // if anything may remain.
   virtual task<void> wipe(loop& l, time_point deadline) = 0;
 
   // For a run in several processes: removes what only this process knows of, after its last

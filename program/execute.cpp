@@ -107,7 +107,7 @@ std::unique_ptr<inject::local_injector> injector_for(resolved_target& where, con
   environment.url = where.url;
   environment.participants = static_cast<std::uint32_t>(job.participants);
   environment.in_programs = job.lock.starts_with("exec/");
-  environment.key = fmt::format("lockmark:{}:k0", run_id);
+  environment.key = fmt::format("{}lockmark:{}:k0", job.prefix, run_id);
   environment.latency = {job.rtt / 2, job.rtt_jitter / 2};
   return std::make_unique<inject::local_injector>(std::move(environment), plans);
 }
@@ -254,7 +254,7 @@ const lock_kind& lock_for(const catalogue& known, const resolved_target& where, 
 }
 
 names names_of(const config::job& job, const std::string& run_id) {
-  names n{run_id, {}};
+  names n{run_id, {}, job.prefix};
   const std::uint64_t keys = job.keys.count(job.clients_in_all());
   n.keys.reserve(keys);
   for (std::uint64_t k = 0; k < keys; ++k) n.keys.push_back(fmt::format("k{}", k));

@@ -293,6 +293,7 @@ class faulty_driver final : public driver {
   }
   std::uint64_t connections(const demand& d) const override { return inside_->connections(d); }
   std::uint32_t logins_at_once() const override { return inside_->logins_at_once(); }
+  std::vector<std::string> permissions() const override { return inside_->permissions(); }
   task<std::unique_ptr<session>> open(loop& l, instance who, time_point deadline) override {
     const std::uint32_t number = who.number;
     co_await breaks_.meet(l, "open", number);

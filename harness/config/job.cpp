@@ -16,6 +16,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::uint64_t most_clients = 1'000'000;
+constexpr std::size_t longest_prefix = 128;
 
 // An error about one key of a job whose values are each valid on their own.
 struct misfit {
@@ -48,6 +49,12 @@ std::optional<misfit> find_name_misfit(const job& j) {
   }
   if (!is_name(j.workload)) {
     return misfit{"workload", expected("a workload such as auto or mutex", j.workload).sentence};
+  }
+  const auto is_printable = [](char c) { return c > ' ' && c <= '~'; };
+  if (j.prefix.size() > longest_prefix || !std::ranges::all_of(j.prefix, is_printable)) {
+    return misfit{"prefix", fmt::format("must be at most {} printable ASCII characters without "
+                                        "spaces, such as app:",
+                                        longest_prefix)};
   }
   return std::nullopt;
 }
@@ -185,6 +192,8 @@ option_table<job> job_options() {
             "due attempts that may wait for a free client; more are dropped and counted"),
     declare("participants", &job::participants, "0", {0, 1'000},
             "processes that the instances live in and can die with; 0: threads of one"),
+    declare("prefix", &job::prefix, "",
+            "placed before the name of every key, node, channel and table, such as app:"),
     declare("keys", &job::keys, "one", "which key an attempt wants"),
     declare("hold", &job::hold, "0s", "time from grant to the start of the release"),
     declare("holder", &job::holder, "careless",

@@ -70,6 +70,7 @@ struct job {
 
   std::uint64_t participants{};  // processes that the instances live in; 0: this one
 
+  std::string prefix;  // placed before every name on the server
   key_choice keys;
   distribution hold;
   holder_kind holder{};

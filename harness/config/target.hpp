@@ -28,8 +28,12 @@
 namespace lockmark::config {
 
 struct host_port {
-  std::string host;  // a name or an address, IPv6 without brackets
+  // A name, an address (IPv6 without brackets), or the absolute path of a Unix socket. For
+  // PostgreSQL the path is the socket's directory and the port selects the file, as in libpq.
+  std::string host;
   std::uint16_t port = 0;
+
+  bool is_unix_socket() const { return host.starts_with('/'); }
 
   auto operator<=>(const host_port&) const = default;
 };
@@ -44,6 +48,12 @@ struct tls_access {
   std::string cert;    // of the client; empty: none
   std::string key;
   std::string server_name;  // expected of the certificate; empty: the host
+  // With `verify`: false checks the certificate chain but not the name (sslmode=verify-ca).
+  bool verify_name = true;
+  // Without `on`: use TLS, unverified, if the server offers it (sslmode=prefer). SQL servers only.
+  bool preferred = false;
+  // The URL chooses a TLS mode, even if that mode is "off", so environment defaults do not apply.
+  bool explicit_mode = false;
 
   bool operator==(const tls_access&) const = default;
 };
@@ -61,6 +71,9 @@ struct target {
   std::string sentinel_password{};
   tls_access tls{};
   std::map<host_port, host_port> nat{};  // keyed by the addresses that servers announce
+  // Parameters that the driver passes to its client library unchanged (libpq's `options`,
+  // `channel_binding`, `sslcrl`, ...).
+  std::map<std::string, std::string> client_parameters{};
 
   // The address at which `h` is reached from here.
   const host_port& reached_at(const host_port& h) const {

@@ -5,7 +5,7 @@ add_custom_target(lm_revision
   BYPRODUCTS ${lm_revision})
 
 lockmark_library(lm_run
-  SOURCES actor.cpp build_info.cpp collector.cpp controller.cpp controller_end.cpp
+  SOURCES actor.cpp build_info.cpp collector.cpp controller.cpp controller_end.cpp demand.cpp
     fault_findings.cpp fit.cpp folder.cpp freezes.cpp guarding.cpp hiccup.cpp history_checker.cpp
     host.cpp judge_run.cpp result_json.cpp result_sections.cpp run_job.cpp
     thread_worker_pool.cpp validity.cpp watch.cpp worker.cpp

@@ -7,6 +7,7 @@
 
 #include "harness/base/process.hpp"
 #include "harness/faults/injector.hpp"
+#include "harness/run/demand.hpp"
 #include "harness/stats/stationarity.hpp"
 
 namespace lockmark::run {
@@ -100,11 +101,7 @@ void run_controller::pass_on(Call call) {
 
 // Anything that would make the run pointless ends it here, before its load does harm.
 task<void> run_controller::look_ahead(result& r) {
-  demand d;
-  d.instances = static_cast<std::uint32_t>(job_.instances);
-  d.clients = static_cast<std::uint32_t>(job_.clients);
-  d.lease = job_.lease;
-  d.session_timeout = job_.session_timeout;
+  const demand d = demand_of(job_);
   const time_point by = loop_.now() + first_contact_within;
   auto found = co_await calls_.wait_for(setup_.behind.preflight(loop_, d, by), by, "preflight");
   if (setup_.injector != nullptr && setup_.injector->has_proxies()) {
@@ -114,6 +111,7 @@ task<void> run_controller::look_ahead(result& r) {
   }
   for (const finding& f : found) {
     if (f.fatal) throw usage_error(f.sentence);
+    if (f.unchecked) continue;
     r.preflight.push_back(f.sentence);
     if (setup_.on_finding) setup_.on_finding(f.sentence);
   }

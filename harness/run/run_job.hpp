@@ -11,6 +11,7 @@
 #include "harness/run/hiccup.hpp"
 #include "harness/run/live.hpp"
 #include "harness/run/worker.hpp"
+#include "harness/server_admin.hpp"
 
 namespace lockmark::faults {
 class injector;
@@ -42,6 +43,10 @@ struct setup {
   // The instances live in these processes, here or on other machines, which were made for this job
   // and run; null: in threads.
   separate_pool* participants = nullptr;
+  // For marking the run on its servers and watching their quotas. Null: the target has no servers.
+  std::function<std::unique_ptr<server_admin>(loop&)> make_admin{};
+  // Called with a sentence for the user if the run's data may still be on the servers.
+  std::function<void(const std::string& sentence)> on_leftovers{};
 
   // How often the user asked to stop; the first request ends the measurement early, the second does
   // not even wait for attempts in flight.

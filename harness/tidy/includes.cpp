@@ -57,7 +57,8 @@ const std::vector<direction>& directions() {
        .forbidden = {"harness/", "workloads/", "deploy/", "program/"},
        .allowed = {"harness/driver.hpp", "harness/features.hpp", "harness/outcome.hpp",
                    "harness/async/", "harness/base/", "harness/config/target.hpp",
-                   "harness/config/scheme.hpp", "harness/unique_fd.hpp"},
+                   "harness/config/scheme.hpp", "harness/server_admin.hpp",
+                   "harness/unique_fd.hpp"},
        .allowed_in_tests = {"deploy/local/", "harness/time/"},
        .instead = "a driver sees its contract only: harness/driver.hpp, harness/async/ and "
                   "harness/config/target.hpp; it neither measures nor reads a clock"},

@@ -1,0 +1,70 @@
+#include "harness/run/demand.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <limits>
+
+#include "harness/run/run_job.hpp"
+
+namespace lockmark::run {
+namespace {
+
+constexpr double unlimited = std::numeric_limits<double>::infinity();
+
+double to_seconds(duration d) {
+  return std::chrono::duration<double>(d).count();
+}
+
+// Stands in for a random source, so that sampling a distribution yields its 99.9th percentile.
+struct upper_tail {
+  static double uniform01() { return 0.999; }
+  static double normal() { return 3.09; }
+};
+
+duration longest_of(const config::distribution& d) {
+  upper_tail tail;
+  return d.sample(tail);
+}
+
+double mean_seconds(const config::distribution& d) {
+  if (d.kind == config::distribution::shape::uniform) return to_seconds(d.first + d.second) / 2;
+  return to_seconds(d.first) * std::exp(d.sigma * d.sigma / 2);
+}
+
+// Grants per second on an infinitely fast server.
+double highest_rate(const config::job& job) {
+  const auto per = [](std::uint64_t count, double seconds) {
+    return seconds > 0 ? static_cast<double>(count) / seconds : unlimited;
+  };
+  const std::uint64_t clients = job.clients_in_all();
+  const double hold = mean_seconds(job.hold);
+  const double by_keys = job.read_share > 0 ? unlimited : per(job.keys.count(clients), hold);
+  const double by_clients =
+      job.arrives_by_rate() ? offered_per_s(job) : per(clients, hold + mean_seconds(job.think));
+  return std::min(by_keys, by_clients);
+}
+
+std::uint64_t max_grants_of(const config::job& job) {
+  const double rate = highest_rate(job);
+  if (rate == unlimited) return 0;
+  const auto counted = static_cast<double>(std::max(job.stop_samples, job.stop_owner_changes));
+  const double measured = std::min(std::max(counted, rate * to_seconds(job.stop_duration)),
+                                   rate * to_seconds(job.stop_at_most));
+  const double grants = std::ceil(measured + (rate * to_seconds(job.warmup)));
+  return grants < 1e18 ? static_cast<std::uint64_t>(grants) : 0;
+}
+
+}  // namespace
+
+demand demand_of(const config::job& job) {
+  return {.instances = static_cast<std::uint32_t>(job.instances),
+          .clients = static_cast<std::uint32_t>(job.clients),
+          .lease = job.lease,
+          .session_timeout = job.session_timeout,
+          .wait = job.wait,
+          .longest_hold = longest_of(job.hold),
+          .longest_think = longest_of(job.think),
+          .max_grants = max_grants_of(job)};
+}
+
+}  // namespace lockmark::run

@@ -1,0 +1,79 @@
+// The contract for housekeeping on a backend's servers: marking a run as in progress, watching
+// storage quotas, and finding and removing the data of earlier runs.
+//
+// Housekeeping does not depend on the lock, so it also covers external clients (exec/*). It uses
+// dedicated connections that bypass the fault proxies. Like a driver, it does not print or read a
+// clock, ends every call by its deadline, and never puts a password in an error.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "harness/driver.hpp"
+
+namespace lockmark {
+
+// How often a run refreshes its marker, and how long a marker with an expiry outlives the last
+// refresh.
+inline constexpr duration heartbeat_interval = std::chrono::seconds{1};
+inline constexpr duration marker_lifetime = std::chrono::seconds{10};
+
+// The state of the marker that identifies a run in progress.
+enum class run_marker : std::uint8_t {
+  absent,
+  unexpired,  // the run is in progress, or it died less than marker_lifetime ago
+  held,       // an open connection holds it, so the run is in progress
+};
+
+// The data of one run on the servers.
+struct stored_run {
+  std::string id;
+  std::string contents;  // for users: "977 nodes under /lockmark/20261225101500ab12"
+  run_marker marker = run_marker::absent;
+  // An opaque value that is constant for an abandoned run. It changes with every heartbeat of an
+  // `unexpired` marker and, where the server can show it, when the run's locks are used. The
+  // latter protects runs that have no marker, such as those of older releases.
+  std::string activity{};
+};
+
+struct quota_status {
+  // If set, the run must stop now. One sentence with the usage, the limit and the remedy.
+  std::optional<std::string> stop_reason{};
+  // When to check again: early enough that the load cannot reach the limit in between.
+  duration recheck_after = heartbeat_interval;
+};
+
+// Connects on first use, and again after a lost connection. One call at a time, on one loop. All
+// calls but close() throw no_server or usage_error.
+class server_admin {
+ public:
+  virtual ~server_admin() = default;
+
+  // Creates or refreshes the marker of names::run. It may be called while driver::prepare() is
+  // still running. The rights in driver::permissions() are sufficient.
+  virtual task<void> heartbeat(time_point deadline) = 0;
+
+  // Checks the limits that a run could exhaust for the server's other clients. Called before the
+  // load starts and then until it ends.
+  virtual task<quota_status> check_quota(time_point /*deadline*/) { co_return quota_status{}; }
+
+  // The runs with data or a marker under names::prefix. Changes nothing. Lists only names that
+  // have exactly the form that lockmark creates, with an id that passes is_run_id().
+  virtual task<std::vector<stored_run>> list_runs(time_point deadline) = 0;
+
+  // Removes the data of one run, in batches. Throws if any of it remains.
+  virtual task<void> remove_run(std::string id, time_point deadline) = 0;
+
+  // Removes this object's marker if it can, and disconnects. Called once, last; in a run, before
+  // driver::wipe().
+  virtual task<void> close(time_point deadline) = 0;
+};
+
+// Each backend has one, named make_admin. `setup.options` and `setup.run_names.keys` are empty.
+// Opens no connection. Throws usage_error.
+using admin_factory = std::unique_ptr<server_admin> (*)(loop&, const driver_setup& setup);
+
+}  // namespace lockmark
