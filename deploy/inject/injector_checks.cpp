@@ -68,6 +68,10 @@ void local_injector::check_links(const fault_plan& plan) const {
   if (!plan.on.empty() && target && target->tls.on) {
     throw usage_error("faults: on sees no request behind TLS");
   }
+  if (!plan.on.empty() && target && target->tls.preferred) {
+    throw usage_error(
+        "faults: on cannot match encrypted requests; set sslmode=disable in the target");
+  }
 }
 
 // Names in the order that "server 1", "server 2" refer to.

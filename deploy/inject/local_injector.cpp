@@ -20,6 +20,20 @@ using faults::fault_plan;
 constexpr duration holder_within = 5s;
 constexpr duration look_again = 500us;
 
+// Clients reach a proxy by TCP, where servers apply other login rules than on a Unix socket.
+void check_proxies_can_reach(const config::target& target) {
+  if (std::ranges::any_of(target.hosts, &config::host_port::is_unix_socket)) {
+    throw usage_error(
+        "rtt and network faults need a TCP target, not a Unix socket; use the server's host and "
+        "port");
+  }
+  if (target.client_parameters.contains("hostaddr")) {
+    throw usage_error(
+        "rtt and network faults cannot be combined with hostaddr, which bypasses lockmark's "
+        "proxies; remove it from the target");
+  }
+}
+
 }  // namespace
 
 local_injector::local_injector(environment where, const std::vector<fault_plan>& plans)
@@ -42,6 +56,7 @@ local_injector::local_injector(environment where, const std::vector<fault_plan>&
   }
   for (const fault_plan& plan : plans) check(plan);
   if (needs_of(plans).proxies || where_.latency.least > 0ns) {
+    if (target) check_proxies_can_reach(*target);
     network_ =
         std::make_unique<network>(servers_, where_.participants, where_.program, where_.latency);
   }

@@ -14,7 +14,8 @@ inline constexpr std::array schemes{
                    .usage = "etcd://[user:pass@]h1,h2,h3",
                    .topology = "etcd",
                    .topology_of_several = "etcd-3",
-                   .counts_hosts = true},
+                   .counts_hosts = true,
+                   .unix_sockets = true},
 };
 
 }  // namespace lockmark::etcd

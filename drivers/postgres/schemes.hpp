@@ -7,6 +7,13 @@
 
 namespace lockmark::postgres {
 
+// The driver passes these to libpq unchanged.
+inline constexpr auto libpq_url_parameters = std::to_array<std::string_view>(
+    {"channel_binding", "gssdelegation", "gssencmode", "gsslib", "hostaddr", "krbsrvname",
+     "options", "passfile", "require_auth", "requirepeer", "ssl_max_protocol_version",
+     "ssl_min_protocol_version", "sslcertmode", "sslcrl", "sslcrldir", "sslnegotiation",
+     "sslpassword", "sslsni"});
+
 constexpr config::scheme scheme_named(std::string_view name) {
   return {.name = name,
           .default_port = 5432,
@@ -14,7 +21,11 @@ constexpr config::scheme scheme_named(std::string_view name) {
           .path = config::path_rule::optional_name,
           .usage = "postgres://[user:pass@]h1,h2[:port][/db]",
           .topology = "postgres",
-          .topology_of_several = "postgres-replicated"};
+          .topology_of_several = "postgres-replicated",
+          .unix_sockets = true,
+          .negotiates_tls = true,
+          .passwordless_users = true,
+          .client_parameters = libpq_url_parameters};
 }
 
 // Both spellings are those of libpq.

@@ -13,7 +13,8 @@ constexpr config::scheme single_server(std::string_view name, std::string_view u
           .path = config::path_rule::database_number,
           .usage = usage,
           .tls = name.starts_with("rediss"),
-          .topology = "redis"};
+          .topology = "redis",
+          .unix_sockets = true};
 }
 
 constexpr config::scheme sentinels(std::string_view name, std::string_view usage) {
@@ -33,7 +34,8 @@ constexpr config::scheme many_servers(std::string_view name, std::string_view us
           .many_hosts = true,
           .usage = usage,
           .tls = name.starts_with("rediss"),
-          .topology = topology};
+          .topology = topology,
+          .unix_sockets = name.ends_with("+independent")};
 }
 
 inline constexpr std::array schemes{

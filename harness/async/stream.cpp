@@ -1,8 +1,13 @@
 #include "harness/async/stream.hpp"
 
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#include <algorithm>
 #include <asio/buffer.hpp>
 #include <asio/ip/basic_resolver.hpp>
 #include <asio/redirect_error.hpp>
+#include <cerrno>
 #include <memory>
 #include <utility>
 
@@ -65,8 +70,9 @@ task<std::error_code> stream::resolve(std::string host, std::uint16_t port, time
 task<std::error_code> stream::connect_to(tcp::endpoint where, time_point deadline) {
   close();
   std::error_code error;
+  const socket::endpoint_type peer{where};
   writing_.start(deadline);
-  co_await socket_.async_connect(where, asio::redirect_error(use_task, error));
+  co_await socket_.async_connect(peer, asio::redirect_error(use_task, error));
   writing_.stop();
   if (error) co_return writing_.explain(error);
   socket_.set_option(tcp::no_delay{true}, error);
@@ -74,7 +80,35 @@ task<std::error_code> stream::connect_to(tcp::endpoint where, time_point deadlin
   co_return plain(error);
 }
 
+// A Unix socket connects at once, or fails with EAGAIN while the server's backlog is full. No event
+// reports free room, and Asio would mistake EAGAIN for a connection in progress.
+task<std::error_code> stream::connect_to_path(std::string path, time_point deadline) {
+  close();
+  sockaddr_un peer{};
+  peer.sun_family = AF_UNIX;
+  if (path.size() >= sizeof peer.sun_path)
+    co_return std::make_error_code(std::errc::filename_too_long);
+  path.copy(peer.sun_path, path.size());
+  std::error_code error;
+  socket_.open({AF_UNIX, 0}, error);
+  if (!error) socket_.non_blocking(true, error);
+  const auto* const address = reinterpret_cast<const sockaddr*>(&peer);
+  while (!error && ::connect(socket_.native_handle(), address, sizeof peer) != 0) {
+    if (errno != EAGAIN) {
+      error = {errno, std::system_category()};
+    } else if (loop_.now() >= deadline) {
+      error = std::make_error_code(std::errc::timed_out);
+    } else {
+      const time_point retry = loop_.now() + std::chrono::milliseconds(2);
+      co_await loop_.sleep_until(std::min(retry, deadline));
+    }
+  }
+  if (error) close();
+  co_return plain(error);
+}
+
 task<std::error_code> stream::connect(std::string host, std::uint16_t port, time_point deadline) {
+  if (host.starts_with('/')) co_return co_await connect_to_path(std::move(host), deadline);
   std::vector<tcp::endpoint> candidates;
   std::error_code error;
   const auto address = asio::ip::make_address(host, error);

@@ -1,4 +1,4 @@
-// A TCP connection with deadlines, for drivers that implement their protocol themselves.
+// A TCP or Unix socket connection with deadlines, for drivers that implement their own protocol.
 //
 // Every outcome is a value, never an exception: a std::error_code that can be compared with
 // std::errc (timed_out at the deadline), or asio::error::eof. It neither reconnects nor buffers,
@@ -6,6 +6,7 @@
 #pragma once
 
 #include <asio/basic_stream_socket.hpp>
+#include <asio/generic/stream_protocol.hpp>
 #include <asio/ip/tcp.hpp>
 #include <cstddef>
 #include <cstdint>
@@ -37,7 +38,7 @@ class stream {
   }
 
   // Closes an open connection and connects to the first address of `host` that answers. Resolves
-  // names off the loop; a numeric address needs no resolving.
+  // names off the loop; a numeric address needs no resolving. An absolute path is a Unix socket.
   task<std::error_code> connect(std::string host, std::uint16_t port, time_point deadline);
 
   // Writes what the kernel takes without waiting and returns the number of bytes.
@@ -54,7 +55,7 @@ class stream {
   void close();
 
  private:
-  using socket = asio::basic_stream_socket<asio::ip::tcp, executor>;
+  using socket = asio::basic_stream_socket<asio::generic::stream_protocol, executor>;
 
   // Cancels the operation in flight at its deadline.
   class alarm final : public timer {
@@ -76,6 +77,7 @@ class stream {
   task<std::error_code> resolve(std::string host, std::uint16_t port, time_point deadline,
                                 std::vector<asio::ip::tcp::endpoint>& found);
   task<std::error_code> connect_to(asio::ip::tcp::endpoint where, time_point deadline);
+  task<std::error_code> connect_to_path(std::string path, time_point deadline);
 
   loop& loop_;
   socket socket_;

@@ -3,8 +3,10 @@
 #include <gtest/gtest.h>
 
 #include <asio/basic_socket_acceptor.hpp>
+#include <asio/local/stream_protocol.hpp>
 #include <asio/read.hpp>
 #include <asio/write.hpp>
+#include <filesystem>
 #include <thread>
 
 #include "harness/async/scope.hpp"
@@ -25,8 +27,9 @@ struct stream_test : testing::Test {
   stream s{l};
 };
 
-task<void> connect(loop& l, stream& s, std::string host, std::uint16_t port, std::error_code& e) {
-  e = co_await s.connect(std::move(host), port, l.now() + 30s);
+task<void> connect(loop& l, stream& s, std::string host, std::uint16_t port, std::error_code& e,
+                   duration limit = 30s) {
+  e = co_await s.connect(std::move(host), port, l.now() + limit);
 }
 
 task<void> read(stream& s, time_point deadline, std::string& text, std::error_code& e) {
@@ -62,6 +65,30 @@ TEST_F(stream_test, talks) {
   peer.close();
   run_to_end(l, read(s, clock.now() + 30s, text, e));
   EXPECT_EQ(e, asio::error::eof);
+}
+
+TEST_F(stream_test, connects_to_a_unix_socket_and_waits_while_its_backlog_is_full) {
+  using local = asio::local::stream_protocol;
+  const std::string path = testing::TempDir() + "lockmark_stream_" + std::to_string(getpid());
+  const auto connect_within = [&](stream& client, duration limit) {
+    std::error_code result;
+    run_to_end(l, connect(l, client, path, 0, result, limit));
+    return result;
+  };
+  EXPECT_EQ(connect_within(s, 30s), std::errc::no_such_file_or_directory);
+  asio::basic_socket_acceptor<local, executor> server{l.context(), local::endpoint{path}};
+  server.listen(0);
+  ASSERT_FALSE(connect_within(s, 30s));
+  stream second{l};
+  EXPECT_EQ(connect_within(second, 10ms), std::errc::timed_out);
+  auto peer = server.accept();
+  EXPECT_FALSE(connect_within(second, 30s));
+  std::filesystem::remove(path);
+  asio::write(peer, asio::buffer("pong", 4));
+  std::string text;
+  std::error_code e;
+  run_to_end(l, read(s, clock.now() + 30s, text, e));
+  EXPECT_EQ(text, "pong");
 }
 
 // A name is resolved, and its addresses are tried until one answers.

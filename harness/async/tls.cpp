@@ -118,13 +118,16 @@ std::error_code tls_stream::start(const std::string& host) {
   unsent_.clear();
   encrypted_ = false;
   const std::string& given = context_->settings().server_name;
-  const std::string& name = given.empty() ? host : given;
+  // The peer of a Unix socket is this machine.
+  const std::string name = !given.empty() ? given : host.starts_with('/') ? "localhost" : host;
+  const bool verify_name = context_->settings().verify_name;
   // A certificate lists an IP address as such, and SNI must not carry one.
-  const bool is_address =
-      X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_.get()), name.c_str()) == 1;
+  X509_VERIFY_PARAM* const expected = SSL_get0_param(ssl_.get());
+  const bool is_address = X509_VERIFY_PARAM_set1_ip_asc(expected, name.c_str()) == 1;
+  if (!verify_name) X509_VERIFY_PARAM_set1_ip(expected, nullptr, 0);
   ERR_clear_error();
   if (is_address) return {};
-  const bool named = SSL_set1_host(ssl_.get(), name.c_str()) == 1 &&
+  const bool named = (!verify_name || SSL_set1_host(ssl_.get(), name.c_str()) == 1) &&
                      SSL_set_tlsext_host_name(ssl_.get(), name.c_str()) == 1;
   return named ? std::error_code{} : failure(-1);
 }

@@ -27,6 +27,7 @@ struct tls_settings {
   std::string server_name;  // expected in the certificate; empty: the host of connect()
   // What is to be spoken over TLS, by its name in ALPN (RFC 7301): "h2"; empty: nothing is said.
   std::string protocol{};
+  bool verify_name = true;  // with `verify`: false checks only the certificate chain
 };
 
 // The files of tls_settings, read once for all connections. Immutable; shared by threads.

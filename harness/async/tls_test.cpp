@@ -117,6 +117,18 @@ TEST_F(tls_test, checks_as_it_is_told) {
   EXPECT_FALSE(echo(careless, text, false));
 }
 
+TEST_F(tls_test, can_verify_the_chain_without_the_name) {
+  std::string text = "ping";
+  for (const char* name : {"example.org", "127.0.0.2"}) {
+    tls_settings settings = trusting("ca.pem");
+    settings.server_name = name;
+    settings.verify_name = false;
+    EXPECT_FALSE(echo(settings, text, false)) << name;
+    settings.ca = certificates->file("other_ca.pem");
+    EXPECT_THAT(echo(settings, text, false).message(), testing::HasSubstr("local issuer"));
+  }
+}
+
 // A client certificate is sent to a server that requires one; without it the server's error is
 // reported.
 TEST_F(tls_test, shows_a_client_certificate) {

@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <fstream>
 
+#include "harness/config/scheme.hpp"
 #include "harness/config/target.hpp"
 
 namespace lockmark::config {
@@ -60,26 +61,45 @@ outcome from_file(const std::string& path, std::string& secret) {
   return std::nullopt;
 }
 
-outcome read_switch(const std::string& name, const std::string& value, bool& to) {
-  if (value != "yes" && value != "no") {
-    return problem{fmt::format("has a query {} that is neither yes nor no", name)};
+// Combines the scheme with tls, sslmode and verify. None of them may cancel what another requests.
+outcome read_tls_mode(const scheme& rule, target& t) {
+  const auto value_of = [&t](const char* name) {
+    const auto found = t.query.find(name);
+    return found == t.query.end() ? std::string() : found->second;
+  };
+  const std::string tls = value_of("tls"), mode = value_of("sslmode"), verify = value_of("verify");
+  const auto conflict = [](const std::string& one, const std::string& other) {
+    return problem{
+        fmt::format("has contradictory TLS settings, {} and {}; remove one of them", one, other)};
+  };
+  const bool mode_verifies = mode.starts_with("verify");
+  const bool mode_requires = mode_verifies || mode == "require";
+  const bool mode_allows_plain = !mode.empty() && !mode_requires;
+  if (rule.tls && tls == "no") return conflict(t.scheme + "://", "tls=no");
+  if (rule.tls && mode_allows_plain) return conflict(t.scheme + "://", "sslmode=" + mode);
+  if ((tls == "yes" && mode_allows_plain) || (tls == "no" && (mode_requires || mode == "prefer"))) {
+    return conflict("tls=" + tls, "sslmode=" + mode);
   }
-  to = value == "yes";
+  if ((verify == "no" && mode_verifies) || (verify == "yes" && mode == "prefer")) {
+    return conflict("verify=" + verify, "sslmode=" + mode);
+  }
+  if (mode == "prefer" && !rule.negotiates_tls) {
+    return problem{
+        "has sslmode=prefer, but these servers do not negotiate TLS; use tls=yes or tls=no"};
+  }
+  t.tls.on = rule.tls || tls == "yes" || mode_requires;
+  t.tls.preferred = mode == "prefer";
+  t.tls.explicit_mode = rule.tls || !tls.empty() || !mode.empty();
+  t.tls.verify = verify.empty() ? mode != "require" && mode != "prefer" : verify == "yes";
+  t.tls.verify_name = mode != "verify-ca";
   return std::nullopt;
 }
 
-// libpq's word for TLS. Its modes that may go on without TLS, or with it, are none: a run has to
-// know what it measures.
-outcome read_sslmode(std::string_view value, tls_access& tls) {
-  constexpr std::array<std::string_view, 4> known{"disable", "require", "verify-ca", "verify-full"};
-  if (std::ranges::find(known, value) == known.end()) {
-    return problem{
-        "has an sslmode that may go on without TLS, or is none; the known ones are disable, "
-        "require, verify-ca, verify-full"};
-  }
-  tls.on = value != "disable";
-  if (tls.on) tls.verify = value.starts_with("verify");
-  return std::nullopt;
+outcome check_sslmode(std::string_view value) {
+  constexpr std::array<std::string_view, 5> known{"disable", "prefer", "require", "verify-ca",
+                                                  "verify-full"};
+  if (std::ranges::find(known, value) != known.end()) return std::nullopt;
+  return problem{"has an unknown sslmode; use disable, prefer, require, verify-ca or verify-full"};
 }
 
 std::optional<host_port> read_address(std::string_view text) {
@@ -119,16 +139,19 @@ outcome read_one(const std::string& name, const std::string& value, target& t) {
   if (name == "password-file") return from_file(value, t.password);
   if (name == "sentinel-password-env") return from_variable(value, t.sentinel_password);
   if (name == "sentinel-password-file") return from_file(value, t.sentinel_password);
-  if (name == "tls") return read_switch(name, value, t.tls.on);
-  if (name == "sslmode") return read_sslmode(value, t.tls);
-  if (name == "verify") return read_switch(name, value, t.tls.verify);
+  if (name == "tls" || name == "verify") {
+    if (value == "yes" || value == "no") return std::nullopt;
+    return problem{fmt::format("has a query {} that is neither yes nor no", name)};
+  }
+  if (name == "sslmode") return check_sslmode(value);
   if (name == "nat") return read_nat(value, t.nat);
   if (name == "writers") {
     if (value == "one" || value == "all") return std::nullopt;
     return problem{"has a query writers that is neither one nor all"};
   }
-  const std::array<std::pair<std::string_view, std::string*>, 5> texts{{
+  const std::array<std::pair<std::string_view, std::string*>, 6> texts{{
       {"sentinel-user", &t.sentinel_user},
+      {"sentinel-password", &t.sentinel_password},
       {"ca", &t.tls.ca},
       {"cert", &t.tls.cert},
       {"key", &t.tls.key},
@@ -146,13 +169,20 @@ outcome read_one(const std::string& name, const std::string& value, target& t) {
 }  // namespace
 
 std::optional<problem> read_access(target& t) {
+  const scheme& rule = *find_scheme(t.scheme);
   for (const auto& [name, value] : t.query) {
-    if (auto wrong = read_one(name, value, t)) return wrong;
+    if (std::ranges::count(rule.client_parameters, name) > 0) {
+      t.client_parameters[name] = value;
+    } else if (auto wrong = read_one(name, value, t)) {
+      return wrong;
+    }
   }
+  if (auto wrong = read_tls_mode(rule, t)) return wrong;
   if (t.tls.cert.empty() != t.tls.key.empty()) {
     return problem{"has only one of cert and key in its query; a client certificate needs both"};
   }
-  if (!t.tls.on && (!t.tls.ca.empty() || !t.tls.cert.empty() || !t.tls.verify)) {
+  if (!t.tls.on && !t.tls.preferred &&
+      (!t.tls.ca.empty() || !t.tls.cert.empty() || !t.tls.verify)) {
     return problem{"has TLS options in its query, but neither a rediss scheme nor tls=yes"};
   }
   return std::nullopt;

@@ -28,7 +28,36 @@ TEST(access, tls_is_on_by_scheme_or_query) {
   EXPECT_FALSE(parse_target("redis://h")->tls.on);
   EXPECT_TRUE(parse_target("rediss+sentinel://h/m")->tls.on);
   const auto t = parse_target("mysql://h?tls=yes&ca=/c.pem&cert=/a.pem&key=/b.pem&verify=no");
-  EXPECT_EQ(t->tls, (tls_access{true, false, "/c.pem", "/a.pem", "/b.pem", ""}));
+  EXPECT_EQ(t->tls, (tls_access{true, false, "/c.pem", "/a.pem", "/b.pem", "", true, false, true}));
+}
+
+TEST(access, sslmode_selects_the_checks) {
+  EXPECT_FALSE(parse_target("postgres://h")->tls.explicit_mode);
+  EXPECT_TRUE(parse_target("postgres://h?sslmode=disable")->tls.explicit_mode);
+  const tls_access prefer = parse_target("mysql://h?sslmode=prefer")->tls;
+  EXPECT_TRUE(prefer.preferred && !prefer.on && !prefer.verify);
+  const tls_access chain = parse_target("rediss://h?sslmode=verify-ca")->tls;
+  EXPECT_TRUE(chain.on && chain.verify && !chain.verify_name);
+  EXPECT_TRUE(parse_target("mysql://h?sslmode=require&verify=yes")->tls.verify);
+  EXPECT_FALSE(parse_target("redis://h?sslmode=prefer"));
+}
+
+TEST(access, refuses_contradictory_tls_settings) {
+  for (const char* text :
+       {"rediss://h?tls=no", "rediss://h?sslmode=disable", "mysql://h?sslmode=require&tls=no",
+        "postgres://h?sslmode=disable&tls=yes", "postgres://h?sslmode=prefer&tls=yes",
+        "mysql://h?sslmode=verify-full&verify=no"}) {
+    const auto read = parse_target(text);
+    ASSERT_FALSE(read) << text;
+    EXPECT_TRUE(read.error().sentence.starts_with("has contradictory TLS settings")) << text;
+  }
+}
+
+TEST(access, passes_on_only_the_client_parameters_of_the_scheme) {
+  const auto t = parse_target("postgres://h?options=-c%20a%3Db&sslpassword=hunter2");
+  EXPECT_EQ(t->client_parameters.at("options"), "-c a=b");
+  EXPECT_EQ(t->redacted(), "postgres://h:5432?options=-c%20a%3Db&sslpassword=***");
+  EXPECT_FALSE(parse_target("mysql://h?options=x"));
 }
 
 TEST(access, addresses_are_translated) {

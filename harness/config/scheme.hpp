@@ -26,7 +26,12 @@ struct scheme {
   // that differs.
   std::string_view topology{};
   std::string_view topology_of_several{};
-  bool counts_hosts = false;  // tables distinguish an ensemble of five from one of three
+  bool counts_hosts = false;        // tables distinguish an ensemble of five from one of three
+  bool unix_sockets = false;        // a host may be a percent-encoded absolute path
+  bool negotiates_tls = false;      // the server announces TLS, so sslmode=prefer is possible
+  bool passwordless_users = false;  // if false, the NAME of NAME@host may be a password
+  // Query parameters that go into target::client_parameters.
+  std::span<const std::string_view> client_parameters{};
 };
 
 // All backends' schemes and those of lockmark's own servers, in the order of help texts. Defined by

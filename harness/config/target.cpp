@@ -1,6 +1,7 @@
 #include "harness/config/target.hpp"
 
 #include <fmt/format.h>
+#include <sys/un.h>
 
 #include <algorithm>
 #include <charconv>
@@ -9,6 +10,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/config/scheme.hpp"
+#include "harness/config/url_text.hpp"
 
 namespace lockmark::config {
 namespace {
@@ -20,57 +22,6 @@ std::string known_schemes() {
   return joined(plain) + (secure.empty() ? "" : "; with TLS: " + joined(secure));
 }
 
-bool is_letter_or_digit(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-}
-
-bool all_of(std::string_view text, std::string_view also_allowed) {
-  return std::all_of(text.begin(), text.end(), [also_allowed](char c) {
-    return is_letter_or_digit(c) || also_allowed.find(c) != std::string_view::npos;
-  });
-}
-
-// Cuts `text` at the first `mark` and returns what follows it; nothing if there is no mark.
-std::optional<std::string_view> cut_at(std::string_view& text, char mark) {
-  const auto at = text.find(mark);
-  if (at == std::string_view::npos) return std::nullopt;
-  const std::string_view behind = text.substr(at + 1);
-  text = text.substr(0, at);
-  return behind;
-}
-
-// Nothing if a '%' is not followed by two hexadecimal digits, or encodes NUL, which no server's
-// protocol would carry intact.
-std::optional<std::string> percent_decoded(std::string_view text) {
-  std::string plain;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] != '%') {
-      plain += text[i];
-      continue;
-    }
-    unsigned code = 0;
-    const std::string_view digits = text.substr(i + 1, 2);
-    const char* end = digits.data() + digits.size();
-    const auto [stop, status] = std::from_chars(digits.data(), end, code, 16);
-    if (digits.size() != 2 || status != std::errc{} || stop != end || code == 0)
-      return std::nullopt;
-    plain += static_cast<char>(code);
-    i += 2;
-  }
-  return plain;
-}
-
-std::string percent_encoded(std::string_view plain, std::string_view also_allowed) {
-  std::string text;
-  for (const char c : plain) {
-    const bool kept = is_letter_or_digit(c) || also_allowed.find(c) != std::string_view::npos;
-    text += kept ? std::string{c} : fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  }
-  return text;
-}
-
-constexpr std::string_view unreserved = "-._~";
-
 problem bad_percent(std::string_view part) {
   return {fmt::format("has a '%' in its {} that is not followed by two hexadecimal digits", part)};
 }
@@ -80,10 +31,7 @@ class target_parser {
  public:
   using outcome = std::optional<problem>;
 
-  explicit target_parser(const scheme& rule) : rule_(rule) {
-    result_.scheme = rule.name;
-    result_.tls.on = rule.tls;
-  }
+  explicit target_parser(const scheme& rule) : rule_(rule) { result_.scheme = rule.name; }
 
   // `rest` is what follows "scheme://".
   parsed<target> parse(std::string_view rest) {
@@ -172,7 +120,8 @@ class target_parser {
     if (bracketed && host.find(':') == std::string_view::npos) {
       return problem{fmt::format("has no IPv6 address in the brackets of {}", which)};
     }
-    if (!all_of(host, bracketed ? ":.%" : "-._")) {
+    const bool is_socket = !bracketed && (host.starts_with("%2F") || host.starts_with("%2f"));
+    if (!is_socket && !all_of(host, bracketed ? ":.%" : "-._")) {
       return problem{fmt::format("has a character in {} that no host name has", which)};
     }
     const auto port = read_port(port_part);
@@ -180,7 +129,22 @@ class target_parser {
       return problem{fmt::format("has no port from 1 to 65535 after the ':' of {}{}", which,
                                  bracketed ? "" : " (an IPv6 address stands in brackets)")};
     }
+    if (is_socket) return read_socket(host, *port);
     result_.hosts.push_back({std::string{host}, *port});
+    return std::nullopt;
+  }
+
+  outcome read_socket(std::string_view encoded, std::uint16_t port) {
+    if (!rule_.unix_sockets) {
+      return problem{fmt::format("names a Unix socket, but {}:// needs TCP hosts", rule_.name)};
+    }
+    const auto path = percent_decoded(encoded);
+    if (!path) return bad_percent("socket path");
+    constexpr std::size_t longest = sizeof(sockaddr_un::sun_path) - 1;
+    if (path->size() > longest) {
+      return problem{fmt::format("has a socket path longer than {} bytes", longest)};
+    }
+    result_.hosts.push_back({*path, port});
     return std::nullopt;
   }
 
@@ -268,7 +232,9 @@ class part_printer {
   std::string show(std::string_view part, std::string_view also_allowed = unreserved) const {
     return guard(part, percent_encoded(part, also_allowed));
   }
-  std::string show(const host_port& h) const { return guard(h.host, to_string(h)); }
+  std::string show(const host_port& h, std::uint16_t default_port) const {
+    return guard(h.host, url_host(h, default_port));
+  }
 
  private:
   std::string guard(std::string_view part, std::string shown) const {
@@ -284,17 +250,21 @@ class part_printer {
 };
 
 std::string shown_authority(const target& t, const part_printer& printer) {
+  const scheme* const rule = find_scheme(t.scheme);
   std::string text;
   // A user who percent-encodes a whole login still has a password after the colon.
   const auto colon = t.user.find(':');
   const bool has_password = !t.password.empty() || colon != std::string::npos;
-  if (!t.user.empty() || has_password) {
+  if (!t.user.empty() && !has_password && rule != nullptr && !rule->passwordless_users) {
+    text = "***@";  // SCHEME://PASSWORD@host
+  } else if (!t.user.empty() || has_password) {
     text = printer.show(std::string_view(t.user).substr(0, colon));
     text += has_password ? ":***@" : "@";
   }
   std::string_view separator;
   for (const host_port& h : t.hosts) {
-    text += fmt::format("{}{}", separator, printer.show(h));
+    text +=
+        fmt::format("{}{}", separator, printer.show(h, rule == nullptr ? 0 : rule->default_port));
     separator = ",";
   }
   return text;
@@ -305,7 +275,8 @@ std::string shown_query(const target& t, const part_printer& printer) {
   std::string text;
   for (const auto& [name, value] : t.query) {
     const bool known = !t.hosts.empty() || all_of(value, unreserved);
-    const bool secret = names_a_secret(name) || !known;
+    const bool secret = names_a_secret(name) || !known ||
+                        (t.client_parameters.contains(name) && names_a_secret(value));
     text += fmt::format("{}{}={}", text.empty() ? '?' : '&',
                         all_of(name, unreserved) ? printer.show(name) : std::string(hidden),
                         secret ? std::string(hidden) : printer.show(value));
@@ -342,6 +313,7 @@ parsed<target> parse_target(std::string_view text) {
 }
 
 std::string to_string(const host_port& h) {
+  if (h.is_unix_socket()) return h.host;
   const bool is_ipv6 = h.host.find(':') != h.host.npos;
   return fmt::format("{}{}{}:{}", is_ipv6 ? "[" : "", h.host, is_ipv6 ? "]" : "", h.port);
 }

@@ -51,6 +51,14 @@ TEST(target, reads_ipv6_in_brackets) {
             (hosts{{"fe80::1%eth0", 5}, {"::2", 2181}}));
 }
 
+TEST(target, reads_unix_sockets) {
+  EXPECT_EQ(parsed_target("redis://%2Frun%2fr.sock/1").hosts, (hosts{{"/run/r.sock", 6379}}));
+  EXPECT_EQ(parsed_target("redis://%2Fr.sock/1").redacted(), "redis://%2Fr.sock/1");
+  EXPECT_EQ(parsed_target("postgres://%2Frun:5433/d").redacted(), "postgres://%2Frun:5433/d");
+  EXPECT_FALSE(parse_target("zookeeper://%2Fz.sock"));
+  EXPECT_FALSE(parse_target("redis://%2F" + std::string(107, 'x')));
+}
+
 // One clear sentence each.
 TEST(target, says_what_is_wrong) {
   const std::string schemes =
@@ -143,6 +151,7 @@ TEST(target, errors_never_show_the_password) {
 TEST(target, is_shown_without_secrets) {
   const std::pair<const char*, const char*> cases[] = {
       {"redis://u:hunter2@h/2", "redis://u:***@h:6379/2"},
+      {"redis://hunter2@h", "redis://***@h:6379"},
       {"redis://:hunter2@[::1]", "redis://:***@[::1]:6379"},
       {"mysql://root@h:1/d%20b", "mysql://root@h:1/d%20b"},
       {"zookeeper://a,b/x/y", "zookeeper://a:2181,b:2181/x/y"},
