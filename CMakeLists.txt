@@ -71,7 +71,8 @@ set(lm_hot harness/time harness/stats harness/check harness/pace harness/async h
   harness/gate harness/capacity drivers/memory)
 # What no run executes while it measures is optimised a little in Release too.
 set(lm_cold program workloads deploy/local deploy/inject harness/capacity harness/claims
-  harness/config harness/gate harness/report harness/report/html harness/templates)
+  harness/config harness/gate harness/report harness/report/html harness/templates
+  harness/doctor harness/housekeeping)
 function(is_in result folders)
   cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR BASE_DIRECTORY ${PROJECT_SOURCE_DIR}
     OUTPUT_VARIABLE folder)
@@ -154,6 +155,7 @@ enable_testing()
 foreach(folder IN ITEMS
     harness/base harness/templates
     harness/time harness/stats harness/check harness/config harness/pace harness/async
+    harness/housekeeping harness/doctor
     harness/faults harness/run harness/agents harness/gate harness/capacity harness/tidy
     harness/report harness/claims harness/metrics workloads deploy/local deploy/inject drivers
     program dashboards tests)

@@ -15,7 +15,9 @@ lockmark_library(lm_cli
     gate_bench.cpp gate_run.cpp gate_side.cpp jobs.cpp limits.cpp next_step.cpp output_file.cpp
     participants.cpp program.cpp resolved_target.cpp progress.cpp short_options.cpp table_lines.cpp
     table_maker.cpp terminal.cpp topics.cpp trial.cpp watching.cpp ${lm_of_agents}
-  USES lm_base lm_run ${lm_agents_library} lm_capacity lm_gate lm_claims lm_proxy lm_report
+    admins.cpp command_clean.cpp doctor_report.cpp
+  USES lm_doctor
+    lm_base lm_run ${lm_agents_library} lm_capacity lm_gate lm_claims lm_proxy lm_report
     lm_report_html lm_metrics lm_workloads lm_combined lm_local lm_inject lm_exec lm_memory
     lm_faulty lm_redis lm_zookeeper lm_etcd lm_mysql lm_postgres CLI11::CLI11)
 lockmark_templates(lm_cli lockmark::cli)

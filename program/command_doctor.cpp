@@ -1,90 +1,67 @@
-// What a run would say of a target before its load, without the load.
-#include <fmt/format.h>
+// lockmark doctor: checks a target and tries the lock with two clients, without load.
 #include <unistd.h>
 
-#include <algorithm>
-#include <exception>
+#include <limits>
 #include <memory>
 
 #include "harness/async/scope.hpp"
+#include "harness/run/demand.hpp"
+#include "program/admins.hpp"
 #include "program/commands.hpp"
 #include "program/declare.hpp"
+#include "program/doctor_report.hpp"
 #include "program/execute.hpp"
-#include "program/jobs.hpp"
+#include "program/short_options.hpp"
+#include "program/terminal.hpp"
 
 namespace lockmark::cli {
 namespace {
 
-using namespace std::chrono_literals;
-
-// As a run gives its first contact.
-constexpr duration contact_within = 4s;
-
 struct doctor_options {
   std::string target;
   std::string job = "contended";
+  short_options given;
   std::vector<std::string> set;
+  std::string format = "text";
 };
 
-struct report_of_health {
-  description server;
-  std::vector<finding> found;
-};
-
-demand demand_of(const config::job& job) {
-  return {.instances = static_cast<std::uint32_t>(job.instances),
-          .clients = static_cast<std::uint32_t>(job.clients),
-          .lease = job.lease,
-          .session_timeout = job.session_timeout};
-}
-
-// What was made for the look is removed, also where the look fails.
-task<void> look(loop& l, driver& at, const config::job& job, report_of_health& to) {
-  const demand load = demand_of(job);
-  std::exception_ptr failure;
-  bool may_have_created = false;
-  try {
-    to.server = co_await at.prepare(l, l.now() + contact_within);
-    may_have_created = true;
-    to.found = co_await at.preflight(l, load, l.now() + contact_within);
-  } catch (const unanswered_change&) {
-    may_have_created = true;
-    failure = std::current_exception();
-  } catch (...) {
-    failure = std::current_exception();
-  }
-  if (may_have_created) {
-    try {
-      co_await at.wipe(l, l.now() + contact_within);
-    } catch (...) {
-      if (!failure) failure = std::current_exception();
-    }
-  }
-  if (failure) std::rethrow_exception(failure);
-}
-
-int print(const report_of_health& health, std::string_view lock, const std::string& target) {
-  fmt::print("{} on {}\n", lock, target);
-  for (const auto& [name, value] : health.server) fmt::print("  {:<32} {}\n", name, value);
-  const bool fatal = std::ranges::any_of(health.found, &finding::fatal);
-  for (const finding& f : health.found) {
-    fmt::print("{}: {}\n", f.fatal ? "stops a run" : "may spoil a run", f.sentence);
-  }
-  if (health.found.empty()) fmt::print("nothing was found that would spoil a run\n");
-  return fatal ? 1 : 0;
+doctor_report diagnose_target(const catalogue& known, const resolved_target& where,
+                              config::job job) {
+  const lock_kind& lock = lock_for(known, where, job);
+  const option_values options = lock_options(lock, job);
+  const names one_key{new_run_id(), {"k0"}, job.prefix};
+  const auto lock_driver = lock.make({where.url, one_key, options});
+  const real_clock clock;
+  loop l{clock};
+  const admin_maker make_admin = admin_for(where, job, one_key.run);
+  doctor::subject what{.lock = *lock_driver,
+                       .admin = make_admin ? make_admin(l) : nullptr,
+                       .target = where.redacted,
+                       .run_names = one_key,
+                       .load = run::demand_of(job),
+                       .plan = {.run_id = one_key.run,
+                                .has = lock.has,
+                                .promises = lock.promises,
+                                .holders = lock.holders == nullptr ? 1 : lock.holders(options),
+                                .with_readers = job.read_share > 0,
+                                .session_timeout = job.session_timeout},
+                       .client_declares_features = lock.name.ends_with("exec/lock")};
+  doctor_report r{std::string(lock.name), where.redacted, {}};
+  run_to_end(l, doctor::diagnose(l, what, r.found));
+  r.permissions = lock_driver->permissions();
+  return r;
 }
 
 int examine(const context& c, const doctor_options& g) {
-  named_job job = find_job(g.job, g.set);
-  resolved_target where = resolve_target(g.target);
-  const lock_kind& lock = lock_for(c.known, where, job.job);
-  const auto at = lock.make({where.url, names_of(job.job, fmt::format("doctor{}", getpid())),
-                             lock_options(lock, job.job)});
-  const real_clock clock;
-  loop l{clock};
-  report_of_health health;
-  run_to_end(l, look(l, *at, job.job, health));
-  return print(health, lock.name, where.redacted);
+  interrupts();  // the checks are short, so Ctrl-C lets them finish and clean up
+  const named_job job = find_job(g.job, g.given, g.set);
+  const doctor_report r = diagnose_target(c.known, resolve_target(g.target), job.job);
+  const std::size_t width =
+      isatty(STDOUT_FILENO) != 0 ? width_of(stdout) : std::numeric_limits<int>::max();
+  print_result(g.format == "json" ? doctor_json(r)
+                                  : doctor_text(r, width, style_of(screen_of(stdout))));
+  if (r.found.setup_error) std::rethrow_exception(r.found.setup_error);
+  return count_of(r.found.checks, doctor::check_status::failed) > 0 ? 1 : 0;
 }
 
 }  // namespace
@@ -94,12 +71,14 @@ command_action doctor_command(CLI::App& app, const context& c) {
   app.add_option("target", g->target, "a URL, local:NAME or memory:")
       ->type_name("TARGET")
       ->required();
-  declare(app, "--job", g->job, "JOB", "for the load of this job, and for its lock if it has one");
-  declare_set(app, g->set, "overrides the job, such as lock=redis/redlock or load.clients=500");
+  declare(app, "--job", g->job, "JOB", "the job whose load and lock are checked");
+  declare_short(app, g->given);
+  declare_set(app, g->set, "overrides the job, such as prefix=app: or load.clients=500");
+  declare_format(app, g->format, "text or json", {"text", "json"});
   app.footer(
-      "Exit status: 0 a run can be made; 1 something stops it; 2 wrong usage or no server.\n"
+      "Exit status: 0 no check failed; 1 a check failed; 2 wrong usage or no server.\n"
       "Example:\n"
-      "  lockmark doctor redis://10.0.0.1:6379 --set lock=redis/redisson");
+      "  lockmark doctor redis://10.0.0.1:6379 --lock redis/redisson --set prefix=app:");
   return [c, g] { return examine(c, *g); };
 }
 

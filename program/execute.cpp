@@ -15,6 +15,7 @@
 #include "harness/run/folder.hpp"
 #include "harness/run/guarding.hpp"
 #include "harness/run/result_json.hpp"
+#include "program/admins.hpp"
 #include "program/agents.hpp"
 #include "program/participants.hpp"
 
@@ -22,12 +23,6 @@ namespace lockmark::cli {
 namespace {
 
 using namespace std::chrono_literals;
-
-std::string new_run_id(std::int64_t wall_ns) {
-  std::string id = compact_utc(wall_ns);
-  std::erase(id, '-');
-  return id + fmt::format("{:04x}", std::random_device{}() & 0xffffU);
-}
 
 std::string folder_name(const std::string& run_id, const std::string& lock,
                         const std::string& scenario) {
@@ -110,6 +105,15 @@ std::unique_ptr<inject::local_injector> injector_for(resolved_target& where, con
   environment.key = fmt::format("{}lockmark:{}:k0", job.prefix, run_id);
   environment.latency = {job.rtt / 2, job.rtt_jitter / 2};
   return std::make_unique<inject::local_injector>(std::move(environment), plans);
+}
+
+void connect_to_user(const run_request& e, run::setup& s) {
+  s.scenario = e.scenario;
+  s.arguments = e.arguments;
+  s.interrupts = &interrupts();
+  s.on_progress = e.on_progress;
+  s.on_finding = e.on_finding;
+  s.on_leftovers = [](const std::string& text) { fmt::print(stderr, "\nlockmark: {}\n", text); };
 }
 
 // Shows the run to Prometheus from its start, and to the callback that may end it early.
@@ -253,6 +257,12 @@ const lock_kind& lock_for(const catalogue& known, const resolved_target& where, 
   return lock;
 }
 
+std::string new_run_id() {
+  std::string id = compact_utc(wall_time_ns());
+  std::erase(id, '-');
+  return id + fmt::format("{:04x}", std::random_device{}() & 0xffffU);
+}
+
 names names_of(const config::job& job, const std::string& run_id) {
   names n{run_id, {}, job.prefix};
   const std::uint64_t keys = job.keys.count(job.clients_in_all());
@@ -281,7 +291,7 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   const std::uint32_t holders = checked_holders(e, lock, workload, options);
 
   const real_clock clock;
-  const std::string run_id = new_run_id(wall_time_ns());
+  const std::string run_id = new_run_id();
   const auto injector = injector_for(where, e.job, run_id);
   // With participants, this process's own requests are neither part of the load nor subject to its
   // faults.
@@ -317,12 +327,9 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   if (e.job.floor > 0s) s.measure_floor = [&] { return measure_floor(known, e.job, clock); };
   s.injector = injector.get();
   s.participants = workers.pool();
-  s.interrupts = &interrupts();
-  s.on_progress = e.on_progress;
-  s.on_finding = e.on_finding;
+  s.make_admin = admin_for(where, e.job, run_id);
+  connect_to_user(e, s);
   s.on_interval = [&](const run::interval& i, std::int64_t at_ns) { folder.add(i, at_ns); };
-  s.scenario = e.scenario;
-  s.arguments = e.arguments;
   std::atomic<bool> seen_enough{false};
   show(e, s, seen_enough);
   if (e.history) write_history(folder, s);

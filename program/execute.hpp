@@ -45,6 +45,9 @@ executed execute(const catalogue& known, resolved_target& where, run_request e);
 // usage_error if it does not run there.
 const lock_kind& lock_for(const catalogue& known, const resolved_target& where, config::job& job);
 
+// A unique id of the form that is_run_id() accepts.
+std::string new_run_id();
+
 // The names of the run's keys, the same in every process of the run.
 names names_of(const config::job& job, const std::string& run_id);
 

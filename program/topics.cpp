@@ -82,7 +82,8 @@ capacity:  0 a rate was found; 1 a lock failed
 gate:      0 PASS; 1 REGRESSION; 3 INCONCLUSIVE
 faults:    0 no violation; 1 a violation, also one that was to be expected
 claims:    0 the experiments were made, whatever came out
-doctor:    0 a run can be made; 1 something stops it
+doctor:    0 no check failed; 1 a check failed
+clean:     0 done; 1 a run could not be removed
 try:       0 it was shown
 
 For all of them, 2 is wrong usage, or no server; 3 is interrupted, inconclusive or INVALID: the

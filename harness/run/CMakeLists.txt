@@ -5,7 +5,8 @@ add_custom_target(lm_revision
   BYPRODUCTS ${lm_revision})
 
 lockmark_library(lm_run
-  SOURCES actor.cpp build_info.cpp collector.cpp controller.cpp controller_end.cpp demand.cpp
+  SOURCES actor.cpp build_info.cpp collector.cpp controller.cpp controller_begin.cpp
+    controller_end.cpp demand.cpp
     fault_findings.cpp fit.cpp folder.cpp freezes.cpp guarding.cpp hiccup.cpp history_checker.cpp
     host.cpp judge_run.cpp result_json.cpp result_sections.cpp run_job.cpp
     thread_worker_pool.cpp validity.cpp watch.cpp worker.cpp
@@ -13,7 +14,7 @@ lockmark_library(lm_run
     participants/participant.cpp participants/process_worker_pool.cpp
     participants/record_channel.cpp participants/remote.cpp participants/shared_memory.cpp
     participants/spawn.cpp
-  USES lm_async lm_base lm_check lm_config lm_faults lm_pace lm_stats fmt::fmt
+  USES lm_async lm_base lm_check lm_config lm_faults lm_housekeeping lm_pace lm_stats fmt::fmt
     nlohmann_json::nlohmann_json)
 add_dependencies(lm_run lm_revision)
 set(lm_build_facts

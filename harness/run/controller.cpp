@@ -5,9 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "harness/base/process.hpp"
 #include "harness/faults/injector.hpp"
-#include "harness/run/demand.hpp"
 #include "harness/stats/stationarity.hpp"
 
 namespace lockmark::run {
@@ -17,9 +15,6 @@ using namespace std::chrono_literals;
 
 constexpr duration tick_length = 10ms;
 constexpr duration punctual = 500us;
-// Including program start and farewell, a server that never completes an answer is refused within
-// 5 s.
-constexpr duration first_contact_within = 4s;
 constexpr duration farewell_within = 500ms;
 constexpr int ticks_per_collection = 4;
 constexpr int ticks_per_progress = 20;
@@ -38,7 +33,8 @@ run_controller::run_controller(const setup& s, loop& l, worker_pool& workers, wi
       window_(w),
       on_stuck_(std::move(on_stuck)),
       calls_(l, std::string(s.lock.name), s.stuck_after),
-      faults_(l, faults::read_faults(s.job.faults), s.injector) {
+      faults_(l, faults::read_faults(s.job.faults), s.injector),
+      housekeeper_(l, s.make_admin ? s.make_admin(l) : nullptr) {
   collector::event_sink events;
   if (s.on_event) {
     events = [this](const check::event& e) { pass_on([&] { setup_.on_event(e); }); };
@@ -54,14 +50,13 @@ run_controller::run_controller(const setup& s, loop& l, worker_pool& workers, wi
 
 task<void> run_controller::conduct(result& r) {
   std::exception_ptr failure;
-  bool may_have_created = false;
   try {
     co_await begin(r);
     co_await warm_up(r);
     co_await measure(r);
   } catch (const std::exception& e) {
     failure = std::current_exception();
-    may_have_created = dynamic_cast<const unanswered_change*>(&e) != nullptr;
+    may_have_created_ |= dynamic_cast<const unanswered_change*>(&e) != nullptr;
     r.how = ending::failed;
     r.why = e.what();
   }
@@ -71,21 +66,10 @@ task<void> run_controller::conduct(result& r) {
     co_await count_on_server(r);
     draw_conclusions(r);
   }
-  co_await close(r, load_began_ || may_have_created
-                        ? cleaning_within
-                        : std::min(job_.command_timeout, farewell_within));
+  co_await close(
+      r, may_have_created_ ? cleaning_within : std::min(job_.command_timeout, farewell_within));
   co_await end_the_stuck(r);
-  if (failure && !has_window) std::rethrow_exception(failure);
-}
-
-// Steps before the load. An exception here leaves nothing to report.
-task<void> run_controller::begin(result& r) {
-  const time_point by = loop_.now() + first_contact_within;
-  r.server_is =
-      co_await calls_.wait_for(setup_.behind.prepare(loop_, by), by + creating_within, "prepare");
-  co_await look_ahead(r);
-  if (setup_.measure_floor) r.floor = setup_.measure_floor();
-  co_await open();
+  if (failure && !has_window) rethrow_with(failure, leftovers_);
 }
 
 // Writing results can fail (a full disk); measuring goes on.
@@ -96,70 +80,6 @@ void run_controller::pass_on(Call call) {
     call();
   } catch (const std::exception& e) {
     not_passed_on_ = e.what();
-  }
-}
-
-// Anything that would make the run pointless ends it here, before its load does harm.
-task<void> run_controller::look_ahead(result& r) {
-  const demand d = demand_of(job_);
-  const time_point by = loop_.now() + first_contact_within;
-  auto found = co_await calls_.wait_for(setup_.behind.preflight(loop_, d, by), by, "preflight");
-  if (setup_.injector != nullptr && setup_.injector->has_proxies()) {
-    // The proxy process runs lockmark's own program, and inherits its limit.
-    auto few = judge_proxies(setup_.behind.connections(d), descriptor_limit());
-    if (few) found.push_back(std::move(*few));
-  }
-  for (const finding& f : found) {
-    if (f.fatal) throw usage_error(f.sentence);
-    if (f.unchecked) continue;
-    r.preflight.push_back(f.sentence);
-    if (setup_.on_finding) setup_.on_finding(f.sentence);
-  }
-}
-
-task<void> run_controller::open() {
-  pool_started_ = true;
-  pool_ended_ = false;
-  pool_.start();
-  tick_at_ = loop_.now();
-  const time_point since = tick_at_;
-  awake_time without_login(since);
-  for (std::int64_t connected = 0; !pool_.all_ready();) {
-    if (const auto why = pool_.failure()) throw_with_count(why, loop_.now() - since);
-    if (interrupts() > 0) co_return;  // a measurement without a window reports it
-    const std::int64_t now_connected = collector_->sum(&gauges::connected);
-    if (std::exchange(connected, now_connected) != now_connected) {
-      without_login.restart(loop_.now());
-    }
-    if (without_login.passed(loop_.now()) > first_contact_within + calls_.patience()) {
-      throw stuck_call(calls_.sentence("open"));
-    }
-    co_await next_tick();
-    run_tick(phase::opening, since);
-  }
-  // Workers that failed are also ready: they have nothing left to open.
-  if (const auto why = pool_.failure()) throw_with_count(why, loop_.now() - since);
-  const time_point counted_by = loop_.now() + first_contact_within;
-  server_before_ =
-      co_await calls_.wait_for(setup_.behind.counters(loop_, counted_by), counted_by, "counters");
-}
-
-// Rethrows why a session could not open, with the number of clients connected by then.
-void run_controller::throw_with_count(const std::exception_ptr& why, duration elapsed) const {
-  const std::int64_t connected = collector_->sum(&gauges::connected);
-  if (connected == 0) std::rethrow_exception(why);
-  const auto so_far = [&](const std::exception& e) {
-    return fmt::format("{}; {} of {} clients were connected after {:.1f} s", e.what(), connected,
-                       job_.clients_in_all(), std::chrono::duration<double>(elapsed).count());
-  };
-  try {
-    std::rethrow_exception(why);
-  } catch (const no_server& e) {
-    throw no_server(so_far(e));
-  } catch (const usage_error& e) {
-    throw usage_error(so_far(e));
-  } catch (const std::exception& e) {
-    throw std::runtime_error(so_far(e));
   }
 }
 
@@ -187,7 +107,8 @@ task<void> run_controller::warm_up(result& r) {
   pool_.go(went_);
   std::vector<double> rates;
   std::int64_t before = 0;
-  while (interrupts() == 0 && !server_is_lost() && load_failure().empty()) {
+  while (interrupts() == 0 && !server_is_lost() && load_failure().empty() &&
+         housekeeper_.stop_reason().empty()) {
     const duration elapsed = loop_.now() - went_;
     const bool settled = stats::warmup_ended(rates);
     if (elapsed >= job_.warmup && (settled || elapsed >= longest_warmup * job_.warmup)) break;
@@ -265,7 +186,8 @@ bool run_controller::must_end(result& r) const {
   if (interrupts() > 0) {
     r.end_as(ending::interrupted, "interrupted before the measurement was complete");
   }
-  for (const std::string& why : {load_failure(), own_trouble(), faults_.failure()}) {
+  for (const std::string& why :
+       {load_failure(), own_trouble(), faults_.failure(), housekeeper_.stop_reason()}) {
     if (!why.empty()) r.end_as(ending::failed, why);
   }
   if (server_is_lost()) {

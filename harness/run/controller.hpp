@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "harness/faults/schedule.hpp"
+#include "harness/housekeeping/housekeeper.hpp"
 #include "harness/run/collector.hpp"
 #include "harness/run/driver_calls.hpp"
 #include "harness/run/run_job.hpp"
@@ -37,7 +38,9 @@ class run_controller {
   void pass_on(Call call);
   task<void> begin(result& r);
   task<void> look_ahead(result& r);
+  task<void> measure_floor(result& r);
   task<void> open();
+  [[noreturn]] static void rethrow_with(const std::exception_ptr& why, const std::string& more);
   [[noreturn]] void throw_with_count(const std::exception_ptr& why, duration elapsed) const;
   task<void> warm_up(result& r);
   task<void> measure(result& r);
@@ -73,9 +76,12 @@ class run_controller {
   const stuck_handler on_stuck_;
   driver_calls calls_;
   faults::schedule faults_;
+  housekeeping::housekeeper housekeeper_;
   std::unique_ptr<collector> collector_;
   std::unique_ptr<watch> watch_;
   stats::random_source jitter_{0x6a09e667};
+  bool may_have_created_ = false;  // data on the servers
+  std::string leftovers_;          // the warning, if wiping them failed
   bool pool_started_ = false;
   bool load_began_ = false;
   bool pool_ended_ = true;

@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include "harness/faults/injector.hpp"
+#include "harness/housekeeping/survey.hpp"
 #include "harness/run/controller.hpp"
 #include "harness/run/freezes.hpp"
 #include "harness/stats/littles_law.hpp"
@@ -53,6 +54,7 @@ task<void> run_controller::ask_server(result& r, time_point deadline) {
 }
 
 task<void> run_controller::close(result& r, duration wipe_within) {
+  if (r.how == ending::server_lost) housekeeper_.stop();
   co_await faults_.join();
   co_await watch_->end();
   // If nothing was begun, cleaning up is not worth showing.
@@ -60,6 +62,7 @@ task<void> run_controller::close(result& r, duration wipe_within) {
     watch_->look(phase::cleaning, 0, 0);
     co_await end_workers(r);
   }
+  co_await housekeeper_.finish();
   // A lost server is asked once more, in case it is back, but not waited for.
   const bool is_lost = r.how == ending::server_lost || !ways_lost().empty();
   co_await wipe(r, is_lost ? job_.command_timeout : wipe_within);
@@ -84,9 +87,21 @@ task<void> run_controller::wipe(result& r, duration within) {
   } catch (const std::exception& e) {
     wrong = e.what();
   }
-  // Nothing can be removed from a lost server; the run's own ending says so.
-  if (wrong.empty() || r.how == ending::server_lost) co_return;
-  r.preflight.push_back(fmt::format("what the run created could not be removed: {}", wrong));
+  if (wrong.empty() || !may_have_created_) co_return;
+  if (!setup_.make_admin) {
+    // There is no shared server to clean, and the run's ending already reports a lost one.
+    if (r.how == ending::server_lost) co_return;
+    r.preflight.push_back(fmt::format("the run's data could not be removed: {}", wrong));
+    co_return;
+  }
+  leftovers_ =
+      housekeeping::leftovers_warning(wrong, setup_.target, {setup_.run_id, {}, job_.prefix});
+  if (r.how != ending::complete) {
+    r.why += "; " + leftovers_;
+    co_return;
+  }
+  r.preflight.push_back(leftovers_);
+  if (setup_.on_leftovers) setup_.on_leftovers(leftovers_);
 }
 
 // Everything else has ended by now, and all measurements are in the result.

@@ -1,0 +1,93 @@
+#include "harness/doctor/diagnosis.hpp"
+
+#include <utility>
+
+#include "harness/housekeeping/housekeeper.hpp"
+#include "harness/housekeeping/survey.hpp"
+
+namespace lockmark::doctor {
+namespace {
+
+// The same limits as in a run.
+constexpr duration contact_timeout = std::chrono::seconds{4};
+constexpr duration wipe_timeout = std::chrono::seconds{10};
+constexpr duration brief_wipe_timeout = std::chrono::milliseconds{500};
+
+check_status status_of(const finding& f) {
+  if (f.unchecked) return check_status::unchecked;
+  return f.fatal ? check_status::failed : check_status::warning;
+}
+
+task<void> check_settings(loop& l, subject& what, checklist& checks) {
+  const auto findings = co_await what.lock.preflight(l, what.load, l.now() + contact_timeout);
+  for (const finding& f : findings) checks.push_back({"settings", status_of(f), f.sentence});
+  if (findings.empty()) {
+    checks.push_back({"settings", check_status::ok, "no conflict with the job was found"});
+  }
+}
+
+void report_housekeeping(const housekeeping::housekeeper& keeper, checklist& checks) {
+  const auto add = [&checks](const char* name, check_status status, const std::string& detail) {
+    if (!detail.empty()) checks.push_back({name, status, detail});
+  };
+  add("run marker", check_status::warning, keeper.marker_warning());
+  add("quota", check_status::unchecked, keeper.quota_warning());
+  add("quota", check_status::failed, keeper.stop_reason());
+}
+
+bool declares_renewal(const description& server) {
+  return std::ranges::any_of(server, [](const auto& fact) {
+    return fact.first == "client.features" && fact.second.find("renewable") != std::string::npos;
+  });
+}
+
+task<void> check_lock(loop& l, subject& what, diagnosis& result) {
+  if (count_of(result.checks, check_status::failed) > 0) {
+    result.checks.push_back({"lock", check_status::unchecked, "fix the failed checks first"});
+    co_return;
+  }
+  if (what.client_declares_features && !declares_renewal(result.server)) {
+    what.plan.has = what.plan.has.without(feature::renewable);
+  }
+  const checklist steps = co_await exercise_lock(l, what.lock, what.plan);
+  result.checks.insert(result.checks.end(), steps.begin(), steps.end());
+}
+
+task<check_result> clean_up(loop& l, subject& what, duration timeout) {
+  check_result result{"clean-up", check_status::ok, "the test data was removed"};
+  try {
+    co_await what.lock.wipe(l, l.now() + timeout);
+  } catch (const std::exception& e) {
+    result.status = check_status::failed;
+    result.detail = housekeeping::leftovers_warning(e.what(), what.target, what.run_names);
+  }
+  co_return result;
+}
+
+}  // namespace
+
+task<void> diagnose(loop& l, subject& what, diagnosis& result) {
+  housekeeping::housekeeper keeper(l, std::move(what.admin));
+  bool may_have_created = false;
+  try {
+    result.server = co_await what.lock.prepare(l, l.now() + contact_timeout);
+    may_have_created = true;
+    result.checks.push_back({"set-up", check_status::ok, "connected and prepared the lock"});
+    co_await check_settings(l, what, result.checks);
+    keeper.start(l.now());
+    co_await keeper.first_round();
+    report_housekeeping(keeper, result.checks);
+  } catch (const std::exception& e) {
+    result.setup_error = std::current_exception();
+    const char* const step = may_have_created ? "settings" : "set-up";
+    result.checks.push_back({step, check_status::failed, e.what()});
+    may_have_created |= dynamic_cast<const unanswered_change*>(&e) != nullptr;
+  }
+  co_await check_lock(l, what, result);
+  co_await keeper.finish();
+  const duration timeout = may_have_created ? wipe_timeout : brief_wipe_timeout;
+  const check_result cleaned = co_await clean_up(l, what, timeout);
+  if (may_have_created) result.checks.push_back(cleaned);
+}
+
+}  // namespace lockmark::doctor

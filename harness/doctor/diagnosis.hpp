@@ -1,0 +1,33 @@
+// Runs all checks of `lockmark doctor` on one target: set-up, settings, the lock and clean-up.
+#pragma once
+
+#include <exception>
+#include <memory>
+#include <string>
+
+#include "harness/doctor/lock_exercise.hpp"
+#include "harness/server_admin.hpp"
+
+namespace lockmark::doctor {
+
+struct subject {
+  driver& lock;
+  std::unique_ptr<server_admin> admin;  // null if the target has no shared servers
+  std::string target;                   // redacted
+  names run_names;
+  demand load;  // of the planned job
+  exercise_plan plan;
+  // The lock's features are upper limits, and the client declares the real ones in its handshake.
+  bool client_declares_features = false;
+};
+
+struct diagnosis {
+  description server;
+  checklist checks;
+  std::exception_ptr setup_error;  // the server could not be used at all
+};
+
+// Removes what it created, also after a failed check.
+task<void> diagnose(loop& l, subject& what, diagnosis& result);
+
+}  // namespace lockmark::doctor

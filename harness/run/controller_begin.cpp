@@ -1,0 +1,120 @@
+// The start of a run: preparing the servers, the preflight checks and opening the sessions.
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <future>
+#include <utility>
+
+#include "harness/base/process.hpp"
+#include "harness/faults/injector.hpp"
+#include "harness/run/controller.hpp"
+#include "harness/run/demand.hpp"
+
+namespace lockmark::run {
+namespace {
+
+using namespace std::chrono_literals;
+
+// Including program start and exit, a server that never completes a reply is refused within 5 s.
+constexpr duration first_contact_within = 4s;
+
+}  // namespace
+
+// Steps before the load. An exception here leaves nothing to report.
+task<void> run_controller::begin(result& r) {
+  const time_point by = loop_.now() + first_contact_within;
+  // If prepare() outlasts the first contact, it is creating data, which needs the run's marker.
+  housekeeper_.start(by + 500ms);
+  r.server_is =
+      co_await calls_.wait_for(setup_.behind.prepare(loop_, by), by + creating_within, "prepare");
+  may_have_created_ = true;
+  co_await look_ahead(r);
+  if (setup_.measure_floor) co_await measure_floor(r);
+  co_await open();
+}
+
+// The measurement blocks its thread, so a long one gets another thread to keep heartbeats going.
+task<void> run_controller::measure_floor(result& r) {
+  const bool in_background = setup_.make_admin && job_.floor > heartbeat_interval;
+  auto floor =
+      std::async(in_background ? std::launch::async : std::launch::deferred, setup_.measure_floor);
+  while (floor.wait_for(0s) == std::future_status::timeout) co_await loop_.sleep_for(50ms);
+  r.floor = floor.get();
+}
+
+// Anything that would make the run pointless ends it here, before its load does harm.
+task<void> run_controller::look_ahead(result& r) {
+  const demand d = demand_of(job_);
+  const time_point by = loop_.now() + first_contact_within;
+  auto found = co_await calls_.wait_for(setup_.behind.preflight(loop_, d, by), by, "preflight");
+  if (setup_.injector != nullptr && setup_.injector->has_proxies()) {
+    // The proxy process runs lockmark's own program, and inherits its limit.
+    auto few = judge_proxies(setup_.behind.connections(d), descriptor_limit());
+    if (few) found.push_back(std::move(*few));
+  }
+  if (std::ranges::none_of(found, &finding::fatal)) co_await housekeeper_.first_round();
+  found.push_back({false, housekeeper_.marker_warning()});
+  found.push_back({false, housekeeper_.quota_warning()});
+  found.push_back({true, housekeeper_.stop_reason()});
+  for (const finding& f : found) {
+    if (f.unchecked || f.sentence.empty()) continue;
+    if (f.fatal) throw usage_error(f.sentence);
+    r.preflight.push_back(f.sentence);
+    if (setup_.on_finding) setup_.on_finding(f.sentence);
+  }
+}
+
+task<void> run_controller::open() {
+  pool_started_ = true;
+  pool_ended_ = false;
+  pool_.start();
+  tick_at_ = loop_.now();
+  const time_point since = tick_at_;
+  awake_time without_login(since);
+  for (std::int64_t connected = 0; !pool_.all_ready();) {
+    if (const auto why = pool_.failure()) throw_with_count(why, loop_.now() - since);
+    if (interrupts() > 0) co_return;  // a measurement without a window reports it
+    const std::int64_t now_connected = collector_->sum(&gauges::connected);
+    if (std::exchange(connected, now_connected) != now_connected) {
+      without_login.restart(loop_.now());
+    }
+    if (without_login.passed(loop_.now()) > first_contact_within + calls_.patience()) {
+      throw stuck_call(calls_.sentence("open"));
+    }
+    co_await next_tick();
+    run_tick(phase::opening, since);
+  }
+  // Workers that failed are also ready: they have nothing left to open.
+  if (const auto why = pool_.failure()) throw_with_count(why, loop_.now() - since);
+  const time_point counted_by = loop_.now() + first_contact_within;
+  server_before_ =
+      co_await calls_.wait_for(setup_.behind.counters(loop_, counted_by), counted_by, "counters");
+}
+
+// Rethrows why a session could not open, with the number of clients connected by then.
+void run_controller::throw_with_count(const std::exception_ptr& why, duration elapsed) const {
+  const std::int64_t connected = collector_->sum(&gauges::connected);
+  if (connected == 0) std::rethrow_exception(why);
+  rethrow_with(why,
+               fmt::format("{} of {} clients were connected after {:.1f} s", connected,
+                           job_.clients_in_all(), std::chrono::duration<double>(elapsed).count()));
+}
+
+// Appends `more`, if any, to the message and keeps the kind of error.
+void run_controller::rethrow_with(const std::exception_ptr& why, const std::string& more) {
+  if (more.empty()) std::rethrow_exception(why);
+  const auto extended = [&](const std::exception& e) {
+    return fmt::format("{}; {}", e.what(), more);
+  };
+  try {
+    std::rethrow_exception(why);
+  } catch (const no_server& e) {
+    throw no_server(extended(e));
+  } catch (const usage_error& e) {
+    throw usage_error(extended(e));
+  } catch (const std::exception& e) {
+    throw std::runtime_error(extended(e));
+  }
+}
+
+}  // namespace lockmark::run
