@@ -32,7 +32,7 @@ server_packages=(
 test_packages=(
   libhdrhistogram-java python3 chromium prometheus prometheus-pushgateway
   tmux libxml2-utils groff-base fish zsh mold git
-  haproxy nutcracker stunnel4
+  haproxy nutcracker stunnel4 python3-redis
 )
 # What fetches, builds and runs the real lock clients of deploy/interop and the checkers of
 # deploy/schema, as package:program. Where the program is on PATH, the package is not missing: a

@@ -59,6 +59,13 @@ void catalogue::add_versions() {
     const std::string& name =
         faulty_names_.emplace_back(fmt::format("{}{}", faulty_prefix, kind.name));
     faulty_.push_back(faulty::version_of(kind, name));
+    if (backend_of(kind.name) == "exec") {
+      constexpr feature token = feature::fencing_token;
+      for (lock_kind variant : {kind, faulty_.back()}) {
+        variant.has = kind.has.has(token) ? kind.has.without(token) : kind.has | token;
+        token_variants_.push_back(std::move(variant));
+      }
+    }
     const auto both = with_readers_.find(kind.name);
     if (both != with_readers_.end()) {
       with_readers_.emplace(name, faulty::version_of(both->second, name));
@@ -71,9 +78,19 @@ const lock_kind& catalogue::lock(std::string_view name) const {
   return worse == faulty_.end() ? find(locks_, "lock", name) : *worse;
 }
 
+const lock_kind& catalogue::with_kind(const lock_kind& lock, const config::job& job) const {
+  const auto kind = job.options.find("kind");
+  if (kind == job.options.end()) return lock;
+  const features wanted = exec::features_with_kind(lock, kind->second);
+  const auto variant = std::ranges::find_if(token_variants_, [&](const lock_kind& other) {
+    return other.name == lock.name && other.has == wanted;
+  });
+  return variant == token_variants_.end() ? lock : *variant;
+}
+
 const lock_kind& catalogue::lock_for(const config::job& job) const {
   const lock_kind& named = lock(job.lock);
-  if (job.read_share == 0) return named;
+  if (job.read_share == 0) return with_kind(named, job);
   const auto both = with_readers_.find(named.name);
   if (both != with_readers_.end()) return both->second;
   std::vector<std::string_view> known;

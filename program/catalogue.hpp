@@ -36,10 +36,13 @@ class catalogue {
 
  private:
   void add_versions();
+  const lock_kind& with_kind(const lock_kind& lock, const config::job& job) const;
 
   std::vector<lock_kind> locks_;
   std::deque<std::string> faulty_names_;
   std::vector<lock_kind> faulty_;
+  // External clients with the fencing token feature inverted, as options.kind may require.
+  std::vector<lock_kind> token_variants_;
   std::map<std::string_view, lock_kind> with_readers_;  // by the writers' name
   std::vector<workload_kind> workloads_;
 };

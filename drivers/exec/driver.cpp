@@ -66,15 +66,16 @@ std::unique_ptr<link> exec_driver::start(loop& l) const {
 }
 
 task<answer> exec_driver::greet(link& client, loop& l, instance who, time_point deadline) const {
-  const greeting g{.url = setup_.target,
-                   .server = server_,
-                   .lock = what_.lock,
-                   .run = setup_.run_names.run,
-                   .keys = setup_.run_names.keys,
-                   .prefix = key_prefix(server_.scheme, setup_.run_names.run),
-                   .options = setup_.options,
-                   .who = std::move(who),
-                   .within = deadline - l.now()};
+  const greeting g{
+      .url = setup_.target,
+      .server = server_,
+      .lock = what_.lock,
+      .run = setup_.run_names.run,
+      .keys = setup_.run_names.keys,
+      .prefix = key_prefix(server_.scheme, setup_.run_names.run, setup_.run_names.prefix),
+      .options = setup_.options,
+      .who = std::move(who),
+      .within = deadline - l.now()};
   std::string hello = hello_line(g);
   const time_point limit = l.now() + what_.hello_within;
   answer ready = co_await client.greet(std::move(hello), limit);
@@ -145,7 +146,7 @@ task<std::unique_ptr<session>> exec_driver::open(loop& l, instance who, time_poi
   std::exception_ptr failure;
   bool renews = true;
   try {
-    const answer ready = co_await greet(*client, l, std::move(who), by);
+    const answer ready = co_await greet(*client, l, who, by);
     renews = !what_.may_have.has(feature::renewable) || named_by(ready).has(feature::renewable);
   } catch (...) {
     failure = std::current_exception();
@@ -154,7 +155,7 @@ task<std::unique_ptr<session>> exec_driver::open(loop& l, instance who, time_poi
     co_await client->end();
     std::rethrow_exception(failure);
   }
-  co_return std::make_unique<exec_session>(l, std::move(client), renews);
+  co_return std::make_unique<exec_session>(l, std::move(client), renews, who);
 }
 
 }  // namespace

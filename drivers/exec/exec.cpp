@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "drivers/exec/adapter_access.hpp"
 #include "drivers/exec/driver.hpp"
 #include "harness/config/target.hpp"
 
@@ -133,19 +134,6 @@ std::unique_ptr<driver> make_any(const driver_setup& given) {
               .hello_within = std::chrono::seconds{within.empty() ? 5 : std::stoi(within)}});
 }
 
-// TLS settings that an adapter does not support must not be dropped silently.
-void check_tls(const driver_setup& setup, const recipe& what, bool has_tls) {
-  const auto server = config::parse_target(setup.target);
-  if (!server || !server->tls.on) return;  // make_driver reports the error
-  const config::tls_access& t = server->tls;
-  if (!has_tls) throw usage_error("{}: its adapter has no TLS", what.lock);
-  if (t.verify && t.ca.empty() && t.cert.empty() && t.server_name.empty()) return;
-  throw usage_error(
-      "{}: its adapter trusts whom the system trusts; ca, cert, verify and "
-      "server-name cannot be passed on",
-      what.lock);
-}
-
 // A real client, behind an adapter of deploy/interop.
 struct real_client {
   std::string_view name;
@@ -170,7 +158,7 @@ std::unique_ptr<driver> make_real(const driver_setup& setup) {
               .argv = {find_adapter(client.name)},
               .schemes = words_of(client.schemes),
               .has = {}};
-  check_tls(setup, what, client.has_tls);
+  check_adapter_access(what.lock, setup.target, client.has_tls);
   return make_driver(setup, std::move(what));
 }
 
@@ -289,7 +277,8 @@ lock_kind shedlock() {
 lock_kind etcd_client() {
   return {.name = "exec/etcd",
           .summary = "etcd's own Go client, in a process per instance",
-          .has = feature::session_bound | feature::session_timeout | feature::server_wait,
+          .has = feature::session_bound | feature::session_timeout | feature::server_wait |
+                 feature::fencing_token,
           .promises = safety::session,
           .topologies = "etcd etcd-3 etcd-5",
           .algorithm = "etcd's Go client 3.5",
@@ -348,6 +337,11 @@ std::vector<lock_kind> kinds() {
       pglock(),
       kazoo(),
   };
+}
+
+features features_with_kind(const lock_kind& lock, std::string_view kind) {
+  if (kind == "fenced") return lock.has | feature::fencing_token;
+  return kind == "read" || kind == "write" ? lock.has.without(feature::fencing_token) : lock.has;
 }
 
 std::string find_adapter(std::string_view client) {

@@ -9,13 +9,14 @@ namespace {
 // A client that waits until the deadline answers slightly after it.
 constexpr duration one_round_trip = std::chrono::milliseconds{700};
 
-constexpr std::size_t doubts_remembered = 10'000;
+constexpr std::string_view no_reply = "the lock client did not reply in time";
 
 }  // namespace
 
-exec_session::exec_session(loop& l, std::unique_ptr<link> talk, bool renews)
-    : loop_(l), link_(std::move(talk)), renews_(renews) {
-  link_->on_late = [this](const answer& late) { give_back(late); };
+exec_session::exec_session(loop& l, std::unique_ptr<link> talk, bool renews, const instance& who)
+    : loop_(l), link_(std::move(talk)), renews_(renews), on_error_(who.on_error) {
+  for (std::uint32_t client = 0; client < who.clients; ++client) clients_.emplace_back(l);
+  link_->on_late = [this](const answer& late) { finish_overdue(late); };
 }
 
 task<outcome<grant>> exec_session::acquire(request r) {
@@ -32,12 +33,20 @@ task<outcome<grant>> exec_session::renew(request r) {
 }
 
 task<outcome<nothing>> exec_session::release(request r) {
+  cancel_automatic_release(r);
   const auto gone = co_await call(operation::release, r);
   if (!gone.done()) co_return gone.without_value<nothing>();
   co_return nothing{};
 }
 
 task<outcome<grant>> exec_session::call(operation op, request r) {
+  if (op == operation::acquire && clients_.at(r.client).overdue > 0) {
+    const bool caught_up = co_await wait_for_overdue_calls(r);
+    if (!caught_up) {
+      on_error_(no_reply);
+      co_return doubt::deadline;
+    }
+  }
   const time_point asked = loop_.now();
   const std::uint64_t id = ++last_id_;
   std::string line = call_line(op, id, r, r.deadline - asked, r.grace);
@@ -45,12 +54,15 @@ task<outcome<grant>> exec_session::call(operation op, request r) {
   const auto said = co_await link_->ask(id, std::move(line), limit);
   if (!said) {
     if (link_->dead()) co_return doubt::connection_lost;
-    if (op == operation::acquire && doubtful_.size() < doubts_remembered) doubtful_[id] = r;
+    add_overdue(id, {r, op == operation::acquire});
+    on_error_(no_reply);
     co_return doubt::deadline;
   }
   if (said->reconnects) sent_.reconnects = *said->reconnects;
   const duration pipe = pipe_of(loop_.now() - asked, said->at);
   sent_.pipe_ns += static_cast<std::uint64_t>(pipe.count());
+  const bool failed = said->ending->in_doubt() || said->ending->refused(refusal::unavailable);
+  if (failed && !said->text.empty()) on_error_(quoted_line(link_->without_secrets(said->text)));
   if (!said->ending->done()) co_return *said->ending;
   grant g = said->ending->value();
   g.pipe = pipe;
@@ -59,14 +71,40 @@ task<outcome<grant>> exec_session::call(operation op, request r) {
   co_return g;
 }
 
-void exec_session::give_back(const answer& late) {
-  const auto found = doubtful_.find(late.id);
-  if (found == doubtful_.end()) return;
-  const request r = found->second;
-  doubtful_.erase(found);
-  if (!late.ending->done()) return;
-  const std::uint64_t id = ++last_id_;
-  link_->tell(id, call_line(operation::release, id, r, std::chrono::seconds{1}, duration{}));
+// A client's next acquire waits here rather than in the child. Otherwise the release of a late
+// grant would queue behind that acquire and free the lock while the client holds it.
+task<bool> exec_session::wait_for_overdue_calls(request r) {
+  client_state& client = clients_.at(r.client);
+  client.caught_up.clear();
+  if (!link_->dead()) co_await client.caught_up.wait_until(r.deadline);
+  if (link_->dead()) throw no_server(link_->sentence());
+  co_return client.overdue == 0;
+}
+
+void exec_session::add_overdue(std::uint64_t id, const overdue_call& late) {
+  overdue_.emplace(id, late);
+  ++clients_.at(late.sent.client).overdue;
+}
+
+// The caller's own release queues behind its overdue acquire, so a second one is not needed.
+void exec_session::cancel_automatic_release(const request& r) {
+  if (clients_.at(r.client).overdue == 0) return;
+  for (auto& [id, late] : overdue_) {
+    if (late.sent.client == r.client && late.sent.key == r.key) late.release_if_granted = false;
+  }
+}
+
+void exec_session::finish_overdue(const answer& late) {
+  const auto found = overdue_.extract(late.id);
+  if (found.empty()) return;
+  const request& r = found.mapped().sent;
+  if (found.mapped().release_if_granted && late.ending->done()) {
+    const std::uint64_t id = ++last_id_;
+    add_overdue(id, {r, false});
+    link_->tell(id, call_line(operation::release, id, r, std::chrono::seconds{1}, duration{}));
+  }
+  client_state& client = clients_.at(r.client);
+  if (--client.overdue == 0) client.caught_up.set();
 }
 
 // A client that died while idle has failed as well.

@@ -1,6 +1,7 @@
 // One instance: a child process, and its clients' calls to it.
 #pragma once
 
+#include <deque>
 #include <memory>
 #include <unordered_map>
 
@@ -11,7 +12,7 @@ namespace lockmark::exec {
 class exec_session final : public session {
  public:
   // `talk` has been greeted. `renews`: the client supports renew.
-  exec_session(loop& l, std::unique_ptr<link> talk, bool renews);
+  exec_session(loop& l, std::unique_ptr<link> talk, bool renews, const instance& who);
 
   task<outcome<grant>> acquire(request r) override;
   // Throws usage_error if the client does not renew.
@@ -22,16 +23,32 @@ class exec_session final : public session {
   traffic sent() const override { return sent_; }
 
  private:
+  // A call that timed out here but may still be running in the child.
+  struct overdue_call {
+    request sent;
+    bool release_if_granted = false;
+  };
+
+  struct client_state {
+    explicit client_state(loop& l) : caught_up(l) {}
+    std::size_t overdue = 0;
+    signal caught_up;
+  };
+
   task<outcome<grant>> call(operation op, request r);
-  void give_back(const answer& late);
+  task<bool> wait_for_overdue_calls(request r);
+  void add_overdue(std::uint64_t id, const overdue_call& late);
+  void cancel_automatic_release(const request& r);
+  void finish_overdue(const answer& late);
 
   loop& loop_;
   std::unique_ptr<link> link_;
   const bool renews_;
   std::uint64_t last_id_ = 0;
   traffic sent_;
-  // Acquires that ended in doubt, by id: if one is granted after all, it is released.
-  std::unordered_map<std::uint64_t, request> doubtful_;
+  const std::function<void(std::string_view)> on_error_;
+  std::deque<client_state> clients_;
+  std::unordered_map<std::uint64_t, overdue_call> overdue_;  // by id
 };
 
 }  // namespace lockmark::exec

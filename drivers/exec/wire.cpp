@@ -68,11 +68,15 @@ std::string close_line() {
   return "{\"op\":\"close\"}\n";
 }
 
-std::string key_prefix(std::string_view scheme, std::string_view run) {
-  if (scheme.starts_with("zookeeper")) return fmt::format("/lockmark/{}/", run);
-  if (scheme == "etcd") return fmt::format("lockmark/{}/", run);
-  if (scheme.starts_with("redis")) return fmt::format("lockmark:{}:", run);
-  return {};
+std::string key_prefix(std::string_view scheme, std::string_view run, std::string_view prefix) {
+  if (scheme.starts_with("zookeeper")) {
+    const bool is_path = prefix.starts_with('/');
+    return fmt::format("{}{}{}lockmark/{}/", is_path ? "" : "/", prefix,
+                       is_path && !prefix.ends_with('/') ? "/" : "", run);
+  }
+  if (scheme == "etcd") return fmt::format("{}lockmark/{}/", prefix, run);
+  if (scheme.starts_with("redis")) return fmt::format("{}lockmark:{}:", prefix, run);
+  return std::string(prefix);
 }
 
 std::vector<std::string> secrets_in(const std::string& url, const config::target& server) {

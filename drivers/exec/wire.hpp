@@ -43,7 +43,7 @@ std::string call_line(operation op, std::uint64_t id, const request& r, duration
 std::string close_line();
 
 // The prefix of a run's key names on the server: the same as for lockmark's own locks.
-std::string key_prefix(std::string_view scheme, std::string_view run);
+std::string key_prefix(std::string_view scheme, std::string_view run, std::string_view prefix = {});
 
 // The stages of a call, by the client's CLOCK_MONOTONIC, which is this host's and so ours.
 struct call_stamps {
@@ -64,7 +64,7 @@ duration pipe_of(duration whole, const std::optional<call_stamps>& at);
 struct answer {
   enum class kind : std::uint8_t { ready, failed, outcome, alive };
   kind what = kind::outcome;
-  std::string text{};                   // ready: the client's name and version; failed: the reason
+  std::string text{};                   // ready: the client's name and version; otherwise the error
   bool is_ready = true;                 // ready
   std::vector<std::string> features{};  // ready
   description about{};                  // ready

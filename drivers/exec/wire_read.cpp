@@ -119,6 +119,7 @@ answer read_outcome(const json& j) {
   a.valid = valid_of(j);
   a.at = stamps_of(j);
   if (j.contains("reconnects")) a.reconnects = count_of(j, "reconnects");
+  if (j.contains("error") && j.at("error").is_string()) a.text = j.at("error").get<std::string>();
   return a;
 }
 

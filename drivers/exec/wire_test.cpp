@@ -50,6 +50,12 @@ TEST(Wire, KeysAreNamedAsByOurOwnLocks) {
   EXPECT_EQ(key_prefix("zookeeper", "r1"), "/lockmark/r1/");
   EXPECT_EQ(key_prefix("etcd", "r1"), "lockmark/r1/");
   EXPECT_EQ(key_prefix("mysql", "r1"), "");
+  EXPECT_EQ(key_prefix("mysql", "r1", "app_"), "app_");
+  EXPECT_EQ(key_prefix("redis", "r1", "app:"), "app:lockmark:r1:");
+  EXPECT_EQ(key_prefix("etcd", "r1", "app/"), "app/lockmark/r1/");
+  for (const char* prefix : {"app/", "/app/", "/app"}) {
+    EXPECT_EQ(key_prefix("zookeeper", "r1", prefix), "/app/lockmark/r1/");
+  }
 }
 
 TEST(Wire, ACallNamesWhoWhatAndUntilWhen) {

@@ -16,15 +16,15 @@ import java.util.concurrent.LinkedBlockingQueue;
 
 abstract class Adapter {
   // How a call ended; `token` 0 and `validMs` -1 where there are none.
-  record Ending(String outcome, String why, long token, long validMs) {
+  record Ending(String outcome, String why, long token, long validMs, String error) {
     static final Ending NOT_OWNER = refused("not_owner");
 
-    static Ending granted() { return new Ending("granted", null, 0, -1); }
+    static Ending granted() { return new Ending("granted", null, 0, -1, null); }
     static Ending granted(long token, long validMs) {
-      return new Ending("granted", null, token, validMs);
+      return new Ending("granted", null, token, validMs, null);
     }
-    static Ending refused(String why) { return new Ending("refused", why, 0, -1); }
-    static Ending doubt(String why) { return new Ending("doubt", why, 0, -1); }
+    static Ending refused(String why) { return new Ending("refused", why, 0, -1, null); }
+    static Ending lost(String error) { return new Ending("doubt", "lost", 0, -1, error); }
   }
 
   record Call(String op, long id, int key, int client, long leaseMs, long waitMs, long graceMs,
@@ -156,7 +156,7 @@ abstract class Adapter {
       return Ending.NOT_OWNER;
     } catch (Exception e) {
       System.err.println(c.op + ": " + reason(e));
-      return Ending.doubt("lost");
+      return Ending.lost(reason(e));
     }
   }
 
@@ -164,6 +164,7 @@ abstract class Adapter {
     StringBuilder s = new StringBuilder(200);
     s.append("{\"id\":").append(c.id).append(",\"outcome\":\"").append(e.outcome).append('"');
     if (e.why != null) s.append(",\"why\":\"").append(e.why).append('"');
+    if (e.error != null) s.append(",\"error\":").append(new Gson().toJson(e.error));
     if (e.token != 0) s.append(",\"token\":").append(e.token);
     if (e.validMs >= 0) s.append(",\"valid_ms\":").append(e.validMs);
     s.append(",\"received\":").append(c.received).append(",\"began\":").append(began);

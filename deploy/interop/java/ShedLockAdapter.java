@@ -33,7 +33,15 @@ public final class ShedLockAdapter extends Adapter {
     ours = hello.option("table", "").isEmpty();
     boolean postgres = hello.server.scheme.startsWith("postgres");
     String suffix = postgres ? "_lease_row" : "_shedlock";
-    table = hello.option("table", "lockmark_" + hello.run + suffix);
+    String run = hello.prefix + "lockmark_" + hello.run;
+    String quote = postgres ? "\"" : "`";
+    if (ours && (run + suffix).length() > 63) {
+      throw new IllegalArgumentException("the table name is too long; use a shorter prefix");
+    }
+    table = hello.option("table", quote + run.replace(quote, quote + quote) + suffix + quote);
+    // Rows in the user's table carry the run's id, so that they cannot be the application's locks.
+    names.clear();
+    for (String key : hello.keys) names.add(ours ? key : run + "_" + key);
     String hosts = String.join(",", hello.server.hosts) + "/" + hello.server.path;
     if (postgres) {
       usePostgres(hosts);

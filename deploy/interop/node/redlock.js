@@ -110,7 +110,7 @@ async function serve(call, received) {
     ending = await operations[call.op](call, `${call.client}/${call.key}`);
   } catch (e) {
     process.stderr.write(`${call.op}: ${e.message}\n`);
-    ending = { outcome: "doubt", why: "lost" };
+    ending = { outcome: "doubt", why: "lost", error: e.message };
   }
   const ended = now();
   say({ id: call.id, ...ending, received, began, ended, sent: now() });

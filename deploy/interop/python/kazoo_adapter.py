@@ -78,7 +78,7 @@ class Client:
                 ending = getattr(self, call["op"])(call)
             except Exception as e:
                 print("%s: %r" % (call["op"], e), file=sys.stderr)
-                ending = dict(outcome="doubt", why="lost")
+                ending = dict(outcome="doubt", why="lost", error=repr(e))
             ended = now()
             say(id=call["id"], received=received, began=began, ended=ended, sent=now(), **ending)
 

@@ -62,6 +62,7 @@ type Answer struct {
 	ID       uint64 `json:"id"`
 	Outcome  string `json:"outcome"`
 	Why      string `json:"why,omitempty"`
+	Error    string `json:"error,omitempty"`
 	Token    int64  `json:"token,omitempty"`
 	ValidMs  *int64 `json:"valid_ms,omitempty"`
 	Received int64  `json:"received"`
@@ -77,7 +78,7 @@ func Doubt(why string) Answer   { return Answer{Outcome: "doubt", Why: why} }
 // Lost is a doubt for which the library has a reason, which goes to the standard error.
 func Lost(err error) Answer {
 	fmt.Fprintln(os.Stderr, err)
-	return Doubt("lost")
+	return Answer{Outcome: "doubt", Why: "lost", Error: err.Error()}
 }
 
 // Client is one logical client. All of its calls come from one goroutine.

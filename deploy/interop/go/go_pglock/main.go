@@ -24,9 +24,9 @@ type library struct {
 
 // idOf is the number that postgres/advisory locks for this key: see advisory_id() in
 // drivers/postgres/tables.hpp.
-func idOf(run, key string) int64 {
+func idOf(prefix, run, key string) int64 {
 	h := fnv.New64a()
-	h.Write([]byte("lockmark_" + run + "_" + key))
+	h.Write([]byte(prefix + "lockmark_" + run + "_" + key))
 	id := h.Sum64()
 	id = (id ^ id>>33) * 0xff51afd7ed558ccd
 	id = (id ^ id>>33) * 0xc4ceb9fe1a85ec53
@@ -35,7 +35,7 @@ func idOf(run, key string) int64 {
 
 func (l *library) Connect(h *adapter.Hello) (string, error) {
 	for _, key := range h.Keys {
-		l.ids = append(l.ids, idOf(h.Run, key))
+		l.ids = append(l.ids, idOf(h.Prefix, h.Run, key))
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), h.Within())
 	defer cancel()

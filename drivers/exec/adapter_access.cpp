@@ -1,0 +1,47 @@
+#include "drivers/exec/adapter_access.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "harness/base/errors.hpp"
+#include "harness/config/target.hpp"
+
+namespace lockmark::exec {
+namespace {
+
+// The PostgreSQL adapters do not use libpq, so they would ignore these variables.
+void check_libpq_environment(std::string_view lock) {
+  for (const char* name : {"PGSSLMODE", "PGREQUIRESSL", "PGGSSENCMODE", "PGCHANNELBINDING"}) {
+    const char* const set = std::getenv(name);
+    const std::string_view value = set == nullptr ? "" : set;
+    if (value != "require" && value != "1" && !value.starts_with("verify")) continue;
+    throw usage_error(
+        "{}: {} requires encryption, but its adapter has no TLS; use a built-in postgres lock",
+        lock, name);
+  }
+}
+
+}  // namespace
+
+void check_adapter_access(std::string_view lock, const std::string& url, bool has_tls) {
+  const auto server = config::parse_target(url);
+  if (!server) return;
+  if (std::ranges::any_of(server->hosts, &config::host_port::is_unix_socket)) {
+    throw usage_error("{}: its adapter cannot use a Unix socket; give a host and a port", lock);
+  }
+  if (!server->client_parameters.empty()) {
+    throw usage_error("{}: its adapter cannot pass on the parameter {}; remove it from the URL",
+                      lock, server->client_parameters.begin()->first);
+  }
+  const config::tls_access& tls = server->tls;
+  if (server->scheme.starts_with("postgres") && !tls.explicit_mode) check_libpq_environment(lock);
+  if (!tls.on) return;
+  if (!has_tls) throw usage_error("{}: its adapter has no TLS", lock);
+  if (tls.verify && tls.ca.empty() && tls.cert.empty() && tls.server_name.empty()) return;
+  throw usage_error(
+      "{}: its adapter uses the system's trusted certificates; ca, cert, verify and server-name "
+      "cannot be passed on",
+      lock);
+}
+
+}  // namespace lockmark::exec
