@@ -47,6 +47,7 @@ launcher_packages=(
 )
 # A clang with libFuzzer, which g++ has not. A newer one on PATH is preferred to it.
 fuzz_packages=(clang-19 libclang-rt-19-dev)
+lint_packages=(clang-19 clang-tidy-19 clang-format-14 shellcheck python3-pip golang-go:go)
 
 # missing_packages NAME[:PROGRAM]...: prints those that are not installed, in one line.
 missing_packages() {
