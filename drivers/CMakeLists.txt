@@ -6,3 +6,15 @@ foreach(folder IN ITEMS memory faulty conformance redis zookeeper etcd mysql pos
     add_subdirectory(${folder})
   endif()
 endforeach()
+
+# Connection strings of other clients. Needs none of the drivers, only libpq's parser.
+pkg_check_modules(libpq REQUIRED IMPORTED_TARGET libpq)
+lockmark_library(lm_connection_string
+  SOURCES connection_dialect.cpp connection_string.cpp connection_syntax.cpp connection_tls.cpp
+    etcd/connection_string.cpp mysql/connection_string.cpp postgres/connection_string.cpp
+    redis/connection_string.cpp zookeeper/connection_string.cpp
+  USES lm_config fmt::fmt PkgConfig::libpq)
+lockmark_test(connection_string_test
+  SOURCES connection_string_test.cpp connection_string_property_test.cpp
+  USES lm_connection_string LABELS unit)
+lockmark_fuzz(connection_string_fuzz SOURCES connection_string_fuzz.cpp FUZZES lm_connection_string)

@@ -19,7 +19,7 @@ lockmark_library(lm_cli
   USES lm_doctor
     lm_base lm_run ${lm_agents_library} lm_capacity lm_gate lm_claims lm_proxy lm_report
     lm_report_html lm_metrics lm_workloads lm_combined lm_local lm_inject lm_exec lm_memory
-    lm_faulty lm_redis lm_zookeeper lm_etcd lm_mysql lm_postgres CLI11::CLI11)
+    lm_faulty lm_redis lm_zookeeper lm_etcd lm_mysql lm_postgres lm_connection_string CLI11::CLI11)
 lockmark_templates(lm_cli lockmark::cli)
 write_libraries(${CMAKE_CURRENT_BINARY_DIR}/generated/lockmark_libraries.inc)
 set_source_files_properties(about.cpp PROPERTIES

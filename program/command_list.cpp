@@ -27,7 +27,7 @@ void check_names(const catalogue& known, const list_options& g) {
 
 std::vector<const lock_kind*> wanted(const catalogue& known, const list_options& g) {
   check_names(known, g);
-  const bool is_target = g.on.find(':') != g.on.npos;
+  const bool is_target = g.on.find_first_of(":=/") != g.on.npos;
   const std::string form = is_target ? expected_form(g.on) : g.on;
   std::vector<const lock_kind*> all;
   for (const lock_kind& lock : known.locks()) {

@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "harness/base/errors.hpp"
+#include "harness/base/redact.hpp"
 #include "harness/config/redaction.hpp"
 #include "harness/config/settings.hpp"
 #include "harness/config/target.hpp"
@@ -67,9 +68,19 @@ gate_side read_side(gate_side common, const std::string& name,
   gate_side side = std::move(common);
   side.name = name;
   for (const std::string& text : given) {
+    bool after_target = false;  // one that may contain spaces
     for (const std::string& word : words_of(text)) {
       const auto equals = word.find('=');
-      if (equals == std::string::npos || equals == 0) {
+      const bool has_key = equals != 0 && equals < word.find_first_of(":@;");
+      if (after_target && (!has_key || (!word.starts_with("with=") &&
+                                        config::key_problem(word.substr(0, equals))))) {
+        // The word may be part of a password.
+        throw usage_error(
+            "--{0}: the text after on=TARGET is not a job key; put a connection string with spaces "
+            "in quotes: --{0} \"on='host=HOST dbname=NAME'\"",
+            name);
+      }
+      if (!has_key) {
         // It may be a target without its "on=", and so contain a password.
         throw usage_error(
             "--{}: expected on=TARGET, with=LOCKMARK, or a KEY=VALUE of the job "
@@ -79,6 +90,7 @@ gate_side read_side(gate_side common, const std::string& name,
       const std::string key = word.substr(0, equals);
       if (key == "on") {
         side.target = word.substr(equals + 1);
+        after_target = !config::parse_target(side.target);
         continue;
       }
       if (key == "with") {
@@ -112,6 +124,9 @@ open_url without_password(const std::string& url, bool to_this_lockmark) {
   const auto target = config::parse_target(url);
   const auto scheme = url.find("://");
   if (!target || scheme == std::string::npos) return {url, ""};
+  const auto is_secret = [](const auto& parameter) { return names_a_secret(parameter.first); };
+  if (std::ranges::any_of(target->query, is_secret))
+    return {"", fmt::format("LOCKMARK_TARGET={}", url)};
   const auto begin = scheme + 3;
   const auto end = std::min(url.find_first_of("/?", begin), url.size());
   const auto at = url.substr(0, end).rfind('@');

@@ -63,6 +63,7 @@ TEST(gate_password, goes_by_a_variable) {
     EXPECT_EQ(o.variable, variable);
   };
   expect("redis://h:1/2", "redis://h:1/2", "");
+  expect("postgres://h?sslpassword=pw", "", "LOCKMARK_TARGET=postgres://h?sslpassword=pw");
   expect("memory:", "memory:", "");
   expect("exec:lock secret", "", "LOCKMARK_TARGET=exec:lock secret");
   expect("redis://u:p%40ss@h:1/2", "redis://u@h:1/2?password-env=LOCKMARK_GATE_PASSWORD",

@@ -57,18 +57,12 @@ constexpr row commands[] = {
     {"man", "print the manual page: lockmark man | man -l -", man_command},
 };
 
-// The words of the command line with secrets redacted.
-std::vector<std::string> redacted(const std::vector<std::string>& words) {
-  std::vector<std::string> all;
-  std::ranges::transform(words, std::back_inserter(all), config::redacted_argument);
-  return all;
-}
-
 // `ps` shows this very memory for this process and its forks.
 void hide_secrets(int argc, char** argv) {
+  const auto redacted = config::redacted_arguments({argv, argv + argc});
   for (int i = 1; i < argc; ++i) {
     const std::string_view text = argv[i];
-    const std::string shown = config::redacted_argument(text);
+    const std::string& shown = redacted[static_cast<std::size_t>(i)];
     if (shown == text) continue;
     const auto same = std::ranges::mismatch(text, shown).in1 - text.begin();
     std::fill(argv[i] + same, argv[i] + text.size(), '*');
@@ -116,8 +110,23 @@ int fail_to_parse(std::string sentence, const std::vector<std::string>& words) {
     }
   }
   const row* const command = command_of(words);
-  return fail(fmt::format("{}; see lockmark {}{}--help", sentence,
+  return fail(fmt::format("{}; see lockmark {}{}--help",
+                          config::without_quoted_credentials(sentence, words),
                           command == nullptr ? "" : command->name, command == nullptr ? "" : " "));
+}
+
+// The message for words that no option takes.
+std::string unexpected(std::vector<std::string> extra, const std::vector<std::string>& words) {
+  const std::vector<std::string> shown = config::redacted_arguments(words);
+  bool has_pairs = false;
+  for (std::string& word : extra) {
+    has_pairs = has_pairs || (!word.starts_with('-') && word.find('=') != word.npos);
+    const auto at = static_cast<std::size_t>(std::ranges::find(words, word) - words.begin());
+    word = at < shown.size() ? shown[at] : std::string(hidden);
+  }
+  return fmt::format(
+      "not expected: {}{}", fmt::join(extra, " "),
+      has_pairs ? " (put a connection string in quotes, and --set before a job key)" : "");
 }
 
 int run(const std::vector<std::string>& given) {
@@ -138,7 +147,7 @@ int run(const std::vector<std::string>& given) {
       "A first look, on a Redis that lockmark starts itself:\n"
       "  lockmark run contended --on local:redis");
   const catalogue known;
-  const context c{known, redacted(words)};
+  const context c{known, config::redacted_arguments(words)};
   int status = 2;
   for (const row& r : commands) {
     CLI::App* const sub = app.add_subcommand(r.name, r.help);
@@ -148,8 +157,7 @@ int run(const std::vector<std::string>& given) {
   try {
     app.parse(std::vector<std::string>(words.rbegin(), words.rend() - 1));
   } catch (const CLI::ExtrasError&) {
-    return fail_to_parse(fmt::format("not expected: {}", fmt::join(app.remaining(true), " ")),
-                         words);
+    return fail_to_parse(unexpected(app.remaining(true), words), words);
   } catch (const CLI::ParseError& e) {
     if (e.get_exit_code() == 0) return app.exit(e);
     return fail_to_parse(e.what(), words);
@@ -160,8 +168,8 @@ int run(const std::vector<std::string>& given) {
 }  // namespace
 
 int run_program(int argc, char** argv) {
+  const std::vector<std::string> words(argv, argv + argc);
   try {
-    const std::vector<std::string> words(argv, argv + argc);
     hide_secrets(argc, argv);
     // Reaching the file size limit (ulimit -f) then fails like a full disk: with a sentence.
     std::signal(SIGXFSZ, SIG_IGN);
@@ -177,7 +185,7 @@ int run_program(int argc, char** argv) {
     return fail(e.what());
   } catch (const std::exception& e) {
     // usage_error, no_server, config_error, write_error and library exceptions: sentences.
-    return fail(e.what());
+    return fail(config::without_quoted_credentials(e.what(), words));
   }
 }
 

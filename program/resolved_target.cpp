@@ -5,6 +5,7 @@
 #include "deploy/local/registry.hpp"
 #include "deploy/local/roles.hpp"
 #include "deploy/local/versions.hpp"
+#include "drivers/connection_string.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/config/scheme.hpp"
 #include "harness/config/target.hpp"
@@ -28,14 +29,14 @@ std::string topology_of(const config::target& t) {
   return form_of(t);
 }
 
-config::target parse(const std::string& text) {
-  const auto parsed = config::parse_target(text);
+connection_string::translation parse(const std::string& text) {
+  const auto parsed = connection_string::translate(text);
   if (!parsed) throw usage_error("--on: the target {}", parsed.error().sentence);
   return *parsed;
 }
 
 resolved_target at(const std::string& url, const std::string& topology) {
-  const config::target where = parse(url);
+  const config::target where = parse(url).target;
   resolved_target p;
   p.url = url;
   p.redacted = where.redacted();
@@ -47,8 +48,10 @@ resolved_target at(const std::string& url, const std::string& topology) {
 }  // namespace
 
 resolved_target resolve_target(const std::string& target, const inject::fault_needs& needs) {
-  const config::target wanted = parse(target);
-  if (wanted.scheme != "local") return at(target, "");
+  const connection_string::translation given = parse(target);
+  for (const std::string& note : given.notes) fmt::print(stderr, "note: {}\n", note);
+  const config::target& wanted = given.target;
+  if (wanted.scheme != "local") return at(given.url, "");
   const bool parts = needs.links || (needs.partition && local::can_partition(wanted.path));
   for (const local::cluster_info& up : local::registry().status()) {
     const bool fits = up.topology == wanted.path && !needs.own_servers && !parts;
@@ -70,7 +73,7 @@ resolved_target resolve_target(const std::string& target, const inject::fault_ne
 }
 
 std::string expected_form(const std::string& target) {
-  const config::target wanted = parse(target);
+  const config::target wanted = parse(target).target;
   if (wanted.scheme != "local") return form_of(wanted);
   constexpr std::string_view tls = "-tls";
   const std::string kind = local::kind_of(wanted.path);

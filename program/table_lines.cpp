@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "deploy/local/topology.hpp"
+#include "drivers/connection_string.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/config/settings.hpp"
@@ -121,11 +122,11 @@ std::string table_line::title() const {
 
 // A local server has its own name, others that of their URL, without its login and its query.
 named_target named_by_itself(const std::string& text) {
-  const auto target = config::parse_target(text);
-  if (!target) throw usage_error("--on: {}", target.error().sentence);
+  const auto target = connection_string::translate(text);
+  if (!target) throw usage_error("--on: the target {}", target.error().sentence);
   constexpr std::string_view local = "local:";
-  if (text.starts_with(local)) return {text.substr(local.size()), text};
-  std::string shown = target->redacted();
+  if (target->url.starts_with(local)) return {target->url.substr(local.size()), target->url};
+  std::string shown = target->target.redacted();
   shown.erase(std::min(shown.find('?'), shown.size()));
   const auto host = shown.find("://");
   const auto at = shown.rfind('@');

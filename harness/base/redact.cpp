@@ -86,6 +86,39 @@ std::string without_logins(std::string_view text) {
   return shown;
 }
 
+std::size_t find_secret_value(std::string_view text) {
+  std::string name;
+  bool ended = false;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const auto c = static_cast<unsigned char>(text[i]);
+    if (c == '=' && (names_a_secret(name) || name == "auth" || name == "psw")) return i + 1;
+    const bool in_name = std::isalnum(c) != 0 || c == '-' || c == '_';
+    if (std::isspace(c) == 0 && (ended || !in_name)) name.clear();
+    if (in_name) name += static_cast<char>(std::tolower(c));
+    ended = !in_name;
+  }
+  return text.npos;
+}
+
+std::string without_credentials(std::string_view value) {
+  const auto secret = find_secret_value(value);
+  const auto at = value.rfind('@');
+  auto colon = value.find(':');
+  const auto up_to = [value](std::size_t end) {
+    return std::string(value.substr(0, end)).append(hidden);
+  };
+  // "local:NAME@VERSION" has no login.
+  if (at == value.npos || colon > at || value.starts_with("local:")) {
+    return secret == value.npos ? std::string(value) : up_to(secret);
+  }
+  if (value.substr(colon).starts_with("://")) {
+    const auto next = value.find(':', colon + 1);
+    colon = next < at ? next : colon + 2;
+  }
+  if (secret != value.npos) return up_to(std::min(secret, colon + 1));
+  return up_to(colon + 1).append(value.substr(at));
+}
+
 std::string without_secrets(std::string_view text, const std::vector<std::string>& secrets) {
   std::string shown(text);
   for (const std::string& secret : secrets) {

@@ -25,6 +25,13 @@ bool is_hidden(std::string_view command);
 // login, since a password may contain characters that should have been escaped.
 std::string without_logins(std::string_view text);
 
+// The position of the first value that is assigned to a secret's name ("Pwd=..."), or npos.
+std::size_t find_secret_value(std::string_view text);
+
+// One value that may be a connection string in any syntax. Hides the password of a login, a URL's
+// login that has no colon, and everything from the first secret value on.
+std::string without_credentials(std::string_view value);
+
 // Removes these secrets, also inside longer words. Empty secrets are ignored.
 std::string without_secrets(std::string_view text, const std::vector<std::string>& secrets);
 

@@ -54,6 +54,22 @@ TEST(redact, logins_of_urls_in_texts) {
   for (const auto& [text, shown] : cases) EXPECT_EQ(without_logins(text), shown);
 }
 
+TEST(redact, credentials_in_connection_strings) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"redis://hunter2@h", "redis://***@h"},
+      {"u:hun ter@2@tcp(h:1)/db", "u:***@tcp(h:1)/db"},
+      {"host=h password = 'hun ter2'", "host=h password =***"},
+      {"Server=h;Pwd=hun:ter@2;", "Server=h;Pwd=***"},
+      {"h:1,password=hun@ter2", "h:***"},
+      {"redis://h?password-env=X", "redis://h?password-env=X"},
+      {"local:redis@8.0", "local:redis@8.0"},
+  };
+  for (const auto& [text, shown] : cases) {
+    EXPECT_EQ(without_credentials(text), shown);
+    EXPECT_EQ(without_credentials(shown), shown);
+  }
+}
+
 TEST(redact, known_secrets) {
   EXPECT_EQ(without_secrets("a hunter2 b-hunter2!", {"", "hunter2"}), "a *** b-***!");
   EXPECT_EQ(without_secrets("aaaa", {"a"}), "************");

@@ -8,7 +8,7 @@ namespace lockmark::config {
 
 std::string in_quotes(std::string_view text) {
   constexpr std::size_t longest = 60;
-  const std::string open = without_logins(text);
+  const std::string open = without_credentials(text);
   std::string shown = open.substr(0, longest);
   for (char& c : shown) {
     if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) c = '?';

@@ -28,7 +28,7 @@ std::string redacted_value(std::string_view name, std::string_view value) {
       std::ranges::any_of(signs, has) || std::ranges::any_of(schemes(), [&](const scheme& s) {
         return s.form == target_form::command && has(fmt::format("{}:", s.name));
       });
-  return std::string(doubtful ? hidden : value);
+  return doubtful ? std::string(hidden) : without_credentials(value);
 }
 
 }  // namespace
@@ -44,7 +44,7 @@ job redacted(job whole) {
     } else if (name == "command") {
       value = shown_command(value);
     } else {
-      value = target ? target->redacted() : without_logins(value);
+      value = target ? target->redacted() : without_credentials(value);
     }
   }
   return whole;
@@ -59,6 +59,10 @@ std::string hidden_command(const job& read) {
 
 std::string redacted_argument(std::string_view word) {
   if (const auto target = parse_target(word)) return target->redacted();
+  // The password options of mysql and redis-cli.
+  if (word.size() > 2 && (word.starts_with("-p") || word.starts_with("-a"))) {
+    return std::string(word.substr(0, 2)).append(hidden);
+  }
   const auto equals = word.find('=');
   const auto key = word.substr(0, equals);
   const bool is_key = key.find_first_of(": @\t\n") == key.npos;
@@ -67,8 +71,43 @@ std::string redacted_argument(std::string_view word) {
     return odd ? std::string(hidden) : redacted_value("", word);
   }
   const auto value = word.substr(equals + 1);
+  if (find_secret_value(word) == equals + 1) return fmt::format("{}={}", key, hidden);
   const bool nested = key.starts_with("--");
   return std::string(key) + '=' + (nested ? redacted_argument(value) : redacted_value(key, value));
+}
+
+std::vector<std::string> redacted_arguments(const std::vector<std::string>& words) {
+  std::vector<std::string> shown;
+  bool hiding = false;
+  for (const std::string& word : words) {
+    hiding = hiding && !word.starts_with("--");
+    shown.push_back(hiding ? std::string(hidden) : redacted_argument(word));
+    const std::string name = word.substr(0, word.find('='));
+    const bool is_name =
+        (name != word || word.starts_with("--")) && name.find_first_of(".:/") == name.npos;
+    hiding = hiding || (is_name && names_a_secret(name)) || word == "password" || word == "-p" ||
+             word == "-a";
+  }
+  return shown;
+}
+
+std::string without_quoted_credentials(std::string message, const std::vector<std::string>& words) {
+  for (const std::string_view word : words) {
+    const auto equals = word.find('=');
+    // A message may quote only the key or the value of KEY=VALUE.
+    for (const std::string_view part : {word, word.substr(equals + 1), word.substr(0, equals)}) {
+      if (without_credentials(part) == part) continue;
+      const auto target = parse_target(part);
+      // A URL without a password may be part of a command that the message suggests.
+      if (target && target->redacted().find(hidden) == std::string::npos) continue;
+      const std::string shown = without_credentials(part);
+      for (auto at = message.find(part); at != message.npos;
+           at = message.find(part, at + shown.size())) {
+        message.replace(at, part.size(), shown);
+      }
+    }
+  }
+  return message;
 }
 
 }  // namespace lockmark::config

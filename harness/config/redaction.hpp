@@ -4,6 +4,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "harness/config/job.hpp"
 
@@ -19,5 +20,12 @@ std::string hidden_command(const job& read);
 // One word of a command line: a target, KEY=VALUE, --option=VALUE or several of these in one. Hides
 // everything that it does not understand or that may be a secret.
 std::string redacted_argument(std::string_view word);
+
+// The same for a whole command line. Also hides the value after a word such as --password, and the
+// words after a stray password=..., which may be the rest of that password.
+std::vector<std::string> redacted_arguments(const std::vector<std::string>& words);
+
+// An error message without the credentials of the command line's words that it quotes.
+std::string without_quoted_credentials(std::string message, const std::vector<std::string>& words);
 
 }  // namespace lockmark::config

@@ -62,8 +62,23 @@ TEST(redaction, words_of_a_command_line) {
       {"hold=1ms on=exec:lock hunter2", "hold=***"},
       {"hold=1ms faults.1.command='ssh hunter2'", "hold=***"},
       {"redis://h?password=hunter2", "***"},
+      {"redis://hunter2@h", "redis://***@h:6379"},
+      {"mysql://h/db;password=hunter2", "mysql://h:3306/***"},
+      {"password=hunter2", "password=***"},
+      {"--password=hunter2", "--password=***"},
+      {"-phunter2", "-p***"},
+      {"--on=host=h password=hunter2", "--on=host=h password=***"},
+      {"User ID=u;Pwd=hunter2;", "User ID=u;Pwd=***"},
+      {"h:1,password=hunter2", "h:1,password=***"},
   };
   for (const auto& [word, shown] : cases) EXPECT_EQ(redacted_argument(word), shown) << word;
+}
+
+TEST(redaction, a_password_in_several_words) {
+  using words = std::vector<std::string>;
+  EXPECT_EQ(redacted_arguments({"password=a", "b", "--lock", "x", "--password", "c"}),
+            (words{"password=***", "***", "--lock", "x", "--password", "***"}));
+  EXPECT_EQ(redacted_arguments({"--set", "options.password=a", "contended"}).back(), "contended");
 }
 
 // Errors quote the user's input.

@@ -9,8 +9,8 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/base/url_text.hpp"
 #include "harness/config/scheme.hpp"
-#include "harness/config/url_text.hpp"
 
 namespace lockmark::config {
 namespace {
@@ -219,6 +219,13 @@ parsed<target> parse_local(const scheme& rule, std::string_view rest) {
   return result;
 }
 
+// A host as it is written in a URL. A socket's path is percent-encoded, and has a port only if that
+// is not the default.
+std::string url_host(const host_port& h, std::uint16_t default_port) {
+  if (!h.is_unix_socket()) return to_string(h);
+  return percent_encoded(h.host) + (h.port == default_port ? "" : fmt::format(":{}", h.port));
+}
+
 // Prints the parts of a target, percent-encoded; parts that contain a password of it are hidden.
 class part_printer {
  public:
@@ -238,6 +245,7 @@ class part_printer {
 
  private:
   std::string guard(std::string_view part, std::string shown) const {
+    if (find_secret_value(part) != part.npos) return std::string(hidden);
     for (const std::string& password : passwords_) {
       if (part.find(password) != part.npos || shown.find(password) != shown.npos) {
         return std::string(hidden);
@@ -275,8 +283,7 @@ std::string shown_query(const target& t, const part_printer& printer) {
   std::string text;
   for (const auto& [name, value] : t.query) {
     const bool known = !t.hosts.empty() || all_of(value, unreserved);
-    const bool secret = names_a_secret(name) || !known ||
-                        (t.client_parameters.contains(name) && names_a_secret(value));
+    const bool secret = names_a_secret(name) || !known;
     text += fmt::format("{}{}={}", text.empty() ? '?' : '&',
                         all_of(name, unreserved) ? printer.show(name) : std::string(hidden),
                         secret ? std::string(hidden) : printer.show(value));

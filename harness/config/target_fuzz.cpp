@@ -36,7 +36,7 @@ void check_shown(const target& t, bool once) {
   assert(!one_part || t.scheme == "exec" || behind.find(t.password) == behind.npos);
   const auto again = parse_target(shown);
   // A target with a password, or text that could be one, is shown in part only.
-  const bool hides = !t.password.empty() || shown.find("***@") != shown.npos;
+  const bool hides = !t.password.empty() || shown.find("***") != shown.npos;
   if (t.scheme == "exec" || !t.query.empty() || hides) return;
   assert(again && again->hosts == t.hosts && again->path == t.path && again->user == t.user);
   assert(again->redacted() == shown);

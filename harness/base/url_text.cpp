@@ -1,11 +1,11 @@
-#include "harness/config/url_text.hpp"
+#include "harness/base/url_text.hpp"
 
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <charconv>
 
-namespace lockmark::config {
+namespace lockmark {
 namespace {
 
 bool is_letter_or_digit(char c) {
@@ -56,9 +56,4 @@ std::string percent_encoded(std::string_view plain, std::string_view also_allowe
   return text;
 }
 
-std::string url_host(const host_port& h, std::uint16_t default_port) {
-  if (!h.is_unix_socket()) return to_string(h);
-  return percent_encoded(h.host) + (h.port == default_port ? "" : fmt::format(":{}", h.port));
-}
-
-}  // namespace lockmark::config
+}  // namespace lockmark

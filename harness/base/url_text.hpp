@@ -5,9 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "harness/config/target.hpp"
-
-namespace lockmark::config {
+namespace lockmark {
 
 // The punctuation that never needs percent-encoding (RFC 3986).
 inline constexpr std::string_view unreserved = "-._~";
@@ -23,8 +21,4 @@ std::optional<std::string_view> cut_at(std::string_view& text, char mark);
 std::optional<std::string> percent_decoded(std::string_view text);
 std::string percent_encoded(std::string_view plain, std::string_view also_allowed = unreserved);
 
-// A host as it is written in a URL. A socket's path is percent-encoded, and has a port only if that
-// is not the default.
-std::string url_host(const host_port& h, std::uint16_t default_port);
-
-}  // namespace lockmark::config
+}  // namespace lockmark

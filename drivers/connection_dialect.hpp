@@ -1,0 +1,67 @@
+// The contract between connection_string.cpp and each backend's connection_string.cpp, and the
+// parameters that all backends share. Errors are thrown as in connection_syntax.hpp.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "drivers/connection_syntax.hpp"
+#include "drivers/connection_tls.hpp"
+
+namespace lockmark::connection_string {
+
+// A target URL under construction.
+struct draft {
+  draft(std::string_view target_scheme, const parts& given);
+
+  // Applies a parameter that means the same on every backend, or ignores it with a note if it is
+  // one of the keys in `harmless` or only tunes a client. Refuses everything else.
+  void read(const parameter& p, std::string_view harmless);
+  // The hosts after the host, port and socket parameters. A port may still be 0.
+  std::vector<config::host_port> servers() const;
+  // Whether a certificate, key or server name is given.
+  bool has_certificates() const;
+  // Writes the TLS level into the query. `by_default` applies if no parameter has decided.
+  void settle_tls(std::optional<tls_level> by_default = std::nullopt);
+  // Without secrets, the password is "***".
+  std::string url(bool with_secrets) const;
+
+  std::string scheme;
+  std::string user;
+  std::string password;
+  std::vector<config::host_port> hosts;
+  std::vector<config::host_port> host_parameters;  // replace `hosts`
+  std::string socket;                              // replaces both
+  std::string ports;                               // one for all hosts, or one for each
+  std::string path;
+  std::map<std::string, std::string> query;
+  tls_request tls;
+  std::vector<std::string> ignored;  // parameter names
+  std::vector<std::string> notes;
+};
+
+// Stores the parameter's value; throws if `field` already has a different one.
+void assign(std::string& field, const parameter& p);
+
+// How to recognize and interpret the connection strings of one backend. Lists are for is_one_of().
+struct dialect {
+  std::string_view schemes;
+  // Evidence for a string without one of those schemes, strongest first.
+  std::string_view ports;
+  std::string_view socket_paths{};
+  std::string_view keys{};  // in a name=value; list. Empty: no client uses such lists
+  // Reads syntax that only this backend's clients use; nothing for other text. May be null.
+  std::optional<parts> (*split_own_syntax)(std::string_view text) = nullptr;
+  draft (*interpret)(const parts& given) = nullptr;
+};
+
+dialect redis_dialect();
+dialect zookeeper_dialect();
+dialect etcd_dialect();
+dialect mysql_dialect();
+dialect postgres_dialect();
+
+}  // namespace lockmark::connection_string

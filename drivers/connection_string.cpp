@@ -1,0 +1,182 @@
+#include "drivers/connection_string.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+
+#include "drivers/connection_dialect.hpp"
+#include "harness/base/errors.hpp"
+#include "harness/base/lists.hpp"
+#include "harness/base/redact.hpp"
+#include "harness/base/url_text.hpp"
+#include "harness/config/scheme.hpp"
+
+namespace lockmark::connection_string {
+namespace {
+
+constexpr std::size_t longest_string = 16384;
+// Schemes that name a transport instead of a backend.
+constexpr std::string_view transports = "tcp tls ssl unix";
+
+std::array<dialect, 5> dialects() {
+  return {redis_dialect(), zookeeper_dialect(), etcd_dialect(), mysql_dialect(),
+          postgres_dialect()};
+}
+
+std::string_view unquoted(std::string_view text) {
+  text = trimmed(text);
+  return is_one_of(text, "'*' \"*\" `*`") ? trimmed(text.substr(1, text.size() - 2)) : text;
+}
+
+// Removes what is often copied along: quotes, DATABASE_URL=, or the command that takes the string.
+std::string_view unwrapped(std::string_view text) {
+  text = unquoted(text);
+  for (const std::string_view command : {"export ", "psql ", "redis-cli -u "}) {
+    if (text.starts_with(command)) text.remove_prefix(command.size());
+  }
+  std::string_view name = text;
+  const auto value = cut_at(name, '=');
+  name = trimmed(name);
+  const bool is_variable =
+      all_of(name, "._-") && is_one_of(lower_case(name), "*url *uri *dsn *endpoints");
+  return unquoted(value && is_variable ? *value : text);
+}
+
+translation from_url(const std::string& url) {
+  const auto target = config::parse_target(url);
+  if (!target) throw usage_error("{}", target.error().sentence);
+  return {url, *target};
+}
+
+translation interpreted(const dialect& backend, const parts& given) {
+  const draft d = backend.interpret(given);
+  translation result = from_url(d.url(true));
+  if (given.scheme.empty() || is_one_of(given.scheme, transports) ||
+      given.scheme.starts_with("http")) {
+    result.notes.push_back("reading the target as " + result.target.redacted());
+  }
+  result.notes.insert(result.notes.end(), d.notes.begin(), d.notes.end());
+  if (!d.ignored.empty()) {
+    result.notes.push_back("ignoring client parameters in the target: " + joined(d.ignored));
+  }
+  return result;
+}
+
+// The backend for which `test` holds, if there is exactly one.
+template <class Test>
+std::optional<dialect> only_backend(const Test& test) {
+  const auto all = dialects();
+  if (std::ranges::count_if(all, test) != 1) return std::nullopt;
+  return *std::ranges::find_if(all, test);
+}
+
+std::optional<dialect> guess_backend(const parts& given) {
+  draft addresses("", given);
+  for (const parameter& p : given.parameters) {
+    if (p.is("host server datasource port")) addresses.read(p, "");
+  }
+  const auto servers = addresses.servers();
+  const auto by_address = only_backend([&](const dialect& d) {
+    return std::ranges::any_of(servers, [&](const config::host_port& h) {
+      return is_one_of(std::to_string(h.port), d.ports) ||
+             (h.is_unix_socket() && is_one_of(lower_case(h.host), d.socket_paths));
+    });
+  });
+  if (by_address) return by_address;
+  if (!given.is_url) return only_backend([&](const dialect& d) { return given.has(d.keys); });
+  // These forms are the usual ones of only one backend's clients.
+  if (given.scheme == "unix") return redis_dialect();
+  const bool plain = given.scheme.empty() && !given.login_has_colon && given.parameters.empty();
+  if (plain && given.path.find_first_not_of("0123456789") != given.path.npos && !servers.empty() &&
+      servers[0].port != 0) {
+    return zookeeper_dialect();
+  }
+  return std::nullopt;
+}
+
+translation without_backend_name(const parts& given) {
+  if (const auto backend = guess_backend(given)) return interpreted(*backend, given);
+  std::vector<std::string> urls;
+  std::string reason;
+  for (const dialect& backend : dialects()) {
+    if (!given.is_url && backend.keys.empty()) continue;
+    try {
+      const draft d = backend.interpret(given);
+      from_url(d.url(true));
+      urls.push_back(d.url(false));
+    } catch (const usage_error& e) {
+      reason = e.what();
+    }
+  }
+  if (urls.empty()) throw usage_error("{}", reason);
+  throw usage_error("does not say which kind of server it is; use {}", joined(urls, {}, " or "));
+}
+
+// False for text that may be a mistyped scheme or a password, which no suggestion should repeat.
+bool looks_like_address(std::string_view text) {
+  if (const auto at = text.rfind('@'); at != text.npos) {
+    if (text.find(':') > at || text.find('/') < at) return false;
+    text.remove_prefix(at + 1);
+  }
+  const std::string_view hosts = text.substr(0, text.find_first_of("/?"));
+  return all_of(hosts, "-._:,[]% ") && is_one_of(hosts, "*:[0-9]* *.*.* localhost");
+}
+
+translation from_foreign_syntax(std::string_view text) {
+  for (const dialect& backend : dialects()) {
+    if (backend.split_own_syntax == nullptr) continue;
+    if (const auto given = backend.split_own_syntax(text)) return interpreted(backend, *given);
+  }
+  const std::string scheme = url_scheme(text);
+  for (const dialect& backend : dialects()) {
+    if (is_one_of(scheme, backend.schemes)) return interpreted(backend, split_url(text));
+  }
+  if (pair_separator(text) == ';')
+    return without_backend_name({.parameters = split_pairs(text, ';')});
+  const bool short_socket = scheme.empty() && text.starts_with("unix:/");
+  if (scheme == "unix" || short_socket || text.starts_with('/')) {
+    parts given = split_url(text.substr(short_socket ? 5 : 0));
+    if (!given.hosts.empty()) throw usage_error("has a relative socket path; use unix:///PATH");
+    given.hosts = {{"/" + given.path, 0}};
+    given.path.clear();
+    return without_backend_name(given);
+  }
+  if (scheme.empty() ? looks_like_address(text) : is_one_of(scheme, transports)) {
+    return without_backend_name(split_url(text));
+  }
+  return from_url(std::string(text));
+}
+
+// True if the text needs no translation, whether or not it is valid.
+bool is_target_url(std::string_view text) {
+  const config::scheme* const rule = config::find_scheme(text.substr(0, text.find(':')));
+  if (rule == nullptr) return false;
+  if (rule->form != config::target_form::network) return true;
+  const auto target = config::parse_target(text);
+  if (!target) return false;
+  const auto hides_password = [](const std::string& part) {
+    return find_secret_value(part) != part.npos;
+  };
+  if (hides_password(target->path) || hides_password(target->user)) return false;
+  // The NAME of NAME@host may be a password.
+  return rule->passwordless_users || target->user.empty() || !target->password.empty();
+}
+
+}  // namespace
+
+config::parsed<translation> translate(std::string_view text) {
+  try {
+    text = unwrapped(text);
+    const auto colon = std::min(text.find(':'), text.size());
+    const std::string url = lower_case(text.substr(0, colon)).append(text.substr(colon));
+    if (is_target_url(url)) return from_url(url);
+    if (text.size() > longest_string) throw usage_error("is longer than {} bytes", longest_string);
+    if (text.find('\0') != text.npos) throw usage_error("contains a NUL byte");
+    return from_foreign_syntax(text);
+  } catch (const usage_error& e) {
+    return config::problem{e.what()};
+  }
+}
+
+}  // namespace lockmark::connection_string

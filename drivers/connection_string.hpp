@@ -1,0 +1,24 @@
+// Translates the connection strings of other clients and frameworks into lockmark's target URLs
+// (harness/config/target.hpp). The program does this once, so drivers, proxies, agents and external
+// clients see only those URLs. Opens no connection.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "harness/config/target.hpp"
+
+namespace lockmark::connection_string {
+
+struct translation {
+  std::string url;                   // may contain a password
+  config::target target;             // the same, parsed
+  std::vector<std::string> notes{};  // what was ignored or assumed
+};
+
+// A target URL comes back unchanged. A problem continues the sentence "the target ...". Neither
+// problems nor notes contain a password.
+config::parsed<translation> translate(std::string_view text);
+
+}  // namespace lockmark::connection_string

@@ -1,0 +1,69 @@
+// Splits connection strings into their parts, without interpreting them. Malformed text throws
+// usage_error, whose message continues "the target ..." and quotes no value.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "harness/base/glob.hpp"
+#include "harness/config/target.hpp"
+
+namespace lockmark::connection_string {
+
+std::string lower_case(std::string_view text);
+std::string_view trimmed(std::string_view text);
+std::vector<std::string_view> split(std::string_view text, char separator);
+// `patterns` are globs separated by spaces.
+inline bool is_one_of(std::string_view word, std::string_view patterns) {
+  return matches_any(patterns, word);
+}
+
+struct parameter {
+  parameter(std::string_view written_name, std::string_view decoded_value);
+
+  std::string name;
+  std::string key;  // the name in lower case without separators: "SSL Mode" becomes "sslmode"
+  std::string value;
+  // The previous parameter is an unquoted password, so this one may be the rest of it.
+  bool follows_password = false;
+
+  bool is(std::string_view keys) const { return is_one_of(key, keys); }
+  bool value_is(std::string_view values) const { return is_one_of(lower_case(value), values); }
+  // Throws unless the value is a boolean.
+  bool enabled() const;
+};
+
+struct parts {
+  std::string scheme{};  // in lower case, with prefixes: "jdbc:mysql"; may be empty
+  std::string user{};
+  std::string password{};
+  bool login_has_colon = false;
+  std::vector<config::host_port> hosts{};  // port 0: not given
+  std::string path{};                      // without the leading slash
+  std::vector<parameter> parameters{};
+  bool is_url = false;
+
+  bool has(std::string_view keys) const;
+};
+
+// The lower-case text before "://"; empty if `text` does not start like a URL.
+std::string url_scheme(std::string_view text);
+
+// [SCHEME://][user[:password]@][hosts][/path][?query], or a comma-separated list of URLs that
+// differ only in their hosts.
+parts split_url(std::string_view text);
+// name=value&name=value. The scheme decides how values are decoded.
+std::vector<parameter> split_query(std::string_view query, std::string_view scheme);
+
+// ';' for a list like ADO.NET's, ' ' for one like libpq's, 0 if `text` does not start with name=.
+char pair_separator(std::string_view text);
+// Values may be quoted. With ' ' a backslash escapes; with ';' a doubled quote does.
+std::vector<parameter> split_pairs(std::string_view text, char separator);
+
+// Comma-separated host[:port], IPv6 addresses and absolute paths of sockets.
+std::vector<config::host_port> split_hosts(std::string_view text);
+std::uint16_t port_number(std::string_view text);
+
+}  // namespace lockmark::connection_string

@@ -1,0 +1,125 @@
+// MySQL and MariaDB connection strings: JDBC, R2DBC, SQLAlchemy, Rails, Prisma, Node.js, Go,
+// ADO.NET and PDO.
+#include "drivers/connection_dialect.hpp"
+#include "harness/base/errors.hpp"
+#include "harness/base/url_text.hpp"
+
+namespace lockmark::connection_string {
+namespace {
+
+constexpr std::string_view mysql_harmless_keys =
+    // Character sets and type conversion.
+    "characterset* *collation useunicode utf8 loc parsetime timetruncate *datetime* serverzoneid "
+    "preserveinstants sendfractionalseconds yearisdatetype tinyint1isbit treattinyasboolean "
+    "transformedbitisboolean *bignumber* datestrings decimalnumbers typecast guidformat oldguids "
+    "binaryprefix jdbccomplianttruncation "
+    // Statements and results.
+    "*prepstmt* *prepare* *batch* usebulkstmts allowmultiqueries multistatements "
+    "multiplestatements interpolateparams namedplaceholders allowuservariables *foundrows "
+    "useaffectedrows columnswithalias usecursorfetch defaultfetchsize maxallowedpacket *metadata* "
+    "useinformationschema null*meanscurrent nullnamepatternmatchesall databaseterm *localinfile* "
+    "allowallfiles autodeserialize "
+    // Session state, which the driver sets itself.
+    "autocommit elidesetautocommits uselocal*state *isolation* sqlmode sessionvariables "
+    "initcommand strict createdatabaseifnotexist pinglobaltxtophysicalconnection usexatransactions "
+    // Connections and logging.
+    "*compress* failover* loadbalance* rejectreadonly checkconnliveness connectionreset "
+    "connectionattributes programname interactive* waitforconnections queuelimit pipelining "
+    "tcprcvbuf tcpsndbuf usepure raiseonwarnings useconfigs permitmysqlscheme maintaintimestats "
+    "logger profilesql logslowqueries slowquerythresholdmillis dumpqueriesonexception debug";
+
+// Go's driver: [user[:password]@][network[(address)]]/database[?query]. The login is not encoded,
+// except after the "mysql://" that migration tools put in front.
+std::optional<parts> split_go_dsn(std::string_view text) {
+  const std::string scheme = url_scheme(text);
+  if (scheme == "mysql") text.remove_prefix(scheme.size() + 3);
+  if (!scheme.empty() && scheme != "mysql" && scheme.find(':') == scheme.npos) return std::nullopt;
+  const bool other_url = !scheme.empty() && scheme != "mysql";
+  if (text.find('=') < text.find_first_of(":@(")) return std::nullopt;
+  const auto close = text.ends_with(')') ? text.size() - 1 : text.rfind(")/");
+  const bool has_address = close != text.npos;
+  const auto open = has_address ? text.rfind('(', close) : text.rfind('/');
+  if (open == text.npos || (scheme == "mysql" && text.find('?') < open)) return std::nullopt;
+  const auto at = text.rfind('@', open);
+  const std::string_view network = text.substr(0, open).substr(at + 1);
+  if (!network.empty() && !is_one_of(network, has_address ? "tcp tcp[46] unix" : "tcp"))
+    return std::nullopt;
+  if ((other_url && network.empty()) || (!has_address && (!scheme.empty() || at == text.npos)))
+    return std::nullopt;
+  const std::string_view rest = text.substr(has_address ? close + 1 : open);
+  if (rest.substr(0, rest.find('?')).find('@') != rest.npos) return std::nullopt;
+  parts given = split_url(rest);
+  given.hosts = split_hosts(has_address ? text.substr(open + 1, close - open - 1) : "");
+  if (network == "unix" && (given.hosts.empty() || !given.hosts[0].is_unix_socket())) {
+    throw usage_error("has a socket path that is not absolute");
+  }
+  if (given.hosts.empty()) given.hosts.emplace_back();
+  if (given.hosts[0].host.empty()) given.hosts[0].host = "127.0.0.1";
+  std::string_view login = at == text.npos ? "" : text.substr(0, at);
+  given.password = cut_at(login, ':').value_or("");
+  given.user = login;
+  if (scheme == "mysql") {
+    given.user = percent_decoded(given.user).value_or(given.user);
+    given.password = percent_decoded(given.password).value_or(given.password);
+  }
+  return given;
+}
+
+std::optional<parts> split_mysql_syntax(std::string_view text) {
+  constexpr std::string_view pdo = "mysql:";
+  if (is_one_of(lower_case(text),
+                "mysql:host=* mysql:dbname=* mysql:unix_socket=* mysql:port=* mysql:charset=* "
+                "mysql:user=*")) {
+    return parts{.scheme = "mysql", .parameters = split_pairs(text.substr(pdo.size()), ';')};
+  }
+  return split_go_dsn(text);
+}
+
+draft interpret_mysql(const parts& given) {
+  draft d(given.scheme.ends_with("+galera") ? "mysql+galera" : "mysql", given);
+  for (const parameter& p : given.parameters) {
+    // MySQL's connectors encrypt without verifying; MariaDB's verify.
+    if (p.is("usessl encrypt") && !is_one_of(given.scheme, "*mariadb*"))
+      d.tls.verify_only_on_request();
+    // These permit or select the standard password logins, which the client library negotiates.
+    const bool standard_login =
+        p.is("allowpublickeyretrieval getserverpublickey allownativepasswords")
+            ? p.enabled()
+            : p.is("authplugin") && p.value_is("mysql_native_password");
+    if (standard_login ||
+        (p.is("protocol connectionprotocol") && p.value_is("tcp socket* unix*"))) {
+      d.ignored.push_back(p.name);
+    } else if (p.name == "sslcert" && !given.has("sslkey key sslca ca")) {
+      d.read({"sslca", p.value}, "");
+      if (!p.value.empty())
+        d.notes.emplace_back("using sslcert as the CA certificate, as Prisma does");
+    } else if (p.is("socket") && p.value_is("(*)")) {  // MySQL Shell
+      d.socket = p.value.substr(1, p.value.size() - 2);
+    } else {
+      d.read(p, mysql_harmless_keys);
+    }
+  }
+  // Connector/J and the R2DBC and .NET drivers use TLS if the server offers it.
+  const bool prefers_tls =
+      is_one_of(given.scheme, "*dbc:*mysql*") || (!given.is_url && given.scheme.empty());
+  d.settle_tls(prefers_tls ? std::optional(tls_level::prefer) : std::nullopt);
+  return d;
+}
+
+}  // namespace
+
+dialect mysql_dialect() {
+  return {.schemes =
+              "mysql mysql2 mariadb trilogy pdo[-_]mysql mysqli mysql+galera mariadb+galera "
+              "mysql+*mysql* mariadb+*mysql* m*+mariadbconnector m*+asyncmy mysql+pyodbc "
+              "*dbc*:mysql *dbc*:mysql:* *dbc*:mariadb *dbc*:mariadb:*",
+          .ports = "3306",
+          .socket_paths = "*mysql* *maria*",
+          .keys =
+              "uid pwd user charset characterset allowuservariables allowpublickeyretrieval "
+              "*zerodatetime treattinyasboolean sslca",
+          .split_own_syntax = split_mysql_syntax,
+          .interpret = interpret_mysql};
+}
+
+}  // namespace lockmark::connection_string
