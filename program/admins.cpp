@@ -3,6 +3,8 @@
 #include <string_view>
 #include <vector>
 
+#include "drivers/redis/admin.hpp"
+
 namespace lockmark::cli {
 namespace {
 
@@ -12,7 +14,9 @@ struct admin_row {
 };
 
 std::vector<admin_row> admin_rows() {
-  return {};
+  return {
+      {"redis", redis::make_admin},
+  };
 }
 
 }  // namespace

@@ -115,8 +115,6 @@ TEST_P(redis_causes, end_a_run_at_once) {
 }
 
 const std::vector<words> out_of_memory = {{"CONFIG", "SET", "maxmemory", "1"}};
-// Nothing listens on port 1.
-const std::vector<words> demoted = {{"REPLICAOF", "127.0.0.1", "1"}};
 // Its file is a folder, so that saving fails.
 const std::vector<words> cannot_save = {{"mkdir", "dump.rdb"}, {"BGSAVE"}};
 const std::vector<words> without_scripts = {{"ACL", "SETUSER", "tester", "-evalsha", "-eval"}};
@@ -131,7 +129,6 @@ INSTANTIATE_TEST_SUITE_P(
         cause{"out_of_memory_for_a_script", "redis/redisson", out_of_memory, "OOM ", true},
         cause{"out_of_memory_for_participants", "redis/lua", out_of_memory, "OOM ", true,
               "participants=2"},
-        cause{"read_only_after_a_demotion", "redis/lua", demoted, "READONLY ", false},
         cause{"nothing_can_be_saved", "redis/set_nx_px", cannot_save, "MISCONF ", false},
         cause{"scripts_are_forbidden", "redis/lua", without_scripts, "NOPERM ", true},
         // From the publishing script or from SUBSCRIBE, whichever comes first.

@@ -2,17 +2,18 @@ find_package(OpenSSL REQUIRED)
 
 lockmark_library(lm_redis
   SOURCES
+    admin.cpp delete_keys.cpp inspector.cpp key_names.cpp permissions.cpp
     lock_driver.cpp preflight.cpp target.cpp
     connection.cpp connection_cluster.cpp cluster_map.cpp link.cpp
     resp.cpp replies.cpp script.cpp subscription.cpp topology_cache.cpp
-    watchdog.cpp
+    wall_clock.cpp watchdog.cpp
     setnx.cpp getset.cpp owner_lock.cpp lua_reentrant.cpp redlock.cpp
     redisson_session.cpp redisson.cpp redisson_fair.cpp redisson_read_write.cpp redisson_multi.cpp
   USES lm_async lm_tls lm_config fmt::fmt OpenSSL::Crypto)
 
 lockmark_test(redis_unit_test
   SOURCES answer_shape_test.cpp connection_test.cpp majority_test.cpp names_test.cpp
-    opening_test.cpp preflight_test.cpp push_test.cpp resp_test.cpp
+    key_names_test.cpp opening_test.cpp preflight_test.cpp push_test.cpp resp_test.cpp
     target_test.cpp topology_test.cpp watchdog_test.cpp
   USES lm_redis LABELS unit)
 # The servers, which answer wrongly, are threads of the test itself.
@@ -45,5 +46,6 @@ lockmark_test(redis_topologies_test SOURCES redis_topologies_test.cpp
   USES lm_redis lm_local LABELS server)
 
 lockmark_fuzz(resp_fuzz SOURCES resp_fuzz.cpp resp.cpp LONGEST 256)
+lockmark_fuzz(key_names_fuzz SOURCES key_names_fuzz.cpp key_names.cpp LONGEST 256)
 lockmark_fuzz(push_fuzz SOURCES push_fuzz.cpp replies.cpp resp.cpp USES fmt::fmt LONGEST 256)
 lockmark_fuzz(cluster_map_fuzz SOURCES cluster_map_fuzz.cpp cluster_map.cpp resp.cpp)

@@ -1,5 +1,7 @@
 #include "drivers/redis/connection.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -10,6 +12,23 @@ namespace lockmark::redis {
 namespace {
 
 constexpr int wait_ms = 1000;  // Redisson's slavesSyncTimeout
+
+// The errors of twemproxy and Envoy for a command that they could not forward.
+bool was_not_forwarded(const reply& r) {
+  return r.text == "ERR Connection refused" || r.text == "no upstream host";
+}
+
+// Their errors for a command that the server may have executed.
+bool was_lost_by_proxy(const reply& r) {
+  return r.text == "ERR Connection timed out" || r.text == "ERR Connection reset by peer" ||
+         r.text == "ERR Broken pipe" || r.text == "upstream failure";
+}
+
+// An error's text without the parts that vary by key or script.
+std::string cause_in(const reply& r) {
+  const bool is_redirection = r.is_error("MOVED") || r.is_error("ASK");
+  return excerpt(r.text.substr(0, r.text.find(is_redirection ? " " : " script: ")));
+}
 
 }  // namespace
 
@@ -26,8 +45,7 @@ verdict judge(const reply& r, target::form how) {
   };
   if (!r.is(reply::kind::error)) return verdict::answer;
   const bool not_now =
-      is_one_of(r, "LOADING", "BUSY", "MASTERDOWN", "NOREPLICAS") ||
-      (how != form::single && is_no_master(r)) ||
+      is_one_of(r, "BUSY", "NOREPLICAS", "NOAUTH") || is_no_master(r) || was_not_forwarded(r) ||
       (how == form::cluster && is_one_of(r, "CLUSTERDOWN", "TRYAGAIN", "MOVED", "ASK"));
   return not_now ? verdict::not_now : verdict::unexpected;
 }
@@ -62,6 +80,10 @@ task<void> connection::open(time_point deadline) {
   }
   const std::error_code error = co_await reach(link_, deadline);
   if (!error) co_return;
+  if (error == asio::error::eof && link_.where().db != 0) {
+    throw no_server(fmt::format("{}; if it is a proxy without SELECT, remove /{} from the URL",
+                                sentence(link_.where(), error), link_.where().db));
+  }
   const bool no_master = how_ == target::form::sentinel && !at_->reason().empty();
   throw no_server(no_master ? at_->reason() : sentence(link_.where(), error));
 }
@@ -70,15 +92,18 @@ task<void> connection::open(time_point deadline) {
 task<outcome<reply>> connection::exchange_on(link& on, time_limit until, const script* fallback,
                                              errors treatment) {
   std::error_code error;
-  if (!on.is_open()) {
-    // Not refusal::deadline: without a connection, nobody knows whether the server is there.
-    if (loop_.now() >= until.begin) co_return refusal::unavailable;
-    error = co_await reach(on, until.begin);
+  time_point now = loop_.now();
+  if ((!on.is_open() || on.is_idle(now)) && now < until.begin) {
+    co_await on.close_if_stale();
+    if (!on.is_open()) {
+      error = co_await reach(on, until.begin);
+      now = loop_.now();
+    }
   }
   if (is_no_redis(error)) throw no_server(sentence(on.where(), error));
-  if (error) co_return refusal::unavailable;
   while (true) {
-    if (loop_.now() >= until.begin) co_return refusal::unavailable;
+    // Not refusal::deadline: without a reply, nobody knows whether the server is there.
+    if (error || now >= until.begin) co_return unavailable(error, treatment);
     const std::size_t written = on.begin_write(out_, 1 + followers_, error);
     if (!error && written < out_.size()) {
       error = co_await on.finish_write(std::string_view{out_}.substr(written), until.begin);
@@ -86,7 +111,7 @@ task<outcome<reply>> connection::exchange_on(link& on, time_limit until, const s
     // A command that was not sent completely is not executed.
     if (error) {
       on.close();
-      co_return refusal::unavailable;
+      co_return unavailable(error, treatment);
     }
     ++count_.round_trips;
     reply r;
@@ -95,7 +120,7 @@ task<outcome<reply>> connection::exchange_on(link& on, time_limit until, const s
         const received got = co_await on.receive(until.answer);
         on.feed(got, until.answer, error);
       }
-      if (error) co_return lost(on, error);
+      if (error) co_return lost(on, error, treatment);
     }
     if (!r.is(reply::kind::error)) {
       if (treatment == errors::throw_them) demand_shape(on, r);
@@ -103,23 +128,64 @@ task<outcome<reply>> connection::exchange_on(link& on, time_limit until, const s
     }
     on.owed() += followers_;  // they are executed even if the first failed
     if (treatment == errors::are_answers) co_return std::move(r);
-    if (fallback == nullptr || !r.is_error("NOSCRIPT")) co_return judged(on, r);
+    if (fallback == nullptr || !r.is_error("NOSCRIPT")) {
+      const outcome<reply> failed = judged(on, r);
+      if (!until.waits_for_master || !is_no_master(r) || on.where().one_of_several)
+        co_return failed;
+      co_return co_await resend_to_master(until, fallback);
+    }
     out_ = as_eval(out_, *std::exchange(fallback, nullptr));
+    now = loop_.now();
   }
+}
+
+task<outcome<reply>> connection::resend_to_master(time_limit until, const script* fallback) {
+  constexpr duration interval = std::chrono::milliseconds{10};
+  until.waits_for_master = false;
+  while (loop_.now() + 2 * interval < until.begin) {
+    co_await loop_.sleep_for(interval);
+    if (name_of_command(out_) != "EVALSHA") fallback = nullptr;
+    outcome<reply> said = co_await exchange_on(link_, until, fallback, errors::throw_them);
+    if (!said.refused()) co_return said;
+  }
+  co_return refusal::unavailable;
 }
 
 // Closes the connection to a server that is not the master; the next command looks for the master.
 outcome<reply> connection::judged(link& on, const reply& r) {
   if (judge(r, how_) == verdict::not_now) {
-    if (how_ != target::form::single && is_no_master(r)) on.close();
+    note_failure(cause_in(r));
+    if (is_no_master(r) || r.is_error("NOAUTH")) {
+      on.close();
+      on.back_off();
+      if (how_ == target::form::single && at_ != nullptr) at_->note_demotion();
+    }
     return refusal::unavailable;
+  }
+  if (was_lost_by_proxy(r)) {
+    note_failure(cause_in(r));
+    return doubt::connection_lost;
   }
   throw no_server(answered_with_error(on.where().name(), name_of_command(out_), r));
 }
 
-doubt connection::lost(link& on, std::error_code error) {
+void connection::note_failure(std::string cause, errors treatment) {
+  failure_ = std::move(cause);
+  if (treatment == errors::throw_them && at_ != nullptr) at_->report_error(failure_);
+}
+
+// Without an error, the deadline passed first.
+refusal connection::unavailable(std::error_code error, errors treatment) {
+  note_failure(error ? sentence(link_.where(), error)
+                     : fmt::format("the deadline passed before a command was sent to {}", name()),
+               treatment);
+  return refusal::unavailable;
+}
+
+doubt connection::lost(link& on, std::error_code error, errors treatment) {
   on.close();
   if (is_no_redis(error)) throw no_server(sentence(on.where(), error));
+  note_failure(sentence(on.where(), error), treatment);
   return error == std::errc::timed_out ? doubt::deadline : doubt::connection_lost;
 }
 
@@ -174,6 +240,13 @@ task<outcome<replicated_reply>> connection::exchange_replicated(time_limit until
   replication of_master;
   if (at_ != nullptr) of_master = co_await ask_replication(until.begin, to_disk);
   outcome<replicated_reply> ending = co_await exchange_confirmed(until, of_master, &fallback);
+  if (ending.done() && ending.value().wait_denied && at_ != nullptr) {
+    // The preflight check has warned that replicas are not waited for.
+    at_->replication_of(last_->at()) = replication{};
+    replicated_reply unconfirmed;
+    unconfirmed.said = ending.value().said;
+    co_return unconfirmed;
+  }
   const bool other = ending.done() && ending.value().confirmed != of_master.replicas;
   if (other && at_ != nullptr) at_->replication_of(last_->at()).reset();
   co_return ending;
@@ -199,7 +272,7 @@ task<outcome<replicated_reply>> connection::exchange_confirmed(time_limit until,
   if (result.replicas == 0) co_return result;
   reply confirmed;
   const std::error_code error = co_await last_->read(confirmed, until.answer);
-  if (error) co_return lost(*last_, error);
+  if (error) co_return lost(*last_, error, errors::throw_them);
   // WAITAOF counts the master itself, and then the replicas.
   if (of_master.to_disk && is_pair_of_numbers(confirmed)) {
     result.confirmed = confirmed.parts[1].number;
@@ -212,6 +285,7 @@ task<outcome<replicated_reply>> connection::exchange_confirmed(time_limit until,
     throw no_server(answered_wrongly(last_->where().name(), command, confirmed));
   }
   result.confirmed = confirmed.number;
+  result.wait_denied = is_denied(confirmed);
   co_return result;
 }
 
@@ -221,9 +295,35 @@ task<reply> connection::demand_sent(time_point deadline) {
   if (how_ != target::form::cluster && !link_.is_open()) co_await open(deadline);
   const outcome<reply> said = co_await exchange(deadline, nullptr, errors::are_answers);
   if (said.done()) co_return said.value();
-  const bool broken = said.in_doubt() && said.why_in_doubt() == doubt::connection_lost;
-  throw no_server(sentence(link_.where(), broken ? std::error_code{asio::error::eof}
-                                                 : std::make_error_code(std::errc::timed_out)));
+  throw no_server(failure_);
+}
+
+task<reply> connection::probe_sent(time_point deadline, duration patience) {
+  if (!link_.is_open()) co_await open(deadline);
+  co_await replace_if_stale(deadline);
+  const time_point sent = loop_.now();
+  const time_point limit = std::min(deadline, sent + patience);
+  const outcome<reply> said = co_await exchange(limit, nullptr, errors::are_answers);
+  if (said.done()) co_return said.value();
+  if (said.refused()) throw no_server(failure_);
+  const bool timed_out = said.why_in_doubt() == doubt::deadline;
+  const bool is_partial = timed_out && link_.last_received() > sent;
+  if (is_partial) throw no_server(failure_);
+  const std::error_code error = co_await reach(*last_, deadline);
+  if (error) throw no_server(sentence(link_.where(), error));
+  reply denied;
+  denied.what = reply::kind::error;
+  denied.text =
+      timed_out ? "unsupported command (no reply)" : "unsupported command (connection closed)";
+  co_return denied;
+}
+
+task<bool> connection::replace_if_stale(time_point deadline) {
+  if (!last_->is_open()) co_return true;
+  if (last_->is_idle(loop_.now())) co_await last_->close_if_stale();
+  if (last_->is_open()) co_return false;
+  co_await reach(*last_, deadline);
+  co_return true;
 }
 
 task<std::vector<target>> connection::masters(time_point deadline) {

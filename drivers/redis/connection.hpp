@@ -40,6 +40,7 @@ struct replicated_reply {
   reply said;
   std::int64_t replicas = 0;  // waited for
   std::int64_t confirmed = 0;
+  bool wait_denied = false;
 };
 
 // The two deadlines of a call. Nothing new begins after `begin`: no connection, no command, no
@@ -51,7 +52,16 @@ struct time_limit {
 
   time_point begin;
   time_point answer;
+  bool waits_for_master = false;  // see release_limit()
 };
+
+// The limit of a release. While the server is read-only or loading, the command is sent again until
+// the deadline. Otherwise a brief failover would leave the lock held for its whole lease.
+inline time_limit release_limit(const request& r) {
+  time_limit limit{r};
+  limit.waits_for_master = true;
+  return limit;
+}
 
 class connection {
  public:
@@ -125,6 +135,23 @@ class connection {
     return demand_sent(deadline);
   }
 
+  // demand() for a command that the server or a proxy may not support. If the connection is closed
+  // or nothing arrives within `patience`, and a new login succeeds, returns an error for which
+  // is_denied() holds.
+  template <class... Arguments>
+  task<reply> probe(time_point deadline, duration patience, const Arguments&... arguments) {
+    out_.clear();
+    append_command(out_, arguments...);
+    return probe_sent(deadline, patience);
+  }
+
+  // Replaces the connection used last if it was closed while idle, and returns whether it was
+  // closed. Commands do this themselves, except post().
+  task<bool> replace_if_stale(time_point deadline);
+
+  // See topology_cache::shards_messages().
+  bool shards_messages() const { return at_ != nullptr && at_->shards_messages(); }
+
   // The deployment's name, for people.
   std::string name() const { return link_.where().name(); }
 
@@ -161,6 +188,7 @@ class connection {
   task<outcome<reply>> exchange_on(link& on, time_limit until, const script* fallback,
                                    errors treatment);
   task<outcome<reply>> exchange_routed(time_limit until, const script* fallback, errors treatment);
+  task<outcome<reply>> resend_to_master(time_limit until, const script* fallback);
   void write_evalsha(const script& s, int key_count, const std::vector<argument>& arguments);
   task<outcome<replicated_reply>> exchange_replicated(time_limit until, bool to_disk,
                                                       const script& fallback);
@@ -169,7 +197,11 @@ class connection {
   task<replication> ask_replication(time_point deadline, bool to_disk);
   outcome<reply> judged(link& on, const reply& r);
   // The ending after `error` while an answer was due. Throws no_server for nonsense.
-  static doubt lost(link& on, std::error_code error);
+  doubt lost(link& on, std::error_code error, errors treatment);
+  refusal unavailable(std::error_code error, errors treatment);
+  // Records the cause of a failed exchange, and reports it unless the caller handles errors.
+  void note_failure(std::string cause, errors treatment = errors::throw_them);
+  task<reply> probe_sent(time_point deadline, duration patience);
   // Throws no_server if this is no answer to the command in out_.
   void demand_shape(const link& on, const reply& r) const;
   task<reply> demand_sent(time_point deadline);
@@ -204,6 +236,7 @@ class connection {
   link* last_;                                // used last
   std::string out_;                           // the command being asked
   std::size_t followers_ = 0;                 // commands in out_ behind the first
+  std::string failure_;                       // the cause of the last failed exchange
 };
 
 }  // namespace lockmark::redis

@@ -81,12 +81,15 @@ task<outcome<reply>> connection::exchange_routed(time_limit until, const script*
       if (r.asking) co_await announce(*r.next, until.begin);
       said = co_await exchange_on(*r.next, until, fallback, errors::are_answers);
       last_ = r.next;
+    } else {
+      failure_ = fmt::format("{} has no known master for a slot", name());
     }
     const bool executed = said.in_doubt() || (said.done() && !said.value().is(reply::kind::error));
     if (said.done() && executed && treatment == errors::throw_them) {
       demand_shape(*last_, said.value());
     }
     const bool too_late = said.refused() && loop_.now() >= until.begin;
+    if (said.in_doubt() || too_late) note_failure(failure_, treatment);
     if (executed || too_late) co_return said;
     if (said.done() && fallback != nullptr && said.value().is_error("NOSCRIPT")) {
       out_ = as_eval(out_, *std::exchange(fallback, nullptr));
@@ -100,6 +103,7 @@ task<outcome<reply>> connection::exchange_routed(time_limit until, const script*
       continue;
     }
     if (!said.done()) {
+      note_failure(failure_, treatment);
       if (is_known) co_return said;
       co_return refusal::unavailable;
     }

@@ -32,13 +32,13 @@ TEST(connection, judges_errors) {
   }
 }
 
-// A replica is an error with a single server, and a change of roles with several.
+// READONLY means a failover on every topology.
 TEST(connection, judges_what_only_many_servers_say) {
   using form = target::form;
   for (const char* text : {"READONLY You can't write against a read only replica.",
                            "ERR Error running script (call to f_1): @user_script:1: -READONLY You "
                            "can't write against a read only replica."}) {
-    EXPECT_EQ(judge(error(text), form::single), verdict::unexpected);
+    EXPECT_EQ(judge(error(text), form::single), verdict::not_now);
     EXPECT_EQ(judge(error(text), form::sentinel), verdict::not_now);
     EXPECT_EQ(judge(error(text), form::cluster), verdict::not_now);
   }

@@ -20,7 +20,7 @@ class getset_session final : public lock_session {
   task<void> connect(time_point deadline) override {
     co_await lock_session::connect(deadline);
     const request first{};
-    co_await clock_.set(client(first), deadline);
+    co_await clock_.set(client(first), clock_key(key(first), owner(first)), deadline);
   }
 
   task<outcome<grant>> acquire(request r) override {
@@ -39,7 +39,7 @@ class getset_session final : public lock_session {
   task<outcome<nothing>> release(request r) override {
     const auto at = mine_.find({r.client, r.key});
     if (at == mine_.end() || has_ended(at->second, clock_.now_ms())) co_return refusal::not_owner;
-    const auto said = co_await client(r).command(r, "DEL", key(r));
+    const auto said = co_await client(r).command(release_limit(r), "DEL", key(r));
     if (said.done()) mine_.erase({r.client, r.key});
     co_return done_if(said, 1, nothing{}, refusal::not_owner);
   }
@@ -65,7 +65,8 @@ class getset_session final : public lock_session {
   std::map<std::pair<std::uint32_t, std::uint32_t>, std::int64_t> mine_;
 };
 
-constexpr recipe by_getset{.make_session = make_session<getset_session>};
+constexpr recipe by_getset{.make_session = make_session<getset_session>,
+                           .commands = "setnx get getset time"};
 
 }  // namespace
 

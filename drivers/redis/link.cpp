@@ -2,11 +2,52 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <asio/bind_cancellation_slot.hpp>
+#include <asio/co_spawn.hpp>
+#include <cerrno>
 #include <utility>
 
 #include "drivers/redis/replies.hpp"
+#include "harness/async/signal.hpp"
 
 namespace lockmark::redis {
+namespace {
+
+// NAT gateways and cloud load balancers drop idle connections without notice, some after 4 minutes.
+constexpr duration longest_idle_time = std::chrono::minutes{3};
+// A failure this long after the previous delay starts a new series of delays.
+constexpr duration backoff_memory = std::chrono::seconds{1};
+
+std::error_code too_many_clients() {
+  return {EUSERS, std::system_category()};
+}
+
+task<void> receive_into(link& from, signal& started, received& got) {
+  started.set();
+  got = co_await from.receive(time_point::max());
+}
+
+// Returns what the kernel has already received, or operation_canceled if there is nothing. A read
+// with a past deadline would not do: it can report a closed connection as a timeout.
+task<received> receive_without_waiting(loop& l, link& from) {
+  received got{.error = std::make_error_code(std::errc::operation_canceled)};
+  signal started{l};
+  signal finished{l};
+  bool pending = true;
+  asio::cancellation_signal cancel;
+  asio::co_spawn(l.context(), receive_into(from, started, got),
+                 asio::bind_cancellation_slot(cancel.slot(), [&](const std::exception_ptr&) {
+                   pending = false;
+                   finished.set();
+                 }));
+  co_await started.wait();
+  if (pending) cancel.emit(asio::cancellation_type::terminal);
+  co_await finished.wait();
+  co_return got;
+}
+
+}  // namespace
 
 link::link(loop& l, const target& where, traffic& count, server what)
     : loop_(l),
@@ -16,6 +57,8 @@ link::link(loop& l, const target& where, traffic& count, server what)
       at_(where.reached_at(where.hosts.front())),
       what_(what) {
   if (where.secure) secure_ = std::make_unique<tls_stream>(l, where.secure);
+  // open() fails during such a link's delays, so they start short.
+  if (where.one_of_several) backoff_ = backoff{std::chrono::microseconds{100}};
 }
 
 void link::close() {
@@ -26,13 +69,48 @@ void link::close() {
   stream_.close();
 }
 
+void link::back_off() {
+  if (where_.how != target::form::single) return;
+  const time_point now = loop_.now();
+  if (now > retry_at_ + backoff_memory) backoff_.reset();
+  retry_at_ = now + backoff_.next();
+}
+
+task<void> link::close_if_stale() {
+  if (loop_.now() - last_received_ > longest_idle_time) close();
+  while (is_open()) {
+    const received got = co_await receive_without_waiting(loop_, *this);
+    if (got.error == std::errc::operation_canceled) co_return;
+    std::error_code error;
+    feed(got, time_point::max(), error);
+    // Anything but the replies that are due is a notice of disconnection.
+    if (owed_ == 0) close();
+    for (reply r; owed_ > 0 && parse(r, error);) --owed_;
+  }
+}
+
 task<std::error_code> link::open(time_point deadline) {
   close();
+  if (const time_point now = loop_.now(); now < retry_at_) {
+    // Waiting for one failed server would delay the requests to the others.
+    if (where_.one_of_several) {
+      co_return open_error_ ? open_error_ : std::make_error_code(std::errc::not_connected);
+    }
+    co_await loop_.sleep_until(std::min(retry_at_, now + (deadline - now) / 2));
+  }
+  open_error_ = co_await connect_and_log_in(deadline);
+  // A timeout has been a delay already.
+  if (open_error_ && open_error_ != std::errc::timed_out) back_off();
+  co_return open_error_;
+}
+
+task<std::error_code> link::connect_and_log_in(time_point deadline) {
   overdue_ = false;
   std::error_code error = co_await connect(deadline);
   if (error) co_return error;
-  if (std::exchange(was_open_, true)) ++count_.reconnects;
-  error = co_await log_in(deadline);
+  const bool reconnecting = std::exchange(was_open_, true);
+  if (reconnecting) ++count_.reconnects;
+  error = co_await log_in(reconnecting, deadline);
   troubled_ = static_cast<bool>(error);
   if (!error) co_return error;
   close();
@@ -59,7 +137,7 @@ std::size_t link::append_login(std::string& out) const {
     ++commands;
     append_command(out, "SELECT", where_.db);
   }
-  if (is_sentinel) {
+  if (is_sentinel || !where_.accepts_setname) {
     append_command(out, "PING");
   } else {
     append_command(out, "CLIENT", "SETNAME", "lockmark");
@@ -67,9 +145,9 @@ std::size_t link::append_login(std::string& out) const {
   return commands;
 }
 
-// Always one round trip. CLIENT SETNAME is sent even if there is nothing else to send: its answer
-// tells a working connection from one that the server is about to refuse.
-task<std::error_code> link::log_in(time_point deadline) {
+// Always one round trip. The last command, PING or CLIENT SETNAME, may be denied: its reply only
+// distinguishes a working connection from one that the server is about to refuse.
+task<std::error_code> link::log_in(bool reconnecting, time_point deadline) {
   std::string out;
   std::size_t commands = append_login(out);
   std::error_code error = co_await write(out, commands, deadline);
@@ -78,9 +156,17 @@ task<std::error_code> link::log_in(time_point deadline) {
     reply r;
     error = co_await read(r, deadline);
     if (error || !r.is(reply::kind::error)) continue;
-    const bool only_the_name = commands == 0 && r.is_error("NOPERM");
-    if (only_the_name) continue;
+    const bool is_full = r.text.starts_with("ERR max number of clients");
+    if (is_full && reconnecting) co_return too_many_clients();
+    const bool is_refused = is_full || r.is_error("NOAUTH") || r.is_error("DENIED");
+    if (commands == 0 && !is_refused) continue;
     close();
+    if (is_full) throw no_server(sentence(where_, too_many_clients()));
+    if (!is_refused && commands == 1 && where_.db != 0 && what_ == server::redis) {
+      throw no_server(
+          fmt::format("{} refused SELECT ({}); remove /{} from the URL to use database 0",
+                      where_.name(), excerpt(r.text), where_.db));
+    }
     throw no_server(fmt::format("{} refused the login: {}", where_.name(), excerpt(r.text)));
   }
   co_return error;
@@ -138,7 +224,9 @@ bool link::parse(reply& into, std::error_code& error) {
 void link::feed(const received& got, time_point deadline, std::error_code& error) {
   count_.bytes_in += got.bytes;
   if (got.bytes > 0) parser_.feed({room_.data(), got.bytes});
-  overdue_ = loop_.now() >= deadline;
+  const time_point now = loop_.now();
+  if (got.bytes > 0) last_received_ = now;
+  overdue_ = now >= deadline;
   error = got.error;
   if (error) close();
 }
@@ -162,6 +250,10 @@ task<std::error_code> link::ask(std::string_view bytes, reply& into, time_point 
 std::string predicate(std::error_code error) {
   if (error == std::errc::timed_out) return "did not answer in time";
   if (error == asio::error::eof) return "closed the connection";
+  if (error == too_many_clients()) {
+    return "refused the login: max number of clients reached; raise maxclients or use fewer "
+           "clients";
+  }
   if (error == std::errc::protocol_error) return "does not speak Redis's protocol";
   if (error == std::errc::message_size) {
     return fmt::format("answers with more than a lock can need, which is {} MiB, nested {} deep",

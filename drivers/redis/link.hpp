@@ -12,6 +12,7 @@
 #include "drivers/redis/target.hpp"
 #include "harness/async/stream.hpp"
 #include "harness/async/tls.hpp"
+#include "harness/base/backoff.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::redis {
@@ -36,6 +37,15 @@ class link {
   void close();
   // True from a failure until the link is open again.
   bool is_troubled() const { return troubled_; }
+  // Delays the next open() of a single server. Sentinel and Cluster pace their own searches.
+  void back_off();
+
+  // When the last bytes arrived.
+  time_point last_received() const { return last_received_; }
+  // Whether the server or a proxy may have closed the connection for being idle.
+  bool is_idle(time_point now) const { return now - last_received_ >= shortest_idle_timeout; }
+  // Closes the link if the peer has closed it. Sends nothing and does not wait for the peer.
+  task<void> close_if_stale();
 
   // Writes `commands` commands. An error closes the link: protocol_error for an answer that is not
   // RESP2, message_size for one beyond reply_limits.
@@ -65,6 +75,9 @@ class link {
   const target& where() const { return where_; }
 
  private:
+  static constexpr duration shortest_idle_timeout = std::chrono::milliseconds{100};
+
+  task<std::error_code> connect_and_log_in(time_point deadline);
   task<std::error_code> connect(time_point deadline) {
     return secure_ ? secure_->connect(at_.host, at_.port, deadline)
                    : stream_.connect(at_.host, at_.port, deadline);
@@ -72,7 +85,7 @@ class link {
   task<std::error_code> write_all(std::string_view bytes, time_point deadline) {
     return secure_ ? secure_->write_all(bytes, deadline) : stream_.write_all(bytes, deadline);
   }
-  task<std::error_code> log_in(time_point deadline);
+  task<std::error_code> log_in(bool reconnecting, time_point deadline);
   std::size_t append_login(std::string& out) const;
 
   loop& loop_;
@@ -84,6 +97,10 @@ class link {
   reply_parser parser_;
   std::array<char, 2048> room_;
   std::size_t owed_ = 0;
+  time_point last_received_{};
+  backoff backoff_;
+  time_point retry_at_{};
+  std::error_code open_error_;  // of the last connection attempt
   server what_;
   bool was_open_ = false;
   bool overdue_ = false;  // the last bytes arrived after their deadline

@@ -3,9 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
+#include <atomic>
 #include <stdexcept>
 
+#include "drivers/redis/delete_keys.hpp"
+#include "drivers/redis/inspector.hpp"
+#include "drivers/redis/permissions.hpp"
 #include "drivers/redis/preflight.hpp"
 #include "drivers/redis/replies.hpp"
 #include "drivers/redis/watchdog.hpp"
@@ -14,19 +17,6 @@
 
 namespace lockmark::redis {
 namespace {
-
-using kind = reply::kind;
-
-constexpr std::size_t wipe_batch = 1000;
-
-// INFO's name for the mode of this target's servers.
-std::string_view mode_of(const target& where) {
-  return where.how == target::form::cluster ? "cluster" : "standalone";
-}
-
-void refuse_error(const target& where, std::string_view command, const reply& r) {
-  if (r.is(kind::error)) throw no_server(answered_with_error(where.name(), command, r));
-}
 
 // The longest wait for a place that may be missing.
 constexpr duration patience_for_the_expendable = std::chrono::seconds{2};
@@ -40,8 +30,17 @@ class redis_driver final : public driver {
       throw usage_error(
           "this lock lives in one deployment, and the Redis URL names several independent ones");
     }
+    run_.prefix = setup.run_names.prefix;
+    if (lock.is_redisson && run_.places[0].how == target::form::cluster &&
+        !keeps_slot(run_.prefix)) {
+      throw usage_error(
+          "prefix: the braces in '{}' would put the keys of one lock into different Cluster slots; "
+          "use no braces, or a complete hash tag such as '{{app}}:'",
+          run_.prefix);
+    }
+    known_.resize(run_.places.size());
     for (const auto& key : setup.run_names.keys) {
-      run_.keys.push_back(lock_key(setup.run_names.run, key));
+      run_.keys.push_back(run_.prefix + lock_key(setup.run_names.run, key));
     }
     for (const auto text : lock.scripts) {
       if (!text.empty()) run_.scripts.emplace_back(text);
@@ -51,6 +50,8 @@ class redis_driver final : public driver {
 
   task<description> prepare(loop& l, time_point deadline) override {
     const auto each = co_await ask_all<description>(l, deadline, &redis_driver::prepare_at);
+    may_have_keys_ = true;
+    for (std::size_t i = 0; i < each.size(); ++i) known_[i].was_down = each[i].empty();
     if (each.size() == 1) co_return each.front();
     description all;
     for (std::size_t i = 0; i < each.size(); ++i) {
@@ -64,14 +65,17 @@ class redis_driver final : public driver {
   }
 
   task<std::vector<finding>> preflight(loop& l, demand load, time_point deadline) override {
-    connections_ = connections(load) / run_.places.size();
+    load_ = load;
     const auto each =
         co_await ask_all<std::vector<finding>>(l, deadline, &redis_driver::preflight_at);
     std::vector<finding> all;
     for (const auto& here : each) all.insert(all.end(), here.begin(), here.end());
     note(all, judge_descriptors(connections(load), descriptor_limit()));
+    if (!opened_ && std::ranges::any_of(all, &finding::fatal)) may_have_keys_ = false;
     co_return all;
   }
+
+  std::vector<std::string> permissions() const override { return {acl_command(recipe_, run_)}; }
 
   std::uint64_t connections(const demand& load) const override {
     std::uint64_t each = std::uint64_t{load.clients} + recipe_.connections_beside;
@@ -83,21 +87,28 @@ class redis_driver final : public driver {
   }
 
   task<void> wipe(loop& l, time_point deadline) override {
+    if (!may_have_keys_ && !opened_) co_return;
     doomed_ = run_.left.take();
     for (const std::string& key : run_.keys) {
       doomed_.push_back(key);
       if (recipe_.beside == nullptr) continue;
-      for (auto& name : recipe_.beside(key, run_.options)) doomed_.push_back(std::move(name));
+      for (auto& name : recipe_.beside(key, run_)) doomed_.push_back(std::move(name));
     }
-    co_await ask_all<nothing>(l, deadline, &redis_driver::wipe_at);
+    const auto each = co_await ask_all<std::optional<nothing>>(l, deadline, &redis_driver::wipe_at);
+    for (std::size_t i = 0; i < each.size(); ++i) {
+      if (each[i] || known_[i].was_down) continue;
+      throw no_server(fmt::format("the keys on {} could not be deleted", run_.places[i].name()));
+    }
   }
 
   task<void> tidy(loop& l, time_point deadline) override {
     doomed_ = run_.left.take();
-    if (!doomed_.empty()) co_await ask_all<nothing>(l, deadline, &redis_driver::wipe_at);
+    if (doomed_.empty()) co_return;
+    co_await ask_all<std::optional<nothing>>(l, deadline, &redis_driver::wipe_at);
   }
 
   task<std::unique_ptr<session>> open(loop& l, instance who, time_point deadline) override {
+    opened_ = true;
     std::unique_ptr<lock_session> s = recipe_.make_session(l, run_, who);
     co_await s->connect(deadline);
     co_return s;
@@ -106,6 +117,7 @@ class redis_driver final : public driver {
   task<server_counters> counters(loop& l, time_point deadline) override {
     const auto each = co_await ask_all<server_counters>(l, deadline, &redis_driver::counters_at);
     server_counters sum;
+    if (!has_counters_) co_return sum;
     for (const auto& here : each) {
       for (const auto& [name, count] : here) sum[name] += count;
     }
@@ -115,7 +127,7 @@ class redis_driver final : public driver {
  private:
   // Asks one place, over a connection of its own.
   template <class Result>
-  using question = task<void> (redis_driver::*)(loop&, connection&, const target&, time_point,
+  using question = task<void> (redis_driver::*)(loop&, connection&, std::size_t place, time_point,
                                                 Result&);
 
   // Asks every place at once. The result of a place that cannot be reached is empty; throws
@@ -129,7 +141,7 @@ class redis_driver final : public driver {
     std::vector<std::exception_ptr> failures(run_.places.size());
     scope asking{l};
     for (std::size_t i = 0; i < said.size(); ++i) {
-      asking.spawn(ask(l, run_.places[i], deadline, what, said[i], failures[i]));
+      asking.spawn(ask(l, i, deadline, what, said[i], failures[i]));
     }
     co_await asking.join();
     std::erase(failures, nullptr);
@@ -138,138 +150,99 @@ class redis_driver final : public driver {
   }
 
   template <class Result>
-  task<void> ask(loop& l, const target& where, time_point deadline, question<Result> what,
+  task<void> ask(loop& l, std::size_t place, time_point deadline, question<Result> what,
                  Result& said, std::exception_ptr& failure) {
     traffic uncounted;
-    connection c{l, where, uncounted};
+    connection c{l, run_.places[place], uncounted};
     try {
-      co_await (this->*what)(l, c, where, deadline, said);
+      co_await (this->*what)(l, c, place, deadline, said);
     } catch (const no_server&) {
       failure = std::current_exception();
     }
   }
 
   // Describes the first master; loads the scripts into each.
-  task<void> prepare_at(loop& l, connection& c, const target& where, time_point deadline,
+  task<void> prepare_at(loop& l, connection& c, std::size_t place, time_point deadline,
                         description& about) {
+    target& where = run_.places[place];
     const std::vector<target> masters = co_await c.masters(deadline);
-    traffic uncounted;
+    bool accepts_setname = true;
     for (const target& master : masters) {
-      connection one{l, master, uncounted};
-      description said;
-      co_await prepare_master(one, where, deadline, said);
-      if (about.empty()) about = std::move(said);
+      inspector server{l, master, known_[place].commands};
+      const std::string info = co_await server.info(deadline);
+      co_await server.check_role(where, info, run_.keys.front(), deadline);
+      if (about.empty()) about = co_await server.describe(info, deadline);
+      // Without SCRIPT LOAD, the first call of each script falls back to EVAL.
+      for (const script& s : run_.scripts) co_await server.ask(deadline, "SCRIPT", "LOAD", s.text);
+      const reply named = co_await server.ask(deadline, "CLIENT", "SETNAME", "lockmark");
+      accepts_setname = accepts_setname && !named.is(reply::kind::error);
     }
+    where.accepts_setname = accepts_setname;
     if (where.how != target::form::cluster) co_return;
     about.emplace_back("server.masters", fmt::format("{}", masters.size()));
   }
 
-  task<void> prepare_master(connection& c, const target& where, time_point deadline,
-                            description& about) {
-    const std::string info = co_await info_of(c, where, "server", deadline);
-    const std::string mode{mode_in(info)};
-    if (!mode.empty() && mode != mode_of(where)) {
-      throw usage_error("{} runs in {} mode; this target needs {} mode", where.name(), mode,
-                        mode_of(where));
-    }
-    const std::string replication = co_await info_of(c, where, "replication", deadline);
-    const std::string role{info_field(replication, "role")};
-    if (role != "master") {
-      throw usage_error("{} is a replica of {}; locks need its master", where.name(),
-                        info_field(replication, "master_host"));
-    }
-    const product server = product_in(info);
-    about.emplace_back("server.name", server.name);
-    about.emplace_back("server.version", server.version);
-    about.emplace_back("server.mode", mode);
-    about.emplace_back("server.role", role);
-    std::map<std::string_view, std::string> set;
-    for (const char* setting : {"appendonly", "appendfsync", "save", "maxmemory-policy"}) {
-      const reply r = co_await c.demand(deadline, "CONFIG", "GET", setting);
-      set[setting] = r.is(kind::error) ? "unknown" : setting_in(r);
-      about.emplace_back(fmt::format("server.{}", setting), set[setting]);
-    }
-    const std::string_view survives = durability_of(set["appendonly"], set["appendfsync"]);
-    if (!survives.empty()) about.emplace_back("server.durability", survives);
-    co_await load_scripts(c, where, deadline);
-  }
-
-  // A login without the right to see the configuration finds nothing there.
-  task<void> preflight_at(loop& l, connection& c, const target& where, time_point deadline,
+  task<void> preflight_at(loop& l, connection& c, std::size_t place, time_point deadline,
                           std::vector<finding>& found) {
     const std::vector<target> masters = co_await c.masters(deadline);
-    traffic uncounted;
-    for (const target& master : masters) {
-      connection one{l, master, uncounted};
-      co_await look_at_settings(one, master, deadline, found);
+    footprint run{.connections = connections(load_) / run_.places.size()};
+    if (recipe_.keeps_counters) {
+      const std::uint64_t keys = run_.keys.size();
+      run.lasting_keys =
+          (load_.max_grants > 0 ? std::min(keys, load_.max_grants) : keys) / masters.size();
     }
-    const std::string& key = run_.keys.front();
-    const reply set = co_await c.demand(deadline, "SET", key, "", "XX", "PX", 1);
-    note(found, judge_permission(where.name(), "SET", set));
-    if (run_.scripts.empty() || set.is(kind::error)) co_return;
-    const reply eval = co_await c.demand(deadline, "EVAL", "return 1", 1, key);
-    note(found, judge_permission(where.name(), "EVAL", eval));
+    run.longest_idle = std::max({load_.longest_think, load_.longest_hold,
+                                 recipe_.channel != nullptr ? load_.wait : duration{}});
+    for (const target& master : masters) {
+      inspector server{l, master, known_[place].commands};
+      const server_limits limits = co_await server.limits(deadline);
+      for (finding& f : judge_limits(master.name(), limits, run)) found.push_back(std::move(f));
+      if (!run_.can_wait_for_replicas) continue;
+      auto unable = co_await check_replica_wait(server, recipe_, run_, deadline);
+      if (unable) run_.can_wait_for_replicas = false;
+      note(found, std::move(unable));
+    }
+    auto denied = co_await check_permissions(l, c, recipe_, run_, deadline);
+    note(found, std::move(denied));
   }
 
   static void note(std::vector<finding>& found, std::optional<finding> f) {
     if (f) found.push_back(std::move(*f));
   }
 
-  task<void> look_at_settings(connection& c, const target& where, time_point deadline,
-                              std::vector<finding>& found) {
-    const std::string name = where.name();
-    const std::string clients = co_await info_of(c, where, "clients", deadline);
-    const reply limit = co_await c.demand(deadline, "CONFIG", "GET", "maxclients");
-    note(found, judge_crowd(name, {.wanted = connections_,
-                                   .limit = number_in(setting_in(limit)),
-                                   .there = number_in(info_field(clients, "connected_clients"))}));
-    const reply memory = co_await c.demand(deadline, "CONFIG", "GET", "maxmemory");
-    const reply policy = co_await c.demand(deadline, "CONFIG", "GET", "maxmemory-policy");
-    note(found, judge_eviction(name, setting_in(policy), number_in(setting_in(memory))));
+  task<void> wipe_at(loop&, connection& c, std::size_t place, time_point deadline,
+                     std::optional<nothing>& done) {
+    co_await delete_keys(c, run_.places[place], doomed_, deadline);
+    done.emplace();
   }
 
-  task<void> wipe_at(loop&, connection& c, const target& where, time_point deadline, nothing&) {
-    // In a Cluster, the keys of one command must all live on one node.
-    const std::size_t size = where.how == target::form::cluster ? 1 : wipe_batch;
-    for (std::size_t from = 0; from < doomed_.size(); from += size) {
-      const std::size_t until = std::min(doomed_.size(), from + size);
-      std::vector<argument> batch{"DEL"};
-      for (std::size_t i = from; i < until; ++i) batch.emplace_back(doomed_[i]);
-      const reply r = co_await c.demand(deadline, batch);
-      refuse_error(where, "DEL", r);
-    }
-  }
-
-  task<void> counters_at(loop& l, connection& c, const target& where, time_point deadline,
+  task<void> counters_at(loop& l, connection& c, std::size_t place, time_point deadline,
                          server_counters& counted) {
+    if (!has_counters_) co_return;
     const std::vector<target> masters = co_await c.masters(deadline);
-    traffic uncounted;
     for (const target& master : masters) {
-      connection one{l, master, uncounted};
-      const std::string commandstats = co_await info_of(one, where, "commandstats", deadline);
-      const std::string stats = co_await info_of(one, where, "stats", deadline);
+      inspector server{l, master, known_[place].commands};
+      const std::string commandstats = co_await server.info(deadline, "commandstats");
+      const std::string stats = co_await server.info(deadline, "stats");
+      if (info_field(stats, "total_commands_processed").empty()) has_counters_ = false;
       for (const auto& [name, count] : parse_counters(commandstats, stats)) counted[name] += count;
     }
   }
 
-  task<std::string> info_of(connection& c, const target& where, const char* section,
-                            time_point deadline) {
-    const reply r = co_await c.demand(deadline, "INFO", section);
-    refuse_error(where, "INFO", r);
-    if (!r.is(kind::text)) throw no_server(answered_wrongly(where.name(), "INFO", r));
-    co_return r.text;
-  }
-
-  task<void> load_scripts(connection& c, const target& where, time_point deadline) {
-    for (const script& s : run_.scripts) {
-      const reply r = co_await c.demand(deadline, "SCRIPT", "LOAD", s.text);
-      refuse_error(where, "SCRIPT LOAD", r);
-    }
-  }
+  struct place_state {
+    command_support commands;
+    bool was_down = false;  // during prepare()
+  };
 
   run_data run_;
   const recipe recipe_;
-  std::uint64_t connections_ = 0;    // that the run will open to each place
+  std::vector<place_state> known_;  // by place
+  demand load_;
+  // Stays false once a server has withheld its counters: a partial sum would give wrong
+  // differences.
+  bool has_counters_ = true;
+  bool may_have_keys_ = false;  // the run passed its checks, so other processes may open sessions
+  std::atomic<bool> opened_ = false;
   std::vector<std::string> doomed_;  // the keys that wipe() is removing
 };
 

@@ -23,7 +23,13 @@ struct recipe {
   // How many holds one command of its watchdog may renew; 0: it has no watchdog.
   std::size_t watchdog_batch = 0;
   // The names beside a lock on the server that do not expire by themselves, for wipe().
-  std::vector<std::string> (*beside)(const std::string& lock, const option_values&) = nullptr;
+  std::vector<std::string> (*beside)(const std::string& lock, const run_data&) = nullptr;
+  // The commands that it needs besides DEL and those in its scripts, separated by spaces.
+  std::string_view commands{};
+  bool is_redisson = false;  // it uses the helper keys of redisson_protocol.hpp
+  // Appends the name of a lock's channel; null: it needs no pub/sub.
+  void (*channel)(std::string& out, std::string_view lock) = nullptr;
+  bool keeps_counters = false;  // every lock that was granted leaves a key until wipe()
 };
 
 // Throws usage_error for an invalid URL, or one with more places than the lock can use.

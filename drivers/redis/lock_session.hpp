@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "drivers/redis/connection.hpp"
+#include "drivers/redis/key_names.hpp"
 #include "harness/async/lanes.hpp"
 #include "harness/async/scope.hpp"
 
@@ -51,19 +52,16 @@ enum class spread : std::uint8_t {
 struct run_data {
   std::vector<target> places;  // at least one
   spread over = spread::one_place;
+  std::string prefix;             // names::prefix
   std::vector<std::string> keys;  // by request::key
   std::vector<script> scripts;    // in the order of the recipe
   std::map<std::string, std::string, std::less<>> options;
   leftovers left;
+  bool can_wait_for_replicas = true;  // false once the preflight check has found otherwise
 
   // The number of places that may be missing.
   std::size_t expendable() const { return over == spread::majority ? (places.size() - 1) / 2 : 0; }
 };
-
-// "lockmark:<run>:<key>".
-inline std::string lock_key(const std::string& run, const std::string& key) {
-  return "lockmark:" + run + ":" + key;
-}
 
 // A lease in Redis's unit: whole milliseconds, rounded up.
 constexpr std::int64_t milliseconds(duration d) {
@@ -79,6 +77,7 @@ class lock_session : public session {
     for (const target& where : run.places) {
       topology_cache& at =
           *topology_.emplace_back(std::make_unique<topology_cache>(l, where, sent_));
+      at.report_errors_to(who.on_error);
       auto& here = clients_.emplace_back();
       for (std::uint32_t i = 0; i < who.clients; ++i) {
         here.push_back(std::make_unique<connection>(l, at, sent_));
@@ -132,6 +131,9 @@ class lock_session : public session {
   }
   // Shared by all connections to a place.
   topology_cache& servers_of(std::size_t place) { return *topology_[place]; }
+
+  // For a failure that no connection has reported.
+  void report_error(std::string_view text) const { topology_[0]->report_error(text); }
 
   // The earliest end of a lease asked for now, by the client's clock. Call it before the request.
   time_point end_of(duration lease) const { return loop_.now() + lease; }

@@ -47,7 +47,8 @@ class counted_session final : public lock_session {
   task<outcome<grant>> renew(request r) override { return set_lease(r, stay, refusal::not_owner); }
 
   task<outcome<nothing>> release(request r) override {
-    const auto said = co_await client(r).evaluate(r, run_.scripts[leave], 1, key(r), owner(r));
+    const auto said =
+        co_await client(r).evaluate(release_limit(r), run_.scripts[leave], 1, key(r), owner(r));
     if (!said.done()) co_return said.without_value<nothing>();
     if (!said.value().is(reply::kind::integer)) co_return refusal::not_owner;
     co_return nothing{};

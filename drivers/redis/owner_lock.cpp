@@ -134,7 +134,8 @@ class owner_session final : public lock_session {
   template <class... Arguments>
   task<bool> has(std::size_t place, time_point deadline, const Arguments&... arguments) {
     const request first{};
-    const reply said = co_await client(first, place).demand(deadline, arguments...);
+    const reply said =
+        co_await client(first, place).probe(deadline, (deadline - loop_.now()) / 3, arguments...);
     co_return !said.is(reply::kind::error);
   }
 
@@ -171,6 +172,7 @@ class owner_session final : public lock_session {
     if (!said.done()) co_return said.without_value<grant>();
     if (!is_yes(said.value().said)) co_return refusal::busy;
     if (said.value().confirmed >= replicas_) co_return g;
+    report_error("too few replicas confirmed the lock (WAIT)");
     const auto undone = co_await delete_mine(taking_back(r));
     co_return ending_of_undone(undone);
   }
@@ -219,7 +221,10 @@ class owner_session final : public lock_session {
     const auto known = co_await c.command(until, "SCRIPT", "EXISTS", s.sha1);
     if (!known.done()) co_return known.without_value<nothing>();
     const std::vector<reply>& there = known.value().parts;
-    if (there.size() != 1 || there[0].number != 1) co_return refusal::unavailable;
+    if (there.size() != 1 || there[0].number != 1) {
+      report_error("SCRIPT EXISTS did not find the script that was just loaded");
+      co_return refusal::unavailable;
+    }
     co_return nothing{};
   }
 
@@ -228,7 +233,8 @@ class owner_session final : public lock_session {
       const auto ready = co_await load(home(r), r, delete_if_owner);
       if (!ready.done()) co_return ready;
     }
-    const auto said = co_await evaluate(home(r), r, delete_if_owner, key(r), owner(r));
+    const auto said =
+        co_await evaluate(home(r), release_limit(r), delete_if_owner, key(r), owner(r));
     co_return done_if(said, 1, nothing{}, refusal::not_owner);
   }
 
@@ -238,8 +244,9 @@ class owner_session final : public lock_session {
   }
 
   task<outcome<reply>> ask_to_delete(const request& r) {
-    if (deletes_by_delifeq_[place_of(r)]) return home(r).command(r, "DELIFEQ", key(r), owner(r));
-    return home(r).command(r, "DELEX", key(r), "IFEQ", owner(r));
+    if (deletes_by_delifeq_[place_of(r)])
+      return home(r).command(release_limit(r), "DELIFEQ", key(r), owner(r));
+    return home(r).command(release_limit(r), "DELEX", key(r), "IFEQ", owner(r));
   }
 
   task<outcome<nothing>> delete_key(request r) {
@@ -248,7 +255,7 @@ class owner_session final : public lock_session {
       if (!said.done()) co_return said.without_value<nothing>();
       if (said.value().text != owner(r)) co_return refusal::not_owner;
     }
-    const auto said = co_await home(r).command(r, "DEL", key(r));
+    const auto said = co_await home(r).command(release_limit(r), "DEL", key(r));
     co_return done_if(said, 1, nothing{}, refusal::not_owner);
   }
 
@@ -261,13 +268,15 @@ class owner_session final : public lock_session {
 };
 
 constexpr recipe by_set{.make_session = make_session<owner_session>,
-                        .scripts = {delete_if_owner_lua, extend_if_owner_lua}};
+                        .scripts = {delete_if_owner_lua, extend_if_owner_lua},
+                        .commands = "set"};
 constexpr recipe by_script{.make_session = make_session<owner_session>,
                            .scripts = {delete_if_owner_lua, extend_if_owner_lua, take_lua},
                            .watchdog_batch = 1};
 constexpr recipe in_shards{.make_session = make_session<owner_session>,
                            .scripts = {delete_if_owner_lua, extend_if_owner_lua},
-                           .over = spread::all_places};
+                           .over = spread::all_places,
+                           .commands = "set"};
 
 }  // namespace
 

@@ -37,8 +37,17 @@ TEST(redis_preflight, counts_descriptors) {
 }
 
 // Eviction matters only if memory is limited.
+TEST(redis_preflight, checks_memory_more_often_near_the_limit) {
+  const auto at = [](std::uint64_t used) { return judge_memory("s", {used, 100'000'000}); };
+  EXPECT_FALSE(at(89'000'000).stop_reason);
+  EXPECT_LT(at(89'000'000).recheck_after, at(1'000'000).recheck_after);
+  EXPECT_TRUE(at(90'000'000).stop_reason);
+  EXPECT_TRUE(at(200'000'000).stop_reason);
+  EXPECT_FALSE(judge_memory("s", {.used = 200'000'000}).stop_reason);
+}
+
 TEST(redis_preflight, warns_of_eviction) {
-  EXPECT_FALSE(judge_eviction("s", "allkeys-lru", 0));
+  EXPECT_TRUE(judge_eviction("s", "allkeys-lru", 0));
   EXPECT_FALSE(judge_eviction("s", "noeviction", 1000));
   EXPECT_FALSE(judge_eviction("s", "", 1000));
   for (const char* policy : {"allkeys-lru", "volatile-ttl"}) {

@@ -132,7 +132,7 @@ TEST(hostile_servers, are_refused_in_time) {
   for (const hostile& h : hostile_servers()) {
     for (const bool at_once : {true, false}) {
       const fake_server server([&](const command& c, const peer& to) {
-        if (!at_once && c.at(0) == "CLIENT") return to.send("+OK\r\n");
+        if (!at_once && c.at(0) == "PING") return to.send("+OK\r\n");
         return h.answer(c, to);
       });
       const std::string said = complaint("redis/lua", server.url());
@@ -181,7 +181,6 @@ TEST(wrong_answers, are_one_sentence) {
            {"redis/set_nx_px", "SET", ":0\r\n", "answered SET with the number 0"},
            {"redis/lua", "EVALSHA", "$1\r\n1\r\n", "answered EVALSHA with the text '1'"},
            {"redis/lua", "EVALSHA", "-NOSCRIPT no\r\n", "answered EVAL with an error: NOSCRIPT no"},
-           {"redis/lua", "INFO", ":1\r\n", "answered INFO with the number 1"},
            {"redis/redisson", "EVALSHA", "*0\r\n",
             "answered a script of the lock with a list of 0"},
            {"redis/redisson_fenced", "EVALSHA", "*1\r\n:1\r\n", "with a list of 1"},
@@ -196,6 +195,21 @@ TEST(wrong_answers, are_one_sentence) {
     const std::string said = complaint(w.lock, server.url());
     EXPECT_THAT(said, HasSubstr(w.complaint)) << w.lock << " " << w.command;
     EXPECT_THAT(said, HasSubstr(server.url()));
+  }
+}
+
+TEST(optional_commands, may_be_denied_ignored_or_close_the_connection) {
+  const std::vector<fake_server::behaviour> refusals{
+      [](const command&, const peer& to) { return to.send("-ERR not on this plan\r\n"); },
+      [](const command&, const peer& to) { return to.send(":1\r\n"); },
+      [](const command&, const peer&) { return true; },
+      [](const command&, const peer&) { return false; }};
+  for (const auto& refuse : refusals) {
+    const fake_server server([&](const command& c, const peer& to) {
+      const bool is_optional = c.at(0) == "INFO" || c.at(0) == "CONFIG" || c.at(0) == "CLIENT";
+      return is_optional ? refuse(c, to) : to.send(usual_answer(c));
+    });
+    EXPECT_EQ(complaint("redis/lua", server.url()), "");
   }
 }
 

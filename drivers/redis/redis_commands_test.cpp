@@ -131,6 +131,17 @@ TEST(replicas, are_waited_for_and_ignored) {
   EXPECT_THAT(unasked.waits(), ElementsAre());
 }
 
+TEST(replicas, wait_accepts_true_and_false) {
+  const std::vector<lock_option> options = redisson().options;
+  const auto wait = std::ranges::find(options, "wait", &lock_option::name);
+  EXPECT_TRUE(wait->accepts("true") && wait->accepts("false"));
+  node_with_a_file checked("7.0.15", 0);
+  EXPECT_EQ(ending_at(checked, {{"wait", "true"}}), "unavailable");
+  node_with_a_file unasked("7.0.15", 0);
+  EXPECT_EQ(ending_at(unasked, {{"wait", "false"}}), "done");
+  EXPECT_THAT(unasked.waits(), ElementsAre());
+}
+
 // --- a release by one command ---
 
 // The commands that a set_nx_px lock sends to a server that knows `known`.

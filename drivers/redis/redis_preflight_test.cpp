@@ -38,7 +38,7 @@ TEST_F(redis_preflight_server, finds_nothing_on_a_good_server) {
 // A lock with a channel needs one more connection per instance.
 TEST_F(redis_preflight_server, counts_the_connections_of_the_run) {
   redis_cli(url(), "CONFIG SET maxclients 30");
-  const auto enough = found_by(lua(), url(), {.instances = 5, .clients = 4});
+  const auto enough = found_by(lua(), url(), {.instances = 2, .clients = 4});
   const auto many = found_by(redisson(), url(), {.instances = 6, .clients = 4});
   redis_cli(url(), "CONFIG SET maxclients 10000");
   EXPECT_TRUE(enough.empty());

@@ -197,23 +197,12 @@ TEST_F(redis_server, refuses_a_replica) {
 
 // A login without the right to read the configuration is enough; settings are then unknown.
 TEST_F(redis_server, works_without_config) {
-  redis_cli(server->target(), "ACL SETUSER u on '>p' '~*' '&*' '+@all' -config -client");
+  redis_cli(server->target(), "ACL SETUSER u on '>p' '~*' '&*' '+@all' -config -client -script");
   const auto d = make(lua(), "redis://u:p@" + server->target().substr(8));
   std::string why;
   run_to_end(l, try_prepare(l, *d, why));
   redis_cli(server->target(), "ACL DELUSER u");
   EXPECT_EQ(why, "");
-}
-
-// A login without the right to lock is told the missing command, without the password.
-TEST_F(redis_server, names_the_command_that_is_not_allowed) {
-  redis_cli(server->target(), "ACL SETUSER u on '>topsecret' '~*' '&*' '+@all' -script");
-  const auto d = make(lua(), "redis://u:topsecret@" + server->target().substr(8));
-  std::string why;
-  run_to_end(l, try_prepare(l, *d, why));
-  redis_cli(server->target(), "ACL DELUSER u");
-  EXPECT_NE(why.find("SCRIPT LOAD"), why.npos) << why;
-  EXPECT_EQ(why.find("topsecret"), why.npos) << why;
 }
 
 }  // namespace

@@ -67,7 +67,7 @@ class spin_session final : public redisson_session {
 class fenced_session final : public redisson_session {
  public:
   fenced_session(loop& l, run_data& run, const instance& who) : redisson_session(l, run, who) {
-    for (const std::string& k : run.keys) counters_.push_back(fencing_counter(k));
+    for (const std::string& k : run.keys) counters_.push_back(run.prefix + fencing_counter(k));
   }
 
  protected:
@@ -88,24 +88,30 @@ class fenced_session final : public redisson_session {
   std::vector<std::string> counters_;  // by request::key
 };
 
-std::vector<std::string> counter_beside(const std::string& lock, const option_values&) {
-  return {fencing_counter(lock)};
+std::vector<std::string> counter_beside(const std::string& lock, const run_data& run) {
+  return {run.prefix + fencing_counter(lock)};
 }
 
 constexpr recipe rlock_recipe{
     .make_session = make_session<redisson_session>,
     .scripts = {redisson_take_lua, redisson_give_up_lua, redisson_extend_lua},
     .connections_beside = 1,
-    .watchdog_batch = redisson_batch};
+    .watchdog_batch = redisson_batch,
+    .is_redisson = true,
+    .channel = append_channel};
 constexpr recipe spin_recipe{.make_session = make_session<spin_session>,
                              .scripts = {redisson_take_lua, give_up_spin_lua, redisson_extend_lua},
-                             .watchdog_batch = redisson_batch};
+                             .watchdog_batch = redisson_batch,
+                             .is_redisson = true};
 constexpr recipe fenced_recipe{
     .make_session = make_session<fenced_session>,
     .scripts = {take_fenced_lua, redisson_give_up_lua, redisson_extend_lua},
     .connections_beside = 1,
     .watchdog_batch = redisson_batch,
-    .beside = counter_beside};
+    .beside = counter_beside,
+    .is_redisson = true,
+    .channel = append_channel,
+    .keeps_counters = true};
 
 }  // namespace
 

@@ -106,18 +106,20 @@ class fair_session final : public redisson_session {
   fair_session(loop& l, run_data& run, const instance& who)
       : redisson_session(l, run, who), clock_(l) {
     for (const std::string& k : run.keys) {
-      queues_.push_back(fair_queue(k));
-      timeouts_.push_back(fair_timeouts(k));
+      queues_.push_back(run.prefix + fair_queue(k));
+      timeouts_.push_back(run.prefix + fair_timeouts(k));
     }
   }
 
   task<void> connect(time_point deadline) override {
     co_await lock_session::connect(deadline);
     const request first{};
-    co_await clock_.set(client(first), deadline);
+    co_await clock_.set(client(first), clock_key(key(first), owner(first)), deadline);
   }
 
  protected:
+  bool has_queue() const override { return true; }
+
   task<outcome<reply>> ask(const rlock& what, const request& r, duration wait) override {
     return run_script(take_script, what, r, 3, what.name, queues_[r.key], timeouts_[r.key],
                       milliseconds(r.lease), what.holder, milliseconds(wait), clock_.now_ms());
@@ -125,7 +127,7 @@ class fair_session final : public redisson_session {
 
   task<outcome<reply>> tell(const rlock& what, const request& r, std::string_view,
                             std::string_view latch) override {
-    channels_.clear();
+    channels_ = run_.prefix;
     append_channel(channels_, what.name);
     return run_script(give_up_script, what, r, 5, what.name, queues_[r.key], timeouts_[r.key],
                       channels_, latch, unlock_message, milliseconds(r.lease), what.holder,
@@ -155,8 +157,8 @@ class fair_session final : public redisson_session {
   std::string channels_;
 };
 
-std::vector<std::string> queue_beside(const std::string& lock, const option_values&) {
-  return {fair_queue(lock), fair_timeouts(lock)};
+std::vector<std::string> queue_beside(const std::string& lock, const run_data& run) {
+  return {run.prefix + fair_queue(lock), run.prefix + fair_timeouts(lock)};
 }
 
 constexpr recipe fair_recipe{
@@ -164,7 +166,10 @@ constexpr recipe fair_recipe{
     .scripts = {take_fair_lua, give_up_fair_lua, redisson_extend_lua, leave_queue_lua},
     .connections_beside = 1,
     .watchdog_batch = redisson_batch,
-    .beside = queue_beside};
+    .beside = queue_beside,
+    .commands = "time",
+    .is_redisson = true,
+    .channel = append_channel};
 
 }  // namespace
 

@@ -39,9 +39,9 @@ std::vector<lock_option> and_also(lock_option one, std::vector<lock_option> othe
   return others;
 }
 
-std::vector<std::string> names_in_one_place(const std::string& lock, const option_values& options) {
+std::vector<std::string> names_in_one_place(const std::string& lock, const run_data& run) {
   std::vector<std::string> names;
-  for (std::size_t i = 1; i <= number_of_locks(options.at("locks")); ++i) {
+  for (std::size_t i = 1; i <= number_of_locks(run.options.at("locks")); ++i) {
     names.push_back(fmt::format("{}:{}", lock, i));
   }
   return names;
@@ -57,7 +57,7 @@ class multi_session final : public redisson_session {
         shares_(run.over == spread::majority ? parts_ : 1),
         watched_(watched(run.options)) {
     for (const std::string& k : run.keys) {
-      names_.push_back(in_one_place_ ? names_in_one_place(k, run.options)
+      names_.push_back(in_one_place_ ? names_in_one_place(k, run)
                                      : std::vector<std::string>(parts_, k));
     }
   }
@@ -224,13 +224,17 @@ constexpr recipe multi_recipe{
     .over = spread::all_places,
     .connections_beside = 1,
     .watchdog_batch = redisson_batch,
-    .beside = names_in_one_place};
+    .beside = names_in_one_place,
+    .is_redisson = true,
+    .channel = append_channel};
 constexpr recipe red_recipe{
     .make_session = make_session<multi_session>,
     .scripts = {redisson_take_lua, redisson_give_up_lua, redisson_extend_lua, set_lease_lua},
     .over = spread::majority,
     .connections_beside = 1,
-    .watchdog_batch = redisson_batch};
+    .watchdog_batch = redisson_batch,
+    .is_redisson = true,
+    .channel = append_channel};
 
 }  // namespace
 

@@ -12,6 +12,8 @@
 namespace lockmark::redis {
 
 // --- names ---
+//
+// Sessions put the job's prefix before each of these, so that one ACL pattern covers all names.
 
 // "prefix:{name}", but "prefix:name" for a name that has braces of its own.
 inline void append_prefixed(std::string& out, std::string_view prefix, std::string_view name) {
@@ -53,13 +55,15 @@ inline std::string fencing_counter(std::string_view lock) {
 }
 
 // The beginning of the names of all readers' timeouts, before ":" and the reader.
-inline std::string reader_prefix(std::string_view lock) {
+inline std::string reader_prefix(std::string_view lock, std::string_view job_prefix = {}) {
   const bool has_braces = lock.find('{') != lock.npos;
-  return has_braces ? std::string{lock} : std::string{"{"}.append(lock).append("}");
+  return has_braces ? std::string{lock}
+                    : std::string{job_prefix}.append("{").append(lock).append("}");
 }
 // The leases of one reader's holds: its n-th hold has a key of this name and ":n".
-inline std::string reader_timeouts(std::string_view lock, std::string_view reader) {
-  return reader_prefix(lock).append(":").append(reader).append(":rwlock_timeout");
+inline std::string reader_timeouts(std::string_view lock, std::string_view reader,
+                                   std::string_view job_prefix = {}) {
+  return reader_prefix(lock, job_prefix).append(":").append(reader).append(":rwlock_timeout");
 }
 
 // --- scripts ---

@@ -161,7 +161,7 @@ class rw_session : public redisson_session {
 class read_session final : public rw_session {
  public:
   read_session(loop& l, run_data& run, const instance& who) : rw_session(l, run, who) {
-    for (const std::string& k : run.keys) prefixes_.push_back(reader_prefix(k));
+    for (const std::string& k : run.keys) prefixes_.push_back(reader_prefix(k, run.prefix));
   }
 
   // The keys of holds that were not given up outlast no lease, but they may outlast the run.
@@ -202,7 +202,9 @@ class read_session final : public rw_session {
   }
 
  private:
-  std::string timeouts(const request& r) const { return reader_timeouts(key(r), owner(r)); }
+  std::string timeouts(const request& r) const {
+    return reader_timeouts(key(r), owner(r), run_.prefix);
+  }
 
   void leave_behind_holds(const request& r, int levels) {
     for (; levels > 0; --levels) leave_behind(fmt::format("{}:{}", timeouts(r), levels));
@@ -230,11 +232,16 @@ class write_session final : public rw_session {
 constexpr recipe read_recipe{.make_session = make_session<read_session>,
                              .scripts = {take_read_lua, give_up_read_lua, extend_read_lua},
                              .connections_beside = 1,
-                             .watchdog_batch = redisson_batch};
+                             .watchdog_batch = redisson_batch,
+                             .is_redisson = true,
+                             .channel = append_rw_channel};
 constexpr recipe write_recipe{.make_session = make_session<write_session>,
                               .scripts = {take_write_lua, give_up_write_lua, redisson_extend_lua},
                               .connections_beside = 1,
-                              .watchdog_batch = redisson_batch};
+                              .watchdog_batch = redisson_batch,
+                              .commands = "hkeys",  // for its readers
+                              .is_redisson = true,
+                              .channel = append_rw_channel};
 
 }  // namespace
 

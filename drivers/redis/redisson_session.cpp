@@ -11,17 +11,10 @@ namespace {
 constexpr duration settle_limit = std::chrono::milliseconds{500};
 
 std::optional<sync_replicas> sync_of(std::string_view value) {
-  if (value == "check") return sync_replicas::check;
+  if (value == "check" || value == "true") return sync_replicas::check;
   if (value == "ignore") return sync_replicas::ignore;
-  if (value == "none") return sync_replicas::none;
+  if (value == "none" || value == "false") return sync_replicas::none;
   return std::nullopt;
-}
-
-// Redisson goes by its configuration: with a single server it never waits for replicas.
-sync_replicas sync_in(const run_data& run) {
-  if (run.places[0].how == target::form::single) return sync_replicas::none;
-  const auto wait = run.options.find("wait");
-  return wait == run.options.end() ? sync_replicas::check : sync_of(wait->second).value();
 }
 
 bool is_on(const option_values& options, std::string_view name) {
@@ -31,15 +24,23 @@ bool is_on(const option_values& options, std::string_view name) {
 
 }  // namespace
 
+// Redisson goes by its configuration: with a single server it never waits for replicas.
+sync_replicas sync_in(const run_data& run) {
+  if (run.places[0].how == target::form::single) return sync_replicas::none;
+  const auto wait = run.options.find("wait");
+  return wait == run.options.end() ? sync_replicas::check : sync_of(wait->second).value();
+}
+
 std::vector<lock_option> redisson_options() {
   return {
       watchdog_option(),
       {.name = "wait",
-       .values = "check, ignore, none",
+       .values = "check, ignore, none, true, false",
        .preset = "check",
        .help = "under Sentinel and in a Cluster: a lock is only taken once a replica has confirmed "
                "it (check); replicas are waited for, and what they say is ignored, as with "
-               "checkLockSyncedSlaves=false (ignore); they are not waited for (none)",
+               "checkLockSyncedSlaves=false (ignore); they are not waited for (none); true means "
+               "check, and false means none",
        .accepts = [](std::string_view v) { return sync_of(v).has_value(); }},
       yes_or_no("wait_aof", "false",
                 "whether replicas are waited for by WAITAOF, where the server has an "
@@ -50,7 +51,7 @@ std::vector<lock_option> redisson_options() {
 redisson_session::redisson_session(loop& l, run_data& run, const instance& who)
     : lock_session(l, run, who),
       unconfirmed_(who.clients),
-      sync_(sync_in(run)),
+      sync_(run.can_wait_for_replicas ? sync_in(run) : sync_replicas::none),
       to_disk_(is_on(run.options, "wait_aof")) {
   for (std::size_t place = 0; place < places(); ++place) {
     messages_.push_back(std::make_unique<subscription>(l, servers_of(place), sent_));
@@ -118,6 +119,7 @@ task<outcome<grant>> redisson_session::take(rlock what, request r) {
     const answer a = *understood;
     if (a.taken) watch(what, r, g.valid_until);
     if (a.taken && unconfirmed_[r.client]) {
+      report_error("no replica confirmed the lock (WAIT)");
       const auto undone = co_await give_up(what, taking_back(r));
       ending = ending_of_undone(undone);
       break;
@@ -134,14 +136,16 @@ task<outcome<grant>> redisson_session::take(rlock what, request r) {
     if (!in_time(r)) break;
     const bool is_first = !place;
     if (is_first) {
-      scratch_.clear();
+      scratch_ = run_.prefix;
       append_channel_of(scratch_, what);
       place.emplace(*messages_[what.place], scratch_);
     }
     if (!place->confirmed()) {
       const bool confirmed = co_await place->confirm(r.deadline);
       if (confirmed) continue;
-      if (in_time(r)) ending = refusal::unavailable;
+      if (!in_time(r)) break;
+      report_error("the pub/sub connection failed");
+      ending = refusal::unavailable;
       break;
     }
     // Redisson asks again before its first wait, even if the instance had subscribed already.
@@ -151,6 +155,7 @@ task<outcome<grant>> redisson_session::take(rlock what, request r) {
     if (woken) place->hand_on();
     break;
   }
+  if (place && has_queue()) co_await client(r, what.place).replace_if_stale(r.answer_by());
   gave_up_waiting(what, r, wait);
   co_return ending;
 }
@@ -171,8 +176,9 @@ task<outcome<grant>> redisson_session::extend(rlock what, request r) {
 
 // Leaves the lock's channel in scratch_.
 void redisson_session::begin_giving_up(const rlock& what, std::string& latch) {
+  latch = run_.prefix;
   append_latch(latch, what.name, new_request_id());
-  scratch_.clear();
+  scratch_ = run_.prefix;
   append_channel_of(scratch_, what);
 }
 

@@ -35,6 +35,7 @@ enum class sync_replicas : std::uint8_t {
   ignore,  // WAIT is sent, and what it says is ignored: checkLockSyncedSlaves=false
   none,    // no WAIT: as with a single server
 };
+sync_replicas sync_in(const run_data& run);
 
 constexpr std::size_t redisson_batch = 100;  // lockWatchdogBatchSize
 
@@ -71,6 +72,8 @@ class redisson_session : public lock_session {
 
   // False: an attempt asks once.
   virtual bool waits() const { return true; }
+  // True: gave_up_waiting() posts a command.
+  virtual bool has_queue() const { return false; }
   virtual rlock the_lock(const request& r) const { return {0, key(r), owner(r), r.key}; }
   // The lock of this number.
   virtual rlock numbered(std::uint32_t number, std::uint32_t client) const {
@@ -113,11 +116,12 @@ class redisson_session : public lock_session {
                                   int key_count, const Arguments&... arguments) {
     connection& c = client(r, what.place);
     const script& text = run_.scripts[which];
+    const time_limit until = which == give_up_script ? release_limit(r) : time_limit{r};
     if (sync_ == sync_replicas::none) {
-      return c.evaluate(r, text, key_count, arguments...);
+      return c.evaluate(until, text, key_count, arguments...);
     }
     unconfirmed_[r.client] = false;
-    return confirmed(r.client, c.evaluate_synced(r, to_disk_, text, key_count, arguments...));
+    return confirmed(r.client, c.evaluate_synced(until, to_disk_, text, key_count, arguments...));
   }
 
   // Has `wipe` remove this key too.

@@ -53,6 +53,7 @@ class redlock_session final : public lock_session {
       held_[{r.client, r.key}] = value;
       co_return g;
     }
+    if (taken.yes >= needed_) report_error("the lease expired before a majority had replied");
     const std::vector<vote> undoing =
         co_await ask_all(taking_back(r), step::give_up, value, &taking);
     const auto ending = ending_of_failure(taken, left_over(taking, undoing), needed_);
@@ -125,7 +126,8 @@ class redlock_session final : public lock_session {
 
 constexpr recipe in_most{.make_session = make_session<redlock_session>,
                          .scripts = {delete_if_owner_lua, extend_if_owner_lua},
-                         .over = spread::majority};
+                         .over = spread::majority,
+                         .commands = "set"};
 
 }  // namespace
 

@@ -42,6 +42,13 @@ bool is_answer_to(std::string_view command, const reply& r) {
   return named->numbers && r.is(kind::array) && std::ranges::all_of(r.parts, is_number);
 }
 
+bool is_denied(const reply& r) {
+  if (!r.is(kind::error)) return false;
+  constexpr std::string_view phrases[] = {"NOPERM",        "unknown",     "Unknown", "unsupported",
+                                          "not supported", "not allowed", "disabled"};
+  return std::ranges::any_of(phrases, [&r](auto p) { return r.text.find(p) != r.text.npos; });
+}
+
 std::string describe(const reply& r) {
   switch (r.what) {
     case kind::nil: return "nil";

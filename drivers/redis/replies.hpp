@@ -16,6 +16,9 @@ namespace lockmark::redis {
 // whose answers no lock depends on.
 bool is_answer_to(std::string_view command, const reply& r);
 
+// Whether the server rejected the command itself, because it is unknown, disabled or not permitted.
+bool is_denied(const reply& r);
+
 // "the number 7", "a list of 3", "the text 'abc'".
 std::string describe(const reply& r);
 

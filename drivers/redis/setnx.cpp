@@ -46,7 +46,7 @@ class setnx_session : public lock_session {
   }
 
   task<outcome<nothing>> release(request r) override {
-    const auto said = co_await client(r).command(r, "DEL", key(r));
+    const auto said = co_await client(r).command(release_limit(r), "DEL", key(r));
     co_return done_if(said, 1, nothing{}, refusal::not_owner);
   }
 
@@ -71,8 +71,9 @@ class setnx_expire_session final : public setnx_session {
   }
 };
 
-constexpr recipe by_setnx{.make_session = make_session<setnx_session>};
-constexpr recipe by_setnx_and_expire{.make_session = make_session<setnx_expire_session>};
+constexpr recipe by_setnx{.make_session = make_session<setnx_session>, .commands = "setnx"};
+constexpr recipe by_setnx_and_expire{.make_session = make_session<setnx_expire_session>,
+                                     .commands = "setnx expire"};
 
 }  // namespace
 

@@ -290,7 +290,8 @@ void subscription::lose_connection(wire& w) {
 void subscription::leave_servers_of_old() {
   for (const auto& w : wires_) {
     if (w->now != wire::state::connected) continue;
-    bool is_old = at_.where().how == form::sentinel && w->to.at() != at_.master();
+    bool is_old = at_.where().how == form::single ||
+                  (at_.where().how == form::sentinel && w->to.at() != at_.master());
     for (const auto& [name, c] : channels_) {
       if (!sharded() || c->on != w.get() || !c->asked) continue;
       const host_port* const now = at_.master_of(slot_of(name));

@@ -10,7 +10,8 @@ namespace {
 
 std::shared_ptr<const tls_context> read_certificates(const config::tls_access& tls) {
   if (!tls.on) return nullptr;
-  const tls_settings settings{tls.ca, tls.cert, tls.key, tls.verify, tls.server_name};
+  tls_settings settings{tls.ca, tls.cert, tls.key, tls.verify, tls.server_name};
+  settings.verify_name = tls.verify_name;
   try {
     return std::make_shared<tls_context>(settings);
   } catch (const std::runtime_error& wrong) {
@@ -34,6 +35,13 @@ std::string target::name() const {
   return text;
 }
 
+std::string target::url_as(std::string_view topology, std::string_view master_name) const {
+  config::target other = static_cast<const config::target&>(*this);
+  other.scheme = scheme.substr(0, scheme.find('+')).append(topology);
+  other.path = master_name;
+  return other.redacted();
+}
+
 std::vector<target> parse_targets(std::string_view url) {
   const auto read = config::parse_target(url);
   if (!read) throw usage_error("the Redis URL {}", read.error().sentence);
@@ -42,6 +50,13 @@ std::vector<target> parse_targets(std::string_view url) {
   }
   if (!read->user.empty() && read->password.empty()) {
     throw usage_error("the Redis URL has a user without a password");
+  }
+  if (read->tls.preferred && !read->tls.on) {
+    throw usage_error("Redis cannot negotiate TLS (sslmode=prefer); use rediss:// or redis://");
+  }
+  if (!read->client_parameters.empty()) {
+    throw usage_error("the Redis driver does not support the URL parameter '{}'",
+                      read->client_parameters.begin()->first);
   }
   target one{*read};
   one.secure = read_certificates(one.tls);
@@ -54,6 +69,7 @@ std::vector<target> parse_targets(std::string_view url) {
   }
   const bool many = one.scheme.ends_with("+independent") || one.scheme.ends_with("+clusters");
   if (!many) return {one};
+  one.one_of_several = read->hosts.size() > 1;
   std::vector<target> each;
   for (const auto& h : read->hosts) {
     one.hosts = {h};

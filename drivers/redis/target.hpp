@@ -25,10 +25,15 @@ struct target : config::target {
   form how = form::single;
   int db = 0;
   std::shared_ptr<const tls_context> secure{};  // from `tls`, once for all connections; null: plain
+  bool one_of_several = false;                  // the URL names other deployments too
+  bool accepts_setname = false;                 // CLIENT SETNAME is known to work
 
   // "redis://127.0.0.1:6379/1", "rediss+sentinel://h1:26379,h2:26379/main": for people, without
   // user and password.
   std::string name() const;
+
+  // The redacted URL of the same hosts with another topology: "+cluster", "+sentinel" or "".
+  std::string url_as(std::string_view topology, std::string_view master_name = {}) const;
 };
 
 // The deployments of a URL: one, or one for each host. Throws usage_error, which quotes nothing

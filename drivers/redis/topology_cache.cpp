@@ -119,6 +119,17 @@ bool topology_cache::understand(const reply& said, const host_port& from) {
     return false;
   }
   if (map_.read(said, from, where_.nat)) return true;
+  if (said.text.find("cluster support disabled") != said.text.npos) {
+    target single = where_;
+    single.hosts = {from};
+    reason_ = fmt::format("{} is not a Redis Cluster; use {}", where_.name(), single.url_as(""));
+    return false;
+  }
+  if (is_denied(said)) {
+    reason_ = fmt::format("{} refused CLUSTER SLOTS, which a Cluster client needs: {}",
+                          where_.name(), excerpt(said.text));
+    return false;
+  }
   reason_ = fmt::format("{}: {}:{} is no node of a Cluster with slots{}{}", where_.name(),
                         from.host, from.port, said.text.empty() ? "" : ": ", excerpt(said.text));
   return false;
@@ -139,13 +150,21 @@ task<std::error_code> topology_cache::open_master(link& l, time_point deadline) 
   }
 }
 
-// A login without the right to ROLE has to trust the sentinels.
+// If ROLE is unavailable, the sentinels are trusted. A replica then rejects the first write.
 task<std::error_code> topology_cache::confirm_master(link& l, time_point deadline) {
+  if (!asks_role_) co_return std::error_code{};
   std::string question;
   append_command(question, "ROLE");
   reply role;
-  const std::error_code error = co_await l.ask(question, role, deadline);
-  if (error || is_master(role) || role.is_error("NOPERM")) co_return error;
+  std::error_code error =
+      co_await l.ask(question, role, std::min(deadline, loop_.now() + patience_to_connect));
+  if (error && !is_no_redis(error) && loop_.now() < deadline) {
+    error = co_await l.open(std::min(deadline, loop_.now() + patience_to_connect));
+    if (!error) asks_role_ = false;
+    co_return error;
+  }
+  if (is_denied(role)) asks_role_ = false;
+  if (error || is_master(role) || role.is(reply::kind::error)) co_return error;
   l.close();
   reason_ = fmt::format("{}: {}:{}, which its sentinels name, is no master", where_.name(),
                         master_.host, master_.port);

@@ -46,6 +46,16 @@ class topology_cache {
 
   // Calls `listener` after each successful look(); null ends that.
   void tell(std::function<void()> listener) { listener_ = std::move(listener); }
+  // Single server: it has stopped accepting writes, so its address may lead elsewhere from now on.
+  void note_demotion() const {
+    if (listener_) listener_();
+  }
+
+  // Where the session's connections report the causes of their failures: instance::on_error.
+  void report_errors_to(std::function<void(std::string_view)> sink) { on_error_ = std::move(sink); }
+  void report_error(std::string_view text) const {
+    if (on_error_) on_error_(text);
+  }
 
   // Cluster: the master of a slot, null if unknown; and every master.
   const host_port* master_of(std::uint16_t slot) const { return map_.master_of(slot); }
@@ -99,6 +109,8 @@ class topology_cache {
   bool shards_messages_ = false;
   bool looking_ = false;
   bool found_ = false;
+  bool asks_role_ = true;
+  std::function<void(std::string_view)> on_error_;
   std::function<void()> listener_;
   std::deque<signal*> waiting_;  // for the end of the look in progress
 };

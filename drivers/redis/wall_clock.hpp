@@ -5,8 +5,6 @@
 // no more than the time that the answers took.
 #pragma once
 
-#include <fmt/format.h>
-
 #include <optional>
 
 #include "drivers/redis/connection.hpp"
@@ -27,23 +25,9 @@ class wall_clock {
  public:
   explicit wall_clock(loop& l) : loop_(l) {}
 
-  // Asks TIME three times and trusts the quickest answer. Throws no_server.
-  task<void> set(connection& c, time_point deadline) {
-    duration quickest = duration::max();
-    for (int i = 0; i < 3; ++i) {
-      const time_point asked = loop_.now();
-      const reply r = co_await c.demand(deadline, "TIME");
-      const auto said = time_of_day(r);
-      if (!said) {
-        throw no_server(fmt::format("{} does not tell its time: it answered TIME with {}", c.name(),
-                                    describe(r)));
-      }
-      const duration taken = loop_.now() - asked;
-      if (taken >= quickest) continue;
-      quickest = taken;
-      epoch_ = asked + taken / 2 - *said;
-    }
-  }
+  // Reads the server's clock three times and trusts the quickest reply. If TIME is unavailable, it
+  // reads the clock from the time to live of `scratch_key`. Throws no_server.
+  task<void> set(connection& c, std::string scratch_key, time_point deadline);
 
   // Milliseconds since 1970. REQUIRES: set.
   std::int64_t now_ms() const {
@@ -51,7 +35,11 @@ class wall_clock {
   }
 
  private:
+  task<void> set_from_expiry(connection& c, std::string key, time_point deadline);
+  void add_sample(time_point asked, duration since_1970);
+
   loop& loop_;
+  duration quickest_ = duration::max();
   time_point epoch_{};  // 1970, by the loop's clock
 };
 
