@@ -3,6 +3,7 @@
 #include <string_view>
 #include <vector>
 
+#include "drivers/postgres/admin.hpp"
 #include "drivers/redis/admin.hpp"
 
 namespace lockmark::cli {
@@ -16,6 +17,7 @@ struct admin_row {
 std::vector<admin_row> admin_rows() {
   return {
       {"redis", redis::make_admin},
+      {"postgres", postgres::make_admin},
   };
 }
 

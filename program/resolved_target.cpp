@@ -45,6 +45,15 @@ resolved_target at(const std::string& url, const std::string& topology) {
   return p;
 }
 
+// PGSSLMODE and the like are meant for the user's own servers.
+resolved_target at_local(const std::string& url, const std::string& topology) {
+  resolved_target p = at(url, topology);
+  if (p.form.starts_with("postgres") && !local::postgres_variables().empty()) {
+    p.url += url.find('?') == url.npos ? "?environment=ignore" : "&environment=ignore";
+  }
+  return p;
+}
+
 }  // namespace
 
 resolved_target resolve_target(const std::string& target, const inject::fault_needs& needs) {
@@ -55,7 +64,7 @@ resolved_target resolve_target(const std::string& target, const inject::fault_ne
   const bool parts = needs.links || (needs.partition && local::can_partition(wanted.path));
   for (const local::cluster_info& up : local::registry().status()) {
     const bool fits = up.topology == wanted.path && !needs.own_servers && !parts;
-    if (fits) return at(up.target, wanted.path);
+    if (fits) return at_local(up.target, wanted.path);
   }
   local::options with;
   with.keeps_data = needs.kept_data;
@@ -66,7 +75,7 @@ resolved_target resolve_target(const std::string& target, const inject::fault_ne
     inject::put_between(*between, with);
   }
   local::cluster own = local::cluster::start(wanted.path, with);
-  resolved_target p = at(own.target(), wanted.path);
+  resolved_target p = at_local(own.target(), wanted.path);
   p.between = std::move(between);
   p.own = std::move(own);
   return p;

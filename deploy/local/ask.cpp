@@ -10,6 +10,7 @@
 
 #include "deploy/local/process.hpp"
 #include "deploy/local/shell.hpp"
+#include "harness/base/lists.hpp"
 
 namespace lockmark::local {
 namespace {
@@ -72,10 +73,12 @@ std::string ask_postgres(const cluster_info& cluster, const server_info& server,
   const auto program = std::filesystem::weakly_canonical(find_program("postgres", "postgresql"));
   const ran said = run_shell(
       fmt::format(
+          "unset PGPASSFILE {}; "
           "PGPASSFILE='{}/{}/logins' PGCONNECT_TIMEOUT=2 exec '{}/psql' --no-psqlrc --quiet "
           "--no-align --tuples-only --no-password --set=ON_ERROR_STOP=1 --host=127.0.0.1 "
           "--port={} --username=postgres --dbname=postgres <<'END'\n{}\nEND",
-          cluster.directory, server.name, program.parent_path().string(), server.port, statements),
+          joined(postgres_variables(), {}, " "), cluster.directory, server.name,
+          program.parent_path().string(), server.port, statements),
       client_patience);
   return said.status == 0 ? fmt::format("{}\n", said.output) : std::string{};
 }

@@ -49,6 +49,7 @@ void raise_open_files() {
   dup2(in, STDIN_FILENO);
   dup2(out, STDOUT_FILENO);
   dup2(out, STDERR_FILENO);
+  for (const std::string& name : postgres_variables()) unsetenv(name.c_str());
   for (const std::string& each : what.environment) putenv(const_cast<char*>(each.c_str()));
   if (chdir(what.working_directory.c_str()) == 0) {
     // A server inherits only the three standard streams, whatever else is open.
@@ -74,6 +75,16 @@ std::string versioned_folders() {
 }
 
 }  // namespace
+
+std::vector<std::string> postgres_variables() {
+  std::vector<std::string> names;
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const std::string_view text = *entry;
+    const std::size_t end = text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ_");
+    if (text.starts_with("PG") && end == text.find('=')) names.emplace_back(text.substr(0, end));
+  }
+  return names;
+}
 
 pid_t spawn(const launch& what) {
   std::vector<std::string> words = what.argv;

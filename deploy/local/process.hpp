@@ -62,4 +62,8 @@ bool wait_until_ended(pid_t pid, duration time_limit);
 // The remaining time in whole milliseconds, rounded up, for poll().
 int left_ms(time_point deadline);
 
+// The names of the PG* variables that are set. They describe the user's own servers, so local
+// servers and their tools must not inherit them.
+std::vector<std::string> postgres_variables();
+
 }  // namespace lockmark::local

@@ -4,6 +4,8 @@ lockmark_library(lm_postgres
   SOURCES servers.cpp answer.cpp wire_bytes.cpp connection.cpp login.cpp errors.cpp tables.cpp
           route.cpp pool.cpp lock_session.cpp bound_session.cpp lock_driver.cpp preflight.cpp
           sweeper.cpp advisory.cpp for_update.cpp lease_row.cpp unique_key.cpp
+          login_parameters.cpp settings.cpp control_connection.cpp server_facts.cpp
+          proxy_checks.cpp cleanup.cpp admin.cpp
   USES lm_async lm_config fmt::fmt PkgConfig::libpq)
 # <linux/tcp.h> and <netinet/tcp.h> exclude each other.
 set_source_files_properties(wire_bytes.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
@@ -15,7 +17,7 @@ lockmark_test(postgres_hostile_test
   SOURCES hostile_test.cpp fake_server.cpp USES lm_postgres LABELS unit)
 lockmark_test(postgres_server_test
   SOURCES server_fixture_test.cpp server_test.cpp first_contact_test.cpp locks_test.cpp
-    preflight_test.cpp
+    preflight_test.cpp recovery_test.cpp
   USES lm_postgres lm_local LABELS server)
 lockmark_test(postgres_tls_test SOURCES tls_test.cpp
   USES lm_postgres lm_local lm_conformance LABELS server)
@@ -35,5 +37,8 @@ endforeach()
 
 lockmark_fuzz(reply_fuzz
   SOURCES reply_fuzz.cpp fake_server.cpp connection.cpp login.cpp answer.cpp errors.cpp servers.cpp
-    wire_bytes.cpp
+    wire_bytes.cpp login_parameters.cpp
   USES lm_async lm_config fmt::fmt PkgConfig::libpq LONGEST 256)
+lockmark_fuzz(postgres_names_fuzz SOURCES postgres_names_fuzz.cpp tables.cpp servers.cpp
+    login_parameters.cpp answer.cpp
+  USES lm_async lm_config fmt::fmt PkgConfig::libpq LONGEST 128)

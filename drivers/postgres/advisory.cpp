@@ -45,15 +45,20 @@ std::unique_ptr<driver> make_advisory(const driver_setup& setup, std::string_vie
   how->waits = setup.options.at("wait") == "yes";
   how->in_transaction = in_transaction;
   how->values = advisory_ids(setup.run_names);
-  how->lock = {"lock",
-               fmt::format("SELECT pg_{}advisory{}($1::bigint)", how->waits ? "" : "try_", suffix)};
-  how->unlock = {"unlock", fmt::format("SELECT pg_advisory_un{}($1::bigint)", suffix.substr(1))};
+  const std::string lock = fmt::format("pg_{}advisory{}", how->waits ? "" : "try_", suffix);
+  const std::string unlock = fmt::format("pg_advisory_un{}", suffix.substr(1));
+  how->lock = {"lock", fmt::format("SELECT {}($1::bigint)", lock)};
+  how->unlock = {"unlock", fmt::format("SELECT {}($1::bigint)", unlock)};
+  std::vector<std::string> functions{lock + "(bigint)"};
+  if (!in_transaction) functions.push_back(unlock + "(bigint)");
   how->judge = how->waits ? is_taken : is_taken_at_once;
   return std::make_unique<lock_driver>(
       setup, layout{.suffix = "advisory", .columns = "", .exists = false},
-      concerns{
-          .session_locks = !in_transaction, .transactions = in_transaction, .ids = how->values},
-      greeting{.settings = {no_statement_timeout}, .prepared = how->prepared()},
+      concerns{.session_locks = !in_transaction,
+               .transactions = in_transaction,
+               .ids = how->values,
+               .functions = std::move(functions)},
+      greeting{.prepared = how->prepared()},
       [how](const opening& o) { return std::make_unique<bound_session>(o, *how); });
 }
 

@@ -41,6 +41,10 @@ std::size_t answer::rows() const {
   return result_ ? static_cast<std::size_t>(PQntuples(result_.get())) : 0;
 }
 
+std::size_t answer::columns() const {
+  return result_ ? static_cast<std::size_t>(PQnfields(result_.get())) : 0;
+}
+
 void answer::refuse(std::string_view what, std::string_view expected) const {
   throw no_server(fmt::format("{}: answered '{}' with {}, where {} was expected", from->shown(),
                               quotable(asked()), what, expected));

@@ -43,6 +43,7 @@ struct answer {
   std::uint64_t affected() const;
 
   std::size_t rows() const;
+  std::size_t columns() const;
   bool empty() const { return rows() == 0; }
 
   // A row of exactly `columns` cells. Throws no_server if the answer has no such row.

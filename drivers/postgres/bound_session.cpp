@@ -26,12 +26,12 @@ std::int64_t left_ms(duration left) {
 }  // namespace
 
 std::vector<const statement*> bound_lock::prepared() const {
-  if (in_transaction) return {&limit, &begin, &lock, &commit, &rollback};
-  return {&limit, &lock, &unlock};
+  if (in_transaction) return {&begin, &lock, &commit, &rollback};
+  return {&lock, &unlock};
 }
 
 task<outcome<grant>> bound_session::acquire(request r) {
-  if (loop_.now() >= r.deadline) co_return refusal::unavailable;  // too late to ask
+  if (is_too_late(r)) co_return refusal::unavailable;
   hold* const held = find(r);
   if (held != nullptr && lock_.in_transaction) {
     ++held->depth;
@@ -46,7 +46,7 @@ task<outcome<grant>> bound_session::acquire(request r) {
   send_lock(*c, r);
   co_await c->ended(std::max(r.answer_by(), r.deadline + round_trip_limit));
   const answer a = c->answered();
-  outcome<grant> end = a.done() ? lock_.judge(a) : failed(*c, a);
+  outcome<grant> end = a.done() ? lock_.judge(a) : failed(*c, a, r);
   const bool may_be_taken = lock_.in_transaction || (!a.done() && held == nullptr);
   if (end.refused() && may_be_taken) {
     const bool undone = co_await undo(*c, r);
@@ -64,29 +64,34 @@ task<outcome<grant>> bound_session::acquire(request r) {
 }
 
 // A wait in the server is ended by the server itself at the request's deadline, rounded up to a
-// millisecond: lock_timeout is set beforehand, in the same round trip, unless it is right already.
+// millisecond: the timeout is set beforehand, in the same round trip, unless it is right already.
 void bound_session::send_lock(connection& c, request r) const {
   const step lock = execution(lock_.lock, lock_.values[r.key]);
   const step begin = execution(lock_.begin);
   const std::int64_t needed = left_ms(r.deadline - loop_.now());
-  const bool is_set = c.lock_timeout_ms >= needed && c.lock_timeout_ms <= needed + late_end.count();
+  const bool is_set = c.wait_limit_ms >= needed && c.wait_limit_ms <= needed + late_end.count();
   if (!lock_.waits || is_set) return lock_.in_transaction ? c.send({begin, lock}) : c.send(lock);
   // Of a session that is another's, too, only this transaction is touched.
-  const std::string ms = fmt::format("{}", needed);
-  const std::string only_now = c.is_pooled() ? "t" : "f";
-  const step limit = execution(lock_.limit, ms, only_now);
-  c.lock_timeout_ms = c.is_pooled() ? 0 : needed;
+  const statement set_limit{"", set_statement(c, lock_.wait_setting, std::to_string(needed))};
+  const step limit = execution(set_limit);
+  c.wait_limit_ms = c.is_pooled() ? 0 : needed;
   lock_.in_transaction ? c.send({begin, limit, lock}) : c.send({limit, lock});
 }
 
 // The lock was certainly not taken, unless the answer is unknown.
-outcome<grant> bound_session::failed(connection& c, const answer& a) const {
-  c.lock_timeout_ms = 0;  // rolled back with the statement
+outcome<grant> bound_session::failed(connection& c, const answer& a, request r) const {
+  c.wait_limit_ms = 0;  // rolled back with the statement
+  // An administrator's cancel request has the same SQLSTATE as statement_timeout, but comes early.
+  const bool timed_out =
+      a.sqlstate == state::lock_not_available ||
+      (a.sqlstate == state::query_canceled && loop_.now() + late_end >= r.deadline);
+  if (!a.unknown && timed_out && lock_.waits) return refusal::deadline;
+  if (!a.unknown && is_conflict(a.sqlstate)) return refusal::busy;
+  pool_.report(sentence(c.where(), "take a lock", a));
   if (a.unknown) return *a.unknown;
   if (is_permanent(a.sqlstate)) throw no_server(sentence(c.where(), "take a lock", a));
   if (is_for_another_server(a.sqlstate) || is_of_a_spoilt_session(a.sqlstate)) c.drop();
-  if (a.sqlstate == state::lock_not_available && lock_.waits) return refusal::deadline;
-  return is_conflict(a.sqlstate) ? refusal::busy : refusal::unavailable;
+  return refusal::unavailable;
 }
 
 // A transaction has to be ended. A session may have the lock although its statement failed: a limit
@@ -97,8 +102,10 @@ task<bool> bound_session::undo(connection& c, request r) const {
                               : execution(lock_.unlock, lock_.values[r.key]));
   co_await c.ended(std::max(r.answer_by(), loop_.now() + round_trip_limit));
   const answer a = c.answered();
-  if (!a.done()) c.drop();
-  co_return a.done();
+  if (a.done()) co_return true;
+  pool_.report(sentence(c.where(), "undo a failed attempt", a));
+  c.drop();
+  co_return false;
 }
 
 task<outcome<nothing>> bound_session::release(request r) {
@@ -111,7 +118,12 @@ task<outcome<nothing>> bound_session::release(request r) {
   c.send(lock_.in_transaction ? execution(lock_.commit)
                               : execution(lock_.unlock, lock_.values[r.key]));
   co_await c.ended(r.answer_by());
-  const answer a = c.answered();
+  answer a = c.answered();
+  if (lock_.in_transaction && !a.unknown && a.sqlstate == state::query_canceled) {
+    // A very short statement_timeout can cancel COMMIT too. A rollback frees the lock just as well.
+    c.wait_limit_ms = 0;
+    a = co_await c.query("ROLLBACK", r.answer_by());
+  }
   const outcome<nothing> end = judge_release(c, a);
   if (depth == 0) pool_.give_back(r.client, c);
   if (!end.done()) members_[r.client].lost = true;
@@ -121,6 +133,7 @@ task<outcome<nothing>> bound_session::release(request r) {
 // A connection without an answer is cut: the server then frees the lock when it notices.
 outcome<nothing> bound_session::judge_release(connection& c, const answer& a) const {
   if (!a.done()) {
+    pool_.report(sentence(c.where(), "release a lock", a));
     c.drop();
     return a.unknown.value_or(doubt::connection_lost);
   }
@@ -142,6 +155,9 @@ bound_session::hold* bound_session::find(request r) {
   if (held == m.holds.end()) return nullptr;
   if (!held->link->broken()) return &*held;
   m.lost = true;
+  const std::string error = held->link->drop_broken();
+  pool_.report(fmt::format("{}: the connection of a lock holder was closed{}{}",
+                           held->link->where().shown(), error.empty() ? "" : ": ", error));
   pool_.give_back(r.client, *held->link);
   forget(r);
   return nullptr;

@@ -19,10 +19,10 @@ struct bound_lock {
   // its owner has acquired it is counted here; otherwise the server counts.
   bool in_transaction = false;
   bool waits = true;  // for the holder, in the server; otherwise the statement tries
+  std::string_view wait_setting = "lock_timeout";  // the timeout that ends a wait
   // Whether this answer is a grant. Throws no_server for one that cannot be.
   outcome<grant> (*judge)(const answer& a) = nullptr;
 
-  statement limit{"limit", "SELECT set_config('lock_timeout', $1, $2::boolean)"};
   statement begin{"begin", "BEGIN"};
   statement commit{"commit", "COMMIT"};
   statement rollback{"rollback", "ROLLBACK"};
@@ -55,7 +55,7 @@ class bound_session final : public lock_session {
   hold* find(request r);
   void forget(request r);
   void send_lock(connection& c, request r) const;
-  outcome<grant> failed(connection& c, const answer& a) const;
+  outcome<grant> failed(connection& c, const answer& a, request r) const;
   task<bool> undo(connection& c, request r) const;
   outcome<nothing> judge_release(connection& c, const answer& a) const;
 

@@ -35,15 +35,22 @@ void connection::note_process(std::uint64_t serving) {
   pooled_ = serving != static_cast<std::uint64_t>(PQbackendPID(handle_));
 }
 
+int connection::server_version() const {
+  return PQserverVersion(handle_);
+}
+
 void connection::begin(bool together) {
+  const bool with_preamble = !preamble.empty() && PQtransactionStatus(handle_) == PQTRANS_IDLE;
   answer_ = {};
   answer_.from = where_;
   nonsense_.clear();
-  together_ = together;
+  together_ = together || with_preamble;
   finished_ = false;
   ended_.clear();
   ++sent_.round_trips;
-  if (together && PQenterPipelineMode(handle_) == 0) lose();
+  if (together_ && PQenterPipelineMode(handle_) == 0) lose();
+  if (!with_preamble) return;
+  for (const std::string& sql : preamble) send_text(sql);
 }
 
 void connection::note_sent(bool by_library, std::string_view sql) {
@@ -53,7 +60,14 @@ void connection::note_sent(bool by_library, std::string_view sql) {
   if (!by_library) lose();
 }
 
+void connection::send_text(const std::string& sql) {
+  if (finished_) return;
+  note_sent(PQsendQueryParams(handle_, sql.c_str(), 0, nullptr, nullptr, nullptr, nullptr, 0) != 0,
+            "");
+}
+
 void connection::send_one(const step& s) {
+  if (s.what->name.empty()) return send_text(s.what->sql);
   if (finished_) return;  // the connection is gone
   const char* const* values = s.values.data();
   const bool sent = pooled_ ? PQsendQueryParams(handle_, s.what->sql.c_str(), s.count, nullptr,
@@ -66,7 +80,7 @@ void connection::send_one(const step& s) {
 void connection::send(const step& only) {
   begin(false);
   send_one(only);
-  flush();
+  finish_sending();
 }
 
 void connection::send(std::initializer_list<step> together) {
@@ -76,20 +90,16 @@ void connection::send(std::initializer_list<step> together) {
 }
 
 void connection::finish_sending() {
-  if (!finished_ && PQpipelineSync(handle_) == 0) lose();
+  if (together_ && !finished_ && PQpipelineSync(handle_) == 0) lose();
   flush();
 }
 
-task<answer> connection::greet(const greeting& hello, time_point deadline) {
-  if (pooled_ || (hello.settings.empty() && hello.prepared.empty())) co_return answer{};
+task<answer> connection::batch(std::span<const std::string> statements,
+                               std::span<const statement* const> prepared, time_point deadline) {
   begin(true);
-  for (const std::string& sql : hello.settings) {
-    if (finished_) break;
-    note_sent(
-        PQsendQueryParams(handle_, sql.c_str(), 0, nullptr, nullptr, nullptr, nullptr, 0) != 0,
-        sql);
-  }
-  for (const statement* s : hello.prepared) {
+  for (const std::string& sql : statements) send_text(sql);
+  if (!statements.empty()) answer_.own_asked(statements.back());
+  for (const statement* s : prepared) {
     if (finished_) break;
     note_sent(PQsendPrepare(handle_, s->name.c_str(), s->sql.c_str(), 0, nullptr) != 0, s->sql);
   }
@@ -99,10 +109,9 @@ task<answer> connection::greet(const greeting& hello, time_point deadline) {
 
 task<answer> connection::query(std::string sql, time_point deadline) {
   begin(false);
-  note_sent(PQsendQueryParams(handle_, sql.c_str(), 0, nullptr, nullptr, nullptr, nullptr, 0) != 0,
-            "");
+  send_text(sql);
   answer_.own_asked(std::move(sql));
-  flush();
+  finish_sending();
   co_return co_await take(deadline);
 }
 
@@ -196,7 +205,8 @@ void connection::keep_error(const pg_result& r) {
     answer_.sqlstate = quotable(state.substr(0, 5));
     answer_.text = quotable(field(PG_DIAG_MESSAGE_PRIMARY), 500);
   }
-  const std::string_view severity = field(PG_DIAG_SEVERITY_NONLOCALIZED);
+  std::string_view severity = field(PG_DIAG_SEVERITY_NONLOCALIZED);
+  if (severity.empty()) severity = field(PG_DIAG_SEVERITY);  // PgBouncer sends only this field
   if (severity == "FATAL" || severity == "PANIC") lose();
 }
 
@@ -235,6 +245,13 @@ bool connection::broken() {
   if (handle_ == nullptr) return true;
   if (stirred_) stirred_ = has_more();
   return stirred_;
+}
+
+std::string connection::drop_broken() {
+  last_notice_.clear();
+  if (handle_ != nullptr && PQconsumeInput(handle_) != 0) PQisBusy(handle_);  // parses the input
+  drop();
+  return last_notice_;
 }
 
 // The five bytes of the goodbye go to a socket with nothing else to send, so they never wait.

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <initializer_list>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -23,7 +24,7 @@ namespace lockmark::postgres {
 
 // A statement that sessions prepare when they begin, and execute by its name.
 struct statement {
-  std::string name;  // unique among those of a session
+  std::string name;  // unique among those of a session; empty: not prepared
   std::string sql;
 };
 
@@ -41,12 +42,6 @@ step execution(const statement& what, const Values&... values) {
   return {&what, {values.c_str()...}, static_cast<int>(sizeof...(values))};
 }
 
-// How a session begins, unless it is another's, too: behind a pooler nothing is set or prepared.
-struct greeting {
-  std::vector<std::string> settings;       // statements
-  std::vector<const statement*> prepared;  // outlive the connections
-};
-
 // Why a login failed.
 struct connect_failure {
   enum class reason : std::uint8_t {
@@ -55,6 +50,7 @@ struct connect_failure {
     unreachable,     // no connection
     tls,             // the server has none, or not the right certificate
     plain_password,  // the server wants the password as it is
+    parameters,      // libpq cannot meet them: channel_binding, gssencmode, a missing password
     refused,         // by the server, with an error
     nonsense,        // no server of this kind
   };
@@ -85,8 +81,12 @@ class connection final : private socket_watch::listener {
   void note_process(std::uint64_t serving);
   bool is_pooled() const { return pooled_; }
 
-  // Begins the session, in one round trip.
-  task<answer> greet(const greeting& hello, time_point deadline);
+  // As in PQserverVersion: 150004 is 15.4.
+  int server_version() const;
+
+  // Runs statements and prepares others, in one round trip and one transaction.
+  task<answer> batch(std::span<const std::string> statements,
+                     std::span<const statement* const> prepared, time_point deadline);
 
   // Sends one statement, or several that begin together and fail together from the first that
   // fails. Then ended() waits, and answered() takes the answer: the first error, or that of the
@@ -104,6 +104,8 @@ class connection final : private socket_watch::listener {
   // Whether the server is known to have ended the idle connection. REQUIRES: no statement in
   // progress.
   bool broken();
+  // Drops a broken connection, and returns the error with which the server closed it, if any.
+  std::string drop_broken();
 
   // End the connection: quit() politely, drop() at once, even during a statement. Neither waits.
   void quit();
@@ -112,8 +114,10 @@ class connection final : private socket_watch::listener {
   // Bytes of the connection in progress, which are not in `sent` yet.
   traffic on_wire() const;
 
-  // The session's lock_timeout as its user last set it, in ms; 0: not known.
-  std::int64_t lock_timeout_ms = 0;
+  // The state of the session, which each login resets.
+  std::int64_t wait_limit_ms = 0;     // the timeout that ends a wait, as last set; 0: not known
+  bool has_set_config = false;        // the user is known to be allowed to call set_config()
+  std::vector<std::string> preamble;  // sent at the start of each transaction, in its round trip
 
  private:
   void begin_login();
@@ -122,6 +126,7 @@ class connection final : private socket_watch::listener {
   bool is_asked_for_plain_password() const;
   void begin(bool together);
   void note_sent(bool by_library, std::string_view sql);
+  void send_text(const std::string& sql);
   void send_one(const step& s);
   void finish_sending();
   void flush();
@@ -146,6 +151,7 @@ class connection final : private socket_watch::listener {
   signal ended_;
   answer answer_;
   std::string nonsense_;  // the part of an answer that no server gives
+  std::string last_notice_;
   bool pooled_ = false;
   bool tls_ = false;
   bool together_ = false;  // statements in the library's pipeline

@@ -20,7 +20,8 @@ std::string told_by_server(const endpoint& where, const connect_failure& failure
 
 std::string refused_login(const endpoint& where, const connect_failure& f) {
   const auto told = [&](std::string_view what) { return told_by_server(where, f, what); };
-  if (f.sqlstate == "53300") return told("the server takes no more connections");
+  if (f.sqlstate == state::too_many_connections)
+    return told("the server takes no more connections");
   if (f.sqlstate == "3D000") return told("the database does not exist");
   if (f.sqlstate == "42501") return told(fmt::format("user '{}' may not connect", where.user));
   if (f.sqlstate == "28P01") {
@@ -92,7 +93,12 @@ std::string sentence(const endpoint& where, const connect_failure& failure) {
       return fmt::format("{}: no answer to the login within the time allowed", where.shown());
     case reason::unreachable: return said("nothing accepts connections there");
     case reason::tls:
-      return said("TLS failed; look at tls or sslmode, ca, cert, key and verify in the target");
+      return said(
+          fmt::format("TLS failed with sslmode={}; check the target's TLS parameters, "
+                      "PGSSLMODE and the other PGSSL* variables",
+                      where.sslmode));
+    case reason::parameters:
+      return said("cannot log in; check the target and libpq's PG* environment variables");
     case reason::plain_password:
       return fmt::format(
           "{}: the server wants the password in a form that others could read: that needs TLS with "

@@ -11,6 +11,11 @@ namespace lockmark::postgres {
 namespace state {
 inline constexpr std::string_view lock_not_available = "55P03";  // NOWAIT, or lock_timeout
 inline constexpr std::string_view deadlock = "40P01";
+inline constexpr std::string_view query_canceled = "57014";  // also by statement_timeout
+inline constexpr std::string_view undefined_table = "42P01";
+inline constexpr std::string_view insufficient_privilege = "42501";
+inline constexpr std::string_view invalid_schema = "3F000";
+inline constexpr std::string_view too_many_connections = "53300";
 }  // namespace state
 
 // Whether later attempts will fail too: a missing table or database, a missing right, a refused

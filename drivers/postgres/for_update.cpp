@@ -1,7 +1,7 @@
 // postgres/for_update: the row of a key is locked by SELECT ... FOR UPDATE, freed by COMMIT.
 //
 // acquire   BEGIN; SELECT 1 FROM lockmark_<run>_for_update WHERE name = '<key>' FOR UPDATE,
-//           in one round trip, under lock_timeout; or with NOWAIT or SKIP LOCKED
+//           in one round trip, under statement_timeout; or with NOWAIT or SKIP LOCKED
 // release   COMMIT
 //
 // A locked row is written (its xmax), so a COMMIT waits for the disk, unless synchronous_commit is
@@ -36,6 +36,9 @@ std::shared_ptr<bound_lock> row_lock(const driver_setup& setup, const table& row
   const std::string& wait = setup.options.at("wait");
   how->waits = wait == "yes";
   how->in_transaction = true;
+  // A waiter queues for the tuple and then for the holder's transaction, and lock_timeout would
+  // start again for each.
+  how->wait_setting = "statement_timeout";
   how->values = setup.run_names.keys;
   const bool skips = wait == "skip_locked";
   how->lock = {"lock", fmt::format("SELECT 1 FROM {} WHERE name = $1 FOR UPDATE{}", rows.name(),
@@ -55,7 +58,7 @@ lock_kind for_update() {
       .has = feature::session_bound | feature::server_wait | feature::reentrant,
       .promises = safety::transaction,
       .topologies = every_topology,
-      .algorithm = "BEGIN, SELECT ... FOR UPDATE under lock_timeout, COMMIT (row lock)",
+      .algorithm = "BEGIN, SELECT ... FOR UPDATE under statement_timeout, COMMIT (row lock)",
       .cost = {3, 2},
       .options = {{.name = "wait",
                    .values = "yes, nowait, skip_locked",

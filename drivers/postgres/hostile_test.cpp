@@ -320,6 +320,25 @@ task<void> wipe(loop& l, driver& d) {
   co_await d.wipe(l, l.now() + 200ms);
 }
 
+TEST_F(hostile, a_proxy_may_disconnect_at_any_introspection) {
+  fake::script s;
+  s.answer = [](std::string_view sql) -> fake::reply {
+    if (sql == "SHOW transaction_read_only") return {fake::result({"a"}, {{"off"}})};
+    if (sql == "SELECT pg_backend_pid()") return {fake::result({"a"}, {{"7"}})};
+    if (sql.starts_with("SELECT") || sql.starts_with("WITH") || sql.starts_with("SHOW")) {
+      return {.bytes = "", .then_hangs_up = true};
+    }
+    return {fake::done("DELETE 1")};
+  };
+  const fake::server peer{s};
+  const auto d = unique_key().make({.target = peer.url(),
+                                    .run_names = {"r", {"k0"}},
+                                    .options = {{"sweep", "off"}, {"synchronous_commit", "on"}}});
+  for (const auto scene : {prepare, look_ahead, hold_once, count}) {
+    EXPECT_NO_THROW(run_to_end(l, scene(l, *d)));
+  }
+}
+
 TEST_F(hostile, no_lock_trusts_an_answer) {
   const std::string shapes[] = {
       fake::done(),
@@ -352,6 +371,8 @@ TEST_F(hostile, no_lock_trusts_an_answer) {
       for (const auto scene : {prepare, look_ahead, hold_once, count, wipe}) {
         try {
           run_to_end(l, scene(l, *d));
+        } catch (const usage_error& refused) {
+          EXPECT_THAT(refused.what(), HasSubstr("publication")) << kind.name;
         } catch (const no_server& refused) {
           EXPECT_THAT(refused.what(), HasSubstr("127.0.0.1")) << kind.name;
           EXPECT_EQ(std::ranges::count(std::string{refused.what()}, '\n'), 0) << refused.what();

@@ -39,11 +39,11 @@ lease_words::lease_words(const table& t) : rows(t) {
   const std::string& name = rows.name();
   acquire = {"acquire",
              fmt::format("INSERT INTO {0} AS held (name, lock_until, locked_at, locked_by, token) "
-                         "VALUES ($1, {1}, now(), $2, nextval('{2}')) ON CONFLICT (name) DO UPDATE "
+                         "VALUES ($1, {1}, now(), $2, nextval({2})) ON CONFLICT (name) DO UPDATE "
                          "SET lock_until = excluded.lock_until, locked_at = now(), "
-                         "locked_by = excluded.locked_by, token = nextval('{2}') WHERE "
+                         "locked_by = excluded.locked_by, token = nextval({2}) WHERE "
                          "held.lock_until <= now() RETURNING token",
-                         name, lease_end, rows.sequence())};
+                         name, lease_end, string_constant(rows.sequence()))};
   renew = {"renew", fmt::format("UPDATE {} SET lock_until = {} WHERE name = $1 AND locked_by = $2 "
                                 "AND lock_until > now() RETURNING token",
                                 name, lease_end)};

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "drivers/postgres/lock_session.hpp"
+#include "drivers/postgres/preflight.hpp"
 #include "drivers/postgres/tables.hpp"
 
 namespace lockmark::postgres {
@@ -17,19 +18,8 @@ inline constexpr std::string_view every_topology =
     "postgres postgres-replicated postgres-pgbouncer";
 inline constexpr std::string_view unpooled_topologies = "postgres postgres-replicated";
 
-// A limit that the server has for all statements would end waits.
-inline constexpr const char* no_statement_timeout = "SET statement_timeout = 0";
-
 // The settings of sessions that write; see commit_option.
-std::vector<std::string> writing_settings(const option_values& options);
-
-// What preflight and wipe have to know of a lock.
-struct concerns {
-  bool session_locks = false;         // advisory locks of sessions
-  bool transactions = false;          // a hold is an open transaction
-  bool writes = false;                // a grant or a release is a commit
-  std::vector<std::string> ids = {};  // of its advisory locks
-};
+setting_values writing_settings(const option_values& options);
 
 class lock_driver : public driver {
  public:
@@ -41,25 +31,28 @@ class lock_driver : public driver {
 
   task<description> prepare(loop& l, time_point deadline) override;
   task<std::vector<finding>> preflight(loop& l, demand load, time_point deadline) override;
+  std::vector<std::string> permissions() const override;
   task<void> wipe(loop& l, time_point deadline) override;
   task<std::unique_ptr<session>> open(loop& l, instance who, time_point deadline) override;
   task<server_counters> counters(loop& l, time_point deadline) override;
 
  private:
-  task<void> create(loop& l, connection& c, time_point deadline);
-  task<description> describe(connection& c, time_point deadline);
-  task<void> end_holders(loop& l, connection& c, time_point deadline);
+  // What this object's prepare() has created. `unknown`: it has not run since the last wipe().
+  enum class creation : std::uint8_t { unknown, nothing, in_doubt, done };
+
+  task<void> create(control_connection& c, time_point deadline);
+  task<void> remove_table(loop& l, control_connection& c, time_point deadline);
 
   std::unique_ptr<route> way_;  // shared by all sessions
+  std::string run_;
   table table_;
   concerns concerns_;
   greeting hello_;
+  greeting control_hello_;  // without the lock's statements
   maker make_;
+  // Used only by prepare() and wipe(), which never overlap.
+  creation created_ = creation::unknown;
+  std::string created_on_;  // the server's identity
 };
-
-// Problems that would spoil a run, found in the server's own reports, and by trying
-// (preflight.cpp).
-task<std::vector<finding>> inspect(loop& l, connection& c, route& way, const concerns& about,
-                                   demand load, time_point deadline);
 
 }  // namespace lockmark::postgres

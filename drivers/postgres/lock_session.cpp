@@ -16,8 +16,14 @@ task<void> lock_session::close() {
   co_return;
 }
 
+bool lock_session::is_too_late(request r) const {
+  if (loop_.now() < r.deadline) return false;
+  pool_.report("the deadline passed before the request was sent");
+  return true;
+}
+
 task<outcome<answer>> lock_session::ask(request r, step s, std::string_view doing) {
-  if (loop_.now() >= r.deadline) co_return refusal::unavailable;  // too late to ask
+  if (is_too_late(r)) co_return refusal::unavailable;
   connection* c = pool_.at_hand(r.client);
   if (c == nullptr) {
     const outcome<connection*> lent = co_await pool_.borrow(r.client, r.deadline);
@@ -29,8 +35,9 @@ task<outcome<answer>> lock_session::ask(request r, step s, std::string_view doin
   answer a = c->answered();
   if (is_for_another_server(a.sqlstate) || is_of_a_spoilt_session(a.sqlstate)) c->drop();
   pool_.give_back(r.client, *c);
-  if (a.unknown) co_return *a.unknown;
   if (a.done()) co_return outcome<answer>{std::move(a)};
+  pool_.report(sentence(c->where(), doing, a));
+  if (a.unknown) co_return *a.unknown;
   if (is_permanent(a.sqlstate)) throw no_server(sentence(c->where(), doing, a));
   if (is_conflict(a.sqlstate)) co_return refusal::busy;
   if (is_doubtful(a.sqlstate)) co_return doubt::connection_lost;

@@ -21,44 +21,30 @@ using reason = connect_failure::reason;
 // An honest login has a few hundred bytes, with TLS a few thousand.
 constexpr std::uint64_t longest_login = 256 * 1024;
 
-// Where Debian, Fedora and Alpine keep the certificates of public authorities: libpq has no word
-// for them before version 16.
-constexpr const char* public_authorities = "/etc/ssl/certs/ca-certificates.crt";
-
-// The library warns of what a server remarks, on standard error.
-void ignore_notice(void*, const PGresult*) {}
-
-bool knows_option(std::string_view name) {
-  PQconninfoOption* const all = PQconndefaults();
-  bool found = false;
-  for (const PQconninfoOption* o = all; o != nullptr && o->keyword != nullptr; ++o) {
-    found = found || name == o->keyword;
-  }
-  PQconninfoFree(all);
-  return found;
+// Replaces the default receiver, which prints. The library also delivers an error as a notice if no
+// statement is in progress; such an error explains why the server closes the connection.
+void keep_last_error(void* text, const PGresult* notice) {
+  const char* const state = PQresultErrorField(notice, PG_DIAG_SQLSTATE);
+  const char* const message = PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY);
+  if (state == nullptr || message == nullptr) return;
+  *static_cast<std::string*>(text) =
+      fmt::format("error {}: {}", quotable(state), quotable(message, 500));
 }
 
 // From libpq 16 on the library itself refuses logins that it is told to refuse.
 bool library_refuses_logins() {
-  static const bool known = knows_option("require_auth");
+  static const bool known = libpq_supports("require_auth");
   return known;
 }
 
 // Whether only the intended server can read the login.
 bool is_private(const endpoint& where) {
-  return where.sslmode == "verify-full";
+  return where.sslmode == "verify-full" || where.host.starts_with('/');
 }
 
-// Names and values for the library, which copies them. An empty value is none.
-struct login_options {
-  std::vector<const char*> names;
-  std::vector<const char*> values;
-  void add(const char* name, const char* value) {
-    names.push_back(name);
-    values.push_back(value);
-  }
-  void add(const char* name, const std::string& value) { add(name, value.c_str()); }
-};
+bool is_numeric_address(std::string_view host) {
+  return host.find(':') != host.npos || host.find_first_not_of("0123456789.") == host.npos;
+}
 
 bool is_state(std::string_view text) {
   return text.size() == 5 && std::ranges::all_of(text, [](char c) {
@@ -82,34 +68,28 @@ bool find_state(std::string_view said, std::string& state, std::string& words) {
 
 }  // namespace
 
-// What is left empty here libpq takes from its usual places: PGPASSWORD, ~/.pgpass, PGOPTIONS.
+// Without a password, libpq reads ~/.pgpass at each login.
 void connection::begin_login() {
   const endpoint& e = *where_;
-  const std::string port = fmt::format("{}", e.port);
-  login_options o;
-  o.add("host", e.host);
-  o.add("port", port);
-  o.add("user", e.user);
-  o.add("password", e.password);
-  o.add("dbname", e.database);
-  o.add("sslmode", e.sslmode);
-  const bool verifies = e.sslmode.starts_with("verify");
-  o.add("sslrootcert", e.tls.ca.empty() && verifies ? public_authorities : e.tls.ca.c_str());
-  o.add("sslcert", e.tls.cert);
-  o.add("sslkey", e.tls.key);
-  o.add("gssencmode", "disable");
-  o.add("target_session_attrs", "any");
-  o.add("client_encoding", "UTF8");
-  o.add("application_name", "lockmark");
-  if (library_refuses_logins() && !is_private(e)) o.add("require_auth", "!password");
-  o.add(nullptr, nullptr);
-  handle_ = PQconnectStartParams(o.names.data(), o.values.data(), 0);
+  login_parameters all = e.parameters;
+  all["host"] = e.host;
+  all["port"] = std::to_string(e.port);
+  all["user"] = e.user;
+  all["password"] = e.password;
+  all["dbname"] = e.database;
+  all["sslmode"] = e.sslmode;
+  // PGHOSTADDR may resolve a host name, but must not redirect the load from one address to another.
+  if (is_numeric_address(e.host) || e.host.starts_with('/')) all["hostaddr"] = "";
+  if (library_refuses_logins() && !is_private(e)) all.emplace("require_auth", "!password");
+  handle_ = PQconnectStart(to_conninfo(all).c_str());
   if (handle_ == nullptr) throw std::bad_alloc();
-  PQsetNoticeReceiver(handle_, ignore_notice, nullptr);
+  PQsetNoticeReceiver(handle_, keep_last_error, &last_notice_);
   PQsetErrorVerbosity(handle_, PQERRORS_VERBOSE);  // with the state
   pooled_ = tls_ = unsent_ = stirred_ = false;
   statements_ = 0;
-  lock_timeout_ms = 0;
+  wait_limit_ms = 0;
+  has_set_config = false;
+  preamble.clear();
 }
 
 task<connect_failure> connection::connect(const endpoint& where, time_point deadline) {
@@ -122,7 +102,7 @@ task<connect_failure> connection::connect(const endpoint& where, time_point dead
   }
   PQsetErrorVerbosity(handle_, PQERRORS_DEFAULT);
   PQsetnonblocking(handle_, 1);
-  tls_ = PQsslInUse(handle_) != 0;
+  tls_ = PQsslInUse(handle_) != 0 || PQgssEncInUse(handle_) != 0;
   socket_watch::listener& self = *this;
   watch_ = std::make_unique<socket_watch>(loop_, PQsocket(handle_), self);
   co_return failure;
@@ -153,7 +133,7 @@ task<connect_failure> connection::log_in(time_point deadline) {
 // What the server is about to ask for, before the library answers. libpq cannot be told until
 // version 16 not to send a password as it is. Not seen behind TLS.
 bool connection::is_asked_for_plain_password() const {
-  if (PQstatus(handle_) != CONNECTION_AWAITING_RESPONSE) return false;
+  if (PQstatus(handle_) != CONNECTION_AWAITING_RESPONSE || is_private(*where_)) return false;
   // A message is a letter, its length in four bytes, and here a number in four bytes.
   constexpr std::array<unsigned char, 9> asks{'R', 0, 0, 0, 8, 0, 0, 0, 3};
   std::array<unsigned char, asks.size()> next{};
@@ -166,10 +146,15 @@ connect_failure connection::failure_of_login(int last_status) const {
   const std::string_view said = PQerrorMessage(handle_);
   connect_failure failure{reason::nonsense, "", quotable(said, 500)};
   std::string words;
-  const bool by_library = said.find("method requirement") != said.npos;
+  const auto mentions = [said](std::string_view text) { return said.find(text) != said.npos; };
+  const bool by_library = mentions("requirement \"!password\"");
   if (find_state(said, failure.sqlstate, words)) {
     failure.why = reason::refused;
     failure.text = quotable(words, 500);
+  } else if (mentions("channel binding") || mentions("GSSAPI") || mentions("requirepeer") ||
+             mentions("no password supplied") || said.starts_with("invalid ") ||
+             (mentions("method requirement") && !by_library)) {
+    failure.why = reason::parameters;
   } else if (last_status == CONNECTION_SSL_STARTUP || last_status == CONNECTION_MADE) {
     failure.why = where_->sslmode == "disable" ? reason::nonsense : reason::tls;
   } else if (by_library) {

@@ -38,8 +38,7 @@ inline std::optional<duration> read_duration(std::string_view text) {
   return std::chrono::milliseconds{number * unit_ms};
 }
 
-// For locks that write: what a commit waits for. Not set behind a pooler, whose sessions belong to
-// others, too.
+// For locks that write: what a commit waits for.
 inline constexpr lock_option commit_option{
     .name = "synchronous_commit",
     .values = "server, on, local, off",

@@ -34,9 +34,9 @@ TEST(options, accept_their_presets) {
 
 // What a commit waits for is left alone unless it is asked for.
 TEST(options, set_what_a_commit_waits_for) {
-  EXPECT_EQ(writing_settings({{"synchronous_commit", "server"}}).size(), 1U);
-  EXPECT_EQ(writing_settings({{"synchronous_commit", "local"}}).back(),
-            "SET synchronous_commit = local");
+  EXPECT_EQ(writing_settings({{"synchronous_commit", "server"}}).size(), 0U);
+  EXPECT_EQ(writing_settings({{"synchronous_commit", "local"}}).at("synchronous_commit"),
+            "local");
 }
 
 // The writers' lock knows its readers, and both their names.

@@ -52,7 +52,7 @@ task<reached> pool::make_ready(place& p, time_point deadline) {
   reached there = co_await way_.reach(loop_, *p.link, deadline);
   if (there.failed()) co_return there;
   p.was_connected = true;
-  const answer greeted = co_await p.link->greet(hello_, deadline);
+  const answer greeted = co_await greet(*p.link, hello_, deadline);
   if (greeted.done()) co_return there;
   there.why = sentence(p.link->where(), "begin a session", greeted);
   there.for_good = is_permanent(greeted.sqlstate);
@@ -63,10 +63,21 @@ task<reached> pool::make_ready(place& p, time_point deadline) {
 task<outcome<connection*>> pool::borrow(std::uint32_t client, time_point deadline) {
   place& p = idle_place(client);
   p.lent = true;
-  const reached there = co_await make_ready(p, deadline);
-  if (!there.failed()) co_return p.link.get();
+  const bool backs_off = !p.last_failure.empty() && loop_.now() < p.retry_at;
+  if (backs_off) co_await loop_.sleep_until(std::min(p.retry_at, deadline));
+  reached there;
+  if (!backs_off || loop_.now() < deadline) {
+    there = co_await make_ready(p, deadline);
+    p.last_failure = there.why;
+    if (!there.failed()) {
+      p.retry_delay.reset();
+      co_return p.link.get();
+    }
+    p.retry_at = loop_.now() + p.retry_delay.next();
+  }
   p.lent = false;
   if (there.for_good) throw no_server(there.why);
+  report(p.last_failure);
   co_return refusal::unavailable;
 }
 

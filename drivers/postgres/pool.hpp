@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "drivers/postgres/route.hpp"
+#include "drivers/postgres/settings.hpp"
+#include "harness/base/backoff.hpp"
 
 namespace lockmark::postgres {
 
@@ -28,6 +30,9 @@ class pool {
   task<outcome<connection*>> borrow(std::uint32_t client, time_point deadline);
   void give_back(std::uint32_t client, const connection& c);
 
+  // Reports the cause of a failed call or a lost session.
+  void report(std::string_view cause) const { who_.on_error(cause); }
+
   void quit();
 
   traffic sent() const;
@@ -37,6 +42,9 @@ class pool {
     std::unique_ptr<connection> link;
     bool lent = false;
     bool was_connected = false;
+    backoff retry_delay;
+    time_point retry_at{};
+    std::string last_failure;  // empty after a successful login
   };
   bool is_sound(place& p) const;
   task<reached> make_ready(place& p, time_point deadline);
@@ -46,7 +54,7 @@ class pool {
   loop& loop_;
   route& way_;
   const greeting& hello_;
-  instance who_;  // for fill()
+  instance who_;
   traffic sent_;
   std::vector<std::vector<std::unique_ptr<place>>> places_;  // by client
 };

@@ -127,7 +127,10 @@ task<void> leak(pooled& t) {
   co_await must(other, "commit", "COMMIT", t.l.now() + 5s);
   other.quit();
   const bool is_held = co_await t.is_held();
-  EXPECT_TRUE(is_held) << "by nobody, and nobody can free it";
+  EXPECT_TRUE(is_held) << "although its client is gone";
+  co_await locks->wipe(t.l, t.l.now() + 20s);
+  const bool remains = co_await t.is_held();
+  EXPECT_FALSE(remains);
 }
 
 // A release that reaches another session frees nothing: the lock outlives its client.

@@ -1,185 +1,193 @@
-// Problems of the server that would spoil a run: too few connections, settings that change the
-// meaning of a lock, a pooler between, advisory locks that lock nothing.
+#include "drivers/postgres/preflight.hpp"
+
 #include <fmt/format.h>
 #include <sys/resource.h>
 
-#include <map>
-
-#include "drivers/postgres/errors.hpp"
-#include "drivers/postgres/lock_driver.hpp"
+#include <algorithm>
 
 namespace lockmark::postgres {
 namespace {
 
-constexpr const char* limits_query =
-    "SELECT name, setting FROM pg_settings WHERE name IN ('max_connections',"
-    "'superuser_reserved_connections', 'reserved_connections', 'default_transaction_isolation',"
-    "'idle_in_transaction_session_timeout', 'idle_session_timeout', 'synchronous_commit',"
-    "'synchronous_standby_names') "
-    "UNION ALL SELECT 'used', count(*)::text FROM pg_stat_activity "
-    "WHERE backend_type = 'client backend' "
-    "UNION ALL SELECT 'of_user', rolconnlimit::text FROM pg_roles WHERE rolname = current_user "
-    "UNION ALL SELECT 'of_database', datconnlimit::text FROM pg_database "
+constexpr const char* account_query =
+    "SELECT 'user_limit', rolconnlimit::text FROM pg_roles WHERE rolname = session_user "
+    "UNION ALL SELECT 'password_seconds', extract(epoch FROM rolvaliduntil - now())::bigint::text "
+    "FROM pg_roles WHERE rolname = session_user "
+    "AND rolvaliduntil BETWEEN now() AND now() + interval '1 hour' "
+    "UNION ALL SELECT 'database_limit', datconnlimit::text FROM pg_database "
     "WHERE datname = current_database()";
 
-struct inspection {
-  const endpoint& at;
-  const route& way;
-  const concerns& about;
-  const demand load;
-  std::map<std::string, std::string> said;
-  std::vector<finding> found;
+// Does not use backend_type, which is NULL for the sessions of other users.
+constexpr const char* sessions_query =
+    "WITH others AS (SELECT usename, datname FROM pg_stat_activity "
+    "WHERE datname IS NOT NULL AND usename IS NOT NULL AND application_name <> {}) "
+    "SELECT 'server_used', count(*) - 1 FROM others "
+    "UNION ALL SELECT 'user_used', count(*) - 1 FROM others WHERE usename = session_user "
+    "UNION ALL SELECT 'database_used', count(*) - 1 FROM others WHERE datname = current_database()";
 
-  std::string text(const std::string& name) const {
-    const auto known = said.find(name);
-    return known == said.end() ? "" : known->second;
+// A run never takes the last connection that another client could use.
+void check_connections(inspection& check, bool pooled) {
+  const std::uint64_t clients = check.load.clients_in_all();
+  const std::uint64_t extra = check.about.sweeps ? 3 : 2;  // the marker and the counters
+  const auto exceeded = [&](std::string_view limit) {
+    const std::string problem = fmt::format(
+        "the run wants {} connections and {} for housekeeping, and {}", clients, extra, limit);
+    if (!pooled) return check.fail(problem);
+    check.warn(problem + ", unless the pooler's pool is smaller than that");
+  };
+  const std::uint64_t limit = check.number("max_connections");
+  const std::uint64_t taken = check.number("server_used") + check.number("reserved_connections") +
+                              check.number("superuser_reserved_connections");
+  if (limit > 0 && clients + extra + taken >= limit) {
+    exceeded(fmt::format(
+        "the server has room for {} (max_connections={}, {} in use or reserved, 1 kept free): "
+        "raise max_connections or lower clients",
+        limit - std::min(taken + 1, limit), limit, taken));
   }
-  // 0: this server does not have it, or has no limit.
-  std::uint64_t number(const std::string& name) const;
-
-  void stop(std::string sentence) { found.push_back({true, std::move(sentence)}); }
-  void remark(std::string sentence) { found.push_back({false, std::move(sentence)}); }
-
-  void look_at_connections();
-  void look_at_descriptors();
-  void look_at_settings();
-  void look_at_standbys();
-};
-
-std::uint64_t inspection::number(const std::string& name) const {
-  const std::string value = text(name);
-  if (value.empty() || value == "-1") return 0;
-  const auto number = whole_number(value);
-  if (number) return *number;
-  throw no_server(fmt::format("{}: says that {} is '{}', where a whole number was expected",
-                              at.shown(), name, quotable(value)));
-}
-
-void inspection::look_at_connections() {
-  const std::uint64_t wanted = load.clients_in_all();
-  const std::uint64_t limit = number("max_connections");
-  const std::uint64_t taken =
-      number("used") + number("superuser_reserved_connections") + number("reserved_connections");
-  if (limit > 0 && wanted + taken > limit) {
-    stop(
-        fmt::format("{}: the run wants {} connections, and the server has room for {} "
-                    "(max_connections={}, {} in use or reserved): raise max_connections or lower "
-                    "clients",
-                    at.shown(), wanted, limit - std::min(taken, limit), limit, taken));
-  }
-  for (const auto& [name, whose] : {std::pair{"of_user", "user"}, {"of_database", "database"}}) {
-    const std::uint64_t own = number(name);
-    if (own == 0 || wanted <= own) continue;
-    stop(fmt::format("{}: the run wants {} connections, and its {} may have {}", at.shown(), wanted,
-                     whose, own));
+  for (const std::string whose : {"user", "database"}) {
+    const std::uint64_t own_limit = check.number(whose + "_limit");
+    const std::uint64_t used = check.number(whose + "_used");
+    const std::uint64_t spare = used > 0 || whose == "database" ? 1 : 0;
+    if (own_limit == 0 || clients + extra + used + spare <= own_limit) continue;
+    exceeded(fmt::format(
+        "its {} may have {} ({} in use, {} kept free): raise its CONNECTION LIMIT or lower clients",
+        whose, own_limit, used, spare));
   }
 }
 
-void inspection::look_at_descriptors() {
+void check_descriptors(inspection& check) {
   constexpr std::uint64_t others = 64;  // files, loops, pipes
-  const std::uint64_t wanted = load.clients_in_all();
+  const std::uint64_t wanted = check.load.clients_in_all();
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return;
   if (wanted + others <= limit.rlim_cur) return;
-  stop(
-      fmt::format("the run wants {} connections, and this process may open {} files: raise the "
-                  "limit (ulimit -n) or lower clients",
-                  wanted, limit.rlim_cur));
+  check.found.push_back(
+      {true, fmt::format("the run wants {} connections, and this process may open {} files: raise "
+                         "the limit (ulimit -n) or lower clients",
+                         wanted, limit.rlim_cur)});
 }
 
-void inspection::look_at_settings() {
-  const std::string level = text("default_transaction_isolation");
-  if (about.transactions && level != "read committed" && !level.empty()) {
-    remark(
-        fmt::format("{}: default_transaction_isolation is {}: transactions may fail where they "
-                    "would wait under the usual read committed",
-                    at.shown(), quotable(level)));
+void check_timeout(inspection& check, std::string_view name, std::string_view phase,
+                   duration needed) {
+  const auto limit = parse_timeout(check.text(name));
+  if (!limit || limit->count() == 0 || *limit > needed) return;
+  check.warn(fmt::format(
+      "{} is {} ms, and this job's {} can last {} ms: {}", name, limit->count(), phase,
+      needed / std::chrono::milliseconds{1},
+      disables_timeout(check.control.link(), name)
+          ? "lockmark disables the timeout for its own sessions, and your application must too"
+          : "the server will end sessions that hold locks; raise it or shorten the hold"));
+}
+
+void check_timeouts(inspection& check) {
+  const demand& load = check.load;
+  if (check.about.transactions) {
+    check_timeout(check, "idle_in_transaction_session_timeout", "hold", load.longest_hold);
+    check_timeout(check, "transaction_timeout", "wait and hold", load.wait + load.longest_hold);
+  } else if (check.about.session_locks) {
+    check_timeout(check, "idle_session_timeout", "hold", load.longest_hold);
+    check_timeout(check, "transaction_timeout", "wait", load.wait);
+  } else {
+    return;
   }
-  const char* const ends_holds =
-      about.transactions ? "idle_in_transaction_session_timeout" : "idle_session_timeout";
-  const std::uint64_t limit_ms = number(ends_holds);
-  if ((about.transactions || about.session_locks) && limit_ms > 0) {
-    remark(fmt::format("{}: {} is {} ms: a hold that lasts longer is ended by the server",
-                       at.shown(), ends_holds, limit_ms));
-  }
+  check_timeout(check, "statement_timeout", "wait", load.wait);
+  check_timeout(check, "lock_timeout", "wait", load.wait);
 }
 
-void inspection::look_at_standbys() {
-  if (way.hosts().size() == 1 || !about.writes) return;
-  const std::string commit = text("synchronous_commit");
-  const bool waits = commit != "off" && commit != "local" && !commit.empty();
-  if (waits && !text("synchronous_standby_names").empty()) return;
-  remark(
-      fmt::format("{}: replication is asynchronous: a failover loses what no standby had yet, "
-                  "locks too",
-                  at.shown()));
+void check_isolation(inspection& check) {
+  const std::string level = check.text("default_transaction_isolation");
+  if (!check.about.writes || (level != "serializable" && level != "repeatable read")) return;
+  check.warn(
+      fmt::format("default_transaction_isolation is {}: lockmark uses read committed for its own "
+                  "sessions, and your application must too, or retry after error 40001",
+                  level));
 }
 
-task<bool> try_lock(connection& c, std::string id, time_point deadline) {
-  std::string sql = fmt::format("SELECT pg_try_advisory_lock({})", id);
-  const answer a = co_await must(c, "try an advisory lock", std::move(sql), deadline);
-  co_return a.at(0, 1).truth(0);
+void check_standbys(inspection& check) {
+  const std::string commit = check.text("synchronous_commit");
+  if (check.way.hosts().size() == 1 || !check.about.writes || commit.empty()) return;
+  const bool waits = commit != "off" && commit != "local";
+  if (waits && !check.text("synchronous_standby_names").empty()) return;
+  check.warn("replication is asynchronous: a failover loses what no standby had yet, locks too");
 }
 
-task<std::uint64_t> serving_process(connection& c, time_point deadline) {
-  const answer a = co_await must(c, "ask for its process", "SELECT pg_backend_pid()", deadline);
-  co_return a.at(0, 1).number(0);
-}
-
-// Whether the lock of one session keeps another out. A pooler that gives clients a session for each
-// transaction lends the same one to both while nobody else is there. Empty: it does.
-task<std::string> rehearse(loop& l, connection& one, route& way, std::string id,
-                           time_point deadline) {
-  traffic unused;
-  connection other{l, unused};
-  co_await reach_or_throw(l, other, way, deadline);
-  const bool first = co_await try_lock(one, id, deadline);
-  const bool second = co_await try_lock(other, id, deadline);
-  const std::uint64_t process = co_await serving_process(one, deadline);
-  const std::uint64_t other_process = co_await serving_process(other, deadline);
-  for (int n = first + second; n > 0; --n) {
-    co_await must(other, "free an advisory lock", fmt::format("SELECT pg_advisory_unlock({})", id),
-                  deadline);
-  }
-  other.quit();
-  if (!first || !second) co_return "";
-  if (process != other_process) {
-    co_return fmt::format(
-        "{}: granted one advisory lock to two sessions: here these locks lock "
-        "nothing",
-        one.where().shown());
-  }
-  co_return fmt::format(
-      "{}: a pooler shares the server's sessions among its clients for a transaction at a time: an "
-      "advisory lock of a session stays with the pooler when its client goes on, so it leaks, and "
-      "two clients may hold it; connect to the server itself, let the pooler pool sessions, or "
-      "take "
-      "postgres/advisory_xact",
-      one.where().shown());
+task<bool> read_values(inspection& check, std::string sql, time_point deadline) {
+  const answer a = co_await check.control.try_query(std::move(sql), deadline);
+  check.values.merge(read_settings(a));
+  co_return a.done();
 }
 
 }  // namespace
 
-task<std::vector<finding>> inspect(loop& l, connection& c, route& way, const concerns& about,
-                                   demand load, time_point deadline) {
-  inspection now{
-      .at = c.where(), .way = way, .about = about, .load = load, .said = {}, .found = {}};
-  const answer a = co_await must(c, "read its limits", limits_query, deadline);
-  for (std::size_t i = 0; i < a.rows(); ++i) {
-    const row r = a.at(i, 2);
-    now.said[std::string{r.text(0)}] = r.cell(1).value_or("");
+std::string inspection::text(std::string_view name) const {
+  const auto known = values.find(name);
+  return known == values.end() ? "" : known->second;
+}
+
+std::uint64_t inspection::number(std::string_view name) const {
+  return whole_number(text(name)).value_or(0);
+}
+
+void inspection::fail(std::string_view problem) {
+  warn(problem);
+  found.back().fatal = true;
+}
+
+void inspection::warn(std::string_view problem) {
+  found.push_back({.sentence = fmt::format("{}: {}", way.at().shown(), problem)});
+}
+
+void inspection::skip(std::string_view check, std::string_view remedy) {
+  warn(fmt::format("could not check {}: {}", check, remedy));
+  found.back().unchecked = true;
+}
+
+task<void> check_settings(inspection& check, time_point deadline) {
+  const bool pooled = check.control.link().is_pooled();
+  bool allowed = co_await read_values(check, "SHOW ALL", deadline);
+  if (!allowed) check.skip("timeouts and max_connections", "allow SHOW ALL");
+  check_timeouts(check);
+  check_isolation(check);
+  check_standbys(check);
+  allowed = co_await read_values(check, account_query, deadline);
+  if (!allowed) {
+    check.skip("the connection limits of the user and the database",
+               "grant SELECT on pg_roles and pg_database");
   }
-  // What a pooler takes is its own affair.
-  if (!c.is_pooled()) now.look_at_connections();
-  now.look_at_descriptors();
-  now.look_at_settings();
-  now.look_at_standbys();
-  if (about.session_locks && !about.ids.empty()) {
-    std::string id = fmt::format("{}", advisory_id("rehearsal", about.ids.front()));
-    std::string trouble = co_await rehearse(l, c, way, std::move(id), deadline);
-    if (!trouble.empty()) now.remark(std::move(trouble));
+  // A pooler's server connections are available to the run, so they do not count as used.
+  if (!pooled) {
+    allowed = co_await read_values(
+        check, fmt::format(sessions_query, string_constant(check.application_name)), deadline);
+    if (!allowed) check.skip("how many connections are in use", "grant SELECT on pg_stat_activity");
   }
-  co_return std::move(now.found);
+  check_connections(check, pooled);
+  check_descriptors(check);
+  if (const std::uint64_t seconds = check.number("password_seconds"); seconds > 0) {
+    check.warn(
+        fmt::format("the user's password expires in {} s (VALID UNTIL): after that lockmark can "
+                    "neither reconnect nor clean up",
+                    seconds));
+  }
+}
+
+task<void> check_publications(control_connection& c, time_point deadline) {
+  std::string sql = "SELECT pubname FROM pg_publication WHERE puballtables";
+  if (c.link().server_version() >= 150000) {
+    sql +=
+        " OR oid IN (SELECT pnpubid FROM pg_publication_namespace "
+        "JOIN pg_namespace n ON n.oid = pnnspid WHERE nspname = current_schema())";
+  }
+  const std::string publication = co_await c.try_value(std::move(sql), deadline);
+  if (publication.empty()) co_return;
+  const std::string slots = co_await c.try_value(
+      "SELECT count(*) FROM pg_replication_slots "
+      "WHERE plugin = 'pgoutput' AND database = current_database()",
+      deadline);
+  if (slots == "0") co_return;
+  throw usage_error(
+      "{}: publication '{}' would include lockmark's table, which would stop logical replication "
+      "on subscribers that do not have it; use a database or schema that is not published, or an "
+      "advisory lock",
+      c.link().where().shown(), quotable(publication));
 }
 
 }  // namespace lockmark::postgres

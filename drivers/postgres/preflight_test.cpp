@@ -80,8 +80,9 @@ TEST_F(preflight, counts_descriptors) {
 TEST_F(preflight, remarks_on_settings_of_transactions) {
   let_be("default_transaction_isolation", "'serializable'");
   let_be("idle_in_transaction_session_timeout", "'7s'");
-  const auto found = of(*make(target(), "postgres/for_update"), load_of(1, 1));
-  const auto other = of(*locks, load_of(1, 1));
+  const demand long_holds{.longest_hold = 8s};
+  const auto found = of(*make(target(), "postgres/for_update"), long_holds);
+  const auto other = of(*locks, long_holds);
   reset("default_transaction_isolation");
   reset("idle_in_transaction_session_timeout");
   EXPECT_THAT(told(found, false),

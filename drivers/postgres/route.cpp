@@ -11,26 +11,60 @@ namespace {
 constexpr const char* who_serves =
     "SELECT pg_is_in_recovery(), current_setting('transaction_read_only'), pg_backend_pid()";
 
+struct server_role {
+  bool standby = false;
+  bool read_only = false;
+  std::uint64_t process = 0;  // 0: unknown, so the session is treated as a pooler's
+};
+
+// For a server that denies a function in who_serves, or a proxy that disconnects when it sees one.
+task<answer> query_and_reconnect(connection& c, std::string sql, time_point deadline) {
+  answer a = co_await c.query(std::move(sql), deadline);
+  if (a.unknown == doubt::connection_lost) co_await c.connect(c.where(), deadline);
+  co_return a;
+}
+
+task<server_role> ask_role_in_parts(connection& c, time_point deadline) {
+  server_role role;
+  const answer mode = co_await query_and_reconnect(c, "SHOW transaction_read_only", deadline);
+  if (!mode.done()) c.drop();  // a standby would grant advisory locks that exclude nobody
+  if (!c.connected()) co_return role;
+  role.read_only = mode.at(0, 1).text(0) != "off";
+  const answer process = co_await query_and_reconnect(c, "SELECT pg_backend_pid()", deadline);
+  if (process.done()) role.process = process.at(0, 1).number(0);
+  co_return role;
+}
+
 task<reached> try_server(connection& c, const endpoint& where, time_point deadline) {
+  reached unfit;
   const connect_failure failure = co_await c.connect(where, deadline);
   if (failure.failed()) {
-    co_return reached{.why = sentence(where, failure), .for_good = is_permanent(failure.sqlstate)};
+    unfit.why = sentence(where, failure);
+    unfit.for_good = is_permanent(failure.sqlstate);
+    unfit.full = failure.sqlstate == state::too_many_connections;
+    co_return unfit;
   }
-  const answer a = co_await c.query(who_serves, deadline);
-  reached unfit;
-  if (!a.done()) {
+  const answer a = co_await query_and_reconnect(c, who_serves, deadline);
+  server_role role;
+  if (a.done()) {
+    const row r = a.at(0, 3);
+    role = {.standby = r.truth(0), .read_only = r.text(1) != "off", .process = r.number(2)};
+  } else if (c.connected()) {
+    role = co_await ask_role_in_parts(c, deadline);
+  }
+  if (!c.connected()) {
     unfit.why = sentence(where, "ask whether it can be written to", a);
+    if (a.unknown == doubt::deadline) unfit.why += " (behind a pooler, check its pool size)";
+  } else if (role.standby || role.read_only) {
+    unfit.read_only = true;
+    unfit.why = fmt::format("{}: can only be read ({})", where.shown(),
+                            role.standby ? "a standby"
+                            : a.done()   ? "default_transaction_read_only is on"
+                                         : "transaction_read_only is on");
+    c.quit();
   } else {
-    const row said = a.at(0, 3);
-    if (said.truth(0)) {
-      unfit.why = fmt::format("{}: can only be read (a standby)", where.shown());
-    } else if (said.text(1) != "off") {
-      unfit.why =
-          fmt::format("{}: can only be read (default_transaction_read_only is on)", where.shown());
-    }
-    c.note_process(said.number(2));
+    c.note_process(role.process);
   }
-  if (unfit.failed()) c.drop();
   co_return unfit;
 }
 
@@ -50,6 +84,8 @@ task<reached> route::reach(loop& l, connection& c, time_point deadline) {
     }
     all.why += fmt::format("{}{}", all.failed() ? "; " : "", unfit.why);
     all.for_good = all.for_good && unfit.for_good;
+    all.read_only = all.read_only || unfit.read_only;
+    all.full = all.full || unfit.full;
   }
   co_return all;
 }

@@ -14,8 +14,10 @@ namespace lockmark::postgres {
 
 // Whether there is a connection to a usable server.
 struct reached {
-  std::string why;        // a sentence about each server; empty: there is a connection
-  bool for_good = false;  // all refused the login, and will refuse later ones too
+  std::string why;         // a sentence about each server; empty: there is a connection
+  bool for_good = false;   // all refused the login, and will refuse later ones too
+  bool read_only = false;  // a server answered, but cannot be written to
+  bool full = false;       // a server takes no more connections
 
   bool failed() const { return !why.empty(); }
 };

@@ -7,10 +7,10 @@
 
 namespace lockmark::postgres {
 
-// The driver passes these to libpq unchanged.
+// The driver passes these to libpq unchanged, except for its own `environment`.
 inline constexpr auto libpq_url_parameters = std::to_array<std::string_view>(
-    {"channel_binding", "gssdelegation", "gssencmode", "gsslib", "hostaddr", "krbsrvname",
-     "options", "passfile", "require_auth", "requirepeer", "ssl_max_protocol_version",
+    {"channel_binding", "environment", "gssdelegation", "gssencmode", "gsslib", "hostaddr",
+     "krbsrvname", "options", "passfile", "require_auth", "requirepeer", "ssl_max_protocol_version",
      "ssl_min_protocol_version", "sslcertmode", "sslcrl", "sslcrldir", "sslnegotiation",
      "sslpassword", "sslsni"});
 

@@ -5,6 +5,7 @@
 #include <csignal>
 
 #include "drivers/postgres/server_fixture.hpp"
+#include "drivers/postgres/tables.hpp"
 
 namespace lockmark::postgres {
 namespace {
@@ -169,19 +170,21 @@ task<void> wipe_under_a_hold(server& s) {
   const auto a = co_await s.open(1);
   const auto held = co_await a->acquire(s.ask(0, enough));
   EXPECT_TRUE(held.done());
+  co_await s.look("BEGIN");
+  co_await s.look("SELECT 1 FROM lockmark_" + s.run.run + "_for_update");
   std::string said;
   try {
-    co_await s.locks->wipe(s.l, s.in(1500ms));
+    co_await s.locks->wipe(s.l, s.in(3s));
   } catch (const no_server& e) {
     said = e.what();
   }
   EXPECT_THAT(said, HasSubstr("cannot drop table lockmark_" + s.run.run));
-  const auto freed = co_await a->release(s.ask(0, enough));
-  EXPECT_TRUE(freed.done()) << "a failed wipe is undone";
+  EXPECT_FALSE(a->alive());
+  co_await s.look("COMMIT");
   co_await a->close();
 }
 
-// A wipe while a row is held ends in time, with a sentence; a later one succeeds.
+// A wipe terminates the run's own holder, but gives up in time if another client uses the table.
 TEST_F(server, wiping_does_not_hang_on_a_hold) {
   use("postgres/for_update");
   play(wipe_under_a_hold);
@@ -201,6 +204,18 @@ task<void> wipe_what_a_vanished_client_holds(server& s) {
 // a word.
 TEST_F(server, wiping_ends_the_sessions_that_hold) {
   play(wipe_what_a_vanished_client_holds);
+}
+
+task<void> wipe_beside_another_client(server& s) {
+  const std::string id = advisory_ids(s.run)[0];
+  co_await s.look("SELECT pg_advisory_lock(" + id + ")");
+  co_await s.locks->wipe(s.l, s.in(enough));
+  const std::string still_held = co_await s.look("SELECT pg_advisory_unlock(" + id + ")");
+  EXPECT_EQ(still_held, "t");
+}
+
+TEST_F(server, wiping_spares_another_client_with_the_same_lock) {
+  play(wipe_beside_another_client);
 }
 
 task<void> stall_from_now_on(server& s, duration length) {

@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "harness/driver.hpp"
 
 namespace lockmark::postgres {
@@ -11,17 +13,39 @@ namespace {
   throw usage_error("target: {}; expected postgres://user:password@host:port/database", what);
 }
 
-std::string sslmode_of(const config::target& t) {
-  const auto chosen = t.query.find("sslmode");
-  if (chosen != t.query.end()) return chosen->second;
-  if (!t.tls.on) return "disable";
-  return t.tls.verify ? "verify-full" : "require";
+// Spaces separate the words of `options`, unless a backslash precedes them.
+std::vector<std::string> option_words(std::string_view text) {
+  std::vector<std::string> words(1);
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == ' ') {
+      words.emplace_back();
+    } else {
+      if (text[i] == '\\' && i + 1 < text.size()) ++i;
+      words.back() += text[i];
+    }
+  }
+  return words;
 }
 
 }  // namespace
 
 std::string endpoint::shown() const {
   return fmt::format("postgres://{}/{}", to_string(config::host_port{host, port}), database);
+}
+
+std::optional<std::string> endpoint::startup_setting(std::string_view name) const {
+  std::optional<std::string> value;
+  const auto options = parameters.find("options");
+  if (options == parameters.end()) return value;
+  for (std::string& word : option_words(options->second)) {
+    if (word.starts_with("-c") || word.starts_with("--")) word.erase(0, 2);
+    const auto equals = std::ranges::find(word, '=');
+    std::replace(word.begin(), equals, '-', '_');
+    if (equals != word.end() && std::string_view{word.begin(), equals} == name) {
+      value.emplace(equals + 1, word.end());
+    }
+  }
+  return value;
 }
 
 std::vector<endpoint> read_servers(std::string_view url) {
@@ -36,16 +60,20 @@ std::vector<endpoint> read_servers(std::string_view url) {
   if (!t.tls.server_name.empty()) {
     refuse_target("libpq compares certificates with the host's name only: no server-name");
   }
-  const std::string user = t.user.empty() ? "postgres" : t.user;
+  login_parameters login = resolve_parameters(t);
+  const bool has_user = !login["user"].empty();
+  const std::string user = has_user ? login["user"] : "postgres";
   std::vector<endpoint> all;
   for (const config::host_port& h : t.hosts) {
     all.push_back({.host = h.host,
                    .port = h.port,
                    .user = user,
-                   .password = t.password,
-                   .database = t.path.empty() ? user : t.path,
-                   .sslmode = sslmode_of(t),
-                   .tls = t.tls});
+                   .password = login["password"],
+                   .database = login["dbname"].empty() ? user : login["dbname"],
+                   .sslmode = login["sslmode"],
+                   .tls = t.tls,
+                   .parameters = login,
+                   .has_user = has_user});
   }
   return all;
 }

@@ -4,10 +4,12 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "drivers/postgres/login_parameters.hpp"
 #include "harness/config/target.hpp"
 
 namespace lockmark::postgres {
@@ -19,8 +21,13 @@ struct endpoint {
   std::string user;
   std::string password;  // never to be printed
   std::string database;
-  std::string sslmode = "disable";  // libpq's: disable, require, verify-ca or verify-full
+  std::string sslmode = "disable";  // as in libpq
   config::tls_access tls{};
+  login_parameters parameters{};  // for libpq; the members above take precedence
+  bool has_user = true;           // false: `user` is the default
+
+  // The value that libpq's `options` gives a server setting with "-c NAME=VALUE" or "--NAME=VALUE".
+  std::optional<std::string> startup_setting(std::string_view name) const;
 
   // "postgres://host:port/database", for people.
   std::string shown() const;

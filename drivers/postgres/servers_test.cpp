@@ -55,8 +55,16 @@ TEST(servers, read_how_to_use_tls) {
     EXPECT_EQ(mode((std::string{"?sslmode="} + each).c_str()), each);
   }
   EXPECT_EQ(mode("?sslmode=verify-ca&ca=/a.pem"), "verify-ca");
-  EXPECT_THAT(refusal_of("postgres://h/d?sslmode=prefer"), HasSubstr("without TLS"));
+  EXPECT_EQ(mode("?sslmode=prefer"), "prefer");
   EXPECT_THAT(refusal_of("postgres://h/d?sslmode=on"), HasSubstr("verify-full"));
+}
+
+TEST(servers, find_settings_in_options) {
+  endpoint e;
+  e.parameters["options"] = R"(-c a_b=1 -csearch_path=x,\ y --a-b=2-3 \)";
+  EXPECT_EQ(e.startup_setting("a_b"), "2-3");
+  EXPECT_EQ(e.startup_setting("search_path"), "x, y");
+  EXPECT_EQ(e.startup_setting("a"), std::nullopt);
 }
 
 // Each mistake is named, and no sentence repeats the password.

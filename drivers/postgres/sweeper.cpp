@@ -25,9 +25,10 @@ bool accepts_sweep(std::string_view value) {
   return value == "off" || read_duration(value).has_value();
 }
 
-sweeper::sweeper(loop& l, route& way, const std::string& table, duration age)
+sweeper::sweeper(loop& l, route& way, const greeting& hello, const std::string& table, duration age)
     : loop_(l),
       way_(way),
+      hello_(hello),
       sql_(fmt::format("DELETE FROM {} WHERE taken_at < now() - interval '{} microseconds'", table,
                        age / 1us)),
       interval_(std::clamp<duration>(age / 4, 5ms, 1s)),
@@ -51,6 +52,8 @@ task<void> sweeper::sweep_once() {
     link_.drop();
     const reached there = co_await way_.reach(loop_, link_, limit);
     if (there.failed()) co_return;
+    const answer greeted = co_await greet(link_, hello_, limit);
+    if (!greeted.done()) co_return link_.drop();
   }
   const answer a = co_await link_.query(sql_, limit);
   if (!a.done() && is_for_another_server(a.sqlstate)) link_.drop();

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "drivers/postgres/route.hpp"
+#include "drivers/postgres/settings.hpp"
 #include "harness/async/scope.hpp"
 
 namespace lockmark::postgres {
@@ -16,8 +17,8 @@ bool accepts_sweep(std::string_view value);
 class sweeper {
  public:
   // Deletes the rows of `table` that are older than `age` by their column taken_at, four times per
-  // `age`. `way` must outlive this.
-  sweeper(loop& l, route& way, const std::string& table, duration age);
+  // `age`. `way` and `hello` must outlive this.
+  sweeper(loop& l, route& way, const greeting& hello, const std::string& table, duration age);
 
   void start() { background_.spawn(sweep()); }
   // Ends when the sweeper has; at the latest at its statement's deadline.
@@ -31,6 +32,7 @@ class sweeper {
 
   loop& loop_;
   route& way_;
+  const greeting& hello_;
   std::string sql_;
   duration interval_;
   traffic sent_;

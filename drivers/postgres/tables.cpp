@@ -3,7 +3,10 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <cctype>
+
+#include "harness/base/run_id.hpp"
 
 namespace lockmark::postgres {
 namespace {
@@ -15,6 +18,16 @@ constexpr std::size_t rows_per_statement = 1000;  // of some 100 bytes each
 bool is_plain(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
          std::string_view{"_-.:/{}"}.find(c) != std::string_view::npos;
+}
+
+bool is_lowercase_word(std::string_view text) {
+  return text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == text.npos;
+}
+
+std::string with_doubled(std::string_view text, std::string_view special) {
+  std::string result;
+  for (const char c : text) result.append(special.find(c) == special.npos ? 1 : 2, c);
+  return result;
 }
 
 }  // namespace
@@ -29,24 +42,81 @@ std::string literal(std::string_view text) {
   return hex;
 }
 
+std::string string_constant(std::string_view text) {
+  const bool has_backslash = text.find('\\') != text.npos;
+  return fmt::format("{}'{}'", has_backslash ? "E" : "", with_doubled(text, "'\\"));
+}
+
+std::string quoted_identifier(std::string_view name) {
+  return fmt::format("\"{}\"", with_doubled(name, "\""));
+}
+
+std::string identifier(std::string_view name) {
+  const bool plain = is_lowercase_word(name) && name.find_first_not_of("0123456789") == 0;
+  return plain ? std::string{name} : quoted_identifier(name);
+}
+
+std::string first_schema(std::string_view search_path) {
+  std::string schema;
+  bool quoted = false;
+  char previous = 0;
+  for (const char c : search_path) {
+    if (c == '"') {
+      if (!quoted && previous == '"') schema += c;
+      quoted = !quoted;
+    } else if (quoted) {
+      schema += c;
+    } else if (c == ',') {
+      if (schema != "$user") break;
+      schema.clear();
+    } else if (c != ' ') {
+      schema += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    }
+    previous = c;
+  }
+  return schema.empty() || schema == "$user" ? "public" : schema;
+}
+
+std::string relation_name(std::string_view prefix, std::string_view run, std::string_view suffix) {
+  return fmt::format("{}lockmark_{}_{}", prefix, run, suffix);
+}
+
+// The ShedLock adapter uses the name of lease_row's table.
+std::optional<relation_parts> parse_relation_name(std::string_view name, std::string_view prefix) {
+  constexpr std::array<std::string_view, 4> suffixes{"for_update", "unique_key", "lease_row",
+                                                     heartbeat_suffix};
+  const std::string start = fmt::format("{}lockmark_", prefix);
+  if (!name.starts_with(start)) return std::nullopt;
+  name.remove_prefix(start.size());
+  const std::size_t end = name.find('_');
+  if (end == name.npos || !is_run_id(name.substr(0, end)) ||
+      std::ranges::find(suffixes, name.substr(end + 1)) == suffixes.end()) {
+    return std::nullopt;
+  }
+  return relation_parts{std::string{name.substr(0, end)}, std::string{name.substr(end + 1)}};
+}
+
 std::string owner_name(std::string_view instance, std::uint32_t client) {
   return fmt::format("{}/{}", instance, client);
 }
 
-table::table(const names& run, layout how)
-    : layout_(std::move(how)),
-      name_(fmt::format("lockmark_{}_{}", run.run, layout_.suffix)),
-      keys_(run.keys) {
-  const std::string longest = layout_.has_tokens ? sequence() : name_;
-  if (longest.size() > longest_identifier || !std::ranges::all_of(name_, [](char c) {
-        return c == '_' || std::islower(static_cast<unsigned char>(c)) != 0 ||
-               std::isdigit(static_cast<unsigned char>(c)) != 0;
-      })) {
+table::table(const names& run, layout how) : layout_(std::move(how)), keys_(run.keys) {
+  const std::string base = relation_name("", run.run, layout_.suffix);
+  const std::string longest = layout_.has_tokens ? base + "_token" : base;
+  name_ = identifier(run.prefix + base);
+  sequence_ = identifier(run.prefix + base + "_token");
+  if (longest.size() > longest_identifier || !is_lowercase_word(base)) {
     throw usage_error(
         "run name '{}': '{}' must be a table name of at most {} small letters and digits", run.run,
         longest, longest_identifier);
   }
   if (!layout_.exists) return;
+  if (run.prefix.size() + longest.size() > longest_identifier) {
+    throw usage_error(
+        "prefix: '{}' has {} bytes, but PostgreSQL limits names to {}, which leaves {} for the "
+        "prefix with this lock",
+        run.prefix, run.prefix.size(), longest_identifier, longest_identifier - longest.size());
+  }
   for (const std::string& key : keys_) {
     if (key.size() > longest_key) {
       throw usage_error("key '{}' has {} bytes; a row's name holds {}", key.substr(0, 40),
@@ -79,17 +149,12 @@ std::vector<std::string> table::create() const {
   return all;
 }
 
-// Its sequence goes with it.
-std::vector<std::string> table::remove() const {
-  if (!layout_.exists) return {};
-  return {fmt::format("DROP TABLE IF EXISTS {}", name_)};
-}
-
-std::int64_t advisory_id(std::string_view run, std::string_view key) {
+std::int64_t advisory_id(std::string_view run, std::string_view key, std::string_view prefix) {
   std::uint64_t hash = 0xcbf29ce484222325;
   const auto add = [&hash](std::string_view text) {
     for (const char c : text) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
   };
+  add(prefix);
   add("lockmark_");
   add(run);
   add("_");
@@ -103,7 +168,7 @@ std::vector<std::string> advisory_ids(const names& run) {
   std::vector<std::string> all;
   all.reserve(run.keys.size());
   for (const std::string& key : run.keys) {
-    all.push_back(fmt::format("{}", advisory_id(run.run, key)));
+    all.push_back(fmt::format("{}", advisory_id(run.run, key, run.prefix)));
   }
   return all;
 }

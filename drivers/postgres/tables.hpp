@@ -1,7 +1,8 @@
-// The SQL text of one run's table: names, quoting, creation, removal; and the run's advisory ids.
+// The SQL text of one run's table: names, quoting, creation; and the run's advisory ids.
 // Knows no connection.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +13,29 @@ namespace lockmark::postgres {
 
 // A string as an SQL literal with the same meaning under all settings of the server.
 std::string literal(std::string_view text);
+
+// The same for ASCII text where SQL requires a constant rather than an expression.
+std::string string_constant(std::string_view text);
+
+std::string quoted_identifier(std::string_view name);
+// Adds quotes only if they are needed. REQUIRES: `name` is not an SQL keyword.
+std::string identifier(std::string_view name);
+
+// The first schema in a search_path other than "$user"; "public" if there is none.
+std::string first_schema(std::string_view search_path);
+
+// Names the sequence that can mark a run as in progress.
+inline constexpr std::string_view heartbeat_suffix = "heartbeat";
+
+// "<prefix>lockmark_<run>_<suffix>"
+std::string relation_name(std::string_view prefix, std::string_view run, std::string_view suffix);
+
+struct relation_parts {
+  std::string run;
+  std::string suffix;
+};
+// The inverse, only for a valid run id and the suffix of a lock's table or of the heartbeat.
+std::optional<relation_parts> parse_relation_name(std::string_view name, std::string_view prefix);
 
 // An owner as stored in rows: "<instance>/<client>".
 std::string owner_name(std::string_view instance, std::uint32_t client);
@@ -34,16 +58,14 @@ class table {
   // Throws usage_error for names too long to store.
   table(const names& run, layout how);
 
-  // "lockmark_<run>_<suffix>"
+  // Both are SQL identifiers.
   const std::string& name() const { return name_; }
-  std::string sequence() const { return name_ + "_token"; }
+  const std::string& sequence() const { return sequence_; }
   bool exists() const { return layout_.exists; }
 
   // Statements that together create the table, with a row per key if the layout says so. Existing
   // rows stay unchanged.
   std::vector<std::string> create() const;
-  // Statements that together remove what the run has created.
-  std::vector<std::string> remove() const;
 
   // By request::key: the row's name.
   const std::string& key(std::uint32_t key) const { return keys_[key]; }
@@ -51,13 +73,14 @@ class table {
  private:
   layout layout_;
   std::string name_;
+  std::string sequence_;
   std::vector<std::string> keys_;
 };
 
-// The number of a key's advisory lock: FNV-1a of "lockmark_<run>_<key>", 64 bits, finished by the
-// mixer of MurmurHash3. The numbers belong to the whole database, and two names that share one
-// exclude each other: of a million names in one database, two do with a probability of 3e-8.
-std::int64_t advisory_id(std::string_view run, std::string_view key);
+// The number of a key's advisory lock: FNV-1a of "<prefix>lockmark_<run>_<key>", 64 bits, finished
+// by the mixer of MurmurHash3. The numbers belong to the whole database, and two names that share
+// one exclude each other: of a million names in one database, two do with a probability of 3e-8.
+std::int64_t advisory_id(std::string_view run, std::string_view key, std::string_view prefix = {});
 
 // By request::key, as text.
 std::vector<std::string> advisory_ids(const names& run);

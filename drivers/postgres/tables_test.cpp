@@ -3,7 +3,10 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <random>
 #include <set>
+
+#include "drivers/postgres/settings.hpp"
 
 namespace lockmark::postgres {
 namespace {
@@ -27,7 +30,6 @@ TEST(tables, writes_its_statements) {
                 "(name text COLLATE \"C\" PRIMARY KEY, v integer)",
                 "INSERT INTO lockmark_r1_for_update (name) VALUES ('k0'),"
                 "(convert_from(decode('6b2731', 'hex'), 'UTF8')) ON CONFLICT DO NOTHING"}));
-  EXPECT_EQ(t.remove(), std::vector<std::string>{"DROP TABLE IF EXISTS lockmark_r1_for_update"});
   EXPECT_EQ(t.key(1), "k'1");
 }
 
@@ -38,7 +40,6 @@ TEST(tables, has_a_sequence_for_tokens) {
   ASSERT_EQ(t.create().size(), 2U);
   EXPECT_EQ(t.create()[1],
             "CREATE SEQUENCE IF NOT EXISTS lockmark_r_x_token OWNED BY lockmark_r_x.token");
-  EXPECT_EQ(t.remove().size(), 1U);
 }
 
 // Many keys are inserted a thousand at a time, none left out.
@@ -61,6 +62,39 @@ TEST(tables, refuses_names_that_do_not_fit) {
   EXPECT_THROW(table({.run = "r\"", .keys = {}}, any), usage_error);
   EXPECT_THROW(table({.run = "Run", .keys = {}}, any), usage_error);
   EXPECT_THROW(table({.run = "r", .keys = {std::string(1001, 'k')}}, any), usage_error);
+}
+
+TEST(tables, quotes_the_prefix_and_limits_its_length) {
+  const layout how{.suffix = "lease_row", .columns = "", .has_tokens = true};
+  const auto with = [&how](const std::string& prefix) {
+    return table{{.run = "20260101000000ab12", .keys = {}, .prefix = prefix}, how};
+  };
+  EXPECT_EQ(with("a\"b:").name(), R"("a""b:lockmark_20260101000000ab12_lease_row")");
+  EXPECT_EQ(with(std::string(20, 'p')).sequence().size(), 63U);
+  EXPECT_THROW(with(std::string(21, 'p')), usage_error);
+  EXPECT_NE(advisory_id("r", "k", "app:"), advisory_id("r", "k"));
+}
+
+TEST(tables, random_names_read_back) {
+  std::mt19937 random{1};
+  for (int n = 0; n < 2000; ++n) {
+    std::string text(1 + random() % 8, ' ');
+    for (char& c : text) c = static_cast<char>('!' + random() % 94);
+    EXPECT_EQ(first_schema("\"$user\", " + quoted_identifier(text) + ",public"), text);
+    const std::string name = relation_name(text, "20260101000000ab12", "for_update");
+    EXPECT_EQ(parse_relation_name(name, text).value_or(relation_parts{}).run, "20260101000000ab12");
+    EXPECT_FALSE(parse_relation_name(name, ""));
+    EXPECT_FALSE(parse_relation_name(name + text, text));
+  }
+}
+
+TEST(settings, timeouts_have_units) {
+  using namespace std::chrono_literals;
+  EXPECT_EQ(parse_timeout("0"), 0ms);
+  EXPECT_EQ(parse_timeout("250ms"), 250ms);
+  EXPECT_EQ(parse_timeout("5min"), 5min);
+  EXPECT_EQ(parse_timeout("1d"), 24h);
+  for (const char* text : {"", "s", "-1", "1x", "99999999999d"}) EXPECT_FALSE(parse_timeout(text));
 }
 
 // Keys and runs that differ in anything get other numbers, spread over all 64 bits.

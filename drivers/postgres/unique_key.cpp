@@ -41,7 +41,7 @@ class unique_key_session final : public lock_session {
  public:
   unique_key_session(const opening& o, unique_words& words) : lock_session(o), words_(words) {
     if (words.sweep && !words.is_swept.test_and_set()) {
-      sweeper_.emplace(o.l, o.way, words.rows.name(), *words.sweep);
+      sweeper_.emplace(o.l, o.way, o.hello, words.rows.name(), *words.sweep);
     }
   }
 
@@ -108,7 +108,8 @@ lock_kind unique_key() {
         greeting hello{.settings = writing_settings(setup.options),
                        .prepared = {&words->insert, &words->remove}};
         return std::make_unique<lock_driver>(
-            setup, how, concerns{.writes = true}, std::move(hello),
+            setup, how, concerns{.writes = true, .sweeps = words->sweep.has_value()},
+            std::move(hello),
             [words](const opening& o) { return std::make_unique<unique_key_session>(o, *words); });
       },
   };

@@ -1,0 +1,132 @@
+// Finds out by experiment whether a load balancer or a pooler in front of the server breaks a lock.
+#include <fmt/core.h>
+
+#include "drivers/postgres/errors.hpp"
+#include "drivers/postgres/preflight.hpp"
+
+namespace lockmark::postgres {
+namespace {
+
+// Returns true if the address leads to servers that do not share this lock.
+task<bool> check_balancer(inspection& check, const table& rows, time_point deadline) {
+  constexpr int samples = 4;
+  constexpr std::string_view remedy = "use an address that leads only to the primary";
+  const std::string first = co_await check.control.server_identity(deadline);
+  if (first.empty() && !rows.exists()) {
+    check.skip("whether the address leads to several servers",
+               "grant EXECUTE on pg_postmaster_start_time()");
+  }
+  for (int n = 0; n < samples; ++n) {
+    control_connection other{check.l, check.way, nullptr};
+    const reached there = co_await other.try_connect(deadline);
+    if (there.failed()) break;
+    if (other.met_read_only()) {
+      check.fail(
+          fmt::format("this address leads to several servers, and some are read-only: {}", remedy));
+      co_return true;
+    }
+    // The nodes of a distributed database share their tables, so this is the better test.
+    if (rows.exists()) {
+      const answer a =
+          co_await other.try_query(fmt::format("SELECT 1 FROM {} LIMIT 0", rows.name()), deadline);
+      if (a.sqlstate != state::undefined_table) continue;
+      check.fail(fmt::format(
+          "this address leads to several servers, and only one has the run's table: {}", remedy));
+      co_return true;
+    }
+    const std::string server = co_await other.server_identity(deadline);
+    if (first.empty() || server.empty() || server == first) continue;
+    check.warn(fmt::format(
+        "this address leads to several servers, and each grants its own advisory locks: {}",
+        remedy));
+    co_return true;
+  }
+  co_return false;
+}
+
+// A client keeps a server process to itself only in session mode. This takes no lock, because the
+// lock could leak.
+task<bool> shares_sessions(inspection& check, control_connection& other, time_point deadline) {
+  const std::string sql = "SELECT pg_backend_pid()";
+  const std::string first = co_await check.control.try_value(sql, deadline);
+  if (first.empty()) {
+    check.skip("whether a pooler shares sessions", "grant EXECUTE on pg_backend_pid()");
+    co_return false;
+  }
+  for (int n = 0; n < 2; ++n) {
+    const std::string own = co_await check.control.try_value(sql, deadline);
+    const std::string others = co_await other.try_value(sql, deadline);
+    if ((!own.empty() && own != first) || others == first) co_return true;
+  }
+  co_return false;
+}
+
+// Without leaks a connection holds one lock at a time, which cannot fill the shared lock table.
+void report_shared_sessions(inspection& check) {
+  constexpr std::string_view remedy =
+      "connect to the server itself, let the pooler pool sessions, or take postgres/advisory_xact";
+  const std::uint64_t capacity =
+      check.number("max_locks_per_transaction") * check.number("max_connections");
+  if (capacity > 0 && check.about.ids.size() > capacity / 4) {
+    return check.fail(fmt::format(
+        "session-level advisory locks leak behind this pooler, and {} keys could fill the server's "
+        "lock table (max_locks_per_transaction allows {} locks in all): use fewer keys, {}",
+        check.about.ids.size(), capacity, remedy));
+  }
+  check.warn(fmt::format(
+      "a pooler shares the server's sessions among its clients for a transaction at a time: an "
+      "advisory lock of a session stays with the pooler when its client goes on, so it leaks, and "
+      "two clients may hold it; {}",
+      remedy));
+}
+
+task<void> check_session_locks(inspection& check, time_point deadline) {
+  control_connection other{check.l, check.way, nullptr};
+  if (check.control.link().is_pooled()) {
+    const bool shared = co_await shares_sessions(check, other, deadline);
+    if (shared) co_return report_shared_sessions(check);
+  }
+  // Some compatible servers accept advisory locks and do nothing.
+  const std::string lock = fmt::format("SELECT pg_try_advisory_xact_lock({})",
+                                       advisory_id("rehearsal", check.application_name));
+  const answer begun = co_await check.control.try_query("BEGIN", deadline);
+  if (!begun.done()) co_return;
+  const std::string first = co_await check.control.try_value(lock, deadline);
+  const std::string second = co_await other.try_value(lock, deadline);
+  const bool still_held = !check.control.link().broken();
+  co_await check.control.try_query("ROLLBACK", deadline);
+  if (first == "t" && second == "t" && still_held) {
+    check.warn("granted one advisory lock to two sessions: here these locks lock nothing");
+  }
+}
+
+task<void> check_transactions(inspection& check, time_point deadline) {
+  const answer begun = co_await check.control.try_query("BEGIN", deadline);
+  if (begun.done()) {
+    co_await check.control.try_query("ROLLBACK", deadline);
+  } else if (!begun.sqlstate.empty()) {
+    check.fail(fmt::format(
+        "the pooler rejects transactions ({}): set pool_mode to transaction or session, or use "
+        "postgres/lease_row or postgres/unique_key",
+        begun.text));
+  }
+}
+
+}  // namespace
+
+task<void> check_proxies(inspection& check, const table& rows, time_point deadline) {
+  const bool pooled = check.control.link().is_pooled();
+  const time_point halfway = deadline - (deadline - check.l.now()) / 2;
+  const bool balanced = co_await check_balancer(check, rows, halfway);
+  if (balanced) co_return;
+  if (check.about.session_locks) co_await check_session_locks(check, deadline);
+  if (pooled && check.about.transactions) co_await check_transactions(check, deadline);
+  if (pooled && check.load.clients_in_all() > 1) {
+    check.skip("the size of the pooler's pool",
+               fmt::format("the run can occupy {} server connections, so use a user whose pool is "
+                           "larger and serves no application",
+                           check.load.clients_in_all()));
+  }
+}
+
+}  // namespace lockmark::postgres
