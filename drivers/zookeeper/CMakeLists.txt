@@ -3,13 +3,14 @@ find_path(ZOOKEEPER_INCLUDE zookeeper/zookeeper.h REQUIRED)
 lockmark_library(lm_zookeeper
   SOURCES paths.cpp servers.cpp frames.cpp handle.cpp handle_requests.cpp
     session_socket.cpp four_letter.cpp nodes.cpp node_session.cpp tree.cpp
+    quota.cpp control_session.cpp inspect.cpp admin.cpp
     preflight.cpp driver.cpp persistent.cpp ephemeral.cpp sequential.cpp semaphore.cpp multi.cpp
   USES lm_async lm_config fmt::fmt ${ZOOKEEPER_ST})
 # <linux/tcp.h> and <netinet/tcp.h> exclude each other.
 set_source_files_properties(session_socket.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_include_directories(lm_zookeeper PRIVATE ${ZOOKEEPER_INCLUDE})
 lockmark_test(zookeeper_unit_test
-  SOURCES frames_test.cpp paths_test.cpp servers_test.cpp preflight_test.cpp
+  SOURCES frames_test.cpp paths_test.cpp servers_test.cpp preflight_test.cpp quota_test.cpp
   USES lm_zookeeper LABELS unit)
 # No server that is a real one, but sockets and real time.
 lockmark_test(zookeeper_hostile_test SOURCES hostile_test.cpp USES lm_zookeeper LABELS unit)
@@ -36,4 +37,5 @@ foreach(topology IN ITEMS zookeeper zookeeper-3 zookeeper-5)
   target_compile_definitions(${name}_conformance_test PRIVATE LOCKMARK_TOPOLOGY="${topology}")
 endforeach()
 lockmark_fuzz(paths_fuzz SOURCES paths_fuzz.cpp paths.cpp USES fmt::fmt)
+lockmark_fuzz(zookeeper_quota_fuzz SOURCES zookeeper_quota_fuzz.cpp quota.cpp USES fmt::fmt)
 lockmark_fuzz(frames_fuzz SOURCES frames_fuzz.cpp frames.cpp USES fmt::fmt LONGEST 128)

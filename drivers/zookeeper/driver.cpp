@@ -1,14 +1,14 @@
 #include "drivers/zookeeper/driver.hpp"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <atomic>
 #include <charconv>
-#include <functional>
 #include <utility>
 
-#include "drivers/zookeeper/four_letter.hpp"
+#include "drivers/zookeeper/control_session.hpp"
+#include "drivers/zookeeper/inspect.hpp"
 #include "drivers/zookeeper/paths.hpp"
 #include "drivers/zookeeper/preflight.hpp"
 #include "drivers/zookeeper/servers.hpp"
@@ -19,7 +19,9 @@ namespace lockmark::zookeeper {
 namespace {
 
 constexpr duration preset_session_timeout = std::chrono::seconds(10);
-constexpr duration between_tries = std::chrono::milliseconds(100);  // an election takes a second
+constexpr duration short_session_timeout = std::chrono::seconds(1);
+constexpr duration describe_within = std::chrono::seconds(4);
+constexpr std::uint64_t max_lock_node_bytes = 40;  // a protection prefix or an IP address
 
 // 0: not a number.
 std::uint32_t count_in(std::string_view text) {
@@ -33,263 +35,210 @@ duration timeout_or_preset(duration asked) {
   return asked > duration{} ? asked : preset_session_timeout;
 }
 
+void add_finding(std::vector<finding>* found, std::optional<finding> f) {
+  if (f) found->push_back(std::move(*f));
+}
+
+// zkCli.sh splits its input at spaces, and has quotes but no escapes.
+std::string cli_argument(const std::string& text) {
+  if (text.find(' ') == std::string::npos) return text;
+  return fmt::format("{0}{1}{0}", text.find('"') == std::string::npos ? '"' : '\'', text);
+}
+
 class zookeeper_driver final : public driver {
  public:
   zookeeper_driver(const driver_setup& setup, const recipe& lock)
       : where_(servers_at(setup.target)),
         lock_(lock),
         options_(setup.options),
-        root_(where_.chroot + "/lockmark"),
-        run_(root_ + '/' + setup.run_names.run) {
-    std::vector<std::string> parts;
-    if (lock.below_key != nullptr) parts = lock.below_key(options_);
-    for (const std::string& key : setup.run_names.keys) {
-      keys_.push_back(run_ + '/' + key);
-      for (const std::string& part : parts) below_keys_.push_back(keys_.back() + '/' + part);
-    }
+        root_(root_path(where_.chroot, setup.run_names.prefix)),
+        run_(root_ + '/' + setup.run_names.run),
+        key_names_(setup.run_names.keys) {
+    if (lock.below_key != nullptr) parts_ = lock.below_key(options_);
   }
 
   task<description> prepare(loop& l, time_point deadline) override {
-    co_await say_hello(l, deadline);
+    if (nodes_ == run_nodes::unknown) nodes_ = run_nodes::none;
+    check_tree_size(key_names_, 1 + parts_.size());
     duration granted{};
     const time_point created_by = deadline + creating_within;
-    const work create = [&](std::shared_ptr<handle> zk) {
-      granted = zk->session_timeout();
-      return create_parents(l, std::move(zk), created_by);
+    control_session control(l, where_, root_, preset_session_timeout);
+    co_await control.check_reachable(deadline);
+    const control_session::work create = [&] {
+      granted = control.zk()->session_timeout();
+      return create_or_undo(l, control, created_by);
     };
-    co_await in_own_session(l, preset_session_timeout, create, deadline);
+    co_await control.run_once(create, deadline);
     co_return co_await describe(l, granted, created_by);
   }
 
   task<std::vector<finding>> preflight(loop& l, demand load, time_point deadline) override {
     std::vector<finding> found;
-    const std::uint64_t sessions = std::uint64_t{load.instances} + 1;  // one for the driver itself
-    note(&found, judge_descriptors(descriptor_limit(), descriptors_in_use(), sessions));
-    const time_point soon = l.now() + (deadline - l.now()) / 4;
-    co_await judge_servers(l, sessions, soon, &found);
-    const duration asked = timeout_or_preset(load.session_timeout);
-    const work judge = [&](std::shared_ptr<handle> zk) {
-      return judge_session(l, std::move(zk), asked, deadline, &found);
+    load.session_timeout = timeout_or_preset(load.session_timeout);
+    control_session control(l, where_, root_, load.session_timeout);
+    const control_session::work check = [&] {
+      return check_load(l, control, load, deadline, &found);
     };
-    co_await in_own_session(l, asked, judge, deadline);
+    co_await control.run_once(check, deadline);
     co_return found;
   }
 
+  // A dedicated root needs no change to an existing ACL, which setAcl would replace. Below it the
+  // user owns every node. `auth` stands for the users that the zkCli.sh session has logged in as.
+  std::vector<std::string> permissions() const override {
+    const std::string user =
+        where_.login.empty() ? "lockmark" : where_.login.substr(0, where_.login.find(':'));
+    std::vector<std::string> lines{"addauth digest " + cli_argument(user + ":PASSWORD")};
+    for (const std::string& path : with_ancestors(root_))
+      lines.push_back("create " + cli_argument(path));
+    lines.back() += R"( "" auth::cdr)";
+    return lines;
+  }
+
   task<void> wipe(loop& l, time_point deadline) override {
-    const work remove = [&](std::shared_ptr<handle> zk) {
-      return delete_run(l, std::move(zk), deadline);
-    };
-    co_await in_own_session(l, preset_session_timeout, remove, deadline);
+    if (nodes_ == run_nodes::none) co_return;
+    control_session control(l, where_, root_, preset_session_timeout);
+    const control_session::work remove = [&] { return control.delete_run(run_, deadline); };
+    co_await control.run_once(remove, deadline);
   }
 
   task<std::unique_ptr<session>> open(loop& l, instance who, time_point deadline) override {
-    session_setup setup{settings(timeout_or_preset(who.session_timeout)), keys_, options_};
+    nodes_ = run_nodes::possible;
+    session_setup setup{{.hosts = where_.host_list(),
+                         .session_timeout = timeout_or_preset(who.session_timeout),
+                         .login = where_.login,
+                         .root = root_,
+                         .on_session_lost = who.on_error},
+                        key_paths(),
+                        options_,
+                        who.on_error};
     auto opened = lock_.open(l, who, std::move(setup));
     const time_point by = std::min(deadline, l.now() + who.login_within);  // one session, one login
     const bool connected = co_await opened->connect(by);
     if (connected) co_return opened;
     const std::string why = opened->last_failure();
     co_await opened->close();
-    throw no_session(why);
+    throw no_session(where_, why);
   }
 
   std::uint64_t connections(const demand& d) const override { return d.instances; }
 
-  // Sums over all servers: each counts only what it received itself.
   task<server_counters> counters(loop& l, time_point deadline) override {
-    server_counters sum;
-    const auto answers = co_await ask_all(l, where_.hosts, "mntr", deadline);
-    for (const word_answer& answer : answers) {
-      for (const auto& [name, value] : numbers_in(answer.text, "\t")) {
-        constexpr std::string_view prefix = "zk_";
-        sum[name.starts_with(prefix) ? name.substr(prefix.size()) : name] += value;
-      }
-    }
-    if (const auto received = sum.find("packets_received"); received != sum.end())
-      sum["commands"] = received->second;
-    co_return sum;
+    return read_counters(l, where_, deadline);
   }
 
  private:
-  using work = std::function<task<void>(std::shared_ptr<handle>)>;
+  // Whether the run has nodes on the server. Before prepare(), another process may have made some.
+  enum class run_nodes : std::uint8_t { unknown, none, possible };
 
-  handle_settings settings(duration session_timeout) const {
-    return {where_.host_list(), session_timeout, where_.login, root_};
+  std::vector<std::string> key_paths() const {
+    std::vector<std::string> paths;
+    paths.reserve(key_names_.size());
+    for (const std::string& key : key_names_) paths.push_back(run_ + '/' + key);
+    return paths;
   }
 
-  no_server no_session(const std::string& why) const {
-    return no_server(fmt::format("{}: no session within the time allowed: {}", where_.name(),
-                                 why.empty() ? "the server does not answer" : why));
-  }
+  task<void> create_or_undo(loop& l, control_session& control, time_point deadline) {
+    // The other half of a read-write lock may have created the keys already.
+    const reply existing = co_await read_node(control.zk(), run_, deadline);
+    control.check_read(existing, run_);
+    const auto missing = std::max<std::int64_t>(std::ssize(key_names_) - existing.stat.children, 0);
+    co_await control.require_room(static_cast<std::uint64_t>(missing) * (1 + parts_.size()),
+                                  deadline);
 
-  std::string complaint(const reply& r, std::string_view what) const {
-    if (r.ended == status::no_rights) {
-      return fmt::format(
-          "{}: no right to {}: name a user who has it, as zookeeper://user:password@...",
-          where_.name(), what);
+    nodes_ = run_nodes::possible;
+    // A new container can disappear again: the root through the wipe of another run, and any empty
+    // one through the server, which lists them once a minute and then removes them by name.
+    reply created = co_await create_levels(l, control.zk(), deadline);
+    while (created.ended == status::no_node && l.now() < deadline)
+      created = co_await create_levels(l, control.zk(), deadline);
+    if (created.ended == status::no_rights || created.ended == status::rejected) {
+      const reply run = co_await delete_tree(l, control.zk(), run_, deadline);
+      const reply parents = co_await delete_own_parents(control.zk(), deadline);
+      if (run.ok() && parents.ok()) nodes_ = run_nodes::none;
     }
-    return fmt::format("{}: cannot {}: {}", where_.name(), what, describe_failure(r));
+    control.check(created, fmt::format("create {}", created.text));
   }
 
-  void check(const reply& r, std::string_view what) const {
-    if (r.ok() || r.ended == status::node_exists) return;
-    const bool may_happen = r.ended == status::silent || r.ended == status::connection_lost;
-    if (may_happen) throw unanswered_change(complaint(r, what));
-    throw no_server(complaint(r, what));
-  }
-
-  // Runs `what` in a session of its own, and always ends that session.
-  task<void> in_own_session(loop& l, duration session_timeout, work what, time_point deadline) {
-    scope tasks{l};
-    const auto zk = handle::open(l, tasks, settings(session_timeout));
-    std::exception_ptr failure;
-    try {
-      const bool connected = co_await zk->connected_by(deadline);
-      if (!connected) throw no_session(zk->last_failure());
-      co_await what(zk);
-    } catch (...) {
-      failure = std::current_exception();
+  // Ok, or the failed reply, whose `text` names the nodes that could not be created.
+  task<reply> create_levels(loop& l, std::shared_ptr<handle> zk, time_point deadline) {
+    reply created = co_await create_path(zk, run_, deadline);
+    if (!created.ok()) co_return created;
+    const std::vector<std::string> keys = key_paths();
+    std::vector<std::string> below_keys;
+    for (const std::string& key : keys) {
+      for (const std::string& part : parts_) below_keys.push_back(fmt::format("{}/{}", key, part));
     }
-    zk->close();
-    co_await tasks.join();
-    if (failure) std::rethrow_exception(failure);
+    created = co_await create_all(l, zk, keys, node_kind::container, deadline);
+    if (created.ok())
+      created = co_await create_all(l, zk, below_keys, node_kind::container, deadline);
+    created.text = fmt::format("the keys of {}", run_);
+    co_return created;
   }
 
-  // Opening a session to a dead server waits until the deadline; a four-letter word is answered or
-  // refused at once. Servers that are about to elect a leader hang up, and are asked again.
-  task<void> say_hello(loop& l, time_point deadline) {
-    const bool alone = where_.hosts.size() == 1;
-    const duration allowed = deadline - l.now();
-    const time_point soon = alone ? deadline : l.now() + allowed / 4;
-    const time_point elected_by = l.now() + allowed / 2;
-    auto answers = co_await ask_all(l, where_.hosts, "srvr", soon);
-    const auto serves = [](const word_answer& a) { return a.failure.empty(); };
-    while (std::ranges::none_of(answers, serves)) {
-      const bool may_be_electing = !alone && std::ranges::any_of(answers, &word_answer::hung_up);
-      if (!may_be_electing || l.now() >= elected_by) {
-        throw no_server(fmt::format("{}: {}", where_.name(), answers.back().failure));
-      }
-      co_await l.sleep_for(between_tries);
-      answers = co_await ask_all(l, where_.hosts, "srvr", l.now() + allowed / 4);
-    }
-  }
+  // `control` has requested the same session timeout as the run's sessions will.
+  task<void> check_load(loop& l, control_session& control, demand load, time_point deadline,
+                        std::vector<finding>* found) {
+    const auto zk = control.zk();
+    const std::uint64_t sessions = std::uint64_t{load.instances} + 1;  // one for the run's marker
+    add_finding(found, judge_descriptors(descriptor_limit(), descriptors_in_use(), sessions));
+    add_finding(found, judge_session_timeout(load.session_timeout, zk->session_timeout()));
 
-  task<void> create_parents(loop& l, std::shared_ptr<handle> zk, time_point deadline) {
-    if (!where_.chroot.empty()) {
-      for (const std::string& part : with_ancestors(where_.chroot)) {
-        const std::vector<std::string> alone{part};
-        const reply created = co_await create_all(l, zk, alone, node_kind::persistent, deadline);
-        check(created, fmt::format("create {}", part));
-      }
-    }
-    // What was just made may be gone again: the root by the wipe of another run, and each container
-    // without children by the server, which lists them once a minute and removes what it has listed
-    // by name alone.
-    bool stand = false;
-    while (!stand) stand = co_await create_levels(l, zk, deadline);
-  }
-
-  // False if a node of an upper level was gone before the one below it was made.
-  task<bool> create_levels(loop& l, std::shared_ptr<handle> zk, time_point deadline) {
-    const std::string below = fmt::format("the keys of {}", run_);
-    const std::vector<std::pair<std::string, std::vector<std::string>>> levels{
-        {root_, {root_}}, {run_, {run_}}, {below, keys_}, {below, below_keys_}};
-    for (const auto& [name, nodes] : levels) {
-      const reply created = co_await create_all(l, zk, nodes, node_kind::container, deadline);
-      if (created.ended == status::no_node && l.now() < deadline) co_return false;
-      check(created, fmt::format("create {}", name));
-    }
-    co_return true;
-  }
-
-  task<void> delete_run(loop& l, std::shared_ptr<handle> zk, time_point deadline) {
-    const reply deleted = co_await delete_tree(l, zk, run_, deadline);
-    check(deleted, fmt::format("remove {}", run_));
-    co_await zk->remove(root_, deadline);  // stays when it holds other runs
-  }
-
-  static void note(std::vector<finding>* found, std::optional<finding> f) {
-    if (f) found->push_back(std::move(*f));
-  }
-
-  task<void> judge_servers(loop& l, std::uint64_t sessions, time_point deadline,
-                           std::vector<finding>* found) {
-    const auto answers = co_await ask_all(l, where_.hosts, "conf", deadline);
-    std::vector<std::optional<std::uint64_t>> limits;
-    std::vector<std::string> silent;
-    for (std::size_t i = 0; i < answers.size(); ++i) {
-      if (!answers[i].failure.empty())
-        silent.push_back(fmt::format("{}:{}", where_.hosts[i].host, where_.hosts[i].port));
-      const auto told = numbers_in(answers[i].text, "=");
-      const auto limit = told.find("maxClientCnxns");
-      limits.push_back(limit == told.end() ? std::nullopt : std::optional(limit->second));
-    }
-    note(found, judge_connections(limits, sessions));
-    note(found, judge_silence(silent, answers.size()));
-  }
-
-  // Judges the timeout granted to a session that asks for the same as the run's sessions.
-  task<void> judge_session(loop& l, std::shared_ptr<handle> zk, duration asked, time_point deadline,
-                           std::vector<finding>* found) {
-    note(found, judge_session_timeout(asked, zk->session_timeout()));
     const std::vector<std::string> trial{run_ + "/preflight"};
     const reply created = co_await create_all(l, zk, trial, node_kind::ephemeral, deadline);
-    if (created.ok()) {
-      co_await zk->remove(trial.front(), deadline);
-    } else {
-      found->push_back({true, complaint(created, fmt::format("create nodes in {}", run_))});
+    if (!created.ok()) {
+      found->push_back({true, control.explain(created, fmt::format("create nodes in {}", run_))});
+      co_return;
     }
+    co_await zk->remove(trial.front(), deadline);
+
+    const quota limit = co_await control.read_quota(deadline);
+    const std::uint64_t lock_nodes =
+        load.clients_in_all() * std::max<std::size_t>(parts_.size(), 1);
+    add_finding(found, judge_quota(limit, lock_nodes, lock_nodes * max_lock_node_bytes));
+
+    if (!where_.chroot.empty()) {
+      const reply chroot = co_await read_node(zk, where_.chroot, deadline);
+      if (chroot.text == parent_tag) {
+        found->push_back({false, fmt::format("the chroot {} did not exist, so lockmark created it "
+                                             "temporarily: check its spelling in the URL",
+                                             where_.chroot)});
+      }
+    }
+    const time_point soon = deadline - (deadline - l.now()) / 4;
+    const auto more = co_await check_servers(l, where_, sessions, zk->local_address(), soon);
+    found->insert(found->end(), more.begin(), more.end());
   }
 
-  task<description> describe(loop& l, duration session_timeout, time_point deadline) {
-    const time_point soon = l.now() + (deadline - l.now()) / 4;
-    const auto srvr = co_await ask_all(l, where_.hosts, "srvr", soon);
-    const auto conf = co_await ask_all(l, where_.hosts, "conf", soon);
-    // The first server that has the field decides.
-    const auto known = [](const std::vector<word_answer>& answers, std::string_view separator,
-                          std::string_view name) {
-      for (const word_answer& answer : answers) {
-        const auto fields = fields_in(answer.text, separator);
-        if (const auto found = fields.find(name); found != fields.end()) return found->second;
-      }
-      return std::string("unknown");
+  // The limits of the session timeout determine how long a dead holder blocks a key. Servers do not
+  // allow `conf` by default, but the timeouts that they grant reveal the limits too.
+  task<description> describe(loop& l, duration granted, time_point deadline) {
+    description is = co_await describe_servers(l, where_, granted,
+                                               std::min(deadline, l.now() + describe_within));
+    constexpr std::string_view minimum = "server.session_timeout_min";
+    if (std::ranges::any_of(is, [&](const auto& fact) { return fact.first == minimum; }))
+      co_return is;
+    const auto add = [&](std::string_view name, duration d) {
+      is.emplace_back(name, fmt::format("{}ms", d / std::chrono::milliseconds(1)));
     };
-    std::vector<std::string> modes;
-    for (const word_answer& each : srvr) modes.push_back(known({each}, ": ", "Mode"));
-    const std::string version = known(srvr, ": ", "Zookeeper version");
-    const auto timeout_ms = std::chrono::duration_cast<std::chrono::milliseconds>(session_timeout);
-    description is{
-        {"server.name", "ZooKeeper"},
-        {"server.version", version.substr(0, version.find('-'))},
-        {"server.mode", fmt::format("{}", fmt::join(modes, ", "))},
-        // What ZooKeeper does unless it was started with forceSync=no, which it does not tell.
-        {"server.durability", "each change"},
-        {"zookeeper.tickTime", known(conf, "=", "tickTime")},
-        {"zookeeper.minSessionTimeout", known(conf, "=", "minSessionTimeout")},
-        {"zookeeper.maxSessionTimeout", known(conf, "=", "maxSessionTimeout")},
-        {"zookeeper.maxClientCnxns", known(conf, "=", "maxClientCnxns")},
-        {"zookeeper.grantedSessionTimeout", fmt::format("{}", timeout_ms.count())},
-    };
-    const auto in_ms = [&](std::string_view name) { return count_in(known(conf, "=", name)); };
-    const std::uint32_t tick_ms = in_ms("tickTime");
-    // By ZooKeeper's names. A server alone has no limit of silence.
-    for (const auto& [name, value_ms] :
-         {std::pair{"server.session_tick", tick_ms},
-          std::pair{"server.session_timeout_min", in_ms("minSessionTimeout")},
-          std::pair{"server.session_timeout_max", in_ms("maxSessionTimeout")},
-          std::pair{"server.silence", tick_ms * in_ms("syncLimit")}}) {
-      if (value_ms > 0) is.emplace_back(name, fmt::format("{}ms", value_ms));
-    }
+    control_session probe(l, where_, root_, short_session_timeout);
+    const bool connected =
+        co_await probe.try_connect(std::min(deadline, l.now() + describe_within));
+    if (connected && probe.zk()->session_timeout() > short_session_timeout)
+      add(minimum, probe.zk()->session_timeout());
+    co_await probe.close(deadline);
+    if (granted < preset_session_timeout) add("server.session_timeout_max", granted);
     co_return is;
   }
 
   const servers where_;
   const recipe lock_;
   const option_values options_;
-  const std::string root_;  // <chroot>/lockmark
-  const std::string run_;   // <chroot>/lockmark/<run>
-  std::vector<std::string> keys_;
-  std::vector<std::string> below_keys_;
+  const std::string root_;  // <chroot>/<prefix>lockmark
+  const std::string run_;   // <root>/<run>
+  const std::vector<std::string> key_names_;
+  std::vector<std::string> parts_;  // the nodes below each key
+  std::atomic<run_nodes> nodes_ = run_nodes::unknown;
 };
 
 }  // namespace

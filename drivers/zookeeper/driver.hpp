@@ -1,12 +1,12 @@
 // The driver of every ZooKeeper lock: what a run creates, removes and finds out on the servers.
 //
-// All nodes of a run are below <chroot>/lockmark/<run>, in container nodes: if the run dies before
-// its wipe, the server removes them once the sessions' ephemeral nodes are gone. A missing chroot
-// is created, and stays.
+// All nodes of a run are below <chroot>/<prefix>lockmark/<run>. Missing parents, including the
+// chroot, are created and removed again. The server never removes a container that has not had a
+// child, so a run that dies before its wipe leaves its unused keys for `lockmark clean`.
 //
 // With a user in the target, every session sends the servers the digest of user and password, and
 // its nodes belong to that user alone (Curator's ACLProvider with CREATOR_ALL). The one exception
-// is <chroot>/lockmark itself, which holds the runs of all users.
+// is <chroot>/<prefix>lockmark itself, which holds the runs of all users.
 #pragma once
 
 #include <memory>

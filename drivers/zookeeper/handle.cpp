@@ -54,7 +54,13 @@ void silence_library() {
 }  // namespace
 
 handle::handle(loop& l, const handle_settings& s)
-    : loop_(l), hosts_(s.hosts), has_login_(!s.login.empty()), open_path_(s.open_path), poked_(l) {
+    : loop_(l),
+      hosts_(s.hosts),
+      has_login_(!s.login.empty()),
+      root_(s.root),
+      on_session_lost_(s.on_session_lost),
+      poked_(l),
+      inbox_(s.max_reply_bytes) {
   silence_library();
   const auto timeout_ms =
       std::chrono::duration_cast<std::chrono::milliseconds>(s.session_timeout).count();
@@ -135,8 +141,19 @@ void handle::session_changed(int state) {
     if (zoo_recv_timeout(zk_) <= 0) disbelieve("a session that ends at once");
     look_again_at_ = heard_at_;  // sends requests made in the meantime
   }
-  if (state == ZOO_AUTH_FAILED_STATE) last_failure_ = "the server refuses the user";
+  const bool ended = state == ZOO_AUTH_FAILED_STATE || state == ZOO_EXPIRED_SESSION_STATE;
+  if (ended && end_cause_.empty()) {
+    end_cause_ = state == ZOO_AUTH_FAILED_STATE ? "the server refuses the user" : "session expired";
+    last_failure_ = end_cause_;
+    if (on_session_lost_) on_session_lost_(end_cause_);
+  }
   wake_everybody();
+}
+
+std::string handle::last_error() const {
+  if (!end_cause_.empty()) return std::string(end_cause_);
+  if (connected()) return last_error_.empty() ? "connection loss" : last_error_;
+  return last_failure_.empty() ? "no connection" : fmt::format("no connection: {}", last_failure_);
 }
 
 // The pump -------------------------------------------------------------------------------------
@@ -237,7 +254,11 @@ void handle::notice_failed_send() {
 }
 
 void handle::lose_connection() {
-  if (errno != 0) last_failure_ = std::strerror(errno);
+  if (errno != 0 && end_cause_.empty()) {
+    // The library reports the end of the stream as EHOSTDOWN.
+    const bool closed = errno == EHOSTDOWN || errno == ECONNRESET || errno == EPIPE;
+    last_failure_ = closed ? closed_by_server : std::strerror(errno);
+  }
   if (!watch_) return;
   watch_->interrupt();
   watch_.reset();
@@ -245,7 +266,8 @@ void handle::lose_connection() {
   ::close(std::exchange(duplicate_, -1));
 }
 
-void handle::close() {
+void handle::close(time_point deadline) {
+  close_by_ = deadline;
   closing_ = true;
   wake_everybody();
   poked_.set();
@@ -256,7 +278,7 @@ void handle::close() {
 // the end of the connection awaited; zookeeper_close then has nothing to wait for.
 task<void> handle::say_goodbye() {
   if (!watch_ || zoo_state(zk_) != ZOO_CONNECTED_STATE) co_return;
-  const auto deadline = loop_.now() + goodbye_limit;
+  const auto deadline = std::min(close_by_, loop_.now() + goodbye_limit);
   look();
   if (!watch_ || (interest_ & fd_watch::writable) != 0) co_return;  // half a request is unsent
   ++sent_.commands;

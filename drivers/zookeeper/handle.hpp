@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -27,6 +28,9 @@ struct _zhandle;
 
 namespace lockmark::zookeeper {
 
+// A value of handle::last_failure().
+inline constexpr std::string_view closed_by_server = "the server closed the connection";
+
 // How a request ended.
 enum class status : std::uint8_t {
   ok,
@@ -40,18 +44,29 @@ enum class status : std::uint8_t {
   session_over,     // expired or closed: ephemeral nodes are gone or going
 };
 
+struct node_stat {
+  std::int64_t mzxid = 0;  // the transaction that created the node or last set its data
+  std::int64_t children = 0;
+  std::int64_t children_created = 0;  // including those that have been deleted since
+  bool ephemeral = false;
+};
+
 struct reply {
   status ended = status::session_over;
   int code = 0;                    // the C client's ZOO_ERRORS
   std::int64_t czxid = 0;          // create, exists: the transaction that created the node
   std::string text;                // create: the node's full path; get: its data
   std::vector<std::string> names;  // children
+  node_stat stat;                  // exists, get
 
   bool ok() const { return ended == status::ok; }
 };
 
 // The failure in words: "no answer in time", "not authenticated".
 std::string describe_failure(const reply& r);
+
+// The server closed the session because it requires authentication, usually SASL.
+bool requires_authentication(const reply& r);
 
 enum class node_kind : std::uint8_t { persistent, container, ephemeral, ephemeral_sequential };
 
@@ -65,9 +80,12 @@ struct handle_settings {
   std::string hosts;  // "h1:2181,h2:2181"; names are resolved at once, and that blocks
   duration session_timeout{};
   // "user:password" of the digest scheme. Nodes created then belong to that user alone, except for
-  // `open_path`, below which other users create theirs. Empty: nodes are open to everybody.
+  // `root`, below which other users create theirs. Empty: nodes are open to everybody.
   std::string login{};
-  std::string open_path{};
+  std::string root{};  // see root_path()
+  std::size_t max_reply_bytes = frame_limit;
+  // Called with the cause when the server ends the session.
+  std::function<void(std::string_view)> on_session_lost{};
 };
 
 class handle {
@@ -97,6 +115,12 @@ class handle {
   const std::string& local_address() const { return local_address_; }
   // Why the last attempt to connect failed, in words; empty if unknown.
   const std::string& last_failure() const { return last_failure_; }
+  const std::string& root() const { return root_; }
+
+  // The most recent cause of failure, without paths or other text that varies by request.
+  std::string last_error() const;
+  // Records that a lock node of this session has disappeared although the session is open.
+  void note_deleted_node() { last_error_ = "the lock's node was deleted by another client"; }
 
   // Each sends its request at once and returns by the deadline. They throw no_server once the
   // server has sent an invalid message (frames.hpp).
@@ -107,6 +131,7 @@ class handle {
   task<reply> get(const std::string& path, std::shared_ptr<node_watch> w, time_point deadline);
   task<reply> children(const std::string& path, std::shared_ptr<node_watch> w, time_point deadline);
   task<reply> exists(const std::string& path, std::shared_ptr<node_watch> w, time_point deadline);
+  task<reply> set(const std::string& path, const std::string& data, time_point deadline);
   task<reply> remove(const std::string& path, time_point deadline);
   // Lets this server catch up with the leader, so that the next read is no older than this call.
   task<reply> sync(const std::string& path, time_point deadline);
@@ -115,8 +140,9 @@ class handle {
   // answer.
   void forget(const std::string& path, std::shared_ptr<node_watch> w);
 
-  // Starts to end the session; the scope is empty when it has ended. Does not block.
-  void close();
+  // Starts to end the session; the scope is empty when it has ended. Does not block. The server's
+  // confirmation is awaited for a second, or until the deadline if that is earlier.
+  void close(time_point deadline = time_point::max());
 
   // Bytes are the kernel's count for the TCP connections.
   traffic sent() const;
@@ -150,9 +176,11 @@ class handle {
   loop& loop_;
   _zhandle* zk_ = nullptr;
   bool closing_ = false;
+  time_point close_by_ = time_point::max();
   const std::string hosts_;
   const bool has_login_;
-  const std::string open_path_;
+  const std::string root_;
+  const std::function<void(std::string_view)> on_session_lost_;
 
   int duplicate_ = -1;  // of the client's socket, which it closes in the middle of its calls
   std::unique_ptr<fd_watch> watch_;
@@ -169,6 +197,8 @@ class handle {
   bool was_connected_ = false;
   std::string local_address_;
   std::string last_failure_;
+  std::string last_error_;      // of a request
+  std::string_view end_cause_;  // empty unless the server has ended the session
   std::vector<signal*> waiting_for_change_;
   std::unordered_map<node_watch*, std::shared_ptr<node_watch>> watches_;
   traffic sent_;

@@ -42,7 +42,19 @@ int mode_of(node_kind kind) {
 }  // namespace
 
 std::string describe_failure(const reply& r) {
-  return r.ended == status::silent ? "no answer in time" : zerror(r.code);
+  constexpr int quota_exceeded = -125;  // the C client has no name for it
+  if (r.ended == status::silent) return "no answer in time";
+  switch (r.code) {
+    case quota_exceeded: return "a hard quota is exceeded (see listquota)";
+    case ZEPHEMERALONLOCALSESSION:
+      return "local sessions cannot create ephemeral nodes (see localSessionsUpgradingEnabled)";
+    case ZTHROTTLEDOP: return "the server throttled the request (see throttledOpWaitTime)";
+    default: return zerror(r.code);
+  }
+}
+
+bool requires_authentication(const reply& r) {
+  return r.code == ZSESSIONCLOSEDREQUIRESASLAUTH;
 }
 
 // A request in flight, owned by the calling coroutine and until the callback by the handle: so a
@@ -86,7 +98,14 @@ struct handle::callbacks {
 
   static void on_stat(int code, const Stat* stat, const void* data) {
     call* c = to_call(data);
-    if (code == ZOK && stat != nullptr) c->result.czxid = stat->czxid;
+    if (code == ZOK && stat != nullptr) {
+      c->result.czxid = stat->czxid;
+      // cversion counts both the creation and the deletion of a child.
+      c->result.stat = {.mzxid = stat->mzxid,
+                        .children = stat->numChildren,
+                        .children_created = (std::int64_t{stat->cversion} + stat->numChildren) / 2,
+                        .ephemeral = stat->ephemeralOwner != 0};
+    }
     c->owner.answered(c, code);
   }
 
@@ -167,13 +186,16 @@ task<reply> handle::finish(std::shared_ptr<call> c, int queued, time_point deadl
   else
     result.ended = status::silent;
   if (!nonsense_.empty()) throw no_server(nonsense_);
+  const bool routine =
+      result.ok() || result.ended == status::no_node || result.ended == status::node_exists;
+  if (!routine) last_error_ = describe_failure(result);
   co_return result;
 }
 
 task<reply> handle::create(const std::string& path, const std::string& data, node_kind kind,
                            time_point deadline) {
   const ACL_vector* rights =
-      has_login_ && path != open_path_ ? &ZOO_CREATOR_ALL_ACL : &ZOO_OPEN_ACL_UNSAFE;
+      has_login_ && path != root_ ? &ZOO_CREATOR_ALL_ACL : &ZOO_OPEN_ACL_UNSAFE;
   return ask(body::path_and_stat, nullptr, deadline, [&](call* c) {
     return zoo_acreate2(zk_, path.c_str(), data.data(), static_cast<int>(data.size()), rights,
                         mode_of(kind), callbacks::on_created, c);
@@ -201,6 +223,13 @@ task<reply> handle::exists(const std::string& path, std::shared_ptr<node_watch> 
   return ask(body::stat, std::move(w), deadline, [&](call* c) {
     return zoo_awexists(zk_, path.c_str(), callbacks::on_event_for(c), c->watch.get(),
                         callbacks::on_existence, c);
+  });
+}
+
+task<reply> handle::set(const std::string& path, const std::string& data, time_point deadline) {
+  return ask(body::stat, nullptr, deadline, [&](call* c) {
+    return zoo_aset(zk_, path.c_str(), data.data(), static_cast<int>(data.size()), -1,
+                    callbacks::on_stat, c);
   });
 }
 

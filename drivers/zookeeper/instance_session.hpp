@@ -3,12 +3,15 @@
 // If the session ends, the next call opens another one.
 #pragma once
 
+#include <algorithm>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "drivers/zookeeper/handle.hpp"
+#include "harness/base/backoff.hpp"
 
 namespace lockmark::zookeeper {
 
@@ -17,6 +20,7 @@ struct session_setup {
   handle_settings where;
   std::vector<std::string> keys;  // by request::key: the path below which the lock lives
   option_values options;
+  std::function<void(std::string_view)> on_error;  // instance::on_error
 };
 
 class instance_session : public session {
@@ -44,7 +48,13 @@ class instance_session : public session {
   // first.
   task<std::shared_ptr<handle>> live_session(time_point deadline) {
     do {
+      if (zk_->over() && loop_.now() < reopen_at_) {
+        co_await loop_.sleep_for(std::min(reopen_at_, deadline) - loop_.now());
+        if (zk_->over() && loop_.now() < reopen_at_) continue;
+      }
       if (zk_->over()) {
+        if (loop_.now() > reopen_at_ + stable_after) reopen_delay_.reset();
+        reopen_at_ = loop_.now() + reopen_delay_.next();
         of_ended_sessions_ += zk_->sent();
         ++of_ended_sessions_.reconnects;
         zk_ = handle::open(loop_, tasks_, setup_.where);
@@ -56,6 +66,15 @@ class instance_session : public session {
     co_return nullptr;
   }
 
+  // Reports the cause if `result` is unavailable or in doubt. `zk` is the session that the call
+  // used; null means the current one.
+  template <class T>
+  outcome<T> reported(outcome<T> result, const handle* zk = nullptr) const {
+    if (result.in_doubt() || result.refused(refusal::unavailable))
+      setup_.on_error((zk != nullptr ? zk : zk_.get())->last_error());
+    return result;
+  }
+
   bool session_ended() const { return zk_->over(); }
 
   const std::string& path_of(const request& r) const { return setup_.keys.at(r.key); }
@@ -64,9 +83,15 @@ class instance_session : public session {
   scope tasks_;
 
  private:
+  // The library delays reconnects within a session. The back-off here is for sessions that end
+  // sooner than this, as they do when the server refuses the login.
+  static constexpr duration stable_after = std::chrono::seconds(1);
+
   session_setup setup_;
   std::shared_ptr<handle> zk_;
   traffic of_ended_sessions_;
+  backoff reopen_delay_;
+  time_point reopen_at_{};
 };
 
 }  // namespace lockmark::zookeeper

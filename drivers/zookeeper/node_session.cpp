@@ -13,7 +13,7 @@ bool has_ended(const std::vector<node>& held) {
 
 task<outcome<grant>> node_session::acquire(request r) {
   const auto zk = co_await live_session(r.deadline);
-  if (!zk) co_return refusal::unavailable;
+  if (!zk) co_return reported<grant>(refusal::unavailable);
   if (hold* again = find_hold(r); again != nullptr && reentrant()) {
     ++again->depth;
     co_return again->granted;
@@ -24,12 +24,13 @@ task<outcome<grant>> node_session::acquire(request r) {
     hold mine{std::move(taken), got.value(), 1};
     holds_.emplace(owner_of_key{r.key, r.client}, std::move(mine));
   }
-  co_return got;
+  co_return reported(got, zk.get());
 }
 
 // A release that finds its session ended opens the next one, as any call does.
 task<outcome<nothing>> node_session::release(request r) {
-  const auto released = co_await release_held(r);
+  const auto result = co_await release_held(r);
+  const auto released = reported(result);
   if (session_ended()) co_await live_session(r.deadline);
   co_return released;
 }
@@ -69,10 +70,10 @@ task<outcome<grant>> node_session::enter(const queue_kind& queue, node& mine, li
     const reply all = co_await mine.zk->children(mine.parent, nullptr, until.answer_by);
     if (all.ended == status::rejected || all.ended == status::no_rights)
       co_return co_await nodes_.give_up(std::move(place_taken), refusal::unavailable, until);
-    if (all.ended == status::no_node) co_return refusal::unavailable;  // queue deleted
+    if (all.ended == status::no_node) co_return deleted_by_another(mine);
     if (all.ok()) {
       const place here = queue.find(all.names, base_name(mine.path));
-      if (!here.listed) co_return refusal::unavailable;  // the node was deleted
+      if (!here.listed) co_return deleted_by_another(mine);
       if (!here.behind) co_return grant{static_cast<std::uint64_t>(mine.czxid)};
       // Only the deletion matters, but exists() leaves a watch behind on a missing node.
       const std::string before = mine.parent + '/' + *here.behind;

@@ -7,6 +7,8 @@
 #include <random>
 #include <utility>
 
+#include "drivers/zookeeper/tree.hpp"
+
 namespace lockmark::zookeeper {
 namespace {
 
@@ -35,9 +37,9 @@ doubt doubt_of(const reply& r) {
   return r.ended == status::silent ? doubt::deadline : doubt::connection_lost;
 }
 
-task<void> create_containers(std::shared_ptr<handle> zk, std::string path, time_point deadline) {
-  for (const std::string& part : with_ancestors(path))
-    co_await zk->create(part, "", node_kind::container, deadline);
+refusal deleted_by_another(const node& n) {
+  n.zk->note_deleted_node();
+  return refusal::unavailable;
 }
 
 node_maker::node_maker(loop& l, scope& tasks, const std::string& seed)

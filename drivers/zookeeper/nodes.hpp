@@ -41,9 +41,8 @@ struct limits {
 
 doubt doubt_of(const reply& r);
 
-// Creates the missing parts of a path as containers, as Curator does: the server reaps those that
-// became empty.
-task<void> create_containers(std::shared_ptr<handle> zk, std::string path, time_point deadline);
+// The refusal for an attempt whose node has disappeared. Records the cause in its session.
+refusal deleted_by_another(const node& n);
 
 class node_maker {
  public:

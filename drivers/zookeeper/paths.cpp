@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "harness/base/errors.hpp"
+
 namespace lockmark::zookeeper {
 namespace {
 
@@ -68,6 +70,22 @@ place as_reader(const std::vector<std::string>& children, std::string_view mine)
 const queue_kind mutex_queue{mutex_name, in_mutex_queue};
 const queue_kind writer_queue{writer_name, as_writer};
 const queue_kind reader_queue{reader_name, as_reader};
+
+std::string root_path(std::string_view chroot, std::string_view prefix) {
+  const bool absolute = prefix.starts_with('/');
+  const std::string path = fmt::format("{}{}{}lockmark", absolute ? "" : "/", prefix,
+                                       absolute && !prefix.ends_with('/') ? "/" : "");
+  for (const std::string_view invalid : {"//", "/./", "/../"}) {
+    if (path.find(invalid) == std::string::npos) continue;
+    throw usage_error(
+        "prefix '{}' is not valid in ZooKeeper, where a path cannot contain '{}': use a prefix "
+        "such as app/",
+        prefix, invalid);
+  }
+  if (chroot.empty() && path.starts_with("/zookeeper/"))
+    throw usage_error("prefix '{}' is reserved by ZooKeeper: use a prefix such as app/", prefix);
+  return fmt::format("{}{}", chroot, path);
+}
 
 std::vector<std::string> with_ancestors(std::string_view path) {
   std::vector<std::string> all;

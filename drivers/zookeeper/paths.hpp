@@ -1,7 +1,7 @@
 // Names in ZooKeeper, and the order of a lock's queue: pure functions, no server.
 //
 // The layout is that of Curator's recipes, so that both exclude each other:
-//   <chroot>/lockmark/<run>/<key>/_c_<uuid>-lock-<sequence>
+//   <chroot>/<prefix>lockmark/<run>/<key>/_c_<uuid>-lock-<sequence>
 #pragma once
 
 #include <cstdint>
@@ -12,6 +12,11 @@
 #include <vector>
 
 namespace lockmark::zookeeper {
+
+// The node that holds all runs. A prefix that starts or ends with a slash is a parent node: "app/",
+// "/app/" and "/app" all give <chroot>/app/lockmark, and "app:" gives <chroot>/app:lockmark. Throws
+// usage_error if ZooKeeper would not accept the path.
+std::string root_path(std::string_view chroot, std::string_view prefix);
 
 // "/a/b/c" -> "/a", "/a/b", "/a/b/c": the nodes to create, in this order.
 std::vector<std::string> with_ancestors(std::string_view path);

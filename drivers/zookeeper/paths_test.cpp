@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include "harness/base/errors.hpp"
+
 namespace lockmark::zookeeper {
 namespace {
 
@@ -108,6 +110,20 @@ TEST(uuid, form) {
                                        "[0-9a-f]{12}"));
   EXPECT_NE(a, source.next());
   EXPECT_EQ(protection_prefix("x"), "_c_x-");
+}
+
+TEST(root_paths, place_the_prefix_before_lockmark) {
+  EXPECT_EQ(root_path("", ""), "/lockmark");
+  EXPECT_EQ(root_path("", "/"), "/lockmark");
+  for (const char* prefix : {"app/", "/app/", "/app"})
+    EXPECT_EQ(root_path("", prefix), "/app/lockmark");
+  EXPECT_EQ(root_path("", "app:"), "/app:lockmark");
+  EXPECT_EQ(root_path("/team", "a/b_"), "/team/a/b_lockmark");
+}
+
+TEST(root_paths, refuse_a_prefix_that_zookeeper_would_reject) {
+  for (const char* prefix : {"//", "a//b", "../", "/..", "a/./", "/zookeeper", "zookeeper/quota/"})
+    EXPECT_THROW(root_path("", prefix), usage_error) << prefix;
 }
 
 }  // namespace

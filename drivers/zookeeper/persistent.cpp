@@ -8,6 +8,7 @@
 #include "drivers/zookeeper/driver.hpp"
 #include "drivers/zookeeper/instance_session.hpp"
 #include "drivers/zookeeper/nodes.hpp"
+#include "drivers/zookeeper/tree.hpp"
 #include "drivers/zookeeper/zookeeper.hpp"
 
 namespace lockmark::zookeeper {
@@ -20,18 +21,18 @@ class persistent_session final : public instance_session {
 
   task<outcome<grant>> acquire(request r) override {
     const auto zk = co_await live_session(r.deadline);
-    if (!zk) co_return refusal::unavailable;
+    if (!zk) co_return reported<grant>(refusal::unavailable);
     hold mine{nodes_.fresh_mark()};
     const reply created = co_await create(zk, r, mine.mark);
     if (created.ended == status::node_exists) co_return refusal::busy;
     if (created.ended == status::rejected || created.ended == status::no_rights)
-      co_return refusal::unavailable;
+      co_return reported<grant>(refusal::unavailable);
     mine.granted.token = static_cast<std::uint64_t>(created.czxid);
     mine.certain = created.ok();
     const grant granted = mine.granted;
     holds_.insert_or_assign({r.key, r.client}, std::move(mine));
     if (created.ok()) co_return granted;
-    co_return doubt_of(created);
+    co_return reported<grant>(doubt_of(created), zk.get());
   }
 
   task<outcome<grant>> renew(request r) override {
@@ -44,16 +45,16 @@ class persistent_session final : public instance_session {
     const owner_of_key who{r.key, r.client};
     if (!holds_.contains(who)) co_return refusal::not_owner;
     const auto zk = co_await live_session(r.deadline);
-    if (!zk) co_return refusal::unavailable;
+    if (!zk) co_return reported<nothing>(refusal::unavailable);
     const hold held = holds_.at(who);
     const reply removed = co_await remove(zk, r, held);
     if (removed.ok() || removed.ended == status::no_node) holds_.erase(who);
     if (removed.ok()) co_return nothing{};
     if (removed.ended == status::no_node) co_return refusal::not_owner;
     if (removed.ended == status::rejected || removed.ended == status::no_rights)
-      co_return refusal::unavailable;
+      co_return reported<nothing>(refusal::unavailable);
     holds_.at(who).certain = false;
-    co_return doubt_of(removed);
+    co_return reported<nothing>(doubt_of(removed), zk.get());
   }
 
   // The server never frees the lock by itself.

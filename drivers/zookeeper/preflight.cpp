@@ -7,6 +7,9 @@
 #include <filesystem>
 #include <iterator>
 #include <limits>
+#include <tuple>
+
+#include "drivers/zookeeper/frames.hpp"
 
 namespace lockmark::zookeeper {
 namespace {
@@ -64,6 +67,70 @@ std::optional<finding> judge_connections(const std::vector<std::optional<std::ui
                                sessions, default_limit)};
   }
   return std::nullopt;
+}
+
+std::optional<finding> judge_shared_address(const std::vector<std::optional<std::uint64_t>>& limits,
+                                            std::uint64_t sessions, std::uint64_t others) {
+  constexpr std::uint64_t spare = 2;  // one for four-letter words, one for a client that reconnects
+  std::uint64_t sum = 0;
+  for (const auto& limit : limits) {
+    if (limit_of(limit) == unlimited) return std::nullopt;
+    sum += limit_of(limit);
+  }
+  if (others == 0 || sessions + others + spare <= sum) return std::nullopt;
+  return finding{
+      true,
+      fmt::format(
+          "the run's {} sessions and the {} of other clients at this address would use up the {} "
+          "connections that maxClientCnxns allows: lower load.instances or raise maxClientCnxns",
+          sessions, others, sum)};
+}
+
+std::optional<finding> judge_quota(const quota& q, std::uint64_t nodes, std::uint64_t bytes) {
+  if (!q.readable) {
+    return finding{
+        .sentence =
+            "quotas could not be checked: allow this user to read the nodes under /zookeeper/quota",
+        .unchecked = true};
+  }
+  std::optional<finding> warning;
+  for (const auto& [unit, usage, more] :
+       {std::tuple{"nodes", q.nodes, nodes}, std::tuple{"bytes", q.bytes, bytes}}) {
+    const std::uint64_t total = usage.used + more;
+    if (usage.hard && total > *usage.hard - (*usage.hard + 9) / 10) {
+      return finding{
+          true, fmt::format("with this run {} reaches {} {}, more than 90% of its hard quota of "
+                            "{}: use fewer keys or clients, or raise the quota with setquota",
+                            q.path, total, unit, *usage.hard)};
+    }
+    if (usage.soft && total > *usage.soft) {
+      warning = finding{
+          false,
+          fmt::format(
+              "with this run {} reaches {} {}, more than its soft quota of {}, so the servers log "
+              "warnings: use fewer keys or clients, or raise the quota with setquota",
+              q.path, total, unit, *usage.soft)};
+    }
+  }
+  return warning;
+}
+
+void check_tree_size(const std::vector<std::string>& keys, std::size_t nodes_per_key) {
+  constexpr std::size_t max_nodes = 500'000;
+  constexpr std::size_t length_bytes = 4;
+  std::size_t listing_bytes = 128;  // the reply's header and the run's marker
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    listing_bytes += length_bytes + keys[i].size();
+    if (listing_bytes <= frame_limit) continue;
+    throw usage_error(
+        "{} keys are too many for ZooKeeper: their list would exceed the default jute.maxbuffer of "
+        "1 MiB, so standard tools could not list or remove them; use at most {} keys",
+        keys.size(), std::min(i, max_nodes / nodes_per_key));
+  }
+  if (keys.size() * nodes_per_key <= max_nodes) return;
+  throw usage_error(
+      "{} keys need {} ZooKeeper nodes with this lock, and the limit is {}: use at most {} keys",
+      keys.size(), keys.size() * nodes_per_key, max_nodes, max_nodes / nodes_per_key);
 }
 
 std::optional<finding> judge_descriptors(std::uint64_t limit, std::uint64_t in_use,

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "drivers/zookeeper/quota.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::zookeeper {
@@ -19,6 +20,18 @@ std::optional<finding> judge_session_timeout(duration asked, duration granted);
 // be too many for one server, or if the limits are unknown.
 std::optional<finding> judge_connections(const std::vector<std::optional<std::uint64_t>>& limits,
                                          std::uint64_t sessions);
+
+// Fatal if the run would use up maxClientCnxns for `others`, the sessions that other clients have
+// open from the same address.
+std::optional<finding> judge_shared_address(const std::vector<std::optional<std::uint64_t>>& limits,
+                                            std::uint64_t sessions, std::uint64_t others);
+
+// Checks whether a quota has room for this many more nodes and bytes. Fatal for a hard limit; a
+// note for a soft limit, which only makes the server log warnings.
+std::optional<finding> judge_quota(const quota& q, std::uint64_t nodes, std::uint64_t bytes);
+
+// Throws usage_error if a run with these keys would be too large to list and remove.
+void check_tree_size(const std::vector<std::string>& keys, std::size_t nodes_per_key);
 
 // Whether this process may have enough file descriptors for the run's sessions, in addition to
 // `in_use`.

@@ -10,7 +10,7 @@ namespace {
 using conformance::proxy;
 using conformance::proxy_mode;
 
-// A chroot that does not exist is created, and stays.
+// A chroot that does not exist is created.
 TEST(driver, creates_the_chroot) {
   world{sequential(), server_target() + "/some/where"}.run([](world& w) -> task<void> {
     const std::string root = "/some/where/lockmark";

@@ -50,12 +50,12 @@ class semaphore_session final : public node_session {
     while (true) {
       const auto watch = std::make_shared<node_watch>(loop_);
       const reply leases = co_await mine.zk->children(mine.parent, watch, until.answer_by);
-      const bool deleted = leases.ended == status::no_node;
-      if (deleted || leases.ended == status::rejected || leases.ended == status::no_rights)
+      if (leases.ended == status::no_node) co_return deleted_by_another(mine);
+      if (leases.ended == status::rejected || leases.ended == status::no_rights)
         co_return refusal::unavailable;
       if (leases.ok()) {
         if (std::ranges::find(leases.names, base_name(mine.path)) == leases.names.end())
-          co_return refusal::unavailable;  // the node was deleted
+          co_return deleted_by_another(mine);
         if (leases.names.size() <= leases_) {
           mine.zk->forget(mine.parent, watch);
           co_return nothing{};

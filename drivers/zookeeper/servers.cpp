@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "harness/base/lists.hpp"
 #include "harness/driver.hpp"
 
@@ -29,7 +31,15 @@ servers servers_at(std::string_view url) {
   if (!parsed) refuse(parsed.error().sentence);
   const config::target& where = *parsed;
   if (where.scheme != "zookeeper") refuse("has another scheme");
-  if (where.tls.on) refuse("asks for TLS, which the C client of ZooKeeper is built without");
+  if (where.tls.on || where.tls.preferred)
+    throw usage_error(
+        "the ZooKeeper URL asks for TLS, which lockmark's ZooKeeper client does not support: {}",
+        tls_remedy);
+  if (!where.client_parameters.empty())
+    refuse(
+        fmt::format("has the unsupported parameter '{}'", where.client_parameters.begin()->first));
+  if (std::ranges::any_of(where.hosts, &config::host_port::is_unix_socket))
+    refuse("names a Unix socket, but ZooKeeper listens only on TCP");
   if (where.user.empty() != where.password.empty())
     refuse("has a user without a password, or a password without a user");
   servers found;

@@ -9,6 +9,9 @@
 
 namespace lockmark::zookeeper {
 
+inline constexpr std::string_view tls_remedy =
+    "start a TLS tunnel such as stunnel for each server and put the tunnels' addresses in the URL";
+
 struct servers {
   std::vector<config::host_port> hosts;  // at least one
   std::string chroot;                    // "" or "/a/b", never ends in '/'

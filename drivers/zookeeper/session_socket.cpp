@@ -27,6 +27,14 @@ bool has_ended(int fd) {
   return poll(&p, 1, 0) > 0;
 }
 
+// The kernel caps the low-water mark at the amount of data that it is willing to buffer.
+std::size_t low_water_mark(int fd) {
+  int bytes = 0;
+  socklen_t size = sizeof bytes;
+  getsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &bytes, &size);
+  return static_cast<std::size_t>(bytes);
+}
+
 }  // namespace
 
 std::string address_of(int fd) {
@@ -85,7 +93,7 @@ inbox::sight inbox::look(int fd, std::optional<body> awaited) {
     if (n <= 0) return sight::whole;
     const auto seen = std::string_view{bytes_}.substr(0, static_cast<std::size_t>(n));
     if (const auto length = frame_length(seen)) {
-      if (*length < 0 || *length > static_cast<std::int64_t>(frame_limit)) {
+      if (*length < 0 || *length > static_cast<std::int64_t>(max_bytes_)) {
         wrong_ = fmt::format("a message of {} bytes", *length);
         return sight::wrong;
       }
@@ -100,6 +108,11 @@ inbox::sight inbox::look(int fd, std::optional<body> awaited) {
     bytes_.resize(wanted);
   }
   wait_for(fd, static_cast<int>(wanted));
+  if (wanted > frame_limit && low_water_mark(fd) < wanted) {
+    wrong_ = fmt::format("a message of {} bytes; to read it, raise net.ipv4.tcp_rmem to twice that",
+                         wanted);
+    return sight::wrong;
+  }
   return has_ended(fd) ? sight::whole : sight::part;
 }
 

@@ -43,6 +43,8 @@ class inbox {
     wrong,  // a message that no server sends
   };
 
+  explicit inbox(std::size_t max_bytes) : max_bytes_(max_bytes) {}
+
   sight look(int fd, std::optional<body> awaited);
 
   // The fault of the last wrong message.
@@ -54,6 +56,7 @@ class inbox {
  private:
   void wait_for(int fd, int bytes);
 
+  std::size_t max_bytes_;
   std::string bytes_ = std::string(4096, '\0');
   int low_water_ = 1;  // the socket is not readable below it
   std::string wrong_;

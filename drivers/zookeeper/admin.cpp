@@ -1,0 +1,202 @@
+#include "drivers/zookeeper/admin.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "drivers/zookeeper/control_session.hpp"
+#include "drivers/zookeeper/paths.hpp"
+#include "drivers/zookeeper/preflight.hpp"
+#include "drivers/zookeeper/tree.hpp"
+#include "harness/base/run_id.hpp"
+
+namespace lockmark::zookeeper {
+namespace {
+
+// The default maxSessionTimeout of 40 s, a tick, and a margin.
+constexpr duration sessions_expire_within = std::chrono::seconds(45);
+constexpr duration expiry_poll_interval = std::chrono::milliseconds(500);
+
+// External clients create a key's nodes on first use, so usage can grow throughout a run. The
+// interval assumes up to 10,000 new nodes or 100,000 new bytes per second.
+duration quota_interval(const quota& q) {
+  if (!q.nodes.hard && !q.bytes.hard) return std::chrono::seconds(30);
+  const auto room = [](const quota_usage& u) {
+    return std::max(u.hard.value_or(UINT64_MAX), u.used) - u.used;
+  };
+  const std::uint64_t full_in_ms = std::min(room(q.nodes) / 10, room(q.bytes) / 100);
+  return std::chrono::milliseconds(std::clamp<std::uint64_t>(full_in_ms, 20, 1000));
+}
+
+bool has_open_session(const tree_survey& tree) {
+  return std::ranges::any_of(tree.nodes, [](const auto& each) { return each.second.ephemeral; });
+}
+
+std::string describe_tree(const tree_survey& tree, std::string_view path) {
+  if (!tree.result.ok()) return fmt::format("nodes under {} that this user cannot read", path);
+  std::int64_t count = 0;
+  for (const auto& [name, stat] : tree.nodes) count += stat.children;
+  if (count == 0) return fmt::format("the empty node {}", path);
+  return fmt::format("{}{} node{} under {}", tree.complete ? "" : "at least ", count,
+                     count == 1 ? "" : "s", path);
+}
+
+// A number that grows when a client creates or writes a node in a tree. Deletions do not change it,
+// because the server deletes ephemeral nodes and containers of an abandoned run by itself.
+class write_counter {
+ public:
+  std::uint64_t update(const tree_survey& tree) {
+    const bool first = versions_.empty();
+    for (const auto& [path, stat] : tree.nodes) {
+      const std::uint64_t version = static_cast<std::uint64_t>(stat.mzxid) +
+                                    static_cast<std::uint64_t>(stat.children_created);
+      // A node that appears later is already counted in its parent's version.
+      std::uint64_t& known = versions_.try_emplace(path, first ? 0 : version).first->second;
+      total_ += version - std::exchange(known, version);
+    }
+    return total_;
+  }
+
+ private:
+  std::map<std::string, std::uint64_t> versions_;
+  std::uint64_t total_ = 0;
+};
+
+class zookeeper_admin final : public server_admin {
+ public:
+  zookeeper_admin(loop& l, const driver_setup& setup)
+      : loop_(l),
+        where_(servers_at(setup.target)),
+        root_(root_path(where_.chroot, setup.run_names.prefix)),
+        run_(path_of(setup.run_names.run)),
+        marker_(run_ + "/.running"),
+        control_(l, where_, root_, marker_lifetime) {}
+
+  task<void> heartbeat(time_point deadline) override {
+    co_await connect(deadline);
+    const auto zk = control_.zk();
+    if (marked_) {
+      const reply written = co_await zk->set(marker_, "", deadline);
+      if (written.ended != status::no_node) {
+        control_.check(written, fmt::format("write {}", marker_));
+        co_return;
+      }
+    }
+    co_await control_.require_room(1, deadline);
+    marked_ = true;
+    const reply parent = co_await create_path(zk, run_, deadline);
+    control_.check(parent, fmt::format("create {}", parent.text));
+    const reply created = co_await zk->create(marker_, "", node_kind::ephemeral, deadline);
+    control_.check(created, fmt::format("create {}", marker_));
+  }
+
+  task<quota_status> check_quota(time_point deadline) override {
+    co_await connect(deadline);
+    const quota limit = co_await control_.read_quota(deadline);
+    quota_status result{.recheck_after = quota_interval(limit)};
+    const auto problem = judge_quota(limit, 0, 0);
+    if (problem && problem->fatal) result.stop_reason = problem->sentence;
+    co_return result;
+  }
+
+  task<std::vector<stored_run>> list_runs(time_point deadline) override {
+    co_await connect(deadline);
+    const auto zk = control_.zk();
+    const reply synced = co_await zk->sync(root_, deadline);
+    control_.check_read(synced, root_);
+    reply listed = co_await zk->children(root_, nullptr, deadline);
+    if (listed.ended != status::no_node) control_.check(listed, fmt::format("list {}", root_));
+    std::ranges::sort(listed.names);
+    std::vector<stored_run> runs;
+    for (const std::string& id : listed.names) {
+      if (!is_run_id(id)) continue;
+      const std::string path = path_of(id);
+      const reply top = co_await read_node(zk, path, deadline);
+      // lockmark stores no data in a run's node.
+      if (top.ended == status::no_node || !top.text.empty() || top.stat.ephemeral) continue;
+      const tree_survey tree = co_await survey_tree(loop_, zk, path, deadline);
+      control_.check_read(tree.result, path);
+      runs.push_back({.id = id,
+                      .contents = describe_tree(tree, path),
+                      .marker = has_open_session(tree) ? run_marker::unexpired : run_marker::absent,
+                      .activity = std::to_string(writes_[id].update(tree))});
+    }
+    co_return runs;
+  }
+
+  task<void> remove_run(std::string id, time_point deadline) override {
+    if (!is_run_id(id)) throw usage_error("'{}' is not the id of a run", id);
+    co_await connect(deadline);
+    const std::string path = path_of(id);
+    if (path != run_) co_await wait_until_abandoned(path, deadline);
+    co_await control_.delete_run(path, deadline);
+  }
+
+  task<void> close(time_point deadline) override {
+    co_await remove_marker(deadline);
+    co_await control_.close(deadline);
+  }
+
+ private:
+  std::string path_of(std::string_view id) const { return fmt::format("{}/{}", root_, id); }
+
+  task<void> connect(time_point deadline) {
+    if (!control_.zk()) co_await control_.check_reachable(deadline);
+    co_await control_.connect(deadline);
+  }
+
+  // An ephemeral node may be a lock that a live client holds for a long time without any traffic.
+  // Only the expiry of its session proves that the client is gone.
+  task<void> wait_until_abandoned(std::string path, time_point deadline) {
+    const time_point limit =
+        loop_.now() + std::min(sessions_expire_within, (deadline - loop_.now()) * 3 / 4);
+    write_counter writes;
+    std::optional<std::uint64_t> before;
+    while (true) {
+      const tree_survey tree = co_await survey_tree(loop_, control_.zk(), path, deadline);
+      control_.check(tree.result, fmt::format("read {}", path));
+      const std::uint64_t now = writes.update(tree);
+      const bool written = std::exchange(before, now).value_or(now) != now;
+      if (!written && !has_open_session(tree)) co_return;
+      if (written || loop_.now() >= limit) {
+        throw no_server(
+            fmt::format("{}: {} is still in use by an open session: try again after the run has "
+                        "ended and its session timeout has passed",
+                        where_.name(), path));
+      }
+      co_await loop_.sleep_for(expiry_poll_interval);
+    }
+  }
+
+  // Also removes the marker's parents if nothing else is in them, as after a failed prepare().
+  task<void> remove_marker(time_point deadline) {
+    const auto zk = control_.zk();
+    if (!marked_ || !zk->connected()) co_return;
+    try {
+      co_await zk->remove(marker_, deadline);
+      const reply run = co_await zk->remove(run_, deadline);
+      if (run.ok() || run.ended == status::no_node) co_await delete_own_parents(zk, deadline);
+    } catch (const no_server&) {
+      co_return;  // the marker ends with the session, and the server removes its containers
+    }
+  }
+
+  loop& loop_;
+  const servers where_;
+  const std::string root_;
+  const std::string run_;
+  const std::string marker_;
+  control_session control_;
+  bool marked_ = false;                          // the marker or its parents may exist
+  std::map<std::string, write_counter> writes_;  // by run id
+};
+
+}  // namespace
+
+std::unique_ptr<server_admin> make_admin(loop& l, const driver_setup& setup) {
+  return std::make_unique<zookeeper_admin>(l, setup);
+}
+
+}  // namespace lockmark::zookeeper
