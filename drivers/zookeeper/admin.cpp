@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "drivers/zookeeper/control_session.hpp"
+#include "drivers/zookeeper/inspect.hpp"
 #include "drivers/zookeeper/paths.hpp"
 #include "drivers/zookeeper/preflight.hpp"
 #include "drivers/zookeeper/tree.hpp"
@@ -15,9 +16,8 @@
 namespace lockmark::zookeeper {
 namespace {
 
-// The default maxSessionTimeout of 40 s, a tick, and a margin.
-constexpr duration sessions_expire_within = std::chrono::seconds(45);
-constexpr duration expiry_poll_interval = std::chrono::milliseconds(500);
+constexpr const char* marker_name = "/.running";
+constexpr duration cons_within = std::chrono::seconds(1);
 
 // External clients create a key's nodes on first use, so usage can grow throughout a run. The
 // interval assumes up to 10,000 new nodes or 100,000 new bytes per second.
@@ -28,10 +28,6 @@ duration quota_interval(const quota& q) {
   };
   const std::uint64_t full_in_ms = std::min(room(q.nodes) / 10, room(q.bytes) / 100);
   return std::chrono::milliseconds(std::clamp<std::uint64_t>(full_in_ms, 20, 1000));
-}
-
-bool has_open_session(const tree_survey& tree) {
-  return std::ranges::any_of(tree.nodes, [](const auto& each) { return each.second.ephemeral; });
 }
 
 std::string describe_tree(const tree_survey& tree, std::string_view path) {
@@ -71,7 +67,7 @@ class zookeeper_admin final : public server_admin {
         where_(servers_at(setup.target)),
         root_(root_path(where_.chroot, setup.run_names.prefix)),
         run_(path_of(setup.run_names.run)),
-        marker_(run_ + "/.running"),
+        marker_(run_ + marker_name),
         control_(l, where_, root_, marker_lifetime) {}
 
   task<void> heartbeat(time_point deadline) override {
@@ -115,12 +111,13 @@ class zookeeper_admin final : public server_admin {
       const std::string path = path_of(id);
       const reply top = co_await read_node(zk, path, deadline);
       // lockmark stores no data in a run's node.
-      if (top.ended == status::no_node || !top.text.empty() || top.stat.ephemeral) continue;
+      if (top.ended == status::no_node || !top.text.empty() || top.stat.owner != 0) continue;
       const tree_survey tree = co_await survey_tree(loop_, zk, path, deadline);
       control_.check_read(tree.result, path);
+      const run_marker marker = co_await marker_state(tree, path, deadline);
       runs.push_back({.id = id,
                       .contents = describe_tree(tree, path),
-                      .marker = has_open_session(tree) ? run_marker::unexpired : run_marker::absent,
+                      .marker = marker,
                       .activity = std::to_string(writes_[id].update(tree))});
     }
     co_return runs;
@@ -130,7 +127,9 @@ class zookeeper_admin final : public server_admin {
     if (!is_run_id(id)) throw usage_error("'{}' is not the id of a run", id);
     co_await connect(deadline);
     const std::string path = path_of(id);
-    if (path != run_) co_await wait_until_abandoned(path, deadline);
+    // The root is open to all users, so it does not protect the empty node of another user's run.
+    const reply top = co_await read_node(control_.zk(), path, deadline);
+    if (top.ended != status::no_node) control_.check(top, fmt::format("read {}", path));
     co_await control_.delete_run(path, deadline);
   }
 
@@ -147,27 +146,19 @@ class zookeeper_admin final : public server_admin {
     co_await control_.connect(deadline);
   }
 
-  // An ephemeral node may be a lock that a live client holds for a long time without any traffic.
-  // Only the expiry of its session proves that the client is gone.
-  task<void> wait_until_abandoned(std::string path, time_point deadline) {
-    const time_point limit =
-        loop_.now() + std::min(sessions_expire_within, (deadline - loop_.now()) * 3 / 4);
-    write_counter writes;
-    std::optional<std::uint64_t> before;
-    while (true) {
-      const tree_survey tree = co_await survey_tree(loop_, control_.zk(), path, deadline);
-      control_.check(tree.result, fmt::format("read {}", path));
-      const std::uint64_t now = writes.update(tree);
-      const bool written = std::exchange(before, now).value_or(now) != now;
-      if (!written && !has_open_session(tree)) co_return;
-      if (written || loop_.now() >= limit) {
-        throw no_server(
-            fmt::format("{}: {} is still in use by an open session: try again after the run has "
-                        "ended and its session timeout has passed",
-                        where_.name(), path));
-      }
-      co_await loop_.sleep_for(expiry_poll_interval);
+  // Any ephemeral node counts as a marker: it may be a lock that a client of an older release holds
+  // for a long time without traffic. If the servers allow `cons`, an open connection also tells a
+  // paused run from a dead one.
+  task<run_marker> marker_state(const tree_survey& tree, std::string path, time_point deadline) {
+    const auto marker = tree.nodes.find(path + marker_name);
+    if (marker != tree.nodes.end()) {
+      const bool connected = co_await is_session_connected(
+          loop_, where_, marker->second.owner, std::min(deadline, loop_.now() + cons_within));
+      if (connected) co_return run_marker::held;
     }
+    const auto is_ephemeral = [](const auto& each) { return each.second.owner != 0; };
+    co_return std::ranges::any_of(tree.nodes, is_ephemeral) ? run_marker::unexpired
+                                                            : run_marker::absent;
   }
 
   // Also removes the marker's parents if nothing else is in them, as after a failed prepare().

@@ -48,7 +48,7 @@ struct node_stat {
   std::int64_t mzxid = 0;  // the transaction that created the node or last set its data
   std::int64_t children = 0;
   std::int64_t children_created = 0;  // including those that have been deleted since
-  bool ephemeral = false;
+  std::uint64_t owner = 0;            // the session of an ephemeral node
 };
 
 struct reply {

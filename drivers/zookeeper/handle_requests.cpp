@@ -104,7 +104,7 @@ struct handle::callbacks {
       c->result.stat = {.mzxid = stat->mzxid,
                         .children = stat->numChildren,
                         .children_created = (std::int64_t{stat->cversion} + stat->numChildren) / 2,
-                        .ephemeral = stat->ephemeralOwner != 0};
+                        .owner = static_cast<std::uint64_t>(stat->ephemeralOwner)};
     }
     c->owner.answered(c, code);
   }

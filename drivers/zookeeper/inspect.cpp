@@ -114,6 +114,14 @@ task<server_counters> read_counters(loop& l, servers where, time_point deadline)
   co_return sum;
 }
 
+task<bool> is_session_connected(loop& l, servers where, std::uint64_t session,
+                                time_point deadline) {
+  const std::string field = fmt::format("sid={:#x},", session);
+  const auto cons = co_await ask_all(l, where.hosts, "cons", deadline);
+  co_return std::ranges::any_of(
+      cons, [&](const word_answer& a) { return a.text.find(field) != std::string::npos; });
+}
+
 task<std::vector<finding>> check_servers(loop& l, servers where, std::uint64_t sessions,
                                          std::string local_address, time_point deadline) {
   const duration each = (deadline - l.now()) / 3;

@@ -14,6 +14,9 @@ task<description> describe_servers(loop& l, servers where, duration session_time
 // Sums over all servers, because each counts only the requests that it received itself.
 task<server_counters> read_counters(loop& l, servers where, time_point deadline);
 
+// False also if the servers do not list their connections.
+task<bool> is_session_connected(loop& l, servers where, std::uint64_t session, time_point deadline);
+
 // Checks that all servers are up and accept this many sessions from `local_address`. REQUIRES: the
 // caller has an open session.
 task<std::vector<finding>> check_servers(loop& l, servers where, std::uint64_t sessions,
