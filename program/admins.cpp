@@ -5,6 +5,7 @@
 
 #include "drivers/postgres/admin.hpp"
 #include "drivers/redis/admin.hpp"
+#include "drivers/zookeeper/admin.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -16,6 +17,7 @@ struct admin_row {
 
 std::vector<admin_row> admin_rows() {
   return {
+      {"zookeeper", zookeeper::make_admin},
       {"redis", redis::make_admin},
       {"postgres", postgres::make_admin},
   };
