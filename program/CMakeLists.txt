@@ -14,7 +14,8 @@ lockmark_library(lm_cli
     completion.cpp execute.cpp explain.cpp
     gate_bench.cpp gate_run.cpp gate_side.cpp jobs.cpp limits.cpp next_step.cpp output_file.cpp
     participants.cpp program.cpp resolved_target.cpp progress.cpp short_options.cpp table_lines.cpp
-    table_maker.cpp terminal.cpp topics.cpp trial.cpp watching.cpp ${lm_of_agents}
+    table_maker.cpp terminal.cpp topics.cpp trial.cpp
+    verdict_setup.cpp watching.cpp ${lm_of_agents}
     admins.cpp command_clean.cpp doctor_report.cpp
   USES lm_doctor
     lm_base lm_run ${lm_agents_library} lm_capacity lm_gate lm_claims lm_proxy lm_report

@@ -58,7 +58,8 @@ capacity::observation observe(const run::result& r, const std::string& folder,
   if (r.grants_in_all > 0) {
     o.commands_per_grant = static_cast<double>(sent) / static_cast<double>(r.grants_in_all);
   }
-  o.valid = r.verdict.valid;
+  // Errors under overload count against the objective; they are not the load generator's fault.
+  o.valid = r.verdict.valid || r.verdict.invalid_only_for_errors;
   o.worth_repeating = !o.valid && !r.self.debug_build;
   o.reasons = texts_of(r.verdict.reasons);
   return o;
@@ -77,6 +78,10 @@ capacity::observation capacity_runs::make(const config::job& job, const std::str
     throw study_ended(fmt::format("run {}: the lock failed {} times to be one; it has no capacity",
                                   name, done.result.violations()),
                       1);
+  }
+  if (done.result.progress.stuck()) {
+    throw study_ended(
+        fmt::format("run {}: {}", name, text_of(done.result.progress.keys.front().summary)), 1);
   }
   if (done.result.how != run::ending::complete) {
     throw study_ended(fmt::format("run {}: {}", name, done.result.why), 2);

@@ -156,9 +156,10 @@ int matrix_maker::make() {
   fmt::print(stderr, "matrix and run folders: {}\n", out_.string());
   if (failures_ > 0) return 2;
   if (interrupts() > 0) return 3;
-  const bool violated =
-      std::ranges::any_of(cells, [](const report::fault_cell& c) { return c.violated > 0; });
-  return violated ? 1 : 0;
+  const auto failed = [](const report::fault_cell& c) { return c.violated > 0 || c.stuck > 0; };
+  if (std::ranges::any_of(cells, failed)) return 1;
+  const auto unfinished = [](const report::fault_cell& c) { return c.incomplete > 0; };
+  return std::ranges::any_of(cells, unfinished) ? 3 : 0;
 }
 
 // A failing trial does not stop the others.
@@ -168,6 +169,9 @@ void matrix_maker::run(const trial& t) {
     if (!given_.quiet) {
       const auto cell = report::fault_cells({runs_.back()});
       fmt::print(stderr, "{}: {}\n", t.title, report::verdict_text(cell.front()));
+    }
+    if (const auto& why = runs_.back().content.at("run").at("why"); why.is_string()) {
+      fmt::print(stderr, "lockmark: {}: could not finish: {}\n", t.title, why.get<std::string>());
     }
     save();
   } catch (const std::runtime_error& failure) {
@@ -202,8 +206,8 @@ command_action faults_command(CLI::App& app, const context& c) {
   declare(app, "--out", g->out, "DIR", "faults.md, faults.json and the run folders appear in here");
   app.add_flag("--quiet", g->quiet, "no progress");
   app.footer(
-      "Exit status: 0 no violation; 1 a violation, also one that was to be expected of that lock;\n"
-      "2 wrong usage, or a run failed; 3 interrupted.\n"
+      "Exit status: 0 no violation; 1 a violation (even an expected one) or a STUCK lock;\n"
+      "2 wrong usage, or a run could not start; 3 interrupted, or a run could not finish.\n"
       "Examples:\n"
       "  lockmark faults holder_paused --locks redis/lua\n"
       "  lockmark faults 'redlock_*' --repeat 5\n"

@@ -89,7 +89,8 @@ void print_run(const executed& done, bool is_data) {
 // Prints the limits that a complete and valid run breaks, and adds them to the JUnit case.
 bool breaks_limits(const std::vector<gate::threshold>& limits, const executed& done,
                    report::test_case& c, bool is_data) {
-  if (done.result.how != run::ending::complete || !done.result.verdict.valid) return false;
+  const bool measured = done.result.verdict.valid || done.result.verdict.invalid_only_for_errors;
+  if (done.result.how != run::ending::complete || !measured) return false;
   const auto broken = broken_limits(limits, done.written);
   if (broken.empty()) return false;
   const std::string early = done.ended_early ? "; ended early, for that was beyond doubt" : "";
@@ -142,7 +143,7 @@ int run(const context& c, const run_options& g) {
   if (!done->result.why.empty()) fmt::print(stderr, "lockmark: {}\n", done->result.why);
   end_watching(exporter.get());
   const int status = exit_status(done->result);
-  return broken && status == 0 ? 1 : status;
+  return broken ? 1 : status;
 }
 
 }  // namespace

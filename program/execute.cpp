@@ -18,6 +18,7 @@
 #include "program/admins.hpp"
 #include "program/agents.hpp"
 #include "program/participants.hpp"
+#include "program/verdict_setup.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -325,6 +326,7 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
                .target = where.redacted,
                .topology = where.topology};
   if (e.job.floor > 0s) s.measure_floor = [&] { return measure_floor(known, e.job, clock); };
+  set_up_verdicts(where, s);
   s.injector = injector.get();
   s.participants = workers.pool();
   s.make_admin = admin_for(where, e.job, run_id);
@@ -349,7 +351,7 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
 }
 
 int exit_status(const run::result& r) {
-  if (r.violations() > 0) return 1;
+  if (r.violations() > 0 || r.progress.stuck()) return 1;
   if (r.how == run::ending::server_lost || r.how == run::ending::failed) return 2;
   if (r.how == run::ending::interrupted || !r.verdict.valid) return 3;
   return 0;

@@ -6,6 +6,8 @@
 
 #include "harness/base/files.hpp"
 #include "harness/gate/metrics.hpp"
+#include "harness/report/row.hpp"
+#include "harness/report/run_text.hpp"
 #include "program/execute.hpp"
 #include "program/progress.hpp"
 
@@ -205,6 +207,8 @@ std::string gate_bench::flaw_of(const report::recorded_run& run, const used_side
 // fails too, or after an interrupt. In the first pair, too few attempts are no accident: throws
 // usage_error.
 std::optional<report::recorded_run> gate_bench::valid_run(const used_side& side) {
+  const nlohmann::ordered_json::json_pointer many_errors("/verdict/errors/many");
+  int with_many_errors = 0;
   std::string flaw;
   std::optional<report::recorded_run> usable;
   for (int attempt = 0; attempt < 2; ++attempt) {
@@ -214,6 +218,13 @@ std::optional<report::recorded_run> gate_bench::valid_run(const used_side& side)
       spoiled_ = "interrupted before it could decide";
       return std::nullopt;
     }
+    if (report::row_of(done).stuck()) {
+      spoiled_ = fmt::format("the {}'s run {}: {}", side.what.name, done.name,
+                             report::verdict_sentence(done));
+      candidate_failed_ = &side == &candidate_;
+      return std::nullopt;
+    }
+    if (done.content.value(many_errors, false)) ++with_many_errors;
     flaw = flaw_of(done, side);
     if (!flaw.empty()) continue;
     if (!stood_still(done) && !gate::is_bound(done)) return done;
@@ -221,6 +232,7 @@ std::optional<report::recorded_run> gate_bench::valid_run(const used_side& side)
   }
   if (usable) return usable;
   if (!session_ && !flaw.starts_with("INVALID")) throw usage_error(flaw);
+  candidate_failed_ = &side == &candidate_ && with_many_errors == 2;
   spoiled_ = fmt::format("two runs of the {} in a row were of no use: {}", side.what.name, flaw);
   return std::nullopt;
 }
@@ -321,7 +333,8 @@ gate::outcome gate_bench::measure() {
     }
   }
   if (!session_) session_.emplace(std::vector<gate::metric>{});
-  if (spoiled_) session_->spoil(*spoiled_);
+  if (spoiled_ && candidate_failed_) session_->fail(*spoiled_);
+  if (spoiled_ && !candidate_failed_) session_->spoil(*spoiled_);
   return conclude(std::chrono::duration<double>(clock.now() - began).count());
 }
 
@@ -329,8 +342,8 @@ gate::outcome gate_bench::conclude(double took_s) const {
   gate::outcome o = outcome_;
   o.took_s = took_s;
   o.found = session_->conclude();
-  o.only_warns = elsewhere_;
-  if (elsewhere_) {
+  o.only_warns = elsewhere_ && !candidate_failed_;
+  if (o.only_warns) {
     o.found.notes.push_back(
         "the stored baseline is from another machine, so it can warn, but not fail");
   }

@@ -72,6 +72,7 @@ class gate_bench {
   std::size_t repeated_ = 0;  // pairs, for a bound
   std::optional<gate::session> session_;
   std::vector<gate::metric> metrics_;
+  bool candidate_failed_ = false;  // spoiled_ is the fault of its lock: a regression
   std::optional<std::string> spoiled_;
   std::vector<std::size_t> limits_broken_;  // the candidate's runs that break each limit
   std::vector<std::string> limits_said_;

@@ -47,8 +47,7 @@ std::string own_name(const context& c) {
 
 std::string next_command(const context& c, const std::vector<report::row>& rows,
                          const std::filesystem::path& out) {
-  const auto failed = std::ranges::find_if(
-      rows, [](const report::row& r) { return r["violations"].value.value_or(0) > 0; });
+  const auto failed = std::ranges::find_if(rows, &report::row::failed);
   if (failed != rows.end()) {
     return fmt::format("{} report {}", own_name(c), (out / failed->run).string());
   }

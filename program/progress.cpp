@@ -63,6 +63,7 @@ const char* name_of(run::phase p) {
     case run::phase::warming_up: return "warming up";
     case run::phase::measuring: return "measuring";
     case run::phase::draining: return "draining";
+    case run::phase::probing: return "probing for a stuck lock";
     case run::phase::cleaning: return "cleaning up";
   }
   return "";

@@ -43,7 +43,7 @@ bool is_index(const nlohmann::json& index) {
 
 // A finished run's part in the table's exit status.
 int status_of(const report::row& r) {
-  if (r["violations"].value.value_or(0) > 0) return 1;
+  if (r.failed()) return 1;
   return r.valid ? 0 : 3;
 }
 

@@ -76,11 +76,11 @@ was lost. Safe for what is written in that transaction.
 lockmark list shows the class of each lock, lockmark faults what breaks it.)"},
     topic{"exit-status", "Exit status, for scripts and CI",
           R"(
-run:       0 held, or not tested; 1 the lock failed, or what --fail limits
+run:       0 held, or not tested; 1 NOT HELD, STUCK, or a --fail limit was exceeded
 table:     that of its gravest row, in the order 1, 2, 3, 0
 capacity:  0 a rate was found; 1 a lock failed
 gate:      0 PASS; 1 REGRESSION; 3 INCONCLUSIVE
-faults:    0 no violation; 1 a violation, also one that was to be expected
+faults:    0 no violation; 1 a violation (even an expected one) or STUCK; 3 a run did not finish
 claims:    0 the experiments were made, whatever came out
 doctor:    0 no check failed; 1 a check failed
 clean:     0 done; 1 a run could not be removed

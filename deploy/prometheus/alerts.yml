@@ -12,6 +12,21 @@ groups:
           summary: "{{ $labels.lock }} on {{ $labels.topology }} is no lock"
           description: "{{ $value }} violations in {{ $labels.scenario }}; run.json has the first."
 
+      - alert: LockmarkStuck
+        expr: lockmark_run_progress{state="stuck"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.lock }} on {{ $labels.topology }} is stuck"
+          description: "A key could not be acquired although no client held it; see run.json."
+
+      # Errors are expected in a run that injects faults.
+      - alert: LockmarkErrors
+        expr: lockmark_run_top_error > 0 unless ignoring (error, fault) lockmark_fault_active
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.lock }} on {{ $labels.topology }} had errors"
+          description: "{{ $value }} x {{ $labels.error }}"
+
       - alert: LockmarkRenewalLost
         expr: lockmark_renewals_total{outcome="lost"} > 0
         labels: {severity: warning}

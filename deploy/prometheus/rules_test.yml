@@ -36,6 +36,39 @@ tests:
               summary: bad on t is no lock
               description: 3 violations in s; run.json has the first.
 
+  - name: a stuck lock, and errors without an injected fault
+    interval: 1s
+    input_series:
+      - series: lockmark_run_progress{lock="bad", topology="t", state="stuck"}
+        values: 0x20 1x40
+      - series: lockmark_run_progress{lock="good", topology="t", state="expected"}
+        values: 0x20 1x40
+      - series: lockmark_run_top_error{lock="bad", topology="t", error="READONLY"}
+        values: 0x20 7x40
+      - series: lockmark_run_top_error{lock="good", topology="t", error="connection reset"}
+        values: 0x20 7x40
+      - series: lockmark_fault_active{lock="good", topology="t", fault="cut"}
+        values: 0x60
+    alert_rule_test:
+      - alertname: LockmarkStuck
+        eval_time: 15s
+      - alertname: LockmarkStuck
+        eval_time: 40s
+        exp_alerts:
+          - exp_labels: {severity: critical, lock: bad, topology: t, state: stuck}
+            exp_annotations:
+              summary: bad on t is stuck
+              description: A key could not be acquired although no client held it; see run.json.
+      - alertname: LockmarkErrors
+        eval_time: 15s
+      - alertname: LockmarkErrors
+        eval_time: 40s
+        exp_alerts:
+          - exp_labels: {severity: warning, lock: bad, topology: t, error: READONLY}
+            exp_annotations:
+              summary: bad on t had errors
+              description: 7 x READONLY
+
   - name: leases that end too early
     interval: 1s
     input_series:

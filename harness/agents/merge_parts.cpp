@@ -9,6 +9,7 @@
 #include "harness/agents/part.hpp"
 #include "harness/run/collector.hpp"
 #include "harness/run/participants/deaths.hpp"
+#include "harness/run/progress_rules.hpp"
 #include "harness/run/run_job.hpp"
 
 namespace lockmark::agents {
@@ -254,6 +255,9 @@ run::result parts::merge(
   r.grants_in_all = static_cast<std::uint64_t>(all_of_it.sum(&run::gauges::granted));
   for (const run::pool_member* m : known) r.sent += m->sent();
   a.tell(r);
+  const bool whole_history = known.size() == a.members.size() && a.job.faults.empty() &&
+                             std::ranges::none_of(a.members, &far_member::lost);
+  r.progress = run::judge_without_probe(r, lock, whole_history, "a merged run cannot be probed");
   r.steady = run::stability_of(r.timeline);
   double cores = 0;
   for (const run::load_host& h : r.hosts) cores += h.cores;

@@ -119,6 +119,32 @@ constexpr std::array sentences{
     sentence{"pipe_unknown",
              "the client does not stamp its answers: the pipe to its process is part of the times",
              "客户端的应答不带时间戳：到其进程的管道开销计入各时间"},
+    sentence{"stuck",
+             "STUCK: key {} could not be acquired for {} s although no client held it (a lease or "
+             "session explains at most {} s)",
+             "卡死：键 {} 无人持有，却有 {} s 无法获取（租约或会话最多可解释 {} s）"},
+    sentence{"stuck_reentered",
+             "STUCK: key {} stayed locked after its release; for {} s only its last owner could "
+             "acquire it (a lease or session explains at most {} s)",
+             "卡死：键 {} 释放后仍被锁定，{} s 内只有上一个持有者能够获取"
+             "（租约或会话最多可解释 {} s）"},
+    sentence{"stuck_expected",
+             "stuck, as expected: key {} could not be acquired for {} s; this lock is known to "
+             "stay locked after a crash or a lost request",
+             "卡死（符合预期）：键 {} 有 {} s 无法获取；已知该锁在崩溃或请求丢失后不会自动释放"},
+    sentence{"progress_not_due",
+             "progress not confirmed: key {} was still locked after {} s, but a lease or session "
+             "can explain {} s; shorten it or run for longer",
+             "进展未确认：键 {} 在 {} s 后仍被锁定，但租约或会话可解释 {} s；"
+             "请将其缩短或延长运行时间"},
+    sentence{"progress_undecided", "progress not confirmed: key {} may still be locked ({})",
+             "进展未确认：键 {} 可能仍被锁定（{}）"},
+    sentence{"many_errors",
+             "{} of {} operations failed or had an unknown outcome although no fault was injected; "
+             "most common error: {} (count: {})",
+             "未注入故障，却有 {}/{} 次操作失败或结果未知；最常见的错误：{}（{} 次）"},
+    sentence{"some_errors", "most common error: {} ({} of {})", "最常见的错误：{}（{}/{} 次）"},
+    sentence{"closing_stuck", "STUCK: {}", "卡死：{}"},
     sentence{"closing_in", "{}: {}", "{}：{}"},
     sentence{"closing_soonest", "Soonest next grant after a holder's death: {}",
              "持有者死亡后最快再次授予：{}"},

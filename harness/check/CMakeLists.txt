@@ -1,6 +1,6 @@
 lockmark_library(lm_check
-  SOURCES aftermath.cpp cut_history.cpp edn.cpp event_ring.cpp exclusion.cpp exposure.cpp
-    guard.cpp handoff.cpp hold_log.cpp lost_update.cpp
+  SOURCES aftermath.cpp blocked_keys.cpp cut_history.cpp edn.cpp event_ring.cpp exclusion.cpp
+    exposure.cpp guard.cpp handoff.cpp hold_log.cpp lost_update.cpp
   USES fmt::fmt)
 lockmark_test(check_test
   SOURCES aftermath_test.cpp check_test.cpp clock_errors_test.cpp cut_history_test.cpp

@@ -19,7 +19,7 @@ enum class event_kind : std::uint8_t {
   granted,    // the client learnt that it holds the key; token
   committed,  // optimistic: the commit was confirmed; token = the version it replaced
   doubtful,   // optimistic: a commit in doubt; token = the version it would replace
-  answered,   // a release was answered; token = the answer; noted only for a history of the run
+  answered,   // a release ended; token = the answer; `done` is noted only for --history
   refused,    // a try was answered without a grant; token = the refusal
   promised,   // the holder will leave the resource alone from a time on; token = that time, in ns
 };

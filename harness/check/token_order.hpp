@@ -5,10 +5,15 @@
 // was. So where several may hold, a token need only exceed those that were known when its request
 // began. And where the clocks of two holders differ, a grant is only known to be later than another
 // if it is later by more than that.
+//
+// A client whose release was not confirmed may still own the lock on the server. If it acquires the
+// key again and gets the same token, that is the old grant and not a stale one.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
+#include <utility>
 #include <vector>
 
 #include "harness/check/clock_errors.hpp"
@@ -34,8 +39,13 @@ class token_order {
     seen& last = last_[e.key];
     const seen& before = known_.empty() ? last : known_[e.client];
     if (e.token == 0 && before.token == 0) return;
-    if (e.token <= before.token && is_later(e, before)) ++stale_;
+    if (e.token <= before.token && is_later(e, before) && !resumes_own_grant(e)) ++stale_;
     if (e.token > last.token) last = {e.token, e.at_ns, e.client};
+  }
+
+  // `token`: of the grant that the client tried to release.
+  void release_unconfirmed(const event& e, std::uint64_t token) {
+    if (token != 0) unreleased_[{e.key, e.client}] = token;
   }
 
   // Grants whose token was too low.
@@ -49,6 +59,13 @@ class token_order {
     std::uint32_t client = 0;
   };
 
+  bool resumes_own_grant(const event& e) const {
+    const auto own = unreleased_.find({e.key, e.client});
+    if (own == unreleased_.end() || own->second != e.token) return false;
+    const seen& last = last_[e.key];
+    return !known_.empty() || (last.token == e.token && last.client == e.client);
+  }
+
   bool is_later(const event& e, const seen& s) const {
     const std::int64_t error_ns = error_between(clocks_, e.client, s.client, e.at_ns);
     return error_ns == 0 || e.at_ns - s.at_ns > error_ns;
@@ -56,6 +73,7 @@ class token_order {
 
   std::vector<seen> last_;   // by key
   std::vector<seen> known_;  // by client, when its request began; empty: one may hold
+  std::map<std::pair<std::uint32_t, std::uint32_t>, std::uint64_t> unreleased_;  // by key, client
   const clock_errors* clocks_;
   std::uint64_t stale_ = 0;
 };

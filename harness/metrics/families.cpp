@@ -289,6 +289,22 @@ std::string_view verdict_of(const moment& m) {
   return m.known.verdict.bound ? "bound" : "valid";
 }
 
+// Only one error text becomes a label, and only at the end, which bounds the number of series.
+void add_progress_and_errors(page& p, const moment& m) {
+  const bool ended = m.now == stage::ended;
+  const std::string_view now = ended ? run::name_of(m.known.progress.state()) : "pending";
+  p.gauge("lockmark_run_progress", "1 for the progress verdict.");
+  for (const char* state : {"pending", "ok", "unconfirmed", "expected", "stuck"}) {
+    p.add({{"state", state}}, now == state);
+  }
+  const run::error_counts& errors = m.totals.errors;
+  p.counter("lockmark_errors_total", "Failed calls and lost sessions since the load started.");
+  p.add({}, errors.total());
+  p.gauge("lockmark_run_top_error", "Occurrences of the most common error, once the run is over.");
+  const auto top = ended && !errors.texts.empty() ? errors.texts[0] : run::error_counts::entry{};
+  p.add({{"error", top.text.empty() ? "none" : top.text}}, top.count);
+}
+
 void add_run(page& p, const moment& m) {
   const run::result& r = m.known;
   p.gauge("lockmark_run_phase", "1 for the phase that the run is in.");
@@ -328,6 +344,7 @@ families of_moment(const moment& m) {
   add_state(p, m);
   add_faults(p, m);
   add_run(p, m);
+  add_progress_and_errors(p, m);
   add_figures(p, m);
   families all = p.take();
   families build = of_build();

@@ -68,6 +68,18 @@ TEST(metrics, of_a_result_agree_with_it) {
   EXPECT_NEAR(page.value("lockmark_run_figure", {{"figure", "p50"}}), 0.01003, 2e-5);
 }
 
+TEST(metrics, show_a_stuck_lock_and_the_most_common_error) {
+  run::sample_run sample;
+  EXPECT_EQ(page_of(of_result(sample.r)).value("lockmark_run_progress", {{"state", "stuck"}}), 0);
+  sample.r.progress.keys.push_back({.state = run::progress_state::stuck});
+  sample.r.totals.errors.add("timeout", 2);
+  sample.r.totals.errors.add("READONLY", 7);
+  const scrape page = page_of(of_result(sample.r));
+  EXPECT_EQ(page.value("lockmark_run_progress", {{"state", "stuck"}}), 1);
+  EXPECT_EQ(page.value("lockmark_errors_total"), 9);
+  EXPECT_EQ(page.value("lockmark_run_top_error", {{"error", "READONLY"}}), 7);
+}
+
 // 251 of 5,020 attempts were refused: they are in no finite bucket, and the rank of p99 over all
 // outcomes lies beyond them all.
 TEST(metrics, count_attempts_that_were_not_granted_as_later_than_every_grant) {

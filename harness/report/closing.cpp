@@ -53,6 +53,7 @@ bool is_violated(const row& r) {
 // The id of the sentence that a row is named in.
 std::string_view place_of(const row& r, bool ranks_differ, bool dies) {
   if (is_violated(r)) return "closing_violated";
+  if (r.stuck()) return "closing_stuck";
   if (!r.valid) return "closing_invalid";
   if (r.untested) return "closing_untested";
   if (r.safety_class == "none") return "closing_no_safety";
@@ -73,12 +74,12 @@ struct sentence_place {
   bool all = false;
 };
 constexpr std::array places{
-    sentence_place{"closing_soonest"},       sentence_place{"closing_fast_even"},
-    sentence_place{"closing_even"},          sentence_place{"closing_fast_uneven"},
-    sentence_place{"closing_uneven"},        sentence_place{"closing_unknown"},
-    sentence_place{"closing_no_safety"},     sentence_place{"closing_bounds"},
-    sentence_place{"closing_untested"},      sentence_place{"closing_violated", true},
-    sentence_place{"closing_invalid", true},
+    sentence_place{"closing_soonest"},     sentence_place{"closing_fast_even"},
+    sentence_place{"closing_even"},        sentence_place{"closing_fast_uneven"},
+    sentence_place{"closing_uneven"},      sentence_place{"closing_unknown"},
+    sentence_place{"closing_no_safety"},   sentence_place{"closing_bounds"},
+    sentence_place{"closing_untested"},    sentence_place{"closing_violated", true},
+    sentence_place{"closing_stuck", true}, sentence_place{"closing_invalid", true},
 };
 
 std::string with_figures(const row& r, const std::string& name, language in) {
@@ -127,7 +128,7 @@ std::vector<std::string> sentences_of(const std::vector<const row*>& rows, bool 
 }
 
 bool tells_nothing(const std::vector<const row*>& rows) {
-  return std::ranges::all_of(rows, [](const row* r) { return r->untested && !is_violated(*r); });
+  return std::ranges::all_of(rows, [](const row* r) { return r->untested && !r->failed(); });
 }
 
 }  // namespace
@@ -140,7 +141,7 @@ waits waits_of(const row& r) {
 }
 
 bool is_sound(const row& r) {
-  return r.valid && !r.untested && !r.bound && !is_violated(r) && r.safety_class != "none";
+  return r.valid && !r.untested && !r.bound && !r.failed() && r.safety_class != "none";
 }
 
 std::string closing_text(const std::vector<row>& rows, language in) {

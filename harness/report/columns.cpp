@@ -27,7 +27,9 @@ constexpr std::string_view legend_of_hidden_intervals =
     "A row is the median of its runs. Equal ranks: no row is faster beyond the runs' differences.";
 
 std::string state_text(const row& r) {
+  if (r.stuck()) return "STUCK";
   if (!r.complete) return "incomplete";
+  if (r.valid && r.unexpected_errors) return "errors";
   return r.valid ? "yes" : "INVALID";
 }
 
@@ -77,7 +79,11 @@ std::string paused_holder_text(const std::vector<row>& rows, const row& of, lang
   const std::string promised = translated(of.safety_class, in);
   if (its == rows.end() || its->untested) return promised;
   const bool two = *(*its)["violations"].value > 0;
-  return fmt::format("{} ({})", translated(two ? "two holders" : "safe", in), promised);
+  const char* const found = its->only_stale_tokens ? "stale token"
+                            : two                  ? "two holders"
+                            : its->stuck()         ? "STUCK"
+                                                   : "safe";
+  return fmt::format("{} ({})", translated(found, in), promised);
 }
 
 }  // namespace
@@ -124,7 +130,8 @@ std::vector<column> columns_for_terminal(const std::vector<row>& rows, language 
 }
 
 tone shade_of(const column& c, const row& r) {
-  if (c.has_notes) return r.valid ? tone::plain : tone::doubtful;
+  if (c.has_notes && r.stuck()) return tone::bad;
+  if (c.has_notes) return r.valid && !r.unexpected_errors ? tone::plain : tone::doubtful;
   const bool alarms = c.of != nullptr && c.of->of_verdict && r[c.of->name].value.value_or(0) > 0;
   return alarms ? tone::bad : tone::plain;
 }

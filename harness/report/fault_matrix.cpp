@@ -6,6 +6,7 @@
 #include <iterator>
 
 #include "harness/base/lists.hpp"
+#include "harness/report/markdown.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/text.hpp"
 #include "harness/templates/fill.hpp"
@@ -32,18 +33,39 @@ std::string theory_of(const json& predicted) {
   return fmt::format("{} to {}: {}", duration_text(least_ns), duration_text(most_ns), why);
 }
 
+void add_reason(fault_cell& cell, const std::string& reason) {
+  if (std::ranges::find(cell.reasons, reason) == cell.reasons.end()) cell.reasons.push_back(reason);
+}
+
+// Returns whether the run is STUCK.
+bool add_progress(fault_cell& cell, const json& verdict) {
+  const json progress = verdict.value("progress", json());
+  if (progress.is_null() || progress.at("keys").empty()) return false;
+  const std::string state = progress.at("state");
+  if (state == "stuck") ++cell.stuck;
+  if (state == "expected") ++cell.stuck_expected;
+  add_reason(cell, progress.at("keys").at(0).at("text"));
+  return state == "stuck";
+}
+
 void add_run(fault_cell& cell, const json& content) {
   ++cell.runs;
   const bool complete = content.at("run").at("complete").get<bool>();
-  if (!complete) ++cell.incomplete;
+  if (!complete) {
+    ++cell.incomplete;
+    const json why = content.at("run").value("why", json());
+    if (why.is_string()) add_reason(cell, "could not finish: " + why.get<std::string>());
+  }
   const json& verdict = content.at("verdict");
+  const bool stuck = add_progress(cell, verdict);
   const bool untested = verdict.contains("held") && verdict.at("held").is_null();
   if (untested) ++cell.untested;
   const json& violations = verdict.at("violations");
   if (!violations.is_null() && violations > 0) {
     ++cell.violated;
     cell.violations += whole_count(violations);
-  } else if (complete && !untested) {
+    cell.stale_tokens += std::min(token_findings(content), whole_count(violations));
+  } else if (complete && !untested && !stuck) {
     ++cell.safe;
   }
   if (content.at("safety").contains("guard") && !content.at("safety").at("guard").is_null()) {
@@ -85,10 +107,12 @@ std::string recovery_text(const fault_cell& cell) {
 // "**2/3 violated**, 1.5 s": a cell of the matrix.
 std::string cell_markdown(const fault_cell& cell) {
   std::string text = cell.violated > 0 ? fmt::format("**{}/{} violated**", cell.violated, cell.runs)
+                     : cell.stuck > 0  ? fmt::format("**{}/{} STUCK**", cell.stuck, cell.runs)
                      : cell.safe > 0   ? "safe"
                                        : not_safe_text(cell);
   const std::string recovery = recovery_text(cell);
   if (!recovery.empty()) text += fmt::format(", {}", recovery);
+  if (cell.stuck_expected > 0) text += " (expected)";
   if (cell.incomplete > 0) text += fmt::format(", {} incomplete", cell.incomplete);
   return text;
 }
@@ -135,7 +159,11 @@ json cell_json(const fault_cell& c) {
           {"recoveries_ns", std::move(recoveries)},
           {"theory", c.theory.empty() ? json() : json(c.theory)},
           {"agreeing", c.agreeing},
-          {"not_observed", c.not_observed}};
+          {"not_observed", c.not_observed},
+          {"stale_tokens", c.stale_tokens},
+          {"stuck", c.stuck},
+          {"stuck_expected", c.stuck_expected},
+          {"reasons", c.reasons}};
 }
 
 json scenario_json(const std::vector<fault_cell>& cells, const std::string& scenario) {
@@ -145,6 +173,10 @@ json scenario_json(const std::vector<fault_cell>& cells, const std::string& scen
     json& shown = all["cells"].emplace_back(cell_json(c));
     shown["recovery"] = recovery_text(c);
     shown["recovered"] = c.recoveries_ns.size();
+    for (const std::string& reason : c.reasons) {
+      all["notes"].push_back(
+          markdown_text(fmt::format("{} on {}: {}", c.lock, c.topology, reason)));
+    }
   }
   return all;
 }
@@ -192,7 +224,7 @@ std::string fault_matrix_markdown(const std::vector<fault_cell>& cells) {
 std::string fault_matrix_json(const std::vector<fault_cell>& cells) {
   json all = json::array();
   for (const fault_cell& c : cells) all.push_back(cell_json(c));
-  return all.dump(2) + "\n";
+  return all.dump(2, ' ', false, json::error_handler_t::replace) + "\n";
 }
 
 }  // namespace lockmark::report

@@ -19,6 +19,7 @@ std::string counted(std::uint64_t n, std::string_view what) {
 std::string held_text(const fault_cell& c) {
   if (c.violated > 0)
     return fmt::format("violated in {} of {}", c.violated, counted(c.runs, "run"));
+  if (c.stuck > 0) return fmt::format("STUCK in {} of {}", c.stuck, counted(c.runs, "run"));
   if (c.safe > 0) return fmt::format("safe in {} of {}", c.safe, counted(c.runs, "run"));
   return not_safe_text(c);
 }
@@ -36,7 +37,7 @@ std::string next_grant_text(const fault_cell& c) {
 }
 
 tone shade_of(const fault_cell& c) {
-  if (c.violated > 0) return tone::bad;
+  if (c.violated > 0 || c.stuck > 0) return tone::bad;
   return c.safe < c.runs ? tone::doubtful : tone::good;
 }
 
@@ -45,7 +46,7 @@ std::string overlaps_text(const fault_cell& c) {
   std::string text = fmt::format(
       "{} of the key by two clients at once, {} of them without the "
       "client that the fault hit",
-      counted(c.violations, "hold"), c.among_others);
+      counted(c.violations - c.stale_tokens, "hold"), c.among_others);
   if (c.stale_accesses > 0) {
     text += fmt::format("; {} to the resource came too late, which {}",
                         counted(c.stale_accesses, "write"),
@@ -87,7 +88,13 @@ std::string fault_matrix_text(const std::vector<fault_cell>& cells, std::size_t 
       if (c.scenario != scenario) continue;
       add(lock_indent, fmt::format("{} on {}: {}", c.lock, c.topology, verdict_text(c)),
           shade_of(c));
-      if (c.violated > 0) add(figure_indent, overlaps_text(c), tone::plain);
+      if (c.violations > c.stale_tokens) add(figure_indent, overlaps_text(c), tone::plain);
+      if (c.stale_tokens > 0) {
+        add(figure_indent,
+            counted(c.stale_tokens, "grant") + " with a fencing token that did not increase",
+            tone::plain);
+      }
+      for (const std::string& reason : c.reasons) add(figure_indent, reason, tone::plain);
       if (!c.theory.empty()) add(figure_indent, theory_text(c), tone::plain);
     }
   }

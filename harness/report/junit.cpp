@@ -53,6 +53,7 @@ void judge(const recorded_run& run, const row& r, test_case& c) {
   if (r["violations"].value.value_or(0) > 0) {
     return end(outcome::failed, "violation", verdict_sentence(run));
   }
+  if (r.stuck()) return end(outcome::failed, "stuck", verdict_sentence(run));
   if (about.at("status") == "interrupted") return end(outcome::skipped, "interrupted", why);
   if (!r.complete) {
     const std::string status = shown(about.at("status"), "");
@@ -137,6 +138,11 @@ test_case test_case_of(const recorded_run& run) {
     c.properties = provenance_of(run);
     judge(run, r, c);
   });
+  if (r.progress_note) c.properties.emplace_back("progress", r.progress);
+  if (r.errors > 0) {
+    c.properties.emplace_back("top_error", r.top_error);
+    c.properties.emplace_back("top_error_count", fmt::to_string(r.top_error_count));
+  }
   c.report = run_summary_terminal(run);
   return c;
 }

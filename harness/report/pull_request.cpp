@@ -21,6 +21,8 @@ std::string runs(std::size_t n) {
 std::string title(const std::vector<row>& rows) {
   const auto failed = static_cast<std::size_t>(std::count_if(rows.begin(), rows.end(), not_held));
   if (failed > 0) return fmt::format("{} of {} NOT HELD", failed, runs(rows.size()));
+  const auto stuck = std::ranges::count_if(rows, &row::stuck);
+  if (stuck > 0) return fmt::format("{} of {} STUCK", stuck, runs(rows.size()));
   const bool all_known = std::all_of(
       rows.begin(), rows.end(), [](const row& r) { return r["violations"].value.has_value(); });
   return fmt::format("{}, {}", runs(rows.size()), all_known ? "all held" : "none failed");
@@ -33,12 +35,20 @@ std::string counts(const std::vector<row>& rows) {
     const auto n = std::count_if(rows.begin(), rows.end(), matches);
     if (n > 0) text += fmt::format("- **{}** {}\n", n, what);
   };
-  tell("not held: two clients had one key at once, or an update was lost", not_held);
+  tell("not held: two clients had one key at once, or an update was lost",
+       [](const row& r) { return not_held(r) && !r.only_stale_tokens; });
+  tell("not held: a fencing token did not increase",
+       [](const row& r) { return r.only_stale_tokens; });
+  tell("STUCK: a key could not be acquired although no client held it",
+       [](const row& r) { return r.stuck(); });
+  tell("with errors although no fault was injected",
+       [](const row& r) { return r.unexpected_errors; });
   tell("INVALID: do not use the figures", [](const row& r) { return r.complete && !r.valid; });
   tell("incomplete: what had been measured by then", [](const row& r) { return !r.complete; });
   tell("valid as bounds only: the harness or the machine was the limit",
        [](const row& r) { return r.bound; });
-  tell("valid", [](const row& r) { return r.valid && !r.bound; });
+  tell("valid",
+       [](const row& r) { return r.valid && !r.bound && !r.stuck() && !r.unexpected_errors; });
   return text;
 }
 
@@ -89,9 +99,9 @@ std::size_t most_that_fit(std::size_t most, Text text) {
 
 std::string runs_markdown(const std::vector<row>& rows) {
   page p{rows, {}};
-  const auto odd = [](const row& r) { return not_held(r) || !r.valid; };
+  const auto odd = [](const row& r) { return r.failed() || !r.valid || r.unexpected_errors; };
   std::ranges::copy_if(rows, std::back_inserter(p.to_look_at), odd);
-  std::ranges::stable_partition(p.to_look_at, not_held);
+  std::ranges::stable_partition(p.to_look_at, &row::failed);
   const std::size_t looked_at =
       most_that_fit(p.to_look_at.size(), [&](std::size_t n) { return p.text(n, 0); });
   const std::size_t shown =

@@ -3,8 +3,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <functional>
-#include <limits>
 #include <tuple>
 
 #include "harness/base/lists.hpp"
@@ -125,6 +123,27 @@ std::string durability_of(const json& content) {
   return joined(all, {}, " / ");
 }
 
+// Runs before version 1.12 have neither verdict.
+void read_progress_and_errors(const json& verdict, row& r) {
+  if (const json errors = verdict.value("errors", json());
+      !errors.is_null() && !errors.at("texts").empty()) {
+    r.errors = whole_count(errors.at("total"));
+    r.top_error = errors.at("texts").at(0).at("text");
+    r.top_error_count = whole_count(errors.at("texts").at(0).at("count"));
+    r.unexpected_errors = errors.at("unexpected");
+    // Many errors are among the verdict's own reasons.
+    if (r.unexpected_errors && errors.at("many") == false) {
+      r.reasons.push_back(message_of(errors.at("message")));
+    }
+  }
+  const json progress = verdict.value("progress", json());
+  if (progress.is_null()) return;
+  r.progress = progress.at("state");
+  if (progress.at("keys").empty()) return;
+  r.progress_note = message_of(progress.at("keys").at(0).at("message"));
+  r.reasons.insert(r.stuck() ? r.reasons.begin() : r.reasons.end(), *r.progress_note);
+}
+
 row read_row(const json& content) {
   const json& run = content.at("run");
   const json& verdict = content.at("verdict");
@@ -143,50 +162,13 @@ row read_row(const json& content) {
   r.valid = r.complete && verdict.at("valid") == true;
   r.bound = r.valid && !verdict.at("bound").is_null();
   r.reasons = reasons_of(content);
+  read_progress_and_errors(verdict, r);
+  const std::uint64_t tokens = token_findings(content);
+  r.only_stale_tokens = tokens > 0 && verdict.at("violations") == tokens;
   r.untested = why_untested(verdict);
   // If nothing was measured, the figures have that reason already.
   if (r.untested && r.untested->id != "untested_nothing") r.reasons.push_back(*r.untested);
   return r;
-}
-
-// Censored readings are known to be more than they say.
-bool is_less(const reading& a, const reading& b) {
-  return std::pair(a.censored, *a.value) < std::pair(b.censored, *b.value);
-}
-
-std::vector<reading> known_of(const std::vector<row>& repeats, std::size_t figure) {
-  std::vector<reading> known;
-  for (const row& r : repeats) {
-    if (r.values[figure].value) known.push_back(r.values[figure]);
-  }
-  std::ranges::sort(known, is_less);
-  return known;
-}
-
-void merge_figure(row& into, const std::vector<row>& repeats, std::size_t at) {
-  const std::vector<reading> known = known_of(repeats, at);
-  if (figures()[at].in == unit::count) {
-    double sum = 0;
-    for (const reading& r : known) sum += *r.value;
-    into.values[at] = known.empty() ? reading{} : reading{sum};
-    return;
-  }
-  // Without half of the runs, a median is of the lucky ones.
-  if (2 * known.size() <= repeats.size()) {
-    into.values[at].value.reset();
-    return;
-  }
-  into.values[at] = known[known.size() / 2];
-  if (!known.back().censored) into.intervals[at] = {*known.front().value, *known.back().value};
-}
-
-void add_reasons(std::vector<message>& to, const std::vector<message>& from) {
-  for (const message& m : from) {
-    const auto same = [&](const message& other) {
-      return other.id == m.id && (!m.id.empty() || other.values == m.values);
-    };
-    if (std::ranges::none_of(to, same)) to.push_back(m);
-  }
 }
 
 std::size_t place_of(std::string_view name) {
@@ -228,6 +210,24 @@ std::uint64_t row::samples() const {
   return claimed > 0 ? static_cast<std::uint64_t>(std::min(claimed, most)) : 0;
 }
 
+bool row::failed() const {
+  return stuck() || (*this)["violations"].value.value_or(0) > 0;
+}
+
+std::uint64_t token_findings(const json& content) {
+  const auto count = [](const json& section, const char* name) -> std::uint64_t {
+    return section.contains(name) ? whole_count(section.at(name)) : 0;
+  };
+  const json& safety = content.at("safety");
+  const json guard = safety.value("guard", json());
+  if (!safety.contains("certain_violations")) return 0;
+  // As in run::result::violations(); each hold accesses the guarded resource twice.
+  const auto overlaps = std::max(count(safety, "certain_violations"), count(guard, "lost_updates"));
+  const auto stale =
+      std::max(count(safety, "stale_tokens"), (count(guard, "stale_accesses") + 1) / 2);
+  return stale - std::min(stale, overlaps);
+}
+
 row row_of(const recorded_run& run) {
   row r = from_content(run, read_row);
   r.run = run.name;
@@ -246,93 +246,6 @@ std::vector<row> by_backend(std::vector<row> rows, std::span<const std::string_v
   };
   std::stable_sort(rows.begin(), rows.end(),
                    [&](const row& a, const row& b) { return place(a) < place(b); });
-  return rows;
-}
-
-namespace {
-
-// The figure by which rows are compared, and how good it is: the less, the better.
-const figure& ranked_by(const row& r) {
-  if (r["recovery"].value) return known_figure("recovery");
-  return known_figure(r.at_rate ? "p99" : "tps");
-}
-
-double slowness(const row& r, double value) {
-  return ranked_by(r).is == better::less ? value : -value;
-}
-
-double slowness(const row& r) {
-  const reading& read = r[ranked_by(r).name];
-  constexpr double worst = std::numeric_limits<double>::infinity();
-  return read.value && !read.censored ? slowness(r, *read.value) : worst;
-}
-
-}  // namespace
-
-row merged(std::vector<row> repeats) {
-  const std::size_t all = repeats.size();
-  std::vector<std::string> names;
-  for (const row& r : repeats) names.push_back(r.run);
-  if (std::ranges::any_of(repeats, &row::valid)) {
-    std::erase_if(repeats, [](const row& r) { return !r.valid; });
-  }
-  std::ranges::stable_sort(repeats, std::greater{}, [](const row& r) { return slowness(r); });
-  row one = repeats[repeats.size() / 2];
-  if (all == 1) return one;
-  one.runs = std::move(names);
-  one.intervals.resize(one.values.size());
-  for (std::size_t i = 0; i < one.values.size(); ++i) merge_figure(one, repeats, i);
-  one.bound = std::ranges::any_of(repeats, &row::bound);
-  one.reasons.clear();
-  for (const row& r : repeats) add_reasons(one.reasons, r.reasons);
-  // One run that could have shown a violation is enough.
-  if (!std::ranges::all_of(repeats, [](const row& r) { return r.untested.has_value(); })) {
-    one.untested.reset();
-    std::erase_if(one.reasons, [](const message& m) { return m.id.starts_with("untested_"); });
-  }
-  if (repeats.size() < all) {
-    one.reasons.push_back(
-        {"runs_left_out", {fmt::format("{}", all - repeats.size()), fmt::format("{}", all)}});
-  }
-  return one;
-}
-
-namespace {
-
-// Without an interval for each of the rows of a scenario there are no ranks.
-void rank_scenario(std::vector<row*> rows) {
-  std::erase_if(rows, [](const row* r) { return !r->valid || r->bound; });
-  const auto interval_of = [](const row* r) { return r->interval_of(ranked_by(*r)); };
-  if (std::ranges::any_of(rows, [&](const row* r) { return !interval_of(r); })) return;
-  const auto best = [&](const row* r) {
-    return std::min(slowness(*r, interval_of(r)->low), slowness(*r, interval_of(r)->high));
-  };
-  const auto worst = [&](const row* r) {
-    return std::max(slowness(*r, interval_of(r)->low), slowness(*r, interval_of(r)->high));
-  };
-  for (row* r : rows) {
-    r->rank = 1 + static_cast<std::size_t>(std::ranges::count_if(
-                      rows, [&](const row* other) { return worst(other) < best(r); }));
-  }
-}
-
-}  // namespace
-
-std::vector<row> ranked(std::vector<row> rows) {
-  const auto scenarios = distinct(rows, &row::scenario);
-  const auto place = [&](const row& r) {
-    return std::tuple(std::ranges::find(scenarios, r.scenario), !r.valid, r.bound,
-                      r.valid ? slowness(r) : 0.0);
-  };
-  std::stable_sort(rows.begin(), rows.end(),
-                   [&](const row& a, const row& b) { return place(a) < place(b); });
-  for (const std::string& scenario : scenarios) {
-    std::vector<row*> its;
-    for (row& r : rows) {
-      if (r.scenario == scenario) its.push_back(&r);
-    }
-    rank_scenario(std::move(its));
-  }
   return rows;
 }
 

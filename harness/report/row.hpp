@@ -40,6 +40,13 @@ struct row {
   bool bound = false;  // the harness was the limit: rates are lower, times upper bounds
   std::optional<message> untested;  // why the lock's verdict could not have been another one
   std::vector<message> reasons;     // of both verdicts
+  std::string progress;  // "ok", "unconfirmed", "expected" or "stuck"; empty: not recorded
+  std::optional<message> progress_note;  // about the worst key
+  std::uint64_t errors = 0;
+  std::string top_error;  // the most common text
+  std::uint64_t top_error_count = 0;
+  bool unexpected_errors = false;  // in a run without injected faults
+  bool only_stale_tokens = false;  // there are violations, and none of them is an overlap
   std::vector<reading> values = std::vector<reading>(figures().size());  // as figures() has them
   // Of a row of several runs, in the same order; empty: of one run.
   std::vector<std::optional<interval>> intervals;
@@ -51,7 +58,13 @@ struct row {
   const reading& operator[](std::string_view name) const;
   reading& operator[](std::string_view name);
   std::uint64_t samples() const;
+  bool stuck() const { return progress == "stuck"; }
+  // A violation was found, or the lock was stuck.
+  bool failed() const;
 };
+
+// The number of a run's violations that are stale fencing tokens without an overlap of holds.
+std::uint64_t token_findings(const nlohmann::ordered_json& content);
 
 // The options that make a run's lock a different one: " [indexed=false]", or nothing.
 std::string options_of(const nlohmann::ordered_json& content);

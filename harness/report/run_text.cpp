@@ -26,7 +26,7 @@ struct line {
   tone shade = tone::plain;
 };
 
-std::string verdict_text(const json& content, const row& r) {
+std::string exclusion_text(const json& content, const row& r) {
   const json& verdict = content.at("verdict");
   if (r.untested) return text_of(*r.untested);
   if (verdict.at("held").is_null()) {
@@ -34,7 +34,8 @@ std::string verdict_text(const json& content, const row& r) {
   }
   if (!verdict.at("held").get<bool>()) {
     const std::string violations = verdict.at("violations").dump();
-    return fmt::format("NOT HELD: {} violation{}", violations, violations == "1" ? "" : "s");
+    return fmt::format("NOT HELD: {} violation{}{}", violations, violations == "1" ? "" : "s",
+                       r.only_stale_tokens ? " of fencing token order" : "");
   }
   const json& exposure = verdict.at("exposure");
   const auto chances = whole_count(exposure.at("chances"));
@@ -49,6 +50,12 @@ std::string verdict_text(const json& content, const row& r) {
       std::floor(1 / below));
 }
 
+std::string verdict_text(const json& content, const row& r) {
+  if (!r.stuck() || !r.progress_note) return exclusion_text(content, r);
+  const bool violated = content.at("verdict").at("held") == false;
+  return (violated ? exclusion_text(content, r) + "; " : "") + text_of(*r.progress_note);
+}
+
 tone verdict_tone(const json& held) {
   return held.is_null() ? tone::doubtful : held.get<bool>() ? tone::good : tone::bad;
 }
@@ -57,9 +64,13 @@ std::string figures_text(const json& content, const row& r) {
   if (!r.complete) return "INCOMPLETE";
   if (!r.valid) return "INVALID: do not use these figures";
   if (r.bound) return "bounds: the harness was the limit; actual performance is at least this good";
-  if (content.at("verdict").at("saturated").get<bool>())
-    return "valid; saturated: the lock could not keep up";
-  return "valid";
+  std::string text = r.stuck()             ? "include the time during which the lock was stuck"
+                     : r.unexpected_errors ? "valid, but with errors"
+                                           : "valid";
+  if (content.at("verdict").at("saturated").get<bool>()) {
+    text += "; saturated: the lock could not keep up";
+  }
+  return text;
 }
 
 std::string success_text(const json& content, const row& r) {
@@ -95,6 +106,17 @@ json findings(const json& safety) {
   return found;
 }
 
+// A few elements of a list that older runs lack.
+json excerpt(const json& content, const char* path, std::size_t first) {
+  constexpr std::size_t most = 5;
+  const json::json_pointer list(path);
+  json some = json::array();
+  if (!content.contains(list)) return some;
+  const json& all = content.at(list);
+  for (std::size_t i = first; i < std::min(all.size(), most); ++i) some.push_back(all.at(i));
+  return some;
+}
+
 // The content, and what its lines say beyond it.
 json data_of(const json& content, const row& r) {
   constexpr std::size_t examples_shown = 3;
@@ -103,6 +125,13 @@ json data_of(const json& content, const row& r) {
   data["figures_are"] = figures_text(content, r);
   std::vector<message> of_figures = r.reasons;
   if (r.untested) std::erase(of_figures, *r.untested);
+  if (r.progress_note) std::erase(of_figures, *r.progress_note);
+  std::erase_if(of_figures, [](const message& m) { return m.id == "some_errors"; });
+  // The verdict line has the first stuck key.
+  data["blocked_keys"] = excerpt(content, "/verdict/progress/keys", r.stuck() ? 1 : 0);
+  data["error_texts"] = excerpt(content, "/verdict/errors/texts", 0);
+  data["errors_timed"] =
+      r.errors > 0 && content.at("verdict").at("errors").at("from_s").is_number();
   data["reasons"] = texts_of(of_figures);
   data["found"] = findings(content.at("safety"));
   json examples = content.at("safety").at("examples");
@@ -136,7 +165,8 @@ std::vector<line> lines_of(const json& data, const row& r) {
     line& l = lines.emplace_back(line{each.substr(0, tab), each.substr(tab + 1)});
     if (l.label == "verdict") l.shade = verdict_tone(data.at("verdict").at("held"));
     if (l.label == "figures" && !r.valid) l.shade = tone::doubtful;
-    if (l.label == "violation") l.shade = tone::bad;
+    if (l.label == "progress" || l.label == "errors") l.shade = tone::doubtful;
+    if (l.label == "violation" || (l.label == "verdict" && r.stuck())) l.shade = tone::bad;
   }
   return lines;
 }

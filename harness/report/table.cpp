@@ -26,6 +26,15 @@ void add_csv(std::vector<field>& fields, const row& r, bool of_verdict) {
   }
 }
 
+// Null for runs from before these were recorded.
+std::vector<field> progress_and_error_fields(const row& r) {
+  const bool known = !r.progress.empty();
+  return {{"progress", known ? json(r.progress) : json()},
+          {"errors", known ? json(r.errors) : json()},
+          {"top_error", r.errors > 0 ? json(r.top_error) : json()},
+          {"top_error_count", r.errors > 0 ? json(r.top_error_count) : json()}};
+}
+
 std::vector<field> csv_fields(const row& r) {
   std::vector<field> fields{{"lock", r.lock},
                             {"topology", r.topology},
@@ -45,6 +54,7 @@ std::vector<field> csv_fields(const row& r) {
   fields.emplace_back("tps_low", tps ? json(tps->low) : json());
   fields.emplace_back("tps_high", tps ? json(tps->high) : json());
   fields.emplace_back("rank", r.rank ? json(*r.rank) : json());
+  std::ranges::move(progress_and_error_fields(r), std::back_inserter(fields));
   return fields;
 }
 
@@ -133,6 +143,7 @@ std::string table_json(const std::vector<row>& rows) {
     one["reasons"] = texts_of(r.reasons);
     one["bound"] = r.bound;
     one["run"] = r.run;
+    for (const auto& [name, value] : progress_and_error_fields(r)) one[std::string(name)] = value;
     if (!r.runs.empty()) add_repeats(one, r);
     all.push_back(std::move(one));
   }

@@ -111,7 +111,7 @@ TEST(table, csv) {
             "violations,valid,bound,"
             "complete,reasons,"
             "run,runs,"
-            "tps_low,tps_high,rank\r");
+            "tps_low,tps_high,rank,progress,errors,top_error,top_error_count\r");
   EXPECT_EQ(lines[1],
             "redis/lua,redis,two scripts,contended,0.9998,1234.4,20000,1200000,3456000,12340000,,> "
             "1000000000,853000,0.876,0.94,> 1000000000,2.0,3.0,,best-effort,each "

@@ -124,6 +124,7 @@ request actor::make_request(time_point deadline) {
 request actor::due_by(request r) {
   r.shared = plan_.shared;
   due_ = r.answer_by();
+  driver_errors_ = stage_.recorder.driver_errors();
   return r;
 }
 
@@ -189,6 +190,19 @@ void actor::missed(doubt d) {
   failed(stage_.where.now());
 }
 
+// Returns whether the outcome is an error. If the driver reported no cause during the call, the
+// outcome's name stands in for it.
+bool actor::count_error(std::string_view call, const outcome<nothing>& answer) {
+  if (!answer.in_doubt() && !answer.refused(refusal::unavailable)) return false;
+  if (stage_.recorder.driver_errors() != driver_errors_) return true;
+  const char* const what = answer.refused() ? " failed: server unavailable"
+                           : answer.why_in_doubt() == doubt::deadline
+                               ? " in doubt: no reply in time"
+                               : " in doubt: connection lost";
+  stage_.recorder.errors().add(std::string(call) + what, 1, false);
+  return true;
+}
+
 task<bool> actor::retry() {
   in_no_call();
   if (ending_ != ending::refused || refusal_ == refusal::deadline || hurry_) co_return false;
@@ -243,6 +257,8 @@ task<void> actor::renew(time_point due) {
   if (answer.done()) {
     lease_ends_ = answer.value().valid_until;
     promise(now);
+  } else if (count_error("renewal", answer.without_value<nothing>()) && counted_) {
+    ++stage_.recorder.errors().failed_renewals;
   }
   record(series::renewal, now - due);
   in_no_call();
@@ -292,7 +308,8 @@ void actor::gave_back(const outcome<nothing>& answer) {
   } else if (answer.refused()) {
     count(counter::release_not_owner);
   }
-  if (stage_.notes_answers) {
+  if (stage_.notes_answers || !answer.done()) {
+    count_error("release", answer);
     note(check::event_kind::answered, now,
          answer.done()      ? check::answer::done
          : answer.refused() ? check::answer::refused
@@ -326,7 +343,7 @@ bool actor::committed(const outcome<nothing>& answer) {
     return true;
   }
   if (answer.in_doubt()) note(check::event_kind::doubtful, now, token_);
-  return missed(answer);
+  return missed(answer, "commit");
 }
 
 void actor::leave() {

@@ -30,7 +30,7 @@ struct stage {
   run::gauges& gauges;
   run::recorder& recorder;
   check::journal& journal;
-  bool notes_answers = false;     // of releases; needed only for a history of the run
+  bool notes_answers = false;     // of confirmed releases; only for a history of the run
   check::guard* guard = nullptr;  // the resource that holders read and write; null: none
 };
 
@@ -95,11 +95,13 @@ class actor final : public client {
   void missed(doubt d);
   // Of a call that was not done. False.
   template <class T>
-  bool missed(const outcome<T>& answer) {
+  bool missed(const outcome<T>& answer, std::string_view call = "acquire") {
+    count_error(call, answer.template without_value<nothing>());
     if (answer.refused()) missed(answer.why_refused());
     if (answer.in_doubt()) missed(answer.why_in_doubt());
     return false;
   }
+  bool count_error(std::string_view call, const outcome<nothing>& answer);
   void leave();
   void finish(time_point at);
   request make_request(time_point deadline);
@@ -142,6 +144,7 @@ class actor final : public client {
   std::uint64_t token_ = 0;
   std::uint64_t turn_of_grant_ = 0;  // of the loop
   std::uint64_t had_read_ = 0;       // in the guarded register
+  std::uint64_t driver_errors_ = 0;  // of the worker, when the current call began
   time_point intended_, sent_, granted_, release_sent_, finished_;
   time_point due_ = time_point::max();
   time_point lease_ends_ = time_point::max();  // at the earliest

@@ -109,6 +109,10 @@ void collector::take(const interval& whole) {
   if (whole.end_ns <= start_ns) return;
   const std::int64_t at_ns = std::max<std::int64_t>(0, whole.start_ns - start_ns);
   if (sink_) sink_(whole, at_ns);
+  if (!whole.errors.texts.empty()) {
+    if (!errors_during_) errors_during_ = time_span{static_cast<double>(at_ns) / 1e9};
+    errors_during_->until_s = static_cast<double>(whole.end_ns - start_ns) / 1e9;
+  }
   const double length_s = static_cast<double>(whole.end_ns - whole.start_ns) / 1e9;
   const bool inside = whole.start_ns >= start_ns && whole.start_ns < window_.end_ns.load();
   if (inside && length_s >= least_point_s) add_point(whole, static_cast<double>(at_ns) / 1e9);
@@ -159,6 +163,7 @@ void collector::finish(std::int64_t end_ns) {
 
 void collector::fill(result& into) const {
   into.totals = totals_;
+  into.errors_during = errors_during_;
   into.timeline = timeline_;
   into.bootstrap = bootstrap_;
   into.found = checker_.result();

@@ -64,6 +64,7 @@ class collector {
   std::vector<std::deque<std::unique_ptr<interval>>> waiting_;
   std::int64_t merged_until_ns_ = 0;
   interval totals_;
+  std::optional<time_span> errors_during_;
   std::vector<timeline_point> timeline_;
   stats::interval_bootstrap bootstrap_;
   std::vector<double> in_flight_samples_;

@@ -65,6 +65,7 @@ task<void> run_controller::conduct(result& r) {
   if (has_window) {
     co_await count_on_server(r);
     draw_conclusions(r);
+    co_await check_progress(r);
   }
   co_await close(
       r, may_have_created_ ? cleaning_within : std::min(job_.command_timeout, farewell_within));

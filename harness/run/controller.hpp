@@ -50,6 +50,7 @@ class run_controller {
   bool give_up_on_clients(result& r);
   task<void> count_on_server(result& r);
   task<void> ask_server(result& r, time_point deadline);
+  task<void> check_progress(result& r);
   task<void> close(result& r, duration wipe_within);
   task<void> end_workers(result& r);
   task<void> wipe(result& r, duration within);

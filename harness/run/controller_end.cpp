@@ -4,7 +4,9 @@
 #include "harness/faults/injector.hpp"
 #include "harness/housekeeping/survey.hpp"
 #include "harness/run/controller.hpp"
+#include "harness/run/final_probe.hpp"
 #include "harness/run/freezes.hpp"
+#include "harness/run/progress_rules.hpp"
 #include "harness/stats/littles_law.hpp"
 
 namespace lockmark::run {
@@ -50,6 +52,31 @@ task<void> run_controller::ask_server(result& r, time_point deadline) {
       co_await calls_.wait_for(setup_.behind.commits(loop_, deadline), deadline, "commits");
   for (std::uint32_t key = 0; key < commits.size(); ++key) {
     collector_->history().updates().server_counted(key, commits[key]);
+  }
+}
+
+// After the server's counters were read, and before the load's sessions close.
+task<void> run_controller::check_progress(result& r) {
+  if (r.found.suspects.empty()) co_return;
+  const bool agent_lost = std::ranges::any_of(r.hosts, &load_host::lost);
+  if (r.how != ending::complete || agent_lost) {
+    const char* const why = agent_lost ? "a lost agent may hold it" : "the run ended early";
+    r.progress = judge_without_probe(r, setup_.lock, false, why);
+    co_return;
+  }
+  const time_point began = loop_.now();
+  auto probe = probe_suspects(loop_, setup_, r, [this, began] {
+    pool_.fetch();
+    watch_->look(phase::probing, std::chrono::duration<double>(loop_.now() - began).count(), 0);
+  });
+  const time_point by = began + 2 * (max_probe_wait + job_.command_timeout);
+  try {
+    r.progress = co_await calls_.wait_for(std::move(probe), by, "the final probe");
+  } catch (const std::exception& e) {
+    r.end_as(ending::failed, e.what());
+  }
+  if (interrupts() > 0 && r.progress.state() == progress_state::unconfirmed) {
+    r.end_as(ending::interrupted, "interrupted while probing for a stuck lock");
   }
 }
 
@@ -117,6 +144,7 @@ void run_controller::draw_conclusions(result& r) {
   for (const std::string& sentence : faults_.missed()) r.preflight.push_back(sentence);
   if (!faults_.failure().empty()) r.end_as(ending::failed, faults_.failure());
   collector_->fill(r);
+  r.totals.errors.redact(setup_.secrets);
   if (!own_trouble().empty()) r.end_as(ending::failed, own_trouble());
   r.faults = judge_faults(faults_.all(), r.found, with_presets(job_, setup_.lock), setup_.lock.has,
                           window_, r.server_is);

@@ -22,6 +22,7 @@ history_checker::history_checker(const shape& s, const window& w)
       tokens_(s.keys, s.clients, s.mixes_readers ? 0 : s.holders, s.clocks),
       updates_(s.keys),
       handoffs_(s.keys, s.clocks != nullptr),
+      blocked_(s.keys, s.clients),
       attempts_(s.clients),
       outcomes_(s.clients) {
   fairness_.reserve(s.keys);
@@ -58,6 +59,7 @@ void history_checker::end_of_window(std::int64_t at_ns) {
 
 void history_checker::see(const event& e) {
   cross_edges(e.at_ns);
+  blocked_.see(e, past_window_);
   switch (e.kind) {
     case event_kind::began: return began(e);
     case event_kind::ended: return ended(e);
@@ -71,7 +73,9 @@ void history_checker::see(const event& e) {
       count_outcome(e);
       return count_grant(e);
     case event_kind::doubtful: return updates_.doubtful(e);
-    case event_kind::answered: return;
+    case event_kind::answered:
+      if (static_cast<check::answer>(e.token) == check::answer::done) return;
+      return tokens_.release_unconfirmed(e, attempts_[e.client].token);
     case event_kind::refused: return exposure_.refused(e);
     case event_kind::promised: return exclusion_.promised(e);
   }
@@ -115,6 +119,7 @@ bool history_checker::counts(std::uint32_t client) const {
 }
 
 void history_checker::granted(const event& e) {
+  attempts_[e.client].token = e.token;
   exposure_.granted(e);
   exclusion_.granted(e);
   if (lock_has_.has(feature::fencing_token)) tokens_.granted(e);
@@ -192,6 +197,7 @@ void history_checker::change_in_flight(std::int64_t at_ns, int by) {
 void history_checker::finish(std::int64_t end_ns) {
   integrate_until(end_ns);
   exclusion_.finish(end_ns);
+  if (!lock_has_.has(feature::optimistic)) found_.suspects = blocked_.suspects();
   for (stats::key_fairness& k : fairness_) k.finish(found_.fairness);
   cross_edges(end_ns);
   if (in_window_) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "harness/check/aftermath.hpp"
+#include "harness/check/blocked_keys.hpp"
 #include "harness/check/exclusion.hpp"
 #include "harness/check/exposure.hpp"
 #include "harness/check/guard.hpp"
@@ -39,6 +40,7 @@ struct findings {
   // All grants, including those before the window, and the keys wanted in vain; if requested.
   std::vector<check::grant_stamp> grant_stamps;
   std::vector<check::unserved_key> unserved;
+  std::vector<check::suspect_key> suspects;  // may be locked without a holder; after finish()
   std::uint64_t stale_tokens = 0;
   std::uint64_t lost_updates = 0;
   std::optional<check::guard_counts> guard;  // of a job with a guarded resource
@@ -111,6 +113,7 @@ class history_checker {
     std::int64_t began_ns = 0;
     std::int64_t due_ns = 0;  // its intended start
     bool open = false;
+    std::uint64_t token = 0;  // of its grant
   };
 
   const window& window_;
@@ -121,6 +124,7 @@ class history_checker {
   check::token_order tokens_;
   check::lost_updates updates_;
   check::handoffs handoffs_;
+  check::blocked_keys blocked_;
   std::optional<check::grant_log> log_;
   std::vector<stats::key_fairness> fairness_;
   std::vector<attempt> attempts_;  // the latest of each client

@@ -45,4 +45,8 @@ json fairness_section(const result& r);
 json hosts_section(const result& r);
 json provenance_section(const result& r);
 
+// Defined in verdict_json.cpp.
+json progress_section(const result& r);
+json errors_section(const result& r);
+
 }  // namespace lockmark::run

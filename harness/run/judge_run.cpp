@@ -5,6 +5,7 @@
 #include <limits>
 #include <numeric>
 
+#include "harness/run/error_verdict.hpp"
 #include "harness/run/run_job.hpp"
 #include "harness/stats/stationarity.hpp"
 
@@ -120,6 +121,7 @@ void judge_run(result& r, double cores) {
   m.process_cpu = r.harness_cpu / cores;
   if (r.floor) m.floor_rate_per_s = r.floor->cycles_per_s;
   r.verdict = judge(m);
+  apply_error_verdict(r);
   if (r.totals.counts.answered() > 0) return;
   r.verdict.valid = r.verdict.bound = false;
   r.verdict.reasons.insert(r.verdict.reasons.begin(), nothing_measured(r));

@@ -12,7 +12,7 @@
 
 namespace lockmark::run {
 
-enum class phase : std::uint8_t { opening, warming_up, measuring, draining, cleaning };
+enum class phase : std::uint8_t { opening, warming_up, measuring, draining, probing, cleaning };
 
 // A brief look, five times a second.
 struct progress {

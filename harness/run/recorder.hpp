@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "harness/driver.hpp"
+#include "harness/run/error_counts.hpp"
 #include "harness/run/tally.hpp"
 #include "harness/stats/censored.hpp"
 #include "harness/stats/histogram.hpp"
@@ -54,6 +55,7 @@ struct interval {
   tally counts;
   traffic sent;  // during the interval, for any attempt
   std::vector<freeze> freezes;
+  error_counts errors;  // during the interval, for any attempt
 
   stats::histogram& operator[](series s) { return durations[static_cast<std::size_t>(s)]; }
   const stats::histogram& operator[](series s) const {
@@ -64,6 +66,7 @@ struct interval {
     for (std::size_t i = 0; i < durations.size(); ++i) durations[i].merge(other.durations[i]);
     counts += other.counts;
     sent += other.sent;
+    errors.merge(other.errors);
     freezes.insert(freezes.end(), other.freezes.begin(), other.freezes.end());
   }
   // Of all attempts that ended in it. `s`: response or service.
@@ -75,6 +78,7 @@ struct interval {
     counts = tally{};
     sent = traffic{};
     freezes.clear();
+    errors = {};
   }
 };
 
@@ -91,6 +95,12 @@ class recorder {
   void froze(const freeze& f) { current_->freezes.push_back(f); }
   void count(counter c, std::uint64_t n = 1) { current_->counts[c] += n; }
   void sent(const traffic& meanwhile) { current_->sent += meanwhile; }
+  error_counts& errors() { return current_->errors; }
+  void driver_error(std::string_view text) {
+    ++driver_errors_;
+    errors().add(text);
+  }
+  std::uint64_t driver_errors() const { return driver_errors_; }
 
   // Writer: ends the current interval at `now_ns`.
   void swap(std::int64_t now_ns) {
@@ -138,6 +148,7 @@ class recorder {
 
  private:
   std::unique_ptr<interval> current_;
+  std::uint64_t driver_errors_ = 0;
   std::mutex mutex_;
   std::vector<std::unique_ptr<interval>> full_;
   std::vector<std::unique_ptr<interval>> spare_;

@@ -13,6 +13,7 @@
 #include "harness/run/fault_findings.hpp"
 #include "harness/run/history_checker.hpp"
 #include "harness/run/host.hpp"
+#include "harness/run/progress_verdict.hpp"
 #include "harness/run/recorder.hpp"
 #include "harness/run/validity.hpp"
 #include "harness/stats/confidence.hpp"
@@ -86,6 +87,12 @@ struct stability {
 // Of p50 over all attempts; intervals in which none ended have no say.
 stability stability_of(const std::vector<timeline_point>& timeline);
 
+// In seconds since the window began.
+struct time_span {
+  double from_s = 0;
+  double until_s = 0;
+};
+
 struct result {
   // The subject of the run.
   std::string run_id;
@@ -113,8 +120,9 @@ struct result {
   interval totals;  // counted attempts
   findings found;
   std::vector<timeline_point> timeline;
-  std::vector<mark> marks;            // in the order of time
-  std::vector<fault_finding> faults;  // the effect of each fault on the lock
+  std::vector<mark> marks;                 // in the order of time
+  std::vector<fault_finding> faults;       // the effect of each fault on the lock
+  std::optional<time_span> errors_during;  // from the first interval with errors to the last
   stats::interval_bootstrap bootstrap;
   std::optional<floor_measurement> floor;
   stats::histogram hiccup;      // hiccups::by_beat
@@ -135,6 +143,7 @@ struct result {
 
   self_measurement self;
   validity verdict;
+  progress_verdict progress;
   stability steady;
 
   // Keeps the first reason: later ones may be its consequences.

@@ -68,6 +68,9 @@ json verdict_section(const result& r) {
   j["held"] = untested ? json() : json(r.violations() == 0);
   j["untested"] = untested ? message_json(*untested) : json();
   j["violations"] = r.violations();
+  j["stuck"] = r.progress.stuck();
+  j["progress"] = progress_section(r);
+  j["errors"] = errors_section(r);
   j["valid"] = r.verdict.valid;
   j["bound"] = bound ? json(">=") : json();
   j["saturated"] = r.verdict.saturated;
@@ -343,7 +346,7 @@ json harness_section(const result& r) {
 
 json to_json(const result& r) {
   json j;
-  j["schema_version"] = "1.11";
+  j["schema_version"] = "1.12";
   j["run"] = run_section(r);
   j["verdict"] = verdict_section(r);
   j["counts"] = counts_section(r);
@@ -374,6 +377,8 @@ json to_json_while_running(const result& known) {
   j["verdict"]["held"] = json();
   j["verdict"]["untested"] = json();
   j["verdict"]["violations"] = json();
+  j["verdict"]["stuck"] = json();
+  j["verdict"]["progress"] = json();
   j["verdict"]["valid"] = json();
   return j;
 }

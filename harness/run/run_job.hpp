@@ -24,6 +24,13 @@ class separate_pool;
 // Prints the sentence on standard error and aborts.
 void end_with(const result& r, const std::string& sentence);
 
+// Describes a lock client that runs as a separate program.
+struct external_client {
+  // For a user's program, whose lock_kind has only generic features: how its locks are assumed to
+  // expire unless its handshake says so. Empty: the lock_kind is accurate.
+  features assumed_expiry{};
+};
+
 struct setup {
   config::job job;
   const lock_kind& lock;
@@ -47,6 +54,9 @@ struct setup {
   std::function<std::unique_ptr<server_admin>(loop&)> make_admin{};
   // Called with a sentence for the user if the run's data may still be on the servers.
   std::function<void(const std::string& sentence)> on_leftovers{};
+  std::optional<external_client> external{};
+  // Removed from the error texts that drivers report.
+  std::vector<std::string> secrets{};
 
   // How often the user asked to stop; the first request ends the measurement early, the second does
   // not even wait for attempts in flight.

@@ -61,6 +61,8 @@ struct validity {
   bool bound = false;      // closed loop limited by the harness: ">=" and "<="
   bool saturated = false;  // open loop: the lock could not keep up; numbers are right, and grow
   std::vector<message> reasons;
+  // The harness measured correctly, so limits and objectives can still be checked.
+  bool invalid_only_for_errors = false;
 };
 
 validity judge(const self_measurement& m);

@@ -150,6 +150,7 @@ task<void> worker::open_session(std::size_t n) {
     ++told;
     gauges::add(gauges_.connected, 1);
   };
+  who.on_error = [this](std::string_view text) { recorder_.driver_error(text); };
   const std::uint32_t turns = (clients + who.logins - 1) / who.logins;
   const time_point by = loop_.now() + turns * setup_.login_within;
   try {

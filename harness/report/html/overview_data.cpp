@@ -32,7 +32,7 @@ std::vector<std::string> label_of(const subject& s) {
   std::vector<std::string> lines{label.substr(0, on)};
   std::string second = on == std::string::npos ? "" : label.substr(on + 1);
   const std::string state = state_of(s);
-  if (state == "broken") second += second.empty() ? "NOT HELD" : ", NOT HELD";
+  if (state == "broken") second += (second.empty() ? "" : ", ") + held_word(s);
   if (state == "invalid") {
     second += fmt::format("{}{}", second.empty() ? "" : ", ", figures_word(s));
   }
@@ -69,7 +69,7 @@ json percentiles(const group& runs, std::size_t number, chart_sheet& sheet) {
     curve c = s->response;
     c.name = s->label;
     const std::string state = state_of(*s);
-    if (state == "broken") c.name += " (NOT HELD)";
+    if (state == "broken") c.name += fmt::format(" ({})", held_word(*s));
     if (state == "invalid") c.name += fmt::format(" ({})", figures_word(*s));
     curves.push_back(std::move(c));
   }
@@ -80,6 +80,8 @@ json counts_of(const std::vector<subject>& subjects) {
   json n{{"runs", subjects.size()},
          {"held", 0},
          {"broken", 0},
+         {"stuck", 0},
+         {"errors", 0},
          {"unknown", 0},
          {"untested", 0},
          {"valid", 0},
@@ -91,7 +93,7 @@ json counts_of(const std::vector<subject>& subjects) {
       n[word] = count_of(n[word]) + 1;
     }
   }
-  n["with_figures"] = count_of(n["valid"]) + count_of(n["bound"]);
+  n["with_figures"] = count_of(n["valid"]) + count_of(n["bound"]) + count_of(n["errors"]);
   return n;
 }
 
@@ -100,12 +102,12 @@ json counts_of(const std::vector<subject>& subjects) {
 json overview_data(const std::vector<subject>& subjects, chart_sheet& sheet) {
   const json n = counts_of(subjects);
   json data{{"counts", n},
-            {"verdict", n["broken"] > 0         ? "broken"
-                        : n["held"] < n["runs"] ? "unknown"
-                                                : "held"},
-            {"trust", n["with_figures"] < n["runs"] ? "bad"
-                      : n["bound"] > 0              ? "doubtful"
-                                                    : "good"},
+            {"verdict", n["broken"] > 0 || n["stuck"] > 0 ? "broken"
+                        : n["held"] < n["runs"]           ? "unknown"
+                                                          : "held"},
+            {"trust", n["with_figures"] < n["runs"]       ? "bad"
+                      : n["bound"] > 0 || n["errors"] > 0 ? "doubtful"
+                                                          : "good"},
             {"remarked", std::ranges::any_of(subjects, [](const subject& s) {
                return !s.in_table.reasons.empty();
              })}};

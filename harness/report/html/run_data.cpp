@@ -59,7 +59,7 @@ json quantile_rows(const subject& s) {
 
 // The class of a word in a table.
 std::string shade_of(std::string_view verdict) {
-  return verdict == "held" ? "ok" : verdict == "broken" ? "alarm" : "doubt";
+  return verdict == "held" ? "ok" : verdict == "broken" || verdict == "stuck" ? "alarm" : "doubt";
 }
 
 void add_verdict(const subject& s, json& data) {
@@ -71,13 +71,21 @@ void add_verdict(const subject& s, json& data) {
   const double below = real_of(s.at({"verdict", "exposure", "violation_share_below_95"}));
   data["only_one"] = s.at({"verdict", "violations"}) == 1;
   data["cause"] = verdict == "broken" ? fault_at_violation(s.run.content) : "";
+  data["progress_note"] = r.progress_note ? text_of(*r.progress_note) : "";
+  data["blocked_keys"] = s.at({"verdict", "progress", "keys"});
+  data["error_texts"] = s.at({"verdict", "errors", "texts"});
+  data["only_stale_tokens"] = r.only_stale_tokens;
   data["too_few"] = below > 0.5;
   const bool rare = below > 0 && below <= 0.5;
   data["fewer_than"] = rare ? fmt::format("{:.0f}", std::floor(1 / below)) : "";
-  data["trust"] = !r.valid ? "bad" : r.bound ? "doubtful" : "good";
-  data["figures_are"][!r.complete ? "incomplete"
-                      : !r.valid  ? (verdict == "unknown" ? "of_nothing" : "wrong")
-                      : r.bound   ? "bounds"
+  data["trust"] = !r.valid                                      ? "bad"
+                  : r.bound || r.stuck() || r.unexpected_errors ? "doubtful"
+                                                                : "good";
+  data["figures_are"][!r.complete           ? "incomplete"
+                      : !r.valid            ? (verdict == "unknown" ? "of_nothing" : "wrong")
+                      : r.bound             ? "bounds"
+                      : r.stuck()           ? "stuck"
+                      : r.unexpected_errors ? "errors"
                       : is_true(s.at({"verdict", "saturated"})) ? "saturated"
                                                                 : "right"] = true;
 }
@@ -196,9 +204,9 @@ json run_data(const subject& s, bool full, chart_sheet& sheet) {
             {"held", held_word(s)},
             {"figures", figures_word(s)},
             {"shade_of_held", shade_of(verdict_of(s))},
-            {"shade_of_figures", !r.valid  ? "alarm"
-                                 : r.bound ? "doubt"
-                                           : "ok"},
+            {"shade_of_figures", !r.valid                         ? "alarm"
+                                 : r.bound || r.unexpected_errors ? "doubt"
+                                                                  : "ok"},
             {"complete", r.complete},
             {"valid", r.valid},
             {"bound", r.bound},
@@ -208,6 +216,10 @@ json run_data(const subject& s, bool full, chart_sheet& sheet) {
             {"notes", s.notes},
             {"full", full},
             {"json", s.run.content}};
+  // The verdict box shows the progress note.
+  std::vector<message> of_figures = r.reasons;
+  if (r.progress_note) std::erase(of_figures, *r.progress_note);
+  data["figure_reasons"] = texts_of(of_figures);
   add_verdict(s, data);
   add_figures(s, data);
   add_safety(s, data);

@@ -197,6 +197,7 @@ void name_apart(std::vector<subject>& subjects) {
 
 std::string verdict_of(const subject& s) {
   const json& held = s.at({"verdict", "held"});
+  if (s.in_table.stuck() && held != false) return "stuck";
   if (s.in_table.untested) return "untested";
   if (!held.is_boolean()) return "unknown";
   return held.get<bool>() ? "held" : "broken";
@@ -204,17 +205,18 @@ std::string verdict_of(const subject& s) {
 
 std::string held_word(const subject& s) {
   const std::string verdict = verdict_of(s);
+  if (verdict == "stuck") return "STUCK";
   return verdict == "broken" ? "NOT HELD" : verdict == "untested" ? "not tested" : verdict;
 }
 
 std::string figures_word(const subject& s) {
   if (!s.in_table.complete) return "incomplete";
   if (!s.in_table.valid) return "INVALID";
-  return s.in_table.bound ? "bound" : "valid";
+  return s.in_table.bound ? "bound" : s.in_table.unexpected_errors ? "errors" : "valid";
 }
 
 std::string state_of(const subject& s) {
-  if (verdict_of(s) == "broken") return "broken";
+  if (verdict_of(s) == "broken" || s.in_table.stuck()) return "broken";
   if (!s.in_table.valid) return "invalid";
   return s.in_table.bound ? "bound" : "";
 }

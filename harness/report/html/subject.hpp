@@ -38,11 +38,11 @@ subject read_subject(const std::filesystem::path& path, std::size_t stretches);
 // as much of the options, the settings that differ, and the folder's name as needed.
 void name_apart(std::vector<subject>& subjects);
 
-// "held", "broken" or "unknown".
+// "held", "broken", "stuck", "untested" or "unknown".
 std::string verdict_of(const subject& s);
-// "held", "NOT HELD" or "unknown".
+// "held", "NOT HELD", "STUCK", "not tested" or "unknown".
 std::string held_word(const subject& s);
-// "valid", "bound", "INVALID" or "incomplete".
+// "valid", "errors", "bound", "INVALID" or "incomplete".
 std::string figures_word(const subject& s);
 // The state of its bar in a chart, see charts.hpp.
 std::string state_of(const subject& s);

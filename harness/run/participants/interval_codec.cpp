@@ -17,6 +17,10 @@ class byte_writer {
   void count(std::int64_t value) { number(static_cast<std::uint64_t>(value)); }
   void pass(std::uint64_t value) { number(value); }
   void pass(std::int64_t value) { count(value); }
+  void text(std::string_view value) {
+    number(value.size());
+    bytes_ += value;
+  }
   std::string take() { return std::move(bytes_); }
 
  private:
@@ -45,6 +49,15 @@ class byte_reader {
   std::int64_t count() { return static_cast<std::int64_t>(number()); }
   void pass(std::uint64_t& value) { value = number(); }
   void pass(std::int64_t& value) { value = count(); }
+  std::string_view text() {
+    const std::uint64_t size = number();
+    if (size > rest_.size()) {
+      throw std::runtime_error("a participant's interval ends in the middle of a text");
+    }
+    const std::string_view value = rest_.substr(0, size);
+    rest_.remove_prefix(size);
+    return value;
+  }
 
  private:
   std::string_view rest_;
@@ -110,6 +123,30 @@ void pass(byte_reader& in, std::vector<freeze>& freezes) {
   }
 }
 
+// Omitted if there were no errors, which is also the format of parts saved by earlier releases.
+void pass(byte_writer& out, const error_counts& errors) {
+  if (errors.texts.empty() && errors.failed_renewals == 0) return;
+  out.number(errors.unlisted);
+  out.number(errors.failed_renewals);
+  out.number(errors.texts.size());
+  for (const error_counts::entry& e : errors.texts) {
+    out.text(e.text);
+    out.number(e.count);
+    out.number(e.from_driver ? 1 : 0);
+  }
+}
+
+void pass(byte_reader& in, error_counts& errors) {
+  if (in.empty()) return;
+  errors.unlisted = in.number();
+  errors.failed_renewals = in.number();
+  for (std::uint64_t n = in.number(); n > 0; --n) {
+    const std::string_view cause = in.text();
+    const std::uint64_t count = in.number();
+    errors.add(cause, count, in.number() != 0);
+  }
+}
+
 // The same numbers in the same order, for both directions.
 template <class Bytes, class Interval>
 void pass_all(Bytes& bytes, Interval& i) {
@@ -125,6 +162,7 @@ void pass_all(Bytes& bytes, Interval& i) {
     bytes.pass(*n);
   }
   pass(bytes, i.freezes);
+  pass(bytes, i.errors);
 }
 static_assert(sizeof(traffic) == 8 * sizeof(std::uint64_t), "a number of traffic is forgotten");
 

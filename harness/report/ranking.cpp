@@ -1,0 +1,166 @@
+// Combines repeated runs into one row, and ranks rows.
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <functional>
+#include <limits>
+#include <tuple>
+
+#include "harness/base/lists.hpp"
+#include "harness/report/row.hpp"
+
+namespace lockmark::report {
+namespace {
+
+// Censored readings are known to be more than they say.
+bool is_less(const reading& a, const reading& b) {
+  return std::pair(a.censored, *a.value) < std::pair(b.censored, *b.value);
+}
+
+std::vector<reading> known_of(const std::vector<row>& repeats, std::size_t figure) {
+  std::vector<reading> known;
+  for (const row& r : repeats) {
+    if (r.values[figure].value) known.push_back(r.values[figure]);
+  }
+  std::ranges::sort(known, is_less);
+  return known;
+}
+
+void merge_figure(row& into, const std::vector<row>& repeats, std::size_t at) {
+  const std::vector<reading> known = known_of(repeats, at);
+  if (figures()[at].in == unit::count) {
+    double sum = 0;
+    for (const reading& r : known) sum += *r.value;
+    into.values[at] = known.empty() ? reading{} : reading{sum};
+    return;
+  }
+  // Without half of the runs, a median is of the lucky ones.
+  if (2 * known.size() <= repeats.size()) {
+    into.values[at].value.reset();
+    return;
+  }
+  into.values[at] = known[known.size() / 2];
+  if (!known.back().censored) into.intervals[at] = {*known.front().value, *known.back().value};
+}
+
+void add_reasons(std::vector<message>& to, const std::vector<message>& from) {
+  for (const message& m : from) {
+    const auto same = [&](const message& other) {
+      return other.id == m.id && (!m.id.empty() || other.values == m.values);
+    };
+    if (std::ranges::none_of(to, same)) to.push_back(m);
+  }
+}
+
+// `repeats` includes INVALID runs: a stuck lock or an error counts whatever the measurement is
+// worth.
+void merge_progress_and_errors(row& into, const std::vector<row>& repeats) {
+  static constexpr std::array<std::string_view, 5> worst_first{"stuck", "expected", "unconfirmed",
+                                                               "ok", ""};
+  const row& worst = *std::ranges::min_element(
+      repeats, {}, [](const row& r) { return std::ranges::find(worst_first, r.progress); });
+  into.progress = worst.progress;
+  into.progress_note = worst.progress_note;
+  if (worst.progress_note) add_reasons(into.reasons, {*worst.progress_note});
+  into.top_error = std::ranges::max_element(repeats, {}, &row::top_error_count)->top_error;
+  into.errors = into.top_error_count = 0;
+  for (const row& r : repeats) {
+    into.errors += r.errors;
+    if (r.top_error == into.top_error) into.top_error_count += r.top_error_count;
+  }
+  into.unexpected_errors = std::ranges::any_of(repeats, &row::unexpected_errors);
+}
+
+// The figure by which rows are compared, and how good it is: the less, the better.
+const figure& ranked_by(const row& r) {
+  if (r["recovery"].value) return known_figure("recovery");
+  return known_figure(r.at_rate ? "p99" : "tps");
+}
+
+double slowness(const row& r, double value) {
+  return ranked_by(r).is == better::less ? value : -value;
+}
+
+double slowness(const row& r) {
+  const reading& read = r[ranked_by(r).name];
+  constexpr double worst = std::numeric_limits<double>::infinity();
+  return read.value && !read.censored ? slowness(r, *read.value) : worst;
+}
+
+}  // namespace
+
+row merged(std::vector<row> repeats) {
+  const std::size_t all = repeats.size();
+  const std::vector<row> every_run = repeats;
+  std::vector<std::string> names;
+  for (const row& r : repeats) names.push_back(r.run);
+  if (std::ranges::any_of(repeats, &row::valid)) {
+    std::erase_if(repeats, [](const row& r) { return !r.valid; });
+  }
+  std::ranges::stable_sort(repeats, std::greater{}, [](const row& r) { return slowness(r); });
+  row one = repeats[repeats.size() / 2];
+  if (all == 1) return one;
+  one.runs = std::move(names);
+  one.intervals.resize(one.values.size());
+  for (std::size_t i = 0; i < one.values.size(); ++i) merge_figure(one, repeats, i);
+  one.bound = std::ranges::any_of(repeats, &row::bound);
+  one.reasons.clear();
+  for (const row& r : repeats) add_reasons(one.reasons, r.reasons);
+  merge_progress_and_errors(one, every_run);
+  one.only_stale_tokens = std::ranges::any_of(repeats, &row::only_stale_tokens) &&
+                          std::ranges::all_of(repeats, [](const row& r) {
+                            return r.only_stale_tokens || r["violations"].value.value_or(0) == 0;
+                          });
+  // One run that could have shown a violation is enough.
+  if (!std::ranges::all_of(repeats, [](const row& r) { return r.untested.has_value(); })) {
+    one.untested.reset();
+    std::erase_if(one.reasons, [](const message& m) { return m.id.starts_with("untested_"); });
+  }
+  if (repeats.size() < all) {
+    one.reasons.push_back(
+        {"runs_left_out", {fmt::format("{}", all - repeats.size()), fmt::format("{}", all)}});
+  }
+  return one;
+}
+
+namespace {
+
+// Without an interval for each of the rows of a scenario there are no ranks.
+void rank_scenario(std::vector<row*> rows) {
+  std::erase_if(rows, [](const row* r) { return !r->valid || r->bound || r->stuck(); });
+  const auto interval_of = [](const row* r) { return r->interval_of(ranked_by(*r)); };
+  if (std::ranges::any_of(rows, [&](const row* r) { return !interval_of(r); })) return;
+  const auto best = [&](const row* r) {
+    return std::min(slowness(*r, interval_of(r)->low), slowness(*r, interval_of(r)->high));
+  };
+  const auto worst = [&](const row* r) {
+    return std::max(slowness(*r, interval_of(r)->low), slowness(*r, interval_of(r)->high));
+  };
+  for (row* r : rows) {
+    r->rank = 1 + static_cast<std::size_t>(std::ranges::count_if(
+                      rows, [&](const row* other) { return worst(other) < best(r); }));
+  }
+}
+
+}  // namespace
+
+std::vector<row> ranked(std::vector<row> rows) {
+  const auto scenarios = distinct(rows, &row::scenario);
+  const auto place = [&](const row& r) {
+    return std::tuple(std::ranges::find(scenarios, r.scenario), !r.valid || r.stuck(), r.bound,
+                      r.valid ? slowness(r) : 0.0);
+  };
+  std::stable_sort(rows.begin(), rows.end(),
+                   [&](const row& a, const row& b) { return place(a) < place(b); });
+  for (const std::string& scenario : scenarios) {
+    std::vector<row*> its;
+    for (row& r : rows) {
+      if (r.scenario == scenario) its.push_back(&r);
+    }
+    rank_scenario(std::move(its));
+  }
+  return rows;
+}
+
+}  // namespace lockmark::report

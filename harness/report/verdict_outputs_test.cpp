@@ -1,0 +1,55 @@
+// STUCK runs, errors and token findings in the reports.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "harness/report/closing.hpp"
+#include "harness/report/fault_matrix.hpp"
+#include "harness/report/run_text.hpp"
+#include "harness/report/table.hpp"
+#include "harness/run/result_json.hpp"
+#include "harness/run/sample_result.hpp"
+
+namespace lockmark::report {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+
+TEST(verdict_outputs, one_stuck_repetition_fails_its_row_even_if_it_is_invalid) {
+  run::sample_run s;
+  const row good = row_of({"good", run::to_json(s.r)});
+  s.r.progress.keys.push_back({3, run::progress_state::stuck, 9, 2, {"stuck", {"3", "9", "2"}}});
+  s.r.verdict.valid = false;
+  const auto rows = ranked({merged({good, row_of({"bad", run::to_json(s.r)}), good})});
+  EXPECT_TRUE(rows[0].failed());
+  EXPECT_FALSE(rows[0].rank.has_value());
+  EXPECT_EQ(best_of(rows), nullptr);
+  EXPECT_THAT(runs_markdown(rows), HasSubstr("1 of 1 run STUCK"));
+  EXPECT_THAT(table_markdown(rows, language::chinese), HasSubstr("卡死：键 3"));
+}
+
+TEST(verdict_outputs, a_run_with_a_few_errors_is_not_plainly_valid) {
+  run::sample_run s;
+  s.r.totals.errors.add("session expired", 2);
+  const recorded_run one{"one", run::to_json(s.r)};
+  EXPECT_THAT(run_summary_terminal(one), HasSubstr("valid, but with errors"));
+  EXPECT_THAT(run_summary_terminal(one), HasSubstr("2 x session expired"));
+  EXPECT_THAT(table_csv({row_of(one)}), HasSubstr(",ok,2,session expired,2"));
+}
+
+TEST(verdict_outputs, a_stale_token_is_not_called_an_overlap) {
+  run::sample_run s;
+  s.r.found.stale_tokens = 2;
+  const recorded_run one{"one", run::to_json(s.r)};
+  for (const std::string& text : {fault_matrix_text(fault_cells({one}), 200),
+                                  runs_markdown({row_of(one)}), run_summary_terminal(one)}) {
+    EXPECT_THAT(text, HasSubstr("fencing token"));
+    EXPECT_THAT(text, Not(HasSubstr("at once")));
+  }
+  s.r.found.certain_violations = 2;
+  EXPECT_THAT(fault_matrix_text(fault_cells({{"two", run::to_json(s.r)}}), 200),
+              HasSubstr("2 holds of the key by two clients at once"));
+}
+
+}  // namespace
+}  // namespace lockmark::report
