@@ -60,6 +60,10 @@ row answer::at(std::size_t index, std::size_t columns) const {
   return found;
 }
 
+std::string_view answer::scalar() const {
+  return done() && rows() > 0 ? at(0).cell(0).value_or("") : "";
+}
+
 std::optional<std::string_view> row::cell(std::size_t column) const {
   const answer::cell& c = of_->cells_[first_ + column];
   if (c.length == answer::cell::null) return std::nullopt;

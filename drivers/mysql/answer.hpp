@@ -39,6 +39,9 @@ struct answer {
   // A row with any number of cells: for statements that select all columns.
   row at(std::size_t index) const;
 
+  // The first cell. Empty if the statement failed, or the cell is missing or NULL.
+  std::string_view scalar() const;
+
   // Adds a row; null cells are null pointers. False: it would exceed the limit.
   bool add(const char* const* cells, const unsigned long* lengths, std::size_t columns);
 

@@ -1,9 +1,11 @@
 #include "drivers/mysql/bound_session.hpp"
 
+#include "drivers/mysql/errors.hpp"
+
 namespace lockmark::mysql {
 
 task<outcome<grant>> bound_session::acquire(request r) {
-  if (loop_.now() >= r.deadline) co_return refusal::unavailable;  // too late to ask
+  if (loop_.now() >= r.deadline) co_return unavailable(too_late_cause);
   if (hold* const held = find(r)) {
     const outcome<grant> again = co_await take(*held->link, r, held->depth);
     if (again.done()) ++held->depth;
@@ -58,6 +60,9 @@ bound_session::hold* bound_session::find(request r) {
   if (held == m.holds.end()) return nullptr;
   if (!held->second.link->broken()) return &held->second;
   m.lost = true;
+  pool_.report(
+      "the connection was closed while it held a lock (a restart, KILL, or an idle timeout of the "
+      "server or a proxy)");
   pool_.give_back(r.client, *held->second.link);
   m.holds.erase(held);
   return nullptr;

@@ -13,10 +13,10 @@ namespace lockmark::mysql {
 
 class bound_session : public table_session {
  public:
-  bound_session(const opening& o, std::string greeting)
-      : table_session(o, std::move(greeting)),
-        killer_(o.l, pool_.sent()),
-        members_(o.who.clients) {}
+  explicit bound_session(const opening& o)
+      : table_session(o), killer_(o.l, pool_.sent(), o.rows.prefix()), members_(o.who.clients) {
+    pool_.tag_with(killer_);
+  }
 
   task<outcome<grant>> acquire(request r) final;
   task<outcome<nothing>> release(request r) final;

@@ -20,6 +20,14 @@ std::uint64_t client::affected() const {
   return mysql_affected_rows(state_->library);
 }
 
+unsigned client::warnings() const {
+  return mysql_warning_count(state_->library);
+}
+
+bool client::in_transaction() const {
+  return (state_->library->server_status & SERVER_STATUS_IN_TRANS) != 0;
+}
+
 const char* const* client::row() const {
   return state_->row;
 }
@@ -38,6 +46,11 @@ unsigned long client::id() const {
 
 bool client::encrypted() const {
   return mysql_get_ssl_cipher(state_->library) != nullptr;
+}
+
+bool client::server_lacks_tls() const {
+  const unsigned long offered = state_->library->server_capabilities;
+  return offered != 0 && (offered & CLIENT_SSL) == 0;
 }
 
 // The five bytes of the goodbye go to a socket with nothing else to send, so they never wait.

@@ -57,6 +57,8 @@ class client {
   // After query(): whether rows follow; if not, how many it has changed or found.
   bool has_rows() const;
   std::uint64_t affected() const;
+  unsigned warnings() const;
+  bool in_transaction() const;
   // False: the definitions of the rows' columns are missing.
   bool begin_rows();
   // After fetch(): a row's cells. Null: there are no more rows.
@@ -71,6 +73,8 @@ class client {
   int socket() const;
   unsigned long id() const;
   bool encrypted() const;
+  // The server has sent its greeting, and does not offer TLS.
+  bool server_lacks_tls() const;
   // All bytes since the login began; 0 where the connection is gone.
   struct count {
     std::uint64_t in = 0;

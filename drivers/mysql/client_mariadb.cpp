@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <cerrno>
 
 // Oracle's library has a header of the same name. MariaDB's also defines MYSQL_VERSION_ID, so its
 // own macro is tested.
@@ -42,9 +43,35 @@ void stop_blocking(int fd) {
   if (flags >= 0) fcntl(fd, F_SETFL, flags | O_NONBLOCK);
 }
 
+// Unless it verifies certificates, the library logs in unencrypted if the server offers no TLS.
+// This makes that write fail, so that neither the user name nor the password's hash is sent. The
+// library always yields while a TCP connection is being established, before it writes anything.
+void forbid_plain_login(MARIADB_PVIO& socket) {
+  static const PVIO_METHODS original = *socket.methods;
+  static PVIO_METHODS guarded = [] {
+    PVIO_METHODS methods = original;
+    methods.async_write = [](MARIADB_PVIO* to, const uchar* bytes, size_t length) -> ssize_t {
+      if ((to->mysql->server_capabilities & CLIENT_SSL) != 0) {
+        return original.async_write(to, bytes, length);
+      }
+      errno = EPERM;
+      return -1;
+    };
+    return methods;
+  }();
+  socket.methods = &guarded;
+}
+
+// Before version 3.4, a CA file alone makes the library verify the chain but not the name. In all
+// other cases it verifies both or neither, and both is the safe choice.
+bool needs_full_verification(const config::tls_access& tls) {
+  return tls.on && tls.verify &&
+         (tls.verify_name || tls.ca.empty() || library_proves_certificates());
+}
+
 void ask_for_tls(MYSQL& library, const config::tls_access& tls) {
   const my_bool enforced = 1;
-  const my_bool verified = tls.verify ? 1 : 0;
+  const my_bool verified = needs_full_verification(tls) ? 1 : 0;
   mysql_options(&library, MYSQL_OPT_SSL_ENFORCE, &enforced);
   mysql_options(&library, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &verified);
   if (!tls.ca.empty()) mysql_options(&library, MYSQL_OPT_SSL_CA, tls.ca.c_str());
@@ -110,9 +137,6 @@ client::client() : state_(std::make_unique<mariadb_state>()) {
   s.library = mysql_init(nullptr);
   if (s.library == nullptr) throw std::bad_alloc();
   mysql_options(s.library, MYSQL_OPT_NONBLOCK, nullptr);
-  // Otherwise "localhost" means a Unix socket, whatever the port.
-  const unsigned protocol = MYSQL_PROTOCOL_TCP;
-  mysql_options(s.library, MYSQL_OPT_PROTOCOL, &protocol);
   // The library knows only where its plugins were when it was built; a package may bring its own.
   static const auto plugins = find_helper("mariadb_plugins");
   if (plugins) mysql_options(s.library, MYSQL_PLUGIN_DIR, plugins->c_str());
@@ -127,15 +151,17 @@ client::~client() {
 
 awaited client::log_in(const endpoint& where) {
   mariadb_state& s = own(*state_);
-  s.with_tls = where.tls.on;
-  if (where.tls.on) ask_for_tls(*s.library, where.tls);
+  s.set_address(where);
+  s.with_tls = where.tls.on || where.tls.preferred;
+  if (s.with_tls) ask_for_tls(*s.library, where.tls);
   set_limits(*s.library, where.tls.on && where.tls.verify);
   s.now = client_state::call::log_in;
   // CLIENT_FOUND_ROWS: an UPDATE counts the rows it finds, even unchanged ones, as in Java's
   // drivers.
-  s.wanted = mysql_real_connect_start(
-      &s.logged_in, s.library, where.host.c_str(), where.user.c_str(), where.password.c_str(),
-      where.database.c_str(), where.port, nullptr, CLIENT_FOUND_ROWS);
+  s.wanted = mysql_real_connect_start(&s.logged_in, s.library, s.host, where.user.c_str(),
+                                      where.password.c_str(), where.database.c_str(), where.port,
+                                      s.socket_path, CLIENT_FOUND_ROWS);
+  if (where.tls.on && s.library->net.pvio != nullptr) forbid_plain_login(*s.library->net.pvio);
   return s.need();
 }
 

@@ -55,10 +55,15 @@ said_error error_in_place_of_a_row(const MYSQL& library) {
   return said;
 }
 
+// From SSL_MODE_REQUIRED on, the library sends nothing to a server without TLS.
+unsigned tls_mode(const config::tls_access& tls) {
+  if (!tls.on) return tls.preferred ? SSL_MODE_PREFERRED : SSL_MODE_DISABLED;
+  if (!tls.verify) return SSL_MODE_REQUIRED;
+  return tls.verify_name ? SSL_MODE_VERIFY_IDENTITY : SSL_MODE_VERIFY_CA;
+}
+
 void ask_for_tls(MYSQL& library, const config::tls_access& tls) {
-  const unsigned mode = !tls.on      ? SSL_MODE_DISABLED
-                        : tls.verify ? SSL_MODE_VERIFY_IDENTITY
-                                     : SSL_MODE_REQUIRED;
+  const unsigned mode = tls_mode(tls);
   mysql_options(&library, MYSQL_OPT_SSL_MODE, &mode);
   if (!tls.ca.empty()) mysql_options(&library, MYSQL_OPT_SSL_CA, tls.ca.c_str());
   if (!tls.cert.empty()) mysql_options(&library, MYSQL_OPT_SSL_CERT, tls.cert.c_str());
@@ -74,9 +79,9 @@ struct mysql_state final : client_state {
   net_async_status repeat() {
     switch (now) {
       case call::log_in:
-        return mysql_real_connect_nonblocking(library, where->host.c_str(), where->user.c_str(),
+        return mysql_real_connect_nonblocking(library, host, where->user.c_str(),
                                               where->password.c_str(), where->database.c_str(),
-                                              where->port, nullptr, CLIENT_FOUND_ROWS);
+                                              where->port, socket_path, CLIENT_FOUND_ROWS);
       case call::query: return mysql_real_query_nonblocking(library, sql.data(), sql.size());
       case call::fetch: return mysql_fetch_row_nonblocking(result, &row);
       case call::none: break;
@@ -134,9 +139,6 @@ client::client() : state_(std::make_unique<mysql_state>()) {
   mysql_state& s = own(*state_);
   s.library = mysql_init(nullptr);
   if (s.library == nullptr) throw std::bad_alloc();
-  // Otherwise "localhost" means a Unix socket, whatever the port.
-  const unsigned protocol = MYSQL_PROTOCOL_TCP;
-  mysql_options(s.library, MYSQL_OPT_PROTOCOL, &protocol);
   const unsigned long packet = packet_limit;
   mysql_options(s.library, MYSQL_OPT_MAX_ALLOWED_PACKET, &packet);
   const unsigned no = 0;
@@ -158,6 +160,7 @@ client::~client() {
 awaited client::log_in(const endpoint& where) {
   mysql_state& s = own(*state_);
   ask_for_tls(*s.library, where.tls);
+  s.set_address(where);
   s.where = &where;
   s.now = client_state::call::log_in;
   return s.step();

@@ -4,6 +4,8 @@
 
 #include <mysql.h>
 
+#include "drivers/mysql/servers.hpp"
+
 namespace lockmark::mysql {
 
 struct client_state {
@@ -14,6 +16,17 @@ struct client_state {
   client_state(const client_state&) = delete;
   client_state& operator=(const client_state&) = delete;
 
+  // The protocol is explicit because "localhost" would otherwise mean a Unix socket.
+  void set_address(const endpoint& server) {
+    const bool local = server.is_unix_socket();
+    const unsigned protocol = local ? MYSQL_PROTOCOL_SOCKET : MYSQL_PROTOCOL_TCP;
+    mysql_options(library, MYSQL_OPT_PROTOCOL, &protocol);
+    host = local ? "localhost" : server.host.c_str();
+    socket_path = local ? server.host.c_str() : nullptr;
+  }
+
+  const char* host = nullptr;
+  const char* socket_path = nullptr;
   MYSQL* library = nullptr;  // null: it has said goodbye
   MYSQL_RES* result = nullptr;
   MYSQL_ROW row = nullptr;

@@ -22,6 +22,8 @@ task<connect_failure> connection::connect(const endpoint& where, time_point dead
   where_ = &where;
   client_ = std::make_unique<client>();
   counted_ = {};
+  tag_.clear();
+  ++logins_;
   phase_ = phase::connecting;
   wanted_ = client_->log_in(where);
   connect_failure failure;
@@ -49,16 +51,14 @@ task<connect_failure> connection::connect(const endpoint& where, time_point dead
   co_return failure;
 }
 
-// The library may accept a server without TLS unless it verifies the certificate.
 connect_failure connection::login_failure() const {
-  if (client_->failed()) {
-    const unsigned error = client_->error();
-    return {error != 0 ? error : connect_failure::nonsense, quotable(client_->text(), 500)};
-  }
-  if (where_->tls.on && !client_->encrypted()) {
+  const bool failed = client_->failed();
+  if (where_->tls.on && (failed ? client_->server_lacks_tls() : !client_->encrypted())) {
     return {connect_failure::no_tls, "the server has no TLS"};
   }
-  return {};
+  if (!failed) return {};
+  const unsigned error = client_->error();
+  return {error != 0 ? error : connect_failure::nonsense, quotable(client_->text(), 500)};
 }
 
 // The events that the client waited for; none of them: it wants to go on without. Nothing: `until`

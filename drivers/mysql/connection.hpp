@@ -58,6 +58,15 @@ class connection {
 
   // The server's number of this connection, for KILL. REQUIRES: connected.
   unsigned long id() const;
+  // The literal name of a user lock that only this connection holds (killer.hpp); empty if none.
+  const std::string& tag() const { return tag_; }
+  void set_tag(std::string name) { tag_ = std::move(name); }
+  // How often connect() has been called.
+  std::uint64_t logins() const { return logins_; }
+
+  // As of the last reply. REQUIRES: connected.
+  unsigned warnings() const { return client_->warnings(); }
+  bool in_transaction() const { return client_->in_transaction(); }
 
   // End the connection: quit() politely, drop() at once, even during a statement. Neither waits.
   void quit();
@@ -86,6 +95,8 @@ class connection {
   awaited wanted_;        // by the client's call in progress
   std::string nonsense_;  // the part of an answer that no server gives
   client::count counted_;
+  std::string tag_;
+  std::uint64_t logins_ = 0;
 };
 
 }  // namespace lockmark::mysql

@@ -10,6 +10,7 @@ bool ends_connection(unsigned error) {
     case 1927:  // connection was killed (MariaDB)
     case 4031:  // disconnected because of inactivity (MySQL)
     case 1152:  // aborted connection
+    case 1184:  // init_connect failed
     case 1153:  // packet bigger than max_allowed_packet
     case 1158:  // network read error
     case 1159:  // network read timeout
@@ -42,6 +43,14 @@ bool is_permanent(unsigned error) {
     case 1064:  // syntax
     case 1142:  // no right to use the table
     case 1146:  // no such table
+    case 1143:  // no right to use a column
+    case 1226:  // an hourly quota of the account is used up
+    case 1665:  // binlog_format=STATEMENT at an isolation level below REPEATABLE READ
+    case 1820:  // expired password, on a statement
+    case 1862:  // expired password, at login
+    case 3118:  // locked account (MySQL)
+    case 4151:  // locked account (MariaDB)
+    case 3159:  // require_secure_transport
     case 1698:  // wrong user name or password, from a plugin
     case 2059:  // a login that the library does not know
     case 2061:  // ... or that failed in it
@@ -51,9 +60,16 @@ bool is_permanent(unsigned error) {
   }
 }
 
+bool is_permanent(const connect_failure& failure) {
+  return is_permanent(failure.error) &&
+         failure.text.find("max_user_connections") == std::string::npos;
+}
+
 bool is_for_another_server(unsigned error) {
   switch (error) {
     case 1047:  // Galera: not a member of the primary component
+    case 1036:  // a read-only table, as under innodb_read_only
+    case 1874:  // innodb_read_only
     case 1290:  // read_only
     case 1792:  // a transaction that may only read
     case 1836:  // read-only mode (MySQL)
@@ -63,7 +79,9 @@ bool is_for_another_server(unsigned error) {
 }
 
 bool is_conflict(unsigned error) {
-  return error == error_number::deadlock || error == error_number::lock_wait_timeout;
+  constexpr unsigned snapshot_conflict = 1020;
+  return error == snapshot_conflict || error == error_number::deadlock ||
+         error == error_number::lock_wait_timeout;
 }
 
 std::string sentence(const endpoint& where, const connect_failure& failure) {
@@ -78,7 +96,15 @@ std::string sentence(const endpoint& where, const connect_failure& failure) {
     case 1226: return told("the server takes no more connections");
     case 1044: return told(fmt::format("user '{}' may not use the database", where.user));
     case 1045:
-    case 1698: return told(fmt::format("the server refused the login of user '{}'", where.user));
+    case 1698:
+      // MariaDB reports a missing TLS connection like a wrong password.
+      return told(fmt::format("the server refused the login of user '{}'", where.user)) +
+             (where.tls.on ? "" : "; if it requires TLS (require_secure_transport), add ?tls=yes");
+    case 1184: return told("the server ended the session, probably because init_connect failed");
+    case 1820:
+    case 1862:
+      return told(fmt::format(
+          "the password of user '{}' has expired: set a new one with ALTER USER", where.user));
     case 1049: return told("the database does not exist");
     case 2026: return told("TLS failed; look at tls, ca, cert, key and verify in the target");
     case 5010:
@@ -104,14 +130,15 @@ std::string sentence(const endpoint& where, const connect_failure& failure) {
   }
 }
 
+std::string cause_of(const answer& a) {
+  if (a.unknown == doubt::deadline) return "no answer within the time allowed";
+  if (a.error == 1184) return "the server ended the session because init_connect failed";
+  if (a.error == 0) return "the connection broke";
+  return fmt::format("{}error {}: {}", a.unknown ? "the connection broke: " : "", a.error, a.text);
+}
+
 std::string sentence(const endpoint& where, std::string_view doing, const answer& a) {
-  if (a.unknown == doubt::deadline) {
-    return fmt::format("{}: cannot {}: no answer within the time allowed", where.shown(), doing);
-  }
-  if (a.unknown) {
-    return fmt::format("{}: cannot {}: the connection broke", where.shown(), doing);
-  }
-  return fmt::format("{}: cannot {}: error {}: {}", where.shown(), doing, a.error, a.text);
+  return fmt::format("{}: cannot {}: {}", where.shown(), doing, cause_of(a));
 }
 
 std::string nonsense(const answer& a, std::string_view what) {

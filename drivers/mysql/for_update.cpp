@@ -28,10 +28,6 @@
 namespace lockmark::mysql {
 namespace {
 
-// Only MySQL waits by this setting; KILL QUERY ends its waits.
-constexpr std::string_view greeting =
-    "SET SESSION autocommit=0, SESSION innodb_lock_wait_timeout=100000000";
-
 enum class patience { yes, nowait, skip_locked };
 
 struct variant {
@@ -49,8 +45,7 @@ variant read_variant(const option_values& options) {
 
 class for_update_session final : public bound_session {
  public:
-  for_update_session(const opening& o, variant how)
-      : bound_session(o, std::string{greeting}), how_(how) {}
+  for_update_session(const opening& o, variant how) : bound_session(o), how_(how) {}
 
  private:
   task<outcome<grant>> take(connection& c, request r, unsigned depth) override;
@@ -79,13 +74,13 @@ task<outcome<grant>> for_update_session::take(connection& c, request r, unsigned
   std::string sql = statement(r, seconds.count());
   waited end = co_await killer_.wait(c, std::move(sql), now + seconds, r);
   const answer& a = end.said;
-  if (a.unknown) co_return *a.unknown;
+  if (a.unknown) co_return in_doubt(a);
   const bool skipped = how_.wait == patience::skip_locked && a.empty();
   if (end.late || !a.done() || skipped) co_return co_await roll_back(c, r, std::move(end));
   expect_row(a);
   if (!is_read_only(a.at(0, 1).text(0))) co_return grant{};
   c.drop();
-  co_return refusal::unavailable;
+  co_return unavailable(read_only_cause);
 }
 
 // `end`: the SELECT ended with an error, without a row, or too late.
@@ -96,20 +91,23 @@ task<outcome<grant>> for_update_session::roll_back(connection& c, request r, wai
   const refusal kept_out = how_.wait == patience::yes ? refusal::deadline : refusal::busy;
   switch (locked.error) {
     case 0:
-      if (!a.done()) co_return a.unknown.value_or(doubt::connection_lost);
+      if (!a.done()) co_return in_doubt(a);
       co_return end.late ? refusal::deadline : kept_out;
     case error_number::lock_wait_timeout:
     case error_number::locked_nowait: co_return kept_out;
+    case error_number::statement_timeout:
+    case error_number::execution_timeout:
     case error_number::interrupted: co_return refusal::deadline;
-    // A Galera node reports a KILL as a deadlock.
-    case error_number::deadlock: co_return end.late ? refusal::deadline : refusal::busy;
+    // A Galera node reports an interrupted wait as a deadlock.
+    case error_number::deadlock:
+      co_return loop_.now() >= r.deadline ? refusal::deadline : refusal::busy;
     default: break;
   }
   if (is_permanent(locked.error)) {
     throw no_server(
         sentence(c.where(), fmt::format("lock a row of {}", rows_.bare_name()), locked));
   }
-  co_return refusal::unavailable;
+  co_return unavailable(cause_of(locked));
 }
 
 task<outcome<nothing>> for_update_session::give(connection& c, request r, unsigned depth) {
@@ -119,7 +117,7 @@ task<outcome<nothing>> for_update_session::give(connection& c, request r, unsign
   c.drop();  // ends the transaction, whatever became of the COMMIT
   // A Galera node reports here that another node's change has rolled back this transaction.
   if (a.error == error_number::deadlock) co_return refusal::not_owner;
-  co_return a.unknown.value_or(doubt::connection_lost);
+  co_return in_doubt(a);
 }
 
 }  // namespace
@@ -148,7 +146,8 @@ lock_kind for_update() {
         return std::make_unique<table_driver>(
             setup,
             layout{.suffix = "for_update",
-                   .columns = ", plain VARBINARY(191) GENERATED ALWAYS AS (name) STORED"},
+                   .columns = ", plain VARBINARY(191) GENERATED ALWAYS AS (name) STORED",
+                   .uses = {.locks = true}},
             concerns{.row_locks = true, .one_server = true, .control_connections = true},
             [how = read_variant(setup.options)](const opening& o) {
               return std::make_unique<for_update_session>(o, how);

@@ -26,8 +26,7 @@ using lock_names = std::vector<std::string>;  // as literals, by request::key
 
 class get_lock_session final : public bound_session {
  public:
-  get_lock_session(const opening& o, const lock_names& locks)
-      : bound_session(o, "SET SESSION autocommit=1"), locks_(locks) {}
+  get_lock_session(const opening& o, const lock_names& locks) : bound_session(o), locks_(locks) {}
 
  private:
   task<outcome<grant>> take(connection& c, request r, unsigned depth) override;
@@ -38,42 +37,48 @@ class get_lock_session final : public bound_session {
   const lock_names& locks_;
 };
 
-task<outcome<grant>> get_lock_session::take(connection& c, request r, unsigned) {
+task<outcome<grant>> get_lock_session::take(connection& c, request r, unsigned depth) {
   const std::chrono::duration<double> left = r.deadline - loop_.now();
   const auto seconds = std::chrono::ceil<std::chrono::seconds>(left);
   std::string sql = fmt::format("SELECT GET_LOCK({}, /*M! {:.6f} + 0 * */ {}), @@global.read_only",
                                 locks_[r.key], left.count(), seconds.count());
   const waited end = co_await killer_.wait(c, std::move(sql), r.deadline, r);
   const answer& a = end.said;
-  if (!a.done()) {
+  // An interruption can arrive after GET_LOCK has succeeded, so the lock is released to be sure.
+  const bool interrupted = a.error == error_number::interrupted ||
+                           a.error == error_number::statement_timeout ||
+                           a.error == error_number::execution_timeout;
+  if (interrupted && depth > 0) co_return refusal::deadline;
+  if (!a.done() && !interrupted) {
     const outcome<grant> why = failed(c, a);
     if (end.late && why.refused(refusal::busy)) co_return refusal::deadline;
     co_return why;
   }
-  const row said = a.at(0, 2);
-  const bool granted = said.cell(0) && said.number(0) == 1;
-  if (granted && !end.late && !is_read_only(said.text(1))) co_return grant{};
-  if (!granted) co_return refusal::deadline;  // 0: timed out; NULL: killed
+  if (a.done()) {
+    const row said = a.at(0, 2);
+    const bool granted = said.cell(0) && said.number(0) == 1;
+    if (granted && !end.late && !is_read_only(said.text(1))) co_return grant{};
+    if (!granted) co_return refusal::deadline;  // 0: timed out; NULL: killed
+  }
   const answer gone = co_await unlock(c, r, clear_up_by(loop_, r));
   if (!gone.done()) {
     c.drop();
-    co_return gone.unknown.value_or(doubt::connection_lost);
+    co_return in_doubt(gone);
   }
-  if (end.late) co_return refusal::deadline;
+  if (end.late || interrupted) co_return refusal::deadline;
   c.drop();
-  co_return refusal::unavailable;
+  co_return unavailable(read_only_cause);
 }
 
 outcome<grant> get_lock_session::failed(connection& c, const answer& a) const {
-  if (a.unknown) return *a.unknown;
+  if (a.unknown) return in_doubt(a);
   if (is_permanent(a.error)) throw no_server(sentence(c.where(), "get a user lock", a));
   if (is_for_another_server(a.error)) c.drop();
   switch (a.error) {
     case error_number::deadlock:
     case error_number::user_lock_deadlock: return refusal::busy;
-    case error_number::lock_wait_timeout:
-    case error_number::interrupted: return refusal::deadline;
-    default: return refusal::unavailable;
+    case error_number::lock_wait_timeout: return refusal::deadline;
+    default: return unavailable(cause_of(a));
   }
 }
 
@@ -85,7 +90,7 @@ task<outcome<nothing>> get_lock_session::give(connection& c, request r, unsigned
   const answer a = co_await unlock(c, r, r.answer_by());
   if (!a.done()) {
     c.drop();  // the server frees it when it notices
-    co_return a.unknown.value_or(doubt::connection_lost);
+    co_return in_doubt(a);
   }
   if (a.at(0, 1).cell(0) != "1") co_return refusal::not_owner;
   co_return nothing{};
@@ -99,7 +104,7 @@ class get_lock_driver final : public table_driver {
                        return std::make_unique<get_lock_session>(o, locks_);
                      }) {
     for (const std::string& key : setup.run_names.keys) {
-      const std::string name = fmt::format("lockmark_{}_{}", setup.run_names.run, key);
+      const std::string name = fmt::format("{}_{}", rows().stem(), key);
       longest_ = std::max(longest_, name.size());
       locks_.push_back(literal(name));
     }
@@ -113,8 +118,8 @@ class get_lock_driver final : public table_driver {
       if (longest_ > limit) {
         throw usage_error(
             "mysql/get_lock: names of {} characters are too long: {} "
-            "allows {} for user locks, of which the run's name takes {}",
-            longest_, value, limit, rows().bare_name().size() - 8);
+            "allows {} for user locks, of which the prefix and the run's name take {}",
+            longest_, value, limit, rows().stem().size() + 1);
       }
     }
     co_return said;

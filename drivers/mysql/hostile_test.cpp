@@ -285,6 +285,7 @@ TEST_F(hostile, tls_is_not_given_up) {
   for (const char* query : {"?tls=yes", "?tls=yes&verify=no"}) {
     EXPECT_THAT(ask(peer, "SELECT 1", patience, query).sentence, HasSubstr("TLS failed"));
   }
+  EXPECT_EQ(peer.received(), "") << "credentials were sent in plain text";
 }
 
 // Every statement of every lock, answered with every wrong shape.

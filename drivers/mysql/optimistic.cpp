@@ -147,6 +147,7 @@ task<outcome<nothing>> optimistic_session::release(request r) {
 
 std::unique_ptr<driver> make_optimistic(const driver_setup& setup, layout how, mark by) {
   how.columns += ", value BIGINT UNSIGNED NOT NULL DEFAULT 0";
+  how.uses.updates = true;
   const bool inserts = !how.rows_first;
   return std::make_unique<table_driver>(
       setup, std::move(how), concerns{}, [by = std::move(by), inserts](const opening& o) {

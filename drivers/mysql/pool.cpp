@@ -7,8 +7,8 @@
 
 namespace lockmark::mysql {
 
-pool::pool(loop& l, route& way, std::string greeting, const instance& who)
-    : loop_(l), way_(way), who_(who), greeting_(std::move(greeting)), places_(who.clients) {}
+pool::pool(loop& l, route& way, session_settings settings, const instance& who)
+    : loop_(l), way_(way), who_(who), settings_(settings), places_(who.clients) {}
 
 task<void> pool::fill(time_point deadline) {
   std::function<task<void>(std::size_t)> one = [this, deadline](std::size_t client) {
@@ -37,14 +37,27 @@ pool::place& pool::idle_place(std::uint32_t client) {
 task<reached> pool::make_ready(place& p, time_point deadline) {
   if (!p.link->broken() && way_.leads_to(p.link->where(), who_.number)) co_return reached{};
   p.link->drop();
+  if (!p.failure.empty() && loop_.now() < p.retry_at) {
+    co_await loop_.sleep_until(std::min(p.retry_at, deadline));
+    if (loop_.now() >= deadline) co_return reached{.why = p.failure};
+  }
   if (p.was_connected) ++sent_.reconnects;
-  reached there = co_await way_.reach(loop_, *p.link, who_.number, deadline);
-  if (there.failed()) co_return there;
-  p.was_connected = true;
-  const answer greeted = co_await p.link->query(greeting_, deadline);
-  if (greeted.done()) co_return there;
-  there.why = sentence(p.link->where(), "begin a session", greeted);
-  p.link->drop();
+  reached there = co_await connect(*p.link, deadline);
+  p.failure = there.why;
+  if (there.failed()) {
+    p.retry_at = loop_.now() + p.delay.next();
+  } else {
+    p.was_connected = true;
+    p.delay.reset();
+  }
+  co_return there;
+}
+
+task<reached> pool::connect(connection& c, time_point deadline) {
+  reached there = co_await way_.reach(loop_, c, who_.number, deadline, settings_);
+  if (there.failed() || killer_ == nullptr) co_return there;
+  co_await killer_->tag(c, deadline);
+  if (!c.connected()) there = co_await way_.reach(loop_, c, who_.number, deadline, settings_);
   co_return there;
 }
 
@@ -55,6 +68,7 @@ task<outcome<connection*>> pool::borrow(std::uint32_t client, time_point deadlin
   if (!there.failed()) co_return p.link.get();
   p.lent = false;
   if (there.for_good) throw no_server(there.why);
+  report(there.why);
   co_return refusal::unavailable;
 }
 

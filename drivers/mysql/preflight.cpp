@@ -1,40 +1,77 @@
-// Problems of the server that would spoil a run: too few connections, missing rights, settings that
-// change the meaning of a lock.
+// Problems of the server that would spoil a run: connection limits, quotas, timeouts, and settings
+// that change the meaning of a lock.
 #include <fmt/core.h>
 #include <sys/resource.h>
 
-#include <map>
+#include <algorithm>
+#include <cstdlib>
 
-#include "drivers/mysql/errors.hpp"
+#include "drivers/mysql/quotas.hpp"
+#include "drivers/mysql/survey.hpp"
 #include "drivers/mysql/table_driver.hpp"
 
 namespace lockmark::mysql {
 namespace {
 
-using values = std::map<std::string, std::string>;
-using findings = std::vector<finding>;
-
+// Session values include the effects of init_connect and of the account's limits.
 constexpr std::string_view variables_query =
-    "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('max_connections','max_user_connections',"
-    "'tx_isolation','transaction_isolation')";
+    "SHOW VARIABLES WHERE Variable_name IN ('max_connections','max_user_connections',"
+    "'tx_isolation','transaction_isolation','wait_timeout','idle_transaction_timeout',"
+    "'idle_readonly_transaction_timeout','idle_write_transaction_timeout','kill_idle_transaction',"
+    "'innodb_lock_wait_timeout','max_statement_time','max_execution_time')";
 
 constexpr std::string_view status_query =
     "SHOW GLOBAL STATUS WHERE Variable_name IN ('Threads_connected','wsrep_cluster_size',"
     "'Rpl_semi_sync_master_status','Rpl_semi_sync_source_status')";
+
+constexpr std::string_view account_connections_query =
+    "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE ID<>CONNECTION_ID() AND "
+    "USER=SUBSTRING_INDEX(USER(), '@', 1)";
+
+// For the run's marker, the counters, and a sweeper or a final probe.
+constexpr std::uint64_t housekeeping_connections = 3;
+
+// A setting that ends a hold or a wait of a lock that belongs to a connection. 0 turns it off.
+struct server_timeout {
+  std::string_view name;
+  bool ends_holds = false;  // otherwise it ends waits
+  bool row_locks_only = false;
+  double unit_seconds = 1;
+};
+
+constexpr server_timeout server_timeouts[] = {
+    {.name = "wait_timeout", .ends_holds = true},
+    {.name = "idle_transaction_timeout", .ends_holds = true, .row_locks_only = true},
+    {.name = "idle_readonly_transaction_timeout", .ends_holds = true, .row_locks_only = true},
+    {.name = "idle_write_transaction_timeout", .ends_holds = true, .row_locks_only = true},
+    {.name = "kill_idle_transaction", .ends_holds = true, .row_locks_only = true},  // Percona
+    {.name = "innodb_lock_wait_timeout", .row_locks_only = true},
+    {.name = "max_statement_time"},
+    {.name = "max_execution_time", .unit_seconds = 0.001},
+};
+
+double seconds_of(const server_timeout& timeout, const variables& values) {
+  return std::strtod(value_of(values, timeout.name).c_str(), nullptr) * timeout.unit_seconds;
+}
 
 struct inspection {
   const endpoint& at;
   const route& way;
   const concerns about;
   const demand load;
-  values said;
-  findings found;
+  variables said{};
+  std::vector<finding> found{};
 
   // The value of a variable; 0 if this server does not have it.
-  std::uint64_t number(const std::string& name) const;
+  std::uint64_t number(std::string_view name) const { return number_of(said, name); }
 
   void stop(std::string sentence) { found.push_back({true, std::move(sentence)}); }
   void remark(std::string sentence) { found.push_back({false, std::move(sentence)}); }
+  void unchecked(std::string_view what, std::string_view statement) {
+    found.push_back(
+        {.sentence = fmt::format("{}: could not check {}: allow {}", at.shown(), what, statement),
+         .unchecked = true});
+  }
 
   // Connections wanted by the process, and from the server that gets most of them.
   std::uint64_t wanted_here() const {
@@ -45,37 +82,85 @@ struct inspection {
     return (wanted_here() + share - 1) / share;
   }
 
-  void look_at_connections();
+  void look_at_connections(std::uint64_t used_by_account);
+  void look_at_quota(const hourly_quota& quota, const table& rows);
+  void look_at_timeout(const server_timeout& timeout, const variables& configured);
+  void look_at_balancer(std::size_t servers);
   void look_at_descriptors();
   void look_at_isolation();
   void look_at_other_servers();
 };
 
-std::uint64_t inspection::number(const std::string& name) const {
-  const auto variable = said.find(name);
-  if (variable == said.end()) return 0;
-  const auto value = whole_number(variable->second);
-  if (value) return *value;
-  throw no_server(fmt::format("{}: says that {} is '{}', where a whole number was expected",
-                              at.shown(), name, quotable(variable->second)));
+void inspection::look_at_connections(std::uint64_t used_by_account) {
+  const std::pair<std::string_view, std::uint64_t> limits[] = {
+      {"max_connections", number("Threads_connected")}, {"max_user_connections", used_by_account}};
+  for (const auto& [name, used] : limits) {
+    const std::uint64_t limit = number(name);
+    const std::uint64_t total = wanted_there() + housekeeping_connections + used;
+    if (limit == 0 || total < limit - limit / 10) continue;
+    const bool full = total >= limit;
+    found.push_back(
+        {full, fmt::format("{}: the run wants {} connections and {} for housekeeping, which leaves "
+                           "{} for other clients ({}={}, {} in use): raise {} or lower clients",
+                           at.shown(), wanted_there(), housekeeping_connections,
+                           full ? 0 : limit - total, name, limit, used, name)});
+  }
 }
 
-void inspection::look_at_connections() {
-  const std::uint64_t limit = number("max_connections");
-  const std::uint64_t used = number("Threads_connected");
-  if (limit > 0 && wanted_there() + used > limit) {
-    stop(
-        fmt::format("{}: the run wants {} connections, and the server has room for {} "
-                    "(max_connections={}, {} in use): raise max_connections or lower clients",
-                    at.shown(), wanted_there(), limit - std::min(used, limit), limit, used));
+// The estimate is a minimum, because retries are unpredictable. quota_watch covers the rest.
+void inspection::look_at_quota(const hourly_quota& quota, const table& rows) {
+  constexpr std::uint64_t setup = 20;  // statements or logins outside the load
+  constexpr std::uint64_t statements_per_login = 3;
+  constexpr std::uint64_t unpaced_grants = 25'000;  // possible between two checks of quota_watch
+  const std::uint64_t cycles = 2 * (load.max_grants == 0 ? unpaced_grants : load.max_grants);
+  std::uint64_t estimate = setup;
+  if (quota.name == connections_per_hour) estimate += wanted_there();
+  if (quota.name == queries_per_hour) estimate += statements_per_login * wanted_there() + cycles;
+  if (quota.name == updates_per_hour && (rows.uses().updates || rows.uses().deletes)) {
+    estimate += cycles;
   }
-  const std::uint64_t own = number("max_user_connections");
-  if (own > 0 && wanted_there() > own) {
+  const std::string fact =
+      fmt::format("{}: user '{}' has {} {}", at.shown(), at.user, quota.name, quota.limit);
+  if (estimate > quota.budget()) {
     stop(
-        fmt::format("{}: the run wants {} connections, and user '{}' may have {} "
-                    "(max_user_connections)",
-                    at.shown(), wanted_there(), at.user, own));
+        fmt::format("{}. The run may need {} or more, and lockmark uses at most half of a quota: "
+                    "reduce the load, or use an account without this limit",
+                    fact, estimate));
+  } else {
+    remark(
+        fmt::format("{}. The run stops at half of that, but the server does not report how much is "
+                    "left this hour: prefer an account without this limit",
+                    fact));
   }
+}
+
+// `configured` has the values of a session with lockmark's settings.
+void inspection::look_at_timeout(const server_timeout& timeout, const variables& configured) {
+  if (timeout.row_locks_only && !about.row_locks) return;
+  const double needed =
+      std::chrono::duration<double>(timeout.ends_holds ? load.longest_hold : load.wait).count();
+  const auto too_short = [&](double limit) {
+    return limit > 0 && (timeout.ends_holds ? limit <= needed : limit < needed);
+  };
+  const double limit = seconds_of(timeout, said);
+  if (!too_short(limit)) return;
+  const bool overridden = !configured.empty() && !too_short(seconds_of(timeout, configured));
+  remark(fmt::format(
+      "{}: {} is {:g} s, and the job {} up to {:g} s. {} {}: raise {}", at.shown(), timeout.name,
+      limit, timeout.ends_holds ? "holds a lock for" : "waits for", needed,
+      overridden ? "lockmark overrides it for its own sessions, but an application would"
+                 : "lockmark could not override it, so clients will",
+      timeout.ends_holds ? "lose the lock during the hold" : "stop waiting early", timeout.name));
+}
+
+void inspection::look_at_balancer(std::size_t servers) {
+  remark(
+      fmt::format("{}: this address leads to at least {} different servers. {}: use the address of "
+                  "a single writer",
+                  at.shown(), servers,
+                  about.one_server ? "This lock is local to one server, so clients of different "
+                                     "servers can hold it at the same time"
+                                   : "The lock works only if they replicate synchronously"));
 }
 
 void inspection::look_at_descriptors() {
@@ -110,6 +195,7 @@ void inspection::look_at_other_servers() {
                     "of different nodes hold it at the same time",
                     at.shown()));
   }
+  if (!said.contains("Threads_connected")) return;  // the status is unknown
   const std::uint64_t members = number("wsrep_cluster_size");
   if (way.galera() && members < way.hosts().size()) {
     remark(fmt::format("{}: the Galera cluster has {} of the {} nodes that the target names",
@@ -126,54 +212,59 @@ void inspection::look_at_other_servers() {
                   at.shown()));
 }
 
-// Each statement changes nothing and needs one right; DROP is needed at the end.
-findings missing_right(const endpoint& at, std::string_view right, const answer& a) {
-  constexpr unsigned command_denied = 1142;
-  constexpr unsigned column_denied = 1143;
-  constexpr unsigned access_denied = 1044;
-  if (a.error != command_denied && a.error != column_denied && a.error != access_denied) return {};
-  return {{true, fmt::format("{}: user '{}' lacks the right {} (error {}: {})", at.shown(), at.user,
-                             right, a.error, a.text)}};
-}
-
-task<findings> rehearse(connection& c, const table& rows, time_point deadline) {
-  const std::pair<std::string_view, std::string> needed[] = {
-      {"SELECT", fmt::format("SELECT 1 FROM {} WHERE 1=0", rows.name())},
-      {"UPDATE", fmt::format("UPDATE {} SET name=name WHERE 1=0", rows.name())},
-      {"DELETE", fmt::format("DELETE FROM {} WHERE 1=0", rows.name())},
-      {"INSERT", fmt::format("INSERT INTO {0} (name) SELECT name FROM {0} WHERE 1=0", rows.name())},
-      {"DROP", rows.shared()
-                   ? std::string{"DO 0"}
-                   : fmt::format("DROP TABLE IF EXISTS `{}_none`", rows.bare_name().substr(0, 59))},
-  };
-  findings all;
-  for (const auto& [right, sql] : needed) {
-    const answer a = co_await c.query(sql, deadline);
-    if (a.unknown) throw no_server(sentence(c.where(), "ask for the user's rights", a));
-    for (finding& f : missing_right(c.where(), right, a)) all.push_back(std::move(f));
+// Reads the server's settings and limits. True if the account has an hourly quota.
+task<bool> check_limits(inspection& now, inspector& server, const table& rows,
+                        time_point deadline) {
+  now.said = co_await server.show(std::string{variables_query}, deadline);
+  if (now.said.empty()) now.unchecked("timeouts and connection limits", "SHOW VARIABLES");
+  variables status = co_await server.show(std::string{status_query}, deadline);
+  if (status.empty()) now.unchecked("open connections and replication", "SHOW GLOBAL STATUS");
+  now.said.merge(status);
+  answer open;
+  if (now.number("max_user_connections") > 0) {
+    open = co_await server.query(std::string{account_connections_query}, deadline);
+    if (open.empty()) now.unchecked("the account's connections", "information_schema.PROCESSLIST");
   }
-  co_return all;
+  now.look_at_connections(whole_number(open.scalar()).value_or(0));
+  const std::optional<hourly_quotas> quotas = co_await read_quotas(server, deadline);
+  if (!quotas) {
+    now.unchecked("the account's hourly quotas", "SHOW CREATE USER");
+    co_return false;
+  }
+  for (const hourly_quota& quota : *quotas) now.look_at_quota(quota, rows);
+  co_return !quotas->empty();
 }
 
 }  // namespace
 
-task<std::vector<finding>> inspect(connection& c, const route& way, const table& rows,
-                                   concerns about, demand load, time_point deadline) {
-  inspection now{
-      .at = c.where(), .way = way, .about = about, .load = load, .said = {}, .found = {}};
-  if (rows.exists()) now.found = co_await rehearse(c, rows, deadline);
-  for (const std::string_view sql : {variables_query, status_query}) {
-    const answer a = co_await must(c, "read its limits", std::string{sql}, deadline);
-    for (std::size_t i = 0; i < a.rows(); ++i) {
-      const row r = a.at(i, 2);
-      now.said[std::string{r.text(0)}] = r.cell(1).value_or("");
-    }
-  }
-  now.look_at_connections();
+task<preflight_result> inspect(loop& l, route& way, const table& rows, concerns about, demand load,
+                               time_point deadline) {
+  inspector server{l, way, {.override_timeouts = false}};
+  co_await server.connect(deadline);
+  inspection now{.at = server.link().where(), .way = way, .about = about, .load = load};
+  const bool metered = co_await check_limits(now, server, rows, deadline);
+  server.link().quit();
   now.look_at_descriptors();
   now.look_at_isolation();
   now.look_at_other_servers();
-  co_return std::move(now.found);
+  if (about.one_server && !now.said.empty()) {
+    inspector like_a_client{l, way, settings_for(rows)};
+    const variables configured =
+        co_await like_a_client.show(std::string{variables_query}, deadline);
+    for (const server_timeout& timeout : server_timeouts) now.look_at_timeout(timeout, configured);
+  }
+  preflight_result result;
+  if (std::ranges::none_of(now.found, &finding::fatal)) {
+    survey behind{l, rows.prefix()};
+    const reached there = co_await behind.explore(now.at, metered ? 2 : 6, deadline);
+    result.balanced = behind.servers().size() > 1;
+    if (result.balanced) now.look_at_balancer(behind.servers().size());
+    if (there.failed() || !behind.conclusive()) {
+      now.unchecked("whether the address leads to several servers", "GET_LOCK");
+    }
+  }
+  result.findings = std::move(now.found);
+  co_return result;
 }
 
 }  // namespace lockmark::mysql

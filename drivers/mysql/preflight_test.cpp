@@ -80,9 +80,10 @@ TEST_F(preflight, names_missing_rights) {
   as_admin("CREATE OR REPLACE USER 'clerk'@'127.0.0.1' IDENTIFIED BY 'c1erk'");
   as_admin("GRANT CREATE, INSERT, SELECT, UPDATE ON lockmark.* TO 'clerk'@'127.0.0.1'");
   const auto url = "mysql://clerk:c1erk@127.0.0.1:" + std::to_string(where.port) + "/lockmark";
-  const auto clerk = make(url);
-  EXPECT_THAT(told(of(*clerk, load_of(1, 1)), true),
-              AllOf(HasSubstr("lacks the right DELETE"), HasSubstr("lacks the right DROP")));
+  const auto clerk = make(url, "mysql/unique_key");
+  EXPECT_THAT([&] { of(*clerk, load_of(1, 1)); },
+              testing::ThrowsMessage<no_server>(HasSubstr("lacks DELETE, DROP")));
+  as_admin("GRANT DROP ON lockmark.* TO 'clerk'@'127.0.0.1'");
   as_admin("REVOKE CREATE ON lockmark.* FROM 'clerk'@'127.0.0.1'");
   run.run += "x";
   std::string said;

@@ -5,6 +5,7 @@
 #include <random>
 
 #include "drivers/mysql/errors.hpp"
+#include "harness/base/backoff.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -38,7 +39,16 @@ task<answer> catch_up(connection& c, const std::string& table, time_point deadli
     last = co_await c.query(sql, deadline);
     if (!last.done()) break;
   }
+  if (last.done() && c.in_transaction()) last = co_await c.query("COMMIT", deadline);
   co_return last;
+}
+
+// A server may accept a login with an expired password, and then refuse every statement.
+reached unusable(const endpoint& where, std::string_view doing, const answer& a) {
+  constexpr unsigned must_change_password = 1820;
+  return {.why = a.error == must_change_password ? sentence(where, {a.error, a.text})
+                                                 : sentence(where, doing, a),
+          .for_good = is_permanent(a.error)};
 }
 
 }  // namespace
@@ -65,53 +75,77 @@ bool is_read_only(std::string_view value) {
   return value != "0" && value != "OFF";
 }
 
-task<reached> route::reach(loop& l, connection& c, std::uint32_t instance, time_point deadline) {
+task<reached> route::reach(loop& l, connection& c, std::uint32_t instance, time_point deadline,
+                           session_settings settings) {
   const std::size_t first = place(instance);
   const std::size_t count = all_.hosts.size();
   reached all{.why = "", .for_good = true};
   for (std::size_t i = 0; i < count; ++i) {
     const std::size_t which = (first + i) % count;
     const duration share = (deadline - l.now()) / static_cast<std::int64_t>(count - i);
-    const reached unfit = co_await try_one(c, all_.hosts[which], i > 0, l.now() + share);
+    const reached unfit = co_await try_one(c, all_.hosts[which], i > 0, settings, l.now() + share);
     if (!unfit.failed()) {
       place(instance) = which;
       co_return unfit;
     }
     all.why += fmt::format("{}{}", all.failed() ? "; " : "", unfit.why);
     all.for_good = all.for_good && unfit.for_good;
+    all.read_only = all.read_only || unfit.read_only;
   }
   co_return all;
 }
 
-// A Galera node executes SHOW even if it is not ready.
-task<reached> route::try_one(connection& c, const endpoint& where, bool has_moved,
-                             time_point deadline) {
+task<reached> start_session(connection& c, const endpoint& where, session_settings settings,
+                            time_point deadline) {
   const connect_failure failure = co_await c.connect(where, deadline);
   if (failure.error != 0) {
-    co_return reached{.why = sentence(where, failure), .for_good = is_permanent(failure.error)};
+    co_return reached{.why = sentence(where, failure), .for_good = is_permanent(failure)};
   }
+  const answer reply = co_await configure(c, settings, deadline);
+  if (reply.done()) co_return reached{};
+  c.drop();
+  co_return unusable(where, "begin a session", reply);
+}
+
+// A Galera node executes SHOW even if it is not ready. If SHOW is denied, catch_up() finds out.
+task<reached> route::try_one(connection& c, const endpoint& where, bool has_moved,
+                             session_settings settings, time_point deadline) {
+  reached unfit = co_await start_session(c, where, settings, deadline);
+  if (unfit.failed()) co_return unfit;
   const answer a = co_await c.query(
       all_.galera ? "SHOW STATUS LIKE 'wsrep_ready'" : "SELECT @@global.read_only", deadline);
-  reached unfit;
   if (!a.done()) {
-    unfit.why = sentence(where, "ask whether it can be written to", a);
+    if (a.unknown || !all_.galera) unfit = unusable(where, "ask whether it can be written to", a);
   } else if (all_.galera && (a.empty() || a.at(0, 2).cell(1) != "ON")) {
     unfit.why = fmt::format("{}: not a Galera node that is ready (wsrep_ready)", where.shown());
   } else if (!all_.galera && is_read_only(a.at(0, 1).text(0))) {
     unfit.why = fmt::format("{}: can only be read (read_only is on)", where.shown());
+    unfit.read_only = true;
   }
   if (all_.galera && !unfit.failed()) {
     const std::string written = has_moved ? table_ : "";
     const answer caught_up = co_await catch_up(c, written, deadline);
     if (!caught_up.done()) unfit.why = sentence(where, "wait for the group's changes", caught_up);
   }
-  if (unfit.failed()) c.drop();
+  if (unfit.failed()) c.quit();
   co_return unfit;
 }
 
 task<void> reach_or_throw(loop& l, connection& c, route& r, time_point deadline) {
   const reached there = co_await r.reach(l, c, 0, deadline);
   if (there.failed()) throw no_server(there.why);
+}
+
+task<void> reach_when_writable(loop& l, connection& c, route& r, time_point deadline) {
+  const time_point give_up_at = l.now() + (deadline - l.now()) / 2;
+  backoff delay;
+  while (true) {
+    const reached there = co_await r.reach(l, c, 0, deadline);
+    if (!there.failed()) co_return;
+    const time_point retry_at = l.now() + delay.next();
+    if (!there.read_only || retry_at >= give_up_at) throw no_server(there.why);
+    co_await l.sleep_until(retry_at);
+  }
 }
 
 }  // namespace lockmark::mysql

@@ -9,14 +9,15 @@
 #include <string>
 #include <vector>
 
-#include "drivers/mysql/connection.hpp"
+#include "drivers/mysql/settings.hpp"
 
 namespace lockmark::mysql {
 
 // Whether there is a connection to a usable server.
 struct reached {
-  std::string why;        // a sentence about each server; empty: there is a connection
-  bool for_good = false;  // all refused the login, and will refuse later ones too
+  std::string why;         // a sentence about each server; empty: there is a connection
+  bool for_good = false;   // all refused the login, and will refuse later ones too
+  bool read_only = false;  // a server was reached, but is read-only
 
   bool failed() const { return !why.empty(); }
 };
@@ -39,14 +40,16 @@ class route {
 
   // Connects to a writable server: the known one, or the first of the others that answers and can
   // be written to. Each gets a share of the time. REQUIRES: not connected.
-  task<reached> reach(loop& l, connection& c, std::uint32_t instance, time_point deadline);
+  task<reached> reach(loop& l, connection& c, std::uint32_t instance, time_point deadline,
+                      session_settings settings = {});
 
  private:
   std::atomic<std::size_t>& place(std::uint32_t instance) {
     return places_[instance % places_.size()];
   }
   // `has_moved`: another server was tried in vain before.
-  task<reached> try_one(connection& c, const endpoint& where, bool has_moved, time_point deadline);
+  task<reached> try_one(connection& c, const endpoint& where, bool has_moved,
+                        session_settings settings, time_point deadline);
 
   const servers all_;
   const std::string table_;
@@ -57,10 +60,17 @@ class route {
 // nobody else has.
 std::vector<std::string> passing_row(const std::string& table);
 
+// Logs in and applies the settings. REQUIRES: not connected.
+task<reached> start_session(connection& c, const endpoint& where, session_settings settings,
+                            time_point deadline);
+
 // Whether this value of @@read_only means read-only.
 bool is_read_only(std::string_view value);
 
 // Like reach() for instance 0, but throws no_server with the sentence.
 task<void> reach_or_throw(loop& l, connection& c, route& r, time_point deadline);
+
+// The same, but waits for a read-only server to become writable, as it does after a failover.
+task<void> reach_when_writable(loop& l, connection& c, route& r, time_point deadline);
 
 }  // namespace lockmark::mysql

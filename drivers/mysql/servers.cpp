@@ -33,13 +33,20 @@ servers read_servers(std::string_view url) {
   if (!t.tls.server_name.empty()) {
     refuse("the client library compares certificates with the host's name only: no server-name");
   }
+  if (!t.client_parameters.empty()) {
+    refuse(fmt::format("parameter '{}' is not supported", t.client_parameters.begin()->first));
+  }
   for (const config::host_port& h : t.hosts) {
+    if (h.is_unix_socket() && t.tls.on && !(t.tls.verify && t.tls.verify_name)) {
+      refuse("TLS on a Unix socket requires full verification: remove the TLS mode, or use TCP");
+    }
     all.hosts.push_back({.host = h.host,
                          .port = h.port,
                          .user = t.user.empty() ? "root" : t.user,
                          .password = t.password,
                          .database = t.path,
-                         .tls = t.tls});
+                         .tls = t.tls,
+                         .default_user = t.user.empty()});
   }
   return all;
 }

@@ -21,6 +21,9 @@ struct endpoint {
   std::string password;  // never to be printed
   std::string database;
   config::tls_access tls{};
+  bool default_user = false;  // the target names no user
+
+  bool is_unix_socket() const { return host.starts_with('/'); }
 
   // "mysql://host:port/database", for people.
   std::string shown() const;

@@ -22,7 +22,8 @@ layout shedlock_layout(const std::string& table_option) {
           .rows_first = false,
           .name_type = "VARCHAR(64)",
           .longest_name = 64,
-          .shared_table = table_option == "own" ? "" : table_option};
+          .shared_table = table_option == "own" ? "" : table_option,
+          .uses = {.updates = true}};
 }
 
 shedlock_times by_server_time(duration lease) {

@@ -6,6 +6,7 @@
 
 #include "drivers/mysql/route.hpp"
 #include "harness/async/scope.hpp"
+#include "harness/base/backoff.hpp"
 
 namespace lockmark::mysql {
 
@@ -34,6 +35,8 @@ class sweeper {
   std::uint32_t instance_;
   std::string sql_;
   duration interval_;
+  backoff delay_;
+  time_point retry_at_{};  // of a failed login
   traffic sent_;
   connection link_;
   signal stopped_;

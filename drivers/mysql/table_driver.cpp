@@ -3,10 +3,11 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <cctype>
 #include <map>
 
 #include "drivers/mysql/errors.hpp"
+#include "drivers/mysql/inspector.hpp"
+#include "drivers/mysql/privileges.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -28,23 +29,10 @@ constexpr std::string_view counters_query =
 // Keys whose commits are asked for by one statement.
 constexpr std::uint32_t counted_at_once = 1000;
 
-std::string lower(std::string text) {
-  std::ranges::transform(text, text.begin(),
-                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return text;
-}
-
 std::string counter_name(const std::string& variable) {
   if (variable == "Questions") return "commands";
   if (variable.starts_with("Com_")) return "cmd." + variable.substr(4);
-  return lower(variable);
-}
-
-task<void> limit_waits(loop& l, connection& c, time_point deadline) {
-  const auto left = std::chrono::floor<std::chrono::seconds>(deadline - l.now());
-  co_await must(c, "limit the wait for the table",
-                fmt::format("SET SESSION lock_wait_timeout={}", std::max<long>(1, left.count())),
-                deadline);
+  return lower_case(variable);
 }
 
 // Empty: not told.
@@ -72,32 +60,21 @@ table_driver::table_driver(const driver_setup& setup, layout how, concerns about
     : table_(setup.run_names, std::move(how)),
       way_(std::make_unique<route>(read_servers(setup.target),
                                    table_.exists() ? table_.name() : "")),
+      lifecycle_(*way_, table_),
       concerns_(about),
       make_(std::move(make)) {
   prepare_library();
 }
 
 task<description> table_driver::prepare(loop& l, time_point deadline) {
-  traffic unused;
-  connection c{l, unused};
-  co_await reach_or_throw(l, c, *way_, deadline);
   const time_point created_by = deadline + creating_within;
-  co_await create(l, c, created_by);
-  description said = co_await describe(c, created_by);
-  c.quit();
+  co_await lifecycle_.create(l, deadline, created_by);
   if (way_->all_write() && table_.exists()) co_await see_it_everywhere(l, created_by);
-  co_return said;
+  co_return co_await describe(l, optional_deadline(l, created_by));
 }
 
-// The wait is limited on the server too, or the table would still be created later.
-task<void> table_driver::create(loop& l, connection& c, time_point deadline) {
-  const std::string doing = fmt::format("create table {}", table_.bare_name());
-  if (table_.exists()) co_await limit_waits(l, c, deadline);
-  for (const std::string& step : table_.create()) {
-    const answer a = co_await c.query(step, deadline);
-    if (a.unknown) throw unanswered_change(sentence(c.where(), doing, a));
-    if (!a.done()) throw no_server(sentence(c.where(), doing, a));
-  }
+std::vector<std::string> table_driver::permissions() const {
+  return {grant_statement(*way_, table_)};
 }
 
 task<std::unique_ptr<session>> table_driver::open(loop& l, instance who, time_point deadline) {
@@ -106,15 +83,13 @@ task<std::unique_ptr<session>> table_driver::open(loop& l, instance who, time_po
   co_return s;
 }
 
-task<description> table_driver::describe(connection& c, time_point deadline) {
+task<description> table_driver::describe(loop& l, time_point deadline) {
+  inspector server{l, *way_, {.override_timeouts = false}};
   description said;
-  const answer settings =
-      co_await must(c, "read the settings", std::string{settings_query}, deadline);
-  for (std::size_t i = 0; i < settings.rows(); ++i) {
-    const row r = settings.at(i, 2);
-    const std::string_view value = r.cell(1).value_or("");
-    said.emplace_back(fmt::format("server.{}", r.text(0)), value);
-    if (r.text(0) != "version") continue;
+  const variables settings = co_await server.show(std::string{settings_query}, deadline);
+  for (const auto& [name, value] : settings) {
+    said.emplace_back("server." + name, value);
+    if (name != "version") continue;
     const bool mariadb = value.find("MariaDB") != value.npos;
     said.emplace_back("server.flavour", mariadb ? "MariaDB" : "MySQL");
   }
@@ -122,19 +97,19 @@ task<description> table_driver::describe(connection& c, time_point deadline) {
     said.emplace_back("server.durability", std::move(survives));
   }
   if (!table_.exists()) co_return said;
-  const answer engine = co_await must(
-      c, "read the table's engine",
+  const answer engine = co_await server.query(
       fmt::format("SELECT ENGINE FROM information_schema.TABLES WHERE TABLE_SCHEMA=DATABASE() AND "
                   "TABLE_NAME={}",
                   literal(table_.bare_name())),
       deadline);
-  if (engine.empty() || lower(std::string{engine.at(0, 1).cell(0).value_or("")}) != "innodb") {
+  if (engine.scalar().empty()) co_return said;
+  if (lower_case(std::string{engine.scalar()}) != "innodb") {
     throw no_server(
         fmt::format("{}: table {} did not become an InnoDB table, and other engines "
                     "have no row locks",
-                    c.where().shown(), table_.bare_name()));
+                    way_->at(0).shown(), table_.bare_name()));
   }
-  said.emplace_back("server.engine", engine.at(0, 1).text(0));
+  said.emplace_back("server.engine", engine.scalar());
   co_return said;
 }
 
@@ -153,39 +128,23 @@ task<void> table_driver::see_it_everywhere(loop& l, time_point deadline) {
 }
 
 task<std::vector<finding>> table_driver::preflight(loop& l, demand load, time_point deadline) {
-  traffic unused;
-  connection c{l, unused};
-  co_await reach_or_throw(l, c, *way_, deadline);
-  std::vector<finding> found = co_await inspect(c, *way_, table_, concerns_, load, deadline);
-  c.quit();
-  co_return found;
+  preflight_result result = co_await inspect(l, *way_, table_, concerns_, load, deadline);
+  if (result.balanced) lifecycle_.set_balanced();
+  co_return std::move(result.findings);
 }
 
-// A transaction left open by a lost client keeps the table from being dropped until the server
-// notices. The wait is limited on the server too, or the DROP would still happen later.
 task<void> table_driver::wipe(loop& l, time_point deadline) {
-  traffic unused;
-  connection c{l, unused};
-  co_await reach_or_throw(l, c, *way_, deadline);
-  co_await limit_waits(l, c, deadline);
-  for (const std::string& removal : table_.remove()) {
-    co_await must(
-        c, fmt::format("{} table {}", table_.shared() ? "clear" : "drop", table_.bare_name()),
-        removal, deadline);
-  }
-  c.quit();
+  return lifecycle_.remove(l, deadline);
 }
 
 task<server_counters> table_driver::counters(loop& l, time_point deadline) {
-  traffic unused;
-  connection c{l, unused};
-  co_await reach_or_throw(l, c, *way_, deadline);
-  const answer a = co_await must(c, "read the status", std::string{counters_query}, deadline);
-  c.quit();
   server_counters totals;
-  for (std::size_t i = 0; i < a.rows(); ++i) {
-    const row r = a.at(i, 2);
-    totals[counter_name(std::string{r.text(0)})] = r.number(1);
+  if (lifecycle_.balanced()) co_return totals;  // each call could reach another server
+  inspector server{l, *way_};
+  co_await server.connect(deadline);
+  const variables status = co_await server.show(std::string{counters_query}, deadline);
+  for (const auto& [name, value] : status) {
+    if (const auto total = whole_number(value)) totals[counter_name(name)] = *total;
   }
   co_return totals;
 }
@@ -194,7 +153,7 @@ task<server_counters> table_driver::counters(loop& l, time_point deadline) {
 task<std::vector<std::uint64_t>> table_driver::commits(loop& l, time_point deadline) {
   traffic unused;
   connection c{l, unused};
-  co_await reach_or_throw(l, c, *way_, deadline);
+  co_await reach_when_writable(l, c, *way_, deadline);
   std::map<std::string, std::uint64_t> counted;  // by the key's literal
   for (std::uint32_t from = 0; from < table_.keys(); from += counted_at_once) {
     const std::uint32_t until = std::min(table_.keys(), from + counted_at_once);

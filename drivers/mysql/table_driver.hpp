@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 
+#include "drivers/mysql/table_lifecycle.hpp"
 #include "drivers/mysql/table_session.hpp"
 
 namespace lockmark::mysql {
@@ -31,6 +32,7 @@ class table_driver : public driver {
 
   task<description> prepare(loop& l, time_point deadline) override;
   task<std::vector<finding>> preflight(loop& l, demand load, time_point deadline) override;
+  std::vector<std::string> permissions() const override;
   task<void> wipe(loop& l, time_point deadline) override;
   task<std::unique_ptr<session>> open(loop& l, instance who, time_point deadline) override;
   task<server_counters> counters(loop& l, time_point deadline) override;
@@ -40,19 +42,24 @@ class table_driver : public driver {
   const table& rows() const { return table_; }
 
  private:
-  task<void> create(loop& l, connection& c, time_point deadline);
-  task<description> describe(connection& c, time_point deadline);
+  task<description> describe(loop& l, time_point deadline);
   task<void> see_it_everywhere(loop& l, time_point deadline);
 
   table table_;
   std::unique_ptr<route> way_;  // shared by all sessions
+  table_lifecycle lifecycle_;
   concerns concerns_;
   maker make_;
 };
 
+struct preflight_result {
+  std::vector<finding> findings;
+  bool balanced = false;  // one address leads to several servers
+};
+
 // Problems that would spoil a run, found in the server's own reports (preflight.cpp).
-task<std::vector<finding>> inspect(connection& c, const route& way, const table& rows,
-                                   concerns about, demand load, time_point deadline);
+task<preflight_result> inspect(loop& l, route& way, const table& rows, concerns about, demand load,
+                               time_point deadline);
 
 // What committed changes survive when the server's machine loses power, in a few words, by the
 // settings that it told as "server.NAME"; empty: it did not tell them. A binary log, if there is

@@ -18,11 +18,14 @@ struct opening {
   const instance& who;
 };
 
+inline session_settings settings_for(const table& rows) {
+  return {.transactional = rows.uses().locks, .utc = !rows.shared()};
+}
+
 class table_session : public session {
  public:
-  // `greeting` is the first statement on every new connection.
-  explicit table_session(const opening& o, std::string greeting = "SET SESSION autocommit=1")
-      : loop_(o.l), rows_(o.rows), id_(o.who.id), pool_(o.l, o.way, std::move(greeting), o.who) {}
+  explicit table_session(const opening& o)
+      : loop_(o.l), rows_(o.rows), id_(o.who.id), pool_(o.l, o.way, settings_for(o.rows), o.who) {}
 
   // Opens one connection per client. Called once, first. Throws no_server.
   virtual task<void> connect(time_point deadline) { return pool_.fill(deadline); }
@@ -42,6 +45,10 @@ class table_session : public session {
   // others were in its way.
   task<outcome<nothing>> change(request r, std::string sql, std::string_view doing, refusal none,
                                 refusal busy = refusal::unavailable);
+
+  // These report the cause of an outcome and return the outcome.
+  refusal unavailable(std::string_view cause) const;
+  doubt in_doubt(const answer& failed) const;
 
   // The request's owner, as a literal.
   std::string owner(request r) const { return literal(owner_name(id_, r.client)); }

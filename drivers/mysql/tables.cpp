@@ -4,6 +4,9 @@
 
 #include <algorithm>
 #include <cctype>
+#include <random>
+
+#include "harness/base/run_id.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -11,9 +14,30 @@ namespace {
 constexpr std::size_t longest_table_name = 64;    // of MySQL and MariaDB
 constexpr std::size_t rows_per_statement = 1000;  // far below the smallest max_allowed_packet
 
+// Of all locks with a table. The ShedLock adapter uses the same name as mysql/shedlock.
+constexpr std::string_view table_suffixes[] = {"for_update",           "unique_key",
+                                               "unique_key_reentrant", "shedlock",
+                                               "optimistic_version",   "optimistic_update_time"};
+
 bool is_plain(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
          std::string_view{"_-.:/{}"}.find(c) != std::string_view::npos;
+}
+
+std::vector<std::string> in_batches(const std::vector<std::string>& keys, const std::string& head,
+                                    const std::string& tail) {
+  std::vector<std::string> statements;
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    if (i % rows_per_statement == 0) {
+      if (i > 0) statements.back() += tail;
+      statements.push_back(head);
+    } else {
+      statements.back() += ',';
+    }
+    statements.back() += fmt::format("({})", keys[i]);
+  }
+  if (!statements.empty()) statements.back() += tail;
+  return statements;
 }
 
 }  // namespace
@@ -27,15 +51,50 @@ std::string literal(std::string_view text) {
   return hex;
 }
 
+std::string identifier(std::string_view name) {
+  std::string quoted = "`";
+  for (const char c : name) quoted.append(c == '`' ? 2 : 1, c);
+  return quoted + '`';
+}
+
+std::string lower_case(std::string text) {
+  std::ranges::transform(text, text.begin(),
+                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  return text;
+}
+
+std::string run_stem(std::string_view prefix, std::string_view run) {
+  return fmt::format("{}lockmark_{}", prefix, run);
+}
+
+std::string_view run_of_table(std::string_view prefix, std::string_view name) {
+  const std::string start = run_stem(prefix, "");
+  if (!name.starts_with(start)) return {};
+  name.remove_prefix(start.size());
+  const std::size_t end = name.find('_');
+  if (end == name.npos || std::ranges::count(table_suffixes, name.substr(end + 1)) == 0) return {};
+  const std::string_view id = name.substr(0, end);
+  return is_run_id(id) ? id : std::string_view{};
+}
+
+std::string random_lock_name(std::string_view prefix) {
+  std::random_device entropy;
+  return literal(
+      run_stem(prefix, fmt::format("{:08x}{:08x}{:08x}", entropy(), entropy(), entropy())));
+}
+
 std::string owner_name(std::string_view instance, std::uint32_t client) {
   return fmt::format("{}/{}", instance, client);
 }
 
 table::table(const names& run, layout how)
     : layout_(std::move(how)),
-      bare_(shared() ? layout_.shared_table
-                     : fmt::format("lockmark_{}_{}", run.run, layout_.suffix)) {
-  if (bare_.size() > longest_table_name || !std::ranges::all_of(bare_, [](char c) {
+      prefix_(run.prefix),
+      stem_(run_stem(run.prefix, run.run)),
+      bare_(shared() ? layout_.shared_table : fmt::format("{}_{}", stem_, layout_.suffix)),
+      quoted_(identifier(bare_)) {
+  const std::size_t fixed = run_stem("", run.run).size() + 1 + layout_.suffix.size();
+  if (fixed > longest_table_name || !std::ranges::all_of(run.run, [](char c) {
         return c == '_' || std::isalnum(static_cast<unsigned char>(c)) != 0;
       })) {
     throw usage_error(
@@ -43,9 +102,15 @@ table::table(const names& run, layout how)
         "and digits",
         run.run, bare_, longest_table_name);
   }
-  quoted_ = fmt::format("`{}`", bare_);
+  if (fixed + prefix_.size() > longest_table_name) {
+    throw usage_error(
+        "prefix '{}' is too long: MySQL limits names to {} characters, which leaves {} for the "
+        "prefix with mysql/{}",
+        prefix_, longest_table_name, longest_table_name - fixed, layout_.suffix);
+  }
   if (!layout_.exists) return;
-  for (const std::string& key : run.keys) {
+  for (const std::string& name : run.keys) {
+    const std::string key = shared() ? prefix_ + name : name;
     if (key.size() > layout_.longest_name) {
       throw usage_error("key '{}' has {} bytes; a row's name holds {}", key, key.size(),
                         layout_.longest_name);
@@ -66,29 +131,20 @@ std::vector<std::string> table::create() const {
                   layout_.numbered ? "UNIQUE" : "PRIMARY")};
   if (!layout_.rows_first) return all;
   const std::string insert = fmt::format("INSERT IGNORE INTO {} (name) VALUES ", quoted_);
-  for (std::string& rows : in_batches(insert, "")) all.push_back(std::move(rows));
+  for (std::string& rows : in_batches(keys_, insert, "")) all.push_back(std::move(rows));
   return all;
 }
 
-std::vector<std::string> table::in_batches(const std::string& head, const std::string& tail) const {
-  std::vector<std::string> statements;
-  for (std::size_t i = 0; i < keys_.size(); ++i) {
-    if (i % rows_per_statement == 0) {
-      if (i > 0) statements.back() += tail;
-      statements.push_back(head);
-    } else {
-      statements.back() += ',';
-    }
-    statements.back() += fmt::format("({})", keys_[i]);
-  }
-  if (!statements.empty()) statements.back() += tail;
-  return statements;
+std::vector<std::string> table::select_keys() const {
+  return in_batches(keys_, fmt::format("SELECT name FROM {} WHERE name IN (", quoted_), ")");
 }
 
-std::vector<std::string> table::remove() const {
-  if (!layout_.exists) return {};
-  if (!shared()) return {fmt::format("DROP TABLE IF EXISTS {}", quoted_)};
-  return in_batches(fmt::format("DELETE FROM {} WHERE name IN (", quoted_), ")");
+// ShedLock writes a host name into locked_by, which never has the form of owner_name().
+std::vector<std::string> table::delete_keys(const std::set<std::string>& kept) const {
+  std::vector<std::string> ours = keys_;
+  std::erase_if(ours, [&](const std::string& key) { return kept.contains(key); });
+  return in_batches(ours, fmt::format("DELETE FROM {} WHERE name IN (", quoted_),
+                    ") AND locked_by REGEXP '/[0-9]+$'");
 }
 
 }  // namespace lockmark::mysql

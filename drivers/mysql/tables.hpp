@@ -1,6 +1,7 @@
 // The SQL text of one run's table: names, quoting, creation, removal. Knows no connection.
 #pragma once
 
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,8 +13,29 @@ namespace lockmark::mysql {
 // A string as an SQL literal with the same meaning in every sql_mode.
 std::string literal(std::string_view text);
 
+// A name as a quoted SQL identifier.
+std::string identifier(std::string_view name);
+
+std::string lower_case(std::string text);
+
+// "<prefix>lockmark_<run>", the start of the names of a run's tables and user locks.
+std::string run_stem(std::string_view prefix, std::string_view run);
+
+// The id of the run that created this table. Empty unless the name has exactly lockmark's form.
+std::string_view run_of_table(std::string_view prefix, std::string_view name);
+
+// A user lock name that no other client uses, as a literal. It is shorter than a table's name.
+std::string random_lock_name(std::string_view prefix);
+
 // An owner as stored in rows: "<instance>/<client>".
 std::string owner_name(std::string_view instance, std::uint32_t client);
+
+// The statements that a lock runs on its table, besides SELECT and INSERT.
+struct row_access {
+  bool locks = false;  // SELECT ... FOR UPDATE
+  bool updates = false;
+  bool deletes = false;
+};
 
 // The form of a lock's table.
 struct layout {
@@ -30,8 +52,9 @@ struct layout {
   // False: the lock has no table, and the table's name is only a prefix of its own names.
   bool exists = true;
   // Not empty: the name of a table shared with other programs, which may exist already and is kept.
-  // Only the run's keys are removed from it.
+  // Only the run's keys are removed from it. Their names start with the run's prefix.
   std::string shared_table{};
+  row_access uses{};
 };
 
 // The table of one lock in one run.
@@ -40,15 +63,20 @@ class table {
   // Throws usage_error for names too long to store.
   table(const names& run, layout how);
 
-  // "`lockmark_<run>_<suffix>`"
+  // "`<prefix>lockmark_<run>_<suffix>`"
   const std::string& name() const { return quoted_; }
   const std::string& bare_name() const { return bare_; }
+  const std::string& prefix() const { return prefix_; }
+  const std::string& stem() const { return stem_; }
+  row_access uses() const { return layout_.uses; }
 
   // Statements that together create the table, with a row per key if the layout says so. Existing
   // rows stay unchanged.
   std::vector<std::string> create() const;
-  // Statements that together remove what the run has created.
-  std::vector<std::string> remove() const;
+  // For a shared table: statements that find the rows of the run's keys, and that delete those
+  // which lockmark locked last, except for the literals in `kept`.
+  std::vector<std::string> select_keys() const;
+  std::vector<std::string> delete_keys(const std::set<std::string>& kept) const;
   bool exists() const { return layout_.exists; }
   bool rows_first() const { return layout_.rows_first; }
   bool shared() const { return !layout_.shared_table.empty(); }
@@ -59,9 +87,9 @@ class table {
   std::uint32_t keys() const { return static_cast<std::uint32_t>(where_.size()); }
 
  private:
-  std::vector<std::string> in_batches(const std::string& head, const std::string& tail) const;
-
   layout layout_;
+  std::string prefix_;
+  std::string stem_;
   std::string bare_;
   std::string quoted_;
   std::vector<std::string> keys_;

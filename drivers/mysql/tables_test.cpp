@@ -25,8 +25,6 @@ TEST(tables, writes_its_statements) {
                 "CREATE TABLE IF NOT EXISTS `lockmark_r1_for_update` "
                 "(name VARBINARY(191) NOT NULL, v INT, PRIMARY KEY (name)) ENGINE=InnoDB",
                 "INSERT IGNORE INTO `lockmark_r1_for_update` (name) VALUES ('k0'),(X'6b2731')"}));
-  EXPECT_EQ(t.remove(),
-            (std::vector<std::string>{"DROP TABLE IF EXISTS `lockmark_r1_for_update`"}));
   EXPECT_EQ(t.where(1), " WHERE name=X'6b2731'");
 }
 
@@ -57,8 +55,19 @@ TEST(tables, clears_only_its_rows_from_a_shared_table) {
                 {.suffix = "x", .columns = "", .rows_first = false, .shared_table = "shedlock"}};
   EXPECT_EQ(t.name(), "`shedlock`");
   EXPECT_EQ(t.create().size(), 1U);
-  EXPECT_EQ(t.remove(),
-            (std::vector<std::string>{"DELETE FROM `shedlock` WHERE name IN (('a'),('b'))"}));
+  EXPECT_EQ(t.delete_keys({"'a'"}),
+            (std::vector<std::string>{
+                "DELETE FROM `shedlock` WHERE name IN (('b')) AND locked_by REGEXP '/[0-9]+$'"}));
+}
+
+TEST(tables, quotes_the_prefix_and_limits_its_length) {
+  const layout any{.suffix = "for_update", .columns = ""};
+  EXPECT_EQ(table({.run = "r", .keys = {}, .prefix = "a`b:"}, any).name(),
+            "`a``b:lockmark_r_for_update`");
+  names run{.run = "20261225101500ab12", .keys = {}, .prefix = std::string(26, 'p')};
+  EXPECT_EQ(table(run, any).bare_name().size(), 64U);
+  run.prefix += 'p';
+  EXPECT_THROW(table(run, any), usage_error);
 }
 
 // Names that the server would truncate or reject are refused before anything is sent.

@@ -125,6 +125,7 @@ task<outcome<nothing>> reentrant_session::release(request r) {
 template <class Session>
 std::unique_ptr<driver> make_swept(const driver_setup& setup, layout how) {
   const auto sweep = read_sweep(setup.options.at("sweep"));
+  how.uses.deletes = true;
   const auto swept = std::make_shared<std::atomic_flag>();  // set: a session runs the sweeper
   return std::make_unique<table_driver>(
       setup, std::move(how), concerns{}, [sweep, swept](const opening& o) {
@@ -188,7 +189,8 @@ lock_kind unique_key_reentrant() {
             setup, {.suffix = "unique_key_reentrant",
                     .columns = ", owner VARBINARY(191) NOT NULL, depth INT UNSIGNED NOT NULL, "
                                "taken_at DATETIME(6) NOT NULL",
-                    .rows_first = false});
+                    .rows_first = false,
+                    .uses = {.updates = true}});
       },
   };
 }

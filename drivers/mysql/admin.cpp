@@ -1,0 +1,205 @@
+#include "drivers/mysql/admin.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "drivers/mysql/errors.hpp"
+#include "drivers/mysql/quotas.hpp"
+#include "drivers/mysql/survey.hpp"
+#include "drivers/mysql/table_lifecycle.hpp"
+
+namespace lockmark::mysql {
+namespace {
+
+// Load balancers close connections that stay idle.
+constexpr duration marker_keepalive = std::chrono::seconds{20};
+
+using tables_by_run = std::map<std::string, std::set<std::string>>;
+
+class mysql_admin final : public server_admin {
+ public:
+  mysql_admin(loop& l, const driver_setup& setup)
+      : loop_(l), run_(setup.run_names), way_(read_servers(setup.target)), server_(l, way_) {}
+
+  task<void> heartbeat(time_point deadline) override;
+  task<quota_status> check_quota(time_point deadline) override {
+    return quotas_.check(server_, deadline);
+  }
+  task<std::vector<stored_run>> list_runs(time_point deadline) override;
+  task<void> remove_run(std::string id, time_point deadline) override;
+  task<void> close(time_point) override {
+    server_.link().quit();
+    survey_.reset();
+    co_return;
+  }
+
+ private:
+  std::string marker(std::string_view id) const { return literal(run_stem(run_.prefix, id)); }
+  task<void> find_servers(time_point deadline);
+  task<tables_by_run> list_tables(connection& c, time_point deadline);
+  task<bool> is_marked(std::string id, time_point deadline);
+  task<bool> has_locked_rows(connection& c, std::string name, time_point deadline);
+
+  loop& loop_;
+  names run_;
+  route way_;
+  inspector server_;             // its connection holds the marker
+  std::uint64_t marked_at_ = 0;  // connection::logins() when the marker was taken
+  time_point refresh_at_{};
+  quota_watch quotas_;
+  std::unique_ptr<survey> survey_;
+};
+
+// The first value of a query that the server may deny; empty if it does.
+task<std::string> optional_value(connection& c, std::string sql, time_point deadline) {
+  const answer reply = co_await c.query(std::move(sql), deadline);
+  if (reply.unknown) throw no_server(sentence(c.where(), "look for runs in progress", reply));
+  co_return std::string{reply.scalar()};
+}
+
+// A value that changes when the table is written to. The checksum alone would miss rows that are
+// inserted and deleted again.
+task<std::string> table_activity(connection& c, std::string name, time_point deadline) {
+  std::string activity = co_await optional_value(
+      c,
+      "SELECT UPDATE_TIME FROM information_schema.TABLES WHERE TABLE_SCHEMA=DATABASE() AND "
+      "TABLE_NAME=" +
+          literal(name),
+      deadline);
+  const answer sum = co_await c.query("CHECKSUM TABLE " + identifier(name), deadline);
+  if (sum.unknown) throw no_server(sentence(c.where(), "read table " + name, sum));
+  if (!sum.empty()) activity += sum.at(0, 2).cell(1).value_or("");
+  co_return activity;
+}
+
+task<void> mysql_admin::heartbeat(time_point deadline) {
+  co_await server_.connect(deadline);
+  connection& c = server_.link();
+  if (c.logins() == marked_at_ && loop_.now() < refresh_at_) co_return;
+  const answer taken =
+      co_await must(c, "mark the run as in progress",
+                    fmt::format("SELECT GET_LOCK({}, 0)", marker(run_.run)), deadline);
+  // A broken connection may still hold the marker. The next heartbeat tries again.
+  if (taken.scalar() != "1") co_return;
+  marked_at_ = c.logins();
+  refresh_at_ = loop_.now() + marker_keepalive;
+}
+
+task<void> mysql_admin::find_servers(time_point deadline) {
+  if (survey_ && std::ranges::none_of(survey_->servers(), &connection::broken)) co_return;
+  survey_.reset();
+  auto found = std::make_unique<survey>(loop_, run_.prefix);
+  co_await found->explore_all(way_.hosts(), deadline);
+  for (connection& c : found->servers()) {
+    // MySQL caches UPDATE_TIME for a day by default.
+    co_await optional_value(
+        c, "SET SESSION autocommit=1 /*!80003 , information_schema_stats_expiry=0 */", deadline);
+  }
+  survey_ = std::move(found);
+}
+
+task<tables_by_run> mysql_admin::list_tables(connection& c, time_point deadline) {
+  const std::string folds = co_await optional_value(c, "SELECT @@lower_case_table_names", deadline);
+  const std::string prefix = folds == "1" ? lower_case(run_.prefix) : run_.prefix;
+  answer reply = co_await c.query("SHOW FULL TABLES LIKE '%lockmark%'", deadline);
+  if (!reply.done() && !reply.unknown) {
+    reply = co_await c.query(
+        "SELECT TABLE_NAME, TABLE_TYPE FROM information_schema.TABLES WHERE "
+        "TABLE_SCHEMA=DATABASE() AND TABLE_NAME LIKE '%lockmark%'",
+        deadline);
+  }
+  if (!reply.done()) throw no_server(sentence(c.where(), "list tables", reply));
+  tables_by_run all;
+  for (std::size_t i = 0; i < reply.rows(); ++i) {
+    const row r = reply.at(i, 2);
+    const std::string id{run_of_table(prefix, r.text(0))};
+    if (!id.empty() && r.cell(1) == "BASE TABLE") all[id].emplace(r.text(0));
+  }
+  co_return all;
+}
+
+task<bool> mysql_admin::is_marked(std::string id, time_point deadline) {
+  if (!survey_->conclusive()) co_return false;  // the server has no user locks
+  const std::string sql = fmt::format("SELECT IS_USED_LOCK({})", marker(id));
+  for (connection& c : survey_->servers()) {
+    const answer holder = co_await must(c, "look for runs in progress", sql, deadline);
+    if (!holder.scalar().empty()) co_return true;
+  }
+  co_return false;
+}
+
+// mysql/for_update writes nothing, so only its row locks show a run that has no marker.
+task<bool> mysql_admin::has_locked_rows(connection& c, std::string name, time_point deadline) {
+  constexpr duration sampling = std::chrono::milliseconds{100};
+  const std::string count = "SELECT COUNT(*) FROM " + identifier(name);
+  const std::string all = co_await optional_value(c, count, deadline);
+  const time_point until = std::min(loop_.now() + sampling, optional_deadline(loop_, deadline));
+  do {
+    const std::string unlocked =
+        co_await optional_value(c, count + " FOR UPDATE SKIP LOCKED", deadline);
+    if (unlocked != all) co_return !unlocked.empty();
+    co_await loop_.sleep_until(std::min(until, loop_.now() + sampling / 20));
+  } while (loop_.now() < until);
+  co_return false;
+}
+
+task<std::vector<stored_run>> mysql_admin::list_runs(time_point deadline) {
+  co_await find_servers(deadline);
+  std::map<std::string, stored_run> runs;
+  tables_by_run everywhere;
+  for (connection& c : survey_->servers()) {
+    const tables_by_run here = co_await list_tables(c, deadline);
+    for (const auto& [id, tables] : here) {
+      stored_run& run = runs[id];
+      bool live = co_await is_marked(id, deadline);
+      for (const std::string& name : tables) {
+        everywhere[id].insert(name);
+        if (live) continue;
+        const std::string activity = co_await table_activity(c, name, deadline);
+        run.activity += activity;
+        if (name.ends_with("_for_update")) live = co_await has_locked_rows(c, name, deadline);
+      }
+      if (live) run.marker = run_marker::held;
+    }
+  }
+  std::vector<stored_run> all;
+  for (auto& [id, run] : runs) {
+    const std::set<std::string>& tables = everywhere[id];
+    run.id = id;
+    run.contents = fmt::format("table{} {}", tables.size() > 1 ? "s" : "", fmt::join(tables, ", "));
+    all.push_back(std::move(run));
+  }
+  co_return all;
+}
+
+task<void> mysql_admin::remove_run(std::string id, time_point deadline) {
+  co_await find_servers(deadline);
+  std::set<std::string> dropped;
+  std::set<std::string> on_replicas;
+  for (connection& c : survey_->servers()) {
+    const bool writable = co_await is_writable(c, deadline);
+    tables_by_run here = co_await list_tables(c, deadline);
+    for (const std::string& name : here[id]) {
+      if (writable) co_await drop_table(loop_, c, name, deadline);
+      (writable ? dropped : on_replicas).insert(name);
+    }
+  }
+  for (const std::string& name : on_replicas) {
+    if (dropped.contains(name)) continue;  // replication removes it
+    throw no_server(fmt::format("{}: cannot drop table {}: its server is read-only (read_only)",
+                                way_.at(0).shown(), name));
+  }
+}
+
+}  // namespace
+
+std::unique_ptr<server_admin> make_admin(loop& l, const driver_setup& setup) {
+  prepare_library();
+  return std::make_unique<mysql_admin>(l, setup);
+}
+
+}  // namespace lockmark::mysql
