@@ -27,7 +27,7 @@ lockmark_test(mysql_test
 # MySQL's own cannot be held.
 if(LOCKMARK_MYSQL_CLIENT STREQUAL mariadb)
   lockmark_test(mysql_hostile_test
-    SOURCES hostile_test.cpp fake_server.cpp USES lm_mysql LABELS unit)
+    SOURCES hostile_test.cpp proxy_test.cpp fake_server.cpp USES lm_mysql LABELS unit)
 endif()
 lockmark_test(mysql_server_test
   SOURCES server_fixture_test.cpp server_test.cpp first_contact_test.cpp locks_test.cpp

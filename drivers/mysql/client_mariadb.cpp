@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <mutex>
 
 // Oracle's library has a header of the same name. MariaDB's also defines MYSQL_VERSION_ID, so its
 // own macro is tested.
@@ -44,22 +45,36 @@ void stop_blocking(int fd) {
 }
 
 // Unless it verifies certificates, the library logs in unencrypted if the server offers no TLS.
-// This makes that write fail, so that neither the user name nor the password's hash is sent. The
-// library always yields while a TCP connection is being established, before it writes anything.
-void forbid_plain_login(MARIADB_PVIO& socket) {
-  static const PVIO_METHODS original = *socket.methods;
-  static PVIO_METHODS guarded = [] {
-    PVIO_METHODS methods = original;
-    methods.async_write = [](MARIADB_PVIO* to, const uchar* bytes, size_t length) -> ssize_t {
-      if ((to->mysql->server_capabilities & CLIENT_SSL) != 0) {
-        return original.async_write(to, bytes, length);
-      }
-      errno = EPERM;
-      return -1;
-    };
-    return methods;
-  }();
-  socket.methods = &guarded;
+// The guard fails that first write on connections that have this user data, so that neither the
+// user name nor the password's hash is sent.
+constexpr const char* tls_required = "lockmark.tls_required";
+
+bool is_forbidden_login(const MARIADB_PVIO& socket) {
+  if (socket.bytes_sent > 0 || (socket.mysql->server_capabilities & CLIENT_SSL) != 0) return false;
+  void* required = nullptr;
+  mysql_get_optionv(socket.mysql, MARIADB_OPT_USERDATA, const_cast<char*>(tls_required), &required);
+  return required != nullptr;
+}
+
+// MARIADB_PVIO_PLUGIN of mysql/client_plugin.h, which includes a header that is not installed.
+struct socket_plugin {
+  static constexpr int type = 101;
+  st_mysql_client_plugin header;
+  PVIO_METHODS* methods;
+};
+
+void install_tls_guard(MYSQL* library) {
+  auto* const sockets = reinterpret_cast<socket_plugin*>(
+      mysql_client_find_plugin(library, "pvio_socket", socket_plugin::type));
+  if (sockets == nullptr) return;  // the library cannot connect either
+  static const auto unguarded_write = sockets->methods->async_write;
+  static PVIO_METHODS guarded = *sockets->methods;
+  guarded.async_write = [](MARIADB_PVIO* to, const uchar* bytes, size_t length) -> ssize_t {
+    if (!is_forbidden_login(*to)) return unguarded_write(to, bytes, length);
+    errno = EPERM;
+    return -1;
+  };
+  sockets->methods = &guarded;
 }
 
 // Before version 3.4, a CA file alone makes the library verify the chain but not the name. In all
@@ -74,6 +89,7 @@ void ask_for_tls(MYSQL& library, const config::tls_access& tls) {
   const my_bool verified = needs_full_verification(tls) ? 1 : 0;
   mysql_options(&library, MYSQL_OPT_SSL_ENFORCE, &enforced);
   mysql_options(&library, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &verified);
+  if (tls.on) mysql_optionsv(&library, MARIADB_OPT_USERDATA, tls_required, &library);
   if (!tls.ca.empty()) mysql_options(&library, MYSQL_OPT_SSL_CA, tls.ca.c_str());
   if (!tls.cert.empty()) mysql_options(&library, MYSQL_OPT_SSL_CERT, tls.cert.c_str());
   if (!tls.key.empty()) mysql_options(&library, MYSQL_OPT_SSL_KEY, tls.key.c_str());
@@ -136,6 +152,8 @@ client::client() : state_(std::make_unique<mariadb_state>()) {
   mariadb_state& s = own(*state_);
   s.library = mysql_init(nullptr);
   if (s.library == nullptr) throw std::bad_alloc();
+  static std::once_flag guarded;
+  std::call_once(guarded, install_tls_guard, s.library);
   mysql_options(s.library, MYSQL_OPT_NONBLOCK, nullptr);
   // The library knows only where its plugins were when it was built; a package may bring its own.
   static const auto plugins = find_helper("mariadb_plugins");
@@ -161,7 +179,6 @@ awaited client::log_in(const endpoint& where) {
   s.wanted = mysql_real_connect_start(&s.logged_in, s.library, s.host, where.user.c_str(),
                                       where.password.c_str(), where.database.c_str(), where.port,
                                       s.socket_path, CLIENT_FOUND_ROWS);
-  if (where.tls.on && s.library->net.pvio != nullptr) forbid_plain_login(*s.library->net.pvio);
   return s.need();
 }
 

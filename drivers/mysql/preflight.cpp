@@ -17,7 +17,7 @@ namespace {
 constexpr std::string_view variables_query =
     "SHOW VARIABLES WHERE Variable_name IN ('max_connections','max_user_connections',"
     "'tx_isolation','transaction_isolation','wait_timeout','idle_transaction_timeout',"
-    "'idle_readonly_transaction_timeout','idle_write_transaction_timeout','kill_idle_transaction',"
+    "'idle_readonly_transaction_timeout','kill_idle_transaction',"
     "'innodb_lock_wait_timeout','max_statement_time','max_execution_time')";
 
 constexpr std::string_view status_query =
@@ -43,7 +43,6 @@ constexpr server_timeout server_timeouts[] = {
     {.name = "wait_timeout", .ends_holds = true},
     {.name = "idle_transaction_timeout", .ends_holds = true, .row_locks_only = true},
     {.name = "idle_readonly_transaction_timeout", .ends_holds = true, .row_locks_only = true},
-    {.name = "idle_write_transaction_timeout", .ends_holds = true, .row_locks_only = true},
     {.name = "kill_idle_transaction", .ends_holds = true, .row_locks_only = true},  // Percona
     {.name = "innodb_lock_wait_timeout", .row_locks_only = true},
     {.name = "max_statement_time"},

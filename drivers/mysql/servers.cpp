@@ -37,9 +37,6 @@ servers read_servers(std::string_view url) {
     refuse(fmt::format("parameter '{}' is not supported", t.client_parameters.begin()->first));
   }
   for (const config::host_port& h : t.hosts) {
-    if (h.is_unix_socket() && t.tls.on && !(t.tls.verify && t.tls.verify_name)) {
-      refuse("TLS on a Unix socket requires full verification: remove the TLS mode, or use TCP");
-    }
     all.hosts.push_back({.host = h.host,
                          .port = h.port,
                          .user = t.user.empty() ? "root" : t.user,

@@ -74,6 +74,22 @@ TEST(tls, refuses_a_wrong_authority) {
   EXPECT_EQ(said.find('\n'), std::string::npos);
   const std::string password = running().target().substr(17, 24);
   EXPECT_THAT(said, Not(HasSubstr(password)));
+  EXPECT_THAT(talk(without_query() + "?sslmode=verify-ca&ca=" + other), HasSubstr("TLS failed"));
+}
+
+// "127.1" is the server's address, but not a name in its certificate.
+TEST(tls, verify_ca_does_not_check_the_name) {
+  std::string url = running().target();
+  url.replace(url.find("127.0.0.1"), 9, "127.1");
+  if (!library_proves_certificates()) {  // newer libraries accept any name for a local server
+    EXPECT_THAT(talk(url), HasSubstr("TLS failed"));
+  }
+  url.replace(url.find("tls=yes"), 7, "sslmode=verify-ca");
+  EXPECT_THAT(talk(url), HasSubstr("TLS_"));
+}
+
+TEST(tls, is_used_if_preferred) {
+  EXPECT_THAT(talk(without_query() + "?sslmode=prefer"), HasSubstr("TLS_"));
 }
 
 // Without the authority's certificate, the server's is trusted only on request; or if the server

@@ -1,0 +1,116 @@
+// Two writable servers with the same server_id behind a round-robin TCP balancer.
+#include <fstream>
+
+#include "deploy/local/ports.hpp"
+#include "tests/mysql/environment.hpp"
+
+namespace lockmark::mysql {
+namespace {
+
+const local::cluster& second_server() {
+  static const auto server = local::cluster::start("mysql");
+  return server;
+}
+
+struct balancer : environment {
+  balancer() {
+    reset(second_server());
+    url = url_at(port);
+    start({&first_server(), &second_server()});
+  }
+
+  void start(const std::vector<const local::cluster*>& backends) {
+    haproxy.reset();
+    std::ofstream config{dir / "haproxy.cfg"};
+    config << "global\n nbthread 1\n maxconn 100\nlisten db\n mode tcp\n balance roundrobin\n"
+           << " timeout connect 20s\n timeout client 60s\n timeout server 60s\n"
+           << " bind 127.0.0.1:" << port << "\n";
+    for (const local::cluster* backend : backends) {
+      config << fmt::format(" server s{0} 127.0.0.1:{0}\n", backend->servers()[0].port);
+    }
+    config.close();
+    haproxy = std::make_unique<cli::program>(
+        arguments{"/usr/sbin/haproxy", "-W", "-db", "-f", (dir / "haproxy.cfg").string()},
+        dir.path());
+    EXPECT_TRUE(haproxy->says("Loading success")) << haproxy->err();
+  }
+
+  unsigned long reconnect(connection& c, const endpoint& where) {
+    c.quit();
+    finish(connect_or_throw(c, where, deadline()));
+    return c.id();
+  }
+
+  const std::string first_url = url;
+  const std::string second_url = url_at(second_server().servers()[0].port);
+  local::port_source ports{std::nullopt};
+  const int port = ports.take("haproxy");
+  std::unique_ptr<cli::program> haproxy;
+};
+
+// The waiter reaches the first server and its KILL the second, where a query of the same account
+// runs under the waiter's connection id.
+TEST_F(balancer, kill_spares_a_foreign_connection_with_the_same_id) {
+  const auto direct = make(for_update(), first_url);
+  finish(direct->prepare(l, deadline()));
+  const auto holder = open(*direct);
+  ASSERT_TRUE(finish(holder->acquire(within(20s))).done());
+
+  const endpoint first = read_servers(first_url).hosts[0];
+  const endpoint second = read_servers(second_url).hosts[0];
+  traffic unused;
+  connection gate{l, unused};
+  connection foreign{l, unused};
+  connection observer{l, unused};
+  reconnect(gate, second);
+  ASSERT_EQ(finish(gate.query("SELECT GET_LOCK('gate', 0)", deadline())).scalar(), "1");
+  reconnect(foreign, second);
+  reconnect(observer, first);
+  while (observer.id() + 1 < foreign.id()) reconnect(observer, first);
+  while (foreign.id() < observer.id() + 1) reconnect(foreign, second);
+  foreign.send("SELECT GET_LOCK('gate', 60)");
+
+  const auto balanced = make(for_update(), url);
+  const auto waiter = open(*balanced);
+  ASSERT_EQ(finish(observer.query("SELECT MAX(ID) FROM information_schema.PROCESSLIST", deadline()))
+                .scalar(),
+            std::to_string(foreign.id()));
+  EXPECT_FALSE(finish(waiter->acquire(within(300ms))).done());
+  gate.quit();
+  EXPECT_EQ(finish(foreign.take(deadline())).scalar(), "1") << "the foreign query was killed";
+
+  // From now on the statement's time limit ends the wait, without KILL.
+  EXPECT_TRUE(finish(waiter->acquire(within(1200ms))).refused(refusal::deadline));
+  EXPECT_EQ(sql("SHOW GLOBAL STATUS LIKE 'Com_kill'", second_server()), "Com_kill\t1");
+  EXPECT_NE(sql("SHOW GLOBAL STATUS LIKE 'Max_statement_time_exceeded'"),
+            "Max_statement_time_exceeded\t0");
+  finish(waiter->close());
+  finish(holder->close());
+}
+
+TEST_F(balancer, doctor_warns_and_leaves_no_table) {
+  EXPECT_THAT(details(doctor("mysql/for_update"), "warning"), HasSubstr("2 different servers"));
+  EXPECT_EQ(tables() + tables(second_server()), "");
+}
+
+TEST_F(balancer, wipe_finds_the_server_with_the_table_or_reports_it) {
+  const auto d = make(for_update(), url);
+  finish(d->prepare(l, deadline()));
+  ASSERT_NE(tables(), "");
+  start({&second_server()});
+  EXPECT_THAT([&] { finish(d->wipe(l, deadline())); },
+              testing::ThrowsMessage<no_server>(HasSubstr("may remain")));
+  start({&second_server(), &first_server()});
+  finish(d->wipe(l, deadline()));
+  EXPECT_EQ(tables(), "");
+}
+
+TEST_F(balancer, clean_reaches_every_server) {
+  finish(make(for_update(), first_url)->prepare(l, deadline()));
+  finish(make(shedlock(), second_url)->prepare(l, deadline()));
+  EXPECT_EQ(cli::run(dir.path(), {"clean", url, "--yes"}).status, 0);
+  EXPECT_EQ(tables() + tables(second_server()), "");
+}
+
+}  // namespace
+}  // namespace lockmark::mysql
