@@ -3,6 +3,7 @@
 #include <string_view>
 #include <vector>
 
+#include "drivers/etcd/admin.hpp"
 #include "drivers/mysql/admin.hpp"
 #include "drivers/postgres/admin.hpp"
 #include "drivers/redis/admin.hpp"
@@ -18,10 +19,9 @@ struct admin_row {
 
 std::vector<admin_row> admin_rows() {
   return {
-      {"mysql", mysql::make_admin},
-      {"zookeeper", zookeeper::make_admin},
-      {"redis", redis::make_admin},
-      {"postgres", postgres::make_admin},
+      {"mysql", mysql::make_admin}, {"zookeeper", zookeeper::make_admin},
+      {"redis", redis::make_admin}, {"postgres", postgres::make_admin},
+      {"etcd", etcd::make_admin},
   };
 }
 

@@ -24,6 +24,7 @@ target_include_directories(lm_etcd_protocol PRIVATE ${NGHTTP2_INCLUDE})
 lockmark_library(lm_etcd
   SOURCES servers.cpp channel.cpp channel_calls.cpp leases.cpp watches.cpp metrics_page.cpp
     preflight.cpp lock_session.cpp driver.cpp mutex.cpp lock_service.cpp rw.cpp
+    admin.cpp channel_login.cpp keyspace.cpp member_monitor.cpp quota.cpp required_call.cpp
   USES lm_etcd_protocol lm_async lm_tls lm_config)
 
 # Servers for tests: in memory, and behind sockets.
@@ -32,10 +33,10 @@ lockmark_library(lm_etcd_fake SOURCES fake_peer.cpp fake_server.cpp
 target_include_directories(lm_etcd_fake PRIVATE ${NGHTTP2_INCLUDE})
 lockmark_test(etcd_unit_test
   SOURCES grpc_frames_test.cpp grpc_session_test.cpp messages_test.cpp metrics_page_test.cpp
-    preflight_test.cpp servers_test.cpp status_test.cpp
+    keyspace_test.cpp preflight_test.cpp quota_test.cpp servers_test.cpp status_test.cpp
   USES lm_etcd lm_etcd_fake LABELS unit)
 # No server that is a real one, but sockets and real time.
-lockmark_test(etcd_hostile_test SOURCES hostile_test.cpp
+lockmark_test(etcd_hostile_test SOURCES hostile_test.cpp recovery_test.cpp
   USES lm_etcd lm_etcd_fake LABELS unit)
 lockmark_test(etcd_server_test SOURCES server_test.cpp
   USES lm_etcd lm_local lm_conformance LABELS server)

@@ -6,18 +6,15 @@
 #include <utility>
 
 #include "drivers/etcd/channel_line.hpp"
-#include "drivers/etcd/messages.hpp"
-#include "drivers/etcd/paths.hpp"
 
 namespace lockmark::etcd {
 namespace {
 
 using namespace std::chrono_literals;
 
-constexpr duration connect_within = 3s;  // with TLS and login
+constexpr duration connect_within = 3s;  // with TLS
 // A connection that lasted no longer counts as a failed attempt.
 constexpr duration short_lived = 1s;
-constexpr duration between_rounds = 100ms;
 
 }  // namespace
 
@@ -39,6 +36,7 @@ std::shared_ptr<channel> channel::open(loop& l, scope& tasks, const servers& whe
 void channel::close() {
   closing_ = true;
   lose("closed");
+  for (const auto& old : draining_) old->close();
   wake_everybody();
   poked_.set();
 }
@@ -81,41 +79,49 @@ task<bool> channel::connected_at_once(time_point deadline) {
 }
 
 no_server channel::unreachable() const {
-  if (!last_failure_.empty()) return no_server(fmt::format("etcd://{}", last_failure_));
+  if (!last_error_.empty()) return no_server(fmt::format("etcd://{}", last_error_));
   return no_server(fmt::format("{}: does not answer", name()));
+}
+
+void channel::note_error(std::string_view what) {
+  last_error_ = fmt::format("{}: {}", config::to_string(where_.hosts[member_]), what);
 }
 
 // The pump --------------------------------------------------------------------------------------
 
 task<void> channel::pump(std::shared_ptr<channel> self) {
+  backoff between_rounds;
   while (!self->closing_ && self->useless_.empty()) {
     const time_point began = self->loop_.now();
-    co_await self->connect();
-    self->attempts_ = self->loop_.now() - began > short_lived ? 0 : self->attempts_ + 1;
+    const bool recycled = co_await self->connect();
+    const bool worked = recycled || self->loop_.now() - began > short_lived;
+    if (worked) between_rounds.reset();
+    self->attempts_ = worked ? 0 : self->attempts_ + 1;
     self->member_ = (self->member_ + 1) % self->where_.hosts.size();
     const bool tried_all = self->attempts_ >= self->where_.hosts.size();
     if (!tried_all || self->closing_) continue;
     self->attempts_ = 0;
-    co_await self->poked_.wait_until(self->loop_.now() + between_rounds);
+    co_await self->poked_.wait_until(self->loop_.now() + between_rounds.next());
   }
 }
 
-// One attempt, and the conversation that comes of it.
-task<void> channel::connect() {
+// One attempt, and the conversation that comes of it. True: the server served calls and then sent
+// GOAWAY, as a proxy does that limits the requests per connection.
+task<bool> channel::connect() {
   const config::host_port at = where_.hosts[member_];
-  grpc_session::listener& hears = *this;
-  const auto here = std::make_shared<line>(loop_, where_, at, hears);
+  const auto here = std::make_shared<line>(*this, at);
   line_ = here;
   const time_point limit = loop_.now() + connect_within;
   const std::error_code error = co_await here->wire.connect(at.host, at.port, limit);
-  if (line_ != here) co_return;
+  if (line_ != here) co_return false;
   if (error) {
     lose(error == std::errc::timed_out ? "did not answer in time" : error.message());
-    co_return;
+    co_return false;
   }
   tasks_.spawn(see_it_open(shared_from_this(), here, limit));
-  flush();
+  flush(here);
   co_await converse(here);
+  co_return here->has_replied && !here->session.may_start();
 }
 
 task<void> channel::see_it_open(std::shared_ptr<channel> self, std::shared_ptr<line> here,
@@ -150,29 +156,55 @@ task<void> channel::converse(std::shared_ptr<line> here) {
     const bool is_new = here->session.ready() && !std::exchange(here->introduced, true);
     if (is_new) introduced();
     if (served_ || is_new || std::exchange(here->owes, true)) flush_soon();
-    if (line_ == here && !here->session.may_start()) lose("is shutting down");
+    if (line_ == here && !here->session.may_start()) {
+      note_error("is closing the connection (GOAWAY)");
+      for (const auto& [id, t] : talks_) here->session.cancel(id);
+      detach();
+      draining_.push_back(here);
+      tasks_.spawn(drain(shared_from_this(), here));
+    }
   }
 }
 
-void channel::lose(std::string why, rigour how) {
-  const auto here = std::exchange(line_, nullptr);
-  if (!here) return;
-  last_failure_ = fmt::format("{}: {}", config::to_string(where_.hosts[member_]), why);
-  const bool was_open = std::exchange(open_, false);
-  if (!was_open) ++failed_in_row_;
-  if (how == rigour::is_final && (was_open || ++useless_in_row_ >= where_.hosts.size())) {
-    useless_ = fmt::format("etcd://{}", last_failure_);
+// Reads the replies that the server still owes after its GOAWAY.
+task<void> channel::drain(std::shared_ptr<channel> self, std::shared_ptr<line> here) {
+  while (!here->calls.empty()) {
+    self->flush(here);
+    const received got = co_await here->wire.read_some(here->room, time_point::max());
+    self->count_.bytes_in += got.bytes;
+    if (got.error || !here->session.receive({here->room.data(), got.bytes})) break;
   }
-  logging_in_ = false;
-  bad_news_.clear();
-  here->wire.close();
-  here->settled.set();
-  for (const auto& [id, call] : std::exchange(calls_, {})) {
+  here->close();
+  std::erase(self->draining_, here);
+}
+
+void channel::line::close() {
+  wire.close();
+  settled.set();
+  for (const auto& [id, call] : std::exchange(calls, {})) {
     call->id_ = 0;
     call->lost_ = true;
     call->ended_.set();
   }
-  for (const auto& [id, t] : std::exchange(talks_, {})) t->on_over(trouble::unknown);
+}
+
+void channel::lose(std::string why, rigour how) {
+  if (!line_) return;
+  note_error(why);
+  if (how == rigour::is_final && (open_ || ++useless_in_row_ >= where_.hosts.size())) {
+    useless_ = fmt::format("etcd://{}", last_error_);
+  }
+  line_->close();
+  detach();
+}
+
+// Stops using the current connection for streams and new calls.
+void channel::detach() {
+  line_ = nullptr;
+  if (!std::exchange(open_, false)) ++failed_in_row_;
+  logging_in_ = false;
+  bad_news_.clear();
+  for (const auto& [id, t] : std::exchange(talks_, {})) t.listener->on_over(trouble::unknown);
   wake_everybody();
 }
 
@@ -185,59 +217,7 @@ void channel::now_open() {
   failed_in_row_ = 0;
   useless_in_row_ = 0;
   if (std::exchange(was_open_, true)) ++count_.reconnects;
-  line_->settled.set();
   wake_everybody();
-}
-
-// Logging in ------------------------------------------------------------------------------------
-
-void channel::introduced() {
-  if (where_.user.empty() || !token_.empty()) return now_open();
-  logging_in_ = true;
-  tasks_.spawn(log_in(shared_from_this(), line_));
-}
-
-// A silent server is seen to by see_it_open, or by the deadlines of those who wait.
-task<void> channel::log_in(std::shared_ptr<channel> self, std::shared_ptr<line> here) {
-  exchange login{*self};
-  const std::string request = login_request(self->where_.user, self->where_.password);
-  if (!login.begin(login_path, request)) co_return;
-  co_await login.ended_by(time_point::max());
-  if (self->line_ != here) co_return;
-  const answer said = login.raw();
-  const auto token = said.ok() ? read_token(said.body) : std::nullopt;
-  if (said.what == trouble::no_login) {
-    self->token_.clear();
-  } else if (token) {
-    self->token_ = *token;
-  } else {
-    const bool for_good =
-        said.ended == answer::ending::answered && !said.refused() && said.what != trouble::unknown;
-    const std::string why = said.ok() ? "answered Authenticate with no token" : login.complaint();
-    self->lose(why, for_good ? rigour::is_final : rigour::may_be_another);
-    co_return;
-  }
-  self->logging_in_ = false;
-  if (self->open_) {
-    self->wake_everybody();
-  } else {
-    self->now_open();
-  }
-}
-
-task<bool> channel::log_in_again(std::string ended_token, time_point deadline) {
-  if (!logging_in_ && token_ == ended_token && open_) {
-    logging_in_ = true;
-    tasks_.spawn(log_in(shared_from_this(), line_));
-  }
-  bool in_time = true;
-  while (in_time && open_ && token_ == ended_token) in_time = co_await changed_by(deadline);
-  check_usable();
-  co_return open_&& token_ != ended_token;
-}
-
-task<bool> channel::log_in_again(time_point deadline) {
-  return log_in_again(token_, deadline);
 }
 
 // Writing ---------------------------------------------------------------------------------------
@@ -249,13 +229,13 @@ void channel::flush_soon() {
     const auto self = weak.lock();
     if (!self) return;
     self->flush_posted_ = false;
-    self->flush();
+    for (const auto& old : self->draining_) self->flush(old);
+    if (const auto here = self->line_) self->flush(here);
   });
 }
 
-void channel::flush() {
-  const auto here = line_;
-  if (!here || here->writing) return;
+void channel::flush(const std::shared_ptr<line>& here) {
+  if (here->writing) return;
   here->owes = false;
   const std::size_t before = here->out.size();
   here->session.take_output(here->out);
@@ -263,7 +243,11 @@ void channel::flush() {
   count_.bytes_out += here->out.size() - before;
   std::error_code error;
   const std::size_t written = here->wire.write_now(here->out, error);
-  if (error) return lose(error.message());
+  if (error) {
+    // A draining connection may still have replies to read.
+    if (here == line_) lose(error.message());
+    return;
+  }
   here->out.erase(0, written);
   if (here->out.empty()) return;
   here->writing = true;
@@ -274,11 +258,10 @@ task<void> channel::write_rest(std::shared_ptr<channel> self, std::shared_ptr<li
   const std::error_code error = co_await here->wire.write_all(here->out, time_point::max());
   here->out.clear();
   here->writing = false;
-  if (self->line_ != here) co_return;
-  if (error) {
+  if (!error) {
+    self->flush(here);
+  } else if (self->line_ == here) {
     self->lose(error.message());
-  } else {
-    self->flush();
   }
 }
 

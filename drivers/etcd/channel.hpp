@@ -2,10 +2,12 @@
 // connection, which re-establishes itself at a member that answers. As with the Go client, which
 // has one such connection for all of a process.
 //
-// Knows no locks and does not retry, except for a call that was refused because the login has run
-// out, which it makes once more after another login. All calls are made on the loop's thread.
+// Knows no locks. It repeats a call only if the server did not execute it, because the auth token
+// had expired or the HTTP/2 stream was refused. After a GOAWAY, calls in flight finish on the old
+// connection while new calls use a new one. All calls are made on the loop's thread.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <memory>
@@ -20,6 +22,7 @@
 #include "drivers/etcd/status.hpp"
 #include "harness/async/scope.hpp"
 #include "harness/async/signal.hpp"
+#include "harness/base/backoff.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::etcd {
@@ -54,10 +57,12 @@ struct answer {
 // refused.
 doubt doubt_of(const answer& a);
 
-class channel final : public std::enable_shared_from_this<channel>, grpc_session::listener {
+class channel final : public std::enable_shared_from_this<channel> {
+  struct line;
+
  public:
-  // A call with messages both ways, for as long as the connection lasts. None of these may call the
-  // channel.
+  // A call with messages both ways, for as long as the connection lasts. Of the channel's methods,
+  // these may call only say() and note_error().
   class talk {
    public:
     // False: the message is none of this call's.
@@ -93,21 +98,33 @@ class channel final : public std::enable_shared_from_this<channel>, grpc_session
     return std::move(*read);
   }
 
-  // For an exchange whose answer was token_ended. False: not in time, or not connected.
-  task<bool> log_in_again(time_point deadline);
+  // Identifies the current auth token. The text cannot: JWTs issued in one second can be equal.
+  std::uint64_t token_number() const { return token_number_; }
+  bool token_was_replaced() const { return token_number_ > 1; }
+  // A JWT expires at a fixed time, but a simple token only when it is not used.
+  bool has_jwt() const { return std::ranges::count(token_, '.') == 2; }
+  // Replaces a rejected token, unless another caller already has. Returns when that is done, the
+  // connection is lost or the deadline has passed.
+  task<void> log_in_again(std::uint64_t rejected, time_point deadline);
 
   // 0: not connected. `t` must outlive the talk.
   std::int32_t start_talk(std::string_view path, std::string_view first_message, talk& t);
   void say(std::int32_t id, std::string_view message);
+  // Cancels the stream, without calling on_over().
+  void end_talk(std::int32_t id);
+
+  // The server's limit on concurrent calls on this connection. Empty: not connected.
+  std::optional<std::uint32_t> max_streams() const;
 
   // When this connection last brought something.
   time_point heard_at() const { return heard_at_; }
   // Gives this member up, and goes on with the next one. Calls under way are lost.
   void distrust(std::string why);
 
-  // Why the last attempt to connect failed, in words: "127.0.0.1:2379: Connection refused"; empty
-  // if none has.
-  const std::string& last_failure() const { return last_failure_; }
+  // The cause of the most recent failure of a call, a stream or the connection.
+  const std::string& last_error() const { return last_error_; }
+  // Records such a cause. `what` follows the member's address: "did not answer Txn in time".
+  void note_error(std::string_view what);
   std::string name() const { return where_.name(); }
   // What to throw when there is no connection in time.
   no_server unreachable() const;
@@ -137,6 +154,7 @@ class channel final : public std::enable_shared_from_this<channel>, grpc_session
    private:
     friend class channel;
     channel& on_;
+    std::shared_ptr<line> line_;
     signal ended_;
     std::int32_t id_ = 0;  // while it is under way
     std::string path_;
@@ -147,22 +165,22 @@ class channel final : public std::enable_shared_from_this<channel>, grpc_session
   };
 
  private:
-  struct line;
   enum class rigour : std::uint8_t { may_be_another, is_final };
 
   channel(loop& l, scope& tasks, const servers& where, std::size_t first, traffic& count);
 
   static task<void> pump(std::shared_ptr<channel> self);
-  task<void> connect();
+  task<bool> connect();
   task<void> converse(std::shared_ptr<line> here);
   static task<void> see_it_open(std::shared_ptr<channel> self, std::shared_ptr<line> here,
                                 time_point limit);
   static task<void> log_in(std::shared_ptr<channel> self, std::shared_ptr<line> here);
-  task<bool> log_in_again(std::string ended_token, time_point deadline);
   void introduced();
   void now_open();
   void lose(std::string why, rigour how = rigour::may_be_another);
-  void flush();
+  void detach();
+  static task<void> drain(std::shared_ptr<channel> self, std::shared_ptr<line> here);
+  void flush(const std::shared_ptr<line>& here);
   void flush_soon();
   static task<void> write_rest(std::shared_ptr<channel> self, std::shared_ptr<line> here);
 
@@ -171,8 +189,9 @@ class channel final : public std::enable_shared_from_this<channel>, grpc_session
   void check_usable() const;
   task<answer> ask(std::string_view path, const std::string& request, time_point deadline);
 
-  void on_message(std::int32_t call, std::string_view message) override;
-  void on_end(std::int32_t call, call_end end) override;
+  void on_message(line& from, std::int32_t call, std::string_view message);
+  void on_end(line& from, std::int32_t call, call_end end);
+  trouble judge(const call_end& end) const;
 
   std::string nonsense(std::string_view path) const;
 
@@ -186,20 +205,27 @@ class channel final : public std::enable_shared_from_this<channel>, grpc_session
   std::size_t attempts_ = 0;
   bool closing_ = false;
   bool open_ = false;
-  std::shared_ptr<line> line_;  // null: not connected
+  std::shared_ptr<line> line_;                   // null: not connected
+  std::vector<std::shared_ptr<line>> draining_;  // after a GOAWAY, with calls in flight
   time_point heard_at_{};
   bool was_open_ = false;
   bool flush_posted_ = false;
   bool served_ = false;  // by what was received last
   std::string token_;
+  std::uint64_t token_number_ = 0;
   bool logging_in_ = false;
-  std::string last_failure_;
+  time_point logged_in_at_{};
+  backoff login_delays_;
+  std::string last_error_;
   std::string useless_;   // why no attempt can succeed any more
   std::string bad_news_;  // a message of a talk that is none
   signal poked_;
   std::vector<signal*> waiting_for_change_;
-  std::unordered_map<std::int32_t, exchange*> calls_;
-  std::unordered_map<std::int32_t, talk*> talks_;
+  struct open_talk {
+    talk* listener;
+    std::string path;
+  };
+  std::unordered_map<std::int32_t, open_talk> talks_;  // on line_
 };
 
 }  // namespace lockmark::etcd

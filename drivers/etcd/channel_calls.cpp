@@ -1,6 +1,7 @@
 // The calls of a channel, as coroutines.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "drivers/etcd/channel_line.hpp"
@@ -9,13 +10,17 @@
 namespace lockmark::etcd {
 namespace {
 
-std::string_view request_of(std::string_view path) {
-  return path.substr(path.rfind('/') + 1);
-}
-
 bool may_be_an_outcome(trouble t) {
   return t == trouble::none || t == trouble::not_now || t == trouble::unknown ||
-         t == trouble::lease_gone || t == trouble::token_ended;
+         t == trouble::lease_gone || t == trouble::token_ended || t == trouble::watch_lost;
+}
+
+std::string describe_failure(std::string_view path, const call_end& end) {
+  if (end.ended == call_end::how::answered && end.code != 0) {
+    return fmt::format("{} failed: {}", request_of(path), words_of(end.code, end.message));
+  }
+  return fmt::format("{} the {} stream", end.ended == call_end::how::refused ? "refused" : "closed",
+                     request_of(path));
 }
 
 }  // namespace
@@ -26,8 +31,9 @@ doubt doubt_of(const answer& a) {
 
 channel::exchange::~exchange() {
   if (id_ == 0) return;
-  on_.calls_.erase(id_);
-  on_.line_->session.cancel(id_);
+  line_->calls.erase(id_);
+  line_->session.cancel(id_);
+  if (line_ != on_.line_ && line_->calls.empty()) line_->close();
   on_.flush_soon();
 }
 
@@ -41,7 +47,8 @@ bool channel::exchange::begin(std::string_view path, std::string_view request) {
     on_.lose("takes no more calls");
     return false;
   }
-  on_.calls_.emplace(id_, this);
+  line_ = on_.line_;
+  line_->calls.emplace(id_, this);
   ++on_.count_.commands;
   ++on_.count_.round_trips;
   on_.flush_soon();
@@ -55,7 +62,7 @@ answer channel::exchange::raw() const {
   said.ended = answer::ending::unsent;
   if (end_.ended == call_end::how::refused) return said;
   said.ended = answer::ending::answered;
-  said.what = judge_status(end_.code, end_.message);
+  said.what = on_.judge(end_);
   if (said.what == trouble::none) said.body = body_;
   return said;
 }
@@ -75,14 +82,23 @@ std::string channel::exchange::complaint() const {
 
 task<answer> channel::call(std::string_view path, std::string request, call_limits until) {
   answer said;
-  for (int attempt = 0; attempt < 2; ++attempt) {
+  backoff delays;
+  for (bool repeated = false;; repeated = true) {
     if (!open_) co_await connected_by(until.begin);
-    if (!open_ || loop_.now() >= until.begin) break;
-    const std::string used = token_;
+    if (!open_) break;
+    if (loop_.now() >= until.begin) {
+      if (!repeated) note_error("the deadline passed before the request could be sent");
+      break;
+    }
+    const std::uint64_t used = token_number_;
     said = co_await ask(path, request, until.answer);
-    if (said.what != trouble::token_ended) co_return said;
-    const bool again = co_await log_in_again(used, until.begin);
-    if (!again) break;
+    if (said.what == trouble::token_ended) {
+      co_await log_in_again(used, until.begin);
+    } else if (said.ended != answer::ending::unsent) {
+      co_return said;
+    } else if (repeated) {
+      co_await loop_.sleep_until(std::min(until.begin, loop_.now() + delays.next()));
+    }
   }
   said = {};
   co_return said;
@@ -97,6 +113,7 @@ task<answer> channel::ask(std::string_view path, const std::string& request, tim
     said = one.result();
   } else {
     check_usable();
+    note_error(fmt::format("did not answer {} in time", request_of(path)));
     said.ended = answer::ending::silent;
   }
   co_return said;
@@ -107,7 +124,7 @@ std::int32_t channel::start_talk(std::string_view path, std::string_view first_m
   const std::int32_t id =
       line_->session.start(path, first_message, grpc_session::more::may_follow, token_);
   if (id == 0) return 0;
-  talks_.emplace(id, &t);
+  talks_.emplace(id, open_talk{&t, std::string{path}});
   ++count_.commands;
   flush_soon();
   return id;
@@ -120,9 +137,21 @@ void channel::say(std::int32_t id, std::string_view message) {
   flush_soon();
 }
 
-void channel::on_message(std::int32_t call, std::string_view message) {
+void channel::end_talk(std::int32_t id) {
+  if (talks_.erase(id) == 0) return;
+  line_->session.cancel(id);
+  flush_soon();
+}
+
+std::optional<std::uint32_t> channel::max_streams() const {
+  if (!open_) return std::nullopt;
+  return line_->session.max_streams();
+}
+
+void channel::on_message(line& from, std::int32_t call, std::string_view message) {
   served_ = true;
-  if (const auto found = calls_.find(call); found != calls_.end()) {
+  if (const auto found = from.calls.find(call); found != from.calls.end()) {
+    from.has_replied = true;
     if (++found->second->messages_ == 1) {
       found->second->body_ = message;
     } else {
@@ -130,27 +159,35 @@ void channel::on_message(std::int32_t call, std::string_view message) {
     }
     return;
   }
+  if (&from != line_.get()) return;
   const auto found = talks_.find(call);
-  if (found == talks_.end() || found->second->on_news(message)) return;
+  if (found == talks_.end() || found->second.listener->on_news(message)) return;
   bad_news_ = "a message that has no place in its stream";
 }
 
-void channel::on_end(std::int32_t call, call_end end) {
+void channel::on_end(line& from, std::int32_t call, call_end end) {
   served_ = true;
-  if (const auto found = calls_.find(call); found != calls_.end()) {
+  const bool answered = end.ended == call_end::how::answered;
+  if (const auto found = from.calls.find(call); found != from.calls.end()) {
     exchange& mine = *found->second;
-    calls_.erase(found);
+    from.calls.erase(found);
+    if (!answered || end.code != 0) note_error(describe_failure(mine.path_, end));
     mine.id_ = 0;
     mine.end_ = std::move(end);
     mine.ended_.set();
     return;
   }
-  const auto found = talks_.find(call);
-  if (found == talks_.end()) return;
-  talk* const over = found->second;
-  talks_.erase(found);
-  const bool is_answer = end.ended == call_end::how::answered && end.code != 0;
-  over->on_over(is_answer ? judge_status(end.code, end.message) : trouble::unknown);
+  if (&from != line_.get()) return;
+  const auto over = talks_.extract(call);
+  if (over.empty()) return;
+  note_error(describe_failure(over.mapped().path, end));
+  over.mapped().listener->on_over(answered && end.code != 0 ? judge(end) : trouble::unknown);
+}
+
+trouble channel::judge(const call_end& end) const {
+  const trouble found = judge_status(end.code, end.message);
+  // Authentication can be enabled after the channel has connected.
+  return found == trouble::needs_login && !where_.user.empty() ? trouble::token_ended : found;
 }
 
 std::string channel::nonsense(std::string_view path) const {

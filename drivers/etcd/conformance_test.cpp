@@ -12,8 +12,9 @@ namespace {
 
 task<void> add_elections(loop& l, const servers& where, double& all) {
   for (const config::host_port& member : where.hosts) {
+    transport wire{l, where.secure_http1};
     const metrics_page page =
-        co_await fetch_metrics(l, where, member, l.now() + std::chrono::seconds(10));
+        co_await fetch_metrics(l, wire, member, l.now() + std::chrono::seconds(10));
     all += gauge_in(page.text, "etcd_server_leader_changes_seen_total").value_or(0);
   }
 }

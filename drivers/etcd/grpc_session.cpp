@@ -220,6 +220,11 @@ bool grpc_session::may_start() const {
   return wrong_.empty() && nghttp2_session_check_request_allowed(session_.get()) != 0;
 }
 
+std::uint32_t grpc_session::max_streams() const {
+  return nghttp2_session_get_remote_settings(session_.get(),
+                                             NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS);
+}
+
 std::int32_t grpc_session::start(std::string_view path, std::string_view message, more messages,
                                  std::string_view token) {
   if (!may_start()) return 0;

@@ -31,7 +31,7 @@ struct call_end {
 
 class grpc_session {
  public:
-  // Hears of the calls during receive(). Must not call the session meanwhile.
+  // Hears of the calls during receive(). May call only send() meanwhile.
   class listener {
    public:
     // `message` is valid during the call only.
@@ -53,6 +53,8 @@ class grpc_session {
   bool ready() const { return ready_; }
   // False: the server has said goodbye; those under way may still end.
   bool may_start() const;
+  // The server's limit on concurrent calls. Further calls are queued. REQUIRES: ready().
+  std::uint32_t max_streams() const;
 
   enum class more : std::uint8_t { none, may_follow };
 

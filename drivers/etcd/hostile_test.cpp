@@ -152,7 +152,7 @@ TEST(a_lying_etcd, is_not_believed) {
        "answered Txn with an error: code 13: a bug"},
       {"no rights", "Txn",
        [](auto& p, const auto& c) { p.end(c.id, 7, "etcdserver: permission denied"); },
-       "name a user who may read and write below lockmark/"},
+       "--set prefix="},
       {"no space", "Txn",
        [](auto& p, const auto& c) { p.end(c.id, 8, "etcdserver: mvcc: database space exceeded"); },
        "etcdctl alarm disarm"},

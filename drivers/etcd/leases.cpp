@@ -44,7 +44,11 @@ task<std::shared_ptr<lease>> lease_keeper::grant(duration ttl, call_limits until
 
 task<void> lease_keeper::keep_alive() {
   while (!ending_) {
-    if (std::exchange(no_leader_, false)) channel_.distrust("has no leader");
+    const trouble why = std::exchange(stream_ended_, trouble::none);
+    if (why == trouble::not_now) channel_.distrust("has no leader");
+    // Recent servers check the token at every renewal.
+    if (why == trouble::token_ended)
+      co_await channel_.log_in_again(stream_token_, time_point::max());
     std::erase_if(kept_, [](const auto& l) { return l->over; });
     time_point next = time_point::max();
     for (std::size_t i = 0; i < kept_.size(); ++i) {
@@ -64,6 +68,7 @@ void lease_keeper::ask(lease& l) {
   if (stream_ == 0) {
     stream_ = channel_.start_talk(keep_alive_path, request, *this);
     if (stream_ == 0) return;
+    stream_token_ = channel_.token_number();
   } else {
     channel_.say(stream_, request);
   }
@@ -74,11 +79,16 @@ void lease_keeper::ask(lease& l) {
 bool lease_keeper::on_news(std::string_view message) {
   const auto state = read_kept_alive(message);
   if (!state) return false;
+  reopen_delays_.reset();
   const auto is_it = [&](const auto& l) { return l->id == state->id; };
   const auto found = std::ranges::find_if(kept_, is_it);
   if (found == kept_.end()) return true;  // abandoned meanwhile
   lease& l = **found;
   if (state->ttl_s <= 0) {
+    if (!l.over && !l.revoking && on_expired_) {
+      const std::string cause = stream_error_.empty() ? "" : " (" + stream_error_ + ")";
+      on_expired_("the etcd lease expired or was revoked" + cause);
+    }
     l.over = true;
     poked_.set();
     return true;
@@ -87,17 +97,20 @@ bool lease_keeper::on_news(std::string_view message) {
   if (loop_.now() > l.valid_until) ++count_.late_renewals;
   l.ttl = seconds_of(state->ttl_s);
   l.valid_until = l.asked_at + l.ttl;
-  l.ask_at = loop_.now() + l.ttl / 3;
+  // ask_at still counts from the request: a gRPC proxy delays the reply until its own next renewal.
+  stream_error_.clear();
   return true;
 }
 
-// The next request goes over another stream, at once if there is a connection.
+// The next request goes over another stream, after a back-off.
 void lease_keeper::on_over(trouble why) {
   stream_ = 0;
-  no_leader_ = why == trouble::not_now;
+  stream_ended_ = why;
+  stream_error_ = channel_.last_error();
+  const time_point reopen_at = loop_.now() + reopen_delays_.next();
   for (const auto& l : kept_) {
     l->asking = false;
-    l->ask_at = loop_.now();
+    l->ask_at = reopen_at;
   }
   poked_.set();
 }
@@ -109,6 +122,7 @@ void lease_keeper::abandon(std::shared_ptr<lease> l) {
 }
 
 task<void> lease_keeper::revoke(std::shared_ptr<lease> l, time_point deadline) {
+  l->revoking = true;
   try {
     const answer said = co_await channel_.call(revoke_path, revoke_request(l->id), deadline);
     if (said.ok() || said.what == trouble::lease_gone) l->over = true;

@@ -6,8 +6,11 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "drivers/etcd/channel.hpp"
@@ -20,6 +23,7 @@ struct lease {
   duration ttl{};
   time_point valid_until{};  // by our clock; the server ends it no earlier
   bool over = false;         // the server has said so
+  bool revoking = false;     // its end is expected
   // Of the request that is under way.
   bool asking = false;
   time_point asked_at{};
@@ -32,8 +36,15 @@ std::int64_t whole_seconds(duration asked);
 class lease_keeper final : channel::talk {
  public:
   // `tasks`, `to` and `count` must outlive this; `tasks` has ended when this is destroyed.
-  lease_keeper(loop& l, scope& tasks, channel& to, traffic& count)
-      : loop_(l), tasks_(tasks), channel_(to), count_(count), poked_(l) {}
+  // `on_expired` is called with the cause when the server reports that a lease has ended.
+  lease_keeper(loop& l, scope& tasks, channel& to, traffic& count,
+               std::function<void(std::string_view)> on_expired = {})
+      : loop_(l),
+        tasks_(tasks),
+        channel_(to),
+        count_(count),
+        on_expired_(std::move(on_expired)),
+        poked_(l) {}
 
   // A new lease, kept alive from now on; null: there is none by then, or no server.
   task<std::shared_ptr<lease>> grant(duration ttl, call_limits until);
@@ -61,10 +72,14 @@ class lease_keeper final : channel::talk {
   scope& tasks_;
   channel& channel_;
   traffic& count_;
+  const std::function<void(std::string_view)> on_expired_;
   std::vector<std::shared_ptr<lease>> kept_;
   std::vector<std::shared_ptr<lease>> abandoned_;
-  std::int32_t stream_ = 0;  // 0: none
-  bool no_leader_ = false;   // this member's words
+  std::int32_t stream_ = 0;               // 0: none
+  std::uint64_t stream_token_ = 0;        // a stream keeps the auth token that it was opened with
+  trouble stream_ended_ = trouble::none;  // until keep_alive() has acted on it
+  std::string stream_error_;              // empty after a successful renewal
+  backoff reopen_delays_;
   bool running_ = false;
   bool ending_ = false;
   signal poked_;

@@ -15,7 +15,8 @@ using namespace std::chrono_literals;
 
 constexpr duration one_round_trip = 700ms;
 constexpr duration revoking_within = 2s;  // at close
-constexpr duration look_again = 50ms;     // after a read that failed
+// The time for confirming a watch, in addition to a few round trips.
+constexpr duration confirm_watch_within = 100ms;
 
 }  // namespace
 
@@ -25,15 +26,17 @@ limits::limits(const request& r)
 lock_session::lock_session(loop& l, const instance& who, const session_setup& setup)
     : loop_(l),
       setup_(setup),
+      on_error_(who.on_error),
       tasks_(l),
       channel_(channel::open(l, tasks_, *setup_.where, who.number, count_)),
-      leases_(l, tasks_, *channel_, count_),
+      leases_(l, tasks_, *channel_, count_, on_error_),
       watches_(l, *channel_, count_) {}
 
 task<void> lock_session::connect(instance who, time_point deadline) {
   const time_point by = std::min(deadline, loop_.now() + who.login_within);
   const bool up = co_await channel_->connected_by(by);
   if (!up) throw channel_->unreachable();
+  co_await inspect_server(by);
   const std::function<task<void>(std::size_t)> each = [this, &who, by](std::size_t client) {
     return prepare_client(static_cast<std::uint32_t>(client), who, by);
   };
@@ -88,7 +91,8 @@ task<outcome<grant>> lock_session::acquire(request r) {
   }
   outcome<grant> got = co_await try_once(r, until);
   if (got.refused(refusal::not_owner)) got = co_await try_once(r, until);
-  if (got.refused(refusal::not_owner)) co_return refusal::unavailable;
+  if (got.refused(refusal::not_owner)) got = refusal::unavailable;
+  if (got.in_doubt() || got.refused(refusal::unavailable)) on_error_(channel_->last_error());
   co_return got;
 }
 
@@ -101,6 +105,7 @@ task<outcome<grant>> lock_session::try_once(request r, limits until) {
   // held; the Go client has Session.Done for that.
   if (got.done() && loop_.now() >= mine.under->valid_until) {
     got = co_await give_up(mine, refusal::unavailable, until);
+    channel_->note_error("the lease was not renewed in time");
   }
   if (got.refused(refusal::not_owner)) mine.under->over = true;
   if (got.in_doubt()) abandon(r.client, mine.under);
@@ -124,6 +129,7 @@ task<outcome<nothing>> lock_session::release(request r) {
   const hold mine = *held;
   holds_.erase(owner_of_key{r.key, r.client});
   const auto gone = co_await give_back(mine, limits(r));
+  if (gone.in_doubt()) on_error_(channel_->last_error());
   const auto current = lease_of_.find(r.client);
   const bool is_old = current == lease_of_.end() || current->second != mine.under;
   if (gone.in_doubt() || is_old) abandon(r.client, mine.under);
@@ -154,7 +160,10 @@ task<outcome<grant>> lock_session::give_up(hold mine, refusal why, limits until)
 }
 
 task<outcome<grant>> lock_session::give_up_lease(request r, hold mine, refusal why, limits until) {
-  if (is_used(mine.under)) co_return doubt::deadline;
+  if (is_used(mine.under)) {
+    channel_->note_error("cannot withdraw a Lock call while its lease holds another key");
+    co_return doubt::deadline;
+  }
   const auto current = lease_of_.find(r.client);
   if (current != lease_of_.end() && current->second == mine.under) lease_of_.erase(current);
   const bool gone = co_await leases_.end(mine.under, until.answer_by);
@@ -171,7 +180,11 @@ outcome<grant> lock_session::ending_of(const answer& said) {
 // Source: waitDeletes of the Go client's concurrency/key.go.
 task<outcome<nothing>> lock_session::wait_for_older(older_than request_for, std::string prefix,
                                                     revision own, limits until) {
+  backoff delays{5ms, 100ms};
+  bool was_refused = false;
+  bool stalled = false;
   while (true) {
+    const time_point asked_at = loop_.now();
     const answer said =
         co_await channel_->call(range_path, request_for(prefix, own - 1), until.calls());
     auto ended = watch_board::ending::lost;
@@ -179,14 +192,25 @@ task<outcome<nothing>> lock_session::wait_for_older(older_than request_for, std:
       const found older = channel_->believed(read_found(said.body), range_path);
       if (older.key.empty()) co_return nothing{};
       const revision from = older.at + (setup_.watches_ahead ? 1 : 0);
-      ended = co_await watches_.deletion_of(older.key, from, until.wait_until);
+      fastest_read_ = std::min(fastest_read_, loop_.now() - asked_at);
+      const duration patience = confirm_watch_within + 4 * fastest_read_;
+      ended = co_await watches_.deletion_of(older.key, from, patience, until.wait_until);
     }
-    if (ended == watch_board::ending::refused) co_return refusal::unavailable;
-    if (loop_.now() >= until.wait_until) co_return too_late();
+    // Early 3.4 releases refuse an expired token as "permission denied", so one refusal is retried.
+    // The next read replaces the token if necessary.
+    const bool refused = ended == watch_board::ending::refused;
+    if (std::exchange(was_refused, refused) && refused) co_return refusal::unavailable;
+    stalled =
+        stalled || (ended == watch_board::ending::unconfirmed && channel_->token_was_replaced());
+    if (loop_.now() >= until.wait_until) {
+      if (!stalled) co_return too_late();
+      channel_->note_error("did not confirm a watch after the auth token expired");
+      co_return refusal::unavailable;
+    }
     if (ended != watch_board::ending::lost) continue;
     const bool up = co_await channel_->connected_by(until.wait_until);
     if (!up) co_return refusal::unavailable;
-    co_await loop_.sleep_until(std::min(until.wait_until, loop_.now() + look_again));
+    co_await loop_.sleep_until(std::min(until.wait_until, loop_.now() + delays.next()));
   }
 }
 

@@ -11,6 +11,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -70,6 +71,9 @@ class lock_session : public session {
     grant granted{};
   };
 
+  // Called once, when the session has connected.
+  virtual task<void> inspect_server(time_point /*deadline*/) { co_return; }
+
   // The lock itself: fills in what it takes. Unless done, nothing is held, or it ends with the
   // lease, which the caller gives up for any doubt. Awaited at once by the owner of `mine`.
   // refusal::not_owner: the lease has ended, and nothing was taken; there will be another attempt.
@@ -114,11 +118,13 @@ class lock_session : public session {
   task<void> prepare_client(std::uint32_t client, instance who, time_point deadline);
 
   const session_setup setup_;
+  const std::function<void(std::string_view)> on_error_;
   traffic count_;
   scope tasks_;
   const std::shared_ptr<channel> channel_;
   lease_keeper leases_;
   watch_board watches_;
+  duration fastest_read_ = duration::max();
   // By request::client. Null: abandoned, with what may have been held; there is no other one yet.
   std::map<std::uint32_t, held_lease> lease_of_;
   std::map<owner_of_key, hold> holds_;

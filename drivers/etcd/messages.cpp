@@ -134,6 +134,21 @@ std::string count_request(std::string_view prefix) {
   return range.SerializeAsString();
 }
 
+std::string next_key_request(std::string_view prefix, std::string_view from) {
+  wire::RangeRequest range;
+  look_for(range, prefix, wire::RangeRequest::KEY, wire::RangeRequest::NONE);
+  range.set_key(text(from));
+  range.set_keys_only(true);
+  return range.SerializeAsString();
+}
+
+std::string newest_key_request(std::string_view prefix) {
+  wire::RangeRequest range;
+  look_for(range, prefix, wire::RangeRequest::MOD, wire::RangeRequest::DESCEND);
+  range.set_keys_only(true);
+  return range.SerializeAsString();
+}
+
 std::optional<found> read_found(std::string_view reply) {
   auto range = read_as<wire::RangeResponse>(reply);
   if (!range || range->header().revision() <= 0) return std::nullopt;
@@ -143,6 +158,7 @@ std::optional<found> read_found(std::string_view reply) {
   if (first.key().empty() || first.create_revision() <= 0) return std::nullopt;
   result.key = first.key();
   result.created = first.create_revision();
+  result.modified = first.mod_revision();
   return result;
 }
 
@@ -185,7 +201,7 @@ std::string unwatch_request(std::int64_t id) {
 std::optional<watch_news> read_watch_news(std::string_view message) {
   auto response = read_as<wire::WatchResponse>(message);
   if (!response) return std::nullopt;
-  watch_news news{.id = response->watch_id()};
+  watch_news news{.id = response->watch_id(), .created = response->created()};
   for (const wire::Event& event : response->events()) {
     if (event.type() == wire::Event::DELETE) news.deleted = true;
   }
@@ -249,8 +265,10 @@ std::optional<locked> read_locked(std::string_view reply) {
 std::optional<member_status> read_status(std::string_view reply) {
   const auto response = read_as<wire::StatusResponse>(reply);
   if (!response || response->version().empty()) return std::nullopt;
-  return member_status{response->version(), response->header().member_id(), response->leader(),
-                       response->db_size(), response->db_size_in_use()};
+  return member_status{
+      response->version(),           response->header().member_id(), response->leader(),
+      response->db_size(),           response->db_size_in_use(),     response->db_size_quota(),
+      response->header().revision(), response->is_learner()};
 }
 
 std::optional<alarms> read_alarms(std::string_view reply) {
@@ -262,6 +280,16 @@ std::optional<alarms> read_alarms(std::string_view reply) {
     if (one.alarm() == wire::AlarmMember::CORRUPT) raised.corrupt = true;
   }
   return raised;
+}
+
+std::optional<std::vector<listed_member>> read_members(std::string_view reply) {
+  const auto response = read_as<wire::MemberListResponse>(reply);
+  if (!response) return std::nullopt;
+  std::vector<listed_member> members;
+  for (const wire::Member& m : response->members()) {
+    if (m.id() != 0 && m.client_urls_size() > 0) members.push_back({m.id(), m.client_urls(0)});
+  }
+  return members;
 }
 
 std::string login_request(const std::string& user, const std::string& password) {

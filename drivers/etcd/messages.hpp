@@ -41,11 +41,16 @@ std::string last_changed_request(std::string_view prefix, revision latest);
 std::string get_request(std::string_view key);
 // KV/Range: the number of keys below `prefix`.
 std::string count_request(std::string_view prefix);
+// KV/Range, without values: the first key below `prefix` that is not less than `from`.
+std::string next_key_request(std::string_view prefix, std::string_view from);
+// KV/Range, without values: the most recently modified key below `prefix`, and the number of keys.
+std::string newest_key_request(std::string_view prefix);
 struct found {
   revision at = 0;  // of the store
   std::int64_t count = 0;
   std::string key{};     // the first one found; empty: none
   revision created = 0;  // of that key
+  revision modified = 0;
 };
 std::optional<found> read_found(std::string_view reply);
 
@@ -62,6 +67,7 @@ std::string watch_request(std::int64_t id, std::string_view key, revision from);
 std::string unwatch_request(std::int64_t id);
 struct watch_news {
   std::int64_t id = 0;
+  bool created = false;    // the reply to watch_request; with `ended`, a refusal
   bool deleted = false;    // the watched key was
   bool ended = false;      // the watch
   bool compacted = false;  // for want of history
@@ -97,6 +103,9 @@ struct member_status {
   std::uint64_t leader = 0;  // 0: none
   std::int64_t size = 0;     // of the database, in bytes
   std::int64_t in_use = 0;   // of that
+  std::int64_t quota = 0;    // in bytes; 0: unknown; negative: none
+  revision at = 0;
+  bool is_learner = false;
 };
 std::optional<member_status> read_status(std::string_view reply);
 struct alarms {
@@ -104,6 +113,14 @@ struct alarms {
   bool corrupt = false;
 };
 std::optional<alarms> read_alarms(std::string_view reply);
+
+// Cluster/MemberList, whose request is empty.
+struct listed_member {
+  std::uint64_t id = 0;
+  std::string client_url;  // the first one
+};
+// Leaves out members that have not started, and the entry that a gRPC proxy returns for itself.
+std::optional<std::vector<listed_member>> read_members(std::string_view reply);
 
 // Auth/Authenticate.
 std::string login_request(const std::string& user, const std::string& password);

@@ -20,6 +20,7 @@ void read_all(std::string_view bytes) {
   if (const auto l = read_locked(bytes)) assert(!l->key.empty() && l->at > 0);
   if (const auto s = read_status(bytes)) assert(!s->version.empty());
   if (const auto t = read_token(bytes)) assert(!t->empty());
+  if (const auto m = read_members(bytes)) assert(m->empty() || m->front().id != 0);
   read_alarms(bytes);
 }
 

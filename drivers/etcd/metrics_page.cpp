@@ -9,8 +9,6 @@
 #include <chrono>
 #include <utility>
 
-#include "drivers/etcd/transport.hpp"
-
 namespace lockmark::etcd {
 namespace {
 
@@ -68,14 +66,13 @@ metrics_page read_page(std::string_view answer) {
   return page;
 }
 
-task<metrics_page> fetch_metrics(loop& l, const servers& where, config::host_port member,
+task<metrics_page> fetch_metrics(loop& l, transport& wire, config::host_port member,
                                  time_point deadline) {
   metrics_page page;
-  transport wire{l, where.secure_http1};
   std::error_code error = co_await wire.connect(member.host, member.port, deadline);
   // As of HTTP/1.0 the answer ends with the connection, and is in one piece.
   const std::string ask =
-      fmt::format("GET /metrics HTTP/1.0\r\nHost: {}\r\n\r\n", config::to_string(member));
+      fmt::format("GET /metrics HTTP/1.0\r\nHost: {}\r\n\r\n", authority_of(member));
   if (!error) error = co_await wire.write_all(ask, deadline);
   std::string all;
   std::array<char, 16384> room{};
@@ -101,7 +98,7 @@ server_counters counters_in(std::string_view page) {
     const std::string_view service = label_in(labels, "grpc_service");
     const bool is_etcds = service.starts_with("etcdserverpb.") || service.starts_with("v3lockpb.");
     const auto value = value_in(line.substr(end + 2));
-    if (!is_etcds || !value || *value > 1e18) continue;
+    if (!is_etcds || service == "etcdserverpb.Maintenance" || !value || *value > 1e18) continue;
     const auto count = static_cast<std::uint64_t>(*value);
     all["commands"] += count;
     all[fmt::format("cmd.{}", label_in(labels, "grpc_method"))] += count;

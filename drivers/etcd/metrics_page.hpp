@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "drivers/etcd/servers.hpp"
+#include "drivers/etcd/transport.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::etcd {
@@ -24,11 +25,12 @@ struct metrics_page {
 // Of an answer as it was received, until the server hung up.
 metrics_page read_page(std::string_view answer);
 
-task<metrics_page> fetch_metrics(loop& l, const servers& where, config::host_port member,
+// `wire` is a new transport with servers::secure_http1. Closing it cancels the request.
+task<metrics_page> fetch_metrics(loop& l, transport& wire, config::host_port member,
                                  time_point deadline);
 
 // Messages that the member has received in calls: "commands" for all together, "cmd.Txn" for each
-// kind.
+// kind. Maintenance calls are left out: no lock makes them, but the quota check does.
 server_counters counters_in(std::string_view page);
 
 // The value of a metric without labels.

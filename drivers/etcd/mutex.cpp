@@ -40,6 +40,7 @@ class mutex_session final : public lock_session {
     if (!seen.ok()) co_return co_await give_up(mine, too_late(), until);
     const found own = etcd().believed(read_found(seen.body), range_path);
     if (!own.key.empty()) co_return granted;
+    etcd().note_error("the lease expired while the client was waiting");
     mine.under->over = true;
     co_return refusal::unavailable;
   }

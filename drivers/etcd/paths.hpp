@@ -17,7 +17,13 @@ inline constexpr std::string_view lock_path = "/v3lockpb.Lock/Lock";
 inline constexpr std::string_view unlock_path = "/v3lockpb.Lock/Unlock";
 inline constexpr std::string_view status_path = "/etcdserverpb.Maintenance/Status";
 inline constexpr std::string_view alarm_path = "/etcdserverpb.Maintenance/Alarm";
+inline constexpr std::string_view members_path = "/etcdserverpb.Cluster/MemberList";
 // The only one that is called before a connection is open.
 inline constexpr std::string_view login_path = "/etcdserverpb.Auth/Authenticate";
+
+// "Txn" for txn_path.
+constexpr std::string_view request_of(std::string_view path) {
+  return path.substr(path.rfind('/') + 1);
+}
 
 }  // namespace lockmark::etcd

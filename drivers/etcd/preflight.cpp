@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdio>
 
 #include "harness/base/lists.hpp"
@@ -10,7 +11,6 @@
 namespace lockmark::etcd {
 namespace {
 
-constexpr double nearly_full = 0.8;
 // Pages are dated to the second, and fetched one after the other.
 constexpr std::int64_t clocks_agree_s = 3;
 
@@ -41,12 +41,7 @@ std::optional<finding> judge_space(const member_report& m) {
                                      "etcdctl alarm disarm",
                                      m.address)};
   }
-  const auto used = static_cast<double>(m.status.size);
-  if (m.quota <= 0 || used < nearly_full * m.quota) return std::nullopt;
-  return finding{false, fmt::format("the database of {} has {:.0f} of the {:.0f} bytes that its "
-                                    "quota allows, beyond which it takes no writes: compact and "
-                                    "defragment it, or raise --quota-backend-bytes",
-                                    m.address, used, m.quota)};
+  return std::nullopt;
 }
 
 std::optional<finding> judge_clocks(const std::vector<member_report>& members) {
@@ -72,6 +67,46 @@ std::optional<finding> judge_ttl(duration asked, duration granted) {
                                     in_ms(asked), in_ms(granted))};
 }
 
+std::optional<finding> judge_streams(std::uint32_t limit, std::uint32_t clients, waiting waits) {
+  const std::uint64_t permanent = waits == waiting::on_a_watch ? 2 : 1;  // keep-alive and watch
+  if (limit >= permanent + clients) return std::nullopt;
+  const bool can_block = limit <= permanent || waits == waiting::in_a_call;
+  return finding{
+      can_block,
+      fmt::format("the server allows {} concurrent streams per connection and an instance needs "
+                  "{}, so {}: raise --max-concurrent-streams or the proxy's limit{}",
+                  limit, permanent + clients,
+                  can_block ? "waiters would block releases and lease renewals"
+                            : "requests will queue in the client",
+                  limit > permanent ? fmt::format(", or set load.clients={} and use more instances",
+                                                  limit - permanent)
+                                    : "")};
+}
+
+std::optional<std::string> lock_service_jwt_defect(std::string_view version) {
+  constexpr std::array<std::string_view, 4> affected{"3.4.22", "3.4.23", "3.4.24", "3.5.6"};
+  if (std::ranges::find(affected, version) == affected.end()) return std::nullopt;
+  return fmt::format(
+      "the lock service of etcd {} hangs and leaks memory once a JWT has expired, so a contended "
+      "run stops at that point: upgrade etcd, use etcd/mutex, or keep the run shorter than the ttl "
+      "in --auth-token",
+      version);
+}
+
+std::optional<finding> judge_tokens(const std::vector<member_report>& members, waiting waits) {
+  for (const member_report& m : members) {
+    const auto defect = lock_service_jwt_defect(m.status.version);
+    if (defect && m.issues_jwts && waits == waiting::in_a_call) return finding{false, *defect};
+  }
+  const auto proxy = std::ranges::find_if(members, &member_report::is_grpc_proxy);
+  if (proxy == members.end()) return std::nullopt;
+  return finding{
+      false, fmt::format("{} is an etcd grpc-proxy, which keeps expired tokens for watches and "
+                         "renews leases without a token, so waiters can stall and recent servers "
+                         "let leases expire: with authentication, connect to the members directly",
+                         proxy->address)};
+}
+
 std::optional<finding> judge_descriptors(std::uint64_t limit, std::uint64_t in_use,
                                          std::uint64_t connections) {
   constexpr std::uint64_t spare = 32;
@@ -90,10 +125,22 @@ std::vector<finding> judge_members(std::string_view server,
     if (f) all.push_back(std::move(*f));
   };
   note(judge_silence(members));
-  bool has_leader = false;
+  bool may_have_leader = false;
   for (const member_report& m : members) {
     if (!m.failure.empty()) continue;
-    has_leader = has_leader || m.status.leader != 0;
+    may_have_leader = may_have_leader || !m.has_status() || m.status.leader != 0;
+    if (!m.has_status()) {
+      all.push_back(
+          {.sentence = fmt::format(
+               "could not check the version and leader of {}: allow the Status call or /metrics",
+               m.address),
+           .unchecked = true});
+    }
+    if (m.status.is_learner) {
+      all.push_back(
+          {true, fmt::format("{} is a learner and cannot serve locks: remove it from the URL",
+                             m.address)});
+    }
     if (is_too_old(m.status.version)) {
       all.push_back({true, fmt::format("{} runs etcd {}; these locks need 3.4 or newer", m.address,
                                        m.status.version)});
@@ -105,7 +152,7 @@ std::vector<finding> judge_members(std::string_view server,
     }
     note(judge_space(m));
   }
-  if (!has_leader) {
+  if (!may_have_leader) {
     all.push_back({true, fmt::format("{} has no leader: a majority of its members must be up and "
                                      "reach each other",
                                      server)});

@@ -7,20 +7,26 @@
 #include <string_view>
 #include <vector>
 
-#include "drivers/etcd/messages.hpp"
+#include "drivers/etcd/member_report.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::etcd {
 
-// What is known of one member; `failure` in place of all else if it does not answer.
-struct member_report {
-  std::string address;  // "host:port"
-  std::string failure{};
-  member_status status{};
-  alarms raised{};
-  double quota = 0;                       // of the database, in bytes; 0: unknown
-  std::optional<std::int64_t> clock_s{};  // the member's own, since 1970
+// How the clients of a lock wait for their turn.
+enum class waiting : std::uint8_t {
+  on_a_watch,  // the watches of an instance share one HTTP/2 stream
+  in_a_call,   // each waiter occupies a stream
 };
+
+// Compares the server's limit on streams per connection with the needs of one instance.
+std::optional<finding> judge_streams(std::uint32_t limit, std::uint32_t clients, waiting waits);
+
+// In some releases, the lock service retries a watch with an expired JWT in a busy loop that leaks
+// memory and blocks all its waiters. Returns the problem and its remedy for such a release.
+std::optional<std::string> lock_service_jwt_defect(std::string_view version);
+
+// Problems with auth tokens that the client cannot solve by logging in again.
+std::optional<finding> judge_tokens(const std::vector<member_report>& members, waiting waits);
 
 // Servers lengthen a lease that is shorter than one and a half times their election timeout, and
 // count in whole seconds. A note if that changed the session timeout.
@@ -32,7 +38,7 @@ std::optional<finding> judge_descriptors(std::uint64_t limit, std::uint64_t in_u
                                          std::uint64_t connections);
 
 // Everything that the members tell: silent ones, versions without client-chosen watches (before
-// 3.4), no leader, alarms, a database that is nearly full, clocks that differ. `server`: the
+// 3.4), no leader, alarms, learners, clocks that differ. `server`: the
 // target's name.
 std::vector<finding> judge_members(std::string_view server,
                                    const std::vector<member_report>& members);

@@ -15,7 +15,7 @@ member_report healthy(const std::string& address) {
   member_report m;
   m.address = address;
   m.status = {"3.4.23", 1, 1, 20480, 20480};
-  m.quota = 2e9;
+  m.status.quota = 2'000'000'000;
   m.clock_s = 1'000'000;
   return m;
 }
@@ -23,7 +23,7 @@ member_report healthy(const std::string& address) {
 TEST(judge_members, has_nothing_against_healthy_ones) {
   EXPECT_THAT(judge_members("etcd://a:1,b:1", {healthy("a:1"), healthy("b:1")}), IsEmpty());
   member_report tells_nothing = healthy("a:1");
-  tells_nothing.quota = 0;
+  tells_nothing.status.quota = 0;
   tells_nothing.clock_s.reset();
   EXPECT_THAT(judge_members("etcd://a:1", {tells_nothing}), IsEmpty());
 }
@@ -59,13 +59,35 @@ TEST(judge_members, stops_before_what_cannot_work) {
   expect_fatal(m, "3.4 or newer");
 }
 
-TEST(judge_members, notes_a_database_that_is_nearly_full) {
+TEST(judge_members, refuses_a_learner) {
   member_report m = healthy("a:1");
-  m.status.size = 1'700'000'000;
-  const auto found = judge_members("etcd://a:1", {m});
+  m.status.is_learner = true;
+  expect_fatal(m, "learner");
+}
+
+TEST(judge_members, does_not_take_a_hidden_status_for_a_missing_leader) {
+  const auto found = judge_members("etcd://a:1", {member_report{"a:1"}});
   ASSERT_THAT(found, SizeIs(1));
+  EXPECT_TRUE(found[0].unchecked);
   EXPECT_FALSE(found[0].fatal);
-  EXPECT_THAT(found[0].sentence, HasSubstr("1700000000 of the 2000000000 bytes"));
+}
+
+TEST(judge_tokens, warns_of_the_lock_service_only_in_affected_releases) {
+  member_report m = healthy("a:1");
+  EXPECT_FALSE(judge_tokens({m}, waiting::in_a_call));
+  m.issues_jwts = true;
+  EXPECT_TRUE(judge_tokens({m}, waiting::in_a_call));
+  EXPECT_FALSE(judge_tokens({m}, waiting::on_a_watch));
+  m.status.version = "3.4.25";
+  EXPECT_FALSE(judge_tokens({m}, waiting::in_a_call));
+}
+
+TEST(judge_streams, is_fatal_only_if_waiters_can_block_a_release) {
+  EXPECT_FALSE(judge_streams(6, 4, waiting::on_a_watch));
+  EXPECT_FALSE(judge_streams(3, 4, waiting::on_a_watch)->fatal);
+  EXPECT_TRUE(judge_streams(2, 4, waiting::on_a_watch)->fatal);
+  EXPECT_FALSE(judge_streams(5, 4, waiting::in_a_call));
+  EXPECT_TRUE(judge_streams(4, 4, waiting::in_a_call)->fatal);
 }
 
 TEST(judge_members, notes_clocks_that_differ) {

@@ -18,7 +18,8 @@ namespace {
 std::shared_ptr<const tls_context> certificates_of(const config::tls_access& tls,
                                                    const char* protocol) {
   if (!tls.on) return nullptr;
-  const tls_settings settings{tls.ca, tls.cert, tls.key, tls.verify, tls.server_name, protocol};
+  const tls_settings settings{tls.ca,          tls.cert, tls.key,        tls.verify,
+                              tls.server_name, protocol, tls.verify_name};
   try {
     return std::make_shared<tls_context>(settings);
   } catch (const std::runtime_error& wrong) {
@@ -41,13 +42,24 @@ servers servers_at(std::string_view url) {
   if (where.user.empty() != where.password.empty()) {
     refuse("has a user without a password, or a password without a user");
   }
+  if (where.tls.preferred && !where.tls.on) {
+    refuse("has sslmode=prefer, but etcd cannot negotiate TLS (use tls=yes or tls=no)");
+  }
+  if (!where.client_parameters.empty()) {
+    refuse(fmt::format("has the unsupported parameter {}", where.client_parameters.begin()->first));
+  }
   servers found;
+  found.nat = where.nat;
   for (const config::host_port& host : where.hosts) found.hosts.push_back(where.reached_at(host));
   found.user = where.user;
   found.password = where.password;
   found.secure = certificates_of(where.tls, "h2");
   found.secure_http1 = certificates_of(where.tls, "http/1.1");
   return found;
+}
+
+std::string authority_of(const config::host_port& at) {
+  return at.is_unix_socket() ? "localhost" : config::to_string(at);
 }
 
 }  // namespace lockmark::etcd

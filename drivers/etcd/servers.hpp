@@ -1,6 +1,7 @@
 // The members' addresses, the login and the certificates: a target's URL, as this backend needs it.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -17,6 +18,7 @@ struct servers {
   std::string password;
   std::shared_ptr<const tls_context> secure;  // for HTTP/2; null: plain
   std::shared_ptr<const tls_context> secure_http1;
+  std::map<config::host_port, config::host_port> nat;  // for addresses that members advertise
 
   // The name in error sentences, without the login: "etcd://h1:2379,h2:2379".
   std::string name() const;
@@ -25,5 +27,8 @@ struct servers {
 // Reads "etcd://[user:password@]h1,h2:2379[?tls=yes...]", and the files of certificates. Throws
 // usage_error with a sentence that quotes nothing that may be secret.
 servers servers_at(std::string_view url);
+
+// The server's name in an HTTP request.
+std::string authority_of(const config::host_port& at);
 
 }  // namespace lockmark::etcd

@@ -19,6 +19,12 @@ constexpr known_error known_errors[] = {
     {"session is expired", trouble::lease_gone},  // v3lock, from 3.5
     {"invalid auth token", trouble::token_ended},
     {"revision of auth store is old", trouble::token_ended},
+    {"revision in header is old", trouble::token_ended},
+    {"required revision has been compacted", trouble::watch_lost},
+    {"lost watcher waiting for delete", trouble::watch_lost},
+    {"too many operations in txn request", trouble::too_many_ops},
+    {"request is too large", trouble::too_large},
+    {"not supported for learner", trouble::not_now},
     {"authentication failed", trouble::bad_login},
     {"authentication is not enabled", trouble::no_login},
     {"user name is empty", trouble::needs_login},
@@ -42,7 +48,11 @@ bool is_open_ended(int code) {
 std::string_view remedy_for(trouble t) {
   switch (t) {
     case trouble::needs_login: return ": name a user, as etcd://user:password@...";
-    case trouble::no_rights: return ": name a user who may read and write below lockmark/";
+    case trouble::no_rights:
+      return ": grant the role that lockmark doctor prints, or choose a permitted key prefix with "
+             "--set prefix=PREFIX";
+    case trouble::too_many_ops: return ": this lock needs --max-txn-ops of at least 2";
+    case trouble::too_large: return ": raise --max-request-bytes, or use a shorter prefix";
     case trouble::out_of_space:
       return ": compact and defragment it, or raise --quota-backend-bytes; then etcdctl alarm "
              "disarm";

@@ -16,6 +16,9 @@ enum class trouble : std::uint8_t {
   unknown,       // may have been executed: timed out, leader changed, server stopped
   lease_gone,    // not executed: the lease has ended
   token_ended,   // not executed: log in again
+  watch_lost,    // the lock service lost its watch, for example to a compaction
+  too_many_ops,  // the transaction exceeds --max-txn-ops
+  too_large,     // the request exceeds --max-request-bytes
   bad_login,     // user or password is wrong
   no_login,      // a login was refused because the server has no users
   needs_login,   // without a user nothing is allowed

@@ -25,6 +25,8 @@ TEST(judge_status, knows_etcds_errors) {
       {2, "mutex: session is expired", trouble::lease_gone},
       {16, "etcdserver: invalid auth token", trouble::token_ended},
       {3, "etcdserver: revision of auth store is old", trouble::token_ended},
+      {2, "auth: revision in header is old", trouble::token_ended},
+      {2, "etcdserver: mvcc: required revision has been compacted", trouble::watch_lost},
       {3, "etcdserver: authentication failed, invalid user ID or password", trouble::bad_login},
       {9, "etcdserver: authentication is not enabled", trouble::no_login},
       {3, "etcdserver: user name is empty", trouble::needs_login},
@@ -52,8 +54,8 @@ TEST(complaint_about, is_for_people) {
     return complaint_about(judge_status(code, words), "Txn", code, words);
   };
   EXPECT_EQ(complaint(7, "etcdserver: permission denied"),
-            "answered Txn with an error: permission denied: name a user who may read and write "
-            "below lockmark/");
+            "answered Txn with an error: permission denied: grant the role that lockmark doctor "
+            "prints, or choose a permitted key prefix with --set prefix=PREFIX");
   EXPECT_THAT(complaint(3, "etcdserver: user name is empty"), HasSubstr("etcd://user:password@"));
   EXPECT_THAT(complaint(8, "etcdserver: mvcc: database space exceeded"), HasSubstr("defragment"));
   EXPECT_EQ(complaint(12, "unknown service"),

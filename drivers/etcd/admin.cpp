@@ -1,0 +1,166 @@
+#include "drivers/etcd/admin.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "drivers/etcd/keyspace.hpp"
+#include "drivers/etcd/leases.hpp"
+#include "drivers/etcd/member_monitor.hpp"
+#include "drivers/etcd/paths.hpp"
+#include "drivers/etcd/quota.hpp"
+#include "drivers/etcd/required_call.hpp"
+#include "harness/base/run_id.hpp"
+
+namespace lockmark::etcd {
+namespace {
+
+constexpr const char* marker_name = ".running";
+constexpr duration brief_wait = std::chrono::milliseconds{250};
+
+class etcd_admin final : public server_admin {
+ public:
+  etcd_admin(loop& l, const driver_setup& setup)
+      : loop_(l),
+        where_(servers_at(setup.target)),
+        prefix_(setup.run_names.prefix),
+        run_(run_prefix(prefix_, setup.run_names.run)),
+        tasks_(l),
+        members_(l, where_, member_monitor::depth::cluster) {}
+
+  task<void> heartbeat(time_point deadline) override {
+    // On a full database, even the marker's write would raise NOSPACE.
+    if (!quota_read_) co_await read_quota(loop_.now() + (deadline - loop_.now()) / 2, {});
+    if (quota_.stop_reason) co_return;
+    // Near the limit, a silent member must not hold up the next quota check.
+    if (load_started_ && quota_.recheck_after < heartbeat_interval) {
+      deadline = std::min(deadline, loop_.now() + std::max(quota_.recheck_after, brief_wait));
+    }
+    co_await connect(deadline);
+    // The lease expires if the process is paused. The second pass replaces it.
+    for (int pass = 0; pass < 2; ++pass) {
+      if (!marker_ || marker_->over) marker_ = co_await leases_->grant(marker_lifetime, deadline);
+      if (!marker_) break;
+      const std::string put = put_request(run_ + marker_name, marker_->id);
+      const answer said = co_await channel_->call(put_path, put, deadline);
+      if (said.ok()) co_return;
+      if (said.what != trouble::lease_gone) break;
+      marker_->over = true;
+    }
+    throw channel_->unreachable();
+  }
+
+  task<quota_status> check_quota(time_point deadline) override {
+    // The load waits for the first check, so that one waits for a slow server to report its quota.
+    const auto has_quota = [](const member_report& m) { return m.status.quota != 0; };
+    const bool patient =
+        !std::exchange(load_started_, true) && std::ranges::none_of(members_.all(), has_quota);
+    const duration patience =
+        patient ? deadline - loop_.now() : std::min(quota_.recheck_after, brief_wait);
+    co_await read_quota(deadline, patience);
+    if (std::ranges::any_of(members_.all(), &member_report::has_status)) co_return quota_;
+    co_await connect(deadline);
+    const found now = co_await read(get_request(run_ + marker_name), deadline);
+    if (first_revision_ == 0) first_revision_ = now.at;
+    co_return quota_of_revisions(now.at - first_revision_, bytes_per_grant(run_));
+  }
+
+  // Reads the first key of each directory and skips the others.
+  task<std::vector<stored_run>> list_runs(time_point deadline) override {
+    co_await connect(deadline);
+    const std::string root = root_prefix(prefix_);
+    std::vector<stored_run> runs;
+    for (std::string from = root;;) {
+      const found next = co_await read(next_key_request(root, from), deadline);
+      if (!next.key.starts_with(root) || next.key < from) co_return runs;
+      const std::size_t slash = next.key.find('/', root.size());
+      if (slash == std::string::npos) {
+        from = next.key + '\0';
+        continue;
+      }
+      const std::string id = next.key.substr(root.size(), slash - root.size());
+      from = end_of(run_prefix(prefix_, id));
+      if (!is_run_id(id)) continue;
+      stored_run run = co_await describe_run(id, deadline);
+      runs.push_back(std::move(run));
+    }
+  }
+
+  // The run's leases expire by themselves.
+  task<void> remove_run(std::string id, time_point deadline) override {
+    if (!is_run_id(id)) throw usage_error("{} is not the id of a lockmark run", id);
+    co_await connect(deadline);
+    co_await delete_prefix(loop_, *channel_, run_prefix(prefix_, id), deadline);
+  }
+
+  task<void> close(time_point deadline) override {
+    if (channel_) {
+      co_await leases_->end_all(deadline);
+      channel_->close();
+    }
+    co_await members_.close();
+    co_await tasks_.join();
+  }
+
+ private:
+  task<void> connect(time_point deadline) {
+    if (!channel_) {
+      channel_ = channel::open(loop_, tasks_, where_, 0, uncounted_);
+      leases_ = std::make_unique<lease_keeper>(loop_, tasks_, *channel_, uncounted_);
+    }
+    const bool up = co_await channel_->connected_at_once(deadline);
+    if (!up) throw channel_->unreachable();
+  }
+
+  task<found> read(std::string request, time_point deadline) {
+    return required_range(loop_, *channel_, std::move(request), deadline);
+  }
+
+  task<void> read_quota(time_point deadline, duration patience) {
+    co_await members_.refresh(deadline, patience);
+    quota_ = quota_of(members_.all(), bytes_per_grant(run_));
+    quota_read_ = true;
+  }
+
+  task<stored_run> describe_run(std::string id, time_point deadline) {
+    const std::string keys = run_prefix(prefix_, id);
+    const found newest = co_await read(newest_key_request(keys), deadline);
+    const found marker = co_await read(get_request(keys + marker_name), deadline);
+    // The newest revision falls as the leases of a dead run expire, which is not activity.
+    revision& highest = highest_revision_[id];
+    highest = std::max(highest, newest.modified);
+    stored_run run;
+    run.id = id;
+    run.contents =
+        fmt::format("{} key{} under {}", newest.count, newest.count == 1 ? "" : "s", keys);
+    run.marker = marker.key.empty() ? run_marker::absent : run_marker::unexpired;
+    run.activity = std::to_string(highest);
+    co_return run;
+  }
+
+  loop& loop_;
+  const servers where_;
+  const std::string prefix_;
+  const std::string run_;
+  traffic uncounted_;
+  scope tasks_;
+  member_monitor members_;
+  std::shared_ptr<channel> channel_;
+  std::unique_ptr<lease_keeper> leases_;
+  std::shared_ptr<lease> marker_;
+  quota_status quota_;
+  bool quota_read_ = false;
+  bool load_started_ = false;
+  revision first_revision_ = 0;
+  std::map<std::string, revision> highest_revision_;  // by run id
+};
+
+}  // namespace
+
+std::unique_ptr<server_admin> make_admin(loop& l, const driver_setup& setup) {
+  return std::make_unique<etcd_admin>(l, setup);
+}
+
+}  // namespace lockmark::etcd
