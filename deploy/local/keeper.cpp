@@ -18,6 +18,7 @@
 
 #include "deploy/local/error.hpp"
 #include "deploy/local/keeper_process.hpp"
+#include "harness/base/syscalls.hpp"
 
 namespace lockmark::local {
 namespace {
@@ -282,7 +283,7 @@ int leave_owner(int control) {
   dup2(nowhere, STDIN_FILENO);
   dup2(nowhere, STDOUT_FILENO);
   if (control != kept) dup2(control, kept);
-  close_range(kept + 1, ~0U, 0);
+  close_descriptors_from(kept + 1);
   fcntl(kept, F_SETFD, FD_CLOEXEC);
   return kept;
 }

@@ -17,6 +17,7 @@
 
 #include "deploy/local/error.hpp"
 #include "harness/base/files.hpp"
+#include "harness/base/syscalls.hpp"
 
 extern "C" {  // missing in the header of glibc 2.36
 #include <sys/pidfd.h>
@@ -53,7 +54,7 @@ void raise_open_files() {
   for (const std::string& each : what.environment) putenv(const_cast<char*>(each.c_str()));
   if (chdir(what.working_directory.c_str()) == 0) {
     // A server inherits only the three standard streams, whatever else is open.
-    close_range(3, ~0U, CLOSE_RANGE_CLOEXEC);
+    close_on_exec_from(3);
     execv(argv[0], argv.data());
   }
   dprintf(STDERR_FILENO, "cannot execute %s: %s\n", argv[0], std::strerror(errno));
@@ -72,6 +73,35 @@ std::string versioned_folders() {
   std::string all;
   for (const auto& [version, folder] : found) all += fmt::format(":{}", folder);
   return all;
+}
+
+// Without pidfds, a process is held by its open /proc/PID/status. That file becomes unreadable once
+// the process is reaped, even if its id is reused.
+unique_fd open_status(pid_t pid) {
+  return unique_fd{open(fmt::format("/proc/{}/status", pid).c_str(), O_RDONLY | O_CLOEXEC)};
+}
+
+// Empty if the process is gone.
+std::string status_field(const unique_fd& status, std::string_view name) {
+  std::string text(65'536, '\0');
+  const ssize_t size = pread(status.get(), text.data(), text.size(), 0);
+  text.resize(static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
+  const std::string label = fmt::format("\n{}:\t", name);
+  const std::size_t at = text.find(label);
+  if (at == text.npos) return {};
+  text.erase(0, at + label.size());
+  return text.substr(0, text.find_first_of(" \n"));
+}
+
+bool poll_until_ended(pid_t pid, time_point deadline) {
+  const unique_fd status = open_status(pid);
+  for (;;) {
+    const std::string state = status_field(status, "State");
+    // The main thread can be a zombie while other threads are still exiting.
+    if (state.empty() || (state == "Z" && status_field(status, "Threads") == "1")) return true;
+    if (left_ms(deadline) == 0) return false;
+    poll(nullptr, 0, std::min(left_ms(deadline), 5));
+  }
 }
 
 }  // namespace
@@ -140,11 +170,16 @@ std::string tail(const std::filesystem::path& file, int lines) {
 }
 
 unique_fd hold_process(pid_t pid) {
-  return unique_fd{pidfd_open(pid, 0)};
+  unique_fd process{pidfd_open(pid, 0)};
+  // Seccomp profiles allowed pidfd_open before pidfd_send_signal.
+  if (process && pidfd_send_signal(process.get(), 0, nullptr, 0) == 0) return process;
+  return open_status(pid);
 }
 
 void send_signal(const unique_fd& process, int signal) {
-  pidfd_send_signal(process.get(), signal, nullptr, 0);
+  if (pidfd_send_signal(process.get(), signal, nullptr, 0) == 0) return;
+  const pid_t pid = std::atoi(status_field(process, "Pid").c_str());
+  if (pid > 0) kill(pid, signal);
 }
 
 char state_of(pid_t pid) {
@@ -170,9 +205,10 @@ std::vector<pid_t> processes_in(const std::filesystem::path& directory) {
 }
 
 bool wait_until_ended(pid_t pid, duration time_limit) {
-  const unique_fd process = hold_process(pid);
-  if (!process) return errno == ESRCH;
   const time_point deadline = real_clock{}.now() + time_limit;
+  const unique_fd process{pidfd_open(pid, 0)};
+  if (!process && (errno == ENOSYS || errno == EPERM)) return poll_until_ended(pid, deadline);
+  if (!process) return errno == ESRCH;
   pollfd watched{process.get(), POLLIN, 0};
   for (;;) {
     const int happened = poll(&watched, 1, left_ms(deadline));

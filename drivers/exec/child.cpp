@@ -1,6 +1,7 @@
 #include "drivers/exec/child.hpp"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -94,7 +95,10 @@ void child::signal_all(int number) {
 
 std::optional<int> child::status() {
   int status = 0;
-  if (!status_ && waitpid(guard_, &status, WNOHANG) == guard_) status_ = status;
+  // Without a pidfd, the guard's socket signals its exit, slightly before it can be reaped.
+  pollfd life{life_.get(), POLLIN, 0};
+  const bool exiting = !ended_ && poll(&life, 1, 0) > 0;
+  if (!status_ && waitpid(guard_, &status, exiting ? 0 : WNOHANG) == guard_) status_ = status;
   return status_;
 }
 

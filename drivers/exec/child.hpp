@@ -36,7 +36,7 @@ class child {
   int in() const { return in_.get(); }
   int out() const { return out_.get(); }
   int err() const { return err_.get(); }
-  int ended() const { return ended_.get(); }
+  int ended() const { return ended_ ? ended_.get() : life_.get(); }
 
   // Writes as much as it can without waiting and returns the number of bytes; -1 if there is no
   // reader any more.

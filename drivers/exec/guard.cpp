@@ -13,6 +13,7 @@
 #include <cstring>
 
 #include "harness/base/process.hpp"
+#include "harness/base/syscalls.hpp"
 
 namespace lockmark::exec {
 namespace {
@@ -28,7 +29,7 @@ void say(const char* text) {
   dup2(what.in, STDIN_FILENO);
   dup2(what.out, STDOUT_FILENO);
   dup2(what.err, STDERR_FILENO);
-  close_range(3, ~0U, CLOSE_RANGE_CLOEXEC);
+  close_on_exec_from(3);
   execvp(what.argv[0], what.argv);
   say("cannot execute ");
   say(what.argv[0]);
@@ -42,8 +43,9 @@ int drop_all_but(int life, int feed) {
   const int kept = fcntl(feed, F_DUPFD, 4);  // neither of the two may be overwritten by the other
   dup2(life, STDIN_FILENO);
   dup2(kept, 3);
-  close_range(1, 2, 0);
-  close_range(4, ~0U, 0);
+  close(STDOUT_FILENO);
+  close(STDERR_FILENO);
+  close_descriptors_from(4);
   return STDIN_FILENO;
 }
 
@@ -80,8 +82,9 @@ void be_guard(const guarded& what) {
   const int life = drop_all_but(what.life, what.feed);
   pollfd watched[2] = {{life, POLLIN, 0},
                        {static_cast<int>(syscall(SYS_pidfd_open, program, 0)), POLLIN, 0}};
-  while (watched[1].revents == 0) {
-    if (poll(watched, 2, -1) < 0) continue;
+  const int timeout_ms = watched[1].fd < 0 ? 20 : -1;  // without a pidfd, check periodically
+  while (!child_has_exited(program)) {
+    if (poll(watched, 2, timeout_ms) < 0) continue;
     if (watched[0].revents != 0 && !obey(life, program)) watched[0].fd = -1;
   }
   // Before the program is reaped, so that the group's number cannot have been reused.

@@ -1,5 +1,7 @@
 lockmark_library(lm_base
-  SOURCES files.cpp glob.cpp messages.cpp process.cpp redact.cpp url_text.cpp USES fmt::fmt)
+  SOURCES files.cpp glob.cpp messages.cpp process.cpp redact.cpp url_text.cpp
+    input_file.cpp syscalls.cpp
+  USES fmt::fmt)
 # Debian's name of it, or nothing elsewhere.
 set_source_files_properties(process.cpp PROPERTIES
   COMPILE_DEFINITIONS LOCKMARK_ARCHITECTURE="${CMAKE_LIBRARY_ARCHITECTURE}")

@@ -12,6 +12,7 @@
 #include <cstring>
 #include <stdexcept>
 
+#include "harness/base/syscalls.hpp"
 #include "harness/faults/proxy/sockets.hpp"
 #include "harness/faults/proxy/watchword.hpp"
 
@@ -208,8 +209,7 @@ void tcp_proxy::carry_until_readable(int other) {
   while (!spoken) {
     const auto wait_ns = std::min(until_due(), longest_wait).count();
     const timespec limit{wait_ns / 1'000'000'000, wait_ns % 1'000'000'000};
-    const int count =
-        epoll_pwait2(epoll_.get(), events.data(), static_cast<int>(events.size()), &limit, nullptr);
+    const int count = wait_for_events(epoll_.get(), events, limit);
     ++turns_;
     for (int n = 0; n < count; ++n) {
       const epoll_event& e = events[static_cast<std::size_t>(n)];

@@ -77,6 +77,9 @@ void process_worker_pool::look_for_the_dead() {
   for (const auto& m : members_) {
     const bool there = m->started() && !m->over();
     watched.push_back({there ? m->process().ended_fd() : -1, POLLIN, 0});
+    if (!there || watched.back().fd >= 0) continue;
+    // The kernel has no pidfds.
+    if (const auto status = m->process().status()) m->end(*status);
   }
   if (poll(watched.data(), watched.size(), 0) <= 0) return;
   for (std::size_t i = 0; i < watched.size(); ++i) {

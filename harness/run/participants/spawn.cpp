@@ -11,6 +11,8 @@
 #include <csignal>
 #include <system_error>
 
+#include "harness/base/syscalls.hpp"
+
 namespace lockmark::run {
 namespace {
 
@@ -38,7 +40,7 @@ struct passed_on {
   const int control = fcntl(what.control, F_DUPFD, own_memory_fd + 1);
   const int common = fcntl(what.common_memory, F_DUPFD, own_memory_fd + 1);
   const int own = fcntl(what.own_memory, F_DUPFD, own_memory_fd + 1);
-  close_range(control_fd, ~0U, CLOSE_RANGE_CLOEXEC);
+  close_on_exec_from(control_fd);
   dup2(control, control_fd);
   dup2(common, common_memory_fd);
   dup2(own, own_memory_fd);
@@ -82,7 +84,8 @@ void participant_process::kill() {
   if (status_) return;
   ::kill(pid_, SIGKILL);
   pollfd watched{ended_.get(), POLLIN, 0};
-  poll(&watched, 1, effect_within_ms);
+  // In short steps, because there may be no pidfd to end the wait.
+  for (int ms = 0; ms < effect_within_ms && !child_has_exited(pid_); ++ms) poll(&watched, 1, 1);
 }
 
 void participant_process::pause() {

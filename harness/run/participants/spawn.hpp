@@ -32,7 +32,7 @@ class participant_process {
   pid_t pid() const { return pid_; }
   // This side of its control_fd, a socket.
   int control() const { return control_.get(); }
-  // Readable once it has ended.
+  // Readable once it has ended; -1 if the kernel has no pidfds.
   int ended_fd() const { return ended_.get(); }
 
   // Its status as waitpid gives it, once it has ended; reaps it. Does not wait.
