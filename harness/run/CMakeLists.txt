@@ -11,7 +11,7 @@ lockmark_library(lm_run
     host.cpp judge_run.cpp result_json.cpp result_sections.cpp run_job.cpp
     thread_worker_pool.cpp validity.cpp watch.cpp worker.cpp
     error_counts.cpp error_verdict.cpp final_probe.cpp progress_rules.cpp verdict_json.cpp
-    participants/assignment.cpp participants/deaths.cpp participants/interval_codec.cpp
+    cgroup.cpp participants/assignment.cpp participants/deaths.cpp participants/interval_codec.cpp
     participants/participant.cpp participants/process_worker_pool.cpp
     participants/record_channel.cpp participants/remote.cpp participants/shared_memory.cpp
     participants/spawn.cpp
@@ -38,6 +38,7 @@ lockmark_test(run_test
   USES lm_run lm_workloads lm_memory lm_faulty lm_combined LABELS unit LONG)
 lockmark_test(verdicts_test SOURCES verdicts_test.cpp
   USES lm_run lm_workloads lm_memory LABELS unit)
+lockmark_test(cgroup_test SOURCES cgroup_test.cpp USES lm_run LABELS unit)
 lockmark_test(participants_memory_test SOURCES participants/memory_test.cpp
   USES lm_run LABELS unit threaded)
 lockmark_benchmark(run_bench SOURCES run_bench.cpp USES lm_run lm_workloads lm_memory)

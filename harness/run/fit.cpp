@@ -1,11 +1,45 @@
 // Whether a job, a lock and a machine fit together; declared in run_job.hpp.
 #include <fmt/core.h>
+#include <sys/resource.h>
+#include <sys/sysinfo.h>
 
 #include <algorithm>
 
+#include "harness/run/cgroup.hpp"
 #include "harness/run/run_job.hpp"
 
 namespace lockmark::run {
+namespace {
+
+std::uint64_t usable_memory() {
+  std::uint64_t bytes = control_groups().memory_limit().value_or(UINT64_MAX);
+  struct sysinfo machine {};
+  if (sysinfo(&machine) == 0) {
+    const std::uint64_t unit = machine.mem_unit;
+    bytes = std::min(bytes, unit * machine.totalram) + unit * machine.totalswap;
+  }
+  for (const auto resource : {RLIMIT_AS, RLIMIT_DATA}) {
+    rlimit limit{};
+    if (getrlimit(resource, &limit) == 0) bytes = std::min<std::uint64_t>(bytes, limit.rlim_cur);
+  }
+  return bytes;
+}
+
+// The sizes are below the measured ones (380 and 2,700 bytes with a memory lock), so a job that
+// fits is not refused. Participants may run on other machines, so their clients do not count.
+void check_memory(const config::job& job) {
+  const std::uint64_t keys = job.keys.count(job.clients_in_all());
+  const std::uint64_t needed =
+      300 * keys + (job.participants > 0 ? 0 : 2000 * job.clients_in_all());
+  const std::uint64_t usable = usable_memory();
+  if (needed <= usable) return;
+  throw usage_error(
+      "the job needs at least {} MiB of memory (keys: {}, clients: {}), but the limit on this host "
+      "is {} MiB; use fewer keys or clients",
+      needed >> 20, keys, job.clients_in_all(), usable >> 20);
+}
+
+}  // namespace
 
 double offered_per_s(const config::job& job) {
   if (!job.rate) return 0;
@@ -15,11 +49,12 @@ double offered_per_s(const config::job& job) {
 
 std::uint32_t workers_for(const config::job& job) {
   auto wanted = static_cast<std::uint32_t>(job.threads);
-  if (wanted == 0) wanted = std::max(1U, static_cast<std::uint32_t>(usable_cores()) - 1);
+  if (wanted == 0) wanted = std::max(2U, static_cast<std::uint32_t>(usable_cores())) - 1;
   return std::min(wanted, static_cast<std::uint32_t>(job.instances));
 }
 
 void check_fit(const config::job& job, const lock_kind& lock, const workload_kind& workload) {
+  check_memory(job);
   const features missing = workload.needs.without(lock.has);
   if (!missing.empty()) {
     throw usage_error("workload {} needs what lock {} does not have: {}", workload.name, lock.name,

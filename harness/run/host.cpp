@@ -10,6 +10,7 @@
 #include <sstream>
 #include <thread>
 
+#include "harness/run/cgroup.hpp"
 #include "harness/time/clock.hpp"
 
 namespace lockmark::run {
@@ -47,6 +48,12 @@ void read_steal(host_sample& into) {
   into.total_ticks = total;
 }
 
+// Located once, because samples are taken while the load runs.
+const control_groups& own_groups() {
+  static const control_groups groups;
+  return groups;
+}
+
 }  // namespace
 
 host_sample sample_host() {
@@ -54,8 +61,7 @@ host_sample sample_host() {
   s.process_cpu_ns = process_cpu_ns();
   read_steal(s);
   s.waiting_us = waiting_us_in(first_line("/proc/pressure/cpu"));
-  const std::string throttled = value_of("/sys/fs/cgroup/cpu.stat", "nr_throttled");
-  if (!throttled.empty()) s.times_throttled = std::strtoull(throttled.c_str(), nullptr, 10);
+  s.times_throttled = own_groups().times_throttled();
   return s;
 }
 
@@ -90,11 +96,7 @@ double usable_cores() {
   CPU_ZERO(&allowed);
   double cores = std::thread::hardware_concurrency();
   if (sched_getaffinity(0, sizeof allowed, &allowed) == 0) cores = CPU_COUNT(&allowed);
-  std::istringstream quota(first_line("/sys/fs/cgroup/cpu.max"));
-  double allowed_us = 0, period_us = 0;
-  if (quota >> allowed_us >> period_us && period_us > 0) {
-    cores = std::min(cores, allowed_us / period_us);
-  }
+  cores = std::min(cores, own_groups().cpu_quota().value_or(cores));
   return std::max(cores, 0.01);
 }
 
