@@ -11,7 +11,7 @@ lockmark_library(lm_cli
     command_claims.cpp command_completion.cpp command_doctor.cpp command_faults.cpp
     command_gate.cpp command_help.cpp command_job.cpp command_line.cpp command_list.cpp
     command_report.cpp command_run.cpp command_table.cpp command_try.cpp command_up.cpp
-    completion.cpp execute.cpp explain.cpp
+    completion.cpp execute.cpp explain.cpp targets_file.cpp
     gate_bench.cpp gate_run.cpp gate_side.cpp jobs.cpp limits.cpp next_step.cpp output_file.cpp
     participants.cpp program.cpp resolved_target.cpp progress.cpp short_options.cpp table_lines.cpp
     table_maker.cpp terminal.cpp topics.cpp trial.cpp

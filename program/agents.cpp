@@ -11,6 +11,7 @@
 
 #include "harness/agents/coordinator.hpp"
 #include "harness/base/files.hpp"
+#include "harness/base/input_file.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/config/parsed.hpp"
 #include "harness/config/quantity.hpp"
@@ -243,11 +244,11 @@ std::vector<std::string> agent_arguments(const agent_options& asked) {
 }
 
 std::string text_of(const std::string& option, const std::string& file) {
-  const std::ifstream opened(file);
-  if (!opened) {
-    throw usage_error("{}: {}: cannot be read ({})", option, file, std::strerror(errno));
+  try {
+    return read_input_file(file, max_config_bytes);
+  } catch (const usage_error& error) {
+    throw usage_error("{}: {}", option, error.what());
   }
-  return readable_text(file);
 }
 
 std::unique_ptr<agent_group> gather_agents(const agent_options& asked, bool quiet) {

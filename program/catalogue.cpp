@@ -39,6 +39,24 @@ const auto& find(const Kinds& kinds, std::string_view what, std::string_view nam
                     name, config::nearest_name(name, {known.begin(), known.end()}));
 }
 
+// A driver knows one spelling of each value. Returns that spelling of a boolean, duration or count,
+// or nothing if the option does not accept the value in any form.
+std::optional<std::string> accepted_spelling(const lock_option& option, const std::string& value) {
+  std::vector<std::string> spellings{value};
+  if (const auto flag = config::parse_bool(value)) {
+    spellings.insert(spellings.end(), {config::print_bool(*flag), *flag ? "yes" : "no"});
+  } else if (const auto time = config::parse_duration(value)) {
+    const std::int64_t ns = time->count();
+    if (ns % 1'000'000'000 == 0) spellings.push_back(fmt::format("{}s", ns / 1'000'000'000));
+    if (ns % 1'000'000 == 0) spellings.push_back(fmt::format("{}ms", ns / 1'000'000));
+    if (ns % 1'000 == 0) spellings.push_back(fmt::format("{}us", ns / 1'000));
+  } else if (const auto count = config::parse_count(value)) {
+    spellings.push_back(config::print_count(*count));
+  }
+  const auto found = std::ranges::find_if(spellings, option.accepts);
+  return found == spellings.end() ? std::nullopt : std::optional{*found};
+}
+
 }  // namespace
 
 catalogue::catalogue() : workloads_{workloads::mutex(), workloads::commit()} {
@@ -165,11 +183,12 @@ std::map<std::string, std::string, std::less<>> lock_options(const lock_kind& lo
       throw usage_error("options.{}: lock {} has no such option; it has {}", name, lock.name,
                         known.empty() ? "none" : fmt::format("{}", fmt::join(known, ", ")));
     }
-    if (!option->accepts(value)) {
+    const auto spelling = accepted_spelling(*option, value);
+    if (!spelling) {
       throw usage_error("options.{}: \"{}\" is not allowed for lock {}; allowed are {}", name,
                         value, lock.name, option->values);
     }
-    all[name] = value;
+    all[name] = *spelling;
   }
   return all;
 }

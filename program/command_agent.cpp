@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "harness/agents/agent.hpp"
+#include "harness/base/input_file.hpp"
 #include "harness/config/quantity.hpp"
 #include "program/agents.hpp"
 #include "program/build_text.hpp"
@@ -30,7 +31,11 @@ struct agent_command_options {
 std::string invitation_text(const std::string& file) {
   if (file == "-") {
     std::string typed;
-    std::getline(std::cin, typed);
+    for (char c = 0; std::cin.get(c) && c != '\n'; typed += c) {
+      if (typed.size() < max_config_bytes) continue;
+      throw usage_error("--invitation: standard input is larger than the limit of {} MiB",
+                        max_config_bytes >> 20);
+    }
     return typed;
   }
   if (!file.empty()) return text_of("--invitation", file);

@@ -29,6 +29,7 @@ struct capacity_options {
   std::string probe_at_most = "5m";
   std::string cell = "5s";
   bool sweep = false;
+  bool no_sweep = false;
   std::vector<std::uint64_t> clients;  // empty: the usual ones
   std::vector<std::string> keys;
   std::vector<std::string> holds;
@@ -68,7 +69,7 @@ capacity::settings settings_of(const capacity_options& g) {
   }
   s.cell = time_of("--cell", g.cell);
   if (!g.want.empty()) s.wanted_per_s = value_of("--want", config::parse_rate(g.want)).per_second();
-  s.sweeps = g.sweep || !g.clients.empty() || !g.keys.empty() || !g.holds.empty();
+  s.sweeps = !g.no_sweep && (g.sweep || !g.clients.empty() || !g.keys.empty() || !g.holds.empty());
   s.clients = g.clients.empty() ? std::vector<std::uint64_t>{1, 4, 16, 64} : g.clients;
   for (const std::string& k : g.keys) {
     s.keys.push_back(value_of("--keys", config::parse_key_choice(k)));
@@ -172,9 +173,15 @@ void declare_sweep(CLI::App& app, capacity_options& g) {
   app.add_flag(
       "--sweep", g.sweep,
       "also the contention sweep, some minutes more; --clients, --keys and --holds imply it");
+  app.add_flag("--no-sweep", g.no_sweep, "skip the sweep even if other options imply it")
+      ->excludes("--sweep");
   app.add_option("--clients", g.clients, "numbers of clients of the sweep; preset: 1,4,16,64")
       ->type_name("NUMBER")
       ->delimiter(',')
+      ->transform([](const std::string& text) {
+        const auto count = config::parse_count(text);
+        return count ? config::print_count(*count) : text;
+      })
       ->check(CLI::Range(1, 100'000));
   declare_each(app, "--keys", g.keys, "KEYS",
                "keys of the sweep, such as one, 'uniform(16)' or own; none: the job's");

@@ -9,6 +9,7 @@
 #include <random>
 
 #include "harness/base/files.hpp"
+#include "harness/base/input_file.hpp"
 #include "harness/config/quantity.hpp"
 #include "harness/gate/metrics.hpp"
 #include "harness/run/result_json.hpp"
@@ -154,6 +155,7 @@ int run(const gate_options& g) {
   const output_file junit("--junit", g.junit);
   const output_file otava("--otava", g.otava);
   if (!g.history.empty()) append(g.history, "");
+  if (otava) check_input_size(g.history, max_result_bytes);
   const gate_plan plan = plan_of(g);
   std::optional<gate::outcome> o;
   try {
@@ -167,7 +169,10 @@ int run(const gate_options& g) {
   output_file("--out", plan.out / "gate.md").write(gate::outcome_markdown(*o));
   if (junit) junit.write(report::junit_xml(gate::outcome_cases(*o)));
   if (!g.history.empty()) append(g.history, gate::history_line(*o));
-  if (otava) otava.write(gate::otava_csv(readable_text(g.history), g.history));
+  if (otava) {
+    // The limit was checked before the session, whose own line must not make the export fail.
+    otava.write(gate::otava_csv(read_input_file(g.history, 2 * max_result_bytes), g.history));
+  }
   print_result(printed(*o, g.format));
   if (!g.quiet) fmt::print(stderr, "session and run folders: {}\n", plan.out.string());
   return gate::exit_status(*o);

@@ -288,6 +288,7 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   if (e.job.workload == "auto") e.job.workload = known.natural_workload(lock);
   const workload_kind& workload = known.workload(e.job.workload);
   const auto options = lock_options(lock, e.job);
+  for (auto& [name, value] : e.job.options) value = options.at(name);  // TRUE is stored as true
   if (e.from != nullptr) prepare_for_agents(where, *e.from, e.job);
   const std::uint32_t holders = checked_holders(e, lock, workload, options);
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "harness/base/files.hpp"
+#include "harness/base/input_file.hpp"
 #include "harness/gate/metrics.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
@@ -18,7 +19,8 @@ namespace {
 std::vector<std::filesystem::path> runs_at(const std::filesystem::path& path) {
   const auto session = path / "gate.json";
   if (!std::filesystem::exists(session)) return {path};
-  const auto content = nlohmann::ordered_json::parse(readable_text(session), nullptr, false);
+  const auto content =
+      nlohmann::ordered_json::parse(read_input_file(session, max_result_bytes), nullptr, false);
   std::vector<std::filesystem::path> all;
   if (content.is_object() && content.contains("runs")) {
     for (const auto& pair : content["runs"]) {
@@ -46,8 +48,10 @@ bool stood_still(const report::recorded_run& run) {
 gate_bench::gate_bench(gate_plan plan)
     : plan_(std::move(plan)), order_(gate::order_of_sides(plan_.seed, gate::most_pairs)) {
   interrupts();
-  candidate_ = settle(plan_.candidate);
+  // Bad input is refused before any server starts.
   read_stored();
+  if (stored_.empty()) find_job(plan_.job, plan_.baseline.set);
+  candidate_ = settle(plan_.candidate);
   if (stored_.empty()) {
     baseline_ = settle(plan_.baseline);
   } else {

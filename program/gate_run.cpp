@@ -27,6 +27,16 @@ std::string last_after(const std::string& log, std::string_view beginning) {
   return found;
 }
 
+// A side may be an older lockmark, which refuses the keys that were added since.
+std::string without_defaults(const config::job& job) {
+  const auto options = config::job_options();
+  auto settings = config::write_all(options, job);
+  for (const auto& preset : config::write_all(options, config::default_job())) {
+    std::erase(settings, preset);
+  }
+  return config::print_settings(settings);
+}
+
 // Assignments that contain a user's command or another secret go into a job file: arguments can be
 // read by every user of the machine. The folder is removed with the object.
 class private_job {
@@ -41,7 +51,7 @@ class private_job {
     const auto stem = whole.name.substr(whole.name.rfind('/') + 1);
     job_ = (folder_ / fmt::format("{}.yaml", stem)).string();
     set_.clear();
-    write_whole_file(job_, config::print_job(whole.job));
+    write_whole_file(job_, without_defaults(whole.job));
   }
   private_job(const private_job&) = delete;
   private_job& operator=(const private_job&) = delete;

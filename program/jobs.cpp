@@ -20,12 +20,16 @@ job_text find_job_text(const std::string& path_or_name) {
   if (std::filesystem::is_regular_file(path)) {
     return {path.stem().string(), path_or_name, config::read_job_file(path_or_name)};
   }
-  const auto shipped = workloads::shipped_jobs().find(path_or_name);
+  // Fault scenarios used to be files in the source tree, and scripts still name them that way.
+  const bool is_former_file =
+      path.parent_path().string().ends_with("workloads/jobs/faults") && path.extension() == ".yaml";
+  const std::string name = is_former_file ? path.stem().string() : path_or_name;
+  const auto shipped = workloads::shipped_jobs().find(is_former_file ? "faults/" + name : name);
   if (shipped == workloads::shipped_jobs().end()) {
     throw usage_error("job \"{}\" is neither a file nor a shipped job; shipped are {}",
                       path_or_name, shipped_job_names());
   }
-  return {path_or_name, path_or_name + ".yaml", std::string(shipped->second)};
+  return {name, name + ".yaml", std::string(shipped->second)};
 }
 
 std::string idea_of(const std::string& yaml) {

@@ -183,6 +183,8 @@ int run_program(int argc, char** argv) {
   } catch (const local::start_error& e) {
     if (!e.log().empty()) fmt::print(stderr, "{}\n", e.log());
     return fail(e.what());
+  } catch (const std::bad_alloc&) {
+    return fail("out of memory; use fewer keys or clients, or raise the memory limit");
   } catch (const std::exception& e) {
     // usage_error, no_server, config_error, write_error and library exceptions: sentences.
     return fail(config::without_quoted_credentials(e.what(), words));

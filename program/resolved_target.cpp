@@ -7,6 +7,7 @@
 #include "deploy/local/versions.hpp"
 #include "drivers/connection_string.hpp"
 #include "harness/base/errors.hpp"
+#include "harness/base/input_file.hpp"
 #include "harness/config/scheme.hpp"
 #include "harness/config/target.hpp"
 
@@ -37,6 +38,9 @@ connection_string::translation parse(const std::string& text) {
 
 resolved_target at(const std::string& url, const std::string& topology) {
   const config::target where = parse(url).target;
+  for (const std::string& file : {where.tls.ca, where.tls.cert, where.tls.key}) {
+    check_input_size(file, max_certificate_bytes);
+  }
   resolved_target p;
   p.url = url;
   p.redacted = where.redacted();

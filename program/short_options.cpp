@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "harness/base/errors.hpp"
+#include "harness/config/load_limits.hpp"
 #include "program/declare.hpp"
 
 namespace lockmark::cli {
@@ -14,11 +14,13 @@ namespace {
 // So many instances of so many clients each: as many instances as the job has, or fewer, so that
 // all have the same number of clients.
 std::vector<std::string> spread(const std::string& clients, const config::job& job) {
-  std::uint64_t all = 0;
-  const char* const end = clients.data() + clients.size();
-  const auto [stopped, error] = std::from_chars(clients.data(), end, all);
-  if (error != std::errc{} || stopped != end || all == 0) {
-    throw usage_error("--clients: expected a whole number from 1, not '{}'", clients);
+  const auto count = config::parse_count(clients);
+  if (!count || *count == 0) {
+    throw usage_error("--clients: {}", config::expected("a whole number from 1", clients).sentence);
+  }
+  const std::uint64_t all = *count;
+  if (all > config::max_clients) {
+    throw usage_error("--clients: {} is above the limit of {} clients", all, config::max_clients);
   }
   std::uint64_t instances = std::min(job.instances, all);
   while (all % instances != 0) --instances;
@@ -41,6 +43,12 @@ std::string setting_of(std::string_view option, std::string_view key, const std:
   return set;
 }
 
+// Only for the length of a run. A bare hold or wait could as well mean milliseconds.
+std::string in_seconds_if_bare(const std::string& time) {
+  const bool bare = config::parse_number(time) && config::parse_duration(time + "s");
+  return bare ? time + "s" : time;
+}
+
 std::vector<std::string> settings_of(const short_options& given, const config::job& job) {
   std::vector<std::string> set;
   const auto add = [&set](std::string_view option, std::string_view key, const std::string& value) {
@@ -60,8 +68,8 @@ std::vector<std::string> settings_of(const short_options& given, const config::j
   }
   if (!given.duration.empty()) {
     set.insert(set.end(), {"stop.samples=0", "stop.owner_changes=0"});
-    add("--duration", "stop.duration", given.duration);
-    add("--duration", "stop.at_most", given.duration);
+    add("--duration", "stop.duration", in_seconds_if_bare(given.duration));
+    add("--duration", "stop.at_most", in_seconds_if_bare(given.duration));
   }
   return set;
 }
@@ -72,14 +80,15 @@ void declare_short(CLI::App& app, short_options& to) {
   declare(app, "--lock", to.lock, "LOCK", "which lock: --set lock=LOCK");
   declare_load(app, to);
   declare(app, "--rate", to.rate, "RATE",
-          "attempts per time, as 500/s, whatever the lock can do: load.rate, and load.loop=open if "
+          "attempts per time, as 500/s or 500, whatever the lock can do: load.rate, and "
+          "load.loop=open if "
           "the job's is closed");
 }
 
 void declare_load(CLI::App& app, short_options& to) {
   declare(app, "--duration", to.duration, "TIME",
           "the measurement takes exactly so long after the warm-up: stop.duration and "
-          "stop.at_most, without stop.samples and stop.owner_changes");
+          "stop.at_most, without stop.samples and stop.owner_changes; a bare number is seconds");
   declare(app, "--clients", to.clients, "N",
           "simulated threads in all, spread evenly over the job's load.instances");
   declare(app, "--hold", to.hold, "TIME", "time from grant to release: --set hold=TIME");
@@ -98,7 +107,7 @@ std::vector<std::string> words_of(const short_options& given) {
     if (!value.empty()) words.push_back(fmt::format("{}={}", option, value));
   };
   add("--lock", given.lock);
-  add("--duration", given.duration);
+  add("--duration", in_seconds_if_bare(given.duration));
   add("--clients", given.clients);
   add("--rate", given.rate);
   add("--hold", given.hold);

@@ -4,16 +4,14 @@
 
 #include <algorithm>
 #include <array>
-#include <fstream>
 
 #include "deploy/local/topology.hpp"
 #include "drivers/connection_string.hpp"
-#include "harness/base/files.hpp"
 #include "harness/base/glob.hpp"
-#include "harness/config/settings.hpp"
 #include "harness/config/target.hpp"
 #include "program/jobs.hpp"
 #include "program/resolved_target.hpp"
+#include "program/targets_file.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -71,6 +69,7 @@ bool wanted(const table_options& g, const lock_kind& lock) {
 
 // A quick table needs one server of each kind. TLS is no topology of its own: only on request.
 bool wanted(const table_options& g, const std::string& topology) {
+  if (std::ranges::count(g.topologies, topology) > 0) return true;  // "eu [old]" is not a pattern
   if (!g.topologies.empty()) return matches_any(g.topologies, topology);
   if (!g.targets_file.empty()) return true;
   if (g.full) return !topology.ends_with("-tls");
@@ -146,17 +145,7 @@ std::vector<named_target> read_targets(const table_options& g) {
       all.push_back({t.name, fmt::format("local:{}", t.name)});
     }
   } else {
-    if (!std::ifstream(g.targets_file)) {
-      throw usage_error("--targets: cannot read {}", g.targets_file);
-    }
-    const std::string text = readable_text(g.targets_file);
-    for (const config::setting& s : config::read_settings(text, g.targets_file)) {
-      const auto target = config::parse_target(s.text);
-      if (!target) {
-        throw usage_error("{}:{}: {}: {}", g.targets_file, s.line, s.key, target.error().sentence);
-      }
-      all.push_back({s.key, s.text});
-    }
+    all = read_targets_file(g.targets_file);
   }
   std::erase_if(all, [&](const named_target& t) { return !wanted(g, t.name); });
   if (all.empty()) throw usage_error("--topologies: no target matches");

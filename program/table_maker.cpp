@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "harness/base/files.hpp"
+#include "harness/base/input_file.hpp"
 #include "harness/report/closing.hpp"
 #include "harness/report/html/page.hpp"
 #include "harness/report/table.hpp"
@@ -129,6 +130,8 @@ inject::fault_needs table_maker::needs_of_all() const {
   inject::fault_needs all;
   for (const std::string& scenario : scenarios_of(given_)) {
     std::vector<std::string> set{"stop.duration=1s"};
+    const auto load = settings_for(scenario, given_.load);
+    set.insert(set.end(), load.begin(), load.end());
     set.insert(set.end(), given_.set.begin(), given_.set.end());
     all.add(inject::needs_of(find_job(scenario, set).job));
   }
@@ -260,7 +263,8 @@ void table_maker::resume() {
   index_ = fresh;
   if (given_.resume.empty()) return;
   const std::filesystem::path file = out_ / index_name;
-  const std::string text = std::filesystem::exists(file) ? readable_text(file) : "";
+  const std::string text =
+      std::filesystem::exists(file) ? read_input_file(file, max_result_bytes) : "";
   index_ = nlohmann::json::parse(text, nullptr, false);
   if (!is_index(index_)) {
     throw usage_error("--resume: {} has no {} of a table that was interrupted", given_.resume,

@@ -5,6 +5,7 @@
 #include "harness/agents/wire.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/files.hpp"
+#include "harness/base/input_file.hpp"
 #include "harness/config/redaction.hpp"
 
 namespace lockmark::agents {
@@ -21,7 +22,7 @@ bool read_record(std::istream& in, wire::PartRecord& record) {
     if (byte < 0) return false;
     size |= static_cast<std::uint32_t>(byte) << (8 * i);
   }
-  if (size > static_cast<std::uint32_t>(largest_message)) return false;
+  if (size == 0 || size > static_cast<std::uint32_t>(largest_message)) return false;
   std::string bytes(size, '\0');
   in.read(bytes.data(), static_cast<std::streamsize>(size));
   return in.gcount() == static_cast<std::streamsize>(size) && record.ParseFromString(bytes);
@@ -97,6 +98,7 @@ bool part_writer::keep() {
 }
 
 std::vector<wire::PartRecord> read_part(const std::filesystem::path& folder) {
+  check_input_size(folder / part_name, max_log_bytes);
   std::ifstream in(folder / part_name, std::ios::binary);
   if (!in) {
     throw usage_error("{}: there is no {} in it, which an agent whose coordinator was lost leaves",

@@ -7,6 +7,7 @@ lockmark_test(config_test
   SOURCES
     access_test.cpp distribution_test.cpp job_test.cpp key_choice_test.cpp
     quantity_test.cpp redaction_test.cpp retry_policy_test.cpp target_test.cpp
+    settings_test.cpp
   USES lm_config LABELS unit)
 lockmark_fuzz(target_fuzz SOURCES target_fuzz.cpp FUZZES lm_config)
 lockmark_fuzz(quantity_fuzz SOURCES quantity_fuzz.cpp FUZZES lm_config LONGEST 64)

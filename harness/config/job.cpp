@@ -3,11 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
-#include <cerrno>
-#include <cstring>
-#include <fstream>
 
+#include "harness/base/errors.hpp"
+#include "harness/base/input_file.hpp"
+#include "harness/config/load_limits.hpp"
 #include "harness/config/redaction.hpp"
 
 namespace lockmark::config {
@@ -15,7 +14,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::uint64_t most_clients = 1'000'000;
 constexpr std::size_t longest_prefix = 128;
 
 // An error about one key of a job whose values are each valid on their own.
@@ -89,10 +87,10 @@ std::optional<misfit> find_load_misfit(const job& j) {
   if (j.rtt_jitter > 0ns && j.rtt == 0ns) {
     return misfit{"rtt_jitter", "comes on top of rtt, which is 0s"};
   }
-  if (j.clients_in_all() > most_clients) {
+  if (j.clients_in_all() > max_clients) {
     return misfit{"load.clients",
                   fmt::format("times load.instances makes {} clients; at most {} are allowed",
-                              j.clients_in_all(), most_clients)};
+                              j.clients_in_all(), max_clients)};
   }
   return std::nullopt;
 }
@@ -140,8 +138,18 @@ const option_table<job>& the_options() {
   return all;
 }
 
+// Anchors may be defined under x-NAME (as in Compose files), under .NAME (as in GitLab CI), or in
+// any mapping that is not a job key and is used elsewhere.
+bool is_job_template(std::string_view key, bool reused) {
+  if (key.starts_with("x-") || key.starts_with('.')) return true;
+  const auto top_level = [](std::string_view name) { return name.substr(0, name.find('.')); };
+  return reused && std::ranges::none_of(the_options(), [&](const option<job>& row) {
+           return top_level(row.name) == top_level(key);
+         });
+}
+
 void read_file_into(job& target, places& where, const std::string& yaml, const std::string& file) {
-  for (const setting& given : read_settings(yaml, file)) {
+  for (const setting& given : read_settings(yaml, file, {.is_template = is_job_template})) {
     const std::string place = fmt::format("{}:{}: ", file, given.line);
     if (const auto wrong = apply(the_options(), target, given)) {
       throw config_error(fmt::format("{}{}: {}", place, given.key, wrong->sentence));
@@ -180,7 +188,8 @@ option_table<job> job_options() {
     declare("load.loop", &job::loop, "closed",
             "attempts begin when the last ends, at a constant rate, at random, or in sessions"),
     declare("load.instances", &job::instances, "1", {1, 100'000}, "simulated processes"),
-    declare("load.clients", &job::clients, "1", {1, 100'000}, "simulated threads of each instance"),
+    declare("load.clients", &job::clients, "1", {1, max_clients},
+            "simulated threads of each instance"),
     declare("load.threads", &job::threads, "0", {0, 1'024}, "worker threads; 0: one per core"),
     declare("load.rate", &job::rate, "none",
             "attempts (partly_open: sessions) per time, of all clients together"),
@@ -276,17 +285,11 @@ job draft_job(const std::string& yaml, const std::string& file) {
 }
 
 std::string read_job_file(const std::string& path) {
-  std::ifstream file{path};
-  std::string text;
-  std::array<char, 4096> block;
-  while (file.read(block.data(), block.size()), file.gcount() > 0) {
-    text.append(block.data(), static_cast<std::size_t>(file.gcount()));
+  try {
+    return read_input_file(path, max_config_bytes);
+  } catch (const usage_error& error) {
+    throw config_error(error.what());
   }
-  // A directory opens but cannot be read.
-  if (!file.is_open() || file.bad()) {
-    throw config_error(fmt::format("{}: cannot be read ({})", path, std::strerror(errno)));
-  }
-  return text;
 }
 
 job load_job(const std::string& path, const std::vector<std::string>& assignments) {
@@ -304,7 +307,10 @@ void check_job(const job& checked) {
 }
 
 std::string print_job(const job& printed) {
-  return print_settings(write_all(the_options(), printed));
+  auto settings = write_all(the_options(), printed);
+  // Releases that predate this key can still read a job that does not use it.
+  std::erase(settings, std::pair<std::string, std::string>{"prefix", ""});
+  return print_settings(settings);
 }
 
 std::string help_text() {

@@ -116,13 +116,13 @@ TEST(job, says_what_is_wrong_in_a_file) {
        "j.yaml:1: lease.min: is an unknown key; the nearest known key is lease"},
       {"load: {instances: 0}\n",
        "j.yaml:1: load.instances: expected a whole number from 1 to 100000, not '0'"},
-      {"load: {instances: 10k}\n",
-       "j.yaml:1: load.instances: expected a whole number such as 10000 or 10_000, not '10k'"},
+      {"load: {instances: 10x}\n",
+       "j.yaml:1: load.instances: expected a whole number such as 10000 or 10_000, not '10x'"},
       {"reentrancy: 101\n",
        "j.yaml:1: reentrancy: expected a whole number from 1 to 100, not '101'"},
       {"load: {loop: opened}\n",
        "j.yaml:1: load.loop: expected closed, open, poisson or partly_open, not 'opened'"},
-      {"renew: yes\n", "j.yaml:1: renew: expected true or false, not 'yes'"},
+      {"renew: maybe\n", "j.yaml:1: renew: expected true or false, not 'maybe'"},
       {"guard: mutex\n", "j.yaml:1: guard: expected none or register, not 'mutex'"},
       {"keys: two\n",
        "j.yaml:1: keys: expected one, own, uniform(KEYS), zipf(KEYS, EXPONENT) or hotspot(KEYS, "
@@ -165,7 +165,7 @@ TEST(job, says_what_does_not_fit_together) {
       {"load: {loop: open, rate: 5/s, think: 1ms}\n" + ends,
        "j.yaml:1: load.think: is for load.loop closed or partly_open only, not open"},
       {"load: {instances: 100000, clients: 100000}\n" + ends,
-       "j.yaml:1: load.clients: times load.instances makes 10000000000 clients; at most 1000000 "
+       "j.yaml:1: load.clients: times load.instances makes 10000000000 clients; at most 500000 "
        "are "
        "allowed"},
       {"load: {instances: 3}\nparticipants: 4\n" + ends,

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "harness/config/call.hpp"
+#include "harness/config/load_limits.hpp"
 #include "harness/config/quantity.hpp"
 
 namespace lockmark::config {
@@ -11,8 +12,8 @@ namespace {
 parsed<std::uint64_t> parse_keys(std::string_view text) {
   const auto keys = parse_count(text);
   if (!keys) return keys.error();
-  if (*keys < 1 || *keys > key_choice::most_keys) {
-    return expected(fmt::format("1 to {} keys", key_choice::most_keys), text);
+  if (*keys < 1 || *keys > max_keys) {
+    return expected(fmt::format("1 to {} keys", max_keys), text);
   }
   return keys;
 }
@@ -54,6 +55,10 @@ parsed<key_choice> parse_key_choice(std::string_view text) {
   if (!split) return expected(key_choice::forms, text);
   if (split->is("one", 0)) return key_choice{};
   if (split->is("own", 0)) return key_choice{.kind = key_choice::shape::own};
+  if (parse_count(text)) {
+    return expected(key_choice::forms, text,
+                    fmt::format("needs a distribution: uniform({})", text));
+  }
   const bool is_zipf = split->is("zipf", 2);
   const bool is_hotspot = split->is("hotspot", 3);
   if (!is_zipf && !is_hotspot && !split->is("uniform", 1)) return expected(key_choice::forms, text);

@@ -28,12 +28,10 @@ struct key_choice {
       "one, own, uniform(KEYS), zipf(KEYS, EXPONENT) or hotspot(KEYS, HOT_KEYS, HOT_SHARE)";
 
   shape kind = shape::one;
-  std::uint64_t keys = 1;  // uniform, zipf, hotspot: 1 to most_keys; otherwise 1
+  std::uint64_t keys = 1;  // uniform, zipf, hotspot: 1 to max_keys; otherwise 1
   double exponent = 0;     // zipf: above 0, at most 10
   double hot_keys = 0;     // hotspot: fraction of keys that are hot, 0 to 1
   double hot_share = 0;    // hotspot: fraction of attempts that want a hot key, 0 to 1
-
-  static constexpr std::uint64_t most_keys = 100'000'000;
 
   // Number of keys, given the number of clients of the whole job.
   std::uint64_t count(std::uint64_t clients) const { return kind == shape::own ? clients : keys; }

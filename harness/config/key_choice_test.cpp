@@ -40,9 +40,9 @@ TEST(key_choice, says_what_it_expected) {
       {"one(1)", known + "'one(1)'"},
       {"zipf(1000)", known + "'zipf(1000)'"},
       {"uniform(", known + "'uniform('"},
-      {"uniform(0)", "expected 1 to 100000000 keys, not '0'"},
-      {"uniform(100000001)", "expected 1 to 100000000 keys, not '100000001'"},
-      {"uniform(10k)", "expected a whole number such as 10000 or 10_000, not '10k'"},
+      {"uniform(0)", "expected 1 to 50000000 keys, not '0'"},
+      {"uniform(50000001)", "expected 1 to 50000000 keys, not '50000001'"},
+      {"uniform(10x)", "expected a whole number such as 10000 or 10_000, not '10x'"},
       {"zipf(10, 0)", "expected an exponent above 0 and at most 10, not '0'"},
       {"zipf(10, x)", "expected a number such as 0.5, not 'x'"},
       {"hotspot(10, 1.5, 0.5)", "expected a fraction from 0 to 1, not '1.5'"},
@@ -90,8 +90,8 @@ TEST(key_choice, zipf_has_the_right_shares) {
 // The ends of the generator's range and extreme sizes give valid keys.
 TEST(key_choice, samples_stay_in_range) {
   for (const char* text :
-       {"uniform(1)", "uniform(100000000)", "zipf(1, 0.99)", "zipf(2, 10)", "zipf(100000000, 0.5)",
-        "zipf(100000000, 10)", "hotspot(3, 0, 0.5)", "hotspot(3, 1, 0.5)"}) {
+       {"uniform(1)", "uniform(50000000)", "zipf(1, 0.99)", "zipf(2, 10)", "zipf(50000000, 0.5)",
+        "zipf(50000000, 10)", "hotspot(3, 0, 0.5)", "hotspot(3, 1, 0.5)"}) {
     const key_choice choice = *parse_key_choice(text);
     const key_sampler sampler{choice, 1};
     test_random random{3};

@@ -30,6 +30,24 @@ constexpr std::array<unit, 6> time_units{{{"h", 3'600'000'000'000},
 constexpr std::array<unit, 3> rate_units{
     {{"s", 1'000'000'000}, {"m", 60'000'000'000}, {"h", 3'600'000'000'000}}};
 
+// Spellings that are accepted but never printed. Those of three letters or more also take a plural.
+constexpr std::array<unit, 16> time_aliases{{{"d", 86'400'000'000'000},
+                                             {"day", 86'400'000'000'000},
+                                             {"hr", 3'600'000'000'000},
+                                             {"hrs", 3'600'000'000'000},
+                                             {"hour", 3'600'000'000'000},
+                                             {"min", 60'000'000'000},
+                                             {"minute", 60'000'000'000},
+                                             {"sec", 1'000'000'000},
+                                             {"second", 1'000'000'000},
+                                             {"msec", 1'000'000},
+                                             {"millisecond", 1'000'000},
+                                             {"usec", 1'000},
+                                             {"microsecond", 1'000},
+                                             {"\u00b5s", 1'000},
+                                             {"\u03bcs", 1'000},
+                                             {"nanosecond", 1}}};
+
 constexpr int decimals_of_duration = 9;
 constexpr int decimals_of_rate = 6;
 
@@ -49,6 +67,44 @@ const unit* find_unit(const std::array<unit, N>& units, std::string_view name) {
   return found == units.end() ? nullptr : found;
 }
 
+const unit* find_time_unit(std::string_view name) {
+  if (const unit* found = find_unit(time_units, name)) return found;
+  if (name.size() > 3 && name.ends_with('s')) name.remove_suffix(1);
+  return find_unit(time_aliases, name);
+}
+
+bool take_prefix(std::string_view& text, std::string_view prefix) {
+  if (!text.starts_with(prefix)) return false;
+  text.remove_prefix(prefix.size());
+  return true;
+}
+
+// Lower-cases and trims the text, and turns each run of spaces into one. Text pasted from a web
+// page often has a no-break space between a number and its unit.
+std::string folded(std::string_view text) {
+  std::string result;
+  while (!text.empty()) {
+    if (take_prefix(text, " ") || take_prefix(text, "\t") || take_prefix(text, "\u00a0") ||
+        take_prefix(text, "\u202f")) {
+      if (!result.empty() && result.back() != ' ') result += ' ';
+      continue;
+    }
+    const char c = text.front();
+    result += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    text.remove_prefix(1);
+  }
+  if (result.ends_with(' ')) result.pop_back();
+  return result;
+}
+
+// Removes a leading k (thousand) or m (million) and returns its exponent, or 0 if there is none.
+int take_multiplier(std::string_view& text) {
+  take_prefix(text, " ");
+  const int exponent = take_prefix(text, "k") ? 3 : take_prefix(text, "m") ? 6 : 0;
+  take_prefix(text, " ");
+  return exponent;
+}
+
 // The number digits / 10^decimals.
 struct decimal {
   std::int64_t digits = 0;
@@ -61,15 +117,15 @@ std::int64_t power_of_ten(int exponent) {
   return power;
 }
 
-// Removes "12" or "12.34" from the front of `text`; nothing if it does not begin with such a number
-// of at most 18 digits.
+// Removes "12", "12.34" or ".5" from the front of `text`; nothing if it does not begin with such a
+// number of at most 18 digits.
 std::optional<decimal> take_decimal(std::string_view& text) {
   decimal number;
   int seen = 0;
   bool after_point = false;
   std::size_t i = 0;
   for (; i < text.size(); ++i) {
-    const bool point = text[i] == '.' && !after_point && i > 0;
+    const bool point = text[i] == '.' && !after_point;
     if (!point && !is_digit(text[i])) break;
     if (point) {
       after_point = true;
@@ -103,23 +159,64 @@ std::optional<std::string> exact_decimal(wide numerator, wide denominator, int m
   return text;
 }
 
+// The period named by the rest of a rate, such as "/s", "per minute" or "rps".
+const unit* find_rate_unit(std::string_view rest) {
+  if (rest.empty() || rest == "rps" || rest == "qps" || rest == "tps") return &rate_units.front();
+  if (!take_prefix(rest, "/") && !take_prefix(rest, "per ")) return nullptr;
+  take_prefix(rest, " ");
+  const unit* found = find_time_unit(rest);
+  if (found == nullptr) return nullptr;
+  return std::ranges::count(rate_units, found->factor, &unit::factor) > 0 ? found : nullptr;
+}
+
+// "10k" or "1.5m". `rest` is the folded `text`.
+parsed<std::uint64_t> parse_scaled_count(std::string_view rest, std::string_view text) {
+  const auto number = take_decimal(rest);
+  const int exponent = take_multiplier(rest);
+  if (!number || !rest.empty() || number->decimals > exponent) return expected(a_count, text);
+  const wide value = wide{number->digits} * power_of_ten(exponent - number->decimals);
+  if (value > std::numeric_limits<std::uint64_t>::max()) {
+    return expected(a_count, text, "is above 18446744073709551615");
+  }
+  return static_cast<std::uint64_t>(value);
+}
+
 }  // namespace
 
 parsed<duration> parse_duration(std::string_view text) {
-  std::string_view rest = text;
-  const auto number = take_decimal(rest);
-  if (!number) return expected(a_duration, text);
-  if (rest.empty()) return expected(a_duration, text, "has no unit");
-  const unit* found = find_unit(time_units, rest);
-  if (!found)
-    return expected(a_duration, text, fmt::format("has an unknown unit {}", in_quotes(rest)));
-  const wide scaled = wide{number->digits} * found->factor;
-  const wide divisor = power_of_ten(number->decimals);
-  if (scaled % divisor != 0) return expected(a_duration, text, "is finer than a nanosecond");
-  if (scaled / divisor > longest_duration.count()) {
-    return expected(a_duration, text, "is longer than a year");
-  }
-  return duration{static_cast<std::int64_t>(scaled / divisor)};
+  const std::string lower = folded(text);
+  if (lower == "0") return duration::zero();
+  std::string_view rest = lower;
+  take_prefix(rest, "pt");  // ISO 8601, as in Java's PT1M30S
+  wide total = 0;
+  const unit* previous = nullptr;
+  do {
+    const auto number = take_decimal(rest);
+    if (!number || rest.starts_with('.')) return expected(a_duration, text);
+    if (rest.starts_with(',')) return expected(a_duration, text, "has a comma");
+    if (rest.empty()) {
+      return expected(a_duration, text, previous ? "has no unit at its end" : "has no unit");
+    }
+    take_prefix(rest, " ");
+    const std::string_view name = rest.substr(0, rest.find_first_of("0123456789 "));
+    if (name.empty()) return expected(a_duration, text);
+    const unit* found = find_time_unit(name);
+    if (found == nullptr) {
+      return expected(a_duration, text, fmt::format("has an unknown unit {}", in_quotes(name)));
+    }
+    if (previous != nullptr && found->factor >= previous->factor) {
+      return expected(a_duration, text, "must list its units from largest to smallest");
+    }
+    const wide scaled = wide{number->digits} * found->factor;
+    const wide divisor = power_of_ten(number->decimals);
+    if (scaled % divisor != 0) return expected(a_duration, text, "is finer than a nanosecond");
+    total += scaled / divisor;
+    previous = found;
+    rest.remove_prefix(name.size());
+    take_prefix(rest, " ");
+  } while (!rest.empty());
+  if (total > longest_duration.count()) return expected(a_duration, text, "is longer than a year");
+  return duration{static_cast<std::int64_t>(total)};
 }
 
 std::string print_duration(duration value) {
@@ -137,20 +234,27 @@ std::string print_duration(duration value) {
 }
 
 parsed<rate> parse_rate(std::string_view text) {
-  std::string_view rest = text;
+  const std::string lower = folded(text);
+  std::string_view rest = lower;
   const auto number = take_decimal(rest);
   if (!number) return expected(a_rate, text);
-  if (rest.empty()) return expected(a_rate, text, "does not say per what time");
-  const unit* found = rest.front() == '/' ? find_unit(rate_units, rest.substr(1)) : nullptr;
+  const int exponent = take_multiplier(rest);
+  if (exponent == 6 && rest.empty()) {
+    return expected(a_rate, text, "could mean millions (M/s) or per minute (/m)");
+  }
+  const unit* found = find_rate_unit(rest);
   if (!found) return expected(a_rate, text);
   if (number->digits == 0) return expected(a_rate, text, "is not above zero");
   if (number->decimals > decimals_of_rate) {
     return expected(a_rate, text, "has more than six decimals");
   }
   const std::int64_t per = found->factor * power_of_ten(number->decimals);
-  if (number->digits > per) return expected(a_rate, text, "is above 1000000000/s");
-  const std::int64_t common = std::gcd(number->digits, per);
-  return rate{number->digits / common, duration{per / common}};
+  if (wide{number->digits} * power_of_ten(exponent) > per) {
+    return expected(a_rate, text, "is above 1000000000/s");
+  }
+  const std::int64_t events = number->digits * power_of_ten(exponent);
+  const std::int64_t common = std::gcd(events, per);
+  return rate{events / common, duration{per / common}};
 }
 
 std::string print_rate(rate value) {
@@ -166,9 +270,11 @@ std::string print_rate(rate value) {
 }
 
 parsed<std::uint64_t> parse_count(std::string_view text) {
+  const std::string lower = folded(text);
+  if (lower.ends_with('k') || lower.ends_with('m')) return parse_scaled_count(lower, text);
   std::uint64_t value = 0;
   char before = '_';
-  for (const char c : text) {
+  for (const char c : lower) {
     if (!is_digit(c) && (c != '_' || before == '_')) return expected(a_count, text);
     before = c;
     if (c == '_') continue;
@@ -200,8 +306,9 @@ std::string print_number(double value) {
 }
 
 parsed<bool> parse_bool(std::string_view text) {
-  if (text == "true") return true;
-  if (text == "false") return false;
+  const std::string word = folded(text);
+  if (word == "true" || word == "yes" || word == "on" || word == "y") return true;
+  if (word == "false" || word == "no" || word == "off" || word == "n") return false;
   return expected("true or false", text);
 }
 

@@ -17,9 +17,9 @@ namespace lockmark::config {
 // The longest duration allowed in a configuration: 365 days.
 inline constexpr duration longest_duration = std::chrono::hours{365 * 24};
 
-// "250ms", "1.5s", "0s": a decimal number directly followed by ns, us, ms, s, m (minutes) or h.
-// Exact to the nanosecond. Refused: finer or negative values, values above longest_duration, and
-// numbers without a unit, even zero.
+// "250ms", "1.5 s", "1m30s", "5MS", "2 minutes", "PT30S": decimal numbers with the units d, h, m,
+// s, ms, us and ns, largest first. Exact to the nanosecond. Refused: finer or negative values,
+// values above longest_duration, and any number but 0 without a unit.
 parsed<duration> parse_duration(std::string_view text);
 std::string print_duration(duration value);
 
@@ -35,11 +35,12 @@ struct rate {
   bool operator==(const rate&) const = default;
 };
 
-// "200/s", "1500/m", "0.5/h": above zero, at most six decimals, at most 1_000_000_000/s.
+// "200/s", "1500/m", "0.5/h", "10k/s", or "200" for 200/s: above zero, at most six decimals, at
+// most 1_000_000_000/s.
 parsed<rate> parse_rate(std::string_view text);
 std::string print_rate(rate value);
 
-// "10000" or "10_000": digits, with single underscores between them; no sign, no unit, no "10k".
+// "10000", "10_000", "10k" or "1.5M". The value must be whole and has no sign.
 parsed<std::uint64_t> parse_count(std::string_view text);
 std::string print_count(std::uint64_t value);
 
@@ -47,7 +48,7 @@ std::string print_count(std::uint64_t value);
 parsed<double> parse_number(std::string_view text);
 std::string print_number(double value);
 
-// Exactly "true" or "false".
+// The booleans of YAML 1.1 in any case: true, yes, y, on and false, no, n, off.
 parsed<bool> parse_bool(std::string_view text);
 std::string print_bool(bool value);
 

@@ -31,6 +31,17 @@ TEST(duration_text, is_read_with_its_unit) {
       {"0.25h", 15min},
       {"8760h", longest_duration},
       {"1.000000001s", 1s + 1ns},
+      {"1m30s", 90s},
+      {"1h 2min 3.5 sec", 1h + 2min + 3500ms},
+      {"5 ms", 5ms},
+      {"5\u00a0ms", 5ms},
+      {"5MS", 5ms},
+      {" 2 Minutes ", 2min},
+      {"500\u00b5s", 500us},
+      {"PT1M30S", 90s},
+      {"2d", 48h},
+      {".5s", 500ms},
+      {"0", 0s},
   };
   for (const auto& [text, value] : cases) {
     const auto read = parse_duration(text);
@@ -44,16 +55,17 @@ TEST(duration_text, says_what_it_expected) {
       "expected a duration such as 250ms, 1.5s or 2m (units ns, us, ms, s, m, h)";
   const bad_text cases[] = {
       {"", ", not ''"},
-      {"0", ", not '0', which has no unit"},
+      {"1m30", ", not '1m30', which has no unit at its end"},
       {"30", ", not '30', which has no unit"},
       {"ms", ", not 'ms'"},
       {"-1s", ", not '-1s'"},
-      {".5s", ", not '.5s'"},
+      {"1 500ms", ", not '1 500ms'"},
       {"5.s", ", not '5.s'"},
-      {"1.2.3s", ", not '1.2.3s', which has an unknown unit '.3s'"},
-      {"5 ms", ", not '5 ms', which has an unknown unit ' ms'"},
-      {"5sec", ", not '5sec', which has an unknown unit 'sec'"},
-      {"5MS", ", not '5MS', which has an unknown unit 'MS'"},
+      {"1.2.3s", ", not '1.2.3s'"},
+      {"1,5s", ", not '1,5s', which has a comma"},
+      {"5 months", ", not '5 months', which has an unknown unit 'months'"},
+      {"1s1m", ", not '1s1m', which must list its units from largest to smallest"},
+      {"365d1ns", ", not '365d1ns', which is longer than a year"},
       {"0.5ns", ", not '0.5ns', which is finer than a nanosecond"},
       {"8761h", ", not '8761h', which is longer than a year"},
       {"999999999999999999h", ", not '999999999999999999h', which is longer than a year"},
@@ -95,6 +107,24 @@ TEST(duration_text, survives_the_round_trip) {
   }
 }
 
+TEST(duration_text, with_several_units_is_the_sum_of_its_parts) {
+  std::mt19937_64 random{2};
+  const std::pair<const char*, duration> units[] = {
+      {"H", 1h}, {"m", 1min}, {"secs", 1s}, {"Ms", 1ms}, {"us", 1us}};
+  const auto space = [&random] { return std::string(random() % 3, ' '); };
+  for (int i = 0; i < 1'000; ++i) {
+    std::string text = "1d";
+    duration sum = 24h;
+    for (const auto& [name, length] : units) {
+      if (random() % 2 == 0) continue;
+      const auto count = static_cast<int>(random() % 1'000);
+      text += space() + std::to_string(count) + space() + name;
+      sum += count * length;
+    }
+    ASSERT_EQ(*parse_duration(text), sum) << text;
+  }
+}
+
 TEST(rate_text, is_exact_and_in_lowest_terms) {
   EXPECT_EQ(*parse_rate("200/s"), (rate{1, 5ms}));
   EXPECT_EQ(*parse_rate("1500/m"), (rate{1, 40ms}));
@@ -103,6 +133,14 @@ TEST(rate_text, is_exact_and_in_lowest_terms) {
   EXPECT_EQ(*parse_rate("0.5/h"), (rate{1, 2h}));
   EXPECT_EQ(*parse_rate("1000000000/s"), (rate{1, 1ns}));
   EXPECT_DOUBLE_EQ(parse_rate("1500/m")->per_second(), 25);
+}
+
+TEST(rate_text, accepts_common_spellings) {
+  for (const char* text :
+       {"1500", "1.5k", "1.5K/s", "1500 / sec", "90k per minute", "1500 RPS", "5.4M/h"}) {
+    ASSERT_TRUE(parse_rate(text)) << text;
+    EXPECT_EQ(print_rate(*parse_rate(text)), "1500/s") << text;
+  }
 }
 
 TEST(rate_text, survives_the_round_trip) {
@@ -119,7 +157,8 @@ TEST(rate_text, is_never_finer_than_what_is_read) {
 TEST(rate_text, says_what_it_expected) {
   const std::string what = "expected a rate such as 200/s, 1500/m or 0.5/h, not ";
   const bad_text cases[] = {
-      {"200", "'200', which does not say per what time"},
+      {"200m", "'200m', which could mean millions (M/s) or per minute (/m)"},
+      {"999999999999999999M/s", "'999999999999999999M/s', which is above 1000000000/s"},
       {"200/d", "'200/d'"},
       {"200s", "'200s'"},
       {"/s", "'/s'"},
@@ -135,12 +174,16 @@ TEST(rate_text, says_what_it_expected) {
   }
 }
 
-TEST(count_text, is_digits_with_single_underscores) {
+TEST(count_text, is_a_whole_number) {
   EXPECT_EQ(*parse_count("0"), 0u);
   EXPECT_EQ(*parse_count("10000"), 10'000u);
   EXPECT_EQ(*parse_count("10_000"), 10'000u);
   EXPECT_EQ(*parse_count("18446744073709551615"), ~std::uint64_t{0});
-  const char* bad[] = {"", "10k", "-1", "+1", "1.0", "_1", "1_", "1__0", " 1", "0x10", "1e3"};
+  EXPECT_EQ(*parse_count("10k"), 10'000u);
+  EXPECT_EQ(*parse_count("1.5 M"), 1'500'000u);
+  EXPECT_FALSE(parse_count("999999999999999999k"));
+  const char* bad[] = {"",   "k",  "1.2345k", "1km", "-1",   "+1", "1.0",
+                       "_1", "1_", "1__0",    "1 1", "0x10", "1e3"};
   for (const char* text : bad) {
     const auto read = parse_count(text);
     ASSERT_FALSE(read) << text;
@@ -157,9 +200,10 @@ TEST(number_and_bool_text, are_strict) {
   EXPECT_EQ(print_number(0.99), "0.99");
   for (const char* text : {"", "nan", "inf", "1x", "1e999"})
     EXPECT_FALSE(parse_number(text)) << text;
-  EXPECT_TRUE(*parse_bool("true"));
-  EXPECT_FALSE(*parse_bool("false"));
-  EXPECT_EQ(parse_bool("yes").error().sentence, "expected true or false, not 'yes'");
+  for (const char* text : {"true", "TRUE", "True", "yes", "On", "Y"})
+    EXPECT_TRUE(*parse_bool(text));
+  for (const char* text : {"false", "FALSE", "No", "off", "n"}) EXPECT_FALSE(*parse_bool(text));
+  EXPECT_EQ(parse_bool("maybe").error().sentence, "expected true or false, not 'maybe'");
 }
 
 // Long user text is shown in part.

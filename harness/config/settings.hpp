@@ -36,9 +36,19 @@ struct setting {
 // Nothing if it is valid.
 std::optional<problem> key_problem(std::string_view key);
 
-// In file order. Throws config_error if the text is not YAML, is not one document with a map on
-// top, sets a key twice, or nests deeper than option names do.
-std::vector<setting> read_settings(const std::string& yaml, const std::string& file);
+// How one kind of file treats its keys.
+struct key_rules {
+  std::optional<problem> (*check)(std::string_view key) = key_problem;
+  // Whether a top-level key only holds anchors and is skipped. `reused`: its value defines a
+  // mapping that an alias refers to. If null, no key is skipped.
+  bool (*is_template)(std::string_view key, bool reused) = nullptr;
+};
+
+// In file order, with aliases and merge keys (<<) expanded. Throws config_error if the text is not
+// YAML, is not one document with a map on top, sets a key twice, nests deeper than option names do,
+// or expands to an excessive size.
+std::vector<setting> read_settings(const std::string& yaml, const std::string& file,
+                                   const key_rules& rules = {});
 
 // YAML that read_settings reads back as these (key, text) pairs. Keys of one group (the part before
 // the first dot) must be adjacent.

@@ -66,7 +66,7 @@ std::string doubt_of(const metric& m, const report::recorded_run& run) {
 
 // True for keys that say how long and how often to measure, not what.
 bool is_measure(std::string_view key) {
-  constexpr std::array<std::string_view, 4> keys{"warmup", "floor", "seed", "lock"};
+  constexpr std::array<std::string_view, 5> keys{"warmup", "floor", "seed", "lock", "prefix"};
   return key.starts_with("stop.") || key.starts_with("options.") ||
          std::ranges::find(keys, key) != keys.end();
 }

@@ -7,6 +7,7 @@
 #include "harness/base/errors.hpp"
 #include "harness/gate/metrics.hpp"
 #include "harness/gate/outcome.hpp"
+#include "harness/report/text.hpp"
 
 namespace lockmark::gate {
 namespace {
@@ -50,7 +51,7 @@ std::string field(const json& value) {
   std::ranges::replace_if(
       text, [](char c) { return c == ',' || c == '"' || c == '\'' || c == '\n' || c == '\r'; },
       ' ');
-  return text;
+  return value.is_string() ? report::csv_cell(text) : text;
 }
 
 bool is_history(const json& line) {

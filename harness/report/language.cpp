@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <clocale>
+#include <cwchar>
 
 namespace lockmark::report {
 namespace {
@@ -75,12 +77,22 @@ std::string translated(std::string_view english, language to) {
 }
 
 std::size_t display_width(std::string_view utf8) {
+  // Output is UTF-8 whatever the user's locale is. If this locale is missing, the null handle
+  // leaves the C locale in place, and widths are estimated.
+  static const auto unicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+  const auto previous = uselocale(unicode);
   std::size_t width = 0;
-  for (const char c : utf8) {
-    const auto byte = static_cast<unsigned char>(c);
+  for (; !utf8.empty(); utf8.remove_prefix(1)) {
+    const auto byte = static_cast<unsigned char>(utf8.front());
     if ((byte & 0xc0U) == 0x80U) continue;  // a code point's later bytes
-    width += byte >= 0xe3U ? 2 : 1;         // from U+3000 on: wide
+    std::mbstate_t state{};
+    wchar_t character = 0;
+    const bool decoded = std::mbrtowc(&character, utf8.data(), utf8.size(), &state) <= utf8.size();
+    const int columns = decoded ? wcwidth(character) : -1;
+    const int estimate = byte >= 0xe3U ? 2 : 1;  // from U+3000 on: wide
+    width += static_cast<std::size_t>(columns >= 0 ? columns : estimate);
   }
+  uselocale(previous);
   return width;
 }
 

@@ -2,10 +2,8 @@
 
 #include <fmt/core.h>
 
-#include <array>
-#include <fstream>
-
 #include "harness/base/errors.hpp"
+#include "harness/base/input_file.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -16,14 +14,8 @@ using json = nlohmann::ordered_json;
 constexpr std::string_view known_major = "1";
 
 std::string text_in(const fs::path& file) {
-  std::ifstream in(file);
-  std::string text;
-  std::array<char, 16 * 1024> block;
-  while (in.read(block.data(), block.size()), in.gcount() > 0) {
-    text.append(block.data(), static_cast<std::size_t>(in.gcount()));
-  }
-  // A directory opens but cannot be read.
-  if (in.is_open() && !in.bad()) return text;
+  std::error_code unknown;
+  if (fs::exists(file, unknown)) return read_input_file(file, max_result_bytes);
   throw usage_error(
       "{}: cannot be read; expected the folder of a run that has begun to measure, "
       "or its run.json",

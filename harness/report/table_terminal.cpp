@@ -77,8 +77,8 @@ struct grid {
     std::string text;
     for (std::size_t c = 0; c < shown.size(); ++c) {
       if (c > 0) text += "  ";
-      text += paint(c, shown[c].left_aligned ? fmt::format("{:<{}}", cell(c), width_of(c))
-                                             : fmt::format("{:>{}}", cell(c), width_of(c)));
+      const std::string padding(width_of(c) - display_width(cell(c)), ' ');
+      text += paint(c, shown[c].left_aligned ? cell(c) + padding : padding + cell(c));
     }
     return text.substr(0, text.find_last_not_of(' ') + 1) + "\n";
   }

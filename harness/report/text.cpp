@@ -24,6 +24,12 @@ std::string three_digits(double value) {
                                                    &value);
 }
 
+// Spreadsheets evaluate such a cell even if it is quoted; a leading apostrophe keeps it text.
+bool looks_like_formula(std::string_view text) {
+  const auto first = text.find_first_not_of(" \t\r\n");
+  return first != text.npos && text.find_first_of("=+-@") == first;
+}
+
 // Means have fractions of nanoseconds.
 std::int64_t rounded_down(const nlohmann::ordered_json& value) {
   const double ns = value.get<double>();
@@ -96,7 +102,8 @@ std::string time_text(const nlohmann::ordered_json& value, bool bound) {
 
 std::string csv_cell(const nlohmann::ordered_json& value) {
   if (value.is_null()) return "";
-  const std::string text = value.is_string() ? value.get<std::string>() : value.dump();
+  std::string text = value.is_string() ? value.get<std::string>() : value.dump();
+  if (value.is_string() && looks_like_formula(text)) text.insert(text.begin(), '\'');
   if (text.find_first_of(",\"\r\n") == std::string::npos) return text;
   std::string quoted = "\"";
   for (const char c : text) quoted += c == '"' ? std::string("\"\"") : std::string(1, c);

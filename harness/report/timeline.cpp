@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "harness/base/errors.hpp"
+#include "harness/base/input_file.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/report/run_text.hpp"
 #include "harness/report/text.hpp"
@@ -31,6 +32,7 @@ std::vector<json> read_lines(const fs::path& folder) {
   fs::path file = folder / "timeline.jsonl";
   const bool whole = fs::exists(file);
   if (!whole) file += ".part";
+  check_text_log(file);
   std::ifstream in(file);
   if (!in) {
     throw usage_error(

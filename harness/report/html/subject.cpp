@@ -9,6 +9,8 @@
 #include <tuple>
 #include <utility>
 
+#include "harness/base/input_file.hpp"
+
 namespace lockmark::report::html {
 namespace {
 
@@ -16,9 +18,10 @@ namespace fs = std::filesystem;
 
 // A file of the folder, or a killed run's file under its temporary name.
 std::ifstream open_in(const fs::path& folder, const std::string& name) {
-  std::ifstream file(folder / name, std::ios::binary);
-  if (!file) file = std::ifstream(folder / (name + ".part"), std::ios::binary);
-  return file;
+  std::error_code unknown;
+  const fs::path file = folder / (fs::exists(folder / name, unknown) ? name : name + ".part");
+  check_text_log(file);
+  return std::ifstream(file, std::ios::binary);
 }
 
 // Without a timeline: stretches of equal length, with nothing but their times.
@@ -83,6 +86,7 @@ std::string options_of(const row& r) {
 // As lockmark prints it: two levels, a line each.
 std::vector<std::string> settings_in(const fs::path& folder) {
   std::vector<std::string> all;
+  check_input_size(folder / "job.yaml", max_config_bytes);
   std::ifstream job = open_in(folder, "job.yaml");
   std::string above;
   for (std::string line; std::getline(job, line);) {
