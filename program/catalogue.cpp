@@ -42,9 +42,10 @@ const auto& find(const Kinds& kinds, std::string_view what, std::string_view nam
 // A driver knows one spelling of each value. Returns that spelling of a boolean, duration or count,
 // or nothing if the option does not accept the value in any form.
 std::optional<std::string> accepted_spelling(const lock_option& option, const std::string& value) {
-  std::vector<std::string> spellings{value};
+  std::vector<std::string> spellings{value, config::folded(value)};
   if (const auto flag = config::parse_bool(value)) {
-    spellings.insert(spellings.end(), {config::print_bool(*flag), *flag ? "yes" : "no"});
+    spellings.insert(spellings.end(),
+                     {config::print_bool(*flag), *flag ? "yes" : "no", *flag ? "on" : "off"});
   } else if (const auto time = config::parse_duration(value)) {
     const std::int64_t ns = time->count();
     if (ns % 1'000'000'000 == 0) spellings.push_back(fmt::format("{}s", ns / 1'000'000'000));

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "drivers/connection_string.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
-#include "harness/config/redaction.hpp"
+#include "harness/config/quantity.hpp"
 #include "harness/config/settings.hpp"
-#include "harness/config/target.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -41,7 +41,9 @@ std::optional<config::problem> target_name_problem(std::string_view name) {
   if (name.find_first_not_of(' ') == name.npos || has_control_character(name)) {
     return config::problem{"a target name must not be empty or contain control characters"};
   }
-  if (config::key_problem(name) && config::redacted_argument(name) != name) {
+  // Names are printed and stored without redaction.
+  const bool has_login = name.find('@', name.find(':')) != name.npos;
+  if (has_login || config::folded(name).find("password=") != name.npos) {
     return config::problem{fmt::format(
         "the target name appears to contain a password; write the name first, as in '{}'",
         example_target)};
@@ -64,9 +66,9 @@ std::vector<named_target> read_targets_file(const std::string& file) {
       throw usage_error("{}:{}: {}: expected one URL after the name, as in '{}'", file, s.line,
                         s.key, example_target);
     }
-    const auto target = config::parse_target(s.text);
+    const auto target = connection_string::translate(s.text);
     if (!target) throw usage_error("{}:{}: {}: {}", file, s.line, s.key, target.error().sentence);
-    all.push_back({s.key, s.text});
+    all.push_back({s.key, target->url.starts_with("local:") ? target->url : s.text});
   }
   if (all.empty()) {
     throw usage_error("--targets: {} is empty: it lists no targets; add a line such as '{}'", file,

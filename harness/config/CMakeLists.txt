@@ -2,6 +2,7 @@ lockmark_library(lm_config
   SOURCES
     access.cpp call.cpp distribution.cpp job.cpp key_choice.cpp option.cpp
     parsed.cpp quantity.cpp redaction.cpp retry_policy.cpp settings.cpp target.cpp
+    pasted_yaml.cpp
   USES lm_base lm_time lm_schemes lm_faults fmt::fmt yaml-cpp)
 lockmark_test(config_test
   SOURCES

@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "harness/config/quantity.hpp"
+
 namespace lockmark::config {
 
 // Views into the split text; blanks around the arguments are removed.
@@ -14,9 +16,9 @@ struct call {
   std::string_view name;
   std::vector<std::string_view> arguments;
 
-  // True for this name with this many arguments.
+  // True for this name, in any case, with this many arguments.
   bool is(std::string_view wanted, std::size_t count) const {
-    return name == wanted && arguments.size() == count;
+    return folded(name) == wanted && arguments.size() == count;
   }
 };
 

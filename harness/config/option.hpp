@@ -45,7 +45,7 @@ struct text_functions {
 template <class T, const auto& names>
 struct text_names {
   static parsed<T> parse(std::string_view text) {
-    const auto found = std::ranges::find(names, text);
+    const auto found = std::ranges::find(names, folded(text));
     if (found == names.end()) return expected(text_form<T>::what, text);
     return static_cast<T>(found - names.begin());
   }
@@ -104,7 +104,7 @@ template <class T>
 struct text_form<std::optional<T>> {
   static constexpr std::string_view what = text_form<T>::what;
   static parsed<std::optional<T>> parse(std::string_view text) {
-    if (text == "none") return std::optional<T>{};
+    if (folded(text) == "none") return std::optional<T>{};
     const auto value = text_form<T>::parse(text);
     if (!value) return value.error();
     return std::optional<T>{*value};

@@ -79,24 +79,6 @@ bool take_prefix(std::string_view& text, std::string_view prefix) {
   return true;
 }
 
-// Lower-cases and trims the text, and turns each run of spaces into one. Text pasted from a web
-// page often has a no-break space between a number and its unit.
-std::string folded(std::string_view text) {
-  std::string result;
-  while (!text.empty()) {
-    if (take_prefix(text, " ") || take_prefix(text, "\t") || take_prefix(text, "\u00a0") ||
-        take_prefix(text, "\u202f")) {
-      if (!result.empty() && result.back() != ' ') result += ' ';
-      continue;
-    }
-    const char c = text.front();
-    result += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-    text.remove_prefix(1);
-  }
-  if (result.ends_with(' ')) result.pop_back();
-  return result;
-}
-
 // Removes a leading k (thousand) or m (million) and returns its exponent, or 0 if there is none.
 int take_multiplier(std::string_view& text) {
   take_prefix(text, " ");
@@ -182,6 +164,22 @@ parsed<std::uint64_t> parse_scaled_count(std::string_view rest, std::string_view
 }
 
 }  // namespace
+
+std::string folded(std::string_view text) {
+  std::string result;
+  while (!text.empty()) {
+    if (take_prefix(text, " ") || take_prefix(text, "\t") || take_prefix(text, "\u00a0") ||
+        take_prefix(text, "\u202f")) {
+      if (!result.empty() && result.back() != ' ') result += ' ';
+      continue;
+    }
+    const char c = text.front();
+    result += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    text.remove_prefix(1);
+  }
+  if (result.ends_with(' ')) result.pop_back();
+  return result;
+}
 
 parsed<duration> parse_duration(std::string_view text) {
   const std::string lower = folded(text);
@@ -294,8 +292,9 @@ std::string print_count(std::uint64_t value) {
 
 parsed<double> parse_number(std::string_view text) {
   double value = 0;
-  const auto [end, status] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (status != std::errc{} || end != text.data() + text.size() || !std::isfinite(value)) {
+  const std::string bare = folded(text);
+  const auto [end, status] = std::from_chars(bare.data(), bare.data() + bare.size(), value);
+  if (status != std::errc{} || end != bare.data() + bare.size() || !std::isfinite(value)) {
     return expected("a number such as 0.5", text);
   }
   return value;

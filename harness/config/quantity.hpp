@@ -14,6 +14,10 @@
 
 namespace lockmark::config {
 
+// Lower-cases and trims the text, and turns each run of spaces into one. Text pasted from a web
+// page often has a no-break space between a number and its unit.
+std::string folded(std::string_view text);
+
 // The longest duration allowed in a configuration: 365 days.
 inline constexpr duration longest_duration = std::chrono::hours{365 * 24};
 

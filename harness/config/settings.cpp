@@ -9,6 +9,8 @@
 #include <set>
 #include <sstream>
 
+#include "harness/config/pasted_yaml.hpp"
+
 namespace lockmark::config {
 namespace {
 
@@ -236,17 +238,22 @@ std::optional<problem> key_problem(std::string_view key) {
 
 std::vector<setting> read_settings(const std::string& yaml, const std::string& file,
                                    const key_rules& rules) {
+  const std::string text = repair_pasted_yaml(yaml);
   document_marks marks;
   flattener flat{file, rules, marks};
   try {
-    scan_one_document(yaml, file, marks);
-    const YAML::Node document = YAML::Load(yaml);
+    scan_one_document(text, file, marks);
+    const YAML::Node document = YAML::Load(text);
     if (document.IsNull()) return {};
     if (!document.IsMap()) {
       fail(file, line_of(document.Mark()), "expected lines of the form KEY: VALUE");
     }
     flat.add_group(document, "", 1);
   } catch (const YAML::Exception& error) {
+    const auto tab = first_tab_indented_line(text);
+    if (tab && *tab <= line_of(error.mark)) {
+      fail(file, *tab, "is not valid YAML (indent with spaces, not tabs)");
+    }
     fail(file, line_of(error.mark), fmt::format("is not valid YAML ({})", error.msg));
   }
   return flat.take();
