@@ -113,7 +113,15 @@ std::vector<std::string> lock_driver::permissions() const {
 task<void> lock_driver::wipe(loop& l, time_point deadline) {
   if (created_ == creation::nothing) co_return;
   control_connection c{l, *way_, &control_hello_};
-  co_await c.connect(deadline);
+  // A failover may be in progress, or the server may still count the run's closed connections.
+  const time_point give_up = deadline - (deadline - l.now()) / 2;
+  for (backoff pause;;) {
+    const reached there = co_await c.try_connect(deadline);
+    if (!there.failed()) break;
+    const time_point retry_at = l.now() + pause.next();
+    if (!(there.read_only || there.full) || retry_at >= give_up) throw no_server(there.why);
+    co_await l.sleep_until(retry_at);
+  }
   if (table_.exists()) {
     co_await remove_table(l, c, deadline);
   } else if (!c.link().is_pooled()) {

@@ -106,5 +106,24 @@ TEST_F(server, clients_reconnect_after_an_idle_close_and_a_read_only_period) {
   play(survive_an_outage);
 }
 
+task<void> wipe_during_an_outage(server& s) {
+  co_await s.look("ALTER DATABASE lockmark SET default_transaction_read_only = on");
+  const std::string from = " FROM pg_stat_database WHERE datname = 'lockmark'";
+  const std::string logins = co_await s.look("SELECT sessions" + from);
+  scope wiping{s.l};
+  wiping.spawn(s.locks->wipe(s.l, s.in(2 * enough)));
+  co_await await_value(s, "SELECT sessions > 10 + " + logins + from, "t");
+  co_await s.look("ALTER DATABASE lockmark RESET default_transaction_read_only");
+  co_await wiping.join();
+  const std::string left =
+      co_await s.look("SELECT to_regclass('lockmark_" + s.run.run + "_lease_row')");
+  EXPECT_EQ(left, "");
+}
+
+TEST_F(server, wiping_outlasts_a_read_only_period) {
+  use("postgres/lease_row");
+  play(wipe_during_an_outage);
+}
+
 }  // namespace
 }  // namespace lockmark::postgres
