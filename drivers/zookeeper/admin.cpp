@@ -161,14 +161,15 @@ class zookeeper_admin final : public server_admin {
                                                             : run_marker::absent;
   }
 
-  // Also removes the marker's parents if nothing else is in them, as after a failed prepare().
+  // Also removes the parents created for the marker, which an external client's wipe knows nothing
+  // about. That requires removing the run's keys; the wipe deals with any that remain.
   task<void> remove_marker(time_point deadline) {
     const auto zk = control_.zk();
     if (!marked_ || !zk->connected()) co_return;
     try {
       co_await zk->remove(marker_, deadline);
-      const reply run = co_await zk->remove(run_, deadline);
-      if (run.ok() || run.ended == status::no_node) co_await delete_own_parents(zk, deadline);
+      const reply run = co_await delete_tree(loop_, zk, run_, deadline);
+      if (run.ok()) co_await delete_own_parents(zk, deadline);
     } catch (const no_server&) {
       co_return;  // the marker ends with the session, and the server removes its containers
     }
