@@ -1,0 +1,8 @@
+lockmark_library(lm_zookeeper_test_server SOURCES test_server.cpp USES lm_test_support lm_zookeeper)
+target_compile_options(lm_zookeeper_test_server PRIVATE -O0)
+
+end_to_end_test(zookeeper_environments_test
+  SOURCES cleanup_test.cpp restricted_test.cpp connection_test.cpp
+  USES lm_zookeeper_test_server LONG)
+lockmark_test(zookeeper_clients_test SOURCES clients_test.cpp
+  USES lm_zookeeper_test_server lm_exec LABELS interop)
