@@ -187,13 +187,14 @@ TEST_P(killed_connections, come_back) {
   EXPECT_TRUE(is_logged_out());
 }
 
-INSTANTIATE_TEST_SUITE_P(of, killed_connections,
-                         testing::Values(going_on{"unique_key", "lock: mysql/unique_key\n"},
-                                         going_on{"for_update", "lock: mysql/for_update\n"},
-                                         going_on{"get_lock", "lock: mysql/get_lock\n"},
-                                         going_on{"participants",
-                                                  "lock: mysql/shedlock\nparticipants: 2\n"}),
-                         [](const auto& of) { return std::string(of.param.name); });
+// A lost release leaves a row, and the final probe waits until it expires.
+INSTANTIATE_TEST_SUITE_P(
+    of, killed_connections,
+    testing::Values(going_on{"unique_key", "lock: mysql/unique_key\noptions: {sweep: 3s}\n"},
+                    going_on{"for_update", "lock: mysql/for_update\n"},
+                    going_on{"get_lock", "lock: mysql/get_lock\n"},
+                    going_on{"participants", "lock: mysql/shedlock\nparticipants: 2\nlease: 3s\n"}),
+    [](const auto& of) { return std::string(of.param.name); });
 
 }  // namespace
 }  // namespace lockmark::cli

@@ -123,10 +123,13 @@ task<tables_by_run> mysql_admin::list_tables(connection& c, time_point deadline)
 }
 
 task<bool> mysql_admin::is_marked(std::string id, time_point deadline) {
-  if (!survey_->conclusive()) co_return false;  // the server has no user locks
   const std::string sql = fmt::format("SELECT IS_USED_LOCK({})", marker(id));
   for (connection& c : survey_->servers()) {
-    const answer holder = co_await must(c, "look for runs in progress", sql, deadline);
+    const answer holder = co_await c.query(sql, deadline);
+    // An error is expected only from a server without user locks.
+    if (holder.unknown || (!holder.done() && survey_->conclusive())) {
+      throw no_server(sentence(c.where(), "look for runs in progress", holder));
+    }
     if (!holder.scalar().empty()) co_return true;
   }
   co_return false;

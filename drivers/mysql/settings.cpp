@@ -34,8 +34,9 @@ constexpr assignment common_assignments[] = {
 };
 
 // wait_timeout stays finite, so that the server still closes the connections of a lost host.
+// Without the CAST, MySQL rejects the value's type.
 constexpr assignment timeout_assignments[] = {
-    {"wait_timeout", "GREATEST(@@session.wait_timeout,28800)"},
+    {"wait_timeout", "CAST(GREATEST(@@session.wait_timeout,28800) AS UNSIGNED)"},
     {"lock_wait_timeout", "86400"},
     {"max_statement_time", "0", "M!100101"},
     {"max_execution_time", "0", "!50708"},
