@@ -29,12 +29,16 @@ void check_adapter_access(std::string_view lock, const std::string& url, bool ha
   if (std::ranges::any_of(server->hosts, &config::host_port::is_unix_socket)) {
     throw usage_error("{}: its adapter cannot use a Unix socket; give a host and a port", lock);
   }
-  if (!server->client_parameters.empty()) {
+  auto parameters = server->client_parameters;
+  const bool uses_environment = parameters.erase("environment") == 0;
+  if (!parameters.empty()) {
     throw usage_error("{}: its adapter cannot pass on the parameter {}; remove it from the URL",
-                      lock, server->client_parameters.begin()->first);
+                      lock, parameters.begin()->first);
   }
   const config::tls_access& tls = server->tls;
-  if (server->scheme.starts_with("postgres") && !tls.explicit_mode) check_libpq_environment(lock);
+  if (server->scheme.starts_with("postgres") && !tls.explicit_mode && uses_environment) {
+    check_libpq_environment(lock);
+  }
   if (!tls.on) return;
   if (!has_tls) throw usage_error("{}: its adapter has no TLS", lock);
   if (tls.verify && tls.ca.empty() && tls.cert.empty() && tls.server_name.empty()) return;

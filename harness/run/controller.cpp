@@ -22,6 +22,12 @@ constexpr int ticks_per_warmup_sample = 10;
 // Warm-up that does not settle is cut off here, as a multiple of the requested length.
 constexpr int longest_warmup = 3;
 
+// Some backends remove each key with a request of its own.
+duration wipe_timeout(const config::job& job) {
+  const auto keys = static_cast<std::int64_t>(job.keys.count(job.clients_in_all()));
+  return cleaning_within + std::min<duration>(keys * 500us, 5min);
+}
+
 }  // namespace
 
 run_controller::run_controller(const setup& s, loop& l, worker_pool& workers, window& w,
@@ -68,7 +74,7 @@ task<void> run_controller::conduct(result& r) {
     co_await check_progress(r);
   }
   co_await close(
-      r, may_have_created_ ? cleaning_within : std::min(job_.command_timeout, farewell_within));
+      r, may_have_created_ ? wipe_timeout(job_) : std::min(job_.command_timeout, farewell_within));
   co_await end_the_stuck(r);
   if (failure && !has_window) rethrow_with(failure, leftovers_);
 }
