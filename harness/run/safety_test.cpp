@@ -224,6 +224,14 @@ TEST(shared_runs, the_faulty_version_of_readers_and_writers_is_caught) {
   EXPECT_EQ(simulate(worse, job + "0}\n").violations(), 0u);
 }
 
+TEST(reentrant_runs, a_lost_reply_breaks_no_promise) {
+  const result r =
+      simulate(kind_of("faulty/lock"), "reentrancy: 3\noptions: {lost_replies: 0.05}\n");
+  EXPECT_GT(r.totals.counts[counter::release_doubt], 0u);
+  EXPECT_EQ(r.totals.counts[counter::broken_promises], 0u);
+  EXPECT_EQ(r.found.certain_violations, 0u);
+}
+
 // A lock that falsely claims to be reentrant.
 TEST(reentrant_runs, a_broken_promise_is_counted) {
   lock_kind kind = kind_of("memory/try_lock");
