@@ -133,6 +133,7 @@ def belief():
         states("Phase and verdict", "What the run was doing, and what it says of its figures: 1 "
                "is the one that holds.", [
                    over_time(of_run("lockmark_run_phase"), "{{phase}}"),
+                   over_time(of_run("lockmark_run_progress", 'state="stuck"'), "STUCK"),
                    over_time(of_run("lockmark_run_validity"), "figures {{verdict}}")], height=8,
                mappings=[means(0, "no", GREY), means(1, "yes", BLUE, 1)]),
     ]

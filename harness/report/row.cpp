@@ -140,6 +140,8 @@ void read_progress_and_errors(const json& verdict, row& r) {
   if (progress.is_null()) return;
   r.progress = progress.at("state");
   if (progress.at("keys").empty()) return;
+  // A blocked key is idle for another reason than slow hand-offs or low demand.
+  std::erase_if(r.reasons, [](const message& m) { return m.id.starts_with("held_less_"); });
   r.progress_note = message_of(progress.at("keys").at(0).at("message"));
   r.reasons.insert(r.stuck() ? r.reasons.begin() : r.reasons.end(), *r.progress_note);
 }

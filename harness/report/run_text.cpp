@@ -63,10 +63,9 @@ tone verdict_tone(const json& held) {
 std::string figures_text(const json& content, const row& r) {
   if (!r.complete) return "INCOMPLETE";
   if (!r.valid) return "INVALID: do not use these figures";
+  if (r.stuck()) return "not ranked: they include the time during which the lock was stuck";
   if (r.bound) return "bounds: the harness was the limit; actual performance is at least this good";
-  std::string text = r.stuck()             ? "include the time during which the lock was stuck"
-                     : r.unexpected_errors ? "valid, but with errors"
-                                           : "valid";
+  std::string text = r.unexpected_errors ? "valid, but with errors" : "valid";
   if (content.at("verdict").at("saturated").get<bool>()) {
     text += "; saturated: the lock could not keep up";
   }

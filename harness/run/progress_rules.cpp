@@ -60,7 +60,8 @@ progress_rules::progress_rules(const result& r, const lock_kind& lock, features 
     const std::string value(given == r.job.options.end() ? o.preset : given->second);
     if (value == "fair") has_ = has_ | feature::fair;
     const auto length = config::parse_duration(value);
-    if (!length) continue;
+    // A limit on the client's own waiting does not keep a key locked.
+    if (!length || o.name.ends_with("_within") || o.name.ends_with("_timeout")) continue;
     longest_option_ = std::max(longest_option_, *length);
     if (o.name == "sweep") expiry_ = std::max(expiry_, *length + cleanup_delay);
   }

@@ -58,6 +58,7 @@ class verdict_cli : public agents_fixture {
 TEST_F(verdict_cli, a_leaked_lock_is_stuck_in_every_report) {
   expect_stuck(brief(on_redis({"run", "contended"}), "leak"));
   EXPECT_EQ(result()["verdict"]["stuck"], true);
+  EXPECT_EQ(result()["verdict"]["progress"]["keys"].at(0)["allowed_ns"], 500'000'000);
   EXPECT_EQ(left_behind(), "");
   expect_in_every_report("STUCK: key 0");
   EXPECT_THAT(report("junit"), HasSubstr("type=\"stuck\""));

@@ -83,8 +83,8 @@ void add_verdict(const subject& s, json& data) {
                                                                 : "good";
   data["figures_are"][!r.complete           ? "incomplete"
                       : !r.valid            ? (verdict == "unknown" ? "of_nothing" : "wrong")
-                      : r.bound             ? "bounds"
                       : r.stuck()           ? "stuck"
+                      : r.bound             ? "bounds"
                       : r.unexpected_errors ? "errors"
                       : is_true(s.at({"verdict", "saturated"})) ? "saturated"
                                                                 : "right"] = true;
