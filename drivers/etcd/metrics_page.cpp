@@ -98,9 +98,9 @@ server_counters counters_in(std::string_view page) {
     const std::string_view service = label_in(labels, "grpc_service");
     const bool is_etcds = service.starts_with("etcdserverpb.") || service.starts_with("v3lockpb.");
     const auto value = value_in(line.substr(end + 2));
-    if (!is_etcds || service == "etcdserverpb.Maintenance" || !value || *value > 1e18) continue;
+    if (!is_etcds || !value || *value > 1e18) continue;
     const auto count = static_cast<std::uint64_t>(*value);
-    all["commands"] += count;
+    if (service != "etcdserverpb.Maintenance") all["commands"] += count;
     all[fmt::format("cmd.{}", label_in(labels, "grpc_method"))] += count;
   }
   return all;

@@ -30,7 +30,7 @@ task<metrics_page> fetch_metrics(loop& l, transport& wire, config::host_port mem
                                  time_point deadline);
 
 // Messages that the member has received in calls: "commands" for all together, "cmd.Txn" for each
-// kind. Maintenance calls are left out: no lock makes them, but the quota check does.
+// kind. The total leaves out Maintenance calls: no lock makes them, but the quota check does.
 server_counters counters_in(std::string_view page);
 
 // The value of a metric without labels.

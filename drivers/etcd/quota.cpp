@@ -22,6 +22,8 @@ constexpr revision batch_limit = 10'000;  // the default of --backend-batch-limi
 constexpr double lease_bytes = 64;
 // Assumed for a job that only the server's speed limits.
 constexpr double typical_grants = 500'000;
+// Room for fewer grants than this gets a warning for any job, because a few runs will use it up.
+constexpr double few_grants = 100'000;
 constexpr std::string_view more_space =
     "compact and defragment etcd, or raise --quota-backend-bytes";
 
@@ -78,7 +80,7 @@ std::optional<finding> judge_room(const storage& s, const demand& load, double g
   }
   const double grants = load.max_grants > 0 ? static_cast<double>(load.max_grants) : typical_grants;
   // The margin is for attempts that time out, which leave as much history as grants.
-  if (2 * grants * grant_bytes < s.room()) return std::nullopt;
+  if (std::max(2 * grants, few_grants) * grant_bytes < s.room()) return std::nullopt;
   return finding{false,
                  fmt::format("{} and each attempt adds about {:.0f} bytes of history, so the run "
                              "will stop early if it reaches about {:.0f} attempts: {}",

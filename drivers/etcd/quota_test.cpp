@@ -57,8 +57,10 @@ TEST(quota, has_limits_for_a_server_that_hides_it) {
 
 TEST(quota, is_compared_with_the_job) {
   const std::vector small{sized(0.5, 0.5, 2)};
-  EXPECT_TRUE(judge_quota(small, {.max_grants = 100}, grant_size).empty());
-  const finding tight = judge_quota(small, {.max_grants = 5000}, grant_size).at(0);
+  const std::vector large{sized(1, 1, 2048)};
+  EXPECT_TRUE(judge_quota(large, {}, grant_size).empty());
+  EXPECT_FALSE(judge_quota(large, {.max_grants = 10'000'000}, grant_size).empty());
+  const finding tight = judge_quota(small, {.max_grants = 100}, grant_size).at(0);
   EXPECT_FALSE(tight.fatal);
   EXPECT_THAT(tight.sentence, HasSubstr("about 2439 attempts"));
   EXPECT_TRUE(judge_quota(small, {.instances = 100, .clients = 50}, grant_size).at(0).fatal);
