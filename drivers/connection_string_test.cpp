@@ -231,6 +231,8 @@ TEST_F(connection_strings, uses_the_defaults_and_services_of_libpq) {
   expect_urls({{"dbname=d user=u", "postgres://u@e:9/d?sslmode=prefer"},
                {"service=app user=v", "postgres://v@s:7/d?sslmode=require"}});
   expect_errors({{"service=other", "pg_service.conf"}});
+  setenv("PGSERVICE", "app", 1);
+  expect_urls({{"jdbc:postgresql://h/d", "postgres://h/d?sslmode=require"}});
   std::filesystem::remove(file);
 }
 

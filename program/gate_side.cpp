@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "harness/base/errors.hpp"
+#include "harness/base/glob.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/config/redaction.hpp"
 #include "harness/config/settings.hpp"
@@ -29,6 +30,11 @@ std::string program_at(const std::string& name, const std::string& path) {
     throw usage_error("--{}: with={} is no program; expected the path of a lockmark", name, path);
   }
   return file.string();
+}
+
+bool is_side_key(const std::string& key) {
+  const auto matches = [&key](const auto& option) { return matches_glob(option.name, key); };
+  return key == "on" || key == "with" || std::ranges::any_of(config::job_options(), matches);
 }
 
 }  // namespace
@@ -68,15 +74,15 @@ gate_side read_side(gate_side common, const std::string& name,
   gate_side side = std::move(common);
   side.name = name;
   for (const std::string& text : given) {
-    bool after_target = false;  // one that may contain spaces
+    bool may_continue = false;  // the previous word may be the start of a connection string
     for (const std::string& word : words_of(text)) {
       const auto equals = word.find('=');
       const bool has_key = equals != 0 && equals < word.find_first_of(":@;");
-      if (after_target && (!has_key || (!word.starts_with("with=") &&
-                                        config::key_problem(word.substr(0, equals))))) {
+      const std::string key = word.substr(0, equals);
+      if (may_continue && !(has_key && is_side_key(key))) {
         // The word may be part of a password.
         throw usage_error(
-            "--{0}: the text after on=TARGET is not a job key; put a connection string with spaces "
+            "--{0}: expected a job key after the target; put a connection string with spaces "
             "in quotes: --{0} \"on='host=HOST dbname=NAME'\"",
             name);
       }
@@ -87,10 +93,10 @@ gate_side read_side(gate_side common, const std::string& name,
             "(lock=redis/lua), not {}",
             name, config::in_quotes(config::redacted_argument(word)));
       }
-      const std::string key = word.substr(0, equals);
+      may_continue = find_secret_value(word) != word.npos;
       if (key == "on") {
         side.target = word.substr(equals + 1);
-        after_target = !config::parse_target(side.target);
+        may_continue = !config::parse_target(side.target);
         continue;
       }
       if (key == "with") {

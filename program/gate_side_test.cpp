@@ -43,6 +43,7 @@ TEST(gate_side, that_is_none_is_explained) {
       {"=x", "--candidate: expected on=TARGET"},
       {"with=/no/such/file", "--candidate: with=/no/such/file is no program"},
       {"with=/tmp", "is no program"},
+      {"on=host=h password=a secret=b", "in quotes"},
       {"ho?ld=1ms", "--candidate: "},
       {"redis://u:secret@h", "not 'redis://u:***@h:6379'"},
   };

@@ -220,11 +220,11 @@ draft interpret_postgres(const parts& stated) {
   for (const parameter& p : given.parameters) read_postgres_parameter(d, p, given);
   split_socket_files(d);
   // A mode in the URL overrides the environment, so a mode that is only implied must not be weaker.
-  const char* const mode = std::getenv("PGSSLMODE");
-  const char* const required = std::getenv("PGREQUIRESSL");
-  if (!d.tls.is_decided() && mode != nullptr && *mode != '\0') d.tls.read_mode({"PGSSLMODE", mode});
-  if (!d.tls.is_decided() && required != nullptr && *required == '1')
-    d.tls.read({"requiressl", "1"});
+  if (!d.tls.is_decided() && !given.has("service environment")) {
+    for (const parameter& p : libpq_defaults("")) {
+      if (p.is("sslmode")) d.tls.read_mode({"PGSSLMODE", p.value});
+    }
+  }
   // lockmark's own URLs default to no TLS, with or without further parameters.
   const bool own_url =
       given.is_url && (given.scheme.empty() || is_one_of(given.scheme, "postgres postgresql"));

@@ -1,0 +1,1 @@
+end_to_end_test(pasted_targets_test SOURCES pasted_targets_test.cpp)
