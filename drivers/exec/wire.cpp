@@ -6,6 +6,8 @@
 #include <array>
 #include <nlohmann/json.hpp>
 
+#include "harness/base/redact.hpp"
+
 namespace lockmark::exec {
 namespace {
 
@@ -81,7 +83,15 @@ std::string key_prefix(std::string_view scheme, std::string_view run, std::strin
 
 std::vector<std::string> secrets_in(const std::string& url, const config::target& server) {
   std::vector<std::string> all;
-  for (const std::string& plain : {server.password, server.sentinel_password}) {
+  std::vector<std::string> passwords{server.password, server.sentinel_password};
+  for (const auto& [name, value] : server.query) {
+    const auto written = url.find(name + '=');
+    if (!names_a_secret(name) || value.empty() || written == url.npos) continue;
+    const std::size_t from = written + name.size() + 1;
+    all.push_back(url.substr(from, url.find('&', from) - from));
+    passwords.push_back(value);
+  }
+  for (const std::string& plain : passwords) {
     if (plain.empty()) continue;
     const std::string in_json = json(plain).dump(-1, ' ', true, json::error_handler_t::replace);
     all.push_back(in_json.substr(1, in_json.size() - 2));

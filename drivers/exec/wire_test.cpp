@@ -236,5 +236,10 @@ TEST(Wire, AnythingElseIsNotOfTheProtocol) {
   }
 }
 
+TEST(Secrets, IncludePasswordsInTheQuery) {
+  const std::string url = "postgres://h/db?sslpassword=a%20b&sslmode=require";
+  EXPECT_THAT(secrets_in(url, *config::parse_target(url)), testing::IsSupersetOf({"a%20b", "a b"}));
+}
+
 }  // namespace
 }  // namespace lockmark::exec

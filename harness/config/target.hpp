@@ -3,11 +3,11 @@
 //   SCHEME://[user:pass@]h1,h2,h3[:port][/path]   on the network; parts of a scheme: scheme.hpp
 //   SCHEME:   SCHEME:NAME   SCHEME:COMMAND        the command's words, separated by blanks
 //
-// Network forms may end in "?name=value&name=value" with these names:
+// Network forms may end in "?name=value&name=value" with a scheme's client parameters and:
 //   password-env, password-file   source of the password if it is not in the URL
-//   sentinel-user, sentinel-password-env, sentinel-password-file   of the sentinels themselves
+//   sentinel-user, sentinel-password[-env|-file]   of the sentinels themselves
 //   tls=yes, ca, cert, key (files in PEM), verify=no, server-name
-//   sslmode=disable|require|verify-ca|verify-full   the same in libpq's words
+//   sslmode=disable|prefer|require|verify-ca|verify-full   the same in libpq's words
 //   nat=h1:p1>h2:p2,...           servers announce h1:p1; clients reach it at h2:p2
 //   writers=one|all               Galera: instances share one node or spread over all
 //
@@ -38,7 +38,7 @@ struct host_port {
   auto operator<=>(const host_port&) const = default;
 };
 
-// "host:port", with brackets around an IPv6 address.
+// "host:port", with brackets around an IPv6 address; only the path of a Unix socket.
 std::string to_string(const host_port& h);
 
 struct tls_access {

@@ -108,8 +108,11 @@ row merged(std::vector<row> repeats) {
   one.reasons.clear();
   for (const row& r : repeats) add_reasons(one.reasons, r.reasons);
   merge_progress_and_errors(one, every_run);
-  one.only_stale_tokens = std::ranges::any_of(repeats, &row::only_stale_tokens) &&
-                          std::ranges::all_of(repeats, [](const row& r) {
+  // A violation stands even if the run's measurements do not.
+  const auto violations = static_cast<std::size_t>(&known_figure("violations") - figures().data());
+  merge_figure(one, every_run, violations);
+  one.only_stale_tokens = std::ranges::any_of(every_run, &row::only_stale_tokens) &&
+                          std::ranges::all_of(every_run, [](const row& r) {
                             return r.only_stale_tokens || r["violations"].value.value_or(0) == 0;
                           });
   // One run that could have shown a violation is enough.

@@ -311,6 +311,12 @@ TEST(repeats, leave_out_what_is_not_valid) {
   EXPECT_FALSE(merged({invalid_row(), invalid_row()}).valid);
 }
 
+TEST(repeats, keep_the_violations_of_an_invalid_run) {
+  row violated = invalid_row();
+  violated["violations"] = {2};
+  EXPECT_EQ(merged({with_speed(100), violated, with_speed(90)})["violations"], (reading{2}));
+}
+
 row repeated(double low, double middle, double high) {
   return merged({with_speed(low), with_speed(middle), with_speed(high)});
 }
