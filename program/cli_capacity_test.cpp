@@ -35,7 +35,7 @@ TEST(capacity_usage, wrong_input_gets_one_sentence) {
       {{"contended", "--on", "memory:", "--slo", "p99<20ms"}, "load.loop is closed"},
       {{"outage", "--on", "memory:", "--slo", "p99<20ms"}, "load.loop is closed"},
       {{"hot_lock", "--on", "memory:", "--slo", "p99<20ms", "--probe", "1s"}, "--probe: 1s"},
-      {{"hot_lock", "--on", "memory:", "--slo", "p99<20ms", "--want", "20"}, "--want: expected"},
+      {{"hot_lock", "--on", "memory:", "--slo", "p99<20ms", "--want", "x"}, "--want: expected"},
       {{"hot_lock", "--on", "memory:", "--slo", "p99<20ms", "--keys", "two"}, "--keys: expected"},
   };
   for (const wrong& w : all) {

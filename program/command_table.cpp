@@ -63,6 +63,7 @@ command_action table_command(CLI::App& app, const context& c) {
     interrupts();
     if (!g->resume.empty()) g->out = g->resume;
     if (g->order.empty()) g->order = g->full ? "article" : "speed";
+    table_maker(c, *g, nullptr, nullptr).check_jobs();  // before waiting for agents
     const auto exporter = start_watching(g->watched);
     const auto from = gather_agents(g->agents, g->quiet);
     table_maker table(c, *g, exporter.get(), from.get());

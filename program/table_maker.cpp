@@ -65,6 +65,15 @@ struct known_run {
 
 }  // namespace
 
+void table_maker::check_jobs() {
+  try {
+    needs_of_all();
+  } catch (const std::exception& e) {
+    tell_why_not(e.what());
+    throw;
+  }
+}
+
 int table_maker::make() {
   targets_ = read_targets(given_);
   // Servers that nobody would ask anything are not started.

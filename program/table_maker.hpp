@@ -57,6 +57,8 @@ class table_maker {
         junit_("--junit", g.junit) {}
 
   int make();
+  // Throws if a job is invalid, and records that in the JUnit file. Starts nothing.
+  void check_jobs();
   // Writes the error that ended the table early to the JUnit file.
   void tell_why_not(const char* why);
 

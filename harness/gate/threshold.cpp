@@ -23,7 +23,7 @@ config::parsed<double> parse_limit(unit of, std::string_view text) {
     if (!time) return time.error();
     return static_cast<double>(time->count());
   }
-  if (of == unit::rate && !config::parse_number(text)) {
+  if (of == unit::rate && (text.find('/') != text.npos || config::parse_rate(text))) {
     const auto rate = config::parse_rate(text);
     if (!rate) return rate.error();
     return rate->per_second();

@@ -45,7 +45,7 @@ TEST_P(old_kernel, proxies_add_the_round_trip_time) {
 TEST_P(old_kernel, a_killed_participant_is_noticed) {
   auto result = completed(
       run_job("local:redis",
-              "participants: 2\nload.instances: 2\nlease: 30s\nkeys: own\nstop.duration: 1s\n"
+              "participants: 2\nload.instances: 2\nlease: 1s\nkeys: own\nstop.duration: 1s\n"
               "faults: [{do: kill, who: participant 1, at: 200ms}]"));
   EXPECT_THAT(result["faults"].dump(), HasSubstr("was killed"));
 }
