@@ -1,0 +1,136 @@
+"""Checks a binary against every recorded release: compatibility_test.py BINARY [TEST...]"""
+import csv
+import json
+import re
+import shutil
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+import interface
+
+HERE = Path(__file__).resolve().parent
+RELEASES = {file.parent.name: json.loads(file.read_text())
+            for file in sorted(HERE.glob("releases/*/interface.json"))}
+# The keys below these paths are data: they depend on the server, the build or the run's timing.
+DATA_KEYS = re.compile(r"/cost_per_acquire/server\w*/cmd\.|/libraries/|/marks/")
+
+
+def has_field(current, field):
+    """A field below a null or an empty container counts as present: this run has no value."""
+    parts = field.rstrip("?").split("/")
+    path = "/".join(parts)
+    if any("/".join(parts[:n + 1]) + "?" in current for n in range(1, len(parts))):
+        return True
+    return path in current or field.endswith("?") and any(f.startswith(path + "/") for f in current)
+
+
+class Compatibility(unittest.TestCase):
+    maxDiff = None
+
+    def setUp(self):
+        self.assertGreaterEqual(len(RELEASES), 2)
+        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.copytree(HERE / "releases", self.directory, dirs_exist_ok=True)
+        self.lockmark = interface.Lockmark(sys.argv[1], self.directory)
+
+    def stored(self, pattern):
+        files = sorted(self.directory.glob(pattern))
+        self.assertTrue(files, pattern)
+        return files
+
+    @staticmethod
+    def missing(section, is_present):
+        return [f"{name}: {group}: {item}" for name, release in RELEASES.items()
+                for group, items in release[section].items()
+                for item in items if not is_present(group, item)]
+
+    def test_commands_flags_and_names_exist(self):
+        now = interface.names(self.lockmark)
+        self.assertEqual(self.missing("names", lambda group, item: item in now.get(group, ())), [])
+
+    def test_urls_limits_and_lock_options_are_accepted(self):
+        self.assertIn("no such option", self.lockmark.refusal("--on memory: --set options.x=1"))
+        released = sorted({a for release in RELEASES.values() for a in release["arguments"]})
+        refusals = {arguments: self.lockmark.refusal(arguments) for arguments in released}
+        refused = [f"{a}: {error}" for a, error in refusals.items() if error is not None]
+        self.assertEqual(len(refused), 0, "".join(refused))
+
+    def test_json_fields_csv_columns_and_metrics_exist(self):
+        now = interface.outputs(self.lockmark)
+        self.assertIn("lockmark_attempts_total", now["labels"])
+        missing = self.missing("json", lambda file, field: DATA_KEYS.search(field)
+                               or has_field(now["json"][file], field))
+        missing += self.missing("csv", lambda file, column: column in now["csv"][file])
+        missing += self.missing("labels", lambda metric, label: metric not in now["labels"]
+                                or label in now["labels"][metric])
+        for release in RELEASES.values():
+            missing += set(release["metrics"]) - interface.documented_metrics(HERE.parent.parent)
+        self.assertEqual(missing, [])
+
+    def test_shipped_jobs_open_by_name_and_as_copies(self):
+        jobs = [job for release in RELEASES.values() for job in release["jobs"].items()]
+        listed = re.findall(r"(?m)^\S+", self.lockmark.output("job", "list"))
+        for name, text in sorted(set(jobs)):
+            with self.subTest(name):
+                self.assertIn(name, listed)
+                (self.directory / "copy.yaml").write_text(text)
+                self.lockmark.output("job", "explain", "copy.yaml")
+        self.assertEqual(
+            self.lockmark.output("job", "show", "workloads/jobs/faults/holder_cut_off.yaml"),
+            self.lockmark.output("job", "show", "faults/holder_cut_off"))
+
+    def test_stored_jobs_keep_every_key_and_value(self):
+        for job in self.stored("*/run/*/job.yaml"):
+            shown = self.lockmark.output("job", "show", job, "--set", "seed=1")
+            self.assertEqual(set(job.read_text().splitlines()) - set(shown.splitlines()), set())
+            self.assertNotIn("prefix", shown)  # which a release would refuse
+
+    def test_stored_runs_open_in_every_format(self):
+        for file in self.stored("*/run/*/run.json") + self.stored("*/faults/*/run.json"):
+            for form in ("text", "md", "json", "junit", "html"):
+                report = self.lockmark.output("report", file.parent, "--format", form)
+                self.assertIn("redis/lua", report)
+            table = self.lockmark.output("report", file.parent, "--format", "csv")
+            row = next(csv.DictReader(table.splitlines()))
+            stored = json.loads(file.read_text())
+            self.assertEqual(float(row["tps"]), stored["tps"])
+        for file in self.stored("*/run/*/timeline.jsonl"):
+            table = self.lockmark.output("report", file.parent, "--format", "csv", "--timeline")
+            self.assertEqual(table.count("\n"), file.read_text().count("\n") + 1)
+        matrix = self.lockmark.output("report", *self.stored("*/faults/*"), "--format", "faults")
+        self.assertIn("holder_killed", matrix)
+
+    def test_a_table_resumes_without_repeating_its_runs(self):
+        for index in self.stored("*/table/table_runs.json"):
+            before = json.loads(index.read_text())["runs"]
+            self.lockmark.output(*interface.TABLE, "--repeats", "2", "--resume", index.parent)
+            after = json.loads(index.read_text())["runs"]
+            self.assertEqual(after[:-1], before)
+            self.assertEqual(after[-1]["repetition"], 1)
+
+    def test_a_gate_uses_stored_baselines_and_histories(self):
+        for name in RELEASES:
+            self.lockmark.output(*interface.GATE, "--against", *self.stored(f"{name}/gate/*"),
+                                 "--set", "prefix=app:", "--out", f"new-{name}",
+                                 "--history", f"{name}/history.jsonl", "--otava", "otava.csv")
+            rows = list(csv.DictReader(self.lockmark.read("otava.csv").splitlines()))
+            self.assertEqual([row["job"] for row in rows], ["one_client"] * 2)
+            self.assertEqual(float(rows[0]["commands_per_acquire"]), 2)
+
+    def test_a_gate_sends_no_new_job_key_to_an_older_binary(self):
+        # A command among the assignments makes the gate pass a job file instead of arguments.
+        side = self.directory / "older"
+        side.write_text('#!/bin/sh\ncp "$2" received.yaml\nexit 2\n')
+        side.chmod(0o700)
+        self.lockmark.call(*interface.GATE, "--set", "options.command=client secret",
+                           "--baseline", f"with={side}", "--candidate", f"with={side}")
+        keys = set(re.findall(r"(?m)^ *\w+:", self.lockmark.read("received.yaml")))
+        for job in self.stored("*/run/*/job.yaml"):
+            known = set(re.findall(r"(?m)^ *\w+:", job.read_text()))
+            self.assertEqual(keys - known, {"options:", "  command:"})
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1] + sys.argv[2:])
