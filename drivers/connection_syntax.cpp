@@ -247,9 +247,8 @@ std::vector<config::host_port> split_hosts(std::string_view text) {
 std::uint16_t port_number(std::string_view text) {
   std::uint16_t port = 0;
   if (text.empty()) return port;
-  const char* const end = text.data() + text.size();
-  const auto [stop, status] = std::from_chars(text.data(), end, port);
-  if (status != std::errc{} || stop != end || port == 0) {
+  const auto [stop, status] = std::from_chars(text.begin(), text.end(), port);
+  if (status != std::errc{} || stop != text.end() || port == 0) {
     throw usage_error("has a port that is not a number from 1 to 65535");
   }
   return port;

@@ -33,9 +33,9 @@ struct stored_run {
   std::string id;
   std::string contents;  // for users: "977 nodes under /lockmark/20261225101500ab12"
   run_marker marker = run_marker::absent;
-  // An opaque value that is constant for an abandoned run. It changes with every heartbeat of an
-  // `unexpired` marker and, where the server can show it, when the run's locks are used. The
-  // latter protects runs that have no marker, such as those of older releases.
+  // An opaque value that is constant for an abandoned run. It changes when the run's marker is
+  // rewritten and, where the server can show it, when its locks are used. The latter protects runs
+  // that have no marker, such as those of older releases.
   std::string activity{};
 };
 

@@ -150,7 +150,10 @@ TEST_F(lost_agents, agents_end_by_themselves_when_their_coordinator_is_killed) {
   EXPECT_LT(real_clock{}.now() - killed, 15s);  // 5 on an idle machine
   expect_merged();
   EXPECT_TRUE(std::ranges::none_of(all, local::is_running));
-  EXPECT_THAT(left_behind(), IsEmpty()) << "their locks were released";
+  EXPECT_THAT(left_behind(), testing::MatchesRegex("(lockmark:[0-9a-f]+:running)?"))
+      << "their locks were released";
+  EXPECT_TRUE(local::eventually([&] { return left_behind().empty(); }, 60s))
+      << "the marker expires";
 }
 
 TEST_F(lost_agents, ctrl_c_ends_all_of_them) {

@@ -117,7 +117,9 @@ TEST_F(runs, make_a_table_as_json) {
                                           "safety_class", "violations",
                                           "valid",        "reasons",
                                           "worst_client", "durability",
-                                          "recovery_ns",  "server_commands_per_acquire"};
+                                          "recovery_ns",  "server_commands_per_acquire",
+                                          "progress",     "errors",
+                                          "top_error",    "top_error_count"};
   for (const auto& row : rows) {
     std::set<std::string> keys;
     for (const auto& [key, value] : row.items()) keys.insert(key);

@@ -1,7 +1,7 @@
 """safety.json: was it a lock, what went wrong, and how long until it worked again?"""
 
-from grafana import (GREEN, GREY, RED, ROW, ROW_LEGEND, dashboard, from_on, last, lines, means,
-                     measuring, now, number, of_run, over_time, rate, row, states, table,
+from grafana import (GREEN, GREY, RED, ROW, ROW_LEGEND, bars, dashboard, from_on, last, lines,
+                     means, measuring, now, number, of_run, over_time, rate, row, states, table,
                      thresholds, total)
 
 RUN = "{{lock}} on {{topology}}, {{scenario}}"
@@ -58,6 +58,12 @@ def violations():
             ("chances", "short", now(total(last("lockmark_chances_total"), ROW), "")),
             ("longest gap", "s", now(f"max by ({ROW}) ({last('lockmark_longest_gap_seconds')})",
                                      ""))], width=8, height=8),
+        lines("Errors", "short", "Calls that found no server or had an unknown outcome, and lost "
+              "sessions, since the load started.",
+              [over_time(of_run("lockmark_errors_total"), RUN)], width=12),
+        bars("Most common error", "short", "The most common error text of each finished run, and "
+             "its count.", [now(total(last("lockmark_run_top_error"), "error"), "{{error}}")],
+             width=12),
     ]
 
 

@@ -7,8 +7,9 @@
 #include "drivers/postgres/servers.hpp"
 #include "drivers/postgres/tables.hpp"
 
+namespace lockmark::postgres {
+
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  using namespace lockmark::postgres;
   const std::string text{reinterpret_cast<const char*>(data), size};
   if (const auto parts = parse_relation_name(text, "")) {
     assert(relation_name("", parts->run, parts->suffix) == text);
@@ -27,3 +28,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   PQconninfoFree(all);
   return 0;
 }
+
+}  // namespace lockmark::postgres

@@ -74,9 +74,9 @@ class zookeeper_admin final : public server_admin {
     co_await connect(deadline);
     const auto zk = control_.zk();
     if (marked_) {
-      const reply written = co_await zk->set(marker_, "", deadline);
-      if (written.ended != status::no_node) {
-        control_.check(written, fmt::format("write {}", marker_));
+      const reply found = co_await read_node(zk, marker_, deadline);
+      if (found.ended != status::no_node) {
+        control_.check(found, fmt::format("read {}", marker_));
         co_return;
       }
     }

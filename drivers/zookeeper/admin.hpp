@@ -1,5 +1,6 @@
-// Housekeeping on ZooKeeper. A run's marker is the ephemeral node <root>/<run>/.running. A session
-// outlives its process by the session timeout, so each heartbeat also writes to that node.
+// Housekeeping on ZooKeeper. A run's marker is the ephemeral node <root>/<run>/.running. A
+// heartbeat only checks that it still exists, so that the server counts no writes but those of the
+// lock.
 #pragma once
 
 #include "harness/server_admin.hpp"

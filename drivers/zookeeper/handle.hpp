@@ -131,7 +131,6 @@ class handle {
   task<reply> get(const std::string& path, std::shared_ptr<node_watch> w, time_point deadline);
   task<reply> children(const std::string& path, std::shared_ptr<node_watch> w, time_point deadline);
   task<reply> exists(const std::string& path, std::shared_ptr<node_watch> w, time_point deadline);
-  task<reply> set(const std::string& path, const std::string& data, time_point deadline);
   task<reply> remove(const std::string& path, time_point deadline);
   // Lets this server catch up with the leader, so that the next read is no older than this call.
   task<reply> sync(const std::string& path, time_point deadline);

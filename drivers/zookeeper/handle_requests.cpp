@@ -226,13 +226,6 @@ task<reply> handle::exists(const std::string& path, std::shared_ptr<node_watch> 
   });
 }
 
-task<reply> handle::set(const std::string& path, const std::string& data, time_point deadline) {
-  return ask(body::stat, nullptr, deadline, [&](call* c) {
-    return zoo_aset(zk_, path.c_str(), data.data(), static_cast<int>(data.size()), -1,
-                    callbacks::on_stat, c);
-  });
-}
-
 task<reply> handle::remove(const std::string& path, time_point deadline) {
   return ask(body::nothing, nullptr, deadline,
              [&](call* c) { return zoo_adelete(zk_, path.c_str(), -1, callbacks::on_nothing, c); });

@@ -67,6 +67,7 @@ task<description> describe_servers(loop& l, servers where, duration session_time
     return std::string("unknown");
   };
   std::vector<std::string> modes;
+  modes.reserve(srvr.size());
   for (const word_answer& each : srvr) modes.push_back(known({each}, ": ", "Mode"));
   const std::string version = known(srvr, ": ", "Zookeeper version");
   const auto timeout_ms = std::chrono::duration_cast<std::chrono::milliseconds>(session_timeout);

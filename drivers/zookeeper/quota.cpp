@@ -16,9 +16,9 @@ std::optional<std::uint64_t> quota_field(std::string_view text, std::string_view
     field.remove_prefix(label.size());
     if (field.ends_with('=')) field.remove_suffix(1);
     std::int64_t value = 0;
-    const char* const end = field.data() + field.size();
-    const auto [stop, error] = std::from_chars(field.data(), end, value);
-    if (error == std::errc{} && stop == end && value >= 0) return static_cast<std::uint64_t>(value);
+    const auto [stop, error] = std::from_chars(field.begin(), field.end(), value);
+    if (error == std::errc{} && stop == field.end() && value >= 0)
+      return static_cast<std::uint64_t>(value);
   }
   return std::nullopt;
 }

@@ -37,9 +37,8 @@ std::optional<std::string> percent_decoded(std::string_view text) {
     }
     unsigned code = 0;
     const std::string_view digits = text.substr(i + 1, 2);
-    const char* end = digits.data() + digits.size();
-    const auto [stop, status] = std::from_chars(digits.data(), end, code, 16);
-    if (digits.size() != 2 || status != std::errc{} || stop != end || code == 0)
+    const auto [stop, status] = std::from_chars(digits.begin(), digits.end(), code, 16);
+    if (digits.size() != 2 || status != std::errc{} || stop != digits.end() || code == 0)
       return std::nullopt;
     plain += static_cast<char>(code);
     i += 2;

@@ -15,7 +15,7 @@ namespace {
 
 // Censored readings are known to be more than they say.
 bool is_less(const reading& a, const reading& b) {
-  return std::pair(a.censored, *a.value) < std::pair(b.censored, *b.value);
+  return std::pair(a.censored, a.value.value_or(0)) < std::pair(b.censored, b.value.value_or(0));
 }
 
 std::vector<reading> known_of(const std::vector<row>& repeats, std::size_t figure) {
@@ -31,7 +31,7 @@ void merge_figure(row& into, const std::vector<row>& repeats, std::size_t at) {
   const std::vector<reading> known = known_of(repeats, at);
   if (figures()[at].in == unit::count) {
     double sum = 0;
-    for (const reading& r : known) sum += *r.value;
+    for (const reading& r : known) sum += r.value.value_or(0);
     into.values[at] = known.empty() ? reading{} : reading{sum};
     return;
   }
@@ -41,7 +41,8 @@ void merge_figure(row& into, const std::vector<row>& repeats, std::size_t at) {
     return;
   }
   into.values[at] = known[known.size() / 2];
-  if (!known.back().censored) into.intervals[at] = {*known.front().value, *known.back().value};
+  if (!known.back().censored)
+    into.intervals[at] = {known.front().value.value_or(0), known.back().value.value_or(0)};
 }
 
 void add_reasons(std::vector<message>& to, const std::vector<message>& from) {
@@ -94,6 +95,7 @@ row merged(std::vector<row> repeats) {
   const std::size_t all = repeats.size();
   const std::vector<row> every_run = repeats;
   std::vector<std::string> names;
+  names.reserve(all);
   for (const row& r : repeats) names.push_back(r.run);
   if (std::ranges::any_of(repeats, &row::valid)) {
     std::erase_if(repeats, [](const row& r) { return !r.valid; });

@@ -25,7 +25,7 @@ constexpr int longest_warmup = 3;
 // Some backends remove each key with a request of its own.
 duration wipe_timeout(const config::job& job) {
   const auto keys = static_cast<std::int64_t>(job.keys.count(job.clients_in_all()));
-  return cleaning_within + std::min<duration>(keys * 500us, 5min);
+  return cleaning_within + std::min<duration>(keys / 2000 * 1s, 5min);
 }
 
 }  // namespace

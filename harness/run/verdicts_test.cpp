@@ -107,7 +107,8 @@ class verdicts : public testing::Test {
         "test.yaml", set);
     option_values options;
     for (const lock_option& o : lock.options) options.emplace(o.name, o.preset);
-    defective_driver behind(lock.make({"memory:", {"test", {"k0", "k1", "k2"}}, options}), d_);
+    const std::vector<std::string> keys(job.keys.count(job.clients_in_all()), "k");
+    defective_driver behind(lock.make({"memory:", {"test", keys}, options}), d_);
     const workload_kind workload =
         lock.has.has(feature::optimistic) ? workloads::commit() : workloads::mutex();
     setup s{.job = job,

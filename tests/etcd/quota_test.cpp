@@ -10,10 +10,12 @@ class etcd_quota : public etcd_environment {
  protected:
   static constexpr int quota = 2'000'000;
 
-  // Existing data shortens the test.
+  // Existing data shortens the test. The values are small, because etcd copies the newest page of
+  // its database at every commit, including a large value that lies on it.
   void start_with_quota(const std::string& topology = "etcd") {
     start({fmt::format("--quota-backend-bytes={}", quota)}, topology);
-    shell("head -c 700000 /dev/zero | tr '\\0' x | etcdctl put other");
+    shell(R"({ echo; for i in $(seq 100); do printf 'put other%d %05000d\n' $i 0; done; )"
+          "echo; echo; } | etcdctl txn");
   }
 
   void expect_early_stop() {
