@@ -5,8 +5,9 @@
 #include "drivers/redis/key_names.hpp"
 #include "harness/base/run_id.hpp"
 
+namespace lockmark::redis {
+
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  using namespace lockmark::redis;
   const std::string_view input{reinterpret_cast<const char*>(data), size};
   const auto space = input.find(' ');
   if (space == input.npos) return 0;
@@ -19,3 +20,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   assert(run_of_key(marker_name(prefix, std::string{*id}), prefix) == id);
   return 0;
 }
+
+}  // namespace lockmark::redis

@@ -74,9 +74,11 @@ task<void> diagnose(loop& l, subject& what, diagnosis& result) {
     may_have_created = true;
     result.checks.push_back({"set-up", check_status::ok, "connected and prepared the lock"});
     co_await check_settings(l, what, result.checks);
-    keeper.start(l.now());
-    co_await keeper.first_round();
-    report_housekeeping(keeper, result.checks);
+    if (count_of(result.checks, check_status::failed) == 0) {
+      keeper.start(l.now());
+      co_await keeper.first_round();
+      report_housekeeping(keeper, result.checks);
+    }
   } catch (const std::exception& e) {
     result.setup_error = std::current_exception();
     const char* const step = may_have_created ? "settings" : "set-up";
