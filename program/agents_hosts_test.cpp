@@ -133,7 +133,7 @@ TEST_F(on_hosts, a_host_that_vanishes_is_noticed_and_given_up) {
   hosts_[1]->vanish();
   ASSERT_TRUE(c.says("agent host-2 is silent"));
   ASSERT_TRUE(c.says("agent host-2 is lost"));
-  const ended e = c.wait(60s);
+  const ended e = c.wait(run_limit);
   const auto r = result();
   EXPECT_EQ(r["run"]["status"], "complete") << e.err;
   EXPECT_EQ(r["verdict"]["violations"], 0) << e.out;

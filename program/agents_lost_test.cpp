@@ -64,7 +64,7 @@ TEST_F(lost_agents, an_agent_that_is_killed_is_lost_and_the_run_goes_on) {
   two.signal(SIGKILL);
   ASSERT_TRUE(c.says("agent two is lost")) << c.err();
   EXPECT_TRUE(std::ranges::none_of(participants, local::is_running));
-  const ended e = c.wait(30s);
+  const ended e = c.wait(run_limit);
   EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
   const auto r = result();
   EXPECT_EQ(r["run"]["status"], "complete");
@@ -83,7 +83,7 @@ TEST_F(lost_agents, a_participant_that_is_killed_ends_nothing_else) {
   const auto participants = children_of(two.pid());
   ASSERT_EQ(participants.size(), 2U);
   kill(participants.front(), SIGKILL);
-  const ended e = c.wait(30s);
+  const ended e = c.wait(run_limit);
   EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
   const auto r = result();
   EXPECT_EQ(r["run"]["status"], "complete");
@@ -96,6 +96,20 @@ TEST_F(lost_agents, a_participant_that_is_killed_ends_nothing_else) {
   EXPECT_EQ(two.wait(20s).status, 0);
 }
 
+// Every client holds its key nearly all the time, so the kill strands locks until their leases end.
+TEST_F(lost_agents, locks_of_a_killed_participant_expire_and_are_not_stuck) {
+  program c = coordinator(2, {"--duration", "4s", "--hold", "200ms", "--set", "participants=4",
+                              "--set", "keys=own", "--set", "load.think=0s", "--set", "lease=10s"});
+  program one = agent(c, "one"), two = agent(c, "two");
+  ASSERT_TRUE(c.says("measuring")) << c.err();
+  kill(children_of(two.pid()).at(0), SIGKILL);
+  const ended e = c.wait(run_limit);
+  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
+  const auto progress = result()["verdict"]["progress"];
+  EXPECT_GT(progress["probed_keys"], 0) << progress;
+  EXPECT_EQ(progress["state"], "ok") << progress;
+}
+
 // Stopped for five seconds with its participants, as a host that stands still.
 TEST_F(lost_agents, an_agent_that_stands_still_spoils_the_figures_and_goes_on) {
   program c = coordinator(2, {"--duration", "9s", "--set", "give_up_after=30s"});
@@ -105,7 +119,7 @@ TEST_F(lost_agents, an_agent_that_stands_still_spoils_the_figures_and_goes_on) {
   for (const pid_t p : all) kill(p, SIGSTOP);
   poll(nullptr, 0, 5'000);
   for (const pid_t p : all) kill(p, SIGCONT);
-  const ended e = c.wait(30s);
+  const ended e = c.wait(run_limit);
   EXPECT_THAT(e.err, HasSubstr("agent two is silent"));
   EXPECT_THAT(e.err, HasSubstr("agent two is heard again"));
   const auto r = result();
@@ -123,7 +137,7 @@ TEST_F(lost_agents, an_agent_that_never_wakes_is_given_up) {
   ASSERT_TRUE(c.says("measuring", 2)) << c.err();
   const auto all = processes_of(two);
   for (const pid_t p : all) kill(p, SIGSTOP);
-  const ended e = c.wait(60s);
+  const ended e = c.wait(run_limit);
   EXPECT_THAT(e.err, HasSubstr("agent two is lost"));
   EXPECT_EQ(result()["run"]["status"], "complete") << e.err;
   EXPECT_EQ(marks("host_lost").size(), 1U);
@@ -176,7 +190,7 @@ TEST_F(lost_agents, ctrl_c_of_an_agent_is_its_own) {
   ASSERT_TRUE(c.says("measuring", 2)) << c.err();
   two.signal(SIGINT);
   EXPECT_EQ(two.wait(20s).status, 2);
-  const ended e = c.wait(30s);
+  const ended e = c.wait(run_limit);
   EXPECT_EQ(result()["run"]["status"], "complete") << e.err;
   EXPECT_EQ(result()["verdict"]["violations"], 0);
 }
@@ -211,7 +225,7 @@ TEST_F(lost_agents, what_was_measured_while_a_link_was_cut_is_delivered_once) {
   way.set(faults::link_mode::cut);
   poll(nullptr, 0, 1'000);
   way.set(faults::link_mode::pass);
-  const ended e = c.wait(30s);
+  const ended e = c.wait(run_limit);
   EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
   const auto r = result();
   EXPECT_EQ(host("two")["lost"], false);
@@ -234,7 +248,7 @@ TEST_F(lost_agents, more_than_an_agent_may_keep_ends_the_run) {
   way.set(faults::link_mode::stall);
   EXPECT_TRUE(two.says("more than it may keep"));
   way.set(faults::link_mode::pass);
-  const ended e = c.wait(30s);
+  const ended e = c.wait(run_limit);
   EXPECT_EQ(e.status, 2) << e.out << e.err;
   const std::string why = "agent two: it measured more than the coordinator took in time";
   EXPECT_THAT(e.err, HasSubstr(why));

@@ -27,7 +27,7 @@ TEST_F(agents, every_grant_that_the_server_counted_is_in_the_result) {
   program c = coordinator(
       3, {"--lock", "redis/lua", "--set", "load.instances=6", "--set", "participants=6"});
   const program one = agent(c, "one"), two = agent(c, "two"), three = agent(c, "three");
-  const ended e = c.wait(60s);
+  const ended e = c.wait(run_limit);
   EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;  // a busy machine's figures are not valid
   const auto r = result();
   EXPECT_EQ(r["verdict"]["held"], true);
@@ -76,7 +76,7 @@ TEST_F(agents, a_table_has_one_set_of_them_for_all_its_runs) {
                       "stop.at_most=1s"}),
             dir_.path());
   program one = agent(c, "one"), two = agent(c, "two");
-  const ended e = c.wait(60s);
+  const ended e = c.wait(run_limit);
   EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;  // a busy machine's figures are not valid
   EXPECT_THAT(e.out, HasSubstr("redis/lua"));
   EXPECT_EQ(one.wait(10s).status, 0);
@@ -189,7 +189,7 @@ TEST_F(agents, who_speaks_without_tls_is_hung_up_on) {
                 dir_.path());
   EXPECT_THAT(said, HasSubstr("closed"));
   const program one = agent(c, "one");
-  EXPECT_THAT(c.wait(60s).status, AnyOf(0, 3)) << c.err();
+  EXPECT_THAT(c.wait(run_limit).status, AnyOf(0, 3)) << c.err();
 }
 
 TEST_F(agents, one_name_joins_once) {
@@ -201,7 +201,7 @@ TEST_F(agents, one_name_joins_once) {
   EXPECT_EQ(refused.status, 2);
   EXPECT_THAT(refused.err, HasSubstr("there is an agent one already; --name tells them apart"));
   program two = agent(c, "two");
-  EXPECT_THAT(c.wait(60s).status, AnyOf(0, 3)) << c.err();
+  EXPECT_THAT(c.wait(run_limit).status, AnyOf(0, 3)) << c.err();
 }
 
 TEST_F(agents, an_agent_says_what_it_lacks) {

@@ -22,7 +22,7 @@ class catalogue_of_faults : public testing::Test {
     words.insert(words.begin(), "faults");
     words.insert(words.end(),
                  {"--quiet", "--out", (dir_ / "out").string(), "--set", "stop.duration=4s"});
-    return run(dir_.path(), words, 60s);
+    return run(dir_.path(), words);
   }
   nlohmann::json cells() { return read_json(dir_ / "out/faults.json"); }
 

@@ -20,7 +20,7 @@ job_text find_job_text(const std::string& path_or_name) {
   if (std::filesystem::is_regular_file(path)) {
     return {path.stem().string(), path_or_name, config::read_job_file(path_or_name)};
   }
-  // Fault scenarios used to be files in the source tree, and scripts still name them that way.
+  // The released path workloads/jobs/faults/NAME.yaml names a built-in fault scenario.
   const bool is_former_file =
       path.parent_path().string().ends_with("workloads/jobs/faults") && path.extension() == ".yaml";
   const std::string name = is_former_file ? path.stem().string() : path_or_name;

@@ -222,7 +222,7 @@ TEST_F(participants_on_redis, a_death_stands_in_the_folder_and_the_report) {
   const std::vector<pid_t> all = those_of(p);
   ASSERT_THAT(all, SizeIs(4));
   kill(all[0], SIGKILL);
-  const ended e = p.wait(60s);
+  const ended e = p.wait(run_limit);
   EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
   EXPECT_THAT(e.out, HasSubstr("was killed by signal 9"));
   const auto told = read_json(only_folder(dir_ / "runs") / "run.json");

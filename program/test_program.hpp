@@ -14,6 +14,10 @@
 
 namespace lockmark::cli {
 
+// The time limit of a short run. If the run strands a lock, which can happen by chance whenever a
+// test kills or pauses something, its final probe waits up to 45 s for the lease to expire.
+inline constexpr duration run_limit = std::chrono::seconds{120};
+
 // A directory that is removed with the object.
 class scratch {
  public:
@@ -67,7 +71,7 @@ std::vector<std::string> lockmark(std::vector<std::string> arguments);
 
 // Runs lockmark to its end in `where`.
 ended run(const std::filesystem::path& where, std::vector<std::string> arguments,
-          duration limit = std::chrono::seconds{60});
+          duration limit = run_limit);
 
 // Runs another program of the system, found in PATH; returns its output. A failure unless it exits
 // 0.

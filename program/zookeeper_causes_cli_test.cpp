@@ -157,7 +157,7 @@ struct meddled : public testing::TestWithParam<const char*> {
   nlohmann::json told() { return read_json(only_folder(runs) / "run.json"); }
 
   void expect_went_on(program& p) {
-    const ended e = p.wait(60s);
+    const ended e = p.wait(run_limit);
     EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
     EXPECT_EQ(told()["run"]["status"], "complete");
     EXPECT_EQ(told()["verdict"]["violations"], 0);

@@ -131,14 +131,14 @@ TEST_F(verdict_cli, faults_exits_3_with_the_reason_if_a_run_cannot_finish) {
 TEST_F(verdict_cli, a_lock_leaked_by_an_agent_is_stuck) {
   program c = coordinator(1, brief({}, "leak"));
   const program one = agent(c, "one");
-  EXPECT_EQ(c.wait(60s).status, 1) << c.err();
+  EXPECT_EQ(c.wait(run_limit).status, 1) << c.err();
   EXPECT_EQ(result()["verdict"]["stuck"], true);
 }
 
 TEST_F(verdict_cli, errors_of_an_agent_reach_the_coordinator) {
   program c = coordinator(1, brief({}, "doubt"));
   const program one = agent(c, "one");
-  EXPECT_EQ(c.wait(60s).status, 3) << c.err();
+  EXPECT_EQ(c.wait(run_limit).status, 3) << c.err();
   EXPECT_EQ(result()["verdict"]["errors"]["many"], true);
 }
 
