@@ -17,7 +17,7 @@ constexpr std::uint8_t repeated_grants = 2;
 void blocked_keys::see(const event& e, bool draining) {
   key_state& k = keys_[e.key];
   switch (e.kind) {
-    case event_kind::began: attempts_[e.client] = {e.at_ns, false}; return;
+    case event_kind::began: attempts_[e.client] = {.began_ns = e.at_ns}; return;
     case event_kind::granted: return granted(e, draining);
     case event_kind::refused: return refused(e);
     case event_kind::ended: return ended(e);
@@ -50,7 +50,9 @@ void blocked_keys::granted(const event& e, bool draining) {
     if (draining && k.holders == 0 && k.regrants == repeated_grants && idle_ns > release_race_ns) {
       starve(e);
       if (!waiter.polls) k.refused_ns = e.at_ns;
-      freed_.emplace_back(describe(e.key)).freed = true;
+      suspect_key& freed = freed_.emplace_back(describe(e.key));
+      freed.freed = true;
+      if (!waiter.polls) freed.retry_from_ns = waiter.outage_ns;
     }
     k.since_ns = e.at_ns;
     k.owner = e.client;
@@ -62,10 +64,11 @@ void blocked_keys::granted(const event& e, bool draining) {
 }
 
 void blocked_keys::refused(const event& e) {
-  attempts_[e.client].polls = true;
+  attempt& waiter = attempts_[e.client];
   if (static_cast<refusal>(e.token) == refusal::unavailable) {
-    outage_ns_ = e.at_ns;
+    outage_ns_ = waiter.outage_ns = e.at_ns;
   } else {
+    waiter.polls = true;
     keys_[e.key].refused_ns = e.at_ns;
   }
 }

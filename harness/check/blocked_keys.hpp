@@ -24,6 +24,7 @@ struct suspect_key {
   bool reentered = false;             // meanwhile, the last owner was granted the key repeatedly
   bool abandoned = false;             // a client died or a call was not confirmed, at any time
   bool freed = false;                 // a waiter got the key, but only after the load had stopped
+  std::int64_t retry_from_ns = 0;     // when that waiter last paused for an outage; 0: never
 };
 
 class blocked_keys {
@@ -53,7 +54,8 @@ class blocked_keys {
   };
   struct attempt {
     std::int64_t began_ns = 0;
-    bool polls = false;
+    std::int64_t outage_ns = 0;  // the last time it found the server unavailable
+    bool polls = false;          // it was refused because the key was locked
   };
 
   void granted(const event& e, bool draining);

@@ -193,7 +193,9 @@ task<bool> final_probe::probe_key(session& lock, std::uint32_t client, check::su
       overdue_.push_back(k);
       co_return false;
     }
-    if (due > limit_) {
+    const time_point leak_expires = rules_.leak_expires(k);
+    const bool can_confirm_leak = k.reentered && now < leak_expires && leak_expires <= limit_;
+    if (due > limit_ && !can_confirm_leak) {
       add_finding(verdict_, rules_.not_due(k));
       co_return false;
     }

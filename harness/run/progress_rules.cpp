@@ -97,6 +97,10 @@ time_point progress_rules::due(const check::suspect_key& k) const {
   return std::max(since(k) + allowance(k), from_ns(k.released_ns) + longest_option_);
 }
 
+time_point progress_rules::leak_expires(const check::suspect_key& k) const {
+  return from_ns(k.released_ns) + expiry_ + slowest_handoff;
+}
+
 key_progress progress_rules::describe(const check::suspect_key& k, progress_state state,
                                       const char* id) const {
   const std::int64_t blocked_ns = std::max<std::int64_t>(0, k.blocked_until_ns - to_ns(since(k)));
@@ -124,14 +128,25 @@ std::optional<key_progress> progress_rules::acquired(const check::suspect_key& k
   const time_point blocked_until = from_ns(k.blocked_until_ns);
   const time_point granted = from_ns(k.granted_ns);
   const time_point released = from_ns(k.released_ns);
+  // Redisson's write lock adds a lease on re-entry, and a waiter sleeps for the TTL that it saw.
+  const bool nested = k.abandoned && has_.has(feature::reentrant);
+  const duration overslept = nested ? run_.job.lease : 0s;
   const bool freed_by_expiry = blocked_until >= released + longest_option_ + slowest_handoff &&
                                blocked_until >= granted + run_.job.lease * 4 / 5 &&
-                               blocked_until <= released + expiry_ + slowest_handoff;
+                               blocked_until <= leak_expires(k) + overslept;
   if (!k.reentered || !has_.has(feature::lease) || !freed_by_expiry) return std::nullopt;
-  if (granted <= since(k) + slowest_handoff || blocked_until < since(k) + allowance(k) + 1s) {
+  // A waiter that may have slept through its retry pause does not show that the key was locked.
+  const duration pause = std::max(run_.job.retry.least, run_.job.retry.greatest);
+  if (k.retry_from_ns != 0 && blocked_until < from_ns(k.retry_from_ns) + pause + slowest_handoff) {
     return std::nullopt;
   }
-  return overdue(k);
+  // An abandoned waiter would have blocked the owner too, so it adds nothing to the allowance.
+  check::suspect_key leak = k;
+  leak.abandoned = false;
+  if (granted <= since(k) + slowest_handoff || blocked_until < since(k) + allowance(leak) + 1s) {
+    return std::nullopt;
+  }
+  return overdue(leak);
 }
 
 key_progress progress_rules::not_due(const check::suspect_key& k) const {

@@ -15,6 +15,8 @@ class progress_rules {
 
   // The time by which every lease or session that can explain the blockage has expired.
   time_point due(const check::suspect_key& k) const;
+  // When the lease of the last hold has expired, even if its owner leaked it.
+  time_point leak_expires(const check::suspect_key& k) const;
 
   // For a key that was still refused after due().
   key_progress overdue(const check::suspect_key& k) const;

@@ -188,6 +188,51 @@ TEST_F(verdicts, reentering_a_leaked_lock_does_not_hide_it) {
   }
 }
 
+// The waiters retry during the outage, then block in the server until the leaked lease expires.
+TEST_F(verdicts, an_earlier_outage_does_not_hide_a_reentered_leak) {
+  d_.down_until = 500ms;
+  lock_kind leased = reentrant_;
+  leased.has = leased.has.without(feature::session_bound);
+  for (const char* lease : {"lease=1s", "lease=5s", "lease=30s"}) {
+    for (const char* wait : {"wait=500ms", "wait=8s", "wait=20s"}) {
+      SCOPED_TRACE(fmt::format("{} {}", lease, wait));
+      EXPECT_EQ(simulate(leased, {lease, wait}).progress.state(), progress_state::ok);
+      for (const bool in_doubt : {false, true}) {
+        d_.drops_release_at = 0s;
+        d_.admits_drop = in_doubt;
+        EXPECT_TRUE(simulate(leased, {lease, wait}).progress.stuck()) << in_doubt;
+      }
+    }
+  }
+}
+
+TEST_F(verdicts, a_waiter_may_notice_the_end_of_a_leak_one_lease_late) {
+  const result r = simulate(reentrant_, {"lease=5s"});
+  const auto is_leak = [&](duration granted_after, bool call_in_doubt) {
+    const check::suspect_key k{.since_ns = duration{4s}.count(),
+                               .granted_ns = duration{9950ms}.count(),
+                               .released_ns = duration{10s}.count(),
+                               .blocked_until_ns = (10s + granted_after).count(),
+                               .reentered = true,
+                               .abandoned = call_in_doubt};
+    return progress_rules(r, reentrant_).acquired(k).has_value();
+  };
+  EXPECT_TRUE(is_leak(7s, true));
+  EXPECT_FALSE(is_leak(7s, false));
+  EXPECT_FALSE(is_leak(1s, true));
+  EXPECT_FALSE(is_leak(12s, true));
+}
+
+// With some seeds, a waiter wakes up exactly one lease after the last grant.
+TEST_F(verdicts, a_long_retry_pause_after_an_outage_is_not_stuck) {
+  d_.down_until = 100ms;
+  for (int seed = 1; seed <= 30; ++seed) {
+    const result r = simulate(polling_, {"retry=jittered(1s, 10s)", "wait=20s", "hold=200ms",
+                                         "give_up_after=60s", fmt::format("seed={}", seed)});
+    EXPECT_EQ(r.progress.state(), progress_state::ok) << seed;
+  }
+}
+
 TEST_F(verdicts, a_lease_explains_the_gap) {
   d_.drops_release_at = 1s;
   d_.admits_drop = true;
