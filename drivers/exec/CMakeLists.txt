@@ -4,7 +4,7 @@ lockmark_library(lm_exec
   USES lm_async lm_base lm_config fmt::fmt nlohmann_json::nlohmann_json)
 
 lockmark_library(lm_exec_readme SOURCES readme.cpp USES fmt::fmt)
-lockmark_test(exec_unit_test SOURCES wire_test.cpp link_test.cpp session_test.cpp
+lockmark_test(exec_unit_test SOURCES wire_test.cpp link_test.cpp session_test.cpp driver_test.cpp
   USES lm_exec lm_exec_readme LABELS unit threaded)
 lockmark_test(exec_odd_adapter_test SOURCES odd_adapter_test.cpp USES lm_exec LABELS unit)
 # A lock client that breaks the protocol in the way that it is told.

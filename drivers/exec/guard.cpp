@@ -24,6 +24,7 @@ void say(const char* text) {
 
 [[noreturn]] void become(const guarded& what, pid_t guard) {
   setpgid(0, 0);
+  std::signal(SIGHUP, SIG_DFL);
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (getppid() != guard) _exit(127);  // the guard died before prctl took effect
   dup2(what.in, STDIN_FILENO);
@@ -63,6 +64,7 @@ bool obey(int life, pid_t group) {
   if (WIFEXITED(status)) _exit(WEXITSTATUS(status));
   const rlimit no_core{0, 0};
   setrlimit(RLIMIT_CORE, &no_core);
+  std::signal(SIGHUP, SIG_DFL);
   kill(getpid(), WTERMSIG(status));
   _exit(127);
 }
@@ -73,6 +75,9 @@ void be_guard(const guarded& what) {
   setpgid(0, 0);
   prctl(PR_SET_NAME, "lockmark-guard");
   restore_signals();
+  // If the guard is stopped when its parent dies, the kernel sends it SIGHUP and SIGCONT. It must
+  // survive that to kill the program's group.
+  std::signal(SIGHUP, SIG_IGN);
   prctl(PR_SET_CHILD_SUBREAPER, 1);  // orphans of the program become our children
   const pid_t guard = getpid();
   const pid_t program = fork();

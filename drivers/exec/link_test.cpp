@@ -9,11 +9,9 @@
 #include <unistd.h>
 
 #include <csignal>
-#include <filesystem>
 #include <fstream>
 
 #include "drivers/exec/driver.hpp"
-#include "drivers/exec/exec.hpp"
 #include "harness/base/process.hpp"
 #include "harness/time/clock.hpp"
 
@@ -318,6 +316,21 @@ TEST(Child, AKilledParentDoesNotEndItsInput) {
   EXPECT_TRUE(ends_soon(started[1]));
 }
 
+// The kernel sends SIGHUP to a guard that is stopped when its parent dies.
+TEST(Child, ItsGuardSurvivesAHangup) {
+  const note pids;
+  {
+    const child c{shell(fmt::format("sleep 60 & echo $! >{}; wait", pids.path))};
+    ASSERT_EQ(pids.pids(1).size(), 1U);
+    kill(c.guard(), SIGHUP);
+  }
+  EXPECT_TRUE(ends_soon(pids.pids(1).at(0)));
+  child hung_up{shell("kill -HUP $$")};
+  pollfd over{hung_up.ended(), POLLIN, 0};
+  ASSERT_EQ(poll(&over, 1, 10'000), 1);
+  EXPECT_EQ(WTERMSIG(hung_up.status().value_or(0)), SIGHUP);
+}
+
 // Sanitizers flush the standard output when the guard ends; it has the test's buffer from fork().
 TEST(Child, WhatItsGuardFlushesDoesNotReachItsInput) {
   std::printf("not flushed\n");
@@ -350,47 +363,6 @@ TEST(Child, ManyAtOnceEndAlone) {
     ASSERT_EQ(started.size(), 1U);
     EXPECT_TRUE(ends_soon(started[0])) << "somebody else holds its input open";
   }
-}
-
-TEST(Driver, NamesWhatToRunForAClientThatIsNotBuilt) {
-  setenv("LOCKMARK_INTEROP", "/nowhere", 1);
-  try {
-    find_adapter("redisson");
-    FAIL();
-  } catch (const usage_error& e) {
-    EXPECT_NE(std::string{e.what()}.find("deploy/interop/build redisson"), std::string::npos);
-  }
-  unsetenv("LOCKMARK_INTEROP");
-}
-
-TEST(Driver, RefusesTargetsThatTheClientDoesNotUnderstand) {
-  const driver_setup setup{"mysql://u:pa55@h/db", {"r", {"k"}}, {}};
-  try {
-    make_driver(setup, {"exec/x", {"true"}, {"redis", "rediss"}, {}});
-    FAIL();
-  } catch (const usage_error& e) {
-    EXPECT_STREQ(e.what(), "exec/x does not run on mysql: targets; it does on redis, rediss");
-  }
-}
-
-TEST(Driver, RefusesWhatARealClientIsNotToldOf) {
-  const note program;  // found as <folder>/kazoo/adapter
-  const std::string folder = program.path + ".d/kazoo";
-  std::filesystem::create_directories(folder);
-  std::filesystem::create_symlink("/bin/true", folder + "/adapter");
-  setenv("LOCKMARK_INTEROP", (program.path + ".d").c_str(), 1);
-  const lock_kind kazoo = kinds().back();
-  EXPECT_NO_THROW(kazoo.make({"zookeeper://h", {"r", {"k"}}, {}}));
-  EXPECT_THROW(kazoo.make({"zookeeper://h?tls=yes", {"r", {"k"}}, {}}), usage_error);
-  unsetenv("LOCKMARK_INTEROP");
-  std::filesystem::remove_all(program.path + ".d");
-}
-
-TEST(Driver, AnyProgramMustNameItsCommand) {
-  const lock_kind any = kinds().front();
-  EXPECT_THROW(any.make({"redis://h", {"r", {"k"}}, {}}), usage_error);
-  EXPECT_TRUE(any.options[0].accepts("redis://h:1?password-env=PATH"));
-  EXPECT_FALSE(any.options[0].accepts("redis://u:pa55@h:1")) << "options are stored in the open";
 }
 
 }  // namespace
