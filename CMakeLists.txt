@@ -68,9 +68,11 @@ endif()
 # In Debug only what computes a lot is optimised, a little: elsewhere that costs more than it saves.
 # Of tests, only simulations are.
 set(lm_hot harness/time harness/stats harness/check harness/pace harness/async harness/run
+  harness/load harness/measure harness/participants harness/result
   harness/gate harness/capacity drivers/memory)
 # What no run executes while it measures is optimised a little in Release too.
-set(lm_cold program workloads deploy/local deploy/inject harness/capacity harness/claims
+set(lm_cold program/commands program/console program/runner
+  workloads deploy/local deploy/inject harness/capacity harness/claims
   harness/config harness/gate harness/report harness/report/html harness/templates
   harness/doctor harness/housekeeping)
 function(is_in result folders)
@@ -131,6 +133,12 @@ function(lockmark_test name)
   endif()
 endfunction()
 
+# lockmark_test_library(NAME SOURCES... [USES libs...]): helpers that several test programs share.
+function(lockmark_test_library name)
+  lockmark_library(${name} ${ARGN} USES GTest::gmock)
+  target_compile_options(${name} PRIVATE -O0)
+endfunction()
+
 # starts_lockmark(TEST): the test starts the lockmark that is built beside it.
 function(starts_lockmark test)
   target_compile_definitions(${test} PRIVATE LOCKMARK_BINARY="$<TARGET_FILE:lockmark>")
@@ -156,12 +164,13 @@ foreach(folder IN ITEMS
     harness/base harness/templates
     harness/time harness/stats harness/check harness/config harness/pace harness/async
     harness/housekeeping harness/doctor
-    harness/faults harness/run harness/agents harness/gate harness/capacity harness/tidy
-    harness/report harness/claims harness/metrics workloads deploy/local deploy/inject drivers
-    program dashboards tests)
-  if(EXISTS ${PROJECT_SOURCE_DIR}/${folder}/CMakeLists.txt)
-    add_subdirectory(${folder})
-  endif()
+    harness/faults harness/measure harness/load harness/result harness/run harness/participants
+    harness/agents harness/gate harness/capacity harness/report harness/claims harness/metrics
+    workloads deploy/local deploy/inject drivers program)
+  add_subdirectory(${folder})
 endforeach()
+add_subdirectory(tests)
+add_subdirectory(dashboards)
+add_subdirectory(tools/tidy)
 
 include(deploy/package/package.cmake)

@@ -11,8 +11,8 @@
 #include <fstream>
 #include <map>
 
-#include "dashboards/queries.hpp"
-#include "dashboards/watched_run.hpp"
+#include "dashboards/testing/queries.hpp"
+#include "dashboards/testing/watched_run.hpp"
 #include "deploy/local/cluster.hpp"
 
 namespace lockmark::dashboards {

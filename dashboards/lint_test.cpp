@@ -1,6 +1,6 @@
 // The committed dashboards and rules name only exported metrics and help the reader; and each of
 // these checks finds a mistake made for it.
-#include "dashboards/lint.hpp"
+#include "dashboards/testing/lint.hpp"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -9,7 +9,7 @@
 #include <fstream>
 #include <iterator>
 
-#include "dashboards/queries.hpp"
+#include "dashboards/testing/queries.hpp"
 
 namespace lockmark::dashboards {
 namespace {

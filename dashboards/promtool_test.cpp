@@ -7,9 +7,9 @@
 
 #include <fstream>
 
-#include "dashboards/queries.hpp"
+#include "dashboards/testing/queries.hpp"
 #include "deploy/local/process.hpp"
-#include "program/test_program.hpp"
+#include "tests/support/test_program.hpp"
 
 namespace lockmark::dashboards {
 namespace {

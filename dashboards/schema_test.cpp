@@ -10,7 +10,7 @@
 #include <map>
 #include <sstream>
 
-#include "program/test_program.hpp"
+#include "tests/support/test_program.hpp"
 
 namespace lockmark::dashboards {
 namespace {

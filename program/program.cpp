@@ -19,10 +19,10 @@
 #include "harness/config/settings.hpp"
 #include "harness/driver.hpp"
 #include "harness/faults/proxy/serve.hpp"
-#include "harness/run/build_info.hpp"
-#include "program/about.hpp"
-#include "program/commands.hpp"
-#include "program/participants.hpp"
+#include "harness/result/build_info.hpp"
+#include "program/console/about.hpp"
+#include "program/runner/commands.hpp"
+#include "program/runner/participants.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -7,6 +7,6 @@ lockmark_test(inject_unit_test
   USES lm_inject LABELS unit)
 # The injector starts lockmark as its proxies.
 lockmark_test(local_injector_test
-  SOURCES injector_fixture.cpp injector_links_test.cpp local_injector_test.cpp
+  SOURCES testing/injector_fixture.cpp injector_links_test.cpp local_injector_test.cpp
   USES lm_inject LABELS server)
 starts_lockmark(local_injector_test)

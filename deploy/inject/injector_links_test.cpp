@@ -5,7 +5,7 @@
 
 #include <csignal>
 
-#include "deploy/inject/injector_fixture.hpp"
+#include "deploy/inject/testing/injector_fixture.hpp"
 #include "deploy/local/roles.hpp"
 #include "deploy/local/shell.hpp"
 

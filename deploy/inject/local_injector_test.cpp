@@ -8,7 +8,7 @@
 #include <functional>
 #include <thread>
 
-#include "deploy/inject/injector_fixture.hpp"
+#include "deploy/inject/testing/injector_fixture.hpp"
 #include "deploy/local/roles.hpp"
 #include "deploy/local/shell.hpp"
 #include "harness/async/scope.hpp"

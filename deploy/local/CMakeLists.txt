@@ -13,19 +13,20 @@ lockmark_library(lm_local
   USES lm_base lm_time fmt::fmt nlohmann_json::nlohmann_json)
 lockmark_templates(lm_local lockmark::local)
 add_dependencies(lm_local lockmark_session)
+lockmark_test_library(lm_local_testing SOURCES testing/test_support.cpp USES lm_local)
 lockmark_test(local_unit_test
   SOURCES topology_test.cpp probe_test.cpp ports_test.cpp record_test.cpp process_test.cpp
     shell_test.cpp versions_test.cpp
   USES lm_local LABELS unit)
 lockmark_test(local_server_test
-  SOURCES test_support.cpp cluster_test.cpp failure_test.cpp registry_test.cpp etcd_test.cpp
+  SOURCES cluster_test.cpp failure_test.cpp registry_test.cpp etcd_test.cpp
     zookeeper_test.cpp
-  USES lm_local LABELS server)
+  USES lm_local_testing LABELS server)
 lockmark_test(local_fail_over_test SOURCES fail_over_test.cpp
   USES lm_local LABELS server)
 lockmark_test(local_mariadb_test
-  SOURCES test_support.cpp mariadb_test.cpp
-  USES lm_local LABELS server)
+  SOURCES mariadb_test.cpp
+  USES lm_local_testing LABELS server)
 lockmark_test(local_postgres_test
-  SOURCES test_support.cpp postgres_test.cpp
-  USES lm_local LABELS server)
+  SOURCES postgres_test.cpp
+  USES lm_local_testing LABELS server)

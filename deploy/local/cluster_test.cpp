@@ -18,7 +18,7 @@
 #include <future>
 
 #include "deploy/local/roles.hpp"
-#include "deploy/local/test_support.hpp"
+#include "deploy/local/testing/test_support.hpp"
 
 namespace lockmark::local {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/roles.hpp"
-#include "deploy/local/test_support.hpp"
+#include "deploy/local/testing/test_support.hpp"
 
 namespace lockmark::local {
 namespace {

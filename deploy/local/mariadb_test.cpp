@@ -7,7 +7,7 @@
 #include <cstdio>
 
 #include "deploy/local/cluster.hpp"
-#include "deploy/local/test_support.hpp"
+#include "deploy/local/testing/test_support.hpp"
 
 namespace lockmark::local {
 namespace {

@@ -12,7 +12,7 @@
 #include "deploy/local/ask.hpp"
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/process.hpp"
-#include "deploy/local/test_support.hpp"
+#include "deploy/local/testing/test_support.hpp"
 
 namespace lockmark::local {
 namespace {

@@ -12,7 +12,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "deploy/local/test_support.hpp"
+#include "deploy/local/testing/test_support.hpp"
 
 namespace lockmark::local {
 namespace {

@@ -28,7 +28,7 @@ lockmark_library(lm_etcd
   USES lm_etcd_protocol lm_async lm_tls lm_config)
 
 # Servers for tests: in memory, and behind sockets.
-lockmark_library(lm_etcd_fake SOURCES fake_peer.cpp fake_server.cpp
+lockmark_library(lm_etcd_fake SOURCES testing/fake_peer.cpp testing/fake_server.cpp
   USES lm_etcd_protocol Threads::Threads)
 target_include_directories(lm_etcd_fake PRIVATE ${NGHTTP2_INCLUDE})
 lockmark_test(etcd_unit_test

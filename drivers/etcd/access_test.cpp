@@ -5,7 +5,7 @@
 #include <map>
 
 #include "deploy/local/cluster.hpp"
-#include "drivers/etcd/test_world.hpp"
+#include "drivers/etcd/testing/test_world.hpp"
 
 namespace lockmark::etcd {
 namespace {

@@ -7,7 +7,7 @@
 #include <csignal>
 
 #include "deploy/local/roles.hpp"
-#include "drivers/etcd/test_world.hpp"
+#include "drivers/etcd/testing/test_world.hpp"
 
 namespace lockmark::etcd {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <gmock/gmock.h>
 
-#include "drivers/etcd/fake_peer.hpp"
 #include "drivers/etcd/grpc_frames.hpp"
+#include "drivers/etcd/testing/fake_peer.hpp"
 
 namespace lockmark::etcd {
 namespace {

@@ -5,8 +5,8 @@
 #include <fstream>
 
 #include "drivers/etcd/etcd.hpp"
-#include "drivers/etcd/fake_server.hpp"
 #include "drivers/etcd/grpc_frames.hpp"
+#include "drivers/etcd/testing/fake_server.hpp"
 #include "harness/async/scope.hpp"
 #include "harness/driver.hpp"
 

@@ -3,9 +3,9 @@
 
 #include <atomic>
 
-#include "drivers/etcd/fake_server.hpp"
 #include "drivers/etcd/grpc_frames.hpp"
-#include "drivers/etcd/test_world.hpp"
+#include "drivers/etcd/testing/fake_server.hpp"
+#include "drivers/etcd/testing/test_world.hpp"
 #include "etcd.pb.h"
 
 namespace lockmark::etcd {

@@ -7,7 +7,7 @@
 #include "deploy/local/cluster.hpp"
 #include "drivers/conformance/proxy.hpp"
 #include "drivers/conformance/refused_attempt.hpp"
-#include "drivers/etcd/test_world.hpp"
+#include "drivers/etcd/testing/test_world.hpp"
 
 namespace lockmark::etcd {
 namespace {

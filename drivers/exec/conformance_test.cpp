@@ -10,7 +10,7 @@
 #include "deploy/local/cluster.hpp"
 #include "drivers/exec/driver.hpp"
 #include "drivers/exec/exec.hpp"
-#include "drivers/exec/readme.hpp"
+#include "drivers/exec/testing/readme.hpp"
 
 namespace {
 

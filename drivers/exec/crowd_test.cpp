@@ -5,7 +5,7 @@
 #include <array>
 #include <atomic>
 
-#include "drivers/exec/duel.hpp"
+#include "drivers/exec/testing/duel.hpp"
 #include "harness/async/scope.hpp"
 #include "harness/time/clock.hpp"
 

@@ -1,5 +1,5 @@
 // The rounds of a duel. Its cases are added by interop_test.cpp.
-#include "drivers/exec/duel.hpp"
+#include "drivers/exec/testing/duel.hpp"
 
 #include <fmt/format.h>
 

@@ -27,7 +27,7 @@ lockmark_test(mysql_test
 # MySQL's own cannot be held.
 if(LOCKMARK_MYSQL_CLIENT STREQUAL mariadb)
   lockmark_test(mysql_hostile_test
-    SOURCES hostile_test.cpp proxy_test.cpp fake_server.cpp USES lm_mysql LABELS unit)
+    SOURCES hostile_test.cpp proxy_test.cpp testing/fake_server.cpp USES lm_mysql LABELS unit)
 endif()
 lockmark_test(mysql_server_test
   SOURCES server_fixture_test.cpp server_test.cpp first_contact_test.cpp locks_test.cpp
@@ -54,6 +54,6 @@ endforeach()
 lockmark_fuzz(answer_fuzz SOURCES answer_fuzz.cpp answer.cpp servers.cpp
   USES lm_async lm_config fmt::fmt LONGEST 64)
 lockmark_fuzz(result_fuzz
-  SOURCES result_fuzz.cpp fake_server.cpp
+  SOURCES result_fuzz.cpp testing/fake_server.cpp
     connection.cpp answer.cpp errors.cpp ${client} servers.cpp
   USES lm_async lm_config fmt::fmt PkgConfig::mysql_client LONGEST 256)

@@ -3,7 +3,7 @@
 
 #include <fstream>
 
-#include "drivers/mysql/server_fixture.hpp"
+#include "drivers/mysql/testing/server_fixture.hpp"
 
 namespace lockmark::mysql {
 namespace {

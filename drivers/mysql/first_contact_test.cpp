@@ -5,7 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "drivers/mysql/server_fixture.hpp"
+#include "drivers/mysql/testing/server_fixture.hpp"
 
 namespace lockmark::mysql {
 namespace {

@@ -5,9 +5,9 @@
 #include <fstream>
 
 #include "drivers/mysql/errors.hpp"
-#include "drivers/mysql/fake_server.hpp"
 #include "drivers/mysql/limits.hpp"
 #include "drivers/mysql/mysql.hpp"
+#include "drivers/mysql/testing/fake_server.hpp"
 #include "harness/async/scope.hpp"
 
 namespace lockmark::mysql {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "drivers/mysql/route.hpp"
-#include "drivers/mysql/server_fixture.hpp"
+#include "drivers/mysql/testing/server_fixture.hpp"
 
 namespace lockmark::mysql {
 namespace {

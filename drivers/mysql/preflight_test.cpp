@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <sys/resource.h>
 
-#include "drivers/mysql/server_fixture.hpp"
+#include "drivers/mysql/testing/server_fixture.hpp"
 
 namespace lockmark::mysql {
 namespace {

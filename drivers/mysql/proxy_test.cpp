@@ -1,8 +1,8 @@
 // Proxies and SQL firewalls, imitated by a scripted server.
 #include <gmock/gmock.h>
 
-#include "drivers/mysql/fake_server.hpp"
 #include "drivers/mysql/mysql.hpp"
+#include "drivers/mysql/testing/fake_server.hpp"
 #include "harness/async/scope.hpp"
 
 namespace lockmark::mysql {

@@ -13,7 +13,7 @@
 #include <thread>
 
 #include "drivers/mysql/connection.hpp"
-#include "drivers/mysql/fake_server.hpp"
+#include "drivers/mysql/testing/fake_server.hpp"
 #include "harness/async/scope.hpp"
 #include "harness/unique_fd.hpp"
 

@@ -1,5 +1,5 @@
 // Starts the server of the tests. Not in server_fixture.hpp: only tests may start servers.
-#include "drivers/mysql/server_fixture.hpp"
+#include "drivers/mysql/testing/server_fixture.hpp"
 
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/servers.hpp"

@@ -4,7 +4,7 @@
 
 #include <csignal>
 
-#include "drivers/mysql/server_fixture.hpp"
+#include "drivers/mysql/testing/server_fixture.hpp"
 
 namespace lockmark::mysql {
 namespace {

@@ -14,7 +14,7 @@ lockmark_test(postgres_test
   USES lm_postgres LABELS unit)
 # No real server, but sockets and real time.
 lockmark_test(postgres_hostile_test
-  SOURCES hostile_test.cpp fake_server.cpp USES lm_postgres LABELS unit)
+  SOURCES hostile_test.cpp testing/fake_server.cpp USES lm_postgres LABELS unit)
 lockmark_test(postgres_server_test
   SOURCES server_fixture_test.cpp server_test.cpp first_contact_test.cpp locks_test.cpp
     preflight_test.cpp recovery_test.cpp
@@ -36,8 +36,8 @@ foreach(topology IN ITEMS postgres postgres-replicated postgres-pgbouncer)
 endforeach()
 
 lockmark_fuzz(reply_fuzz
-  SOURCES reply_fuzz.cpp fake_server.cpp connection.cpp login.cpp answer.cpp errors.cpp servers.cpp
-    wire_bytes.cpp login_parameters.cpp
+  SOURCES reply_fuzz.cpp testing/fake_server.cpp connection.cpp login.cpp answer.cpp errors.cpp
+    servers.cpp wire_bytes.cpp login_parameters.cpp
   USES lm_async lm_config fmt::fmt PkgConfig::libpq LONGEST 256)
 lockmark_fuzz(postgres_names_fuzz SOURCES postgres_names_fuzz.cpp tables.cpp servers.cpp
     login_parameters.cpp answer.cpp

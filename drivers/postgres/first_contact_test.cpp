@@ -7,7 +7,7 @@
 
 #include <map>
 
-#include "drivers/postgres/server_fixture.hpp"
+#include "drivers/postgres/testing/server_fixture.hpp"
 
 namespace lockmark::postgres {
 namespace {

@@ -5,8 +5,8 @@
 #include <fstream>
 
 #include "drivers/postgres/errors.hpp"
-#include "drivers/postgres/fake_server.hpp"
 #include "drivers/postgres/postgres.hpp"
+#include "drivers/postgres/testing/fake_server.hpp"
 #include "harness/async/scope.hpp"
 
 namespace lockmark::postgres {

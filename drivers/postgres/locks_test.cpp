@@ -1,8 +1,8 @@
 // The locks on PostgreSQL against a real server: the properties of single locks.
 #include <gmock/gmock.h>
 
-#include "drivers/postgres/server_fixture.hpp"
 #include "drivers/postgres/tables.hpp"
+#include "drivers/postgres/testing/server_fixture.hpp"
 
 namespace lockmark::postgres {
 namespace {

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <sys/resource.h>
 
-#include "drivers/postgres/server_fixture.hpp"
+#include "drivers/postgres/testing/server_fixture.hpp"
 
 namespace lockmark::postgres {
 namespace {

@@ -1,7 +1,7 @@
 // Timeouts, closed connections and read-only periods on a real server.
 #include <gmock/gmock.h>
 
-#include "drivers/postgres/server_fixture.hpp"
+#include "drivers/postgres/testing/server_fixture.hpp"
 
 namespace lockmark::postgres {
 namespace {

@@ -15,7 +15,7 @@
 #include <thread>
 
 #include "drivers/postgres/connection.hpp"
-#include "drivers/postgres/fake_server.hpp"
+#include "drivers/postgres/testing/fake_server.hpp"
 #include "harness/async/scope.hpp"
 #include "harness/unique_fd.hpp"
 

@@ -4,8 +4,8 @@
 
 #include <csignal>
 
-#include "drivers/postgres/server_fixture.hpp"
 #include "drivers/postgres/tables.hpp"
+#include "drivers/postgres/testing/server_fixture.hpp"
 
 namespace lockmark::postgres {
 namespace {

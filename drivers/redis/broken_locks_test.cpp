@@ -4,7 +4,7 @@
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/versions.hpp"
 #include "drivers/conformance/conformance.hpp"
-#include "drivers/redis/test_servers.hpp"
+#include "drivers/redis/testing/test_servers.hpp"
 
 namespace lockmark::redis {
 namespace {

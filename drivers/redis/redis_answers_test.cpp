@@ -4,9 +4,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "drivers/redis/fake_server.hpp"
 #include "drivers/redis/redis.hpp"
 #include "drivers/redis/resp.hpp"
+#include "drivers/redis/testing/fake_server.hpp"
 #include "harness/async/scope.hpp"
 
 namespace lockmark::redis {

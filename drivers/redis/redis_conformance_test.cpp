@@ -8,7 +8,7 @@
 #include "deploy/local/versions.hpp"
 #include "drivers/conformance/conformance.hpp"
 #include "drivers/redis/redis.hpp"
-#include "drivers/redis/server_probe.hpp"
+#include "drivers/redis/testing/server_probe.hpp"
 
 namespace lockmark::redis {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "deploy/local/cluster.hpp"
 #include "drivers/redis/redis.hpp"
-#include "drivers/redis/server_probe.hpp"
+#include "drivers/redis/testing/server_probe.hpp"
 #include "harness/async/scope.hpp"
 
 namespace lockmark::redis {

@@ -6,7 +6,7 @@
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/versions.hpp"
 #include "drivers/redis/slot.hpp"
-#include "drivers/redis/test_servers.hpp"
+#include "drivers/redis/testing/test_servers.hpp"
 
 namespace lockmark::redis {
 namespace {

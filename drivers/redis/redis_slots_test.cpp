@@ -5,8 +5,8 @@
 
 #include <atomic>
 
-#include "drivers/redis/fake_server.hpp"
 #include "drivers/redis/redis.hpp"
+#include "drivers/redis/testing/fake_server.hpp"
 #include "harness/async/scope.hpp"
 
 namespace lockmark::redis {

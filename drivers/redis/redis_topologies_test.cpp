@@ -11,8 +11,8 @@
 #include "deploy/local/cluster.hpp"
 #include "drivers/redis/lock_session.hpp"
 #include "drivers/redis/redis.hpp"
-#include "drivers/redis/server_probe.hpp"
 #include "drivers/redis/slot.hpp"
+#include "drivers/redis/testing/server_probe.hpp"
 #include "harness/async/scope.hpp"
 
 namespace lockmark::redis {

@@ -3,7 +3,7 @@
 #include <sys/resource.h>
 
 #include "drivers/conformance/proxy.hpp"
-#include "drivers/zookeeper/test_world.hpp"
+#include "drivers/zookeeper/testing/test_world.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "deploy/local/cluster.hpp"
 #include "drivers/zookeeper/four_letter.hpp"
-#include "drivers/zookeeper/test_world.hpp"
+#include "drivers/zookeeper/testing/test_world.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

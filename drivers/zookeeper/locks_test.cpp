@@ -5,7 +5,7 @@
 #include "drivers/conformance/proxy.hpp"
 #include "drivers/conformance/refused_attempt.hpp"
 #include "drivers/zookeeper/paths.hpp"
-#include "drivers/zookeeper/test_world.hpp"
+#include "drivers/zookeeper/testing/test_world.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <fstream>
 
-#include "drivers/zookeeper/test_world.hpp"
+#include "drivers/zookeeper/testing/test_world.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

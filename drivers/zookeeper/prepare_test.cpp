@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "drivers/conformance/proxy.hpp"
-#include "drivers/zookeeper/test_world.hpp"
+#include "drivers/zookeeper/testing/test_world.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

@@ -28,7 +28,7 @@ lockmark_library(lm_agents
   SOURCES agent.cpp agent_link.cpp agent_run.cpp agent_worker_pool.cpp coordinator.cpp
     coordinator_line.cpp event_codec.cpp far_member.cpp host_clock.cpp invitation.cpp
     merge_parts.cpp part.cpp
-  USES lm_agents_wire lm_run lm_base fmt::fmt OpenSSL::Crypto)
+  USES lm_agents_wire lm_participants lm_base fmt::fmt OpenSSL::Crypto)
 lockmark_test(agents_unit_test
   SOURCES event_codec_test.cpp host_clock_test.cpp invitation_test.cpp merging_test.cpp
     overlaps_test.cpp wire_test.cpp

@@ -10,7 +10,7 @@
 #include "harness/agents/coordinator_line.hpp"
 #include "harness/agents/wire.hpp"
 #include "harness/async/scope.hpp"
-#include "harness/run/host.hpp"
+#include "harness/measure/host.hpp"
 
 namespace lockmark::agents {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "harness/agents/invitation.hpp"
-#include "harness/run/participants/process_worker_pool.hpp"
+#include "harness/participants/process_worker_pool.hpp"
 
 namespace lockmark::agents {
 

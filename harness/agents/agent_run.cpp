@@ -6,7 +6,7 @@
 
 #include "harness/agents/event_codec.hpp"
 #include "harness/base/files.hpp"
-#include "harness/run/participants/interval_codec.hpp"
+#include "harness/participants/interval_codec.hpp"
 
 namespace lockmark::agents {
 namespace {

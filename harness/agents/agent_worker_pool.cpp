@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "harness/run/participants/deaths.hpp"
-#include "harness/run/result.hpp"
+#include "harness/participants/deaths.hpp"
+#include "harness/result/result.hpp"
 
 namespace lockmark::agents {
 namespace {

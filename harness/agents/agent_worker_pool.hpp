@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "harness/agents/agent_link.hpp"
-#include "harness/run/participants/process_worker_pool.hpp"
-#include "harness/run/result.hpp"
-#include "harness/run/worker_pool.hpp"
+#include "harness/load/worker_pool.hpp"
+#include "harness/participants/process_worker_pool.hpp"
+#include "harness/result/result.hpp"
 
 namespace lockmark::agents {
 

@@ -6,7 +6,7 @@
 
 #include "drivers/memory/memory.hpp"
 #include "harness/agents/event_codec.hpp"
-#include "harness/agents/test_simulated_agents.hpp"
+#include "harness/agents/testing/test_simulated_agents.hpp"
 #include "workloads/workloads.hpp"
 
 namespace lockmark::agents {

@@ -10,7 +10,7 @@
 
 #include "harness/agents/agent_link.hpp"
 #include "harness/agents/invitation.hpp"
-#include "harness/run/participants/process_worker_pool.hpp"
+#include "harness/participants/process_worker_pool.hpp"
 
 namespace lockmark::agents {
 

@@ -13,8 +13,8 @@
 #include "harness/agents/host_clock.hpp"
 #include "harness/check/cut_history.hpp"
 #include "harness/config/job.hpp"
-#include "harness/run/participants/deaths.hpp"
-#include "harness/run/worker_pool.hpp"
+#include "harness/load/worker_pool.hpp"
+#include "harness/participants/deaths.hpp"
 
 namespace lockmark::agents {
 

@@ -7,9 +7,9 @@
 
 #include "harness/agents/agent_worker_pool.hpp"
 #include "harness/agents/part.hpp"
+#include "harness/participants/deaths.hpp"
+#include "harness/result/progress_rules.hpp"
 #include "harness/run/collector.hpp"
-#include "harness/run/participants/deaths.hpp"
-#include "harness/run/progress_rules.hpp"
 #include "harness/run/run_job.hpp"
 
 namespace lockmark::agents {

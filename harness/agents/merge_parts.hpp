@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "harness/driver.hpp"
-#include "harness/run/result.hpp"
+#include "harness/result/result.hpp"
 #include "harness/workload.hpp"
 
 namespace lockmark::agents {

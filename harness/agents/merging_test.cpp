@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "drivers/memory/memory.hpp"
-#include "harness/agents/test_simulated_agents.hpp"
-#include "harness/run/participants/interval_codec.hpp"
+#include "harness/agents/testing/test_simulated_agents.hpp"
+#include "harness/participants/interval_codec.hpp"
 #include "harness/stats/random.hpp"
 #include "workloads/workloads.hpp"
 

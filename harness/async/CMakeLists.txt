@@ -17,4 +17,6 @@ lockmark_test(stream_test SOURCES stream_test.cpp USES lm_async LABELS unit thre
 
 find_package(OpenSSL REQUIRED)
 lockmark_library(lm_tls SOURCES tls.cpp USES lm_async fmt::fmt OpenSSL::SSL)
-lockmark_test(tls_test SOURCES tls_test.cpp tls_test_peer.cpp USES lm_tls LABELS unit threaded)
+lockmark_test(tls_test
+  SOURCES tls_test.cpp testing/tls_test_peer.cpp
+  USES lm_tls LABELS unit threaded)

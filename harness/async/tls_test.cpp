@@ -6,7 +6,7 @@
 #include <csignal>
 
 #include "harness/async/scope.hpp"
-#include "harness/async/tls_test_peer.hpp"
+#include "harness/async/testing/tls_test_peer.hpp"
 
 namespace lockmark {
 namespace {

@@ -7,7 +7,7 @@
 #include <future>
 
 #include "harness/capacity/replay.hpp"
-#include "harness/capacity/simulated_runs.hpp"
+#include "harness/capacity/testing/simulated_runs.hpp"
 
 namespace lockmark::capacity {
 namespace {

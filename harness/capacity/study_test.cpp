@@ -8,7 +8,7 @@
 #include <cmath>
 
 #include "harness/base/errors.hpp"
-#include "harness/capacity/simulated_runs.hpp"
+#include "harness/capacity/testing/simulated_runs.hpp"
 
 namespace lockmark::capacity {
 namespace {

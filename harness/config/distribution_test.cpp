@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "harness/config/test_random.hpp"
+#include "harness/config/testing/test_random.hpp"
 
 namespace lockmark::config {
 namespace {

@@ -5,7 +5,7 @@
 #include <numeric>
 #include <vector>
 
-#include "harness/config/test_random.hpp"
+#include "harness/config/testing/test_random.hpp"
 
 namespace lockmark::config {
 namespace {

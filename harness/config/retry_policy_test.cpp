@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "harness/config/test_random.hpp"
+#include "harness/config/testing/test_random.hpp"
 
 namespace lockmark::config {
 namespace {

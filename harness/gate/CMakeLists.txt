@@ -5,7 +5,7 @@ lockmark_library(lm_gate
 lockmark_templates(lm_gate lockmark::gate)
 lockmark_test(gate_test
   SOURCES decision_test.cpp metrics_test.cpp outcome_test.cpp rank_shift_test.cpp
-    session_test.cpp threshold_test.cpp ../run/sample_result.cpp
-  USES lm_gate LABELS unit)
+    session_test.cpp threshold_test.cpp
+  USES lm_sample_result lm_gate LABELS unit)
 lockmark_test(gate_simulation_test
   SOURCES session_simulation_test.cpp USES lm_gate LABELS simulation)

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "harness/gate/simulated_session.hpp"
+#include "harness/gate/testing/simulated_session.hpp"
 
 namespace lockmark::gate {
 namespace {

@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-#include "harness/gate/simulated_session.hpp"
+#include "harness/gate/testing/simulated_session.hpp"
 
 namespace lockmark::gate {
 namespace {

@@ -15,7 +15,7 @@
 
 #include "harness/config/parsed.hpp"
 #include "harness/report/read.hpp"
-#include "harness/run/live.hpp"
+#include "harness/result/live.hpp"
 
 namespace lockmark::gate {
 

@@ -5,8 +5,8 @@
 #include <gtest/gtest.h>
 
 #include "harness/base/errors.hpp"
-#include "harness/run/result_json.hpp"
-#include "harness/run/sample_result.hpp"
+#include "harness/result/result_json.hpp"
+#include "harness/result/testing/sample_result.hpp"
 
 namespace lockmark::gate {
 namespace {

@@ -4,13 +4,13 @@ find_package(CURL REQUIRED)
 lockmark_library(lm_metrics
   SOURCES address.cpp published.cpp exporter.cpp families.cpp pusher.cpp
   USES lm_run lm_report prometheus-cpp::pull CURL::libcurl)
+lockmark_test_library(lm_metrics_testing SOURCES testing/test_scrape.cpp USES lm_metrics)
 lockmark_test(metrics_test
-  SOURCES address_test.cpp contract_test.cpp exporter_test.cpp families_test.cpp test_scrape.cpp
-    ../run/sample_result.cpp
-  USES lm_metrics LABELS unit)
+  SOURCES address_test.cpp contract_test.cpp exporter_test.cpp families_test.cpp
+  USES lm_sample_result lm_metrics_testing LABELS unit)
 lockmark_test(metrics_board_test
-  SOURCES published_test.cpp test_scrape.cpp ../run/sample_result.cpp
-  USES lm_metrics LABELS unit threaded)
+  SOURCES published_test.cpp
+  USES lm_sample_result lm_metrics_testing LABELS unit threaded)
 lockmark_benchmark(metrics_bench
-  SOURCES metrics_bench.cpp ../run/sample_result.cpp
-  USES lm_metrics)
+  SOURCES metrics_bench.cpp
+  USES lm_sample_result lm_metrics)

@@ -10,7 +10,7 @@
 #include <sstream>
 
 #include "harness/metrics/families.hpp"
-#include "harness/run/sample_result.hpp"
+#include "harness/result/testing/sample_result.hpp"
 
 namespace lockmark::metrics {
 namespace {

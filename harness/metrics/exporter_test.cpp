@@ -12,8 +12,8 @@
 #include <thread>
 
 #include "harness/base/errors.hpp"
-#include "harness/metrics/test_scrape.hpp"
-#include "harness/run/sample_result.hpp"
+#include "harness/metrics/testing/test_scrape.hpp"
+#include "harness/result/testing/sample_result.hpp"
 
 namespace lockmark::metrics {
 namespace {

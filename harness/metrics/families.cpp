@@ -12,8 +12,8 @@
 #include <utility>
 
 #include "harness/report/figures.hpp"
-#include "harness/run/build_info.hpp"
-#include "harness/run/result_json.hpp"
+#include "harness/result/build_info.hpp"
+#include "harness/result/result_json.hpp"
 #include "harness/run/run_job.hpp"
 
 namespace lockmark::metrics {

@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "harness/run/live.hpp"
+#include "harness/result/live.hpp"
 
 namespace lockmark::metrics {
 

@@ -3,7 +3,7 @@
 #include <prometheus/text_serializer.h>
 
 #include "harness/metrics/published.hpp"
-#include "harness/run/sample_result.hpp"
+#include "harness/result/testing/sample_result.hpp"
 
 namespace lockmark::metrics {
 namespace {

@@ -6,8 +6,8 @@
 #include <atomic>
 #include <thread>
 
-#include "harness/metrics/test_scrape.hpp"
-#include "harness/run/sample_result.hpp"
+#include "harness/metrics/testing/test_scrape.hpp"
+#include "harness/result/testing/sample_result.hpp"
 
 namespace lockmark::metrics {
 namespace {

@@ -8,7 +8,7 @@
 #include <chrono>
 #include <utility>
 
-#include "harness/run/host.hpp"
+#include "harness/measure/host.hpp"
 
 namespace lockmark::metrics {
 namespace {

@@ -11,8 +11,8 @@
 #include <fstream>
 
 #include "harness/report/text.hpp"
-#include "harness/run/result_json.hpp"
-#include "harness/run/sample_result.hpp"
+#include "harness/result/result_json.hpp"
+#include "harness/result/testing/sample_result.hpp"
 
 namespace lockmark::report {
 namespace {

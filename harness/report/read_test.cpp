@@ -8,9 +8,9 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/report/row.hpp"
-#include "harness/run/folder.hpp"
-#include "harness/run/result_json.hpp"
-#include "harness/run/sample_result.hpp"
+#include "harness/result/folder.hpp"
+#include "harness/result/result_json.hpp"
+#include "harness/result/testing/sample_result.hpp"
 
 namespace lockmark::report {
 namespace {

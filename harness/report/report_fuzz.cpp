@@ -14,7 +14,7 @@
 #include "harness/report/read.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
-#include "harness/report/table.hpp"
+#include "harness/report/table/table.hpp"
 
 namespace {
 

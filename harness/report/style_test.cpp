@@ -5,10 +5,10 @@
 #include <gtest/gtest.h>
 
 #include "harness/report/run_text.hpp"
-#include "harness/report/sample_rows.hpp"
-#include "harness/report/table.hpp"
-#include "harness/run/result_json.hpp"
-#include "harness/run/sample_result.hpp"
+#include "harness/report/table/table.hpp"
+#include "harness/report/testing/sample_rows.hpp"
+#include "harness/result/result_json.hpp"
+#include "harness/result/testing/sample_result.hpp"
 
 namespace lockmark::report {
 namespace {

@@ -8,9 +8,9 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/measure/tally.hpp"
 #include "harness/report/run_text.hpp"
 #include "harness/report/text.hpp"
-#include "harness/run/tally.hpp"
 
 namespace lockmark::report {
 namespace {

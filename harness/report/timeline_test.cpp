@@ -8,8 +8,8 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/report/run_text.hpp"
-#include "harness/run/folder.hpp"
-#include "harness/run/sample_result.hpp"
+#include "harness/result/folder.hpp"
+#include "harness/result/testing/sample_result.hpp"
 
 namespace lockmark::report {
 namespace {

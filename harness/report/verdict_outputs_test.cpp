@@ -2,12 +2,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "harness/report/closing.hpp"
 #include "harness/report/fault_matrix.hpp"
 #include "harness/report/run_text.hpp"
-#include "harness/report/table.hpp"
-#include "harness/run/result_json.hpp"
-#include "harness/run/sample_result.hpp"
+#include "harness/report/table/closing.hpp"
+#include "harness/report/table/table.hpp"
+#include "harness/result/result_json.hpp"
+#include "harness/result/testing/sample_result.hpp"
 
 namespace lockmark::report {
 namespace {

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "harness/check/merge.hpp"
-#include "harness/run/history_checker.hpp"
-#include "harness/run/result.hpp"
-#include "harness/run/worker_pool.hpp"
+#include "harness/load/worker_pool.hpp"
+#include "harness/measure/history_checker.hpp"
+#include "harness/result/result.hpp"
 
 namespace lockmark::run {
 

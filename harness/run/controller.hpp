@@ -12,11 +12,11 @@
 
 #include "harness/faults/schedule.hpp"
 #include "harness/housekeeping/housekeeper.hpp"
+#include "harness/load/driver_calls.hpp"
+#include "harness/load/worker_pool.hpp"
 #include "harness/run/collector.hpp"
-#include "harness/run/driver_calls.hpp"
 #include "harness/run/run_job.hpp"
 #include "harness/run/watch.hpp"
-#include "harness/run/worker_pool.hpp"
 #include "harness/stats/random.hpp"
 
 namespace lockmark::run {

@@ -3,10 +3,10 @@
 
 #include "harness/faults/injector.hpp"
 #include "harness/housekeeping/survey.hpp"
+#include "harness/result/freezes.hpp"
+#include "harness/result/progress_rules.hpp"
 #include "harness/run/controller.hpp"
 #include "harness/run/final_probe.hpp"
-#include "harness/run/freezes.hpp"
-#include "harness/run/progress_rules.hpp"
 #include "harness/stats/littles_law.hpp"
 
 namespace lockmark::run {

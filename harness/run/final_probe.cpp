@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "harness/async/scope.hpp"
-#include "harness/run/progress_rules.hpp"
+#include "harness/result/progress_rules.hpp"
 
 namespace lockmark::run {
 namespace {

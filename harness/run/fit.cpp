@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "harness/run/cgroup.hpp"
+#include "harness/measure/cgroup.hpp"
 #include "harness/run/run_job.hpp"
 
 namespace lockmark::run {

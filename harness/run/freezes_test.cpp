@@ -1,12 +1,12 @@
 // Freezes of lockmark: counted beat by beat, told apart from the job's own faults, and not taken
 // for the lock's.
-#include "harness/run/freezes.hpp"
+#include "harness/result/freezes.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "drivers/memory/memory.hpp"
-#include "harness/run/hiccup.hpp"
+#include "harness/measure/hiccup.hpp"
 #include "harness/run/run_job.hpp"
 #include "workloads/workloads.hpp"
 

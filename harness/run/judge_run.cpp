@@ -5,7 +5,7 @@
 #include <limits>
 #include <numeric>
 
-#include "harness/run/error_verdict.hpp"
+#include "harness/result/error_verdict.hpp"
 #include "harness/run/run_job.hpp"
 #include "harness/stats/stationarity.hpp"
 

@@ -9,7 +9,7 @@
 
 #include "drivers/memory/memory.hpp"
 #include "harness/run/run_job.hpp"
-#include "harness/run/test_passing.hpp"
+#include "harness/run/testing/test_passing.hpp"
 #include "workloads/workloads.hpp"
 
 namespace lockmark::run {

@@ -3,10 +3,10 @@
 #include <gtest/gtest.h>
 
 #include "drivers/faulty/faulty.hpp"
-#include "harness/run/awake_time.hpp"
-#include "harness/run/driver_calls.hpp"
+#include "harness/load/awake_time.hpp"
+#include "harness/load/driver_calls.hpp"
 #include "harness/run/run_job.hpp"
-#include "harness/run/test_passing.hpp"
+#include "harness/run/testing/test_passing.hpp"
 #include "workloads/workloads.hpp"
 
 namespace lockmark::run {

@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "harness/load/thread_worker_pool.hpp"
+#include "harness/result/freezes.hpp"
 #include "harness/run/controller.hpp"
-#include "harness/run/freezes.hpp"
 #include "harness/run/guarding.hpp"
-#include "harness/run/thread_worker_pool.hpp"
 
 namespace lockmark::run {
 namespace {

@@ -8,9 +8,9 @@
 #include <optional>
 #include <string>
 
-#include "harness/run/hiccup.hpp"
-#include "harness/run/live.hpp"
-#include "harness/run/worker.hpp"
+#include "harness/load/worker.hpp"
+#include "harness/measure/hiccup.hpp"
+#include "harness/result/live.hpp"
 #include "harness/server_admin.hpp"
 
 namespace lockmark::faults {

@@ -9,9 +9,9 @@
 #include "drivers/combined.hpp"
 #include "drivers/faulty/faulty.hpp"
 #include "drivers/memory/memory.hpp"
-#include "harness/run/result_json.hpp"
+#include "harness/result/result_json.hpp"
 #include "harness/run/run_job.hpp"
-#include "harness/run/test_passing.hpp"
+#include "harness/run/testing/test_passing.hpp"
 #include "workloads/workloads.hpp"
 
 namespace lockmark::run {

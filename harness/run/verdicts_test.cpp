@@ -4,11 +4,11 @@
 #include <gtest/gtest.h>
 
 #include "drivers/memory/memory.hpp"
-#include "harness/run/error_verdict.hpp"
-#include "harness/run/participants/interval_codec.hpp"
-#include "harness/run/progress_rules.hpp"
+#include "harness/participants/interval_codec.hpp"
+#include "harness/result/error_verdict.hpp"
+#include "harness/result/progress_rules.hpp"
 #include "harness/run/run_job.hpp"
-#include "harness/run/test_passing.hpp"
+#include "harness/run/testing/test_passing.hpp"
 #include "workloads/workloads.hpp"
 
 namespace lockmark::run {

@@ -4,9 +4,9 @@
 
 #include "harness/async/scope.hpp"
 #include "harness/async/signal.hpp"
+#include "harness/load/driver_calls.hpp"
+#include "harness/result/live.hpp"
 #include "harness/run/collector.hpp"
-#include "harness/run/driver_calls.hpp"
-#include "harness/run/live.hpp"
 
 namespace lockmark::faults {
 class schedule;

@@ -4,14 +4,15 @@ lockmark_test(templates_test SOURCES fill_test.cpp USES lm_templates LABELS unit
 
 set(lm_embed ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake CACHE INTERNAL "")
 
-# lockmark_templates(LIBRARY NAMESPACE): the *.mustache of the current folder as
+# lockmark_templates(LIBRARY NAMESPACE [SUBFOLDER]): the *.mustache of the folder as
 # NAMESPACE::templates (see fill.hpp), compiled into the library.
 function(lockmark_templates library namespace)
   set(output ${CMAKE_CURRENT_BINARY_DIR}/generated/templates.cpp)
-  file(GLOB texts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.mustache)
+  string(JOIN / folder ${CMAKE_CURRENT_SOURCE_DIR} ${ARGN})
+  file(GLOB texts CONFIGURE_DEPENDS ${folder}/*.mustache)
   add_custom_command(
     OUTPUT ${output}
-    COMMAND ${CMAKE_COMMAND} -DSOURCE=${CMAKE_CURRENT_SOURCE_DIR} -DNAMESPACE=${namespace}
+    COMMAND ${CMAKE_COMMAND} -DSOURCE=${folder} -DNAMESPACE=${namespace}
       -DOUTPUT=${output} -P ${lm_embed}
     DEPENDS ${lm_embed} ${texts} VERBATIM)
   target_sources(${library} PRIVATE ${output})

@@ -1,7 +1,7 @@
 // Runs compatibility_test.py, which shares its code with the script that records a release.
 #include <gtest/gtest.h>
 
-#include "program/test_program.hpp"
+#include "tests/support/test_program.hpp"
 
 namespace lockmark::cli {
 namespace {

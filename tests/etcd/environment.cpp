@@ -3,7 +3,7 @@
 #include <fstream>
 
 #include "deploy/local/shell.hpp"
-#include "deploy/local/test_support.hpp"
+#include "deploy/local/testing/test_support.hpp"
 #include "deploy/local/versions.hpp"
 
 namespace lockmark::cli {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "deploy/local/cluster.hpp"
-#include "program/test_program.hpp"
+#include "tests/support/test_program.hpp"
 
 namespace lockmark::cli {
 

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "deploy/local/cluster.hpp"
-#include "program/test_servers.hpp"
+#include "tests/support/test_servers.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -5,8 +5,8 @@
 #include <map>
 #include <regex>
 
-#include "deploy/local/test_support.hpp"
-#include "program/test_servers.hpp"
+#include "deploy/local/testing/test_support.hpp"
+#include "tests/support/test_servers.hpp"
 
 namespace lockmark::cli {
 namespace {

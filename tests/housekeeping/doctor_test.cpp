@@ -4,7 +4,7 @@
 #include <map>
 
 #include "deploy/local/cluster.hpp"
-#include "program/test_servers.hpp"
+#include "tests/support/test_servers.hpp"
 
 namespace lockmark::cli {
 namespace {

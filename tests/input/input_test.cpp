@@ -5,7 +5,7 @@
 #include <fstream>
 #include <set>
 
-#include "program/test_program.hpp"
+#include "tests/support/test_program.hpp"
 
 namespace lockmark::cli {
 namespace {

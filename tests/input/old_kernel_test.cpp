@@ -4,7 +4,7 @@
 
 #include <fstream>
 
-#include "program/test_program.hpp"
+#include "tests/support/test_program.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -4,11 +4,11 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
-#include "deploy/local/test_support.hpp"
+#include "deploy/local/testing/test_support.hpp"
 #include "drivers/mysql/errors.hpp"
 #include "drivers/mysql/mysql.hpp"
 #include "harness/async/scope.hpp"
-#include "program/test_program.hpp"
+#include "tests/support/test_program.hpp"
 
 namespace lockmark::mysql {
 

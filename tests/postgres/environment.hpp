@@ -9,7 +9,7 @@
 
 #include "deploy/local/ask.hpp"
 #include "deploy/local/cluster.hpp"
-#include "program/test_program.hpp"
+#include "tests/support/test_program.hpp"
 
 namespace lockmark::cli {
 

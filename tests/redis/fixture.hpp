@@ -9,8 +9,8 @@
 #include <sstream>
 
 #include "deploy/local/ports.hpp"
-#include "deploy/local/test_support.hpp"
-#include "program/test_servers.hpp"
+#include "deploy/local/testing/test_support.hpp"
+#include "tests/support/test_servers.hpp"
 
 namespace lockmark::cli {
 

@@ -1,1 +1,1 @@
-end_to_end_test(pasted_targets_test SOURCES pasted_targets_test.cpp)
+end_to_end_test(pasted_targets_test SOURCES pasted_targets_test.cpp LABELS server)

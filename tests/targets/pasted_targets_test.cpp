@@ -5,7 +5,7 @@
 #include <fstream>
 
 #include "deploy/local/cluster.hpp"
-#include "program/test_servers.hpp"
+#include "tests/support/test_servers.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <csignal>
 
-#include "program/agents_fixture.hpp"
+#include "tests/agents/agents_fixture.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -3,6 +3,8 @@ target_compile_options(lm_zookeeper_test_server PRIVATE -O0)
 
 end_to_end_test(zookeeper_environments_test
   SOURCES cleanup_test.cpp restricted_test.cpp connection_test.cpp
-  USES lm_zookeeper_test_server LONG)
+  USES lm_zookeeper_test_server LABELS server LONG)
 lockmark_test(zookeeper_clients_test SOURCES clients_test.cpp
   USES lm_zookeeper_test_server lm_exec LABELS interop)
+end_to_end_test(zookeeper_causes_cli_test SOURCES zookeeper_causes_cli_test.cpp
+  USES lm_zookeeper LABELS server)

@@ -6,9 +6,9 @@
 
 #include <functional>
 
-#include "deploy/local/test_support.hpp"
+#include "deploy/local/testing/test_support.hpp"
 #include "drivers/zookeeper/handle.hpp"
-#include "program/test_program.hpp"
+#include "tests/support/test_program.hpp"
 
 namespace lockmark::zookeeper {
 

@@ -8,8 +8,8 @@
 
 #include <algorithm>
 
-#include "harness/faults/proxy/proxy_fixture.hpp"
 #include "harness/faults/proxy/serve.hpp"
+#include "harness/faults/proxy/testing/proxy_fixture.hpp"
 #include "harness/faults/proxy/watchword.hpp"
 #include "harness/unique_fd.hpp"
 

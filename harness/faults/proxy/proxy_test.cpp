@@ -14,7 +14,7 @@
 #include <thread>
 
 #include "harness/async/scope.hpp"
-#include "harness/faults/proxy/proxy_fixture.hpp"
+#include "harness/faults/proxy/testing/proxy_fixture.hpp"
 
 // For ThreadSanitizer. One test is a parent that dies: a child forked from this process, which has
 // threads, starts a thread itself.

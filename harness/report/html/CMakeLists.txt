@@ -20,10 +20,10 @@ lockmark_library(lm_report_html
 lockmark_templates(lm_report_html lockmark::report::html)
 
 lockmark_test(report_html_test
-  SOURCES course_test.cpp hold_lanes_test.cpp page_test.cpp sample_runs.cpp template_test.cpp
-    ../../run/sample_result.cpp
-  USES lm_report_html lm_run LABELS unit)
+  SOURCES course_test.cpp hold_lanes_test.cpp page_test.cpp testing/sample_runs.cpp
+    template_test.cpp
+  USES lm_sample_result lm_report_html lm_run LABELS unit)
 # Starts Chromium, headless and offline, through browser.py.
 lockmark_test(report_browser_test
-  SOURCES browser_test.cpp sample_runs.cpp ../../run/sample_result.cpp
-  USES lm_report_html lm_run LABELS server)
+  SOURCES browser_test.cpp testing/sample_runs.cpp
+  USES lm_sample_result lm_report_html lm_run LABELS server)

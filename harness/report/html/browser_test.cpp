@@ -9,7 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "harness/report/html/page.hpp"
-#include "harness/report/html/sample_runs.hpp"
+#include "harness/report/html/testing/sample_runs.hpp"
 
 namespace lockmark::report::html {
 namespace {

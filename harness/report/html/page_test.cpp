@@ -9,7 +9,7 @@
 #include <set>
 
 #include "harness/base/errors.hpp"
-#include "harness/report/html/sample_runs.hpp"
+#include "harness/report/html/testing/sample_runs.hpp"
 
 namespace lockmark::report::html {
 namespace {

@@ -1,0 +1,24 @@
+set(lm_revision ${CMAKE_CURRENT_BINARY_DIR}/generated/lockmark_revision.hpp)
+add_custom_target(lm_revision
+  COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DHEADER=${lm_revision}
+    -P ${CMAKE_CURRENT_SOURCE_DIR}/revision.cmake
+  BYPRODUCTS ${lm_revision})
+
+lockmark_library(lm_result
+  SOURCES build_info.cpp error_verdict.cpp folder.cpp freezes.cpp progress_rules.cpp result_json.cpp
+    result_sections.cpp verdict_json.cpp
+  USES lm_measure nlohmann_json::nlohmann_json)
+add_dependencies(lm_result lm_revision)
+set(lm_build_facts
+  LOCKMARK_VERSION="${PROJECT_VERSION}"
+  "LOCKMARK_COMPILER=\"${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}\""
+  LOCKMARK_BUILD_TYPE="${CMAKE_BUILD_TYPE}"
+  LOCKMARK_SANITIZE="${LOCKMARK_SANITIZE}")
+set_source_files_properties(../result/build_info.cpp PROPERTIES
+  INCLUDE_DIRECTORIES ${CMAKE_CURRENT_BINARY_DIR}/generated
+  COMPILE_DEFINITIONS "${lm_build_facts}")
+
+lockmark_test_library(lm_sample_result SOURCES testing/sample_result.cpp USES lm_run)
+lockmark_test(result_test
+  SOURCES fault_recovery_test.cpp folder_test.cpp result_json_test.cpp
+  USES lm_sample_result LABELS unit)

@@ -1,0 +1,75 @@
+#include "harness/result/error_verdict.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace lockmark::run {
+namespace {
+
+constexpr std::uint64_t min_many_errors = 3;
+constexpr double max_failed_share = 0.05;
+constexpr double max_failing_time_share = 0.5;
+
+// Each kind of call is judged separately, so that many good renewals cannot hide failed acquires.
+bool exceeds_failed_share(std::uint64_t failed, std::uint64_t all) {
+  return failed >= min_many_errors &&
+         static_cast<double>(failed) >= max_failed_share * static_cast<double>(all);
+}
+
+// An attempt that fails uses up its whole wait, so a long outage produces few of them.
+bool failed_most_of_the_time(const result& r) {
+  const tally& n = r.totals.counts;
+  const std::uint64_t slow = n[counter::unavailable] + n[counter::doubt_deadline];
+  const auto client_ns =
+      static_cast<double>(r.window_ns) * static_cast<double>(r.job.clients_in_all());
+  return slow >= min_many_errors &&
+         static_cast<double>(slow) * static_cast<double>(r.job.wait.count()) >
+             max_failing_time_share * client_ns;
+}
+
+}  // namespace
+
+error_verdict judge_errors(const result& r) {
+  const tally& n = r.totals.counts;
+  const error_counts& errors = r.totals.errors;
+  const std::uint64_t failed_attempts =
+      n[counter::unavailable] + n[counter::doubt_deadline] + n[counter::doubt_lost];
+  const std::uint64_t failed_releases = n[counter::release_doubt] + n[counter::release_unavailable];
+  const std::uint64_t releases = r.lock_has.has(feature::optimistic) ? 0 : n[counter::granted];
+  const std::uint64_t renewals = n[counter::renewals] + n[counter::renewals_lost];
+  error_verdict v;
+  v.failed = failed_attempts + failed_releases + errors.failed_renewals;
+  v.operations = n.attempts() + releases + renewals;
+  if (errors.texts.empty()) return v;
+  v.unexpected = r.job.faults.empty();
+  v.many = v.unexpected &&
+           (exceeds_failed_share(failed_attempts, n.attempts()) ||
+            exceeds_failed_share(failed_releases, releases) ||
+            exceeds_failed_share(errors.failed_renewals, renewals) || failed_most_of_the_time(r));
+  const error_counts::entry& top = errors.texts.front();
+  const std::string count = fmt::to_string(top.count);
+  if (v.many) {
+    v.summary = message{"many_errors",
+                        {fmt::to_string(v.failed), fmt::to_string(v.operations), top.text, count}};
+  } else {
+    v.summary = message{"some_errors", {top.text, count, fmt::to_string(errors.total())}};
+  }
+  return v;
+}
+
+void apply_error_verdict(result& r) {
+  const auto& texts = r.totals.errors.texts;
+  const auto cause = std::ranges::find_if(texts, &error_counts::entry::from_driver);
+  if (r.how == ending::server_lost && cause != texts.end() &&
+      r.why.find(cause->text) == std::string::npos) {
+    r.why += fmt::format("; most common error: {}", cause->text);
+  }
+  const error_verdict v = judge_errors(r);
+  if (!v.many || !v.summary) return;
+  r.verdict.invalid_only_for_errors = r.verdict.valid && r.totals.counts.answered() > 0;
+  r.verdict.valid = false;
+  r.verdict.reasons.insert(r.verdict.reasons.begin(), *v.summary);
+}
+
+}  // namespace lockmark::run

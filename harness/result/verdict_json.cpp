@@ -1,0 +1,40 @@
+// The progress and error verdicts in run.json.
+#include "harness/result/error_verdict.hpp"
+#include "harness/result/json_values.hpp"
+
+namespace lockmark::run {
+
+json progress_section(const result& r) {
+  json keys = json::array();
+  for (const key_progress& k : r.progress.keys) {
+    keys.push_back({{"key", k.key},
+                    {"state", name_of(k.state)},
+                    {"blocked_ns", k.blocked_ns},
+                    {"allowed_ns", k.allowed_ns},
+                    {"text", text_of(k.summary)},
+                    {"message", message_json(k.summary)}});
+  }
+  return {{"state", name_of(r.progress.state())},
+          {"suspect_keys", r.progress.suspects},
+          {"probed_keys", r.progress.probed},
+          {"keys", std::move(keys)}};
+}
+
+json errors_section(const result& r) {
+  const error_verdict v = judge_errors(r);
+  json texts = json::array();
+  for (const error_counts::entry& e : r.totals.errors.texts) {
+    texts.push_back({{"text", e.text}, {"count", e.count}});
+  }
+  return {{"total", r.totals.errors.total()},
+          {"failed_operations", v.failed},
+          {"operations", v.operations},
+          {"unexpected", v.unexpected},
+          {"many", v.many},
+          {"from_s", r.errors_during ? json(r.errors_during->from_s) : json()},
+          {"until_s", r.errors_during ? json(r.errors_during->until_s) : json()},
+          {"texts", std::move(texts)},
+          {"message", v.summary ? message_json(*v.summary) : json()}};
+}
+
+}  // namespace lockmark::run

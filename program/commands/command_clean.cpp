@@ -1,0 +1,143 @@
+// lockmark clean: lists the data that earlier runs left on a target and removes it.
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <exception>
+#include <iostream>
+#include <memory>
+
+#include "harness/async/scope.hpp"
+#include "harness/base/run_id.hpp"
+#include "harness/housekeeping/survey.hpp"
+#include "program/console/declare.hpp"
+#include "program/console/terminal.hpp"
+#include "program/runner/admins.hpp"
+#include "program/runner/commands.hpp"
+#include "program/runner/execute.hpp"
+#include "program/runner/jobs.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+using housekeeping::surveyed_run;
+
+constexpr duration removal_timeout = std::chrono::minutes{10};
+constexpr duration disconnect_timeout = std::chrono::seconds{1};
+
+struct clean_options {
+  std::string target;
+  std::string prefix;
+  std::vector<std::string> set;
+  std::vector<std::string> runs;
+  bool yes = false;
+};
+
+bool confirm_removal(std::ptrdiff_t count) {
+  if (isatty(STDIN_FILENO) == 0) {
+    print_result("Nothing was removed. Add --yes to remove the abandoned runs.\n");
+    return false;
+  }
+  fmt::print(stderr, "Remove {} abandoned run{}? [y/N] ", count, count == 1 ? "" : "s");
+  std::string reply;
+  std::getline(std::cin, reply);
+  const bool agreed = reply == "y" || reply == "Y" || reply == "yes" || reply == "Yes";
+  if (!agreed) print_result("Nothing was removed.\n");
+  return agreed;
+}
+
+// Returns whether every abandoned run was removed.
+task<bool> remove_abandoned(loop& l, server_admin& admin, const std::vector<surveyed_run>& runs) {
+  bool complete = true;
+  for (const surveyed_run& run : runs) {
+    if (run.in_progress) {
+      print_result(fmt::format("Kept {}, which is in progress.\n", run.stored.id));
+      continue;
+    }
+    try {
+      co_await admin.remove_run(run.stored.id, l.now() + removal_timeout);
+      print_result(fmt::format("Removed {}.\n", run.stored.id));
+    } catch (const std::exception& e) {
+      fmt::print(stderr, "lockmark: could not remove run {}: {}\n", run.stored.id, e.what());
+      complete = false;
+    }
+  }
+  co_return complete;
+}
+
+task<int> list_and_remove(loop& l, server_admin& admin, const clean_options& g) {
+  std::vector<surveyed_run> runs = co_await housekeeping::survey(l, admin, g.runs);
+  if (runs.empty()) {
+    const char* const hint = g.prefix.empty() ? " If the runs used a prefix, add --prefix." : "";
+    print_result(fmt::format("Nothing to remove.{}\n", hint));
+    co_return 0;
+  }
+  for (const surveyed_run& run : runs) {
+    print_result(fmt::format("{:<18}  {:<11}  {}\n", run.stored.id,
+                             run.in_progress ? "in progress" : "abandoned", run.stored.contents));
+  }
+  const auto abandoned = std::ranges::count(runs, false, &surveyed_run::in_progress);
+  if (abandoned > 0 && !g.yes) {
+    if (!confirm_removal(abandoned)) co_return 0;
+    co_await housekeeping::refresh(l, admin, runs);
+  }
+  const bool complete = co_await remove_abandoned(l, admin, runs);
+  const bool kept_named_run =
+      !g.runs.empty() && std::ranges::any_of(runs, &surveyed_run::in_progress);
+  co_return complete && !kept_named_run ? 0 : 1;
+}
+
+task<void> clean_and_disconnect(loop& l, server_admin& admin, const clean_options& g, int& status) {
+  std::exception_ptr failure;
+  try {
+    status = co_await list_and_remove(l, admin, g);
+  } catch (...) {
+    failure = std::current_exception();
+  }
+  co_await admin.close(l.now() + disconnect_timeout);
+  if (failure) std::rethrow_exception(failure);
+}
+
+int clean_target(clean_options g) {
+  if (!std::ranges::all_of(g.runs, is_run_id)) {
+    throw usage_error(
+        "--run: expected a run id such as 20261225101500ab12; omit --run to list the ids");
+  }
+  if (!g.prefix.empty()) g.set.push_back("prefix=" + g.prefix);
+  const config::job job = find_job("contended", g.set).job;
+  g.prefix = job.prefix;
+  const resolved_target where = resolve_target(g.target);
+  const admin_maker make_admin = admin_for(where, job, new_run_id());
+  if (!make_admin) {
+    throw usage_error("this target keeps no data between runs; give the URL of a running server");
+  }
+  fmt::print(stderr, "Looking for runs on {} and checking whether they are in progress...\n",
+             where.redacted);
+  const real_clock clock;
+  loop l{clock};
+  const auto admin = make_admin(l);
+  int status = 0;
+  run_to_end(l, clean_and_disconnect(l, *admin, g, status));
+  return status;
+}
+
+}  // namespace
+
+command_action clean_command(CLI::App& app, const context& /*unused*/) {
+  const auto g = std::make_shared<clean_options>();
+  app.add_option("target", g->target, "the URL that the runs used")
+      ->type_name("TARGET")
+      ->required();
+  declare(app, "--prefix", g->prefix, "PREFIX", "the prefix that the runs used");
+  declare_set(app, g->set, "as for run: --set prefix=app: is the same as --prefix app:");
+  declare_each(app, "--run", g->runs, "ID", "only this run; may be given more than once");
+  app.add_flag("--yes", g->yes, "remove abandoned runs without asking");
+  app.footer(
+      "Runs in progress are never removed. Without a terminal or --yes, clean only lists.\n"
+      "Exit status: 0 done; 1 a run could not be removed; 2 wrong usage or no server.\n"
+      "Example:\n"
+      "  lockmark clean zookeeper://zk1,zk2,zk3/app --yes");
+  return [g] { return clean_target(*g); };
+}
+
+}  // namespace lockmark::cli

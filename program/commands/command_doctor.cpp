@@ -1,0 +1,85 @@
+// lockmark doctor: checks a target and tries the lock with two clients, without load.
+#include <unistd.h>
+
+#include <limits>
+#include <memory>
+
+#include "harness/async/scope.hpp"
+#include "harness/run/demand.hpp"
+#include "program/commands/doctor_report.hpp"
+#include "program/console/declare.hpp"
+#include "program/console/terminal.hpp"
+#include "program/runner/admins.hpp"
+#include "program/runner/commands.hpp"
+#include "program/runner/execute.hpp"
+#include "program/runner/short_options.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+struct doctor_options {
+  std::string target;
+  std::string job = "contended";
+  short_options given;
+  std::vector<std::string> set;
+  std::string format = "text";
+};
+
+doctor_report diagnose_target(const catalogue& known, const resolved_target& where,
+                              config::job job) {
+  const lock_kind& lock = lock_for(known, where, job);
+  const option_values options = lock_options(lock, job);
+  const names one_key{new_run_id(), {"k0"}, job.prefix};
+  const auto lock_driver = lock.make({where.url, one_key, options});
+  const real_clock clock;
+  loop l{clock};
+  const admin_maker make_admin = admin_for(where, job, one_key.run);
+  doctor::subject what{.lock = *lock_driver,
+                       .admin = make_admin ? make_admin(l) : nullptr,
+                       .target = where.redacted,
+                       .run_names = one_key,
+                       .load = run::demand_of(job),
+                       .plan = {.run_id = one_key.run,
+                                .has = lock.has,
+                                .promises = lock.promises,
+                                .holders = lock.holders == nullptr ? 1 : lock.holders(options),
+                                .with_readers = job.read_share > 0,
+                                .session_timeout = job.session_timeout},
+                       .client_declares_features = lock.name.ends_with("exec/lock")};
+  doctor_report r{std::string(lock.name), where.redacted, {}};
+  run_to_end(l, doctor::diagnose(l, what, r.found));
+  r.permissions = lock_driver->permissions();
+  return r;
+}
+
+int examine(const context& c, const doctor_options& g) {
+  interrupts();  // the checks are short, so Ctrl-C lets them finish and clean up
+  const named_job job = find_job(g.job, g.given, g.set);
+  const doctor_report r = diagnose_target(c.known, resolve_target(g.target), job.job);
+  const std::size_t width =
+      isatty(STDOUT_FILENO) != 0 ? width_of(stdout) : std::numeric_limits<int>::max();
+  print_result(g.format == "json" ? doctor_json(r)
+                                  : doctor_text(r, width, style_of(screen_of(stdout))));
+  if (r.found.setup_error) std::rethrow_exception(r.found.setup_error);
+  return count_of(r.found.checks, doctor::check_status::failed) > 0 ? 1 : 0;
+}
+
+}  // namespace
+
+command_action doctor_command(CLI::App& app, const context& c) {
+  const auto g = std::make_shared<doctor_options>();
+  app.add_option("target", g->target, "a URL, local:NAME or memory:")
+      ->type_name("TARGET")
+      ->required();
+  declare(app, "--job", g->job, "JOB", "the job whose load and lock are checked");
+  declare_short(app, g->given);
+  declare_set(app, g->set, "overrides the job, such as prefix=app: or load.clients=500");
+  declare_format(app, g->format, "text or json", {"text", "json"});
+  app.footer(
+      "Exit status: 0 no check failed; 1 a check failed; 2 wrong usage or no server.\n"
+      "Example:\n"
+      "  lockmark doctor redis://10.0.0.1:6379 --lock redis/redisson --set prefix=app:");
+  return [c, g] { return examine(c, *g); };
+}
+
+}  // namespace lockmark::cli

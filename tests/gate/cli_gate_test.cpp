@@ -1,0 +1,251 @@
+// The gate and limits from a user's view: on real Redis, briefly. results/compare/gate.sh makes
+// long series of the same.
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <fstream>
+
+#include "deploy/local/cluster.hpp"
+#include "tests/support/test_servers.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::AllOf;
+using testing::AnyOf;
+using testing::HasSubstr;
+using testing::Not;
+using testing::StartsWith;
+namespace fs = std::filesystem;
+using words = std::vector<std::string>;
+
+class gate_command : public testing::Test {
+ protected:
+  std::string out(std::string_view name = "runs") const { return (dir_ / name).string(); }
+  ended gate(words arguments) const {
+    words all{"gate"};
+    all.insert(all.end(), arguments.begin(), arguments.end());
+    all.insert(all.end(), {"--out", out()});
+    return run(dir_.path(), all, 120s);
+  }
+  // On a noisy machine the gate may be undecided, and then says so; results/compare/gate.sh
+  // measures how often it decides. It must never give the opposite answer.
+  ended decided(const words& arguments) const {
+    ended e = gate(arguments);
+    for (int again = 0; e.status == 3 && again < 2; ++again) e = gate(arguments);
+    return e;
+  }
+  void expect_error(const words& arguments, const char* sentence) const {
+    const ended e = gate(arguments);
+    EXPECT_EQ(e.status, 2) << e.out;
+    EXPECT_THAT(e.err, AllOf(is_one_sentence(), HasSubstr(sentence)));
+  }
+  scratch dir_;
+};
+
+// Two clients taking turns, each for 5 ms: background load matters little.
+words short_runs(const std::string& on) {
+  words all{"contended", "--on", on, "--block", "500ms", "--quiet"};
+  for (const char* set : {"lock=redis/redisson_fair", "load.instances=2", "load.clients=1",
+                          "hold=5ms", "load.think=0s", "warmup=0s", "floor=0s"}) {
+    all.insert(all.end(), {"--set", set});
+  }
+  return all;
+}
+
+words operator+(words a, const words& b) {
+  a.insert(a.end(), b.begin(), b.end());
+  return a;
+}
+
+// A lock that sends one command more: one pair shows it, and so does every output.
+TEST_F(gate_command, sees_one_more_command_in_one_pair) {
+  const auto servers = local::cluster::start("redis");
+  const std::string junit = out("gate.xml"), history = out("history.jsonl"), csv = out("otava.csv");
+  const ended e = gate({"uncontended", "--on", servers.target(), "--set", "lock=redis/set_nx_px",
+                        "--candidate", "options.release=compare_then_del", "--quick", "--junit",
+                        junit, "--history", history, "--otava", csv, "--format", "md"});
+  EXPECT_EQ(e.status, 1) << e.err;
+  EXPECT_THAT(e.out, AllOf(HasSubstr("REGRESSION"), HasSubstr("| commands_per_acquire | 2.000 | "
+                                                              "3.000 | +50.0 % | exact |")));
+  const auto session = read_json(only_folder(out()) / "gate.json");
+  EXPECT_EQ(session.at("pairs"), 1);
+  EXPECT_EQ(session.at("verdict"), "REGRESSION");
+  EXPECT_THAT(e.out, HasSubstr("n/a (1 pair)"));
+  EXPECT_THAT(e.err, AllOf(HasSubstr("pair 1: "), Not(HasSubstr("pair 1 of"))));
+  EXPECT_EQ(output_of({"xmllint", "--xpath", "string(//testsuite/@failures)", junit}, dir_.path()),
+            "3\n");
+  const auto line = nlohmann::json::parse(read_text(history));
+  EXPECT_EQ(line.at("verdict"), "REGRESSION");
+  EXPECT_EQ(line.at("seed"), session.at("seed"));
+  EXPECT_THAT(e.err, HasSubstr(fmt::format("seed {}\n", session.at("seed").dump())));
+  EXPECT_THAT(line.at("order"), AnyOf("b", "c"));
+  EXPECT_THAT(read_text(csv), StartsWith("time,commit,job,candidate,verdict,acquire_p50,"));
+}
+
+// Without --seed each session draws its own; both runs of a pair have the same load.
+TEST_F(gate_command, draws_a_seed_for_both_sides_of_a_pair) {
+  const auto servers = local::cluster::start("redis");
+  words job{"gate", "uncontended", "--on", servers.target(), "--quiet", "--block", "500ms"};
+  for (const char* set : {"lock=redis/set_nx_px", "warmup=0s", "floor=0s"}) {
+    job.insert(job.end(), {"--set", set});
+  }
+  job.insert(job.end(), {"--baseline", "lease=20s", "--metrics", "commands_per_acquire"});
+  std::vector<std::uint64_t> seeds;
+  for (const std::string_view name : {"one", "two"}) {
+    const ended e = run(dir_.path(), job + words{"--out", out(name)}, 60s);
+    ASSERT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;  // 3: this machine stalled
+    const fs::path folder = only_folder(out(name));
+    const auto session = read_json(folder / "gate.json");
+    seeds.push_back(session.at("seed").get<std::uint64_t>());
+    for (const char* side : {"baseline", "candidate"}) {
+      const auto made = session.at("runs")[0].at(side).get<std::string>();
+      EXPECT_THAT(read_text(folder / made / "job.yaml"),
+                  HasSubstr(fmt::format("seed: {}\n", seeds.back() + 1)));
+    }
+  }
+  EXPECT_NE(seeds[0], seeds[1]);
+}
+
+TEST_F(gate_command, passes_a_server_against_itself) {
+  const auto servers = local::cluster::start("redis");
+  const ended e = decided(short_runs(servers.target()) +
+                          words{"--baseline", fmt::format("on={}", servers.target()), "--metrics",
+                                "acquire_p50,success_rate"});
+  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
+  EXPECT_THAT(e.out, StartsWith(e.status == 0 ? "gate contended: PASS\n"
+                                              : "gate contended: INCONCLUSIVE\n"));
+}
+
+// Behind proxies on both sides; the candidate's delay every byte.
+TEST_F(gate_command, finds_a_delay) {
+  const auto servers = local::cluster::start("redis");
+  const auto delayed = [](const char* at) {
+    return fmt::format(
+        "faults.1.do=delay 'faults.1.who=servers' faults.1.by=2ms faults.1.at={} faults.1.for=30s",
+        at);
+  };
+  const ended e =
+      decided(short_runs(servers.target()) + words{"--baseline", delayed("1h"), "--candidate",
+                                                   delayed("0s"), "--metrics", "acquire_p50"});
+  EXPECT_THAT(e.status, AnyOf(1, 3)) << e.out << e.err;
+  if (e.status == 3) return;
+  EXPECT_THAT(
+      e.out, AllOf(StartsWith("gate contended: REGRESSION\n"), HasSubstr("acquire_p50: worse by")));
+}
+
+// On the same machine the gate fails, on another one it only warns; a run of another job is
+// refused. If this machine stalls for too long, its runs decide nothing.
+TEST_F(gate_command, takes_a_stored_run_as_baseline) {
+  const auto servers = local::cluster::start("redis");
+  const words job{"uncontended", "--on", servers.target(), "--set", "lock=redis/set_nx_px"};
+  const ended first = run(dir_.path(), words{"run"} + job +
+                                           words{"--set", "stop.duration=1s", "--set",
+                                                 "stop.at_most=1s", "--out", out("stored")});
+  ASSERT_THAT(first.status, AnyOf(0, 3)) << first.err;
+  const fs::path stored = only_folder(out("stored"));
+  const words against{"--quick", "--quiet", "--against", stored.string()};
+  const words worse{"--candidate", "options.release=compare_then_del"};
+  const ended same = gate(job + against + worse);
+  EXPECT_THAT(same.status, AnyOf(1, 3)) << same.out << same.err;
+
+  expect_error(job + against + words{"--set", "hold=1ms"},
+               "is of another job: hold is 0s there and 1ms here");
+
+  auto content = read_json(stored / "run.json");
+  content["provenance"]["host"]["name"] = "another";
+  std::ofstream(stored / "run.json") << content;
+  const ended other = gate(job + against + worse);
+  EXPECT_THAT(other.status, AnyOf(0, 3)) << other.out << other.err;
+  if (other.status == 0) {
+    EXPECT_THAT(other.out, AllOf(StartsWith("gate uncontended: WARNING\n"),
+                                 HasSubstr("from another machine")));
+  }
+
+  content["schema_version"] = "2.0";
+  std::ofstream(stored / "run.json") << content;
+  expect_error(job + against + worse, "has schema_version 2.0; this lockmark reads 1.x");
+}
+
+// Each run is a process of its own; its password is on no command line and in no file.
+TEST_F(gate_command, keeps_passwords_to_itself) {
+  const auto servers = local::cluster::start("mysql");
+  const auto target = config::parse_target(servers.target());
+  ASSERT_TRUE(target);
+  ASSERT_FALSE(target->password.empty());
+  const ended e =
+      gate({"uncontended", "--on", servers.target(), "--set", "lock=mysql/for_update", "--baseline",
+            "lease=20s", "--block", "500ms", "--metrics", "commands_per_acquire"});
+  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.err;  // 3: this machine stalled
+  EXPECT_THAT(e.out + e.err, Not(HasSubstr(target->password)));
+  EXPECT_THAT(files_with(out(), target->password), testing::IsEmpty());
+  const fs::path session = only_folder(out());
+  EXPECT_FALSE(files_with(session, "password-env=LOCKMARK_GATE_PASSWORD").empty());
+}
+
+TEST_F(gate_command, explains_what_it_cannot_do) {
+  const words memory{"contended", "--on", "memory:", "--set", "lock=memory/lock"};
+  expect_error(memory, "--baseline, --candidate: say what differs");
+  expect_error(memory + words{"--baseline", "lock"}, "--baseline: expected on=TARGET");
+  expect_error(memory + words{"--baseline", "hold=1ms", "--against", "x"},
+               "--against: is in place");
+  expect_error(memory + words{"--candidate", "hold=x"}, "hold: expected");
+  expect_error(memory + words{"--candidate", "hold=1ms", "--metrics", "p42"},
+               "--metrics: there is no metric 'p42'; known are acquire_p50,");
+  expect_error(memory + words{"--candidate", "hold=1ms", "--tolerate", "throughput=much"},
+               "--tolerate: expected METRIC=SHARE");
+  expect_error(memory + words{"--candidate", "hold=1ms", "--fail", "p99=20ms"}, "--fail: expected");
+  expect_error(memory + words{"--candidate", "hold=1ms", "--otava", out("o.csv")}, "--otava:");
+  expect_error(memory + words{"--candidate", "hold=1ms", "--against", out("none")},
+               "cannot be read");
+  expect_error({"contended", "--candidate", "on=memory: lock=memory/lock"},
+               "--on: say where the baseline runs");
+}
+
+// A block with too few attempts for its p99.
+TEST_F(gate_command, needs_enough_attempts_for_a_quantile) {
+  expect_error({"contended", "--on", "memory:", "--set", "lock=memory/lock", "--set", "hold=50ms",
+                "--candidate", "lease=20s", "--block", "500ms", "--quiet"},
+               "acquire_p99 needs 368 attempts a run, and the ");
+}
+
+// A run that breaks a limit fails, in JUnit as well; one that certainly will ends early.
+TEST_F(gate_command, limits_fail_a_run) {
+  const words job{"run",
+                  "contended",
+                  "--on",
+                  "memory:",
+                  "--set",
+                  "lock=memory/lock",
+                  "--set",
+                  "hold=20ms",
+                  "--quiet",
+                  "--out",
+                  out(),
+                  "--set",
+                  "stop.duration=20s",
+                  "--set",
+                  "stop.at_most=20s"};
+  const std::string junit = out("run.xml");
+  const ended e = run(dir_.path(),
+                      job + words{"--fail", "p50>1ms", "--fail", "violations>0", "--junit", junit});
+  EXPECT_EQ(e.status, 1) << e.err;
+  EXPECT_THAT(e.out, AllOf(HasSubstr("FAILED: p50 was "), HasSubstr(", and p50>1ms fails"),
+                           HasSubstr("ended early")));
+  const auto result = read_json(only_folder(out()) / "run.json");
+  EXPECT_LT(result.at("run").at("window_s").get<double>(), 15);
+  EXPECT_THAT(read_text(junit), HasSubstr("type=\"threshold\""));
+}
+
+TEST_F(gate_command, limits_that_hold_change_nothing) {
+  const ended e =
+      run(dir_.path(), {"run", "contended", "--on", "memory:", "--set", "lock=memory/lock", "--set",
+                        "hold=1ms", "--quiet", "--out", out(), "--set", "stop.duration=1s", "--set",
+                        "stop.samples=0", "--set", "stop.at_most=1s", "--fail", "p50>10s"});
+  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.err;  // 3: this machine stalled; 1: a limit was exceeded
+}
+
+}  // namespace
+}  // namespace lockmark::cli

@@ -1,0 +1,1 @@
+end_to_end_test(cli_metrics_test SOURCES cli_metrics_test.cpp USES lm_metrics_testing LABELS server)
