@@ -28,10 +28,9 @@ std::set<std::string> reach(const uses& of, const std::string& part) {
 
 bool is_for_tests(std::string_view path) {
   const std::string_view name = path.substr(path.rfind('/') + 1);
-  constexpr std::array<std::string_view, 4> inside = {"_test.", "_bench.", "_fuzz.", "_fixture."};
-  constexpr std::array<std::string_view, 4> first = {"test_", "sample_", "fake_", "odd_"};
+  constexpr std::array<std::string_view, 3> inside = {"_test.", "_bench.", "_fuzz."};
   return std::ranges::any_of(inside, [&](auto s) { return name.find(s) != name.npos; }) ||
-         std::ranges::any_of(first, [&](auto s) { return name.starts_with(s); });
+         path.starts_with("tests/") || path.find("/testing/") != path.npos;
 }
 
 void include_graph::add(std::string_view path, std::string_view text) {

@@ -38,8 +38,9 @@ const std::vector<direction>& directions() {
       {.in = {"harness/time/", "harness/pace/", "harness/stats/", "harness/check/",
               "harness/config/"},
        .except = {},
-       .forbidden = {"harness/async/", "harness/run/", "harness/driver.hpp", "harness/workload.hpp",
-                     "asio"},
+       .forbidden = {"harness/async/", "harness/run/", "harness/load/", "harness/measure/",
+                     "harness/participants/", "harness/result/", "harness/driver.hpp",
+                     "harness/workload.hpp", "asio"},
        .allowed = {},
        .allowed_in_tests = {},
        .instead = "this part runs without an event loop: take values, and leave waiting to "

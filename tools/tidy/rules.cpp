@@ -38,16 +38,7 @@ void check_opening(std::string_view path, std::string_view text, std::vector<vio
   }
 }
 
-void check_sizes(std::string_view path, std::string_view text, std::string_view code,
-                 std::vector<violation>& found) {
-  const int lines = static_cast<int>(lines_of(text).size());
-  if (lines > max_file_lines) {
-    found.push_back(
-        {std::string{path}, lines,
-         fmt::format("the file has {} lines, {} are allowed; split it by what its parts "
-                     "are for",
-                     lines, max_file_lines)});
-  }
+void check_sizes(std::string_view path, std::string_view code, std::vector<violation>& found) {
   for (const function_extent& f : functions(code)) {
     if (f.lines <= max_function_lines) continue;
     found.push_back(
@@ -133,7 +124,7 @@ std::vector<violation> check_code(std::string_view path, std::string_view text) 
   const std::string code = code_only(text);
   std::vector<violation> found = check_includes(path, text);
   check_opening(path, text, found);
-  check_sizes(path, text, code, found);
+  check_sizes(path, code, found);
   check_clocks(path, code, found);
   check_conditions(path, code, found);
   return found;

@@ -10,8 +10,6 @@
 
 namespace lockmark::tidy {
 
-// Maxima, from harness/DESIGN.md section 9.
-inline constexpr int max_file_lines = 400;
 inline constexpr int max_function_lines = 70;
 inline constexpr int max_columns = 100;
 

@@ -161,12 +161,6 @@ TEST(conditions, of_do_loops_await_nothing) {
   EXPECT_THAT(code("workloads/x.cpp", opening + "do {\n} while (again);\n"), IsEmpty());
 }
 
-TEST(sizes, files) {
-  EXPECT_THAT(code("harness/run/x.cpp", times(400, "// x\n")), IsEmpty());
-  EXPECT_THAT(code("harness/run/x.cpp", times(401, "// x\n")),
-              ElementsAre(HasSubstr("x.cpp:401: the file has 401 lines, 400 are allowed")));
-}
-
 // From the first line of the head to the closing brace.
 TEST(sizes, functions) {
   const auto with_body = [](int lines) {

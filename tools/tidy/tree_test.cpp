@@ -82,12 +82,6 @@ TEST(tree, keeps_the_rules) {
   EXPECT_GT(code_files, 100) << "in " << std::filesystem::current_path();
 }
 
-bool is_for_tests(const std::string& path) {
-  const std::string name = path.substr(path.rfind('/') + 1);
-  return name.starts_with("sample_") || path.ends_with("_test.cpp") ||
-         path.ends_with("_bench.cpp") || path.ends_with("_fuzz.cpp");
-}
-
 // The backend's own descriptor tells the harness all it knows of the backend.
 TEST(tree, the_harness_names_no_backend) {
   const std::regex name{"\"(redis|zookeeper|mysql|postgres|exec)"};
