@@ -12,7 +12,7 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(LOCKMARK_SANITIZE "" CACHE STRING "Value of -fsanitize, empty for none")
 # More than half of the time of a median file goes into headers, which a batch reads once. check and
 # quickstart batch; one who edits a file and compiles it again is faster without.
-set(LOCKMARK_UNITY 0 CACHE STRING "Source files that are compiled together, 0 for one by one")
+set(LOCKMARK_UNITY 0 CACHE STRING "Source files per unity batch; 0 compiles each file separately")
 if(LOCKMARK_UNITY GREATER 1)
   set(CMAKE_UNITY_BUILD ON)
   set(CMAKE_UNITY_BUILD_BATCH_SIZE ${LOCKMARK_UNITY})
@@ -22,13 +22,14 @@ if(LOCKMARK_UNITY GREATER 1)
 endif()
 
 set(LOCKMARK_MYSQL_CLIENT mariadb CACHE STRING "The client library of mysql/*: mariadb or mysql")
-option(LOCKMARK_AGENTS "Load from other machines (lockmark agent), which needs gRPC" ON)
+option(LOCKMARK_AGENTS "Support load generation from other machines (needs gRPC)" ON)
+option(LOCKMARK_BUILD_TESTS "Build the tests and benchmarks (needs GoogleTest and Benchmark)" ON)
+option(LOCKMARK_WERROR "Treat compiler warnings as errors" ON)
 
+include(deploy/package/dependencies.cmake OPTIONAL)
 find_package(Threads REQUIRED)
 find_package(fmt REQUIRED)
 find_package(ZLIB REQUIRED)
-find_package(GTest REQUIRED)
-find_package(benchmark REQUIRED)
 find_package(yaml-cpp REQUIRED)
 find_package(nlohmann_json REQUIRED)
 find_package(PkgConfig REQUIRED)
@@ -47,7 +48,8 @@ add_library(lm_flags INTERFACE)
 target_include_directories(lm_flags INTERFACE ${PROJECT_SOURCE_DIR})
 # -Wrestrict: g++ 12 sees overlaps in "text" + std::string that are not there (GCC bug 105651).
 target_compile_options(lm_flags INTERFACE
-  -Wall -Wextra -Wconversion -Wshadow -Werror -Wno-restrict $<$<CONFIG:Debug>:-g1>)
+  -Wall -Wextra -Wconversion -Wshadow -Wno-restrict $<$<BOOL:${LOCKMARK_WERROR}>:-Werror>
+  $<$<CONFIG:Debug>:-g1>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # Warnings are g++'s business: clang's differ with its version.
   target_compile_options(lm_flags INTERFACE -w)
@@ -75,6 +77,11 @@ set(lm_cold program/commands program/console program/runner
   workloads deploy/local deploy/inject harness/capacity harness/claims
   harness/config harness/gate harness/report harness/report/html harness/templates
   harness/doctor harness/housekeeping)
+foreach(folder IN LISTS lm_hot lm_cold)
+  if(NOT EXISTS ${PROJECT_SOURCE_DIR}/${folder}/CMakeLists.txt)
+    message(FATAL_ERROR "lm_hot or lm_cold lists ${folder}, which has no CMakeLists.txt")
+  endif()
+endforeach()
 function(is_in result folders)
   cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR BASE_DIRECTORY ${PROJECT_SOURCE_DIR}
     OUTPUT_VARIABLE folder)
@@ -82,22 +89,6 @@ function(is_in result folders)
     set(${result} TRUE PARENT_SCOPE)
   else()
     set(${result} FALSE PARENT_SCOPE)
-  endif()
-endfunction()
-
-# GoogleTest's headers take two seconds of a batch, and the first test compiles them for the others.
-# g++ refuses them where a definition is missing that the first test has, which is {fmt}'s.
-function(share_test_headers name)
-  if(LOCKMARK_UNITY LESS 2)
-    return()
-  endif()
-  target_link_libraries(${name} PRIVATE fmt::fmt)
-  get_property(first GLOBAL PROPERTY lm_test_headers)
-  if(first)
-    target_precompile_headers(${name} REUSE_FROM ${first})
-  else()
-    set_property(GLOBAL PROPERTY lm_test_headers ${name})
-    target_precompile_headers(${name} PRIVATE <gmock/gmock.h> <gtest/gtest.h>)
   endif()
 endfunction()
 
@@ -112,54 +103,11 @@ function(lockmark_library name)
     $<$<AND:$<CONFIG:Debug>,$<BOOL:${hot}>>:-O1> $<$<AND:$<CONFIG:Release>,$<BOOL:${cold}>>:-O1>)
 endfunction()
 
-# lockmark_test(NAME SOURCES... [USES libs...] [LABELS unit|threaded|simulation|server] [LONG]): one
-# test program. simulation: computes for so long that check builds it optimised only. LONG: takes a
-# minute or more, and so starts before others.
-function(lockmark_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "LONG" "" "SOURCES;USES;LABELS")
-  add_executable(${name} ${arg_SOURCES})
-  target_link_libraries(${name} PRIVATE lm_flags ${arg_USES} GTest::gmock_main)
-  if("simulation" IN_LIST arg_LABELS)
-    target_compile_options(${name} PRIVATE -O2)
-  else()
-    target_compile_options(${name} PRIVATE -O0)
-    share_test_headers(${name})
-  endif()
-  add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-  # What ends a program that hangs: several times what the longest takes on a busy machine.
-  set_tests_properties(${name} PROPERTIES LABELS "${arg_LABELS}" TIMEOUT 900)
-  if(arg_LONG)
-    set_tests_properties(${name} PROPERTIES COST 1000)
-  endif()
-endfunction()
-
-# lockmark_test_library(NAME SOURCES... [USES libs...]): helpers that several test programs share.
-function(lockmark_test_library name)
-  lockmark_library(${name} ${ARGN} USES GTest::gmock)
-  target_compile_options(${name} PRIVATE -O0)
-endfunction()
-
-# starts_lockmark(TEST): the test starts the lockmark that is built beside it.
-function(starts_lockmark test)
-  target_compile_definitions(${test} PRIVATE LOCKMARK_BINARY="$<TARGET_FILE:lockmark>")
-  add_dependencies(${test} lockmark)
-endfunction()
-
-add_custom_target(benchmarks)
-
-# lockmark_benchmark(NAME SOURCES... [USES libs...]): one Google Benchmark program; never a test.
-function(lockmark_benchmark name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;USES")
-  add_executable(${name} ${arg_SOURCES})
-  target_link_libraries(${name} PRIVATE lm_flags ${arg_USES} benchmark::benchmark_main)
-  add_dependencies(benchmarks ${name})
-endfunction()
-
+include(tests/targets.cmake)
 include(deploy/fuzz.cmake)
 include(deploy/package/libraries.cmake)
 include(deploy/package/static.cmake)
 
-enable_testing()
 foreach(folder IN ITEMS
     harness/base harness/templates
     harness/time harness/stats harness/check harness/config harness/pace harness/async
@@ -169,8 +117,10 @@ foreach(folder IN ITEMS
     workloads deploy/local deploy/inject drivers program)
   add_subdirectory(${folder})
 endforeach()
-add_subdirectory(tests)
-add_subdirectory(dashboards)
-add_subdirectory(tools/tidy)
+if(LOCKMARK_BUILD_TESTS)
+  add_subdirectory(tests)
+  add_subdirectory(dashboards)
+  add_subdirectory(tools/tidy)
+endif()
 
 include(deploy/package/package.cmake)

@@ -3,14 +3,12 @@
 # how they come onto a machine, and how it is built. Sourced; does nothing by itself. Removes no
 # package.
 
-# The libraries of the tests are among them, because CMake configures the tests with the rest.
 build_packages=(
   cmake ninja-build g++ pkg-config
   libasio-dev libssl-dev libzookeeper-st-dev libmariadb-dev libpq-dev
   libfmt-dev libyaml-cpp-dev nlohmann-json3-dev libcli11-dev zlib1g-dev
   prometheus-cpp-dev libcurl4-openssl-dev
   libnghttp2-dev libprotobuf-dev protobuf-compiler libgrpc++-dev protobuf-compiler-grpc
-  libgtest-dev libgmock-dev libbenchmark-dev
   libjs-chart.js libkainjow-mustache-dev
 )
 # MariaDB's core packages are its programs without its system service. mariadb-install-db needs
@@ -30,6 +28,7 @@ server_packages=(
 # zsh read what is written for them. mold links the test programs. git is what ./release works on.
 # HAProxy, twemproxy (nutcracker) and stunnel stand in for the proxies of production clusters.
 test_packages=(
+  libgtest-dev libgmock-dev libbenchmark-dev
   libhdrhistogram-java python3 chromium prometheus prometheus-pushgateway
   tmux libxml2-utils groff-base fish zsh mold git
   haproxy nutcracker stunnel4 python3-redis

@@ -20,7 +20,7 @@ target_link_libraries(lm_etcd_wire PUBLIC ${PROTOBUF} Threads::Threads)
 lockmark_library(lm_etcd_protocol
   SOURCES grpc_frames.cpp grpc_session.cpp messages.cpp status.cpp
   USES fmt::fmt lm_etcd_wire ${NGHTTP2})
-target_include_directories(lm_etcd_protocol PRIVATE ${NGHTTP2_INCLUDE})
+target_include_directories(lm_etcd_protocol PUBLIC ${NGHTTP2_INCLUDE})
 lockmark_library(lm_etcd
   SOURCES servers.cpp channel.cpp channel_calls.cpp leases.cpp watches.cpp metrics_page.cpp
     preflight.cpp lock_session.cpp driver.cpp mutex.cpp lock_service.cpp rw.cpp
@@ -28,9 +28,8 @@ lockmark_library(lm_etcd
   USES lm_etcd_protocol lm_async lm_tls lm_config)
 
 # Servers for tests: in memory, and behind sockets.
-lockmark_library(lm_etcd_fake SOURCES testing/fake_peer.cpp testing/fake_server.cpp
+lockmark_test_library(lm_etcd_fake SOURCES testing/fake_peer.cpp testing/fake_server.cpp
   USES lm_etcd_protocol Threads::Threads)
-target_include_directories(lm_etcd_fake PRIVATE ${NGHTTP2_INCLUDE})
 lockmark_test(etcd_unit_test
   SOURCES grpc_frames_test.cpp grpc_session_test.cpp messages_test.cpp metrics_page_test.cpp
     keyspace_test.cpp preflight_test.cpp quota_test.cpp servers_test.cpp status_test.cpp
@@ -48,16 +47,16 @@ lockmark_test(etcd_cluster_test SOURCES cluster_test.cpp
 # The suite on each topology; for races, one is as good as all.
 foreach(topology IN ITEMS etcd etcd-3 etcd-5 etcd-tls)
   string(REPLACE - _ name ${topology})
-  set(labels server)
+  set(labels extended)
   if(topology STREQUAL etcd)
-    list(APPEND labels threaded)
+    set(labels server threaded)
   endif()
   if(NOT topology STREQUAL etcd-5)
     list(APPEND labels versions_etcd)
   endif()
   lockmark_test(${name}_conformance_test SOURCES conformance_test.cpp
-    USES lm_etcd lm_local lm_conformance LABELS ${labels} LONG)
-  target_compile_definitions(${name}_conformance_test PRIVATE LOCKMARK_TOPOLOGY="${topology}")
+    USES lm_etcd lm_local lm_conformance LABELS ${labels} LONG
+    DEFINES LOCKMARK_TOPOLOGY="${topology}")
 endforeach()
 
 lockmark_fuzz(grpc_frames_fuzz SOURCES grpc_frames_fuzz.cpp grpc_frames.cpp USES fmt::fmt

@@ -3,16 +3,15 @@ lockmark_library(lm_exec
     adapter_access.cpp
   USES lm_async lm_base lm_config fmt::fmt nlohmann_json::nlohmann_json)
 
-lockmark_library(lm_exec_readme SOURCES testing/readme.cpp USES fmt::fmt)
+lockmark_test_library(lm_exec_readme SOURCES testing/readme.cpp USES fmt::fmt)
 lockmark_test(exec_unit_test SOURCES wire_test.cpp link_test.cpp session_test.cpp driver_test.cpp
   USES lm_exec lm_exec_readme LABELS unit threaded)
-lockmark_test(exec_odd_adapter_test SOURCES odd_adapter_test.cpp USES lm_exec LABELS unit)
 # A lock client that breaks the protocol in the way that it is told.
-add_executable(odd_adapter testing/odd_adapter.cpp)
+add_executable(odd_adapter EXCLUDE_FROM_ALL testing/odd_adapter.cpp)
 target_link_libraries(odd_adapter PRIVATE lm_time nlohmann_json::nlohmann_json Threads::Threads)
-target_compile_definitions(exec_odd_adapter_test PRIVATE
-  LOCKMARK_ODD_ADAPTER="$<TARGET_FILE:odd_adapter>")
-add_dependencies(exec_odd_adapter_test odd_adapter)
+target_compile_options(odd_adapter PRIVATE -O0)
+lockmark_test(exec_odd_adapter_test SOURCES odd_adapter_test.cpp USES lm_exec LABELS unit
+  RUNS odd_adapter DEFINES LOCKMARK_ODD_ADAPTER="$<TARGET_FILE:odd_adapter>")
 lockmark_test(exec_conformance_test SOURCES conformance_test.cpp
   USES lm_exec lm_exec_readme lm_local lm_conformance LABELS server)
 lockmark_test(exec_interop_test SOURCES interop_test.cpp duel_test.cpp crowd_test.cpp

@@ -41,14 +41,13 @@ lockmark_test(mysql_failover_test
 # suite's deadlines are short.
 foreach(topology IN ITEMS mysql mysql-replicated mysql-galera)
   string(REPLACE "-" "_" name ${topology})
-  set(labels server)
+  set(labels extended)
   if(topology STREQUAL mysql)
-    list(APPEND labels versions_mysql)
+    set(labels server versions_mysql)
   endif()
   lockmark_test(${name}_conformance_test SOURCES conformance_test.cpp
-    USES lm_mysql lm_local lm_conformance LABELS ${labels})
-  target_compile_definitions(${name}_conformance_test PRIVATE LOCKMARK_TOPOLOGY="${topology}")
-  set_tests_properties(${name}_conformance_test PROPERTIES RESOURCE_LOCK mysql_conformance)
+    USES lm_mysql lm_local lm_conformance LABELS ${labels}
+    DEFINES LOCKMARK_TOPOLOGY="${topology}" RESOURCE_LOCK mysql_conformance)
 endforeach()
 
 lockmark_fuzz(answer_fuzz SOURCES answer_fuzz.cpp answer.cpp servers.cpp

@@ -29,10 +29,13 @@ lockmark_test(postgres_pooler_test
 # suite's deadlines are short.
 foreach(topology IN ITEMS postgres postgres-replicated postgres-pgbouncer)
   string(REPLACE "-" "_" name ${topology})
+  set(tier extended)
+  if(topology STREQUAL postgres)
+    set(tier server)
+  endif()
   lockmark_test(${name}_conformance_test SOURCES conformance_test.cpp
-    USES lm_postgres lm_local lm_conformance LABELS server versions_postgres)
-  target_compile_definitions(${name}_conformance_test PRIVATE LOCKMARK_TOPOLOGY="${topology}")
-  set_tests_properties(${name}_conformance_test PROPERTIES RESOURCE_LOCK postgres_conformance)
+    USES lm_postgres lm_local lm_conformance LABELS ${tier} versions_postgres
+    DEFINES LOCKMARK_TOPOLOGY="${topology}" RESOURCE_LOCK postgres_conformance)
 endforeach()
 
 lockmark_fuzz(reply_fuzz

@@ -32,13 +32,13 @@ lockmark_test(redis_locks_test
 # The suite on each topology; for races, one is as good as all.
 foreach(topology IN ITEMS redis redis-sentinel redis-cluster redis-clusters redis-independent)
   string(REPLACE - _ name ${topology})
-  set(labels server versions_redis)
+  set(labels extended versions_redis)
   if(topology STREQUAL redis)
-    list(APPEND labels threaded)
+    set(labels server threaded versions_redis)
   endif()
   lockmark_test(${name}_conformance_test SOURCES redis_conformance_test.cpp
-    USES lm_redis lm_local lm_conformance LABELS ${labels})
-  target_compile_definitions(${name}_conformance_test PRIVATE LOCKMARK_TOPOLOGY="${topology}")
+    USES lm_redis lm_local lm_conformance LABELS ${labels}
+    DEFINES LOCKMARK_TOPOLOGY="${topology}")
 endforeach()
 lockmark_test(redis_failover_test SOURCES redis_failover_test.cpp
   USES lm_redis lm_local LABELS server)

@@ -25,16 +25,16 @@ lockmark_test(zookeeper_ensemble_test SOURCES ensemble_test.cpp
 # The suite on each topology; for races, one is as good as all.
 foreach(topology IN ITEMS zookeeper zookeeper-3 zookeeper-5)
   string(REPLACE - _ name ${topology})
-  set(labels server)
+  set(labels extended)
   if(topology STREQUAL zookeeper)
-    list(APPEND labels threaded)
+    set(labels server threaded)
   endif()
   if(NOT topology STREQUAL zookeeper-5)
     list(APPEND labels versions_zookeeper)
   endif()
   lockmark_test(${name}_conformance_test SOURCES conformance_test.cpp
-    USES lm_zookeeper lm_local lm_conformance LABELS ${labels} LONG)
-  target_compile_definitions(${name}_conformance_test PRIVATE LOCKMARK_TOPOLOGY="${topology}")
+    USES lm_zookeeper lm_local lm_conformance LABELS ${labels} LONG
+    DEFINES LOCKMARK_TOPOLOGY="${topology}")
 endforeach()
 lockmark_fuzz(paths_fuzz SOURCES paths_fuzz.cpp paths.cpp USES fmt::fmt)
 lockmark_fuzz(zookeeper_quota_fuzz SOURCES zookeeper_quota_fuzz.cpp quota.cpp USES fmt::fmt)

@@ -9,13 +9,12 @@ lockmark_library(lm_proxy
   SOURCES proxy/command.cpp proxy/process.cpp proxy/serve.cpp proxy/sockets.cpp
     proxy/tcp_proxy.cpp proxy/half_connection.cpp
   USES lm_async lm_config lm_stats fmt::fmt nlohmann_json::nlohmann_json)
-add_executable(lockmark_proxy proxy/proxy_main.cpp)
+add_executable(lockmark_proxy EXCLUDE_FROM_ALL proxy/proxy_main.cpp)
 target_link_libraries(lockmark_proxy PRIVATE lm_proxy)
 lockmark_test(fault_proxy_command_test SOURCES proxy/command_test.cpp USES lm_proxy LABELS unit)
 lockmark_test(fault_proxy_test
   SOURCES proxy/process_test.cpp proxy/proxy_test.cpp proxy/shortage_test.cpp
-  USES lm_proxy LABELS threaded)
-target_compile_definitions(fault_proxy_test PRIVATE LOCKMARK_PROXY="$<TARGET_FILE:lockmark_proxy>")
-add_dependencies(fault_proxy_test lockmark_proxy)
+  USES lm_proxy LABELS threaded
+  RUNS lockmark_proxy DEFINES LOCKMARK_PROXY="$<TARGET_FILE:lockmark_proxy>")
 lockmark_fuzz(command_fuzz SOURCES proxy/command_fuzz.cpp proxy/command.cpp
   SEEDS proxy/command_fuzz.seeds USES lm_time fmt::fmt nlohmann_json::nlohmann_json LONGEST 256)

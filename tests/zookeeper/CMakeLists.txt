@@ -1,5 +1,5 @@
-lockmark_library(lm_zookeeper_test_server SOURCES test_server.cpp USES lm_test_support lm_zookeeper)
-target_compile_options(lm_zookeeper_test_server PRIVATE -O0)
+lockmark_test_library(lm_zookeeper_test_server SOURCES test_server.cpp
+  USES lm_test_support lm_zookeeper)
 
 end_to_end_test(zookeeper_environments_test
   SOURCES cleanup_test.cpp restricted_test.cpp connection_test.cpp
