@@ -14,7 +14,7 @@ set(lm_build_facts
   "LOCKMARK_COMPILER=\"${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}\""
   LOCKMARK_BUILD_TYPE="${CMAKE_BUILD_TYPE}"
   LOCKMARK_SANITIZE="${LOCKMARK_SANITIZE}")
-set_source_files_properties(../result/build_info.cpp PROPERTIES
+set_source_files_properties(build_info.cpp PROPERTIES
   INCLUDE_DIRECTORIES ${CMAKE_CURRENT_BINARY_DIR}/generated
   COMPILE_DEFINITIONS "${lm_build_facts}")
 
