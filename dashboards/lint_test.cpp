@@ -42,7 +42,7 @@ std::vector<rule> rules() {
 }
 
 known_names known() {
-  known_names k{parse_metric_table(text_of("dashboards/METRICS.md")), {}};
+  known_names k{parse_metric_table(text_of("docs/reference/metrics.md")), {}};
   for (const rule& r : rules()) {
     if (!r.is_alert) k.recorded.insert(r.name);
   }

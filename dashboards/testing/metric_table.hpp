@@ -1,4 +1,4 @@
-// The table of METRICS.md as values: the metrics, their labels and the labels' values. Knows no
+// The table of metrics.md as values: the metrics, their labels and the labels' values. Knows no
 // Prometheus.
 #pragma once
 
@@ -18,7 +18,7 @@ struct metric {
 
 using metric_table = std::map<std::string, metric, std::less<>>;
 
-// From the text of METRICS.md. A histogram is listed under its own name, without _bucket.
+// From the text of metrics.md. A histogram is listed under its own name, without _bucket.
 metric_table parse_metric_table(std::string_view markdown);
 
 // The metric of a name in a query, also by _bucket, _sum or _count; null if there is none.

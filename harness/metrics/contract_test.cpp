@@ -1,4 +1,4 @@
-// The exported metrics match dashboards/METRICS.md, and the page matches them.
+// The exported metrics match docs/reference/metrics.md, and the page matches them.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -99,17 +99,17 @@ families of_everything() {
 void expect_same(const metrics_by_name& page, metrics_by_name shown) {
   for (auto& [name, d] : shown) {
     const auto row = page.find(name);
-    ASSERT_NE(row, page.end()) << name << " is exported, and METRICS.md does not have it";
+    ASSERT_NE(row, page.end()) << name << " is exported, and metrics.md does not have it";
     if (row->second.values.empty()) d.values.clear();
-    EXPECT_EQ(row->second, d) << name << ": METRICS.md, and what is exported";
+    EXPECT_EQ(row->second, d) << name << ": metrics.md, and what is exported";
   }
   for (const auto& [name, d] : page) {
-    EXPECT_TRUE(shown.contains(name)) << name << " is in METRICS.md and not exported";
+    EXPECT_TRUE(shown.contains(name)) << name << " is in metrics.md and not exported";
   }
 }
 
 TEST(contract, is_what_is_exported) {
-  std::ifstream file("dashboards/METRICS.md");
+  std::ifstream file("docs/reference/metrics.md");
   const metrics_by_name page = on_the_page(file);
   EXPECT_GT(page.size(), 30u);
   expect_same(page, exported(of_everything()));

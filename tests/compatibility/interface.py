@@ -141,5 +141,8 @@ def outputs(lockmark):
 
 def documented_metrics(source):
     """Includes metrics that only some runs have. harness/metrics tests this page against code."""
-    page = (Path(source) / "dashboards/METRICS.md").read_text(encoding="utf-8")
+    path = Path(source) / "docs/reference/metrics.md"
+    if not path.exists():  # an older release
+        path = Path(source) / "dashboards/METRICS.md"
+    page = path.read_text(encoding="utf-8")
     return set(re.findall(r"^\| `(lockmark_\w+)", page, re.M))

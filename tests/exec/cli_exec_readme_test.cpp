@@ -46,7 +46,8 @@ class readme_commands : public testing::Test {
 // On a real server, with renewals; and without one: an error sentence.
 TEST_F(readme_commands, on_a_server_of_ones_own) {
   const local::cluster redis = local::cluster::start("redis");
-  std::string line = line_with("drivers/exec/README.md", "--set options.server=redis://");
+  std::string line =
+      line_with("docs/reference/adapter-protocol.md", "--set options.server=redis://");
   const std::string example = "redis://127.0.0.1:6379";
   ASSERT_THAT(line, EndsWith(example));
   line.erase(line.size() - example.size());

@@ -1,4 +1,4 @@
-// For tests: a program from README.md beside this file, extracted to a file.
+// For tests: a program from docs/reference/adapter-protocol.md, extracted to a file.
 #pragma once
 
 #include <string>
