@@ -194,9 +194,9 @@ published published_ports() {
   return all;
 }
 
-// The URLs in backquotes in README.md's table of topologies.
-std::vector<std::string> urls_in_readme() {
-  std::ifstream in(folder / "README.md");
+// The URLs in backquotes in the guide's table of Compose profiles.
+std::vector<std::string> documented_urls() {
+  std::ifstream in("docs/local-servers.md");
   std::vector<std::string> urls;
   for (std::string line; std::getline(in, line);) {
     if (!line.starts_with("| `")) continue;
@@ -233,7 +233,7 @@ std::vector<std::string> complaints_about_url(const std::string& url, const publ
 
 TEST(compose, has_urls_that_lockmark_understands) {
   const published ports = published_ports();
-  const auto urls = urls_in_readme();
+  const auto urls = documented_urls();
   EXPECT_EQ(urls.size(), 10u);
   for (const std::string& url : urls) EXPECT_THAT(complaints_about_url(url, ports), IsEmpty());
 }

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# The gate of a pipeline: is this checkout's lockmark worse than that of another revision? Builds
-# both, starts local servers, and leaves its summary, JUnit files and run folders in build/gate.
+# Checks this working tree for performance regressions against another revision of lockmark.
+# Builds both, compares them on local servers and saves the results in build/gate.
 #
-#   deploy/ci/gate.sh --quick REVISION    one to three minutes of measuring
-#   deploy/ci/gate.sh --full REVISION     ten minutes for the timings, and the counts of every lock
+#   deploy/ci/gate.sh --quick REVISION    measure for one to three minutes
+#   deploy/ci/gate.sh --full REVISION     measure for up to ten minutes, and check more locks
 #
-# Exit status: 0 nothing has become worse; 1 something has; 2 it could not be measured; 3 the
-# machine was too restless to tell. Let 3 warn rather than fail where machines are shared.
+# Exit status: 0 no regression, 1 regression, 2 the comparison could not run, 3 inconclusive.
+# On shared CI runners, treat status 3 as a warning.
 set -eu
 cd "$(dirname "$0")/../.."
 . deploy/shell.sh
@@ -15,7 +15,7 @@ case "${1:-}" in
   --quick | --full) depth=$1 ;;
   *) echo "Usage: deploy/ci/gate.sh --quick|--full REVISION" >&2; exit 2 ;;
 esac
-revision=${2:?which revision is the baseline?}
+revision=${2:?specify the baseline revision, such as origin/main}
 out=build/gate
 baseline=$PWD/build/gate-baseline
 summary=$out/summary.md
@@ -23,9 +23,9 @@ counts=commands_per_acquire,round_trips_per_acquire
 mkdir -p "$out"
 : >"$summary"
 
-# shellcheck disable=SC2154  # of shell.sh
+# shellcheck disable=SC2154  # defined in shell.sh
 missing=$(missing_packages "${build_packages[@]}" "${server_packages[@]}")
-# shellcheck disable=SC2086  # one word each
+# shellcheck disable=SC2086  # package names contain no spaces
 if [ -n "$missing" ]; then install_packages $missing; fi
 
 rm -rf "$baseline"
@@ -36,13 +36,13 @@ configure release && build release lockmark
 lockmark=build/release/bin/lockmark
 
 status=0
-# The gravest counts: a regression, then what could not be measured, then what was inconclusive.
+# Keeps the most severe exit status, in the order 1, 2, 3, 0.
 remember() {
   local gravity=(0 3 2 1)
   if [ "${gravity[$1]:-2}" -gt "${gravity[$status]}" ]; then status=$1; fi
 }
 
-# gate NAME ARGUMENTS...: one comparison of both lockmarks.
+# gate NAME ARGUMENTS...: runs one comparison of the two builds.
 gate() {
   local name=$1 ended=0
   shift
@@ -53,11 +53,11 @@ gate() {
   remember "$ended"
 }
 
-# Two clients in turns, each for 2 ms: restless machines hardly show in this.
+# Two clients alternate and hold the lock for 2 ms each. This load tolerates noisy machines.
 gate timings contended "$depth" --on local:redis --set lock=redis/redisson_fair \
   --set load.instances=2 --set load.clients=1 --set load.think=0s --set hold=2ms
 
-# Commands do not depend on the machine: one pair of short runs for each lock.
+# Command counts do not depend on the machine, so one pair of short runs per lock is enough.
 locks='redis/lua zookeeper/sequential mysql/for_update'
 if [ "$depth" = --full ]; then
   locks=$("$lockmark" list --format json | grep -o '"lock": *"[a-z]*/[^"]*"' | cut -d'"' -f4 |

@@ -1,5 +1,5 @@
-# GitHub Actions: paste as .github/workflows/gate.yml. Pull requests get the quick profile,
-# every night the ten-minute one. The summary stands on the page of the run.
+# Copy this file to .github/workflows/gate.yml. It runs the quick gate for pull requests and the
+# full gate every night. The results appear in the job summary.
 name: gate
 on:
   pull_request:
@@ -11,7 +11,7 @@ jobs:
     container: debian:12
     timeout-minutes: 60
     steps:
-      - name: Tools of the checkout
+      - name: Install Git
         run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
       - uses: actions/checkout@v4
         with:
@@ -19,7 +19,7 @@ jobs:
       - name: Gate
         shell: bash
         env:
-          # By night: what has changed since the last week.
+          # Nightly runs have no base branch, so they use the commit from one week ago.
           BASELINE: ${{ github.base_ref && format('origin/{0}', github.base_ref) || '' }}
           DEPTH: ${{ github.event_name == 'schedule' && '--full' || '--quick' }}
         run: |
@@ -30,7 +30,7 @@ jobs:
           fi
           status=0
           deploy/ci/gate.sh "$DEPTH" "$BASELINE" || status=$?
-          # Inconclusive: shared machines are restless now and then. It warns.
+          # Status 3 means inconclusive. Shared runners can be noisy, so only warn.
           if [ "$status" = 3 ]; then echo '::warning::the gate is inconclusive'; status=0; fi
           exit "$status"
       - name: Summary

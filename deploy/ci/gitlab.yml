@@ -1,5 +1,5 @@
-# GitLab: paste into .gitlab-ci.yml. Merge requests get the quick profile, scheduled pipelines
-# the ten-minute one. Regressions stand in the test report of the merge request.
+# Copy this job into .gitlab-ci.yml. It runs the quick gate for merge requests and the full gate
+# for scheduled pipelines. Regressions appear in the test report of the merge request.
 gate:
   image: debian:12
   timeout: 1 hour
@@ -16,7 +16,7 @@ gate:
     - git fetch origin
   script:
     - deploy/ci/gate.sh "$DEPTH" "$BASELINE"
-  # Inconclusive: shared machines are restless now and then. It warns.
+  # Status 3 means inconclusive. Shared runners can be noisy, so only warn.
   allow_failure:
     exit_codes: [3]
   artifacts:

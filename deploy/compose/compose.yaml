@@ -1,8 +1,8 @@
-# Prometheus, Pushgateway and Grafana, and behind profiles the real topologies that lockmark
-# measures. README.md has the commands and lockmark's URL of each.
+# Runs Prometheus, a Pushgateway and Grafana. Each profile adds a set of lock servers.
+# See docs/local-servers.md for commands and target URLs.
 #
-# Every port is published on 127.0.0.1 only. Servers that tell clients of each other (Sentinel,
-# Cluster) have fixed addresses in the network below, which nat= in lockmark's URLs translates.
+# Ports are published only on 127.0.0.1. Sentinel and Redis Cluster announce their container
+# addresses to clients. These addresses are fixed so that nat= in a target URL can translate them.
 name: lockmark
 
 x-redis: &redis
@@ -48,7 +48,7 @@ x-cluster-node: &cluster-node
 x-zookeeper: &zookeeper
   image: zookeeper:3.8.4
   healthcheck:
-    # It names its mode only once it has a quorum.
+    # ZooKeeper reports its mode only after it has joined a quorum.
     test:
       - CMD
       - bash
@@ -75,7 +75,7 @@ x-zookeeper-settings: &zookeeper-settings
 x-etcd: &etcd
   image: quay.io/coreos/etcd:v3.5.16
   healthcheck:
-    # A linearizable read: it has a leader.
+    # This check succeeds only if the cluster has a leader.
     test: [CMD, etcdctl, endpoint, health]
     interval: 2s
     timeout: 2s
@@ -117,7 +117,7 @@ x-galera-settings: &galera-settings
   MARIADB_PASSWORD: lockmark
 
 services:
-  # Watching: these three are always there.
+  # The three monitoring services start with every profile.
   prometheus:
     image: prom/prometheus:v2.42.0
     ports: ["127.0.0.1:9090:9090"]
@@ -159,14 +159,14 @@ services:
       test: [CMD, wget, -q, -O, /dev/null, "http://127.0.0.1:3000/api/health"]
     networks: [lockmark]
 
-  # One Redis.
+  # One Redis server.
   redis:
     <<: *redis
     profiles: [redis]
     ports: ["127.0.0.1:6400:6379"]
     networks: [lockmark]
 
-  # One Valkey with the same settings.
+  # One Valkey server with the same settings as Redis.
   valkey:
     <<: *redis
     image: valkey/valkey:8.1.1
@@ -178,7 +178,7 @@ services:
       test: [CMD-SHELL, "valkey-cli ping | grep -q PONG"]
     networks: [lockmark]
 
-  # A Redis master and two replicas under three sentinels.
+  # A Redis primary and two replicas, monitored by three sentinels.
   redis-sentinel-1:
     <<: *redis
     profiles: [redis-sentinel]
@@ -223,7 +223,7 @@ services:
     networks:
       lockmark: {ipv4_address: 172.30.77.29}
 
-  # A Redis Cluster: three masters, a replica of each, and a client that joins them.
+  # A Redis Cluster with three primaries and three replicas. redis-cluster-join creates it.
   redis-cluster-1:
     <<: *cluster-node
     profiles: [redis-cluster]
@@ -290,7 +290,7 @@ services:
       test: [CMD-SHELL, "redis-cli -h 172.30.77.31 cluster info | grep -q cluster_state:ok"]
     networks: [lockmark]
 
-  # Five Redis masters that know nothing of each other.
+  # Five independent Redis servers.
   redis-independent-1:
     <<: *redis
     profiles: [redis-independent]
@@ -321,7 +321,7 @@ services:
     ports: ["127.0.0.1:6435:6379"]
     networks: [lockmark]
 
-  # A ZooKeeper ensemble of three.
+  # A ZooKeeper ensemble with three servers.
   zookeeper-1:
     <<: *zookeeper
     profiles: [zookeeper-3]
@@ -349,7 +349,7 @@ services:
     ports: ["127.0.0.1:2183:2181"]
     networks: [lockmark]
 
-  # An etcd cluster of three.
+  # An etcd cluster with three members.
   etcd-1:
     <<: *etcd
     profiles: [etcd-3]
@@ -401,7 +401,7 @@ services:
       POSTGRES_PASSWORD: lockmark
     ports: ["127.0.0.1:3454:5432"]
     healthcheck:
-      # Over TCP, which it answers only once it is what it shall be.
+      # Check over TCP, because the server accepts TCP connections only after initialization.
       test: [CMD, pg_isready, -h, 127.0.0.1, -U, lockmark, -d, lockmark]
       interval: 3s
       timeout: 3s
@@ -421,14 +421,14 @@ services:
       - ./mysql/lockmark.cnf:/etc/mysql/conf.d/lockmark.cnf:ro
     ports: ["127.0.0.1:3410:3306"]
     healthcheck:
-      # Over TCP, which it answers only once it is what it shall be.
+      # Check over TCP, because the server accepts TCP connections only after initialization.
       test: [CMD, mysql, -h, 127.0.0.1, -u, lockmark, -plockmark, -e, SELECT 1, lockmark]
       interval: 3s
       timeout: 3s
       retries: 60
     networks: [lockmark]
 
-  # MariaDB as a Galera cluster of three; one joins after the other.
+  # A Galera cluster with three MariaDB nodes, which join one at a time.
   mariadb-1:
     <<: *galera
     environment:

@@ -1,5 +1,5 @@
-# Three agents, each on a node of its own where there are three. Their number stands here twice and
-# in coordinator.yaml.
+# Runs three agents, on separate nodes if possible. To change the number, edit completions and
+# parallelism below, and --agents in coordinator.yaml.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -11,7 +11,7 @@ spec:
   completionMode: Indexed
   completions: 3
   parallelism: 3
-  # An agent that failed is lost to its run: another one with its index would be refused.
+  # Do not restart a failed agent, because the coordinator would reject the replacement.
   backoffLimit: 0
   podReplacementPolicy: Failed
   ttlSecondsAfterFinished: 86400

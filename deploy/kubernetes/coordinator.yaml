@@ -1,4 +1,4 @@
-# The coordinator, and the name by which agents find it.
+# Runs the coordinator and defines the Service that agents connect to.
 apiVersion: v1
 kind: Service
 metadata:
@@ -21,7 +21,7 @@ metadata:
     app.kubernetes.io/name: lockmark
     app.kubernetes.io/component: coordinator
 spec:
-  # A second one would wait for agents that left with the first.
+  # Do not restart a failed coordinator, because its agents exit when they lose the connection.
   backoffLimit: 0
   podReplacementPolicy: Failed
   ttlSecondsAfterFinished: 86400

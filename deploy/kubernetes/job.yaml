@@ -1,4 +1,4 @@
-# What the agents do: 24 clients want one key. workloads/jobs has others.
+# In this job, 24 clients compete for one key. See workloads/jobs for more examples.
 load:
   loop: closed
   instances: 6

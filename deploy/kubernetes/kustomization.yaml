@@ -1,12 +1,12 @@
-# lockmark on a cluster of Kubernetes: what users change is in this file, and the job in job.yaml.
-# docs/many-machines.md has the commands.
+# Runs lockmark on Kubernetes. Set the image and the target in this file, and the load in job.yaml.
+# See docs/many-machines.md for the commands.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - agents.yaml
   - coordinator.yaml
 images:
-  # Of deploy/package/Dockerfile, wherever the nodes find it.
+  # Build the image from deploy/package/Dockerfile, and set newName to its name in your registry.
   - name: lockmark
     newName: lockmark
     newTag: latest
@@ -15,14 +15,15 @@ configMapGenerator:
     files:
       - job.yaml
     literals:
-      # The servers to press. A password is better in a Secret: redis://...?password-env=NAME.
+      # The servers to test. If they need a password, load it from a Secret into an environment
+      # variable and add ?password-env=NAME to the URL.
       - target=redis://redis:6379
 secretGenerator:
   - name: lockmark
-    # Made by: lockmark invitation --out secret
+    # Create these files with: lockmark invitation --out secret
     files:
       - secret/identity
       - secret/invitation
-# Jobs cannot be changed, so that names which change with the content would be of no use.
+# Keep the generated names fixed, because a Job's pod template cannot be updated.
 generatorOptions:
   disableNameSuffixHash: true

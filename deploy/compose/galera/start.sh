@@ -1,6 +1,6 @@
 #!/bin/sh
-# Starts a node as its image does. Only once, at its very first start, does the first node found the
-# cluster; later it looks for the others, as they do.
+# Starts a Galera node. The first node bootstraps the cluster when it starts for the first time.
+# In all other cases, the node joins the existing cluster.
 set -eu
 if [ "${LOCKMARK_FOUNDS:-no}" = yes ] && [ ! -e /var/lib/mysql/grastate.dat ]; then
   set -- "$@" --wsrep-new-cluster

@@ -1,3 +1,3 @@
-# Runs anywhere: `lockmark run --push http://127.0.0.1:9091`.
+# Scrapes the Pushgateway. Start the run with `--push http://127.0.0.1:9091`.
 - targets:
     - pushgateway:9091
