@@ -18,7 +18,7 @@ if(LOCKMARK_UNITY GREATER 1)
   set(CMAKE_UNITY_BUILD_BATCH_SIZE ${LOCKMARK_UNITY})
   # Of a type that has a member of an anonymous namespace's type g++ warns outside the main file,
   # taking it for a header. In a batch no source is the main file.
-  add_compile_options(-Wno-subobject-linkage)
+  add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-Wno-subobject-linkage>)
 endif()
 
 set(LOCKMARK_MYSQL_CLIENT mariadb CACHE STRING "The client library of mysql/*: mariadb or mysql")

@@ -5,6 +5,7 @@ lockmark_library(lm_cli
     gate/command_gate.cpp gate/gate_run.cpp gate/gate_side.cpp help/command_completion.cpp
     help/command_help.cpp help/command_line.cpp help/completion.cpp help/topics.cpp
     table/command_table.cpp table/table_lines.cpp table/table_maker.cpp table/targets_file.cpp
+    gate/gate_bench.cpp
   USES lm_runner lm_capacity lm_claims lm_doctor lm_gate lm_report_html)
 if(LOCKMARK_AGENTS)
   target_sources(lm_cli PRIVATE command_agent.cpp command_invitation.cpp command_merge.cpp)
