@@ -35,9 +35,10 @@ def response(q):
 
 def side_by_side():
     return [
-        table("Locks side by side", "The last run of each lock in the shown range, several "
-              "processes together. Quantiles are of all attempts and by buckets, 60 s for one "
-              "among those that were not granted; the run folders have the exact ones.", [
+        table("Locks side by side", "The last run of each lock in the selected time range, "
+              "combined across processes. Percentiles cover all attempts and are estimated from "
+              "histogram buckets. A value of 60 s means that the attempt at that percentile was "
+              "not granted. See run.json for exact values.", [
                   ("lock", None, None), ("topology", None, None), ("scenario", None, None),
                   ("violations", "none", now(VIOLATIONS, "")),
                   ("figures", None, now(VALIDITY, "")),
@@ -50,23 +51,23 @@ def side_by_side():
                    now(quantile_of_run(0.5, HANDOFF, 'kind="transfer"'), "")),
                   ("fairness", "none", now(FAIRNESS, "")),
                   ("commands per grant", "short", now(COMMANDS, ""))], height=10),
-        bars("Grants per second", "ops", "Mean of the whole window.",
+        bars("Grants per second", "ops", "Mean throughput over the measurement window.",
              [now(MEAN_GRANTS, ROW_LEGEND)]),
-        bars("Response p50", "s", "From when an attempt was due to its grant; half of the "
-             "attempts took no longer.", [now(response(0.5), ROW_LEGEND)]),
-        bars("Response p99", "s", "99 of 100 attempts took no longer; 60 s: more than one "
-             "in 100 was not granted.",
+        bars("Response p50", "s", "Median time from the scheduled start of an attempt to its "
+             "grant.", [now(response(0.5), ROW_LEGEND)]),
+        bars("Response p99", "s", "99th percentile of response time. A value of 60 s means that "
+             "more than 1 % of the attempts were not granted.",
              [now(response(0.99), ROW_LEGEND)]),
-        bars("Success", "percentunit", "Attempts that got the lock, of all that ended.",
+        bars("Success", "percentunit", "Share of finished attempts that acquired the lock.",
              [now(SUCCESS, ROW_LEGEND)], max=1),
-        bars("Hand-off p50", "s", "From the sending of a release to the next grant of that key to "
-             "another client.",
+        bars("Hand-off p50", "s", "Time from sending a release until another client acquires the "
+             "same key.",
              [now(quantile_of_run(0.5, HANDOFF, 'kind="transfer"'), ROW_LEGEND)]),
-        bars("Commands per grant", "short", "What clients sent. A server may count more, where it "
-             "counts the commands inside a script.", [now(COMMANDS, ROW_LEGEND)]),
-        table("Figures of ended runs", "Each figure of run.json, exact and over all attempts, "
-              "under the name that --fail and claims give it. Times in seconds, shares as "
-              "ratios.", [
+        bars("Commands per grant", "short", "Commands sent by the clients. The server's count may "
+             "be higher because it includes commands run inside scripts.", [now(COMMANDS,
+             ROW_LEGEND)]),
+        table("Results of finished runs", "Exact results from run.json, under the metric names "
+              "that --fail accepts. Times are in seconds, and shares range from 0 to 1.", [
                   ("lock", None, None), ("topology", None, None), ("scenario", None, None),
                   ("figure", None, None), ("value", "none", now(FIGURES, ""))]),
     ]
@@ -77,14 +78,15 @@ def over_the_range():
         row("Over time"),
         lines("Grants", "ops", "Grants per second of each lock.", [over_time(GRANTS, ROW_LEGEND)],
               width=12),
-        lines("Response p99", "s", "Of all attempts of the last seconds, by buckets.",
+        lines("Response p99", "s", "99th percentile of response time over the last few seconds, "
+              "estimated from histogram buckets.",
               [over_time(quantile(0.99, ACQUIRE, 'phase="response"', by=ROW), ROW_LEGEND)],
               width=12),
-        lines("Fairness", "none", "Jain's index of grants per client in short windows: 1 is even, "
-              "1/clients is one client having it all.",
+        lines("Fairness", "none", "Jain's index of grants per client over short windows. It is 1 "
+              "if all N clients get equal shares, and 1/N if one client gets every grant.",
               [over_time(f"avg by ({ROW}) ({of_run('lockmark_fairness_ratio')})", ROW_LEGEND)],
               width=12, max=1),
-        lines("Violations", "short", "Proofs that a lock is none.",
+        lines("Violations", "short", "Safety violations since the load started.",
               [over_time(total(of_run("lockmark_violations_total", 'kind!="possible"'), ROW),
                          ROW_LEGEND)], width=12),
     ]
@@ -93,6 +95,6 @@ def over_the_range():
 def dashboard_json():
     return dashboard(
         "lockmark-comparison", "lockmark: comparison",
-        "Locks side by side: the last run of each in the shown range, one after the other from a "
-        "table or at once from several processes. Do not rank what is INVALID, nor a bound below "
-        "a measured lock.", side_by_side() + over_the_range(), "now-1h")
+        "Compares the last run of each lock in the selected time range. Ignore INVALID runs. A run "
+        "marked 'bound' was limited by the load generator, so its lock may be faster than shown.",
+        side_by_side() + over_the_range(), "now-1h")

@@ -304,7 +304,7 @@ def annotations():
     return [
         annotation("faults", "orange", of_run("lockmark_fault_active"), "fault",
                    "{{fault}} ({{lock}} on {{topology}})", "fault,lock"),
-        annotation("start of a run", BLUE, f"({start} > 0) * 1000", "window begins",
+        annotation("start of a run", BLUE, f"({start} > 0) * 1000", "measurement starts",
                    "{{lock}} on {{topology}}, {{scenario}}", "lock,topology,scenario", True),
         annotation("violations", RED, f"changes({violations}[2s])", "violation",
                    "{{kind}} ({{lock}} on {{topology}})", "kind,lock"),

@@ -19,43 +19,46 @@ def counted(kind):
 
 def headline():
     shown = [
-        ("Two holders at once", "certain", "Holds of one key that overlapped by more than the "
-         "error of the clocks, since the load began."),
-        ("Stale tokens", "stale_token", "Grants whose fencing token was not above the last one: "
-         "the resource would take an older holder for a newer one."),
-        ("Lost updates", "lost_update", "Commits of optimistic locks that overwrote another."),
-        ("Broken promises", "broken_promise", "Nested acquires or releases that a reentrant lock "
+        ("Two holders at once", "certain", "Number of times that two clients held the same key for "
+         "longer than the clock error."),
+        ("Stale tokens", "stale_token", "Grants whose fencing token was not higher than the "
+         "previous token. The protected resource could mistake an old holder for the current "
+         "holder."),
+        ("Lost updates", "lost_update", "Commits of optimistic locks that overwrote a concurrent "
+         "commit."),
+        ("Reentrancy failures", "broken_promise", "Nested acquires or releases that a reentrant "
+         "lock "
          "refused."),
-        ("Possible overlaps", "possible", "Overlaps shorter than the error of the clocks. They "
-         "prove nothing and do not count."),
+        ("Possible overlaps", "possible", "Overlaps that clock error could explain. They are not "
+         "counted as violations."),
     ]
     found = [number(title, "none", what, [now(counted(kind), kind)], thresholds=BAD_IF_ANY)
              for title, kind, what in shown]
     chances = total(last("lockmark_chances_total"))
     return [*found, number(
-        "Chances to go wrong", "short", "Requests that met another client's hold, at which a wrong "
-        "grant would have been seen. After n of them without a violation, fewer than 3 in n go "
-        "wrong, with 95 % confidence; after none, the lock was not tested.",
-        [now(chances, "requests that met a hold")])]
+        "Contended requests", "short", "Requests made while another client held the key. After n "
+        "such requests without a violation, the violation rate is below 3/n with 95 % confidence. "
+        "A value of 0 means that mutual exclusion was not tested.",
+        [now(chances, "contended requests")])]
 
 
 def violations():
     kinds = total(of_run("lockmark_violations_total"), "kind")
     return [
-        row("Violations and doubts"),
-        lines("Violations by kind", "short", "Since the load began. Any of them but a possible "
-              "one proves that the lock is none.", [over_time(kinds, "{{kind}}")]),
-        lines("Attempts in doubt", "ops", "Attempts of which nobody can know whether they got the "
-              "lock (no answer, connection lost), and those that found no server.",
+        row("Violations and errors"),
+        lines("Violations by kind", "short", "Safety violations since the load started. Every kind "
+              "except 'possible' fails the run.", [over_time(kinds, "{{kind}}")]),
+        lines("Attempts in doubt", "ops", "Attempts with an unknown outcome (no reply or a lost "
+              "connection), and attempts that reached no server.",
               [over_time(total(rate("lockmark_attempts_total",
                                     'outcome=~"doubt_deadline|doubt_lost|unavailable"'),
                                "outcome"), "{{outcome}}")]),
-        table("Verdict of each run", "The last run of each lock in the shown range.", [
+        table("Verdict of each run", "The last run of each lock in the selected time range.", [
             ("lock", None, None), ("topology", None, None), ("scenario", None, None),
             ("violations", "none",
              now(total(last("lockmark_violations_total", 'kind!="possible"'), ROW), "")),
             ("owner changes", "short", now(total(last("lockmark_transfers_total"), ROW), "")),
-            ("chances", "short", now(total(last("lockmark_chances_total"), ROW), "")),
+            ("contended requests", "short", now(total(last("lockmark_chances_total"), ROW), "")),
             ("longest gap", "s", now(f"max by ({ROW}) ({last('lockmark_longest_gap_seconds')})",
                                      ""))], width=8, height=8),
         lines("Errors", "short", "Calls that found no server or had an unknown outcome, and lost "
@@ -70,15 +73,17 @@ def violations():
 def leases():
     return [
         row("Leases and releases"),
-        lines("Renewals", "ops", "Extended leases. One that was lost: the hold went on without the "
-              "lock.", [over_time(total(rate("lockmark_renewals_total"), "outcome"),
+        lines("Renewals", "ops", "Lease renewals per second. 'lost' means that the renewal failed "
+              "and the client kept working without the lock.",
+              [over_time(total(rate("lockmark_renewals_total"), "outcome"),
                                   "{{outcome}}")]),
-        lines("Renewals lost or late", "short", "Lost: another had the lock, or nobody. Late: it "
-              "came after the lease could have ended. Since the window began.",
+        lines("Renewals lost or late", "short", "Totals since the measurement started. A renewal "
+              "is lost if it fails to extend the lease, and late if the lease may already have "
+              "expired.",
               [over_time(of_run("lockmark_renewals_total", 'outcome="lost"'), f"{RUN}, lost"),
                over_time(of_run("lockmark_renewals_late_total"), f"{RUN}, late")]),
-        lines("Releases that were not confirmed", "short", "Not owner: the lock was gone when its "
-              "holder gave it up. Since the window began.",
+        lines("Failed releases", "short", "Releases that the server did not confirm, since the "
+              "measurement started. 'not_owner' means that the client had already lost the lock.",
               [over_time(total(of_run("lockmark_release_failures_total"), "reason"),
                          "{{reason}}")]),
     ]
@@ -88,20 +93,22 @@ def recovery():
     faults = f"max by (fault) ({of_run('lockmark_fault_active')})"
     return [
         row("Recovery"),
-        lines("Grants", "ops", "Grants per second. A fault or a failover is a hole in it.",
+        lines("Grants", "ops", "Grants per second. A fault or a failover appears as a dip.",
               [over_time(total(rate("lockmark_grants_total"), ROW), ROW_LEGEND)]),
-        lines("Time since the last grant", "s", "How long nobody has been granted anything, as far "
-              "as the last two minutes show.", [over_time(UNSERVED, ROW_LEGEND)]),
-        number("Seconds without a grant", "s", "In the shown range, while a run went on.",
+        lines("Time since the last grant", "s", "Time since any client last acquired a lock, up to "
+              "two minutes.", [over_time(UNSERVED, ROW_LEGEND)]),
+        number("Seconds without a grant", "s", "Number of measured seconds in the selected time "
+               "range in which no lock was granted.",
                [now(f"{total(SECONDS_WITHOUT)} or vector(0)", "without a grant")], height=8),
-        number("Longest gap", "s", "The longest time in the window without any grant.",
+        number("Longest gap", "s", "Longest time without a grant in the measurement window.",
                [now(f"max({last('lockmark_longest_gap_seconds')})", "longest gap")], height=8),
-        states("Faults", "Which faults the job injects, and when. None: a run without faults.",
+        states("Faults", "Periods in which each injected fault was active.",
                [over_time(f"{faults} or on () vector(0)", "{{fault}}")], height=8,
                mappings=[means(0, "off", GREY), from_on(1, "on", RED, 1)]),
-        lines("Server silent", "s", "Since when no server has answered although asked; 0 while one "
-              "answers.", [over_time(of_run("lockmark_server_silent_seconds"), RUN)]),
-        lines("Connections made again", "short", "Since the load began.",
+        lines("Time without a server reply", "s", "Time for which no server has replied to "
+              "requests, or 0 if a server is replying.",
+              [over_time(of_run("lockmark_server_silent_seconds"), RUN)]),
+        lines("Reconnections", "short", "Client reconnections since the load started.",
               [over_time(of_run("lockmark_client_reconnects_total"), RUN)]),
     ]
 
@@ -109,6 +116,6 @@ def recovery():
 def dashboard_json():
     return dashboard(
         "lockmark-safety", "lockmark: safety",
-        "Whether it is a lock: violations, stale tokens, doubts, lost leases, and the time until "
-        "it worked again after a fault.",
+        "Safety violations, stale fencing tokens, attempts in doubt, lost leases, and recovery "
+        "time after faults.",
         headline() + violations() + leases() + recovery())

@@ -1,7 +1,7 @@
-# Alerts for runs that nobody watches. Some need rules.yml. Thresholds are a start: change them to what
-# your locks promise. Counters begin at 0 with every run, so `> 0` means: in this run.
+# Alerts for unattended runs. Some of them need rules.yml. Adjust the thresholds to your own
+# objectives. Counters restart at 0 with every run, so `> 0` refers to the current run.
 groups:
-  # Every second: a run may be over after five.
+  # Evaluated every second, because a run may last only a few seconds.
   - name: lockmark-safety
     interval: 1s
     rules:
@@ -9,8 +9,8 @@ groups:
         expr: sum without (kind) (lockmark_violations_total{kind!="possible"}) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.lock }} on {{ $labels.topology }} is no lock"
-          description: "{{ $value }} violations in {{ $labels.scenario }}; run.json has the first."
+          summary: "{{ $labels.lock }} on {{ $labels.topology }} had a safety violation"
+          description: "{{ $value }} violations in {{ $labels.scenario }}. See run.json for examples."
 
       - alert: LockmarkStuck
         expr: lockmark_run_progress{state="stuck"} > 0
@@ -31,15 +31,15 @@ groups:
         expr: lockmark_renewals_total{outcome="lost"} > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.lock }} on {{ $labels.topology }} lost leases while it held"
-          description: "{{ $value }} holds went on without the lock."
+          summary: "{{ $labels.lock }} on {{ $labels.topology }} failed to renew leases"
+          description: "{{ $value }} renewals failed, and the clients kept working without the lock."
 
       - alert: LockmarkReleaseNotOwner
         expr: lockmark_release_failures_total{reason="not_owner"} > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.lock }} on {{ $labels.topology }} was gone before its release"
-          description: "{{ $value }} holders found that the lock was not theirs any more."
+          summary: "{{ $labels.lock }} on {{ $labels.topology }} was lost before its release"
+          description: "{{ $value }} releases found that the client no longer owned the lock."
 
       - alert: LockmarkDoubts
         expr: run:lockmark_doubts:ratio_rate15s > 0.01
@@ -47,12 +47,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.lock }} on {{ $labels.topology }} leaves attempts in doubt"
-          description: "Of more than 1 % of the attempts nobody knows whether they got the lock."
+          description: "More than 1 % of the acquire attempts have an unknown outcome."
 
   - name: lockmark-availability
     interval: 5s
     rules:
-      # Somebody waits and nobody holds: a long hold is no outage.
+      # Fires only if no client holds the lock, because a long hold is not an outage.
       - alert: LockmarkUnavailable
         expr: |
           run:lockmark_grants:rate15s == 0
@@ -61,15 +61,15 @@ groups:
         for: 5s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.lock }} on {{ $labels.topology }} is granted to nobody"
-          description: "Clients wait, nobody holds, and there was no grant for 15 s."
+          summary: "{{ $labels.lock }} on {{ $labels.topology }} is unavailable"
+          description: "No waiting client has acquired the lock for 15 s, although it is free."
 
       - alert: LockmarkServerSilent
         expr: lockmark_server_silent_seconds > 3
         labels: {severity: critical}
         annotations:
-          summary: "no server of {{ $labels.topology }} answers"
-          description: "Asked for {{ $value }} s in {{ $labels.scenario }}, without an answer."
+          summary: "no {{ $labels.topology }} server is replying"
+          description: "Requests in {{ $labels.scenario }} have had no reply for {{ $value }} s."
 
       - alert: LockmarkSuccessLow
         expr: run:lockmark_success:ratio_rate15s < 0.9
@@ -86,14 +86,14 @@ groups:
         expr: lockmark_run_validity{verdict="invalid"} > 0
         labels: {severity: warning}
         annotations:
-          summary: "the figures of {{ $labels.scenario }} with {{ $labels.lock }} are INVALID"
-          description: "Do not use them; run.json has the reasons."
+          summary: "the results of {{ $labels.scenario }} with {{ $labels.lock }} are INVALID"
+          description: "Do not use these results. See run.json for the reasons."
 
-      # The harness's own error.
+      # Timer lag is caused by the load generator, not by the lock.
       - alert: LockmarkSentLate
         expr: run:lockmark_send_lag_seconds:p99_rate15s{cause="timer"} > 0.01
         for: 10s
         labels: {severity: warning}
         annotations:
-          summary: "the harness sends late in {{ $labels.scenario }}"
-          description: "1 in 100 attempts is sent 10 ms late although a client was free."
+          summary: "the load generator is lagging in {{ $labels.scenario }}"
+          description: "1 % of the attempts start over 10 ms late although a client is free."

@@ -1,4 +1,4 @@
-# Prometheus for watching lockmark. A run often lasts seconds, so it is looked at every second.
+# Prometheus for watching lockmark. A run often lasts seconds, so it is scraped every second.
 #
 #   prometheus --config.file=deploy/prometheus/prometheus.yml
 global:
@@ -10,14 +10,14 @@ rule_files:
   - rules.yml
   - alerts.yml
 
-# Where to look stands in files that may be changed while Prometheus runs.
+# Targets are listed in files that you can edit while Prometheus is running.
 scrape_configs:
   # Every `lockmark run --metrics ADDR:PORT`.
   - job_name: lockmark
     file_sd_configs:
       - files: [targets/lockmark*.yml]
 
-  # Every `lockmark run --push URL`. What was pushed says itself whose it is.
+  # Every `lockmark run --push URL`. Pushed metrics keep their own job and instance labels.
   - job_name: pushgateway
     honor_labels: true
     file_sd_configs:

@@ -1,5 +1,5 @@
-# Recording rules: what one asks of a run again and again, kept for long ranges and used by
-# alerts.yml. "run" is the labels of one run in one process; rates are over 15 s. The dashboards do
+# Recording rules for common queries. They speed up long time ranges and are used by
+# alerts.yml. Each "run:" series covers one run in one process. Rates span 15 s. The dashboards do
 # not need these rules.
 groups:
   - name: lockmark
@@ -10,7 +10,7 @@ groups:
       - record: run:lockmark_attempts:rate15s
         expr: sum without (outcome) (rate(lockmark_attempts_total[15s]))
 
-      # 0 to 1; nothing while no attempt ends.
+      # From 0 to 1. There is no value while no attempts finish.
       - record: run:lockmark_success:ratio_rate15s
         expr: |
           sum without (outcome) (rate(lockmark_attempts_total{outcome="granted"}[15s]))
@@ -20,8 +20,8 @@ groups:
           sum without (outcome) (rate(lockmark_attempts_total{outcome=~"doubt_.*"}[15s]))
             / (sum without (outcome) (rate(lockmark_attempts_total[15s])) > 0)
 
-      # Seconds, by the histograms' buckets. Acquires are of all attempts: one that was not granted is
-      # later than the last bucket, whose bound (60) then stands for "later than the wait time-out".
+      # In seconds, estimated from histogram buckets. Acquire latency covers all attempts. The
+      # value 60 (the highest bucket) means that the attempt at this percentile was not granted.
       - record: run:lockmark_acquire_duration_seconds:p50_rate15s
         expr: histogram_quantile(0.5, sum without (outcome) (rate(lockmark_acquire_duration_seconds_bucket[15s])))
       - record: run:lockmark_acquire_duration_seconds:p99_rate15s
@@ -33,10 +33,10 @@ groups:
       - record: run:lockmark_send_lag_seconds:p99_rate15s
         expr: histogram_quantile(0.99, rate(lockmark_send_lag_seconds_bucket[15s]))
 
-      # Proofs that the lock is none. An overlap that the clocks' error could explain is no proof.
+      # Safety violations, excluding overlaps that clock error could explain.
       - record: run:lockmark_violations:sum
         expr: sum without (kind) (lockmark_violations_total{kind!="possible"})
 
-      # What clients sent for each grant.
+      # Client commands per grant.
       - record: run:lockmark_client_commands:per_grant_rate15s
         expr: rate(lockmark_client_commands_total[15s]) / (rate(lockmark_grants_total[15s]) > 0)

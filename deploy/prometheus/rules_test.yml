@@ -33,8 +33,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, lock: bad, topology: t, scenario: s}
             exp_annotations:
-              summary: bad on t is no lock
-              description: 3 violations in s; run.json has the first.
+              summary: bad on t had a safety violation
+              description: 3 violations in s. See run.json for examples.
 
   - name: a stuck lock, and errors without an injected fault
     interval: 1s
@@ -92,8 +92,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, lock: bad, topology: t, scenario: s, outcome: lost}
             exp_annotations:
-              summary: bad on t lost leases while it held
-              description: 4 holds went on without the lock.
+              summary: bad on t failed to renew leases
+              description: 4 renewals failed, and the clients kept working without the lock.
       - alertname: LockmarkReleaseNotOwner
         eval_time: 15s
       - alertname: LockmarkReleaseNotOwner
@@ -101,8 +101,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, lock: bad, topology: t, reason: not_owner}
             exp_annotations:
-              summary: bad on t was gone before its release
-              description: 1 holders found that the lock was not theirs any more.
+              summary: bad on t was lost before its release
+              description: 1 releases found that the client no longer owned the lock.
 
   - name: a lock that leaves doubts, and one that refuses
     interval: 1s
@@ -139,7 +139,7 @@ tests:
           - exp_labels: {severity: warning, lock: doubtful, topology: t}
             exp_annotations:
               summary: doubtful on t leaves attempts in doubt
-              description: Of more than 1 % of the attempts nobody knows whether they got the lock.
+              description: More than 1 % of the acquire attempts have an unknown outcome.
       - alertname: LockmarkSuccessLow
         eval_time: 20s
       - alertname: LockmarkSuccessLow
@@ -151,7 +151,7 @@ tests:
               description: Fewer than 90 % of the attempts get the lock in time.
 
   # bad: clients wait, nobody holds. holding: a hold that lasts. idle: nothing is due.
-  - name: a lock that is granted to nobody
+  - name: a lock that is unavailable
     interval: 1s
     input_series:
       - series: lockmark_grants_total{lock="bad", topology="t"}
@@ -180,8 +180,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, lock: bad, topology: t}
             exp_annotations:
-              summary: bad on t is granted to nobody
-              description: Clients wait, nobody holds, and there was no grant for 15 s.
+              summary: bad on t is unavailable
+              description: No waiting client has acquired the lock for 15 s, although it is free.
 
   - name: servers that do not answer
     interval: 1s
@@ -198,8 +198,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, topology: bad, scenario: s}
             exp_annotations:
-              summary: no server of bad answers
-              description: Asked for 9 s in s, without an answer.
+              summary: no bad server is replying
+              description: Requests in s have had no reply for 9 s.
 
   - name: figures that are not to be believed
     interval: 1s
@@ -237,8 +237,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, lock: bad, scenario: s, verdict: invalid}
             exp_annotations:
-              summary: the figures of s with bad are INVALID
-              description: Do not use them; run.json has the reasons.
+              summary: the results of s with bad are INVALID
+              description: Do not use these results. See run.json for the reasons.
       - alertname: LockmarkSentLate
         eval_time: 5s
       - alertname: LockmarkSentLate
@@ -246,5 +246,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, scenario: bad, cause: timer}
             exp_annotations:
-              summary: the harness sends late in bad
-              description: 1 in 100 attempts is sent 10 ms late although a client was free.
+              summary: the load generator is lagging in bad
+              description: 1 % of the attempts start over 10 ms late although a client is free.

@@ -23,11 +23,12 @@ struct stuck_call : std::runtime_error {
   using runtime_error::runtime_error;
 };
 
-// "wipe of redis/lua did not end within 10000 ms of its deadline; ..."
+// The error for a driver call, such as "wipe", that is long past its deadline.
 inline std::string stuck_sentence(std::string_view what, std::string_view lock, duration patience) {
   return fmt::format(
-      "{} of {} did not end within {} ms of its deadline; this is a defect of its driver", what,
-      lock, std::chrono::duration_cast<std::chrono::milliseconds>(patience).count());
+      "the {1} driver did not finish \"{0}\" within {2} ms after the deadline; this is a bug in "
+      "the driver",
+      what, lock, std::chrono::duration_cast<std::chrono::milliseconds>(patience).count());
 }
 
 class driver_calls {

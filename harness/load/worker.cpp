@@ -362,7 +362,7 @@ void worker::look_for_the_stuck(time_point now) {
   const bool is_stuck = std::ranges::any_of(
       slots_, [&](const auto& s) { return now - setup_.stuck_after > s->who.due(); });
   if (is_stuck && looked_stuck_) {
-    const auto why = stuck_sentence("a client's call", setup_.lock, setup_.stuck_after);
+    const auto why = stuck_sentence("lock operation", setup_.lock, setup_.stuck_after);
     fail(std::make_exception_ptr(stuck_call(why)));
   }
   looked_stuck_ = is_stuck;

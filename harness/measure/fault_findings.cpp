@@ -61,7 +61,7 @@ void widen(faults::prediction& p, duration asked) {
   if (!p.most || asked <= *p.most) return;
   p.most = asked;
   p.why +=
-      fmt::format(", and nobody asked for it for {}",
+      fmt::format(", and no client requested the lock for {}",
                   config::print_duration(std::chrono::round<std::chrono::milliseconds>(asked)));
 }
 

@@ -33,7 +33,7 @@ std::string read_host(std::string_view text, std::string host) {
   } else if (is_address(AF_INET, host)) {
     return host;
   }
-  refuse_listen(text, "the address is no IP address, of which IPv6 stands in brackets");
+  refuse_listen(text, "the address must be an IPv4 address or an IPv6 address in brackets");
 }
 
 using url_handle = std::unique_ptr<CURLU, decltype(&curl_url_cleanup)>;
@@ -56,7 +56,7 @@ std::string part(const url_handle& url, CURLUPart which, unsigned flags = 0) {
 listen_address parse_listen(std::string_view text) {
   const auto colon = text.rfind(':');
   if (colon == text.npos || text.substr(colon).find(']') != text.npos) {
-    refuse_listen(text, "it has no port");
+    refuse_listen(text, "the port is missing");
   }
   const std::string_view digits = text.substr(colon + 1);
   listen_address where;
@@ -64,7 +64,7 @@ listen_address parse_listen(std::string_view text) {
       std::from_chars(digits.data(), digits.data() + digits.size(), where.port);
   if (error != std::errc{} || end != digits.data() + digits.size() || where.port < 0 ||
       where.port > 65535) {
-    refuse_listen(text, "the port is no number from 0 to 65535");
+    refuse_listen(text, "the port must be a number from 0 to 65535");
   }
   where.host = read_host(text, std::string(text.substr(0, colon)));
   return where;
@@ -80,15 +80,16 @@ std::string url_of(const listen_address& where) {
 gateway parse_gateway(const std::string& text) {
   const url_handle url(curl_url(), curl_url_cleanup);
   const auto scheme_end = text.find("://");
-  if (scheme_end == text.npos) refuse_push("this has no http:// in front");
+  if (scheme_end == text.npos) refuse_push("the URL must start with http:// or https://");
   const std::string scheme = text.substr(0, scheme_end);
   if (scheme != "http" && scheme != "https") {
-    refuse_push("known schemes are http and https");
+    refuse_push("only http and https are supported");
   }
   const CURLUcode read = curl_url_set(url.get(), CURLUPART_URL, text.c_str(), 0);
-  if (read != CURLUE_OK) refuse_push(fmt::format("this is none: {}", curl_url_strerror(read)));
+  if (read != CURLUE_OK)
+    refuse_push(fmt::format("the URL is invalid: {}", curl_url_strerror(read)));
   if (!part(url, CURLUPART_QUERY).empty() || !part(url, CURLUPART_FRAGMENT).empty()) {
-    refuse_push("nothing may follow its path");
+    refuse_push("the URL must not have a query or a fragment");
   }
   gateway g;
   g.user = part(url, CURLUPART_USER, CURLU_URLDECODE);

@@ -66,8 +66,8 @@ void exporter::listen(const std::string& text) {
   } catch (const std::exception&) {
     // The library gives no reason.
     throw usage_error(
-        "--metrics: cannot listen on {}:{}; the port is in use or not allowed, or the "
-        "address is none of this machine",
+        "--metrics: cannot listen on {}:{}; check that the address belongs to this machine and "
+        "that the port is free and not privileged",
         where.host, where.port);
   }
   const std::vector<int> ports = endpoint_->GetListeningPorts();
@@ -98,7 +98,7 @@ void exporter::linger(const std::atomic<int>& interrupts) const {
   const time_point deadline = clock.now() + linger_;
   const auto waiting = [&] { return !published_->was_scraped_since_shown(); };
   if (waiting()) {
-    say_(fmt::format("the metrics stay for a last scrape, for {} at most; Ctrl-C ends it",
+    say_(fmt::format("waiting up to {} for a final scrape of the metrics; press Ctrl-C to stop",
                      config::print_duration(linger_)));
   }
   while (waiting() && interrupts == 0 && clock.now() < deadline) {

@@ -128,8 +128,8 @@ class page {
 // its series have the bucket +Inf only, and a quantile over the sum of outcomes is of all attempts.
 void add_acquires(page& p, const moment& m) {
   p.histogram("lockmark_acquire_duration_seconds",
-              "Attempts, from the intended start or the first request sent to the grant; +Inf if "
-              "it was not granted.");
+              "Acquire latency, measured from the scheduled start (response) or the first request "
+              "(service). Attempts that were not granted count as +Inf.");
   const run::tally& counts = m.totals.counts;
   const std::uint64_t in_doubt = counts[counter::doubt_deadline] + counts[counter::doubt_lost] +
                                  counts[counter::in_flight_at_end];
@@ -144,55 +144,58 @@ void add_acquires(page& p, const moment& m) {
 }
 
 void add_durations(page& p, const moment& m) {
-  p.histogram("lockmark_hold_duration_seconds", "From the grant to the sending of the release.");
+  p.histogram("lockmark_hold_duration_seconds", "Time from the grant until the release is sent.");
   p.add({}, m.totals[series::hold]);
   p.histogram("lockmark_release_duration_seconds",
-              "From the sending of the release to its answer.");
+              "Time from sending a release to receiving the reply.");
   p.add({}, m.totals[series::release]);
   p.histogram("lockmark_handoff_duration_seconds",
-              "From the sending of a release to the next grant of that key.");
+              "Time from sending a release to the next grant of the same key.");
   p.add({{"kind", "transfer"}}, m.found.transfer);
   p.add({{"kind", "self_reacquire"}}, m.found.self_reacquire);
-  p.histogram("lockmark_send_lag_seconds",
-              "Sent late although a client was free, or because every client was busy.");
+  p.histogram(
+      "lockmark_send_lag_seconds",
+      "Delay in starting an attempt, caused by a late timer or by waiting for a free client.");
   p.add({{"cause", "timer"}}, m.totals[series::timer_lag]);
   p.add({{"cause", "queue"}}, m.totals[series::queue_lag]);
-  p.histogram("lockmark_loop_lag_seconds", "How much later than asked the load threads woke up.");
+  p.histogram("lockmark_loop_lag_seconds", "Wake-up delay of the load threads.");
   p.add({}, m.totals[series::loop_lag]);
 }
 
 void add_attempts(page& p, const moment& m) {
   const run::tally& counts = m.totals.counts;
-  p.counter("lockmark_attempts_total", "Attempts, by how they ended.");
+  p.counter("lockmark_attempts_total", "Acquire attempts by outcome.");
   for (std::size_t c = 0; c <= static_cast<std::size_t>(counter::in_flight_at_end); ++c) {
     p.add({{"outcome", std::string(run::counter_names[c])}}, counts[static_cast<counter>(c)]);
   }
-  p.counter("lockmark_dropped_total", "Attempts that were due while the backlog was full.");
+  p.counter("lockmark_dropped_total",
+            "Scheduled attempts that were dropped because the backlog was full.");
   p.add({}, counts[counter::dropped]);
-  p.counter("lockmark_tries_total", "Single tries, also the refused ones of polling locks.");
+  p.counter("lockmark_tries_total", "Acquire calls, including each retry of a polling lock.");
   p.add({}, counts[counter::tries]);
-  p.counter("lockmark_grants_total", "Grants in the window; optimistic locks: commits.");
+  p.counter("lockmark_grants_total",
+            "Grants in the measurement window. For optimistic locks, this counts commits.");
   p.add({}, m.found.grants);
   p.counter("lockmark_release_failures_total", "Releases that were not confirmed.");
   p.add({{"reason", "not_owner"}}, counts[counter::release_not_owner]);
   p.add({{"reason", "doubt"}}, counts[counter::release_doubt]);
   p.add({{"reason", "unavailable"}}, counts[counter::release_unavailable]);
-  p.counter("lockmark_renewals_total", "Renewals of leases.");
+  p.counter("lockmark_renewals_total", "Lease renewals by outcome.");
   p.add({{"outcome", "extended"}}, counts[counter::renewals]);
   p.add({{"outcome", "lost"}}, counts[counter::renewals_lost]);
-  p.counter("lockmark_renewals_late_total", "Renewals after the lease could have ended.");
+  p.counter("lockmark_renewals_late_total",
+            "Renewals made when the lease may already have expired.");
   p.add({}, counts[counter::renewals_late]);
 }
 
 void add_safety(page& p, const moment& m) {
-  p.counter("lockmark_transfers_total",
-            "Times that a key went from one client to another since the load began.");
+  p.counter("lockmark_transfers_total", "Changes of a key's owner since the load started.");
   p.add({}, m.found.transfers);
   p.counter("lockmark_chances_total",
-            "Requests that met another client's hold, at which a wrong grant would have been seen, "
-            "since the load began.");
+            "Requests made while another client held the key, since the load started. Each such "
+            "request tests mutual exclusion.");
   p.add({}, m.found.chances);
-  p.counter("lockmark_violations_total", "Proofs that the lock is none, since the load began.");
+  p.counter("lockmark_violations_total", "Safety violations since the load started.");
   p.add({{"kind", "certain"}}, m.found.certain_violations);
   p.add({{"kind", "possible"}}, m.found.possible_violations);
   p.add({{"kind", "stale_token"}}, m.found.stale_tokens);
@@ -201,16 +204,16 @@ void add_safety(page& p, const moment& m) {
 }
 
 void add_traffic(page& p, const moment& m) {
-  p.counter("lockmark_client_commands_total", "Commands that the clients sent.");
+  p.counter("lockmark_client_commands_total", "Commands sent by the clients for each grant.");
   p.add({}, m.sent.commands);
-  p.counter("lockmark_client_round_trips_total", "Times that a client waited for an answer.");
+  p.counter("lockmark_client_round_trips_total", "Round trips between clients and servers.");
   p.add({}, m.sent.round_trips);
-  p.counter("lockmark_client_bytes_total", "Bytes on the wire, as the clients see it.");
+  p.counter("lockmark_client_bytes_total", "Bytes sent and received by the clients.");
   p.add({{"direction", "in"}}, m.sent.bytes_in);
   p.add({{"direction", "out"}}, m.sent.bytes_out);
   p.counter("lockmark_client_wakeups_total", "Waiters woken by the server.");
   p.add({}, m.sent.wakeups);
-  p.counter("lockmark_client_reconnects_total", "Connections made again.");
+  p.counter("lockmark_client_reconnects_total", "Client reconnections.");
   p.add({}, m.sent.reconnects);
 }
 
@@ -228,7 +231,7 @@ void add_server(page& p, const server_counters& server) {
   if (named.size() > most_commands) named.resize(most_commands);
   const auto total = server.find("commands");
   if (total != server.end()) in_all = std::max(in_all, total->second);
-  p.counter("lockmark_server_commands_total", "The server's own count of commands.");
+  p.counter("lockmark_server_commands_total", "Commands counted by the server.");
   for (const auto& [count, name] : named) {
     p.add({{"command", name}}, count);
     in_all -= count;
@@ -237,20 +240,23 @@ void add_server(page& p, const server_counters& server) {
 }
 
 void add_state(page& p, const moment& m) {
-  p.gauge("lockmark_in_flight", "Attempts between first try and end or release.");
+  p.gauge("lockmark_in_flight", "Clients that are currently acquiring or holding a lock.");
   p.add({}, m.in_flight);
-  p.gauge("lockmark_holders", "Attempts that hold their key.");
+  p.gauge("lockmark_holders", "Clients that currently hold a lock.");
   p.add({}, m.holding);
-  p.gauge("lockmark_lock_waiters", "Attempts that wait for their key.");
+  p.gauge("lockmark_lock_waiters", "Clients that are currently waiting for a lock.");
   p.add({}, std::max<std::int64_t>(0, m.in_flight - m.holding));
-  p.gauge("lockmark_offered_per_second", "Attempts that the job lets begin; 0: a closed loop.");
+  p.gauge("lockmark_offered_per_second",
+          "Target rate of attempts per second, or 0 for a closed loop.");
   p.add({}, run::offered_per_s(m.known.job));
-  p.gauge("lockmark_fairness_ratio", "Jain's index of grants per client in windows, 0 to 1.");
+  p.gauge("lockmark_fairness_ratio",
+          "Jain's index of grants per client over short windows, from 0 to 1.");
   p.add({}, m.found.fairness.jain_windowed());
-  p.gauge("lockmark_longest_gap_seconds", "Longest time in the window without any grant.");
+  p.gauge("lockmark_longest_gap_seconds",
+          "Longest time without a grant in the measurement window.");
   p.add({}, static_cast<double>(m.found.longest_gap_ns) / 1e9);
   p.gauge("lockmark_server_silent_seconds",
-          "Since when no server has answered although asked; 0 while one answers.");
+          "Time for which no server has replied to requests, or 0 if a server is replying.");
   p.add({}, m.server_silent_s);
 }
 
@@ -263,7 +269,7 @@ void add_faults(page& p, const moment& m) {
         m.now != stage::ended && f.at_s <= m.elapsed_s && m.elapsed_s < f.at_s + f.for_s;
     on[f.kind] = on[f.kind] || now;
   }
-  p.gauge("lockmark_fault_active", "1 while a fault is on that the job injects.");
+  p.gauge("lockmark_fault_active", "1 while an injected fault of this kind is active.");
   for (const auto& [kind, active] : on) p.add({{"fault", kind}}, active);
 }
 
@@ -275,7 +281,8 @@ double in_base_units(const report::figure& f, double value) {
 // The figures of a run are of the whole of it.
 void add_figures(page& p, const moment& m) {
   p.gauge("lockmark_run_figure",
-          "A figure of the whole run, in seconds, ratios or per second; NaN until it is over.");
+          "Final results of the run, as seconds, ratios, counts or rates per second. NaN until the "
+          "run ends.");
   for (const report::figure& f : report::figures()) {
     const auto read = m.written == nullptr ? report::reading{} : report::read_figure(f, *m.written);
     const double value = read.value ? in_base_units(f, *read.value) : std::nan("");
@@ -293,7 +300,7 @@ std::string_view verdict_of(const moment& m) {
 void add_progress_and_errors(page& p, const moment& m) {
   const bool ended = m.now == stage::ended;
   const std::string_view now = ended ? run::name_of(m.known.progress.state()) : "pending";
-  p.gauge("lockmark_run_progress", "1 for the progress verdict.");
+  p.gauge("lockmark_run_progress", "Whether the lock is stuck. The current state has the value 1.");
   for (const char* state : {"pending", "ok", "unconfirmed", "expected", "stuck"}) {
     p.add({{"state", state}}, now == state);
   }
@@ -307,20 +314,21 @@ void add_progress_and_errors(page& p, const moment& m) {
 
 void add_run(page& p, const moment& m) {
   const run::result& r = m.known;
-  p.gauge("lockmark_run_phase", "1 for the phase that the run is in.");
+  p.gauge("lockmark_run_phase", "Phase of the run. The current phase has the value 1.");
   p.add({{"phase", "measuring"}}, m.now == stage::measuring);
   p.add({{"phase", "draining"}}, m.now == stage::draining);
   p.add({{"phase", "ended"}}, m.now == stage::ended);
-  p.gauge("lockmark_run_validity", "1 for the verdict on the figures.");
+  p.gauge("lockmark_run_validity",
+          "Validity of the measurement. The current verdict has the value 1.");
   for (const char* verdict : {"pending", "valid", "bound", "invalid"}) {
     p.add({{"verdict", verdict}}, verdict_of(m) == verdict);
   }
-  p.gauge("lockmark_run_start_timestamp_seconds", "When the window began, since the epoch.");
+  p.gauge("lockmark_run_start_timestamp_seconds", "Start of the measurement window, as Unix time.");
   p.add({}, static_cast<double>(r.started_wall_ns) / 1e9);
   p.gauge("lockmark_run_window_seconds",
-          "How long the window is; until the run ends, time since it began.");
+          "Length of the measurement window, or the time elapsed so far during a run.");
   p.add({}, m.elapsed_s);
-  p.gauge("lockmark_run_info", "Which run this is.");
+  p.gauge("lockmark_run_info", "ID, target, workload and status of the run.");
   const std::string_view status = m.now == stage::ended ? run::name_of(r.how) : "running";
   p.add({{"run", r.run_id},
          {"target", r.target},
@@ -357,7 +365,7 @@ families of_moment(const moment& m) {
 families of_build() {
   const run::build_info b = run::this_build();
   page p({});
-  p.gauge("lockmark_build_info", "Which build of lockmark this is.");
+  p.gauge("lockmark_build_info", "Version, revision and compiler of this lockmark build.");
   p.add({{"version", b.version}, {"revision", b.git_revision}, {"compiler", b.compiler}}, 1);
   return p.take();
 }

@@ -1,5 +1,5 @@
-// A run as Prometheus sees it: the metrics of dashboards/METRICS.md, as values. Knows no socket and
-// is stateless, so the metrics of a run never depend on the run before it.
+// A run as Prometheus sees it: the metrics of docs/reference/metrics.md, as values. Knows no socket
+// and is stateless, so the metrics of a run never depend on the run before it.
 //
 // Every series exists from the beginning, at 0. Label values that only a run can determine (its
 // server's commands and its kinds of faults) appear as soon as they are known.

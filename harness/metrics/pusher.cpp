@@ -116,10 +116,10 @@ void pusher::tell(const std::string& failure) {
   if (failure.empty() == !failing_) return;
   failing_ = !failing_;
   if (failing_) {
-    say_(fmt::format("the Pushgateway at {} does not take the metrics: {}; the run goes on",
-                     to_.url, failure));
+    say_(fmt::format("cannot push metrics to the Pushgateway at {}: {}; the run continues", to_.url,
+                     failure));
   } else {
-    say_(fmt::format("the Pushgateway at {} takes the metrics again", to_.url));
+    say_(fmt::format("the Pushgateway at {} is accepting metrics again", to_.url));
   }
 }
 

@@ -47,13 +47,13 @@ std::string cause_in(const json& content) {
   for (const json& fault : faults) {
     const double from_s = fault.at("at_s").get<double>();
     if (meet({from_s, from_s + fault.at("for_s").get<double>()}, overlap)) {
-      return fmt::format("The first one, at {:.2f} s, came while a fault was on {}", overlap.from_s,
-                         named(fault));
+      return fmt::format("The first violation occurred at {:.2f} s, during a fault {}",
+                         overlap.from_s, named(fault));
     }
     if (from_s < overlap.from_s) last = &fault;
   }
-  if (last == nullptr) return "No fault had been injected before the first one";
-  return fmt::format("The last fault before the first one, {:.2f} s earlier {}",
+  if (last == nullptr) return "No fault was injected before the first violation";
+  return fmt::format("The first violation occurred {:.2f} s after the start of the last fault {}",
                      overlap.from_s - last->at("at_s").get<double>(), named(*last));
 }
 

@@ -203,7 +203,7 @@ std::vector<fault_cell> fault_cells(const std::vector<recorded_run>& runs) {
 }
 
 std::string not_safe_text(const fault_cell& cell) {
-  return cell.untested == cell.runs ? "not tested" : "not tested to the end";
+  return cell.untested == cell.runs ? "not tested" : "not fully tested";
 }
 
 std::string fault_matrix_markdown(const std::vector<fault_cell>& cells) {

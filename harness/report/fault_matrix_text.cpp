@@ -29,7 +29,7 @@ std::string next_grant_text(const fault_cell& c) {
   if (c.recoveries_ns.empty()) return "";
   std::int64_t longest_ns = 0;
   for (const auto& r : c.recoveries_ns) {
-    if (!r) return "not granted again";
+    if (!r) return "no grant after the fault";
     longest_ns = std::max(longest_ns, *r);
   }
   return fmt::format("next grant {}{} after the fault",
@@ -44,23 +44,22 @@ tone shade_of(const fault_cell& c) {
 // Two at once, of that those without the paused or dead holder, and what a fence would have done.
 std::string overlaps_text(const fault_cell& c) {
   std::string text = fmt::format(
-      "{} of the key by two clients at once, {} of them without the "
-      "client that the fault hit",
+      "{} overlapped with another client's hold ({} between clients that the fault did not target)",
       counted(c.violations - c.stale_tokens, "hold"), c.among_others);
   if (c.stale_accesses > 0) {
-    text += fmt::format("; {} to the resource came too late, which {}",
-                        counted(c.stale_accesses, "write"),
-                        c.fenced ? "a fencing token lets it refuse"
-                                 : "it cannot refuse, because this lock has no fencing token");
+    text += fmt::format(". The protected resource received {}, which {}",
+                        counted(c.stale_accesses, "stale write"),
+                        c.fenced ? "it can reject by checking the fencing token"
+                                 : "it cannot reject because this lock has no fencing token");
   }
   return text;
 }
 
 std::string theory_text(const fault_cell& c) {
-  std::string text = fmt::format("predicted next grant: {}; {} of {}", c.theory, c.agreeing,
+  std::string text = fmt::format("predicted recovery time: {}; {} of {}", c.theory, c.agreeing,
                                  counted(c.recoveries_ns.size(), "run"));
-  text += c.recoveries_ns.size() == 1 ? " agrees" : " agree";
-  if (c.not_observed > 0) text += fmt::format(", {} ended too early to tell", c.not_observed);
+  text += c.recoveries_ns.size() == 1 ? " matches" : " match";
+  if (c.not_observed > 0) text += fmt::format(", {} ended too early to check", c.not_observed);
   return text;
 }
 

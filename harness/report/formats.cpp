@@ -37,6 +37,12 @@ std::string shown_time(const json& value, bool bound) {
   return value.is_number() || value.is_string() ? time_text(value, bound) : "-";
 }
 
+std::string exposure_text(const std::string& stored) {
+  if (stored == "requests that met a hold") return "contended requests";
+  if (stored == "commits that met another") return "conflicting commits";
+  return stored;
+}
+
 std::string name_of_quantile(double q) {
   return fmt::format("p{:.6g}", 100 * q);
 }

@@ -37,6 +37,9 @@ std::string shown_time(const json& value, bool bound = false);
 // "p99.9" for 0.999.
 std::string name_of_quantile(double q);
 
+// The display text for run.json's `verdict.exposure.of`.
+std::string exposure_text(const std::string& stored);
+
 // For templates::kind.
 std::optional<std::string> formatted(const std::string& format, const json& value,
                                      const templates::lookup& get);

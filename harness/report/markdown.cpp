@@ -40,7 +40,7 @@ std::string markdown_block(std::string_view text, std::string_view syntax) {
 }
 
 std::string markdown_cut(std::string text) {
-  constexpr std::string_view sentence = "\n\nThe rest is left out here for its length.\n";
+  constexpr std::string_view sentence = "\n\nThe report was truncated because it is too long.\n";
   if (text.size() <= most_markdown_bytes) return text;
   const std::size_t room = most_markdown_bytes - sentence.size();
   std::size_t end = text.rfind('\n', room);

@@ -17,8 +17,7 @@ std::string text_in(const fs::path& file) {
   std::error_code unknown;
   if (fs::exists(file, unknown)) return read_input_file(file, max_result_bytes);
   throw usage_error(
-      "{}: cannot be read; expected the folder of a run that has begun to measure, "
-      "or its run.json",
+      "{}: cannot be read; expected a run.json file or a run folder that contains one",
       file.string());
 }
 
@@ -26,22 +25,22 @@ json parse(std::string_view text, const fs::path& file) {
   try {
     return json::parse(text);
   } catch (const json::parse_error& e) {
-    throw usage_error("{}: is not JSON: damaged at byte {}", file.string(), e.byte);
+    throw usage_error("{}: invalid JSON at byte {}", file.string(), e.byte);
   } catch (const json::out_of_range&) {
-    throw usage_error("{}: holds a number that is too large", file.string());
+    throw usage_error("{}: contains a number that is too large", file.string());
   }
 }
 
 void check_version(const fs::path& file, const json& content) {
   const json version = content.is_object() ? content.value("schema_version", json()) : json();
   if (!version.is_string()) {
-    throw usage_error("{}: has no schema_version; expected what lockmark run writes",
+    throw usage_error("{}: has no schema_version; expected a run.json file written by lockmark",
                       file.string());
   }
   const auto text = version.get<std::string>();
   if (text.substr(0, text.find('.')) != known_major) {
-    throw usage_error("{}: has schema_version {}; this lockmark reads {}.x", file.string(), text,
-                      known_major);
+    throw usage_error("{}: has schema_version {}, but this version of lockmark reads only {}.x",
+                      file.string(), text, known_major);
   }
 }
 
@@ -61,7 +60,7 @@ recorded_run run_in(std::string_view text, const fs::path& file) {
 }
 
 void refuse_content(const recorded_run& run, const char* why) {
-  throw usage_error("run {}: its run.json is not as lockmark writes it: {}", run.name, why);
+  throw usage_error("run {}: invalid run.json: {}", run.name, why);
 }
 
 }  // namespace lockmark::report

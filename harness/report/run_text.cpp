@@ -39,15 +39,16 @@ std::string exclusion_text(const json& content, const row& r) {
   }
   const json& exposure = verdict.at("exposure");
   const auto chances = whole_count(exposure.at("chances"));
-  const std::string of = exposure.at("of");
-  if (chances == 0) return fmt::format("held, but there were no {} that could have gone wrong", of);
+  const std::string of = exposure_text(exposure.at("of"));
+  if (chances == 0) return fmt::format("held, but there were no {} to test the lock", of);
   const double below = exposure.at("violation_share_below_95");
   if (below > 0.5) {
-    return fmt::format("held: no violation in {} {}, too few to say how rare one is", chances, of);
+    return fmt::format("held: no violation in {} {} (too few to estimate a violation rate)",
+                       chances, of);
   }
   return fmt::format(
-      "held: no violation in {} {} (so, with 95 % confidence, fewer than 1 in {:.0f})", chances, of,
-      std::floor(1 / below));
+      "held: no violation in {} {} (violation rate below 1 in {:.0f}, with 95 % confidence)",
+      chances, of, std::floor(1 / below));
 }
 
 std::string verdict_text(const json& content, const row& r) {
@@ -62,14 +63,37 @@ tone verdict_tone(const json& held) {
 
 std::string figures_text(const json& content, const row& r) {
   if (!r.complete) return "INCOMPLETE";
-  if (!r.valid) return "INVALID: do not use these figures";
-  if (r.stuck()) return "not ranked: they include the time during which the lock was stuck";
-  if (r.bound) return "bounds: the harness was the limit; actual performance is at least this good";
+  if (!r.valid) return "INVALID: do not use these results";
+  if (r.stuck()) return "not ranked: the results include the time during which the lock was stuck";
+  if (r.bound) return "limited by the load generator: actual performance is at least this good";
   std::string text = r.unexpected_errors ? "valid, but with errors" : "valid";
   if (content.at("verdict").at("saturated").get<bool>()) {
     text += "; saturated: the lock could not keep up";
   }
   return text;
+}
+
+// The words that follow a count of run.json's `counts`.
+std::string_view counter_text(std::string_view name) {
+  static constexpr std::pair<std::string_view, std::string_view> texts[] = {
+      {"refused_busy", "found the lock busy"},
+      {"refused_deadline", "timed out"},
+      {"refused_conflict", "timed out after conflicts"},
+      {"unavailable", "reached no server"},
+      {"doubt_deadline", "in doubt (no reply)"},
+      {"doubt_lost", "in doubt (connection lost)"},
+      {"in_flight_at_end", "still waiting at the end"},
+      {"release_not_owner", "lost the lock before release"},
+      {"release_doubt", "got no reply to the release"},
+      {"release_unavailable", "reached no server for the release"},
+      {"renewals_lost", "failed to renew"},
+      {"renewals_late", "renewed late"},
+      {"broken_promises", "refused on re-entry"},
+      {"holds_stopped", "stopped holding early"}};
+  for (const auto& [counter, text] : texts) {
+    if (counter == name) return text;
+  }
+  return name;
 }
 
 std::string success_text(const json& content, const row& r) {
@@ -78,7 +102,7 @@ std::string success_text(const json& content, const row& r) {
   for (const auto& [name, n] : content.at("counts").items()) {
     const bool is_ending =
         name != "attempts" && name != "granted" && name != "tries" && name != "renewals";
-    if (is_ending && n != 0) others.push_back(fmt::format("{} {}", n.dump(), name));
+    if (is_ending && n != 0) others.push_back(fmt::format("{} {}", n.dump(), counter_text(name)));
   }
   return fmt::format("{} of {} attempts{}{}", shown_share(content.at("success_rate")), r.samples(),
                      others.empty() ? "" : "; ", joined(others));
@@ -99,6 +123,7 @@ json findings(const json& safety) {
                            "lost_updates", "broken_promises"}) {
     if (safety.at(what) == 0) continue;
     std::string words = what;
+    if (words == "broken_promises") words = "reentrancy failures";
     std::ranges::replace(words, '_', ' ');
     found.push_back({{"times", safety.at(what)}, {"what", words}});
   }
@@ -163,7 +188,7 @@ std::vector<line> lines_of(const json& data, const row& r) {
     const auto tab = each.find('\t');
     line& l = lines.emplace_back(line{each.substr(0, tab), each.substr(tab + 1)});
     if (l.label == "verdict") l.shade = verdict_tone(data.at("verdict").at("held"));
-    if (l.label == "figures" && !r.valid) l.shade = tone::doubtful;
+    if (l.label == "results" && !r.valid) l.shade = tone::doubtful;
     if (l.label == "progress" || l.label == "errors") l.shade = tone::doubtful;
     if (l.label == "violation" || (l.label == "verdict" && r.stuck())) l.shade = tone::bad;
   }

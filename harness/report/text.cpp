@@ -20,7 +20,7 @@ std::string three_digits(double value) {
 
 [[noreturn]] void refuse(const nlohmann::ordered_json& value, const char* what) {
   const std::string shown = value.is_structured() ? value.type_name() : value.dump();
-  throw nlohmann::ordered_json::type_error::create(302, fmt::format("{} is no {}", shown, what),
+  throw nlohmann::ordered_json::type_error::create(302, fmt::format("{} is not a {}", shown, what),
                                                    &value);
 }
 
@@ -80,7 +80,7 @@ std::int64_t whole_number(const nlohmann::ordered_json& value) {
 std::uint64_t whole_count(const nlohmann::ordered_json& value) {
   const bool fits =
       value.is_number_integer() && (value.is_number_unsigned() || value.get<std::int64_t>() >= 0);
-  if (!fits) refuse(value, "whole number from 0");
+  if (!fits) refuse(value, "non-negative whole number");
   return value.get<std::uint64_t>();
 }
 

@@ -36,8 +36,8 @@ std::vector<json> read_lines(const fs::path& folder) {
   std::ifstream in(file);
   if (!in) {
     throw usage_error(
-        "{}: has no timeline.jsonl that can be read; expected the folder "
-        "of a run that has begun to measure",
+        "{}: cannot read timeline.jsonl; expected the folder of a run that reached its measurement "
+        "window",
         folder.string());
   }
   std::vector<json> lines;

@@ -34,16 +34,19 @@ void create_empty(const fs::path& path) {
     throw usage_error("run folder {}: cannot be read: {}", path.string(), failed.message());
   }
   if (!empty) {
-    throw usage_error("run folder {}: is not empty; a run is written once, so name a new folder",
-                      path.string());
+    throw usage_error(
+        "run folder {}: is not empty; choose a new folder, because lockmark never overwrites a run",
+        path.string());
   }
 }
 
 std::vector<std::string> hlog_comments(const result& r) {
   std::vector<std::string> comments;
   comments.push_back(fmt::format("lockmark run {}: {} on {}", r.run_id, r.lock, r.target));
-  comments.push_back("values are nanoseconds; untagged: response (granted - intended)");
-  comments.push_back("only granted attempts have a response; run.json counts the others");
+  comments.push_back(
+      "values are in nanoseconds; untagged lines are response times (scheduled start to grant)");
+  comments.push_back(
+      "response times cover granted attempts only; run.json also counts failed attempts");
   return comments;
 }
 

@@ -168,8 +168,8 @@ void judge_freezes(result& r, const std::vector<faults::infliction>& inflicted) 
   const auto groups = grouped(all);
   for (std::size_t i = 0; i < std::min(groups.size(), most_marks); ++i) {
     add_mark(r, groups[i].span, mark_of_workers,
-             fmt::format("{} stood still for {} s, by no fault of the job",
-                         who(r, groups[i].workers), told_s(groups[i].span.for_ns)));
+             fmt::format("{} stalled for {} s (not an injected fault)", who(r, groups[i].workers),
+                         told_s(groups[i].span.for_ns)));
   }
   sort_marks(r);
   take_out_of_gap(r.found, groups);
@@ -195,8 +195,7 @@ void judge_own_freezes(result& r, std::span<const freeze> of_lockmark,
     const freeze inside = within(f, start_ns, end_ns);
     if (r.job.participants == 0 || inside.for_ns <= 0 || ++marks > most_marks) continue;
     add_mark(r, inside, mark_of_lockmark,
-             fmt::format("lockmark, apart from its participants, stood still for {} s",
-                         told_s(inside.for_ns)));
+             fmt::format("the main lockmark process stalled for {} s", told_s(inside.for_ns)));
   }
   sort_marks(r);
 }

@@ -198,7 +198,7 @@ bool run_controller::must_end(result& r) const {
     if (!why.empty()) r.end_as(ending::failed, why);
   }
   if (server_is_lost()) {
-    r.end_as(ending::server_lost, fmt::format("no server at {} answered for {}", setup_.target,
+    r.end_as(ending::server_lost, fmt::format("no server at {} replied for {}", setup_.target,
                                               config::print_duration(job_.give_up_after)));
   }
   return r.how != ending::complete;
@@ -280,7 +280,7 @@ task<void> run_controller::drain(result& r) {
 
 // False: nothing can end them, and the run goes on without them.
 bool run_controller::give_up_on_clients(result& r) {
-  r.end_as(ending::failed, calls_.sentence("a client's call"));
+  r.end_as(ending::failed, calls_.sentence("lock operation"));
   return pool_.kill_the_stuck();
 }
 

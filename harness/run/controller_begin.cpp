@@ -96,7 +96,7 @@ void run_controller::throw_with_count(const std::exception_ptr& why, duration el
   const std::int64_t connected = collector_->sum(&gauges::connected);
   if (connected == 0) std::rethrow_exception(why);
   rethrow_with(why,
-               fmt::format("{} of {} clients were connected after {:.1f} s", connected,
+               fmt::format("{} of {} clients had connected after {:.1f} s", connected,
                            job_.clients_in_all(), std::chrono::duration<double>(elapsed).count()));
 }
 

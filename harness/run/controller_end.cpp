@@ -71,7 +71,7 @@ task<void> run_controller::check_progress(result& r) {
   });
   const time_point by = began + 2 * (max_probe_wait + job_.command_timeout);
   try {
-    r.progress = co_await calls_.wait_for(std::move(probe), by, "the final probe");
+    r.progress = co_await calls_.wait_for(std::move(probe), by, "final probe");
   } catch (const std::exception& e) {
     r.end_as(ending::failed, e.what());
   }

@@ -57,17 +57,17 @@ void check_fit(const config::job& job, const lock_kind& lock, const workload_kin
   check_memory(job);
   const features missing = workload.needs.without(lock.has);
   if (!missing.empty()) {
-    throw usage_error("workload {} needs what lock {} does not have: {}", workload.name, lock.name,
-                      to_string(missing));
+    throw usage_error("workload {} needs features that lock {} does not have: {}", workload.name,
+                      lock.name, to_string(missing));
   }
   const features common = workload.opposes.without(workload.opposes.without(lock.has));
   if (!common.empty()) {
-    throw usage_error("workload {} does not go with lock {}, which is {}", workload.name, lock.name,
-                      to_string(common));
+    throw usage_error("workload {} cannot be used with lock {}, which is {}", workload.name,
+                      lock.name, to_string(common));
   }
   if (job.reentrancy > 1 && !lock.has.has(feature::reentrant)) {
-    throw usage_error("reentrancy: {} needs a reentrant lock, and {} is none", job.reentrancy,
-                      lock.name);
+    throw usage_error("reentrancy: {} needs a reentrant lock, but {} is not reentrant",
+                      job.reentrancy, lock.name);
   }
   if (job.renew && lock.has.has(feature::lease) && !lock.has.has(feature::renewable)) {
     throw usage_error("renew: lock {} has a lease that cannot be renewed", lock.name);
@@ -78,10 +78,12 @@ std::optional<finding> judge_proxies(std::uint64_t connections, std::uint64_t li
   constexpr std::uint64_t others = 64;  // doors, pipes, the servers' own connections
   const std::uint64_t needed = 2 * connections + others;
   if (needed <= limit) return std::nullopt;
-  return finding{true, fmt::format("the faults of this job need proxies, and these {} file "
-                                   "descriptors, two for each of {} connections, but may have {}: "
-                                   "raise the limit (ulimit -Hn) or lower the number of clients",
-                                   needed, connections, limit)};
+  return finding{
+      true,
+      fmt::format(
+          "the fault injection proxies need {} file descriptors (two for each of {} connections), "
+          "but the limit is {}; raise the limit (ulimit -Hn) or use fewer clients",
+          needed, connections, limit)};
 }
 
 }  // namespace lockmark::run

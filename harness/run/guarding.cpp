@@ -8,15 +8,17 @@ void check_guard(const config::job& job, const lock_kind& lock, std::uint32_t ho
   if (job.guard == config::guard_kind::none) return;
   if (lock.has.has(feature::optimistic)) {
     throw usage_error(
-        "guard: register needs a lock that is held, and nobody holds {}, which is optimistic",
+        "guard: register cannot be used with {}, because an optimistic lock is never held",
         lock.name);
   }
   if (job.read_share > 0) {
-    throw usage_error("guard: register is written by each holder, and readers write nothing");
+    throw usage_error(
+        "guard: register cannot be used with read_share, because every holder must write to the "
+        "register");
   }
   if (holders == 1) return;
   const std::string admitted = holders == 0 ? "any number" : fmt::format("{}", holders);
-  throw usage_error("guard: register needs a lock with one holder at a time, and {} admits {}",
+  throw usage_error("guard: register needs a lock with one holder at a time, but {} allows {}",
                     lock.name, admitted);
 }
 

@@ -23,16 +23,16 @@ double chance_per_s(const config::job& job, double offered, double window_s) {
 // Why there is nothing to judge, for a run whose lock answered no attempt in the window.
 std::string nothing_measured(const result& r) {
   const tally& counts = r.totals.counts;
-  if (r.attempts() == 0) return "nothing was measured: no attempt ended";
+  if (r.attempts() == 0) return "nothing was measured: no attempt finished";
   std::string text = fmt::format(
-      "nothing was measured: not one of {} attempts was granted or refused", r.attempts());
+      "nothing was measured: none of the {} attempts was granted or refused", r.attempts());
   const auto add = [&text](std::uint64_t n, std::string_view what) {
     if (n > 0) text += fmt::format("; {} {}", n, what);
   };
-  add(counts[counter::doubt_deadline], "had no answer");
+  add(counts[counter::doubt_deadline], "got no reply");
   add(counts[counter::doubt_lost], "lost their connection");
-  add(counts[counter::unavailable], "could not be asked");
-  add(counts[counter::in_flight_at_end], "had not ended");
+  add(counts[counter::unavailable], "reached no server");
+  add(counts[counter::in_flight_at_end], "did not finish");
   return text;
 }
 

@@ -99,14 +99,15 @@ void decode_counts(byte_reader& in, histogram& target) {
     if (value < 0) {
       const std::uint64_t zeros = 0 - static_cast<std::uint64_t>(value);
       if (zeros > target.counts().size() - index) {
-        throw encoding_error("an encoded histogram has more counters than its layout");
+        throw encoding_error("an encoded histogram has more counters than its header allows");
       }
       index += zeros;
       continue;
     }
     std::int64_t total = 0;
     if (index >= target.counts().size() || __builtin_add_overflow(target.count(), value, &total)) {
-      throw encoding_error("an encoded histogram has more counters or counts than fit");
+      throw encoding_error(
+          "an encoded histogram has too many counters, or its total count overflows");
     }
     target.add_at_index(index++, value);
   }
@@ -114,7 +115,7 @@ void decode_counts(byte_reader& in, histogram& target) {
 
 std::string inflate_all(std::string_view bytes) {
   z_stream stream{};
-  if (inflateInit(&stream) != Z_OK) throw encoding_error("zlib cannot start to decompress");
+  if (inflateInit(&stream) != Z_OK) throw encoding_error("cannot initialize zlib decompression");
   std::string buffer(bytes);  // zlib wants a pointer to non-const
   stream.next_in = reinterpret_cast<Bytef*>(buffer.data());
   stream.avail_in = static_cast<uInt>(buffer.size());
@@ -129,7 +130,7 @@ std::string inflate_all(std::string_view bytes) {
   }
   inflateEnd(&stream);
   if (status != Z_STREAM_END) {
-    throw encoding_error("an encoded histogram is cut short or damaged inside its zlib stream");
+    throw encoding_error("the zlib stream of an encoded histogram is truncated or damaged");
   }
   return result;
 }
@@ -184,7 +185,7 @@ std::string encode_base64(const histogram& source) {
 histogram decode_v2(std::string_view bytes) {
   byte_reader in(bytes);
   if (bytes.size() < header_size || in.big_endian<std::uint32_t>() != plain_cookie) {
-    throw encoding_error("these bytes do not start as a V2 histogram does");
+    throw encoding_error("the data does not start with a V2 histogram header");
   }
   const auto payload_size = in.big_endian<std::uint32_t>();
   const auto index_offset = in.big_endian<std::uint32_t>();
@@ -212,12 +213,12 @@ histogram decode_compressed(std::string_view bytes) {
   byte_reader in(bytes);
   if (bytes.size() < compressed_header_size ||
       in.big_endian<std::uint32_t>() != compressed_cookie) {
-    throw encoding_error("these bytes do not start as a compressed V2 histogram does");
+    throw encoding_error("the data does not start with a compressed V2 histogram header");
   }
   const auto size = in.big_endian<std::uint32_t>();
   if (size != in.size()) {
     throw encoding_error(fmt::format(
-        "a compressed histogram has {} bytes instead of {}: cut short?", in.size(), size));
+        "a compressed histogram has {} bytes instead of {} and may be truncated", in.size(), size));
   }
   return decode_v2(inflate_all(in.rest()));
 }
@@ -246,7 +247,7 @@ std::string from_base64(std::string_view text) {
   static constexpr std::array<std::int8_t, 256> values = make_base64_values();
   if (text.size() % 4 != 0) {
     throw encoding_error(fmt::format(
-        "a Base64 text of {} characters is cut short: not a multiple of 4", text.size()));
+        "the Base64 text is truncated: its length of {} is not a multiple of 4", text.size()));
   }
   std::size_t padding = 0;
   while (padding < 2 && padding < text.size() && text[text.size() - 1 - padding] == '=') ++padding;
@@ -256,7 +257,7 @@ std::string from_base64(std::string_view text) {
   for (std::size_t i = 0; i < text.size(); ++i) {
     const bool padded = i >= text.size() - padding;
     const std::int8_t value = padded ? std::int8_t{0} : values[static_cast<unsigned char>(text[i])];
-    if (value < 0) throw encoding_error(fmt::format("not a Base64 character at place {}", i));
+    if (value < 0) throw encoding_error(fmt::format("invalid Base64 character at offset {}", i));
     group = group << 6 | static_cast<std::uint32_t>(value);
     if (i % 4 == 3) {
       for (int shift : {16, 8, 0}) {

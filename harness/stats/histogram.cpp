@@ -16,7 +16,7 @@ namespace {
 int sub_bucket_bits_for(int digits) {
   if (digits < 1 || digits > 4) {
     throw std::invalid_argument(
-        fmt::format("a histogram keeps 1 to 4 significant digits, not {}", digits));
+        fmt::format("a histogram must have 1 to 4 significant digits, not {}", digits));
   }
   std::uint64_t single_unit_limit = 2;
   for (int i = 0; i < digits; ++i) single_unit_limit *= 10;
@@ -133,8 +133,9 @@ std::int64_t histogram::lowest_at(std::size_t index) const {
 
 void histogram::add_at_index(std::size_t index, std::int64_t count) {
   if (index >= counts_.size() || count < 0) {
-    throw std::invalid_argument(fmt::format("no counter {} for a count of {} in a histogram of {}",
-                                            index, count, counts_.size()));
+    throw std::invalid_argument(
+        fmt::format("invalid index {} or count {} for a histogram with {} counters", index, count,
+                    counts_.size()));
   }
   if (count == 0) return;
   const std::int64_t lowest = lowest_at(index);

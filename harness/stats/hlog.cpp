@@ -77,8 +77,8 @@ hlog_writer::hlog_writer(std::ostream& out, std::int64_t start_wall_ns,
 void hlog_writer::write(std::string_view tag, std::int64_t start_ns, std::int64_t length_ns,
                         const histogram& interval) {
   if (!is_valid_tag(tag)) {
-    throw std::invalid_argument(
-        fmt::format("'{}' cannot tag a series: no commas, spaces or control characters", tag));
+    throw std::invalid_argument(fmt::format(
+        "invalid histogram tag '{}': commas, spaces and control characters are not allowed", tag));
   }
   const std::string line =
       fmt::format("{}{}{}{:.3f},{:.3f},{:.3f},{}\n", tag.empty() ? "" : "Tag=", tag,

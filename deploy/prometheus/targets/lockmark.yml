@@ -1,3 +1,3 @@
-# Where runs of lockmark show their metrics: one line for each process, as `--metrics` has it.
+# List the `--metrics` address of each lockmark process.
 - targets:
     - localhost:9464

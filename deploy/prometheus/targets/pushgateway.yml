@@ -1,3 +1,3 @@
-# Where runs of lockmark push their metrics to.
+# The Pushgateway that `--push` sends metrics to.
 - targets:
     - localhost:9091

@@ -24,15 +24,15 @@ std::uint64_t ended(const subject& s, std::size_t e) {
 
 // Counts of things other than attempts; shown only if above 0.
 constexpr std::array<ending, 9> besides{
-    ending{"dropped", "dropped: due, but the backlog was full; no attempts"},
-    ending{"release_not_owner", "releases of a lock that was gone"},
-    ending{"release_doubt", "releases that were never answered"},
+    ending{"dropped", "dropped: not started because the backlog was full"},
+    ending{"release_not_owner", "releases that found the lock already lost"},
+    ending{"release_doubt", "releases that got no reply"},
     ending{"release_unavailable", "releases that reached no server"},
-    ending{"renewals", "renewals of the lease"},
-    ending{"renewals_lost", "renewals that failed: the hold went on without the lock"},
-    ending{"renewals_late", "renewals that came after the lease could have ended"},
+    ending{"renewals", "lease renewals"},
+    ending{"renewals_lost", "failed renewals (the client kept working without the lock)"},
+    ending{"renewals_late", "late renewals (the lease may already have expired)"},
     ending{"broken_promises", "nested acquires or releases that the lock refused"},
-    ending{"holds_stopped", "holds that ended early, because the lease or session was over"}};
+    ending{"holds_stopped", "holds that ended early because the lease or session expired"}};
 
 // "refused" of "refused: busy, and not tried again": a bar has room for two lines.
 std::vector<std::string> label_of(const ending& e) {
@@ -61,7 +61,7 @@ std::vector<share_group> groups_of(const json& grants) {
     std::uint64_t sum = 0;
     for (std::size_t k = i; k < end; ++k) sum += count_of(grants[clients[k]]);
     groups.push_back({each == 1 ? fmt::format("client {}", clients[i])
-                                : fmt::format("places {} to {}", i + 1, end),
+                                : fmt::format("ranks {} to {}", i + 1, end),
                       static_cast<double>(sum) / static_cast<double>(end - i)});
   }
   return groups;
@@ -74,9 +74,9 @@ struct cost {
 };
 
 constexpr std::array costs{cost{"client_commands_per_grant", "commands", "sent by the clients"},
-                           cost{"round_trips_per_grant", "round trips", "a client waited for"},
+                           cost{"round_trips_per_grant", "round trips", "made by the clients"},
                            cost{"server_commands_per_grant", "commands", "counted by the server"},
-                           cost{"wakeups_per_grant", "wake-ups", "of waiters"}};
+                           cost{"wakeups_per_grant", "wake-ups", "of waiting clients"}};
 
 }  // namespace
 

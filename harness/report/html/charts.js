@@ -87,7 +87,7 @@
       options: {
         parsing: false,
         scales: {
-          x: axis('attempts at least so fast', {
+          x: axis('percentile', {
             type: 'logarithmic',
             min: 1,
             max: Math.max(...all.map((p) => p.x), 100),
@@ -140,7 +140,7 @@
         parsing: false,
         interaction: { mode: 'index', axis: 'x', intersect: false },
         scales: {
-          x: axis('since the window began', {
+          x: axis('measurement time', {
             type: 'linear',
             min: begin,
             max: end,
@@ -273,7 +273,7 @@
     const even = {
       ...line(1),
       type: 'line',
-      label: 'an even share',
+      label: 'equal share',
       data: spec.values.map(() => spec.even),
       pointRadius: 0,
       order: 0,
@@ -286,7 +286,7 @@
       options: {
         interaction: { mode: 'index', axis: 'x', intersect: false },
         scales: {
-          x: axis('the luckiest first', { grid: { display: false }, ticks: { autoSkip: true } }),
+          x: axis('clients, sorted by number of grants', { grid: { display: false }, ticks: { autoSkip: true } }),
           y: axis(spec.axis, { beginAtZero: true, ticks: { callback: report.number } }),
         },
       },

@@ -99,7 +99,7 @@ std::vector<stretch> read_timeline(std::istream& in, std::string& damage) {
     const auto s = parse(line);
     if (!s) {
       if (in.peek() != std::istream::traits_type::eof()) {
-        damage = fmt::format("line {} is not what lockmark writes", number);
+        damage = fmt::format("line {} is not a valid timeline record", number);
       }
       break;
     }

@@ -28,13 +28,13 @@ struct ending {
 };
 inline constexpr std::array<ending, 8> endings{
     ending{"granted", "granted"},
-    ending{"refused_busy", "refused: busy, and not tried again"},
+    ending{"refused_busy", "refused: lock busy, not retried"},
     ending{"refused_deadline", "refused: not granted within the wait timeout"},
-    ending{"refused_conflict", "refused: lost to others until the wait timeout"},
-    ending{"unavailable", "no server could be asked"},
-    ending{"doubt_deadline", "in doubt: asked, never answered"},
-    ending{"doubt_lost", "in doubt: asked, then the connection was lost"},
-    ending{"in_flight_at_end", "still waiting when the run was over"}};
+    ending{"refused_conflict", "refused: commits conflicted until the wait timeout"},
+    ending{"unavailable", "no server was reachable"},
+    ending{"doubt_deadline", "in doubt: no reply to the request"},
+    ending{"doubt_lost", "in doubt: connection lost after the request was sent"},
+    ending{"in_flight_at_end", "still waiting at the end of the run"}};
 
 struct stretch {
   double begin_s = 0;   // since the start of the window

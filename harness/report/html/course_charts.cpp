@@ -132,6 +132,9 @@ json marks_of(const subject& s) {
   json marks = s.at({"marks"});  // added after the first version of the schema
   if (!marks.is_array()) return json::array();
   if (marks.size() > most_marks) marks.erase(marks.begin() + most_marks, marks.end());
+  for (json& mark : marks) {
+    if (shown(look(mark, {"kind"})).ends_with("stood_still")) mark["kind"] = "stall";
+  }
   return marks;
 }
 

@@ -29,7 +29,7 @@ std::vector<curve_point> points_of(const stats::attempts& all) {
 
 // The harness with a memory lock in place of a server; two quantiles are known.
 curve floor_curve(const subject& s) {
-  curve c{"harness floor (no server)", {}, {}};
+  curve c{"load generator overhead (no server)", {}, {}};
   const json& floor = s.at({"harness", "floor"});
   for (const auto& [q, key] :
        {std::pair(0.5, "response_p50_ns"), std::pair(0.99, "response_p99_ns")}) {

@@ -43,7 +43,7 @@
       this.box.style.height = `${height}px`;
       const scale = report.element('span', { className: 'scale' });
       plot.append(this.box, this.readout, report.element('div', { className: 'legend' }, 'few',
-        scale, `many: up to ${report.number(this.most)} a second in a band`));
+        scale, `many: up to ${report.number(this.most)} per second in one cell`));
       this.canvas.addEventListener('pointermove', (event) => this.tell(event));
       this.observer = new ResizeObserver(() => this.paint());
       this.observer.observe(this.box);
@@ -133,7 +133,7 @@
         const x = Math.min(this.x(s), this.width - 18);
         ctx.fillText(report.moment(s, end - begin), x, bottom + 6);
       }
-      ctx.fillText('since the window began', (margin.left + this.width) / 2, bottom + 21);
+      ctx.fillText('measurement time', (margin.left + this.width) / 2, bottom + 21);
     }
 
     // What is under the pointer, in words.
@@ -148,7 +148,7 @@
       const when = `${edges[column].toFixed(1)} to ${edges[column + 1].toFixed(1)} s`;
       const what = `${report.duration(this.nsOf(band))} to ${report.duration(this.nsOf(band + 1))}`;
       this.readout.textContent = `${when}, ${what}: ${cell ? cell.n : 0} granted` +
-        (lost[column] > 0 ? `; ${lost[column]} not granted in this time` : '');
+        (lost[column] > 0 ? `; ${lost[column]} not granted in this interval` : '');
     }
   }
 

@@ -87,13 +87,14 @@ json counts_of(const std::vector<subject>& subjects) {
          {"valid", 0},
          {"INVALID", 0},
          {"incomplete", 0},
-         {"bound", 0}};
+         {"generator-limited", 0}};
   for (const subject& s : subjects) {
     for (const std::string& word : {verdict_of(s), figures_word(s)}) {
       n[word] = count_of(n[word]) + 1;
     }
   }
-  n["with_figures"] = count_of(n["valid"]) + count_of(n["bound"]) + count_of(n["errors"]);
+  n["with_figures"] =
+      count_of(n["valid"]) + count_of(n["generator-limited"]) + count_of(n["errors"]);
   return n;
 }
 
@@ -105,9 +106,9 @@ json overview_data(const std::vector<subject>& subjects, chart_sheet& sheet) {
             {"verdict", n["broken"] > 0 || n["stuck"] > 0 ? "broken"
                         : n["held"] < n["runs"]           ? "unknown"
                                                           : "held"},
-            {"trust", n["with_figures"] < n["runs"]       ? "bad"
-                      : n["bound"] > 0 || n["errors"] > 0 ? "doubtful"
-                                                          : "good"},
+            {"trust", n["with_figures"] < n["runs"]                   ? "bad"
+                      : n["generator-limited"] > 0 || n["errors"] > 0 ? "doubtful"
+                                                                      : "good"},
             {"remarked", std::ranges::any_of(subjects, [](const subject& s) {
                return !s.in_table.reasons.empty();
              })}};

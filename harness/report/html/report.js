@@ -13,9 +13,9 @@
     if (drawn.has(plot)) drawn.get(plot).destroy();
     plot.replaceChildren();
     try {
-      if (!Object.hasOwn(data, id)) throw new Error('its data are missing');
+      if (!Object.hasOwn(data, id)) throw new Error('its data is missing');
       const made = report.draw[data[id].kind](plot, data[id]);
-      if (!(made.points > 0)) throw new Error('its data are empty');
+      if (!(made.points > 0)) throw new Error('its data is empty');
       drawn.set(plot, made);
       plot.dataset.points = made.points;
     } catch (error) {

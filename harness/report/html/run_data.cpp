@@ -75,6 +75,7 @@ void add_verdict(const subject& s, json& data) {
   data["blocked_keys"] = s.at({"verdict", "progress", "keys"});
   data["error_texts"] = s.at({"verdict", "errors", "texts"});
   data["only_stale_tokens"] = r.only_stale_tokens;
+  data["exposure"] = exposure_text(shown(s.at({"verdict", "exposure", "of"})));
   data["too_few"] = below > 0.5;
   const bool rare = below > 0 && below <= 0.5;
   data["fewer_than"] = rare ? fmt::format("{:.0f}", std::floor(1 / below)) : "";

@@ -48,7 +48,7 @@ curve acquire_curve(const subject& s, const char* which, const stats::histogram&
 void keep(latency found, subject& s) {
   s.response = acquire_curve(s, "response", found.response);
   s.service = acquire_curve(s, "service", found.service);
-  s.timer_lag = curve_of("harness timer lag", {found.timer_lag, 0, 0}, false);
+  s.timer_lag = curve_of("load generator timer lag", {found.timer_lag, 0, 0}, false);
   s.moments = std::move(found.moments);
 }
 
@@ -56,7 +56,8 @@ void read_timeline_of(const fs::path& folder, std::size_t stretches, subject& s)
   std::string damage;
   std::ifstream timeline = open_in(folder, "timeline.jsonl");
   if (timeline) s.stretches = joined(read_timeline(timeline, damage), stretches);
-  if (!timeline.is_open()) s.notes.push_back("timeline.jsonl is missing: no rates over time.");
+  if (!timeline.is_open())
+    s.notes.push_back("timeline.jsonl is missing, so throughput over time is not shown.");
   if (!damage.empty()) s.notes.push_back(fmt::format("timeline.jsonl is damaged: {}.", damage));
   s.edges_s = edges_of(s.stretches);
   if (s.edges_s.empty()) s.edges_s = even_edges(real_of(s.at({"run", "window_s"})), stretches);
@@ -69,12 +70,11 @@ void read_latency_of(const fs::path& folder, subject& s) {
   if (log) {
     found = read_latency(log, s.edges_s, damage);
   } else {
-    s.notes.push_back("latency.hlog is missing: quantiles are those of run.json.");
+    s.notes.push_back("latency.hlog is missing, so only the percentiles in run.json are shown.");
   }
   keep(std::move(found), s);
   if (!damage.empty()) {
-    s.notes.push_back(
-        fmt::format("latency.hlog is damaged, what follows is left out: {}.", damage));
+    s.notes.push_back(fmt::format("latency.hlog is damaged and was only partly read: {}.", damage));
   }
 }
 
@@ -216,7 +216,7 @@ std::string held_word(const subject& s) {
 std::string figures_word(const subject& s) {
   if (!s.in_table.complete) return "incomplete";
   if (!s.in_table.valid) return "INVALID";
-  return s.in_table.bound ? "bound" : s.in_table.unexpected_errors ? "errors" : "valid";
+  return s.in_table.bound ? "generator-limited" : s.in_table.unexpected_errors ? "errors" : "valid";
 }
 
 std::string state_of(const subject& s) {

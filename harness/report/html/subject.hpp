@@ -42,7 +42,7 @@ void name_apart(std::vector<subject>& subjects);
 std::string verdict_of(const subject& s);
 // "held", "NOT HELD", "STUCK", "not tested" or "unknown".
 std::string held_word(const subject& s);
-// "valid", "errors", "bound", "INVALID" or "incomplete".
+// "valid", "errors", "generator-limited", "INVALID" or "incomplete".
 std::string figures_word(const subject& s);
 // The state of its bar in a chart, see charts.hpp.
 std::string state_of(const subject& s);

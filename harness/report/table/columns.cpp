@@ -8,23 +8,31 @@ namespace lockmark::report {
 namespace {
 
 constexpr std::string_view legend =
-    "Acquire times are responses of all attempts; > T: not granted within T; -: too few samples or "
-    "not known; >= and <=: the harness was the limit. Hand-off: from a release to the grant of "
-    "another client. Fairness: Jain's index in short windows, 1 is even.";
+    "Percentiles are acquire latencies over all attempts. \"> T\" means not granted within T, and "
+    "\"-\" means unknown or too few samples. \">=\" and \"<=\" mark results limited by the load "
+    "generator. Hand-off is the median time from a release to the next client's grant. Fairness is "
+    "Jain's index over short windows (1 is perfectly fair).";
 
 constexpr std::string_view legend_of_recovery =
-    "Next grant: from the death of a holder to the grant of another client; > T: none until the "
-    "run ended.";
+    "Next grant is the time from the fault until another client acquires the lock. In that column, "
+    "\"> T\" means that the run ended first.";
 
 constexpr std::string_view legend_without_ranks =
-    "A row is the median of its runs, with the lowest and the highest.";
+    "Each row shows the median of its runs, with the range in parentheses.";
 constexpr std::string_view legend_with_ranks =
-    "A row is the median of its runs, with the lowest and the highest. Equal ranks: no row is "
-    "faster "
-    "beyond these intervals.";
-constexpr std::string_view legend_of_medians = "A row is the median of its runs.";
+    "Each row shows the median of its runs, with the range in parentheses. Rows share a rank if "
+    "their ranges overlap too much to order them.";
+constexpr std::string_view legend_of_medians = "Each row shows the median of its runs.";
 constexpr std::string_view legend_of_hidden_intervals =
-    "A row is the median of its runs. Equal ranks: no row is faster beyond the runs' differences.";
+    "Each row shows the median of its runs. Rows share a rank if their difference is within the "
+    "run-to-run variation.";
+
+// JSON and CSV keep the stored values.
+std::string durability_text(const row& r) {
+  if (r.durability == "all but 1 s") return "may lose 1 s";
+  if (r.durability == "as the kernel writes") return "no fsync";
+  return or_dash(r.durability);
+}
 
 std::string state_text(const row& r) {
   if (r.stuck()) return "STUCK";
@@ -105,7 +113,7 @@ std::vector<column> columns(const std::vector<row>& rows, language in, intervals
   all.push_back(
       {head("safety"), 11, true, [in](const row& r) { return translated(r.safety_class, in); }});
   all.push_back({head("durability"), 2, true,
-                 [in](const row& r) { return translated(or_dash(r.durability), in); }});
+                 [in](const row& r) { return translated(durability_text(r), in); }});
   add_figures(all, rows, true, in, with);
   all.push_back({head("valid"), always_shown, true,
                  [in](const row& r) { return translated(state_text(r), in); }, nullptr, true});

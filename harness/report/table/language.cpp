@@ -29,7 +29,8 @@ constexpr std::array phrases{
     phrase{"durability", "持久性"},
     phrase{"each change", "每次更改"},
     phrase{"each commit", "每次提交"},
-    phrase{"all but 1 s", "最多丢 1 秒"},
+    phrase{"may lose 1 s", "最多丢 1 秒"},
+    phrase{"no fsync", "不主动刷盘"},
     phrase{"valid", "有效"},
     phrase{"yes", "是"},
     phrase{"INVALID", "无效"},
@@ -47,24 +48,31 @@ constexpr std::array phrases{
     phrase{"lease+token", "租约+令牌"},
     phrase{"session", "会话"},
     phrase{"transaction", "事务"},
-    phrase{"-: the lock does not run there.", "-：该锁不能在此运行。"},
-    phrase{"Acquire times are responses of all attempts; > T: not granted within T; -: too few "
-           "samples or not known; >= and <=: the harness was the limit. Hand-off: from a release "
-           "to the grant of another client. Fairness: Jain's index in short windows, 1 is even.",
-           "获取时间是全部尝试的响应时间；> T：在 T 内未获得；-：样本太少或未知；>= 与 <=：压测程序本身"
-           "是瓶颈。交接：从释放到另一客户端获得锁。公平性：短时间窗内的 Jain 指数，1 为完全均等。"},
-    phrase{"Next grant: from the death of a holder to the grant of another client; > T: none until "
-           "the run ended.",
-           "下次获取：从持有者死亡到另一客户端获得锁；> T：直到运行结束都未获得。"},
-    phrase{"A row is the median of its runs, with the lowest and the highest.",
+    phrase{"\"-\" means that the lock was not run in that cluster mode.",
+           "“-”表示该锁未在此集群模式下运行。"},
+    phrase{"Percentiles are acquire latencies over all attempts. \"> T\" means not granted "
+           "within T, and \"-\" means unknown or too few samples. \">=\" and \"<=\" mark "
+           "results limited by the load generator. Hand-off is the median time from a release "
+           "to the next client's grant. Fairness is Jain's index over short windows (1 is "
+           "perfectly fair).",
+           "百分位数是全部尝试的获取延迟。"
+           "“> T”表示在 T 内未获得锁，“-”表示未知或样本太少。"
+           "“>=”和“<=”表示结果受压测程序限制。"
+           "交接是从释放到另一客户端获得锁的时间中位数。"
+           "公平性是短时间窗内的 Jain 指数（1 为完全公平）。"},
+    phrase{"Next grant is the time from the fault until another client acquires the lock. In "
+           "that column, \"> T\" means that the run ended first.",
+           "下次获取是从故障发生到另一客户端获得锁的时间。"
+           "该列中的“> T”表示直到运行结束都未获得。"},
+    phrase{"Each row shows the median of its runs, with the range in parentheses.",
            "每行为多次运行的中位数，括号内为最低与最高值。"},
-    phrase{"A row is the median of its runs, with the lowest and the highest. Equal ranks: no row "
-           "is faster beyond these intervals.",
-           "每行为多次运行的中位数，括号内为最低与最高值。名次相同：区间重叠，无法分出快慢。"},
-    phrase{"A row is the median of its runs.", "每行为多次运行的中位数。"},
-    phrase{"A row is the median of its runs. Equal ranks: no row is faster beyond the runs' "
-           "differences.",
-           "每行为多次运行的中位数。名次相同：各次运行的差异之内无法分出快慢。"},
+    phrase{"Each row shows the median of its runs, with the range in parentheses. Rows share a"
+           " rank if their ranges overlap too much to order them.",
+           "每行为多次运行的中位数，括号内为最低与最高值。区间重叠而无法排序的行名次相同。"},
+    phrase{"Each row shows the median of its runs.", "每行为多次运行的中位数。"},
+    phrase{"Each row shows the median of its runs. Rows share a rank if their difference is "
+           "within the run-to-run variation.",
+           "每行为多次运行的中位数。差距在各次运行的波动范围内的行名次相同。"},
 };
 // clang-format on
 

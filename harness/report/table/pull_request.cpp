@@ -35,7 +35,7 @@ std::string counts(const std::vector<row>& rows) {
     const auto n = std::count_if(rows.begin(), rows.end(), matches);
     if (n > 0) text += fmt::format("- **{}** {}\n", n, what);
   };
-  tell("not held: two clients had one key at once, or an update was lost",
+  tell("not held: two clients held the same key at once, or an update was lost",
        [](const row& r) { return not_held(r) && !r.only_stale_tokens; });
   tell("not held: a fencing token did not increase",
        [](const row& r) { return r.only_stale_tokens; });
@@ -43,9 +43,9 @@ std::string counts(const std::vector<row>& rows) {
        [](const row& r) { return r.stuck(); });
   tell("with errors although no fault was injected",
        [](const row& r) { return r.unexpected_errors; });
-  tell("INVALID: do not use the figures", [](const row& r) { return r.complete && !r.valid; });
-  tell("incomplete: what had been measured by then", [](const row& r) { return !r.complete; });
-  tell("valid as bounds only: the harness or the machine was the limit",
+  tell("INVALID: do not use the results", [](const row& r) { return r.complete && !r.valid; });
+  tell("incomplete: only partial results are available", [](const row& r) { return !r.complete; });
+  tell("limited by the load generator: actual performance is at least as good as shown",
        [](const row& r) { return r.bound; });
   tell("valid",
        [](const row& r) { return r.valid && !r.bound && !r.stuck() && !r.unexpected_errors; });
@@ -58,8 +58,8 @@ std::string table_of(const std::vector<row>& rows, std::size_t shown) {
   std::string text = shown > 0 ? table_markdown(part) : "";
   if (shown < rows.size()) {
     text += fmt::format(
-        "\n{} of {} rows are left out here for their length; `lockmark report --format csv` has "
-        "them all.\n",
+        "\n{} of {} rows are omitted to keep this report short. Use `lockmark report --format csv` "
+        "to see all rows.\n",
         rows.size() - shown, rows.size());
   }
   return text;
@@ -72,9 +72,9 @@ struct page {
   std::string text(std::size_t looked_at, std::size_t shown) const {
     std::string t = fmt::format("### lockmark: {}\n\n{}", title(all), counts(all));
     if (!to_look_at.empty()) {
-      t += fmt::format("\n### What needs a look\n\n{}", table_of(to_look_at, looked_at));
+      t += fmt::format("\n### Runs that need attention\n\n{}", table_of(to_look_at, looked_at));
     }
-    t += fmt::format("\n<details><summary>The table: {}</summary>\n\n{}\n</details>\n",
+    t += fmt::format("\n<details><summary>Full table: {}</summary>\n\n{}\n</details>\n",
                      runs(all.size()), table_of(all, shown));
     return t;
   }

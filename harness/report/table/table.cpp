@@ -161,7 +161,8 @@ std::string overview_markdown(const std::vector<row>& rows, language in) {
     for (std::size_t i = 0; i < topologies.size(); ++i) text += " ---: |";
     text += "\n" + overview_lines(rows, scenario, topologies) + "\n";
   }
-  return text + translated("-: the lock does not run there.", in) + "\n";
+  return text + translated("\"-\" means that the lock was not run in that cluster mode.", in) +
+         "\n";
 }
 
 }  // namespace lockmark::report

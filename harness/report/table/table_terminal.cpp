@@ -52,7 +52,7 @@ struct grid {
           std::ranges::all_of(cells, [&](const auto& line) { return line[c] == cells.front()[c]; });
       const bool alarms = shade_of(shown[c], rows.front()) != tone::plain;
       if (!may_go(shown[c]) || !is_same || alarms) continue;
-      std::string said = fmt::format("{} {}", shown[c].head, cells.front()[c]);
+      std::string said = fmt::format("{} = {}", shown[c].head, cells.front()[c]);
       remove(c);
       return said;
     }
@@ -151,10 +151,12 @@ std::string table_terminal(const std::vector<row>& rows, std::size_t width, lang
     text += paragraph(translated(line, in), width);
   }
   if (!f.same.empty()) {
-    text += paragraph(fmt::format("The same in every row: {}.", fmt::join(f.same, ", ")), width);
+    text += paragraph(
+        fmt::format("Columns with the same value in every row: {}.", fmt::join(f.same, ", ")),
+        width);
   }
   if (!f.left_out.empty()) {
-    text += paragraph(fmt::format("Not shown for lack of width, but with --wide: {}.",
+    text += paragraph(fmt::format("Use --wide to see the columns that did not fit: {}.",
                                   fmt::join(f.left_out, ", ")),
                       width);
   }

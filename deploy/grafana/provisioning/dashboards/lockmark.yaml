@@ -1,5 +1,5 @@
 # The dashboards of this repository, in a folder of their own. They are read from
-# /etc/lockmark/dashboards; change that where Grafana runs outside of a container.
+# /etc/lockmark/dashboards; change that path if Grafana runs outside of a container.
 # https://grafana.com/docs/grafana/latest/administration/provisioning/#dashboards
 apiVersion: 1
 

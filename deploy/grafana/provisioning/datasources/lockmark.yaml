@@ -1,4 +1,4 @@
-# Grafana's data source: Prometheus, which looks every second.
+# Grafana's data source: Prometheus, which scrapes every second.
 # https://grafana.com/docs/grafana/latest/administration/provisioning/#data-sources
 apiVersion: 1
 
