@@ -114,8 +114,8 @@ void draft::read(const parameter& p, std::string_view harmless) {
     ignored.push_back(p.name);
   } else if (p.is(security_keys) || p.is(unused_security_switches)) {
     throw usage_error(
-        "has the security parameter '{}', which lockmark cannot honor; it supports passwords, and "
-        "TLS with sslmode=MODE and the PEM files ca=, cert= and key=",
+        "has the unsupported security parameter '{}'; lockmark supports only passwords and TLS "
+        "(sslmode=MODE, with PEM files in ca=, cert= and key=)",
         p.name);
   } else {
     refuse_unknown(p);

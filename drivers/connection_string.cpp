@@ -110,7 +110,7 @@ translation without_backend_name(const parts& given) {
     }
   }
   if (urls.empty()) throw usage_error("{}", reason);
-  throw usage_error("does not say which kind of server it is; use {}", joined(urls, {}, " or "));
+  throw usage_error("does not identify the type of server; use {}", joined(urls, {}, " or "));
 }
 
 // False for text that may be a mistyped scheme or a password, which no suggestion should repeat.

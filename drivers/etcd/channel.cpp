@@ -80,7 +80,7 @@ task<bool> channel::connected_at_once(time_point deadline) {
 
 no_server channel::unreachable() const {
   if (!last_error_.empty()) return no_server(fmt::format("etcd://{}", last_error_));
-  return no_server(fmt::format("{}: does not answer", name()));
+  return no_server(fmt::format("{}: did not reply", name()));
 }
 
 void channel::note_error(std::string_view what) {
@@ -115,7 +115,7 @@ task<bool> channel::connect() {
   const std::error_code error = co_await here->wire.connect(at.host, at.port, limit);
   if (line_ != here) co_return false;
   if (error) {
-    lose(error == std::errc::timed_out ? "did not answer in time" : error.message());
+    lose(error == std::errc::timed_out ? "did not reply in time" : error.message());
     co_return false;
   }
   tasks_.spawn(see_it_open(shared_from_this(), here, limit));
@@ -127,7 +127,7 @@ task<bool> channel::connect() {
 task<void> channel::see_it_open(std::shared_ptr<channel> self, std::shared_ptr<line> here,
                                 time_point limit) {
   const bool settled = co_await here->settled.wait_until(limit);
-  if (!settled && self->line_ == here) self->lose("did not answer in time");
+  if (!settled && self->line_ == here) self->lose("did not reply in time");
 }
 
 task<void> channel::converse(std::shared_ptr<line> here) {
@@ -137,9 +137,10 @@ task<void> channel::converse(std::shared_ptr<line> here) {
     if (got.error) {
       const bool hung_up = got.error == asio::error::eof;
       const bool perhaps_tls = hung_up && !here->introduced && !where_.secure;
-      lose(perhaps_tls ? "closed the connection at once, as one behind TLS would (tls=yes)"
-           : hung_up   ? "closed the connection"
-                       : got.error.message());
+      lose(perhaps_tls
+               ? "closed the connection immediately; if the server requires TLS, add ?tls=yes"
+           : hung_up ? "closed the connection"
+                     : got.error.message());
       co_return;
     }
     count_.bytes_in += got.bytes;
@@ -148,7 +149,7 @@ task<void> channel::converse(std::shared_ptr<line> here) {
     const bool sound = here->session.receive({here->room.data(), got.bytes});
     if (!sound || !bad_news_.empty()) {
       const std::string& what = sound ? bad_news_ : here->session.wrong();
-      lose(fmt::format("said what no etcd server says: {}", what), rigour::is_final);
+      lose(fmt::format("sent an invalid etcd reply: {}", what), rigour::is_final);
       co_return;
     }
     // With every request a server in Go sends a ping, whose answer can wait for what this client

@@ -44,7 +44,7 @@ bool channel::exchange::begin(std::string_view path, std::string_view request) {
   const std::string_view token = path == login_path ? std::string_view{} : on_.token_;
   id_ = on_.line_->session.start(path, request, grpc_session::more::none, token);
   if (id_ == 0) {
-    on_.lose("takes no more calls");
+    on_.lose("accepts no more calls on this connection");
     return false;
   }
   line_ = on_.line_;
@@ -113,7 +113,7 @@ task<answer> channel::ask(std::string_view path, const std::string& request, tim
     said = one.result();
   } else {
     check_usable();
-    note_error(fmt::format("did not answer {} in time", request_of(path)));
+    note_error(fmt::format("did not reply to {} in time", request_of(path)));
     said.ended = answer::ending::silent;
   }
   co_return said;
@@ -155,14 +155,14 @@ void channel::on_message(line& from, std::int32_t call, std::string_view message
     if (++found->second->messages_ == 1) {
       found->second->body_ = message;
     } else {
-      bad_news_ = "a second answer to one call";
+      bad_news_ = "two replies to one call";
     }
     return;
   }
   if (&from != line_.get()) return;
   const auto found = talks_.find(call);
   if (found == talks_.end() || found->second.listener->on_news(message)) return;
-  bad_news_ = "a message that has no place in its stream";
+  bad_news_ = "an unexpected message in a stream";
 }
 
 void channel::on_end(line& from, std::int32_t call, call_end end) {
@@ -191,7 +191,7 @@ trouble channel::judge(const call_end& end) const {
 }
 
 std::string channel::nonsense(std::string_view path) const {
-  return fmt::format("{}: answered {} with what no etcd server says", name(), request_of(path));
+  return fmt::format("{}: sent an invalid etcd reply to {}", name(), request_of(path));
 }
 
 }  // namespace lockmark::etcd

@@ -35,7 +35,7 @@ task<void> channel::log_in(std::shared_ptr<channel> self, std::shared_ptr<line> 
   const bool in_time = co_await login.ended_by(self->loop_.now() + login_timeout);
   if (self->line_ != here) co_return;
   if (!in_time) {
-    self->lose("did not answer Authenticate in time");
+    self->lose("did not reply to Authenticate in time");
     co_return;
   }
   const answer said = login.raw();
@@ -43,7 +43,8 @@ task<void> channel::log_in(std::shared_ptr<channel> self, std::shared_ptr<line> 
   if (!token && said.what != trouble::no_login) {
     const bool for_good = said.ended == answer::ending::answered && !said.refused() &&
                           said.what != trouble::unknown && said.what != trouble::token_ended;
-    const std::string why = said.ok() ? "answered Authenticate with no token" : login.complaint();
+    const std::string why =
+        said.ok() ? "replied to Authenticate without a token" : login.complaint();
     self->lose(why, for_good ? rigour::is_final : rigour::may_be_another);
     co_return;
   }

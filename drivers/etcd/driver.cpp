@@ -229,8 +229,9 @@ class etcd_driver final : public driver {
 lock_option watch_option() {
   constexpr auto accepts = [](std::string_view v) { return v == "read" || v == "next"; };
   return {"watch_from", "read, next", "read",
-          "from which revision a waiter watches: that at which it read whom to wait for, as the Go "
-          "client does, which servers look into once in 100 ms; or the next one, at once",
+          "the revision at which a waiter starts its watch. 'read' uses the revision at which it "
+          "read the queue, as the Go client does, which can delay the wake-up by up to 100 ms. "
+          "'next' uses the following revision to avoid that delay",
           accepts};
 }
 

@@ -43,13 +43,13 @@ std::optional<std::string_view> message_splitter::next() {
   const std::string_view rest = std::string_view{bytes_}.substr(taken_);
   if (!wrong_.empty() || rest.empty()) return std::nullopt;
   if (rest[0] != '\0') {
-    wrong_ = "a compressed message, which nobody asked for";
+    wrong_ = "a compressed message, although compression was not requested";
     return std::nullopt;
   }
   if (rest.size() < prefix_size) return std::nullopt;
   const std::size_t size = big_endian(rest.substr(1, 4));
   if (size > largest_message) {
-    wrong_ = fmt::format("a message of {} bytes, more than {}", size, largest_message);
+    wrong_ = fmt::format("a message of {} bytes (the limit is {})", size, largest_message);
     return std::nullopt;
   }
   if (rest.size() < prefix_size + size) return std::nullopt;

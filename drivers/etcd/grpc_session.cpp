@@ -107,7 +107,7 @@ struct grpc_session::callbacks {
     if (name == "grpc-message") s->words = percent_decoded(value.substr(0, longest_words));
     if (name == "grpc-status") {
       s->status = number_in(value);
-      if (!s->status) return fail(self, "a status of gRPC that is no number");
+      if (!s->status) return fail(self, "a gRPC status that is not a number");
     }
     return 0;
   }
@@ -117,7 +117,7 @@ struct grpc_session::callbacks {
     stream* const s = find(self, call);
     if (s == nullptr) return 0;
     if (s->http_status != 200) return 0;  // the words of a proxy
-    if (!s->is_grpc) return fail(self, "an answer that is no gRPC");
+    if (!s->is_grpc) return fail(self, "a content type other than gRPC");
     s->incoming.feed(text_of(bytes, size));
     while (const auto message = s->incoming.next()) {
       session_of(self).listener_.on_message(call, *message);
@@ -276,7 +276,7 @@ void grpc_session::finish(std::int32_t call, std::uint32_t error_code) {
     end = {call_end::how::answered, code_for_http(s->http_status),
            fmt::format("HTTP status {}", s->http_status)};
   } else if (s->status && s->incoming.inside_message()) {
-    end.message = "half a message";
+    end.message = "truncated message";
   } else if (s->status) {
     end = {call_end::how::answered, *s->status, std::move(s->words)};
   } else if (error_code == NGHTTP2_REFUSED_STREAM) {
@@ -295,7 +295,7 @@ bool grpc_session::receive(std::string_view bytes) {
   collect();
   // Without a goodbye of the server's it is nghttp2 that ends the connection, for what it read.
   const bool is_over = nghttp2_session_want_read(session_.get()) == 0;
-  if (wrong_.empty() && is_over && !leaving_) wrong_ = "something that is no HTTP/2";
+  if (wrong_.empty() && is_over && !leaving_) wrong_ = "data that is not HTTP/2";
   if (!wrong_.empty() && !complaint_.empty()) wrong_ += fmt::format(" ({})", complaint_);
   return wrong_.empty();
 }

@@ -62,7 +62,7 @@ task<void> lease_keeper::keep_alive() {
 void lease_keeper::ask(lease& l) {
   l.ask_at = loop_.now() + (channel_.connected() ? l.ttl / 3 : ask_again);
   if (l.asking && channel_.connected() && channel_.heard_at() < l.asked_at) {
-    return channel_.distrust("has not answered for a third of a lease");
+    return channel_.distrust("has not replied for a third of the lease time");
   }
   const std::string request = keep_alive_request(l.id);
   if (stream_ == 0) {

@@ -114,7 +114,9 @@ class service_session final : public lock_session {
 lock_kind lock_service() {
   return {
       .name = "etcd/lock_service",
-      .summary = "the server's own lock: it keeps the queue, and answers when the turn has come",
+      .summary =
+          "etcd's lock service, which queues waiters on the server and replies when the lock is "
+          "granted",
       .has = feature::fencing_token | feature::session_bound | feature::session_timeout |
              feature::server_wait | feature::fair,
       .promises = safety::session,

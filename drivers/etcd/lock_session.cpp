@@ -161,7 +161,8 @@ task<outcome<grant>> lock_session::give_up(hold mine, refusal why, limits until)
 
 task<outcome<grant>> lock_session::give_up_lease(request r, hold mine, refusal why, limits until) {
   if (is_used(mine.under)) {
-    channel_->note_error("cannot withdraw a Lock call while its lease holds another key");
+    channel_->note_error(
+        "cannot cancel a Lock call because its lease is also used for another key");
     co_return doubt::deadline;
   }
   const auto current = lease_of_.find(r.client);

@@ -53,7 +53,7 @@ metrics_page read_page(std::string_view answer) {
   std::string_view rest = answer;
   const std::string_view first = next_line(rest);
   if (!first.starts_with("HTTP/1.") || first.find(" 200") == first.npos) {
-    page.failure = "has no page /metrics";
+    page.failure = "does not serve /metrics";
     return page;
   }
   while (!rest.empty()) {
@@ -83,7 +83,7 @@ task<metrics_page> fetch_metrics(loop& l, transport& wire, config::host_port mem
   }
   wire.close();
   if (error == asio::error::eof) co_return read_page(all);
-  page.failure = error ? error.message() : "sends a page without an end";
+  page.failure = error ? error.message() : "exceeded the size or time limit for /metrics";
   co_return page;
 }
 

@@ -51,7 +51,7 @@ class mutex_session final : public lock_session {
 lock_kind mutex() {
   return {
       .name = "etcd/mutex",
-      .summary = "a queue of keys under leases, each watching the one created before it",
+      .summary = "a queue of leased keys in which each waiter watches the key ahead of its own",
       .has = feature::fencing_token | feature::session_bound | feature::session_timeout |
              feature::server_wait | feature::fair,
       .promises = safety::session,

@@ -30,16 +30,17 @@ std::optional<finding> judge_silence(const std::vector<member_report>& members) 
     if (!m.failure.empty()) silent.push_back(m.address);
   }
   if (silent.empty()) return std::nullopt;
-  return finding{false, fmt::format("{} of {} servers do not answer: {}", silent.size(),
+  return finding{false, fmt::format("{} of {} servers did not reply: {}", silent.size(),
                                     members.size(), joined(silent))};
 }
 
 std::optional<finding> judge_space(const member_report& m) {
   if (m.raised.out_of_space) {
-    return finding{true, fmt::format("{} has raised the alarm NOSPACE and takes no writes: compact "
-                                     "and defragment it, or raise --quota-backend-bytes; then "
-                                     "etcdctl alarm disarm",
-                                     m.address)};
+    return finding{
+        true,
+        fmt::format("{} has raised the NOSPACE alarm and rejects writes. Compact and defragment "
+                    "it, or raise --quota-backend-bytes, and then run etcdctl alarm disarm",
+                    m.address)};
   }
   return std::nullopt;
 }
@@ -52,8 +53,8 @@ std::optional<finding> judge_clocks(const std::vector<member_report>& members) {
   if (clocks.empty()) return std::nullopt;
   const auto [least, most] = std::ranges::minmax(clocks);
   if (most - least < clocks_agree_s) return std::nullopt;
-  return finding{false, fmt::format("the clocks of the servers differ by {} s; leases do not mind, "
-                                    "logins and certificates do",
+  return finding{false, fmt::format("the servers' clocks differ by {} s. This does not affect "
+                                    "leases, but it can make logins and certificate checks fail",
                                     most - least)};
 }
 
@@ -61,10 +62,12 @@ std::optional<finding> judge_clocks(const std::vector<member_report>& members) {
 
 std::optional<finding> judge_ttl(duration asked, duration granted) {
   if (in_ms(asked) == in_ms(granted)) return std::nullopt;
-  return finding{false, fmt::format("a session timeout of {} ms was asked for, and the servers "
-                                    "grant leases of {} ms: ask for whole seconds, and no less "
-                                    "than one and a half of their --election-timeout",
-                                    in_ms(asked), in_ms(granted))};
+  return finding{
+      false,
+      fmt::format(
+          "the job requests a session timeout of {} ms, but the servers grant leases of {} ms: use "
+          "a whole number of seconds that is at least 1.5 times the servers' --election-timeout",
+          in_ms(asked), in_ms(granted))};
 }
 
 std::optional<finding> judge_streams(std::uint32_t limit, std::uint32_t clients, waiting waits) {
@@ -100,11 +103,11 @@ std::optional<finding> judge_tokens(const std::vector<member_report>& members, w
   }
   const auto proxy = std::ranges::find_if(members, &member_report::is_grpc_proxy);
   if (proxy == members.end()) return std::nullopt;
-  return finding{
-      false, fmt::format("{} is an etcd grpc-proxy, which keeps expired tokens for watches and "
-                         "renews leases without a token, so waiters can stall and recent servers "
-                         "let leases expire: with authentication, connect to the members directly",
-                         proxy->address)};
+  return finding{false,
+                 fmt::format("{} is an etcd grpc-proxy, which does not pass valid auth tokens for "
+                             "all watches and lease renewals. Waiters can stall and leases can "
+                             "expire. If you use authentication, connect to the members directly",
+                             proxy->address)};
 }
 
 std::optional<finding> judge_descriptors(std::uint64_t limit, std::uint64_t in_use,
@@ -112,10 +115,10 @@ std::optional<finding> judge_descriptors(std::uint64_t limit, std::uint64_t in_u
   constexpr std::uint64_t spare = 32;
   const std::uint64_t needed = connections + in_use + spare;
   if (needed <= limit) return std::nullopt;
-  return finding{true, fmt::format("{} connections need {} file descriptors with what is open "
-                                   "already, and this process may have {}: raise the limit with "
-                                   "ulimit -n {}",
-                                   connections, needed, limit, needed)};
+  return finding{true,
+                 fmt::format("the run's {} connections and the files already open need {} file "
+                             "descriptors, but the limit is {}: raise it with ulimit -n {}",
+                             connections, needed, limit, needed)};
 }
 
 std::vector<finding> judge_members(std::string_view server,
@@ -146,9 +149,11 @@ std::vector<finding> judge_members(std::string_view server,
                                        m.status.version)});
     }
     if (m.raised.corrupt) {
-      all.push_back({true, fmt::format("{} has raised the alarm CORRUPT: what its members store "
-                                       "differs",
-                                       m.address)});
+      all.push_back(
+          {true,
+           fmt::format(
+               "{} has raised the CORRUPT alarm: the cluster's members store inconsistent data",
+               m.address)});
     }
     note(judge_space(m));
   }

@@ -82,8 +82,8 @@ std::optional<finding> judge_room(const storage& s, const demand& load, double g
   // The margin is for attempts that time out, which leave as much history as grants.
   if (std::max(2 * grants, few_grants) * grant_bytes < s.room()) return std::nullopt;
   return finding{false,
-                 fmt::format("{} and each attempt adds about {:.0f} bytes of history, so the run "
-                             "will stop early if it reaches about {:.0f} attempts: {}",
+                 fmt::format("{}. Each attempt adds about {:.0f} bytes of history, so the run will "
+                             "stop early if it reaches about {:.0f} attempts. For a longer run, {}",
                              usage_of(s), grant_bytes, s.room() / grant_bytes, more_space)};
 }
 
@@ -123,10 +123,11 @@ quota_status quota_of(const std::vector<member_report>& members, double grant_by
 
 quota_status quota_of_revisions(revision added, double grant_bytes) {
   if (static_cast<double>(added) * grant_bytes / 2 < blind_budget) return {};
-  return {.stop_reason = fmt::format(
-              "etcd's history has grown by about {:.0f} MiB, the limit for a run that cannot see "
-              "the database size and quota: allow the Status call or /metrics, or shorten the run",
-              blind_budget / mib)};
+  return {.stop_reason =
+              fmt::format("etcd's history has grown by about {:.0f} MiB, which is the most that "
+                          "lockmark writes when it cannot read the database size and quota. Allow "
+                          "the Status call or /metrics, or shorten the run",
+                          blind_budget / mib)};
 }
 
 std::vector<finding> judge_quota(const std::vector<member_report>& members, const demand& load,

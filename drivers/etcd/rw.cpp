@@ -49,7 +49,9 @@ class rw_session final : public lock_session {
 lock_kind rw() {
   return {
       .name = "etcd/rw",
-      .summary = "the exclusive half of a read-write lock: waits for every key before its own",
+      .summary =
+          "the write lock of etcd's read-write lock; a writer waits for all earlier readers and "
+          "writers",
       .has = feature::fencing_token | feature::session_bound | feature::session_timeout |
              feature::server_wait | feature::fair,
       .promises = safety::session,
@@ -65,8 +67,7 @@ lock_kind rw() {
 lock_kind rw_read() {
   return {
       .name = "etcd/rw_read",
-      .summary =
-          "the shared half of a read-write lock: waits for every writer's key before its own",
+      .summary = "the read lock of etcd's read-write lock; a reader waits for all earlier writers",
       .has = feature::session_bound | feature::session_timeout | feature::server_wait |
              feature::fair | feature::shared,
       .promises = safety::session,

@@ -38,7 +38,7 @@ servers servers_at(std::string_view url) {
   const auto parsed = config::parse_target(url);
   if (!parsed) refuse(parsed.error().sentence);
   const config::target& where = *parsed;
-  if (where.scheme != "etcd") refuse("has another scheme");
+  if (where.scheme != "etcd") refuse("has the wrong scheme");
   if (where.user.empty() != where.password.empty()) {
     refuse("has a user without a password, or a password without a user");
   }

@@ -47,15 +47,15 @@ bool is_open_ended(int code) {
 
 std::string_view remedy_for(trouble t) {
   switch (t) {
-    case trouble::needs_login: return ": name a user, as etcd://user:password@...";
+    case trouble::needs_login: return "; add a user to the URL, as in etcd://user:password@...";
     case trouble::no_rights:
-      return ": grant the role that lockmark doctor prints, or choose a permitted key prefix with "
+      return "; grant the role that lockmark doctor prints, or choose a permitted key prefix with "
              "--set prefix=PREFIX";
-    case trouble::too_many_ops: return ": this lock needs --max-txn-ops of at least 2";
-    case trouble::too_large: return ": raise --max-request-bytes, or use a shorter prefix";
+    case trouble::too_many_ops: return "; this lock needs --max-txn-ops of at least 2";
+    case trouble::too_large: return "; raise --max-request-bytes, or use a shorter prefix";
     case trouble::out_of_space:
-      return ": compact and defragment it, or raise --quota-backend-bytes; then etcdctl alarm "
-             "disarm";
+      return "; compact and defragment etcd, or raise --quota-backend-bytes, and then run etcdctl "
+             "alarm disarm";
     default: return "";
   }
 }
@@ -86,7 +86,7 @@ std::string complaint_about(trouble t, std::string_view request, int code,
   if (t == trouble::bad_login) {
     return fmt::format("refused the login: {}", words_of(code, message));
   }
-  return fmt::format("answered {} with an error: {}{}", request, words_of(code, message),
+  return fmt::format("replied to {} with an error: {}{}", request, words_of(code, message),
                      remedy_for(t));
 }
 

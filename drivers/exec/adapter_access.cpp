@@ -16,7 +16,8 @@ void check_libpq_environment(std::string_view lock) {
     const std::string_view value = set == nullptr ? "" : set;
     if (value != "require" && value != "1" && !value.starts_with("verify")) continue;
     throw usage_error(
-        "{}: {} requires encryption, but its adapter has no TLS; use a built-in postgres lock",
+        "{}: {} requires encryption, but the adapter does not support TLS; use a built-in postgres "
+        "lock",
         lock, name);
   }
 }
@@ -27,12 +28,12 @@ void check_adapter_access(std::string_view lock, const std::string& url, bool ha
   const auto server = config::parse_target(url);
   if (!server) return;
   if (std::ranges::any_of(server->hosts, &config::host_port::is_unix_socket)) {
-    throw usage_error("{}: its adapter cannot use a Unix socket; give a host and a port", lock);
+    throw usage_error("{}: the adapter cannot use a Unix socket; specify a host and a port", lock);
   }
   auto parameters = server->client_parameters;
   const bool uses_environment = parameters.erase("environment") == 0;
   if (!parameters.empty()) {
-    throw usage_error("{}: its adapter cannot pass on the parameter {}; remove it from the URL",
+    throw usage_error("{}: the adapter does not support the parameter {}; remove it from the URL",
                       lock, parameters.begin()->first);
   }
   const config::tls_access& tls = server->tls;
@@ -40,11 +41,11 @@ void check_adapter_access(std::string_view lock, const std::string& url, bool ha
     check_libpq_environment(lock);
   }
   if (!tls.on) return;
-  if (!has_tls) throw usage_error("{}: its adapter has no TLS", lock);
+  if (!has_tls) throw usage_error("{}: the adapter does not support TLS", lock);
   if (tls.verify && tls.ca.empty() && tls.cert.empty() && tls.server_name.empty()) return;
   throw usage_error(
-      "{}: its adapter uses the system's trusted certificates; ca, cert, verify and server-name "
-      "cannot be passed on",
+      "{}: the adapter uses the system's trusted certificates and does not support the parameters "
+      "ca, cert, verify and server-name",
       lock);
 }
 

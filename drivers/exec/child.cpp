@@ -22,7 +22,7 @@ namespace {
 
 std::pair<unique_fd, unique_fd> make_pipe() {
   int ends[2];
-  if (pipe2(ends, O_CLOEXEC) != 0) fail("no pipe to a lock client");
+  if (pipe2(ends, O_CLOEXEC) != 0) fail("cannot create a pipe for the adapter");
   return {unique_fd{ends[0]}, unique_fd{ends[1]}};
 }
 
@@ -30,7 +30,7 @@ std::pair<unique_fd, unique_fd> make_pipe() {
 std::pair<unique_fd, unique_fd> make_sockets() {
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
-    fail("no socket to a lock client");
+    fail("cannot create a socket for the adapter");
   }
   return {unique_fd{ends[0]}, unique_fd{ends[1]}};
 }
@@ -51,7 +51,7 @@ child::child(const std::vector<std::string>& argv) {
   auto [err_here, err_there] = make_pipe();
   auto [life_here, life_there] = make_sockets();
   guard_ = fork();
-  if (guard_ < 0) fail("no process for a lock client");
+  if (guard_ < 0) fail("cannot start the adapter process");
   if (guard_ == 0) {
     be_guard({pointers.data(), in_there.get(), out_there.get(), err_there.get(), in_here.get(),
               life_there.get()});

@@ -43,8 +43,8 @@ config::target read_target(const std::string& url, const recipe& what) {
   if (!read) throw usage_error("{}: {}", what.lock, read.error().sentence);
   const auto& known = what.schemes;
   if (std::find(known.begin(), known.end(), read->scheme) == known.end()) {
-    throw usage_error("{} does not run on {}: targets; it does on {}", what.lock, read->scheme,
-                      fmt::join(known, ", "));
+    throw usage_error("{} does not support {} targets; the supported schemes are {}", what.lock,
+                      read->scheme, fmt::join(known, ", "));
   }
   return *read;
 }
@@ -94,7 +94,8 @@ void exec_driver::check(const answer& ready) const {
   if (ready.features.empty()) return;
   const features missing = what_.has.without(named_by(ready));
   if (missing.empty()) return;
-  throw usage_error("{}: the program says that it lacks: {}", name(), to_string(missing));
+  throw usage_error("{}: the job needs features that the adapter does not declare: {}", name(),
+                    to_string(missing));
 }
 
 task<description> exec_driver::prepare(loop& l, time_point deadline) {
@@ -131,7 +132,7 @@ task<void> exec_driver::wipe(loop& l, time_point deadline) {
     const auto said = co_await client->ask(1, std::move(line), until);
     if (!said || !said->ending->done()) {
       if (client->dead()) throw no_server(client->sentence());
-      throw no_server(client->sentence("could not remove what the run left"));
+      throw no_server(client->sentence("could not remove the run's data from the server"));
     }
   } catch (...) {
     failure = std::current_exception();

@@ -108,17 +108,20 @@ std::unique_ptr<driver> make_any(const driver_setup& given) {
   const std::string server = option(given.options, "server");
   if (command->scheme == "exec") {
     if (!own.empty()) {
-      throw usage_error("exec/lock: the target is its program already, and so is options.command");
+      throw usage_error(
+          "exec/lock: both the target and options.command specify an adapter; remove "
+          "options.command, or use a server as the target");
     }
     if (!server.empty()) setup.target = server;
   } else {
     if (own.empty()) {
       throw usage_error(
-          "exec/lock: which program? --set 'options.command=python3 my_lock.py', or "
+          "exec/lock: no adapter was specified; use --set 'options.command=python3 my_lock.py', or "
           "--on 'exec:python3 my_lock.py' --set options.server=URL");
     }
     if (!server.empty()) {
-      throw usage_error("exec/lock: the target is its server already, and so is options.server");
+      throw usage_error(
+          "exec/lock: both the target and options.server specify a server; remove options.server");
     }
     command = config::parse_target(fmt::format("exec:{}", own));
     if (!command) throw usage_error(command.error().sentence);
@@ -171,78 +174,89 @@ std::uint32_t holders_of(const option_values& options) {
 }
 
 lock_kind redisson(std::string_view name, std::string_view source, auto* make) {
-  return {.name = name,
-          .summary = "the real Redisson, in a Java process per instance",
-          .has = redis_lock | feature::reentrant,
-          .promises = safety::best_effort,
-          .topologies = "redis redis-sentinel redis-cluster",
-          .algorithm = source,
-          .options = {{.name = "kind",
-                       .values = redisson_kinds,
-                       .preset = "lock",
-                       .help = "which of its locks: RLock, fair, spin, one side of its "
-                               "read-write lock, fenced (grants have tokens), or a multi lock",
-                       .accepts = one_of<redisson_kinds>},
-                      {.name = "parts",
-                       .values = "1 to 1000",
-                       .preset = "3",
-                       .help = "of how many locks a multi lock is made",
-                       .accepts = is_permits}},
-          .make = make,
-          .holders = holders_of};
+  return {
+      .name = name,
+      .summary =
+          "the Redisson library, run as an external client with one Java process per instance",
+      .has = redis_lock | feature::reentrant,
+      .promises = safety::best_effort,
+      .topologies = "redis redis-sentinel redis-cluster",
+      .algorithm = source,
+      .options = {{.name = "kind",
+                   .values = redisson_kinds,
+                   .preset = "lock",
+                   .help = "the Redisson lock to use. 'lock' is RLock, 'read' and 'write' are the "
+                           "two sides of RReadWriteLock, and 'fenced' issues fencing tokens",
+                   .accepts = one_of<redisson_kinds>},
+                  {.name = "parts",
+                   .values = "1 to 1000",
+                   .preset = "3",
+                   .help = "the number of locks that make up the multi-lock when kind is 'multi'",
+                   .accepts = is_permits}},
+      .make = make,
+      .holders = holders_of};
 }
 
 lock_kind curator(std::string_view name, std::string_view source, auto* make) {
-  return {.name = name,
-          .summary = "the real Curator, in a Java process per instance",
-          .has = feature::session_bound | feature::session_timeout | feature::server_wait,
-          .promises = safety::session,
-          .topologies = "zookeeper zookeeper-3 zookeeper-5",
-          .algorithm = source,
-          .options = {{.name = "kind",
-                       .values = curator_kinds,
-                       .preset = "mutex",
-                       .help = "which of its recipes; read and write are the sides of its "
-                               "read-write lock, downgraded is the read lock of who had both",
-                       .accepts = one_of<curator_kinds>},
-                      {.name = "permits",
-                       .values = "1 to 1000",
-                       .preset = "3",
-                       .help = "how many may hold a semaphore at once",
-                       .accepts = is_permits}},
-          .make = make,
-          .holders = holders_of};
+  return {
+      .name = name,
+      .summary =
+          "the Curator library, run as an external client with one Java process per instance",
+      .has = feature::session_bound | feature::session_timeout | feature::server_wait,
+      .promises = safety::session,
+      .topologies = "zookeeper zookeeper-3 zookeeper-5",
+      .algorithm = source,
+      .options =
+          {{.name = "kind",
+            .values = curator_kinds,
+            .preset = "mutex",
+            .help =
+                "the Curator recipe to use. 'read' and 'write' are the two sides of the read-write "
+                "lock. 'downgraded' acquires the write lock and downgrades it to the read lock",
+            .accepts = one_of<curator_kinds>},
+           {.name = "permits",
+            .values = "1 to 1000",
+            .preset = "3",
+            .help = "the number of clients that can hold a key at the same time when kind is "
+                    "'semaphore'",
+            .accepts = is_permits}},
+      .make = make,
+      .holders = holders_of};
 }
 
 lock_kind any_program() {
-  return {.name = "exec/lock",
-          .summary =
-              "any program that speaks the line protocol of drivers/exec; its features are "
-              "those that it names",
-          .has = of_programs,
-          .promises = safety::best_effort,
-          .topologies =
-              "exec redis redis-sentinel redis-cluster redis-independent zookeeper "
-              "zookeeper-3 zookeeper-5 etcd etcd-3 etcd-5 mysql mysql-replicated mysql-galera "
-              "postgres postgres-replicated postgres-pgbouncer",
-          .algorithm = "the program's",
-          .options = {{.name = "server",
-                       .values = "a target URL, its password by ?password-env= or password-file=",
-                       .preset = "",
-                       .help = "the server that the program is told to use, where the target is "
-                               "the program: --on 'exec:python3 my_lock.py'",
-                       .accepts = is_open_url},
-                      {.name = "command",
-                       .values = "the program's command line",
-                       .preset = "",
-                       .help = "the program, where the target is its server: --on local:redis",
-                       .accepts = is_command},
-                      {.name = "hello_within",
-                       .values = "1s to 60s",
-                       .preset = "5s",
-                       .help = "how long the program may take to start and to answer hello",
-                       .accepts = is_seconds}},
-          .make = make_any};
+  return {
+      .name = "exec/lock",
+      .summary =
+          "your own lock client, run through an adapter that declares its features in the "
+          "handshake (see docs/reference/adapter-protocol.md)",
+      .has = of_programs,
+      .promises = safety::best_effort,
+      .topologies =
+          "exec redis redis-sentinel redis-cluster redis-independent zookeeper "
+          "zookeeper-3 zookeeper-5 etcd etcd-3 etcd-5 mysql mysql-replicated mysql-galera "
+          "postgres postgres-replicated postgres-pgbouncer",
+      .algorithm = "a user-supplied adapter",
+      .options =
+          {{.name = "server",
+            .values =
+                "a target URL with any password given through ?password-env= or ?password-file=",
+            .preset = "",
+            .help = "the server that the adapter connects to. Set this if the target is the "
+                    "adapter, as in --on 'exec:python3 my_lock.py'",
+            .accepts = is_open_url},
+           {.name = "command",
+            .values = "a command line",
+            .preset = "",
+            .help = "the command that starts the adapter. Set this if the target is a server, as "
+                    "in --on local:redis",
+            .accepts = is_command},
+           {.name = "hello_within",
+            .values = "1s to 60s",
+            .preset = "5s",
+            .help = "the time allowed for the adapter to start and reply to the hello request",
+            .accepts = is_seconds}},
+      .make = make_any};
 }
 
 lock_kind polling_redlock(std::string_view name, std::string_view summary, std::string_view source,
@@ -260,41 +274,44 @@ lock_kind polling_redlock(std::string_view name, std::string_view summary, std::
 lock_kind shedlock() {
   return {.name = "exec/shedlock",
           .summary =
-              "the real ShedLock with a JDBC provider (PostgreSQL: the one that asks the server "
-              "for the time), in a Java process per instance",
+              "the ShedLock library with a JDBC provider, run as an external client with one Java "
+              "process per instance. On PostgreSQL it uses the server's clock",
           .has = feature::lease | feature::renewable,
           .promises = safety::best_effort,
           .topologies = "mysql mysql-replicated mysql-galera postgres postgres-replicated",
           .algorithm = "ShedLock 6.9",
           .options = {{.name = "table",
-                       .values = "letters, digits and _; empty: that of our lock",
+                       .values = "a name made of letters, digits and underscores",
                        .preset = "",
-                       .help = "the table, which is made if it is not there",
+                       .help = "the lock table, which is created if it does not exist. By default, "
+                               "it has the same name as the table of the equivalent built-in lock",
                        .accepts = is_table}},
           .make = make_real<jdbc_shedlock>};
 }
 
 lock_kind etcd_client() {
-  return {.name = "exec/etcd",
-          .summary = "etcd's own Go client, in a process per instance",
-          .has = feature::session_bound | feature::session_timeout | feature::server_wait |
-                 feature::fencing_token,
-          .promises = safety::session,
-          .topologies = "etcd etcd-3 etcd-5",
-          .algorithm = "etcd's Go client 3.5",
-          .options = {{.name = "kind",
-                       .values = etcd_kinds,
-                       .preset = "mutex",
-                       .help = "concurrency.Mutex (grants have tokens), or a side of the recipe "
-                               "RWMutex",
-                       .accepts = one_of<etcd_kinds>}},
-          .make = make_real<go_etcd>,
-          .holders = holders_of};
+  return {
+      .name = "exec/etcd",
+      .summary = "etcd's Go client, run as an external client with one process per instance",
+      .has = feature::session_bound | feature::session_timeout | feature::server_wait |
+             feature::fencing_token,
+      .promises = safety::session,
+      .topologies = "etcd etcd-3 etcd-5",
+      .algorithm = "etcd's Go client 3.5",
+      .options = {{.name = "kind",
+                   .values = etcd_kinds,
+                   .preset = "mutex",
+                   .help = "the etcd lock to use. 'mutex' is concurrency.Mutex, which issues "
+                           "fencing tokens. 'read' and 'write' are the two sides of recipe.RWMutex",
+                   .accepts = one_of<etcd_kinds>}},
+      .make = make_real<go_etcd>,
+      .holders = holders_of};
 }
 
 lock_kind pglock() {
   return {.name = "exec/go_pglock",
-          .summary = "the real go-pglock, in a Go process per instance",
+          .summary =
+              "the go-pglock library, run as an external client with one Go process per instance",
           .has = feature::session_bound | feature::server_wait,
           .promises = safety::session,
           .topologies = "postgres",
@@ -304,19 +321,22 @@ lock_kind pglock() {
 }
 
 lock_kind kazoo() {
-  return {.name = "exec/kazoo",
-          .summary = "the real kazoo, in a Python process per instance",
-          .has = feature::session_bound | feature::session_timeout | feature::server_wait,
-          .promises = safety::session,
-          .topologies = "zookeeper zookeeper-3 zookeeper-5",
-          .algorithm = "kazoo 2, Lock with extra_lock_patterns for Curator's nodes",
-          .options = {{.name = "nodes",
-                       .values = kazoo_nodes,
-                       .preset = "curator",
-                       .help = "how its nodes are called; by their own name (kazoo), Curator and "
-                               "zookeeper/sequential do not see them",
-                       .accepts = one_of<kazoo_nodes>}},
-          .make = make_real<python_kazoo>};
+  return {
+      .name = "exec/kazoo",
+      .summary =
+          "the kazoo library, run as an external client with one Python process per instance",
+      .has = feature::session_bound | feature::session_timeout | feature::server_wait,
+      .promises = safety::session,
+      .topologies = "zookeeper zookeeper-3 zookeeper-5",
+      .algorithm = "kazoo 2, Lock with extra_lock_patterns for Curator's nodes",
+      .options =
+          {{.name = "nodes",
+            .values = kazoo_nodes,
+            .preset = "curator",
+            .help = "the naming scheme for lock nodes. Curator and zookeeper/sequential recognize "
+                    "'curator' names, but they do not wait for nodes with 'kazoo' names",
+            .accepts = one_of<kazoo_nodes>}},
+      .make = make_real<python_kazoo>};
 }
 
 }  // namespace
@@ -328,10 +348,14 @@ std::vector<lock_kind> kinds() {
       redisson("exec/redisson_3.52", "Redisson 3.52", make_real<redisson_3>),
       curator("exec/curator", "Curator 5.9", make_real<curator_5_9>),
       curator("exec/curator_5.4", "Curator 5.4", make_real<curator_5_4>),
-      polling_redlock("exec/node_redlock", "the real node-redlock, in a process per instance",
+      polling_redlock("exec/node_redlock",
+                      "the node-redlock library, run as an external client with one Node.js "
+                      "process per instance",
                       "node-redlock 5.0.0-beta.2", make_real<node_redlock>),
-      polling_redlock("exec/redsync", "the real redsync, in a Go process per instance",
-                      "redsync 4, with go-redis", make_real<redsync>),
+      polling_redlock(
+          "exec/redsync",
+          "the redsync library, run as an external client with one Go process per instance",
+          "redsync 4, with go-redis", make_real<redsync>),
       etcd_client(),
       shedlock(),
       pglock(),
@@ -358,9 +382,9 @@ std::string find_adapter(std::string_view client) {
   const fs::path program = folder / client / "adapter";
   if (access(program.c_str(), X_OK) == 0) return program;
   throw usage_error(
-      "exec/{} needs a client that is not built: in a clone of lockmark, run "
-      "deploy/interop/build {}, or ./check --interop for all of them; an installed lockmark finds "
-      "them by LOCKMARK_INTEROP, which is the clone's build/interop",
+      "the external client for exec/{} is not built. Run deploy/interop/build {} in a clone of "
+      "lockmark. If you use an installed lockmark, also set LOCKMARK_INTEROP to the clone's "
+      "build/interop folder",
       client, client);
 }
 

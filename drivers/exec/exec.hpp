@@ -1,5 +1,5 @@
 // Locks of third-party clients, in their own languages: each instance is a child process that
-// speaks the line protocol of README.md beside this file.
+// speaks the line protocol of docs/reference/adapter-protocol.md.
 //
 // `exec/lock` is the program named by the target; the others are real lock libraries behind the
 // adapters of deploy/interop.

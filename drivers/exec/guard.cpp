@@ -34,7 +34,7 @@ void say(const char* text) {
   execvp(what.argv[0], what.argv);
   say("cannot execute ");
   say(what.argv[0]);
-  say(errno == ENOENT ? ": there is no such program\n" : ": not allowed, or not a program\n");
+  say(errno == ENOENT ? ": program not found\n" : ": permission denied, or not an executable\n");
   _exit(127);
 }
 

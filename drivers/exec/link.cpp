@@ -64,8 +64,9 @@ task<answer> link::greet(std::string hello, time_point limit) {
   if (!hello_.said && !dead_) {
     const double seconds = std::chrono::duration<double>(within).count();
     const std::string line = quoted_line(without_secrets(unread_));
-    const std::string begun = line.empty() ? "" : fmt::format("; it began a line: {}", line);
-    died(fmt::format("did not answer hello within {:.3g} s{}", seconds, begun));
+    const std::string begun =
+        line.empty() ? "" : fmt::format("; its output so far has no newline: {}", line);
+    died(fmt::format("did not reply to the hello request within {:.3g} s{}", seconds, begun));
   }
   // A child that has failed may have ended already; what it said is why.
   if (hello_.said && hello_.said->what == answer::kind::failed) {
@@ -109,8 +110,10 @@ void link::write(std::string line) {
   if (dead_) return;
   if (writing_) {
     if (unsent_.size() > longest_line) {
-      return died(fmt::format("does not read its requests: {} bytes of them wait, the last is {}",
-                              unsent_.size(), quoted_line(last_request_)));
+      return died(
+          fmt::format("is not reading its standard input: {} bytes of requests are waiting, and "
+                      "the last request is {}",
+                      unsent_.size(), quoted_line(last_request_)));
     }
     unsent_ += line;
     return;
@@ -161,7 +164,7 @@ void link::take_lines() {
   }
   unread_.erase(0, from);
   if (unread_.size() <= longest_line) return;
-  broke("wrote a line that is too long, of more than 1 MiB", unread_, last_request_);
+  broke("wrote a line longer than the limit of 1 MiB", unread_, last_request_);
   unread_ = {};
 }
 
@@ -169,8 +172,8 @@ void link::take_line(std::string_view line) {
   if (line.empty() || dead_) return;
   auto said = read_line(line);
   if (!said) {
-    return broke(fmt::format("wrote a line that is not of the protocol: {}", said.error().sentence),
-                 line, last_request_);
+    return broke(fmt::format("wrote an invalid protocol line: {}", said.error().sentence), line,
+                 last_request_);
   }
   switch (said->what) {
     case answer::kind::ready:
@@ -182,9 +185,9 @@ void link::take_line(std::string_view line) {
 
 // The client's first answer. Clients that fail later report it in the same way.
 void link::take_ready(answer said, std::string_view line) {
-  if (!said.is_ready) return broke("is not ready", line, last_request_);
+  if (!said.is_ready) return broke("reported that it is not ready", line, last_request_);
   if (greeted_) {
-    return broke(said.what == answer::kind::failed ? "failed" : "said twice that it is ready", line,
+    return broke(said.what == answer::kind::failed ? "failed" : "sent \"ready\" twice", line,
                  last_request_);
   }
   greeted_ = true;
@@ -198,25 +201,25 @@ void link::deliver(answer said, std::string_view line) {
   const auto late = unanswered_.find(said.id);
   if (!awaited && late == unanswered_.end()) {
     if (said.id <= forgotten_) return;
-    return broke(said.id > last_id_ ? "answered a request that it was never sent"
-                                    : "answered a request twice",
-                 line, last_request_);
+    return broke(
+        said.id > last_id_ ? "replied with an unknown request id" : "replied to a request twice",
+        line, last_request_);
   }
-  const std::string_view request = awaited ? std::string_view{who->second->request} : "a late one";
+  const std::string_view request =
+      awaited ? std::string_view{who->second->request} : "one that had already timed out";
   if (said.at) {
     const time_point asked = awaited ? who->second->asked : late->second;
     const std::string wrong = wrong_with(*said.at, asked, loop_.now());
     if (!wrong.empty()) {
-      return broke(fmt::format("wrote an answer that cannot be: {}", wrong), line, request);
+      return broke(fmt::format("sent a reply with invalid timestamps: {}", wrong), line, request);
     }
     const bool no_time = said.ending->done() && said.at->began == said.at->ended;
     without_time_ = no_time ? without_time_ + 1 : 0;
     if (without_time_ >= most_without_time) {
-      return broke(
-          fmt::format("says of {} calls in a row that they took no time; expected in "
-                      "\"began\" and \"ended\" the clock before and after the library's call",
-                      without_time_),
-          line, request);
+      return broke(fmt::format("reported a duration of zero for {} calls in a row; set \"began\" "
+                               "just before the library call and \"ended\" just after it",
+                               without_time_),
+                   line, request);
     }
   }
   if (!awaited) {
@@ -278,7 +281,7 @@ task<bool> link::ended_by(signal& over, time_point limit) {
 // Secrets are replaced before the line is cut: cutting first could leave half of one.
 void link::broke(std::string_view deed, std::string_view line, std::string_view request) {
   const std::string asked{request.substr(0, request.find('\n'))};
-  died(fmt::format("{}; the line: {}; the request: {}", deed, quoted_line(without_secrets(line)),
+  died(fmt::format("{} (line: {}, request: {})", deed, quoted_line(without_secrets(line)),
                    quoted_line(asked)));
 }
 
@@ -299,7 +302,7 @@ std::string link::sentence() const {
 std::string link::sentence(const std::string& deed) const {
   const std::string words = without_secrets(last_words(errors_));
   return fmt::format("{}: {}{}", what_, deed,
-                     words.empty() ? "" : fmt::format("; it wrote: {}", words));
+                     words.empty() ? "" : fmt::format("; stderr: {}", words));
 }
 
 std::string link::without_secrets(std::string_view text) const {

@@ -25,9 +25,9 @@ task<outcome<grant>> exec_session::acquire(request r) {
 
 task<outcome<grant>> exec_session::renew(request r) {
   if (!renews_) {
-    throw usage_error(link_->sentence(
-        "is asked to renew a lease and does not say that it can: its answer to hello has no "
-        "\"renewable\" among its \"features\""));
+    throw usage_error(
+        link_->sentence("the job renews leases, but the adapter's reply to hello does not list "
+                        "\"renewable\" in \"features\""));
   }
   return call(operation::renew, r);
 }

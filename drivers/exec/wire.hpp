@@ -1,5 +1,5 @@
 // The line protocol between lockmark and a lock client in a process of its own: text in, values
-// out. Described in README.md beside this file. Knows no process and no loop.
+// out. Described in docs/reference/adapter-protocol.md. Knows no process and no loop.
 #pragma once
 
 #include <cstdint>

@@ -27,24 +27,24 @@ struct wrong_line {
 
 // Lists and objects only by their kind: dumping a value recurses as deep as the value.
 std::string shown(const json& value) {
-  if (value.is_structured()) return value.is_array() ? "a list" : "an object";
+  if (value.is_structured()) return value.is_array() ? "an array" : "an object";
   std::string text = value.dump(-1, ' ', true, json::error_handler_t::replace);
   if (text.size() > value_shown) text = text.substr(0, value_shown) + "...";
   return text;
 }
 
 [[noreturn]] void refuse(const char* name, const json& value, std::string_view expected) {
-  throw wrong_line{fmt::format("its \"{}\" is {}; expected {}", name, shown(value), expected)};
+  throw wrong_line{fmt::format("\"{}\" is {}; expected {}", name, shown(value), expected)};
 }
 
 const json& member(const json& j, const char* name, std::string_view expected) {
   const auto found = j.find(name);
   if (found != j.end()) return *found;
-  throw wrong_line{fmt::format("it has no \"{}\"; expected {}", name, expected)};
+  throw wrong_line{fmt::format("\"{}\" is missing; expected {}", name, expected)};
 }
 
 std::uint64_t count_of(const json& j, const char* name) {
-  constexpr std::string_view expected = "a whole number from 0";
+  constexpr std::string_view expected = "a non-negative integer";
   const json& value = member(j, name, expected);
   if (!value.is_number_unsigned()) refuse(name, value, expected);
   return value.get<std::uint64_t>();
@@ -91,15 +91,15 @@ std::optional<std::chrono::milliseconds> valid_of(const json& j) {
   const auto ms = found->is_number_integer() ? found->get<std::int64_t>() : longest_valid_ms + 1;
   const bool too_large = found->is_number_unsigned() && ms < 0;
   if (too_large || ms > longest_valid_ms || ms < -longest_valid_ms) {
-    refuse("valid_ms", *found, "whole milliseconds, at most a hundred years");
+    refuse("valid_ms", *found, "an integer number of milliseconds, at most 100 years");
   }
   return std::chrono::milliseconds{ms};
 }
 
 time_point stamp_of(const json& j, const char* name) {
   constexpr std::string_view expected =
-      "nanoseconds of this host's CLOCK_MONOTONIC; an answer has all of received, began, ended and "
-      "sent, or none of them";
+      "this host's CLOCK_MONOTONIC in nanoseconds (send received, began, ended and sent together, "
+      "or omit all four)";
   const json& value = member(j, name, expected);
   const auto ns = value.is_number_integer() ? value.get<std::int64_t>() : -1;
   if (ns < 0) refuse(name, value, expected);
@@ -128,7 +128,7 @@ answer read_ready(const json& j) {
   if (j.contains("protocol") && count_of(j, "protocol") != protocol_version) {
     refuse("protocol", j.at("protocol"), std::to_string(protocol_version));
   }
-  if (j.contains("version")) a.text = text_of(j, "version", "a text");
+  if (j.contains("version")) a.text = text_of(j, "version", "a string");
   if (j.contains("features")) {
     for (const json& name : j.at("features")) {
       if (!name.is_string()) refuse("features", name, "texts");
@@ -136,9 +136,9 @@ answer read_ready(const json& j) {
     }
   }
   if (j.contains("about")) {
-    if (!j.at("about").is_object()) refuse("about", j.at("about"), "texts by their names");
+    if (!j.at("about").is_object()) refuse("about", j.at("about"), "an object with string values");
     for (const auto& [name, value] : j.at("about").items()) {
-      if (!value.is_string()) refuse("about", value, "texts by their names");
+      if (!value.is_string()) refuse("about", value, "an object with string values");
       a.about.emplace_back(name, value.get<std::string>());
     }
   }
@@ -146,14 +146,14 @@ answer read_ready(const json& j) {
 }
 
 answer read_message(const json& j) {
-  if (!j.is_object()) throw wrong_line{fmt::format("it is {}, not an object", shown(j))};
+  if (!j.is_object()) throw wrong_line{fmt::format("the line is {}, not a JSON object", shown(j))};
   if (j.contains("id")) return read_outcome(j);
   if (j.contains("ready")) return read_ready(j);
   if (j.contains("failed")) {
-    return {.what = answer::kind::failed, .text = text_of(j, "failed", "a text that says why")};
+    return {.what = answer::kind::failed, .text = text_of(j, "failed", "a string with the reason")};
   }
   if (j.contains("alive")) return {.what = answer::kind::alive, .alive = flag_of(j, "alive")};
-  throw wrong_line{"it has none of \"id\", \"ready\", \"failed\" and \"alive\""};
+  throw wrong_line{"the object needs one of the fields \"id\", \"ready\", \"failed\" or \"alive\""};
 }
 
 json parse_shallow(std::string_view line) {
@@ -165,15 +165,15 @@ json parse_shallow(std::string_view line) {
     return !too_deep;
   };
   json j = json::parse(line, limit, false);
-  if (too_deep) throw wrong_line{"its values are too deep in one another"};
-  if (j.is_discarded()) throw wrong_line{"it is not JSON"};
+  if (too_deep) throw wrong_line{"the JSON is nested too deeply"};
+  if (j.is_discarded()) throw wrong_line{"the line is not valid JSON"};
   return j;
 }
 
 // The likely meaning of a wrong number; empty if there is no guess.
 std::string guess_at(time_point stamp, time_point asked, time_point read) {
   constexpr std::int64_t any_wall_clock = 1'000'000'000'000'000'000;  // the year 2001
-  if (to_ns(stamp) > any_wall_clock) return ", which looks like a wall clock";
+  if (to_ns(stamp) > any_wall_clock) return ", which looks like wall-clock time";
   constexpr std::array<std::pair<std::int64_t, const char*>, 3> units{
       {{1'000, "microseconds"}, {1'000'000, "milliseconds"}, {1'000'000'000, "seconds"}}};
   for (const auto& [ns, name] : units) {
@@ -193,25 +193,26 @@ config::parsed<answer> read_line(std::string_view line) {
   } catch (const wrong_line& wrong) {
     return config::problem{wrong.why};
   } catch (const json::exception&) {
-    return config::problem{"it cannot be read"};
+    return config::problem{"the line cannot be parsed"};
   }
 }
 
 std::string wrong_with(const call_stamps& at, time_point asked, time_point read) {
-  const std::array<std::pair<const char*, time_point>, 6> order{{{"the request was written", asked},
-                                                                 {"received", at.received},
-                                                                 {"began", at.began},
-                                                                 {"ended", at.ended},
-                                                                 {"sent", at.sent},
-                                                                 {"the answer was read", read}}};
+  const std::array<std::pair<const char*, time_point>, 6> order{
+      {{"the time lockmark sent the request", asked},
+       {"received", at.received},
+       {"began", at.began},
+       {"ended", at.ended},
+       {"sent", at.sent},
+       {"the time lockmark read the reply", read}}};
   for (std::size_t i = 1; i < order.size(); ++i) {
     const auto& [before, early] = order[i - 1];
     const auto& [after, late] = order[i];
     if (early - late <= stamp_error) continue;
     const std::size_t stamp = i + 1 == order.size() ? i - 1 : i;
     return fmt::format(
-        "its stamp \"{}\" is {}{}; expected nanoseconds of this host's CLOCK_MONOTONIC, and {} (at "
-        "{}) not before {} (at {})",
+        "the timestamp \"{}\" is {}{}. Timestamps must be this host's CLOCK_MONOTONIC in "
+        "nanoseconds, and {} ({}) must not be earlier than {} ({})",
         order[stamp].first, to_ns(order[stamp].second), guess_at(order[stamp].second, asked, read),
         after, to_ns(late), before, to_ns(early));
   }

@@ -47,33 +47,42 @@ bool is_instance(std::string_view text) {
   return text == "all" || is_count(text);
 }
 
-constexpr std::string_view durations = "a duration as 250ms; units us, ms, s; 0 is off";
-constexpr std::string_view counts = "a whole number; 0 is off";
+constexpr std::string_view durations = "a duration in us, ms or s such as 250ms, or 0 to disable";
+constexpr std::string_view counts = "a whole number, or 0 to disable";
 
-const lock_option delay{"delay", durations, "0", "waits before each call", is_duration};
-const lock_option lost_replies{"lost_replies", "0 to 1", "0",
-                               "share of calls that go through and end in doubt", is_share};
-const lock_option stall_at{"stall_at", durations, "0", "when the stall begins, since opening",
-                           is_duration};
-const lock_option stall_for{"stall_for", durations, "0", "how long all calls then wait",
+const lock_option delay{"delay", durations, "0", "the delay added before each call", is_duration};
+const lock_option lost_replies{
+    "lost_replies", "0 to 1", "0",
+    "the fraction of calls that take effect but lose their reply, so that the outcome is in doubt",
+    is_share};
+const lock_option stall_at{
+    "stall_at", durations, "0",
+    "the time from the opening of a session to the start of an injected stall", is_duration};
+const lock_option stall_for{"stall_for", durations, "0",
+                            "the length of the injected stall, during which all calls wait",
                             is_duration};
-const lock_option two_holders{"two_holders", counts, "0",
-                              "each n-th acquire that has to wait or to fail is granted", is_count};
+const lock_option two_holders{
+    "two_holders", counts, "0",
+    "violates mutual exclusion by granting every Nth attempt that should wait or fail", is_count};
 const lock_option stale_token{"stale_token", counts, "0",
-                              "each n-th grant repeats the token before", is_count};
+                              "makes every Nth grant repeat the previous fencing token", is_count};
 const lock_option lost_updates{"lost_updates", counts, "0",
-                               "each n-th conflict is reported as committed", is_count};
-const lock_option seed{"seed", "a whole number", "1", "of the lost replies", is_count};
+                               "reports every Nth conflict as a successful commit", is_count};
+const lock_option seed{"seed", "a whole number", "1",
+                       "the random seed that selects which replies are lost", is_count};
 
-const lock_option breaks_in{"breaks_in",
-                            "none, prepare, open, acquire, renew, release, close, counters or wipe",
-                            "none", "the call that breaks the contract of drivers", is_call};
-const lock_option breaks_from{"breaks_from", "a whole number, from 1", "1",
-                              "which of these calls is the first to do so", is_count};
-const lock_option breaks_how{"breaks_how", "throws or hangs", "throws",
-                             "whether it throws, or ends after two minutes", is_way_to_break};
-const lock_option breaks_instance{"breaks_instance", "all, or an instance's number from 0", "all",
-                                  "whose calls they are", is_instance};
+const lock_option breaks_in{
+    "breaks_in", "none, prepare, open, acquire, renew, release, close, counters or wipe", "none",
+    "the driver call that is made to throw an exception or hang", is_call};
+const lock_option breaks_from{"breaks_from", "a whole number of at least 1", "1",
+                              "makes the call named in breaks_in fail from its Nth use onward",
+                              is_count};
+const lock_option breaks_how{
+    "breaks_how", "throws or hangs", "throws",
+    "whether the call named in breaks_in throws an exception or hangs for two minutes",
+    is_way_to_break};
+const lock_option breaks_instance{"breaks_instance", "all, or an instance number starting at 0",
+                                  "all", "the instance that breaks_in applies to", is_instance};
 
 // The options are checked already, so an unreadable one is this file's mistake.
 template <class Read, class T>
@@ -81,7 +90,7 @@ void take(const driver_setup& setup, const lock_option& o, Read read, T& value) 
   const auto given = setup.options.find(o.name);
   if (given == setup.options.end()) return;
   if (!read(given->second, value)) {
-    throw usage_error("{}: '{}' should be {}", o.name, given->second, o.values);
+    throw usage_error("{}: invalid value '{}'; expected {}", o.name, given->second, o.values);
   }
 }
 
@@ -130,7 +139,7 @@ lock_kind memory_version(std::string_view inside, std::string_view name) {
   for (const lock_kind& kind : memory::kinds()) {
     if (kind.name == inside) return version_of(kind, name);
   }
-  throw std::logic_error(fmt::format("there is no lock '{}'", inside));
+  throw std::logic_error(fmt::format("unknown lock '{}'", inside));
 }
 
 }  // namespace
@@ -158,7 +167,7 @@ bool read_duration(std::string_view text, duration& d) {
 lock_kind version_of(const lock_kind& inside, std::string_view name) {
   lock_kind worse = inside;
   worse.name = name;
-  worse.summary = "another lock with faults on purpose, to try the checks";
+  worse.summary = "wraps another lock and adds deliberate defects, for testing lockmark's checks";
   worse.promises = safety::none;
   const std::vector<lock_option> more = options_for(inside);
   worse.options.insert(worse.options.end(), more.begin(), more.end());
@@ -173,9 +182,9 @@ lock_kind version_of(const lock_kind& inside, std::string_view name) {
 
 std::vector<lock_kind> kinds() {
   lock_kind lock = memory_version("memory/lock", "faulty/lock");
-  lock.summary = "memory/lock with faults on purpose, to try the checks";
+  lock.summary = "memory/lock with deliberate defects, for testing lockmark's checks";
   lock_kind optimistic = memory_version("memory/optimistic", "faulty/optimistic");
-  optimistic.summary = "memory/optimistic with faults on purpose, to try the checks";
+  optimistic.summary = "memory/optimistic with deliberate defects, for testing lockmark's checks";
   return {lock, optimistic};
 }
 

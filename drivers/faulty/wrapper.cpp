@@ -150,7 +150,7 @@ class breaker {
     if (faults_.breaks_instance && instance && *faults_.breaks_instance != *instance) co_return;
     if (++met_ < faults_.breaks_from) co_return;
     if (!faults_.hangs) {
-      throw no_server(fmt::format("the faulty lock's {} fails on purpose", name));
+      throw no_server(fmt::format("the faulty lock's {} call failed on purpose", name));
     }
     co_await l.sleep_for(std::chrono::minutes{2});
   }

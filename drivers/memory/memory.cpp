@@ -38,7 +38,7 @@ std::vector<lock_kind> kinds() {
       feature::fencing_token | feature::lease | feature::renewable | feature::session_bound;
   return {
       {.name = "memory/lock",
-       .summary = "a fair, reentrant lock in this process; the harness's floor",
+       .summary = "a fair, reentrant in-process lock, used to measure lockmark's own overhead",
        .has = leased | feature::server_wait | feature::fair | feature::reentrant,
        .promises = safety::lease_and_token,
        .topologies = "memory",
@@ -49,7 +49,7 @@ std::vector<lock_kind> kinds() {
              return lock_on(new_keys(s.run_names.keys.size(), 1), {.reentrant = true});
            }},
       {.name = "memory/try_lock",
-       .summary = "a lock in this process that is tried, not waited for",
+       .summary = "an in-process lock that fails immediately if the key is held",
        .has = leased,
        .promises = safety::lease_and_token,
        .topologies = "memory",
@@ -60,11 +60,12 @@ std::vector<lock_kind> kinds() {
              return lock_on(new_keys(s.run_names.keys.size(), 1), {.waits = false});
            }},
       {.name = "memory/optimistic",
-       .summary = "a version per key in this process; commits if nobody else has",
+       .summary = "in-process optimistic locking; a commit succeeds only if the key's version has "
+                  "not changed",
        .has = feature::optimistic,
        .promises = safety::transaction,
        .topologies = "memory",
-       .algorithm = "compare and swap of a version",
+       .algorithm = "compare-and-swap of a version number",
        .options = {},
        .make = [](const driver_setup& s) { return optimistic_on(s.run_names.keys.size()); }},
   };
@@ -78,27 +79,28 @@ std::vector<lock_kind> shared_kinds() {
                       .has = waiting,
                       .promises = safety::lease_and_token,
                       .topologies = "memory",
-                      .algorithm = "mutex-protected places and a queue per key",
+                      .algorithm = "a mutex-protected set of holders and a queue per key",
                       .options = {},
                       .make = nullptr};
   lock_kind semaphore = any;
   semaphore.name = "memory/semaphore";
-  semaphore.summary = "a fair semaphore in this process";
+  semaphore.summary = "a fair in-process semaphore";
   semaphore.has = waiting | feature::shared;
-  semaphore.options = {{"places", "1 to 1000000000", "3", "how many may hold a key", is_places}};
+  semaphore.options = {{"places", "1 to 1000000000", "3",
+                        "the number of clients that can hold a key at the same time", is_places}};
   semaphore.make = [](const driver_setup& s) {
     return lock_on(keys_of(s.run_names, places_of(s.options)), {});
   };
   semaphore.holders = places_of;
   lock_kind read = any;
   read.name = "memory/read";
-  read.summary = "the readers' half of a fair lock for readers and writers, in this process";
+  read.summary = "the read lock of a fair in-process read-write lock";
   read.has = waiting | feature::shared;
   read.make = [](const driver_setup& s) { return lock_on(keys_of(s.run_names, all_places), {}); };
   read.holders = any_number;
   lock_kind write = any;
   write.name = "memory/write";
-  write.summary = "the writers' half of a fair lock for readers and writers, in this process";
+  write.summary = "the write lock of a fair in-process read-write lock";
   write.readers = read.name;
   write.make = [](const driver_setup& s) {
     return lock_on(keys_of(s.run_names, all_places), {.places = all_places});

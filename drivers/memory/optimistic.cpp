@@ -24,7 +24,7 @@ class optimistic_session final : public session {
   }
 
   task<outcome<grant>> renew(request) override {
-    throw std::logic_error("what is not held cannot be renewed");
+    throw std::logic_error("renew() was called on an optimistic lock");
     co_return refusal::not_owner;
   }
 

@@ -9,7 +9,7 @@ elseif(LOCKMARK_MYSQL_CLIENT STREQUAL mysql)
     SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 else()
   message(FATAL_ERROR
-    "LOCKMARK_MYSQL_CLIENT is '${LOCKMARK_MYSQL_CLIENT}'; known are mariadb and mysql")
+    "LOCKMARK_MYSQL_CLIENT is '${LOCKMARK_MYSQL_CLIENT}'; expected mariadb or mysql")
 endif()
 
 lockmark_library(lm_mysql

@@ -43,19 +43,20 @@ bool answer::add(const char* const* cells, const unsigned long* lengths, std::si
 }
 
 void answer::refuse(std::string_view what, std::string_view expected) const {
-  throw no_server(fmt::format("{}: answered '{}' with {}, where {} was expected", from->shown(),
+  throw no_server(fmt::format("{}: replied to '{}' with {}; expected {}", from->shown(),
                               quotable(asked), what, expected));
 }
 
 row answer::at(std::size_t index) const {
-  if (index >= rows()) refuse(fmt::format("{} rows", rows()), fmt::format("row {}", index + 1));
+  if (index >= rows())
+    refuse(fmt::format("{} rows", rows()), fmt::format("at least {}", index + 1));
   return {*this, index};
 }
 
 row answer::at(std::size_t index, std::size_t columns) const {
   const row found = at(index);
   if (columns_ != columns) {
-    refuse(fmt::format("rows of {} columns", columns_), fmt::format("a row of {}", columns));
+    refuse(fmt::format("{} columns", columns_), fmt::format("{}", columns));
   }
   return found;
 }
@@ -79,7 +80,7 @@ void row::refuse(std::size_t column, std::string_view expected) const {
 
 std::string_view row::text(std::size_t column) const {
   const auto said = cell(column);
-  if (!said) refuse(column, "a text");
+  if (!said) refuse(column, "a string");
   return *said;
 }
 

@@ -61,8 +61,8 @@ bound_session::hold* bound_session::find(request r) {
   if (!held->second.link->broken()) return &held->second;
   m.lost = true;
   pool_.report(
-      "the connection was closed while it held a lock (a restart, KILL, or an idle timeout of the "
-      "server or a proxy)");
+      "the connection was closed while it held a lock (possible causes: a restart, KILL, or an "
+      "idle timeout on the server or a proxy)");
   pool_.give_back(r.client, *held->second.link);
   m.holds.erase(held);
   return nullptr;

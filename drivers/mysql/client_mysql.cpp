@@ -11,7 +11,7 @@
 -DLOCKMARK_MYSQL_CLIENT=mariadb."
 #endif
 #if MYSQL_VERSION_ID < 80400
-#error "drivers/mysql needs MySQL's client library from version 8.4 on."
+#error "drivers/mysql needs version 8.4 or later of MySQL's client library."
 #endif
 
 #include "drivers/mysql/client.hpp"

@@ -54,7 +54,7 @@ task<connect_failure> connection::connect(const endpoint& where, time_point dead
 connect_failure connection::login_failure() const {
   const bool failed = client_->failed();
   if (where_->tls.on && (failed ? client_->server_lacks_tls() : !client_->encrypted())) {
-    return {connect_failure::no_tls, "the server has no TLS"};
+    return {connect_failure::no_tls, "the server does not support TLS"};
   }
   if (!failed) return {};
   const unsigned error = client_->error();
@@ -111,7 +111,7 @@ void connection::fail() {
     nonsense_ = fmt::format("a packet of more than {} bytes", packet_limit);
   }
   const bool unsaid = answer_.error == 0;  // e.g. fewer columns than announced
-  if (nonsense_.empty() && unsaid) nonsense_ = "a result of which a part is missing";
+  if (nonsense_.empty() && unsaid) nonsense_ = "an incomplete result";
   if (nonsense_.empty() && is_nonsense(answer_.error)) nonsense_ = answer_.text;
   if (!nonsense_.empty() || ends_connection(answer_.error)) {
     answer_.unknown = doubt::connection_lost;

@@ -89,12 +89,11 @@ std::string sentence(const endpoint& where, const connect_failure& failure) {
     return fmt::format("{}: {} (error {}: {})", where.shown(), what, failure.error, failure.text);
   };
   switch (failure.error) {
-    case connect_failure::timed_out:
-      return fmt::format("{}: no answer to the login within the time allowed", where.shown());
+    case connect_failure::timed_out: return fmt::format("{}: the login timed out", where.shown());
     case 1040:
     case 1203:
-    case 1226: return told("the server takes no more connections");
-    case 1044: return told(fmt::format("user '{}' may not use the database", where.user));
+    case 1226: return told("the server has reached a connection limit");
+    case 1044: return told(fmt::format("user '{}' has no access to the database", where.user));
     case 1045:
     case 1698:
       // MariaDB reports a missing TLS connection like a wrong password.
@@ -106,35 +105,39 @@ std::string sentence(const endpoint& where, const connect_failure& failure) {
       return told(fmt::format(
           "the password of user '{}' has expired: set a new one with ALTER USER", where.user));
     case 1049: return told("the database does not exist");
-    case 2026: return told("TLS failed; look at tls, ca, cert, key and verify in the target");
+    case 2026:
+      return told("TLS failed; check the target's tls, ca, cert, key and verify parameters");
     case 5010:
       return told(
-          "the server wants the password in a form that others could read: that needs TLS with a "
-          "verified certificate (?tls=yes)");
+          "the server requests a cleartext password, which lockmark sends only over TLS with a "
+          "verified certificate; add ?tls=yes");
     case 2059:
     case 2061:
       return told(
-          "the server wants a login that the client library does not know (MySQL's own library has "
-          "no mysql_native_password), or that others could read");
-    case 3159: return told("the server wants TLS: add ?tls=yes to the target");
+          "the server requests an authentication plugin that is unavailable or would expose the "
+          "password. Note that MySQL's client library does not include mysql_native_password");
+    case 3159: return told("the server requires TLS: add ?tls=yes to the target");
     case 1129:
-    case 1130: return told("the server takes no connections from this host");
+    case 1130: return told("the server does not accept connections from this host");
     case 2002:
-    case 2003: return told("nothing accepts connections there");
+    case 2003: return told("cannot connect to the server");
     case 2005: return told("the host name is unknown");
     case 2006:
     case 2013:
     case 2027:
-    case 2007: return told("what answers there ended the login, or is no MySQL or MariaDB server");
+    case 2007:
+      return told(
+          "the server closed the connection during login, or is not a MySQL or MariaDB server");
     default: return told("cannot log in");
   }
 }
 
 std::string cause_of(const answer& a) {
-  if (a.unknown == doubt::deadline) return "no answer within the time allowed";
+  if (a.unknown == doubt::deadline) return "timed out waiting for a reply";
   if (a.error == 1184) return "the server ended the session because init_connect failed";
-  if (a.error == 0) return "the connection broke";
-  return fmt::format("{}error {}: {}", a.unknown ? "the connection broke: " : "", a.error, a.text);
+  if (a.error == 0) return "the connection was lost";
+  return fmt::format("{}error {}: {}", a.unknown ? "the connection was lost: " : "", a.error,
+                     a.text);
 }
 
 std::string sentence(const endpoint& where, std::string_view doing, const answer& a) {
@@ -142,15 +145,15 @@ std::string sentence(const endpoint& where, std::string_view doing, const answer
 }
 
 std::string nonsense(const answer& a, std::string_view what) {
-  return fmt::format("{}: answered '{}' with what no MySQL or MariaDB server says: {}",
-                     a.from->shown(), quotable(a.asked), what);
+  return fmt::format("{}: sent an invalid MySQL reply to '{}': {}", a.from->shown(),
+                     quotable(a.asked), what);
 }
 
 void expect_row(const answer& a) {
   if (!a.empty()) return;
-  throw no_server(
-      fmt::format("{}: a key's row is missing from the run's table, as if another run had wiped it",
-                  a.from->shown()));
+  throw no_server(fmt::format(
+      "{}: a key's row is missing from the run's table; another client may have deleted it",
+      a.from->shown()));
 }
 
 task<void> connect_or_throw(connection& c, const endpoint& where, time_point deadline) {

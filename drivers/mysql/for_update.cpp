@@ -134,13 +134,15 @@ lock_kind for_update() {
       .options = {{.name = "wait",
                    .values = "yes, nowait, skip_locked",
                    .preset = "yes",
-                   .help = "whether the server keeps waiters; otherwise it tries once",
+                   .help =
+                       "the behavior when the row is already locked. 'yes' waits on the server. "
+                       "'nowait' and 'skip_locked' return immediately, using NOWAIT or SKIP LOCKED",
                    .accepts = is_one_of<"yes", "nowait", "skip_locked">},
                   {.name = "indexed",
                    .values = "true, false",
                    .preset = "true",
-                   .help = "false: looks for the row by a column without index, which locks all "
-                           "rows of the table",
+                   .help = "whether the row is looked up through an index. Without an index, "
+                           "InnoDB locks every row in the table",
                    .accepts = is_one_of<"true", "false">}},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
         return std::make_unique<table_driver>(

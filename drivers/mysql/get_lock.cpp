@@ -72,7 +72,7 @@ task<outcome<grant>> get_lock_session::take(connection& c, request r, unsigned d
 
 outcome<grant> get_lock_session::failed(connection& c, const answer& a) const {
   if (a.unknown) return in_doubt(a);
-  if (is_permanent(a.error)) throw no_server(sentence(c.where(), "get a user lock", a));
+  if (is_permanent(a.error)) throw no_server(sentence(c.where(), "acquire a user lock", a));
   if (is_for_another_server(a.error)) c.drop();
   switch (a.error) {
     case error_number::deadlock:
@@ -117,8 +117,8 @@ class get_lock_driver final : public table_driver {
       const std::size_t limit = value == "MariaDB" ? 192 : 64;
       if (longest_ > limit) {
         throw usage_error(
-            "mysql/get_lock: names of {} characters are too long: {} "
-            "allows {} for user locks, of which the prefix and the run's name take {}",
+            "mysql/get_lock: a lock name of {} characters is too long. {} allows {} characters, "
+            "and the prefix and run id use {} of them",
             longest_, value, limit, rows().stem().size() + 1);
       }
     }
@@ -136,8 +136,8 @@ lock_kind get_lock() {
   return {
       .name = "mysql/get_lock",
       .summary =
-          "the server's user lock; known to one server only, so on Galera clients of "
-          "different nodes (writers=all) hold it together",
+          "a named user lock (GET_LOCK). It is not replicated, so clients of different Galera "
+          "nodes (writers=all) can hold it at the same time",
       .has = feature::session_bound | feature::server_wait | feature::reentrant,
       .promises = safety::session,
       .topologies = every_topology,

@@ -66,7 +66,7 @@ bool announces_too_many(const MYSQL& library) {
 // stack of the library's coroutine, in C: it must not throw.
 MYSQL_DATA* read_definitions(MYSQL* library, MYSQL_FIELD*, unsigned cells) {
   if (cells < shortest_definition || cells > longest_definition) {
-    return refuse_definitions(library, CR_MALFORMED_PACKET, "a definition of another form");
+    return refuse_definitions(library, CR_MALFORMED_PACKET, "malformed column definition");
   }
   if (announces_too_many(*library)) {
     return refuse_definitions(library, CR_MALFORMED_PACKET, "too many columns");

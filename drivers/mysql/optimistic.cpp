@@ -55,7 +55,7 @@ std::string time_in(const row& said) {
   constexpr std::size_t longest = std::string_view{"2026-11-22 18:10:58.123456"}.size();
   if (text.empty() || text.size() > longest ||
       text.find_first_not_of("0123456789-: .") != text.npos) {
-    said.refuse(0, "a time");
+    said.refuse(0, "a timestamp");
   }
   return fmt::format("'{}'", text);
 }
@@ -68,8 +68,8 @@ mark version_mark() {
           .set_before = "version=version+1, ",
           .set_after = "",
           .as_read = version_in,
-          .reading = "read a version",
-          .committing = "commit a version"};
+          .reading = "read the row's version",
+          .committing = "update the row's version"};
 }
 
 // The token is the time in microseconds.
@@ -81,8 +81,8 @@ mark time_mark(std::string_view precision) {
           .set_before = "",
           .set_after = fmt::format(", update_time=CURRENT_TIMESTAMP({})", precision),
           .as_read = time_in,
-          .reading = "read a time",
-          .committing = "commit a time"};
+          .reading = "read the row's timestamp",
+          .committing = "update the row's timestamp"};
 }
 
 class optimistic_session final : public table_session {
@@ -160,18 +160,22 @@ std::unique_ptr<driver> make_optimistic(const driver_setup& setup, layout how, m
 lock_kind optimistic_version() {
   return {
       .name = "mysql/optimistic_version",
-      .summary = "no lock: an UPDATE that succeeds if the row's version is still the one read",
+      .summary =
+          "optimistic locking with an UPDATE that succeeds only if the row's version has not "
+          "changed since it was read",
       .has = feature::optimistic,
       .promises = safety::none,
       .topologies = every_topology,
       .algorithm = "compare-and-set of a version column (JPA @Version)",
       .cost = {2, 2},
-      .options = {{.name = "first",
-                   .values = "read, insert",
-                   .preset = "read",
-                   .help = "the first step: read a row that is there; or insert it, which is a "
-                           "duplicate but once, and then read",
-                   .accepts = is_one_of<"read", "insert">}},
+      .options =
+          {{.name = "first",
+            .values = "read, insert",
+            .preset = "read",
+            .help =
+                "the first statement of each attempt. 'read' reads an existing row. 'insert' tries "
+                "to insert the row, ignores a duplicate-key error, and then reads the row",
+            .accepts = is_one_of<"read", "insert">}},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
         return make_optimistic(setup,
                                {.suffix = "optimistic_version",
@@ -186,8 +190,8 @@ lock_kind optimistic_update_time() {
   return {
       .name = "mysql/optimistic_update_time",
       .summary =
-          "no lock: an UPDATE that succeeds if the row's time is still the one read; in "
-          "whole seconds (precision: 0) it loses updates",
+          "optimistic locking with an UPDATE that succeeds only if the row's timestamp has not "
+          "changed since it was read. It loses updates if precision is 0",
       .has = feature::optimistic,
       .promises = safety::none,
       .topologies = every_topology,
@@ -196,7 +200,8 @@ lock_kind optimistic_update_time() {
       .options = {{.name = "precision",
                    .values = "6, 0",
                    .preset = "6",
-                   .help = "decimals of the time's seconds; 0 loses updates within one second",
+                   .help = "the number of fractional-second digits in the timestamp. With 0, "
+                           "updates within the same second can be lost",
                    .accepts = is_one_of<"6", "0">}},
       // TIMESTAMP counts seconds since 1970, so no change of summer time repeats an hour.
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {

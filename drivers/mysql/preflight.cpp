@@ -99,10 +99,11 @@ void inspection::look_at_connections(std::uint64_t used_by_account) {
     if (limit == 0 || total < limit - limit / 10) continue;
     const bool full = total >= limit;
     found.push_back(
-        {full, fmt::format("{}: the run wants {} connections and {} for housekeeping, which leaves "
-                           "{} for other clients ({}={}, {} in use): raise {} or lower clients",
-                           at.shown(), wanted_there(), housekeeping_connections,
-                           full ? 0 : limit - total, name, limit, used, name)});
+        {full,
+         fmt::format("{}: the run needs {} connections plus {} for housekeeping, which leaves {} "
+                     "for other clients ({}={}, {} in use). Raise {} or use fewer clients",
+                     at.shown(), wanted_there(), housekeeping_connections, full ? 0 : limit - total,
+                     name, limit, used, name)});
   }
 }
 
@@ -126,10 +127,10 @@ void inspection::look_at_quota(const hourly_quota& quota, const table& rows) {
                     "reduce the load, or use an account without this limit",
                     fact, estimate));
   } else {
-    remark(
-        fmt::format("{}. The run stops at half of that, but the server does not report how much is "
-                    "left this hour: prefer an account without this limit",
-                    fact));
+    remark(fmt::format(
+        "{}. The run stops when it has used half of this quota, but the server does not report how "
+        "much is left this hour. If possible, use an account without this limit",
+        fact));
   }
 }
 
@@ -168,8 +169,8 @@ void inspection::look_at_descriptors() {
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return;
   if (wanted_here() + others <= limit.rlim_cur) return;
   stop(
-      fmt::format("the run wants {} connections, and this process may open {} files: raise the "
-                  "limit (ulimit -n) or lower clients",
+      fmt::format("the run needs {} connections, but this process can open only {} files: raise "
+                  "the limit (ulimit -n) or use fewer clients",
                   wanted_here(), limit.rlim_cur));
 }
 
@@ -178,11 +179,10 @@ void inspection::look_at_isolation() {
   for (const char* name : {"tx_isolation", "transaction_isolation"}) {
     const auto level = said.find(name);
     if (level == said.end() || level->second == "REPEATABLE-READ") continue;
-    remark(
-        fmt::format("{}: {} is {}: row locks behave otherwise than under the usual "
-                    "REPEATABLE-READ (READ-COMMITTED locks no gaps, and no rows that do not "
-                    "match)",
-                    at.shown(), name, level->second));
+    remark(fmt::format(
+        "{}: {} is {}, so row locks behave differently than under the default, REPEATABLE-READ. "
+        "For example, READ-COMMITTED does not lock gaps or non-matching rows",
+        at.shown(), name, level->second));
     return;
   }
 }
@@ -190,14 +190,14 @@ void inspection::look_at_isolation() {
 void inspection::look_at_other_servers() {
   if (way.all_write() && about.one_server) {
     remark(
-        fmt::format("{}: this lock is known to one Galera node only: with writers=all, clients "
-                    "of different nodes hold it at the same time",
+        fmt::format("{}: Galera does not replicate this lock, so with writers=all, clients of "
+                    "different nodes can hold it at the same time",
                     at.shown()));
   }
   if (!said.contains("Threads_connected")) return;  // the status is unknown
   const std::uint64_t members = number("wsrep_cluster_size");
   if (way.galera() && members < way.hosts().size()) {
-    remark(fmt::format("{}: the Galera cluster has {} of the {} nodes that the target names",
+    remark(fmt::format("{}: the Galera cluster has only {} of the {} nodes listed in the target",
                        at.shown(), members, way.hosts().size()));
   }
   if (way.galera() || way.hosts().size() == 1) return;
@@ -206,8 +206,8 @@ void inspection::look_at_other_servers() {
     if (on != said.end() && on->second == "ON") return;
   }
   remark(
-      fmt::format("{}: replication is asynchronous: a failover loses what no replica had yet, "
-                  "locks too",
+      fmt::format("{}: replication is asynchronous, so a failover can lose locks that have not "
+                  "reached a replica",
                   at.shown()));
 }
 

@@ -115,17 +115,21 @@ task<reached> route::try_one(connection& c, const endpoint& where, bool has_move
   const answer a = co_await c.query(
       all_.galera ? "SHOW STATUS LIKE 'wsrep_ready'" : "SELECT @@global.read_only", deadline);
   if (!a.done()) {
-    if (a.unknown || !all_.galera) unfit = unusable(where, "ask whether it can be written to", a);
+    if (a.unknown || !all_.galera)
+      unfit = unusable(where, "check whether the server is writable", a);
   } else if (all_.galera && (a.empty() || a.at(0, 2).cell(1) != "ON")) {
-    unfit.why = fmt::format("{}: not a Galera node that is ready (wsrep_ready)", where.shown());
+    unfit.why =
+        fmt::format("{}: the server is not a Galera node, or is not ready (wsrep_ready is not ON)",
+                    where.shown());
   } else if (!all_.galera && is_read_only(a.at(0, 1).text(0))) {
-    unfit.why = fmt::format("{}: can only be read (read_only is on)", where.shown());
+    unfit.why = fmt::format("{}: the server is read-only (read_only is on)", where.shown());
     unfit.read_only = true;
   }
   if (all_.galera && !unfit.failed()) {
     const std::string written = has_moved ? table_ : "";
     const answer caught_up = co_await catch_up(c, written, deadline);
-    if (!caught_up.done()) unfit.why = sentence(where, "wait for the group's changes", caught_up);
+    if (!caught_up.done())
+      unfit.why = sentence(where, "wait for the node to catch up with the cluster", caught_up);
   }
   if (unfit.failed()) c.quit();
   co_return unfit;

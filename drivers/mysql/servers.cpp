@@ -24,14 +24,17 @@ servers read_servers(std::string_view url) {
   const config::target& t = *parsed;
   servers all;
   all.galera = t.scheme == "mysql+galera";
-  if (!all.galera && t.scheme != "mysql") refuse("it is no mysql:// URL");
+  if (!all.galera && t.scheme != "mysql") refuse("not a mysql:// URL");
   if (t.path.empty()) refuse("the database is missing");
   const auto writers = t.query.find("writers");
-  if (writers != t.query.end() && !all.galera) refuse("only mysql+galera has writers");
+  if (writers != t.query.end() && !all.galera)
+    refuse("the writers parameter applies only to mysql+galera");
   all.all_write = writers != t.query.end() && writers->second == "all";
-  if (!t.nat.empty()) refuse("nat is not for MySQL, whose servers do not tell of each other");
+  if (!t.nat.empty()) refuse("the nat parameter does not apply to MySQL");
   if (!t.tls.server_name.empty()) {
-    refuse("the client library compares certificates with the host's name only: no server-name");
+    refuse(
+        "the server-name parameter is not supported, because the client library always checks the "
+        "certificate against the host name");
   }
   if (!t.client_parameters.empty()) {
     refuse(fmt::format("parameter '{}' is not supported", t.client_parameters.begin()->first));

@@ -57,9 +57,9 @@ task<void> shedlock_session::connect(time_point deadline) {
   const request first{.deadline = deadline};
   const time_point asked = loop_.now();
   const outcome<answer> said = co_await ask(
-      first, "SELECT CAST(UNIX_TIMESTAMP(NOW(6))*1000000 AS UNSIGNED)", "ask for the time");
+      first, "SELECT CAST(UNIX_TIMESTAMP(NOW(6))*1000000 AS UNSIGNED)", "read the server's clock");
   if (!said.done()) {
-    throw no_server(fmt::format("{}: did not tell its time", pool_.where().shown()));
+    throw no_server(fmt::format("{}: cannot read the server's clock", pool_.where().shown()));
   }
   const duration server = std::chrono::microseconds{said.value().at(0, 1).number(0)};
   offset_ = server - (asked + (loop_.now() - asked) / 2).time_since_epoch();
@@ -129,8 +129,7 @@ lock_kind shedlock() {
   return {
       .name = "mysql/shedlock",
       .summary =
-          "ShedLock's row with a time until which it is locked, by the server's clock or "
-          "the clients'",
+          "a reimplementation of ShedLock, which stores each lock as a row with an expiry time",
       .has = feature::lease | feature::renewable,
       .promises = safety::best_effort,
       .topologies = every_topology,
@@ -139,13 +138,15 @@ lock_kind shedlock() {
       .options = {{.name = "time",
                    .values = "db, client",
                    .preset = "db",
-                   .help = "whose clock decides; db is useDbTime()",
+                   .help = "the clock used for lease expiry. 'db' is the database server's clock, "
+                           "as with ShedLock's usingDbTime(). 'client' is each client's own clock",
                    .accepts = is_one_of<"db", "client">},
                   {.name = "table",
                    .values = "own, or the name of a table",
                    .preset = "own",
-                   .help = "a table shared with real ShedLock clients, made if it is not there, "
-                           "never dropped",
+                   .help = "the lock table. 'own' creates a table just for the run. Name a table "
+                           "to share it with real ShedLock clients; lockmark creates that table if "
+                           "needed and never drops it",
                    .accepts = is_table_name}},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
         return std::make_unique<table_driver>(

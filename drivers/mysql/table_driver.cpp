@@ -105,8 +105,8 @@ task<description> table_driver::describe(loop& l, time_point deadline) {
   if (engine.scalar().empty()) co_return said;
   if (lower_case(std::string{engine.scalar()}) != "innodb") {
     throw no_server(
-        fmt::format("{}: table {} did not become an InnoDB table, and other engines "
-                    "have no row locks",
+        fmt::format("{}: the server did not create table {} with the InnoDB engine, which is "
+                    "required for row locks",
                     way_->at(0).shown(), table_.bare_name()));
   }
   said.emplace_back("server.engine", engine.scalar());
@@ -120,8 +120,9 @@ task<void> table_driver::see_it_everywhere(loop& l, time_point deadline) {
     connection c{l, unused};
     const connect_failure failure = co_await c.connect(where, deadline);
     if (failure.error != 0) continue;  // its instances will work elsewhere
-    co_await must(c, "wait for the others' changes", "SET SESSION wsrep_sync_wait=1", deadline);
-    co_await must(c, "see the run's table", fmt::format("SELECT COUNT(*) FROM {}", table_.name()),
+    co_await must(c, "wait for the node to catch up with the cluster",
+                  "SET SESSION wsrep_sync_wait=1", deadline);
+    co_await must(c, "read the run's table", fmt::format("SELECT COUNT(*) FROM {}", table_.name()),
                   deadline);
     c.quit();
   }
@@ -160,7 +161,7 @@ task<std::vector<std::uint64_t>> table_driver::commits(loop& l, time_point deadl
     std::string wanted = table_.key(from);
     for (std::uint32_t k = from + 1; k < until; ++k) wanted += "," + table_.key(k);
     const answer a = co_await must(
-        c, "read the commits",
+        c, "read the commit counts",
         fmt::format("SELECT name,value FROM {} WHERE name IN ({})", table_.name(), wanted),
         deadline);
     for (std::size_t i = 0; i < a.rows(); ++i) {

@@ -17,7 +17,7 @@ task<void> limit_waits(loop& l, connection& c, time_point deadline) {
   const auto left = std::chrono::floor<std::chrono::seconds>(deadline - l.now());
   const answer reply = co_await c.query(
       fmt::format("SET SESSION lock_wait_timeout={}", std::max<long>(1, left.count())), deadline);
-  if (reply.unknown) throw no_server(sentence(c.where(), "limit the wait for the table", reply));
+  if (reply.unknown) throw no_server(sentence(c.where(), "set the timeout for table locks", reply));
 }
 
 // Empty if unknown. This may cost the connection, so it comes last.
@@ -36,7 +36,8 @@ task<bool> drop_table(loop& l, connection& c, std::string name, time_point deadl
 }
 
 task<bool> is_writable(connection& c, time_point deadline) {
-  const answer reply = co_await must(c, "read read_only", "SELECT @@global.read_only", deadline);
+  const answer reply =
+      co_await must(c, "check the read_only setting", "SELECT @@global.read_only", deadline);
   co_return !is_read_only(reply.scalar());
 }
 
@@ -131,8 +132,8 @@ task<void> table_lifecycle::drop_elsewhere(loop& l, time_point deadline) {
   // Behind a balancer, a matching name may be that of a clone.
   if (found || state_ != state::created || (saw_origin && !balanced_)) co_return;
   throw no_server(fmt::format(
-      "{}: table {} may remain on the server that created it ({}); no writable server "
-      "now at this address has it",
+      "{}: table {} may remain on the server that created it ({}), because it was not found on any "
+      "writable server at this address",
       way_.at(0).shown(), rows_.bare_name(), created_on_.empty() ? "name unknown" : created_on_));
 }
 

@@ -39,7 +39,8 @@ task<outcome<nothing>> table_session::change(request r, std::string sql, std::st
                                              refusal none, refusal busy) {
   const outcome<answer> end = co_await ask(r, std::move(sql), doing);
   if (end.refused(refusal::busy)) {
-    if (busy == refusal::unavailable) pool_.report("rolled back after a deadlock or lock timeout");
+    if (busy == refusal::unavailable)
+      pool_.report("the transaction was rolled back after a deadlock or lock timeout");
     co_return busy;
   }
   if (!end.done()) co_return end.without_value<nothing>();

@@ -98,8 +98,8 @@ table::table(const names& run, layout how)
         return c == '_' || std::isalnum(static_cast<unsigned char>(c)) != 0;
       })) {
     throw usage_error(
-        "run name '{}': '{}' must be a table name of at most {} letters "
-        "and digits",
+        "run name '{}': the table name '{}' must consist of at most {} letters, digits and "
+        "underscores",
         run.run, bare_, longest_table_name);
   }
   if (fixed + prefix_.size() > longest_table_name) {
@@ -112,8 +112,8 @@ table::table(const names& run, layout how)
   for (const std::string& name : run.keys) {
     const std::string key = shared() ? prefix_ + name : name;
     if (key.size() > layout_.longest_name) {
-      throw usage_error("key '{}' has {} bytes; a row's name holds {}", key, key.size(),
-                        layout_.longest_name);
+      throw usage_error("key '{}' is {} bytes long, but the lock table allows at most {}", key,
+                        key.size(), layout_.longest_name);
     }
     keys_.push_back(literal(key));
     where_.push_back(fmt::format(" WHERE name={}", keys_.back()));

@@ -107,7 +107,7 @@ class reentrant_session final : public unique_key_session {
 task<outcome<grant>> reentrant_session::enter_again(request r) {
   std::string sql = fmt::format("UPDATE {} SET depth=depth+1{}", rows_.name(), mine(r));
   const outcome<nothing> end =
-      co_await change(r, std::move(sql), "count an acquisition", refusal::busy, refusal::busy);
+      co_await change(r, std::move(sql), "increment the hold count", refusal::busy, refusal::busy);
   if (!end.done()) co_return end.without_value<grant>();
   // The time of the first acquisition, and with it the sweeper's limit, is not known here.
   co_return grant{};
@@ -119,7 +119,7 @@ task<outcome<nothing>> reentrant_session::release(request r) {
       co_await change(r, std::move(last), "delete a key's row", refusal::not_owner);
   if (!end.refused(refusal::not_owner)) co_return end;
   std::string inner = fmt::format("UPDATE {} SET depth=depth-1{}", rows_.name(), mine(r));
-  co_return co_await change(r, std::move(inner), "count a release", refusal::not_owner);
+  co_return co_await change(r, std::move(inner), "decrement the hold count", refusal::not_owner);
 }
 
 template <class Session>
@@ -133,11 +133,13 @@ std::unique_ptr<driver> make_swept(const driver_setup& setup, layout how) {
       });
 }
 
-constexpr lock_option sweep_option{.name = "sweep",
-                                   .values = "a duration as 30s or 500ms; off",
-                                   .preset = "30s",
-                                   .help = "rows older than this are deleted, held or not",
-                                   .accepts = accepts_sweep};
+constexpr lock_option sweep_option{
+    .name = "sweep",
+    .values = "a duration such as 30s or 500ms; off",
+    .preset = "30s",
+    .help =
+        "the age at which a background task deletes a lock's row, even if the lock is still held",
+    .accepts = accepts_sweep};
 
 }  // namespace
 
@@ -147,8 +149,8 @@ lock_kind unique_key() {
   return {
       .name = "mysql/unique_key",
       .summary =
-          "a row inserted under a unique key; anybody's DELETE frees it, and a sweeper takes "
-          "it from who holds it for too long",
+          "a row inserted under a unique key, with no owner check on release. A background task "
+          "deletes old rows, even if the lock is still held",
       .has = {},
       .promises = safety::none,
       .topologies = every_topology,
@@ -158,9 +160,9 @@ lock_kind unique_key() {
                   {.name = "key",
                    .values = "primary, secondary",
                    .preset = "primary",
-                   .help = "the unique key that keeps others out: the table's primary key; or a "
-                           "secondary one beside a numbered primary key, of which each INSERT in "
-                           "vain burns a number",
+                   .help = "the unique index that enforces the lock. 'primary' uses the primary "
+                           "key. 'secondary' uses a separate index on a table with an "
+                           "AUTO_INCREMENT primary key, so each failed INSERT consumes an id",
                    .accepts = is_one_of<"primary", "secondary">}},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
         return make_swept<unique_key_session>(setup,
@@ -176,8 +178,8 @@ lock_kind unique_key_reentrant() {
   return {
       .name = "mysql/unique_key_reentrant",
       .summary =
-          "a row inserted under a unique key, with its owner and a count; a sweeper takes it "
-          "from who holds it for too long",
+          "a row inserted under a unique key, with an owner and a hold count. A background task "
+          "deletes old rows, even if the lock is still held",
       .has = feature::reentrant,
       .promises = safety::best_effort,
       .topologies = every_topology,

@@ -62,12 +62,13 @@ std::unique_ptr<driver> make_advisory(const driver_setup& setup, std::string_vie
       [how](const opening& o) { return std::make_unique<bound_session>(o, *how); });
 }
 
-constexpr lock_option wait_option{
-    .name = "wait",
-    .values = "yes, nowait",
-    .preset = "yes",
-    .help = "whether the server keeps waiters; otherwise it tries once",
-    .accepts = is_one_of<"yes", "nowait">};
+constexpr lock_option wait_option{.name = "wait",
+                                  .values = "yes, nowait",
+                                  .preset = "yes",
+                                  .help =
+                                      "the behavior when the lock is already held. 'yes' waits on "
+                                      "the server, and 'nowait' returns immediately",
+                                  .accepts = is_one_of<"yes", "nowait">};
 
 }  // namespace
 
@@ -75,12 +76,12 @@ lock_kind advisory() {
   return {
       .name = "postgres/advisory",
       .summary =
-          "a session's advisory lock; known to one server only, and lost behind a pooler "
-          "that shares sessions",
+          "a session-level advisory lock. It is not replicated, and it is unsafe behind a "
+          "transaction pooler",
       .has = feature::session_bound | feature::server_wait | feature::fair | feature::reentrant,
       .promises = safety::session,
       .topologies = unpooled_topologies,
-      .algorithm = "pg_advisory_lock under lock_timeout, pg_advisory_unlock",
+      .algorithm = "pg_advisory_lock with lock_timeout, pg_advisory_unlock",
       .cost = {2, 2},
       .options = {wait_option},
       .make = [](const driver_setup& setup) { return make_advisory(setup, "_lock", false); },
@@ -91,12 +92,13 @@ lock_kind advisory() {
 lock_kind advisory_shared() {
   return {
       .name = "postgres/advisory_shared",
-      .summary = "a session's advisory lock that others may share; postgres/advisory excludes them",
+      .summary =
+          "a shared session-level advisory lock; postgres/advisory is the matching exclusive lock",
       .has = feature::session_bound | feature::server_wait | feature::fair | feature::reentrant |
              feature::shared,
       .promises = safety::session,
       .topologies = unpooled_topologies,
-      .algorithm = "pg_advisory_lock_shared under lock_timeout, pg_advisory_unlock_shared",
+      .algorithm = "pg_advisory_lock_shared with lock_timeout, pg_advisory_unlock_shared",
       .cost = {2, 2},
       .options = {wait_option},
       .make = [](const driver_setup& setup) { return make_advisory(setup, "_lock_shared", false); },
@@ -107,11 +109,11 @@ lock_kind advisory_shared() {
 lock_kind advisory_xact() {
   return {
       .name = "postgres/advisory_xact",
-      .summary = "an advisory lock of an open transaction; also behind a transaction pooler",
+      .summary = "a transaction-level advisory lock, which also works behind a transaction pooler",
       .has = feature::session_bound | feature::server_wait | feature::fair | feature::reentrant,
       .promises = safety::transaction,
       .topologies = every_topology,
-      .algorithm = "BEGIN, pg_advisory_xact_lock under lock_timeout, COMMIT",
+      .algorithm = "BEGIN, pg_advisory_xact_lock with lock_timeout, COMMIT",
       .cost = {3, 2},
       .options = {wait_option},
       .make = [](const driver_setup& setup) { return make_advisory(setup, "_xact_lock", true); },

@@ -33,7 +33,7 @@ std::string quotable(std::string_view text, std::size_t longest) {
 std::uint64_t answer::affected() const {
   const std::string_view said = result_ ? PQcmdTuples(result_.get()) : "";
   const auto count = whole_number(said);
-  if (!count) refuse("no count of rows", "one");
+  if (!count) refuse("no row count", "the number of affected rows");
   return *count;
 }
 
@@ -46,15 +46,16 @@ std::size_t answer::columns() const {
 }
 
 void answer::refuse(std::string_view what, std::string_view expected) const {
-  throw no_server(fmt::format("{}: answered '{}' with {}, where {} was expected", from->shown(),
+  throw no_server(fmt::format("{}: replied to '{}' with {}; expected {}", from->shown(),
                               quotable(asked()), what, expected));
 }
 
 row answer::at(std::size_t index, std::size_t columns) const {
-  if (index >= rows()) refuse(fmt::format("{} rows", rows()), fmt::format("row {}", index + 1));
+  if (index >= rows())
+    refuse(fmt::format("{} rows", rows()), fmt::format("at least {}", index + 1));
   const auto got = static_cast<std::size_t>(PQnfields(result_.get()));
   if (got != columns) {
-    refuse(fmt::format("rows of {} columns", got), fmt::format("a row of {}", columns));
+    refuse(fmt::format("{} columns", got), fmt::format("{}", columns));
   }
   return {*this, index};
 }
@@ -76,7 +77,7 @@ void row::refuse(std::size_t column, std::string_view expected) const {
 
 std::string_view row::text(std::size_t column) const {
   const auto said = cell(column);
-  if (!said) refuse(column, "a text");
+  if (!said) refuse(column, "a string");
   return *said;
 }
 

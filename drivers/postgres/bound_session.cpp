@@ -87,9 +87,9 @@ outcome<grant> bound_session::failed(connection& c, const answer& a, request r) 
       (a.sqlstate == state::query_canceled && loop_.now() + late_end >= r.deadline);
   if (!a.unknown && timed_out && lock_.waits) return refusal::deadline;
   if (!a.unknown && is_conflict(a.sqlstate)) return refusal::busy;
-  pool_.report(sentence(c.where(), "take a lock", a));
+  pool_.report(sentence(c.where(), "acquire a lock", a));
   if (a.unknown) return *a.unknown;
-  if (is_permanent(a.sqlstate)) throw no_server(sentence(c.where(), "take a lock", a));
+  if (is_permanent(a.sqlstate)) throw no_server(sentence(c.where(), "acquire a lock", a));
   if (is_for_another_server(a.sqlstate) || is_of_a_spoilt_session(a.sqlstate)) c.drop();
   return refusal::unavailable;
 }

@@ -175,7 +175,7 @@ void connection::collect() {
     } else if (!together_) {
       finish();
     } else if (std::exchange(ended, true)) {
-      refuse_nonsense("more answers than there were statements");
+      refuse_nonsense("more results than statements");
     }
   }
 }
@@ -213,7 +213,7 @@ void connection::keep_error(const pg_result& r) {
 void connection::finish() {
   end();
   if (together_ && PQexitPipelineMode(handle_) == 0) {
-    return refuse_nonsense("an end before the last answer");
+    return refuse_nonsense("the pipeline ended before the last result");
   }
   while (pgNotify* const note = PQnotifies(handle_)) PQfreemem(note);
 }

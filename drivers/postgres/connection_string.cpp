@@ -72,8 +72,8 @@ std::optional<parts> split_postgres_syntax(std::string_view text) {
   parts given{.scheme = "postgres", .parameters = split_pairs(keywords, ' ')};
   if (!given.has("host hostaddr dbname service")) {
     throw usage_error(
-        "has no host, dbname or service; put a whole connection string in quotes, as in 'host=HOST "
-        "dbname=NAME'");
+        "has no host, dbname or service; put the whole connection string in quotes, as in "
+        "'host=HOST dbname=NAME'");
   }
   reread_with_libpq(given, keywords);
   return given;

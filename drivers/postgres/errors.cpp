@@ -21,19 +21,20 @@ std::string told_by_server(const endpoint& where, const connect_failure& failure
 std::string refused_login(const endpoint& where, const connect_failure& f) {
   const auto told = [&](std::string_view what) { return told_by_server(where, f, what); };
   if (f.sqlstate == state::too_many_connections)
-    return told("the server takes no more connections");
+    return told("the server has reached a connection limit");
   if (f.sqlstate == "3D000") return told("the database does not exist");
-  if (f.sqlstate == "42501") return told(fmt::format("user '{}' may not connect", where.user));
+  if (f.sqlstate == "42501")
+    return told(fmt::format("user '{}' is not allowed to connect", where.user));
   if (f.sqlstate == "28P01") {
     return told(fmt::format("the server refused the login of user '{}'", where.user));
   }
   if (f.sqlstate == "28000") {
     return told(
-        fmt::format("the server refused the login of user '{}' from here; look at its pg_hba.conf, "
-                    "and at sslmode in the target",
+        fmt::format("the server refused the login of user '{}' from this host; check pg_hba.conf "
+                    "and the target's sslmode",
                     where.user));
   }
-  if (f.sqlstate == "57P03") return told("the server does not take logins just now");
+  if (f.sqlstate == "57P03") return told("the server is not accepting connections right now");
   return told("cannot log in");
 }
 
@@ -89,9 +90,8 @@ std::string sentence(const endpoint& where, const connect_failure& failure) {
   };
   switch (failure.why) {
     case reason::none: break;
-    case reason::timed_out:
-      return fmt::format("{}: no answer to the login within the time allowed", where.shown());
-    case reason::unreachable: return said("nothing accepts connections there");
+    case reason::timed_out: return fmt::format("{}: the login timed out", where.shown());
+    case reason::unreachable: return said("cannot connect to the server");
     case reason::tls:
       return said(
           fmt::format("TLS failed with sslmode={}; check the target's TLS parameters, "
@@ -101,36 +101,36 @@ std::string sentence(const endpoint& where, const connect_failure& failure) {
       return said("cannot log in; check the target and libpq's PG* environment variables");
     case reason::plain_password:
       return fmt::format(
-          "{}: the server wants the password in a form that others could read: that needs TLS with "
-          "a verified certificate (?sslmode=verify-full)",
+          "{}: the server requests a cleartext password, which lockmark sends only over TLS with a "
+          "verified certificate; add ?sslmode=verify-full",
           where.shown());
     case reason::refused: return refused_login(where, failure);
     case reason::nonsense:
-      return said("what answers there ended the login, or is no PostgreSQL server");
+      return said("the server closed the connection during login, or is not a PostgreSQL server");
   }
   return said("cannot log in");
 }
 
 std::string sentence(const endpoint& where, std::string_view doing, const answer& a) {
   if (a.unknown == doubt::deadline) {
-    return fmt::format("{}: cannot {}: no answer within the time allowed", where.shown(), doing);
+    return fmt::format("{}: cannot {}: timed out waiting for a reply", where.shown(), doing);
   }
   if (a.unknown && a.sqlstate.empty()) {
-    return fmt::format("{}: cannot {}: the connection broke", where.shown(), doing);
+    return fmt::format("{}: cannot {}: the connection was lost", where.shown(), doing);
   }
   return fmt::format("{}: cannot {}: error {}: {}", where.shown(), doing, a.sqlstate, a.text);
 }
 
 std::string nonsense(const answer& a, std::string_view what) {
-  return fmt::format("{}: answered '{}' with what no PostgreSQL server says: {}", a.from->shown(),
+  return fmt::format("{}: sent an invalid PostgreSQL reply to '{}': {}", a.from->shown(),
                      quotable(a.asked()), what);
 }
 
 void expect_row(const answer& a) {
   if (!a.empty()) return;
-  throw no_server(
-      fmt::format("{}: a key's row is missing from the run's table, as if another run had wiped it",
-                  a.from->shown()));
+  throw no_server(fmt::format(
+      "{}: a key's row is missing from the run's table; another client may have deleted it",
+      a.from->shown()));
 }
 
 task<void> connect_or_throw(connection& c, const endpoint& where, time_point deadline) {

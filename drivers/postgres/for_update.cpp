@@ -58,12 +58,14 @@ lock_kind for_update() {
       .has = feature::session_bound | feature::server_wait | feature::reentrant,
       .promises = safety::transaction,
       .topologies = every_topology,
-      .algorithm = "BEGIN, SELECT ... FOR UPDATE under statement_timeout, COMMIT (row lock)",
+      .algorithm = "BEGIN, SELECT ... FOR UPDATE with statement_timeout, COMMIT (row lock)",
       .cost = {3, 2},
       .options = {{.name = "wait",
                    .values = "yes, nowait, skip_locked",
                    .preset = "yes",
-                   .help = "whether the server keeps waiters; otherwise it tries once",
+                   .help =
+                       "the behavior when the row is already locked. 'yes' waits on the server. "
+                       "'nowait' and 'skip_locked' return immediately, using NOWAIT or SKIP LOCKED",
                    .accepts = is_one_of<"yes", "nowait", "skip_locked">},
                   commit_option},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {

@@ -57,13 +57,13 @@ class lease_session final : public lock_session {
   lease_session(const opening& o, const lease_words& words) : lock_session(o), words_(words) {}
 
   task<outcome<grant>> acquire(request r) override {
-    return hold(r, words_.acquire, "take a lease", refusal::busy);
+    return hold(r, words_.acquire, "acquire a lease", refusal::busy);
   }
   task<outcome<grant>> renew(request r) override {
     return hold(r, words_.renew, "renew a lease", refusal::not_owner);
   }
   task<outcome<nothing>> release(request r) override {
-    return change(r, execution(words_.release, words_.rows.key(r.key), owner(r)), "end a lease",
+    return change(r, execution(words_.release, words_.rows.key(r.key), owner(r)), "release a lease",
                   refusal::not_owner);
   }
 
@@ -92,8 +92,8 @@ lock_kind lease_row() {
   return {
       .name = "postgres/lease_row",
       .summary =
-          "a row with a time until which it is locked, by the server's clock, and a token "
-          "from a sequence",
+          "a row with an expiry time based on the server's clock and a fencing token taken from a "
+          "sequence",
       .has = feature::lease | feature::renewable | feature::fencing_token,
       .promises = safety::lease_and_token,
       .topologies = every_topology,

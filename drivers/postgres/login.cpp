@@ -121,7 +121,7 @@ task<connect_failure> connection::log_in(time_point deadline) {
     if (events == 0) co_return connect_failure{reason::timed_out, "", ""};
     if (is_asked_for_plain_password()) co_return connect_failure{reason::plain_password, "", ""};
     if (bytes_through(PQsocket(handle_)).in > longest_login) {
-      co_return connect_failure{reason::nonsense, "", "a login without end"};
+      co_return connect_failure{reason::nonsense, "", "too much data during login"};
     }
     last_status = PQstatus(handle_);
     wants = PQconnectPoll(handle_);

@@ -136,7 +136,7 @@ login_parameters resolve_parameters(const config::target& t) {
   const auto environment = t.client_parameters.find("environment");
   const bool isolated = environment != t.client_parameters.end();
   if (isolated && environment->second != "ignore") {
-    throw usage_error("target: the only value of the parameter environment is 'ignore'");
+    throw usage_error("target: the environment parameter accepts only the value 'ignore'");
   }
   login_parameters all = isolated ? built_in_defaults() : inherited_parameters(t);
   for (const auto& [keyword, value] : t.client_parameters) {

@@ -44,7 +44,9 @@ inline constexpr lock_option commit_option{
     .values = "server, on, local, off",
     .preset = "server",
     .help =
-        "what a commit waits for: as the server is set; disk and standbys; its own disk; nothing",
+        "PostgreSQL's synchronous_commit setting for the lock's sessions. 'server' keeps the "
+        "server's setting. A commit waits for the disk and synchronous standbys with 'on', for the "
+        "local disk with 'local', and for neither with 'off'",
     .accepts = is_one_of<"server", "on", "local", "off">};
 
 }  // namespace lockmark::postgres

@@ -30,27 +30,28 @@ void check_connections(inspection& check, bool pooled) {
   const std::uint64_t extra = check.about.sweeps ? 3 : 2;  // the marker and the counters
   const auto exceeded = [&](std::string_view limit) {
     const std::string problem = fmt::format(
-        "the run wants {} connections and {} for housekeeping, and {}", clients, extra, limit);
+        "the run needs {} connections plus {} for housekeeping, but {}", clients, extra, limit);
     if (!pooled) return check.fail(problem);
-    check.warn(problem + ", unless the pooler's pool is smaller than that");
+    check.warn(problem + ". You can ignore this if the pooler's pool size is within that limit");
   };
   const std::uint64_t limit = check.number("max_connections");
   const std::uint64_t taken = check.number("server_used") + check.number("reserved_connections") +
                               check.number("superuser_reserved_connections");
   if (limit > 0 && clients + extra + taken >= limit) {
-    exceeded(fmt::format(
-        "the server has room for {} (max_connections={}, {} in use or reserved, 1 kept free): "
-        "raise max_connections or lower clients",
-        limit - std::min(taken + 1, limit), limit, taken));
+    exceeded(
+        fmt::format("the server has room for only {} (max_connections={}, {} in use or reserved, 1 "
+                    "kept free). Raise max_connections or use fewer clients",
+                    limit - std::min(taken + 1, limit), limit, taken));
   }
   for (const std::string whose : {"user", "database"}) {
     const std::uint64_t own_limit = check.number(whose + "_limit");
     const std::uint64_t used = check.number(whose + "_used");
     const std::uint64_t spare = used > 0 || whose == "database" ? 1 : 0;
     if (own_limit == 0 || clients + extra + used + spare <= own_limit) continue;
-    exceeded(fmt::format(
-        "its {} may have {} ({} in use, {} kept free): raise its CONNECTION LIMIT or lower clients",
-        whose, own_limit, used, spare));
+    exceeded(
+        fmt::format("the {} is limited to {} ({} in use, {} kept free). Raise its CONNECTION LIMIT "
+                    "or use fewer clients",
+                    whose, own_limit, used, spare));
   }
 }
 
@@ -61,8 +62,8 @@ void check_descriptors(inspection& check) {
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return;
   if (wanted + others <= limit.rlim_cur) return;
   check.found.push_back(
-      {true, fmt::format("the run wants {} connections, and this process may open {} files: raise "
-                         "the limit (ulimit -n) or lower clients",
+      {true, fmt::format("the run needs {} connections, but this process can open only {} files: "
+                         "raise the limit (ulimit -n) or use fewer clients",
                          wanted, limit.rlim_cur)});
 }
 
@@ -71,11 +72,12 @@ void check_timeout(inspection& check, std::string_view name, std::string_view ph
   const auto limit = parse_timeout(check.text(name));
   if (!limit || limit->count() == 0 || *limit > needed) return;
   check.warn(fmt::format(
-      "{} is {} ms, and this job's {} can last {} ms: {}", name, limit->count(), phase,
+      "{} is {} ms, but this job's {} time can reach {} ms. {}", name, limit->count(), phase,
       needed / std::chrono::milliseconds{1},
       disables_timeout(check.control.link(), name)
           ? "lockmark disables the timeout for its own sessions, and your application must too"
-          : "the server will end sessions that hold locks; raise it or shorten the hold"));
+          : "The server will end sessions that hold locks, so raise the timeout or shorten the "
+            "hold time"));
 }
 
 void check_timeouts(inspection& check) {
@@ -97,8 +99,8 @@ void check_isolation(inspection& check) {
   const std::string level = check.text("default_transaction_isolation");
   if (!check.about.writes || (level != "serializable" && level != "repeatable read")) return;
   check.warn(
-      fmt::format("default_transaction_isolation is {}: lockmark uses read committed for its own "
-                  "sessions, and your application must too, or retry after error 40001",
+      fmt::format("default_transaction_isolation is {}. lockmark uses read committed for its own "
+                  "sessions. Your application must do the same, or retry after error 40001",
                   level));
 }
 
@@ -107,7 +109,8 @@ void check_standbys(inspection& check) {
   if (check.way.hosts().size() == 1 || !check.about.writes || commit.empty()) return;
   const bool waits = commit != "off" && commit != "local";
   if (waits && !check.text("synchronous_standby_names").empty()) return;
-  check.warn("replication is asynchronous: a failover loses what no standby had yet, locks too");
+  check.warn(
+      "replication is asynchronous, so a failover can lose locks that have not reached a standby");
 }
 
 task<bool> read_values(inspection& check, std::string sql, time_point deadline) {

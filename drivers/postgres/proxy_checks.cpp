@@ -64,20 +64,19 @@ task<bool> shares_sessions(inspection& check, control_connection& other, time_po
 // Without leaks a connection holds one lock at a time, which cannot fill the shared lock table.
 void report_shared_sessions(inspection& check) {
   constexpr std::string_view remedy =
-      "connect to the server itself, let the pooler pool sessions, or take postgres/advisory_xact";
+      "connect directly to the server, use session pooling, or use postgres/advisory_xact";
   const std::uint64_t capacity =
       check.number("max_locks_per_transaction") * check.number("max_connections");
   if (capacity > 0 && check.about.ids.size() > capacity / 4) {
     return check.fail(fmt::format(
         "session-level advisory locks leak behind this pooler, and {} keys could fill the server's "
-        "lock table (max_locks_per_transaction allows {} locks in all): use fewer keys, {}",
+        "lock table (max_locks_per_transaction allows {} locks in total). Use fewer keys, {}",
         check.about.ids.size(), capacity, remedy));
   }
-  check.warn(fmt::format(
-      "a pooler shares the server's sessions among its clients for a transaction at a time: an "
-      "advisory lock of a session stays with the pooler when its client goes on, so it leaks, and "
-      "two clients may hold it; {}",
-      remedy));
+  check.warn(
+      fmt::format("a transaction pooler shares server sessions among clients, so a session-level "
+                  "advisory lock can leak or be held by two clients at once. To avoid this, {}",
+                  remedy));
 }
 
 task<void> check_session_locks(inspection& check, time_point deadline) {
@@ -96,7 +95,9 @@ task<void> check_session_locks(inspection& check, time_point deadline) {
   const bool still_held = !check.control.link().broken();
   co_await check.control.try_query("ROLLBACK", deadline);
   if (first == "t" && second == "t" && still_held) {
-    check.warn("granted one advisory lock to two sessions: here these locks lock nothing");
+    check.warn(
+        "the server granted the same advisory lock to two sessions, so advisory locks do not "
+        "provide mutual exclusion on this target");
   }
 }
 
@@ -122,9 +123,9 @@ task<void> check_proxies(inspection& check, const table& rows, time_point deadli
   if (check.about.session_locks) co_await check_session_locks(check, deadline);
   if (pooled && check.about.transactions) co_await check_transactions(check, deadline);
   if (pooled && check.load.clients_in_all() > 1) {
-    check.skip("the size of the pooler's pool",
-               fmt::format("the run can occupy {} server connections, so use a user whose pool is "
-                           "larger and serves no application",
+    check.skip("the pooler's pool size",
+               fmt::format("the run can occupy {} server connections, so connect as a user that "
+                           "has a larger pool and does not share it with an application",
                            check.load.clients_in_all()));
   }
 }

@@ -53,12 +53,12 @@ task<reached> try_server(connection& c, const endpoint& where, time_point deadli
     role = co_await ask_role_in_parts(c, deadline);
   }
   if (!c.connected()) {
-    unfit.why = sentence(where, "ask whether it can be written to", a);
+    unfit.why = sentence(where, "check whether the server is writable", a);
     if (a.unknown == doubt::deadline) unfit.why += " (behind a pooler, check its pool size)";
   } else if (role.standby || role.read_only) {
     unfit.read_only = true;
-    unfit.why = fmt::format("{}: can only be read ({})", where.shown(),
-                            role.standby ? "a standby"
+    unfit.why = fmt::format("{}: the server is read-only ({})", where.shown(),
+                            role.standby ? "it is a standby"
                             : a.done()   ? "default_transaction_read_only is on"
                                          : "transaction_read_only is on");
     c.quit();

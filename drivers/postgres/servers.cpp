@@ -52,13 +52,16 @@ std::vector<endpoint> read_servers(std::string_view url) {
   const auto parsed = config::parse_target(url);
   if (!parsed) refuse_target(parsed.error().sentence);
   const config::target& t = *parsed;
-  if (t.scheme != "postgres" && t.scheme != "postgresql") refuse_target("it is no postgres:// URL");
-  if (t.query.contains("writers")) refuse_target("one server is written to: no writers");
+  if (t.scheme != "postgres" && t.scheme != "postgresql") refuse_target("not a postgres:// URL");
+  if (t.query.contains("writers"))
+    refuse_target("the writers parameter applies only to mysql+galera");
   if (!t.nat.empty()) {
-    refuse_target("nat is not for PostgreSQL, whose servers do not tell of each other");
+    refuse_target("the nat parameter does not apply to PostgreSQL");
   }
   if (!t.tls.server_name.empty()) {
-    refuse_target("libpq compares certificates with the host's name only: no server-name");
+    refuse_target(
+        "the server-name parameter is not supported, because libpq always checks the certificate "
+        "against the host name");
   }
   login_parameters login = resolve_parameters(t);
   const bool has_user = !login["user"].empty();

@@ -107,8 +107,9 @@ table::table(const names& run, layout how) : layout_(std::move(how)), keys_(run.
   sequence_ = identifier(run.prefix + base + "_token");
   if (longest.size() > longest_identifier || !is_lowercase_word(base)) {
     throw usage_error(
-        "run name '{}': '{}' must be a table name of at most {} small letters and digits", run.run,
-        longest, longest_identifier);
+        "run name '{}': the table name '{}' must consist of at most {} lowercase letters, digits "
+        "and underscores",
+        run.run, longest, longest_identifier);
   }
   if (!layout_.exists) return;
   if (run.prefix.size() + longest.size() > longest_identifier) {
@@ -119,8 +120,8 @@ table::table(const names& run, layout how) : layout_(std::move(how)), keys_(run.
   }
   for (const std::string& key : keys_) {
     if (key.size() > longest_key) {
-      throw usage_error("key '{}' has {} bytes; a row's name holds {}", key.substr(0, 40),
-                        key.size(), longest_key);
+      throw usage_error("key '{}' is {} bytes long, but the lock table allows at most {}",
+                        key.substr(0, 40), key.size(), longest_key);
     }
   }
 }

@@ -87,17 +87,18 @@ lock_kind unique_key() {
   return {
       .name = "postgres/unique_key",
       .summary =
-          "a row inserted under a unique key, with its owner; a sweeper takes it from who "
-          "holds it for too long",
+          "a row inserted under a unique key, with an owner check on release. A background task "
+          "deletes old rows, even if the lock is still held",
       .has = {},
       .promises = safety::best_effort,
       .topologies = every_topology,
       .algorithm = "INSERT ... ON CONFLICT DO NOTHING, DELETE, a scheduled DELETE of old rows",
       .cost = {2, 2},
       .options = {{.name = "sweep",
-                   .values = "a duration as 30s or 500ms; off",
+                   .values = "a duration such as 30s or 500ms; off",
                    .preset = "30s",
-                   .help = "rows older than this are deleted, held or not",
+                   .help = "the age at which a background task deletes a lock's row, even if the "
+                           "lock is still held",
                    .accepts = accepts_sweep},
                   commit_option},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {

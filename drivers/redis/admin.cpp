@@ -90,8 +90,8 @@ class redis_admin final : public server_admin {
       const bool held = co_await has_subscriber(marker_name(prefix_, run.id), deadline);
       if (held) run.marker = run_marker::held;
       const std::size_t count = counts[run.id];
-      run.contents =
-          fmt::format("{} key{} of {}lockmark:{}", count, count == 1 ? "" : "s", prefix_, run.id);
+      run.contents = fmt::format("{} key{} under {}lockmark:{}", count, count == 1 ? "" : "s",
+                                 prefix_, run.id);
       run.activity = std::to_string(history_[run.id].states.size());
       all.push_back(std::move(run));
     }

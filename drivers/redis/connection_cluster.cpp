@@ -35,8 +35,8 @@ link& connection::node(const host_port& at) {
     if (l->at() == at) return *l;
   }
   if (nodes_.size() == most_nodes) {
-    throw no_server(
-        fmt::format("{} has named more than {} different nodes", at_->where().name(), most_nodes));
+    throw no_server(fmt::format("{} redirected the client to more than {} different nodes",
+                                at_->where().name(), most_nodes));
   }
   nodes_.push_back(std::make_unique<link>(loop_, at_->where(), count_));
   nodes_.back()->aim_at(at);
@@ -82,7 +82,7 @@ task<outcome<reply>> connection::exchange_routed(time_limit until, const script*
       said = co_await exchange_on(*r.next, until, fallback, errors::are_answers);
       last_ = r.next;
     } else {
-      failure_ = fmt::format("{} has no known master for a slot", name());
+      failure_ = fmt::format("{} has a hash slot with no known primary", name());
     }
     const bool executed = said.in_doubt() || (said.done() && !said.value().is(reply::kind::error));
     if (said.done() && executed && treatment == errors::throw_them) {

@@ -111,8 +111,8 @@ void settle_redis_topology(draft& d, const parts& given, const std::string& mast
     d.path.clear();
     const std::string rest = d.url(false).substr(d.scheme.size());
     throw usage_error(
-        "has several hosts; use {0}+cluster{1} for a Redis Cluster, {0}+independent{1} for "
-        "unrelated masters, or name only the master",
+        "has several hosts; use {0}+cluster{1} for a Redis Cluster or {0}+independent{1} for "
+        "independent servers, or list only the primary",
         d.scheme, rest);
   }
   if (!is_one_of(d.scheme, "*+sentinel *+cluster*")) {

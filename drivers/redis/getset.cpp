@@ -73,13 +73,15 @@ constexpr recipe by_getset{.make_session = make_session<getset_session>,
 lock_kind getset() {
   return {
       .name = "redis/getset",
-      .summary = "SETNX of the ending time; take over by GETSET: rests on the clients' clocks",
+      .summary =
+          "stores an expiry time with SETNX and takes over an expired lock with GETSET, so it "
+          "depends on the clients' clocks",
       .has = feature::lease,
       .promises = safety::none,
       .topologies = one_deployment,
       .algorithm =
-          "the GETSET pattern of Redis's SETNX page; the clock is the server's at the "
-          "session's start",
+          "the GETSET pattern from the Redis SETNX documentation, with client clocks set from the "
+          "server",
       .cost = {2, 2},
       .options = {},
       .make = make_driver_of<by_getset>,

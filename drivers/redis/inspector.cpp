@@ -88,11 +88,12 @@ task<void> inspector::check_role(const target& deployment, std::string_view info
   }
   const std::string_view role = info_field(info_text, "role");
   if (!role.empty() && role != "master") {
-    throw usage_error("{} is a replica of {}; locks need its master", deployment.name(),
+    throw usage_error("{} is a replica of {}; use the primary as the target", deployment.name(),
                       info_field(info_text, "master_host"));
   }
   if (write.is_error("READONLY")) {
-    throw usage_error("{} is a read-only replica; locks need its master", deployment.name());
+    throw usage_error("{} is a read-only replica; use the primary as the target",
+                      deployment.name());
   }
 }
 

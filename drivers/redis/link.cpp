@@ -248,15 +248,16 @@ task<std::error_code> link::ask(std::string_view bytes, reply& into, time_point 
 }
 
 std::string predicate(std::error_code error) {
-  if (error == std::errc::timed_out) return "did not answer in time";
+  if (error == std::errc::timed_out) return "did not reply in time";
   if (error == asio::error::eof) return "closed the connection";
   if (error == too_many_clients()) {
     return "refused the login: max number of clients reached; raise maxclients or use fewer "
            "clients";
   }
-  if (error == std::errc::protocol_error) return "does not speak Redis's protocol";
+  if (error == std::errc::protocol_error)
+    return "sent data that is not valid in the Redis protocol";
   if (error == std::errc::message_size) {
-    return fmt::format("answers with more than a lock can need, which is {} MiB, nested {} deep",
+    return fmt::format("sent a reply that exceeds the limit of {} MiB or {} levels of nesting",
                        reply_limits::size >> 20, reply_limits::depth);
   }
   return fmt::format("cannot be reached: {}", error.message());

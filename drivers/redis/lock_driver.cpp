@@ -28,7 +28,8 @@ class redis_driver final : public driver {
     run_.over = lock.over;
     if (run_.over == spread::one_place && run_.places.size() > 1) {
       throw usage_error(
-          "this lock lives in one deployment, and the Redis URL names several independent ones");
+          "this lock uses a single Redis deployment, but the URL lists several independent "
+          "deployments");
     }
     run_.prefix = setup.run_names.prefix;
     if (lock.is_redisson && run_.places[0].how == target::form::cluster &&

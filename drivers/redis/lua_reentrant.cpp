@@ -71,12 +71,14 @@ constexpr recipe by_count{.make_session = make_session<counted_session>,
 lock_kind lua_reentrant() {
   return {
       .name = "redis/lua_reentrant",
-      .summary = "a hash that counts its owner's acquires, by scripts; nobody is told of a release",
+      .summary =
+          "a reentrant lock whose Lua scripts keep the owner's hold count in a hash. Waiters poll "
+          "for the lock",
       .has = feature::lease | feature::renewable | feature::reentrant,
       .promises = safety::best_effort,
       .topologies = one_deployment,
       .algorithm =
-          "EXISTS, HEXISTS, HINCRBY and PEXPIRE in a script, as Redisson's without PUBLISH",
+          "EXISTS, HEXISTS, HINCRBY and PEXPIRE in a script, like Redisson but without PUBLISH",
       .cost = {2, 2},
       .options = {},
       .make = make_driver_of<by_count>,

@@ -75,8 +75,8 @@ class owner_session final : public lock_session {
         loads_(loads_in(run.options)) {
     if (loads_ && run.places[0].how == target::form::cluster) {
       throw usage_error(
-          "options.script: SCRIPT LOAD and SCRIPT EXISTS name no key by which a Cluster would send "
-          "them to the lock's node; use script=cached");
+          "options.script: 'loaded' does not work on a Redis Cluster, because SCRIPT LOAD and "
+          "SCRIPT EXISTS cannot be routed by key; use script=cached");
     }
     if (!watched(run.options)) return;
     watchdog_ = std::make_unique<watchdog>(
@@ -96,8 +96,8 @@ class owner_session final : public lock_session {
           !valkey && co_await has(place, deadline, "DELEX", run_.keys.front(), "IFEQ", "");
       if (!valkey && !redis) {
         throw usage_error(
-            "options.release: {} has no command that compares and deletes: Valkey has DELIFEQ from "
-            "9.0 on, and Redis has DELEX from 8.4 on; release=script works with all",
+            "options.release: {} has no compare-and-delete command (DELIFEQ needs Valkey 9.0, and "
+            "DELEX needs Redis 8.4); use release=script",
             run_.places[place].name());
       }
       deletes_by_delifeq_.push_back(valkey);
@@ -281,13 +281,14 @@ constexpr recipe in_shards{.make_session = make_session<owner_session>,
 }  // namespace
 
 lock_option wait_replicas_option() {
-  return {.name = "wait_replicas",
-          .values = "0 to 100",
-          .preset = "0",
-          .help =
-              "a lock is only taken once so many replicas have confirmed it (WAIT, up to 1 s), "
-              "and otherwise given up again; 0: nobody asks them",
-          .accepts = [](std::string_view v) { return replicas_in(v).has_value(); }};
+  return {
+      .name = "wait_replicas",
+      .values = "0 to 100",
+      .preset = "0",
+      .help =
+          "the number of replicas that must confirm an acquisition (WAIT). If too few confirm "
+          "within 1 s, the client releases the lock and the attempt fails. 0 disables the check",
+      .accepts = [](std::string_view v) { return replicas_in(v).has_value(); }};
 }
 
 std::int64_t replicas_wanted(const option_values& options) {
@@ -303,22 +304,23 @@ outcome<grant> ending_of_undone(const outcome<nothing>& undone) {
 lock_kind set_nx_px() {
   return {
       .name = "redis/set_nx_px",
-      .summary = "SET NX PX; compare-and-delete in a script",
+      .summary = "acquires with SET NX PX and releases with a compare-and-delete script",
       .has = feature::lease | feature::renewable,
       .promises = safety::best_effort,
       .topologies = one_deployment,
-      .algorithm = "Redis's documentation of distributed locks, on one server",
+      .algorithm = "the single-server lock from the Redis documentation",
       .cost = {2, 2},
-      .options = {{.name = "release",
-                   .values = "script, command, del, compare_then_del",
-                   .preset = "script",
-                   .help =
-                       "how to release: script compares and deletes at once; command does so "
-                       "without a script, where the server can (Valkey 9.0, Redis 8.4); del "
-                       "deletes also another owner's lock; compare_then_del may, when the lease "
-                       "ends between its two commands",
-                   .accepts = [](std::string_view v) { return release_of(v).has_value(); }},
-                  wait_replicas_option()},
+      .options =
+          {{.name = "release",
+            .values = "script, command, del, compare_then_del",
+            .preset = "script",
+            .help =
+                "how the lock is released. 'script' checks the owner and deletes the key "
+                "atomically in Lua. 'command' does the same with a native command (Valkey 9.0, "
+                "Redis 8.4). 'del' does not check the owner. 'compare_then_del' uses two commands, "
+                "so it can delete another client's lock if the lease expires between them",
+            .accepts = [](std::string_view v) { return release_of(v).has_value(); }},
+           wait_replicas_option()},
       .make = make_driver_of<by_set>,
   };
 }
@@ -326,21 +328,23 @@ lock_kind set_nx_px() {
 lock_kind lua() {
   return {
       .name = "redis/lua",
-      .summary = "SETNX and PEXPIRE in a script; compare-and-delete in another",
+      .summary =
+          "acquires with SETNX and PEXPIRE in a Lua script, and releases with a compare-and-delete "
+          "script",
       .has = feature::lease | feature::renewable,
       .promises = safety::best_effort,
       .topologies = one_deployment,
-      .algorithm = "two scripts, as most small Redis lock libraries have them",
+      .algorithm = "two Lua scripts, as in most small Redis lock libraries",
       .cost = {2, 2},
-      .options = {{.name = "script",
-                   .values = "cached, loaded",
-                   .preset = "cached",
-                   .help =
-                       "how to run a script: by its name alone, EVALSHA; or, in three commands, "
-                       "SCRIPT LOAD, SCRIPT EXISTS and EVAL, which no Cluster can route",
-                   .accepts = is_script_way},
-                  watchdog_option(),
-                  wait_replicas_option()},
+      .options =
+          {{.name = "script",
+            .values = "cached, loaded",
+            .preset = "cached",
+            .help = "how Lua scripts are run. 'cached' sends one EVALSHA. 'loaded' sends SCRIPT "
+                    "LOAD, SCRIPT EXISTS and EVAL each time, and does not work on a Redis Cluster",
+            .accepts = is_script_way},
+           watchdog_option(),
+           wait_replicas_option()},
       .make = make_driver_of<by_script>,
   };
 }
@@ -348,11 +352,11 @@ lock_kind lua() {
 lock_kind sharded() {
   return {
       .name = "redis/sharded",
-      .summary = "SET NX PX in one of several deployments, chosen by the key's hash",
+      .summary = "a SET NX PX lock on one of several Redis deployments, chosen by the key's hash",
       .has = feature::lease | feature::renewable,
       .promises = safety::best_effort,
       .topologies = "redis-independent redis-clusters",
-      .algorithm = "FNV-1a of the key, modulo the number of deployments; then redis/set_nx_px",
+      .algorithm = "redis/set_nx_px, sharded by the FNV-1a hash of the key",
       .cost = {2, 2},
       .options = {},
       .make = make_driver_of<in_shards>,

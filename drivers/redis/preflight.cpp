@@ -34,8 +34,8 @@ std::optional<finding> judge_connections(std::string_view server, const crowd& c
   if (!exhausts && 3 * c.wanted < unused) return std::nullopt;
   return finding{.fatal = exhausts,
                  .sentence = fmt::format(
-                     "the run takes {} of the {} free connections of {} (maxclients {}), so other "
-                     "clients may be refused: raise maxclients or lower the number of clients",
+                     "the run needs {} of the {} free connections on {} (maxclients {}), so other "
+                     "clients may be refused: raise maxclients or use fewer clients",
                      c.wanted, unused, server, c.limit)};
 }
 
@@ -60,10 +60,10 @@ std::optional<finding> judge_idle_timeout(std::string_view server, std::uint64_t
                                           duration longest_idle) {
   const auto idle_s = std::chrono::ceil<std::chrono::seconds>(longest_idle).count();
   if (timeout_s == 0 || static_cast<std::uint64_t>(idle_s) <= timeout_s) return std::nullopt;
-  return finding{.sentence =
-                     fmt::format("{} closes connections that are idle for {} s (timeout), so "
-                                 "latencies include reconnecting: raise timeout to exclude it",
-                                 server, timeout_s)};
+  return finding{.sentence = fmt::format(
+                     "{} closes connections that are idle for {} s, so latencies include the time "
+                     "to reconnect. To avoid this, raise the server's timeout setting",
+                     server, timeout_s)};
 }
 
 }  // namespace
@@ -108,11 +108,10 @@ std::vector<finding> judge_limits(std::string_view server, const server_limits& 
 
 std::optional<finding> judge_crowd(std::string_view server, const crowd& c) {
   if (c.limit == 0 || c.there + c.wanted <= c.limit) return std::nullopt;
-  return finding{
-      .fatal = true,
-      .sentence = fmt::format("{} lets {} connections in and has {}; the run needs {} more: raise "
-                              "maxclients or lower the number of clients",
-                              server, c.limit, c.there, c.wanted)};
+  return finding{.fatal = true,
+                 .sentence = fmt::format("{} allows {} connections and has {} open, but the run "
+                                         "needs {} more: raise maxclients or use fewer clients",
+                                         server, c.limit, c.there, c.wanted)};
 }
 
 std::optional<finding> judge_descriptors(std::uint64_t wanted, std::uint64_t limit) {
@@ -120,8 +119,8 @@ std::optional<finding> judge_descriptors(std::uint64_t wanted, std::uint64_t lim
   if (wanted <= limit && wanted + others <= limit) return std::nullopt;
   return finding{
       .fatal = true,
-      .sentence = fmt::format("the run wants {} connections, and this process may open {} files: "
-                              "raise the limit (ulimit -n) or lower the number of clients",
+      .sentence = fmt::format("the run needs {} connections, but this process can open only {} "
+                              "files: raise the limit (ulimit -n) or use fewer clients",
                               wanted, limit)};
 }
 
@@ -131,15 +130,15 @@ std::optional<finding> judge_eviction(std::string_view server, std::string_view 
   if (!evicts) return std::nullopt;
   // A managed service may enforce a limit that it does not report.
   if (limit == 0) {
-    return finding{.sentence = fmt::format("{} reports no memory limit, but with one its policy {} "
-                                           "would evict locks: set maxmemory-policy to noeviction",
-                                           server, policy)};
+    return finding{.sentence =
+                       fmt::format("{} reports no memory limit, but if a limit is enforced, the "
+                                   "policy {} can evict locks: set maxmemory-policy to noeviction",
+                                   server, policy)};
   }
-  return finding{
-      .fatal = false,
-      .sentence = fmt::format("{} evicts keys ({}) when {} bytes are full, and locks are keys: set "
-                              "maxmemory-policy to noeviction",
-                              server, policy, limit)};
+  return finding{.fatal = false,
+                 .sentence = fmt::format("{} can evict locks (policy {}) when its memory use "
+                                         "reaches {} bytes: set maxmemory-policy to noeviction",
+                                         server, policy, limit)};
 }
 
 std::optional<finding> judge_permission(std::string_view server, std::string_view command,
@@ -147,7 +146,7 @@ std::optional<finding> judge_permission(std::string_view server, std::string_vie
   if (!said.is(reply::kind::error)) return std::nullopt;
   return finding{
       .fatal = true,
-      .sentence = fmt::format("{} refuses {} to this user, without which the lock cannot work: {}",
+      .sentence = fmt::format("{} does not allow this user to run {}, which the lock needs: {}",
                               server, command, excerpt(said.text))};
 }
 

@@ -118,7 +118,9 @@ constexpr recipe fenced_recipe{
 lock_kind redisson() {
   return {
       .name = "redis/redisson",
-      .summary = "Redisson's RLock: reentrant hash, pub/sub wake-up",
+      .summary =
+          "a reimplementation of Redisson's RLock, a reentrant lock that wakes waiters through "
+          "pub/sub",
       .has = feature::lease | feature::renewable | feature::server_wait | feature::reentrant,
       .promises = safety::best_effort,
       .topologies = one_deployment,
@@ -133,8 +135,8 @@ lock_kind redisson_spin() {
   return {
       .name = "redis/redisson_spin",
       .summary =
-          "Redisson's RSpinLock: RLock's hash, no channel; tries once, the back-off is the "
-          "workload's",
+          "a reimplementation of Redisson's RSpinLock, a reentrant lock without pub/sub. Waiters "
+          "poll according to the job's retry settings",
       .has = feature::lease | feature::renewable | feature::reentrant,
       .promises = safety::best_effort,
       .topologies = one_deployment,
@@ -148,7 +150,9 @@ lock_kind redisson_spin() {
 lock_kind redisson_fenced() {
   return {
       .name = "redis/redisson_fenced",
-      .summary = "Redisson's RFencedLock: RLock with a counter as fencing token",
+      .summary =
+          "a reimplementation of Redisson's RFencedLock, an RLock that issues fencing tokens from "
+          "a counter",
       .has = feature::lease | feature::renewable | feature::server_wait | feature::reentrant |
              feature::fencing_token,
       .promises = safety::lease_and_token,

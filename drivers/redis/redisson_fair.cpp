@@ -176,14 +176,14 @@ constexpr recipe fair_recipe{
 lock_kind redisson_fair() {
   return {
       .name = "redis/redisson_fair",
-      .summary = "Redisson's fair lock: RLock with a queue; a dead waiter delays those behind it",
+      .summary =
+          "a reimplementation of Redisson's fair lock, an RLock with a queue. A waiter that "
+          "crashes delays the waiters behind it",
       .has = feature::lease | feature::renewable | feature::server_wait | feature::reentrant |
              feature::fair,
       .promises = safety::best_effort,
       .topologies = one_deployment,
-      .algorithm =
-          "Redisson 3.52 to 4.7, RedissonFairLock; the clock is the server's at the "
-          "session's start",
+      .algorithm = "Redisson 3.52 to 4.7, RedissonFairLock, with client clocks set from the server",
       .cost = {3, 2},
       .options = redisson_options(),
       .make = make_driver_of<fair_recipe>,

@@ -241,20 +241,22 @@ constexpr recipe red_recipe{
 lock_kind redisson_multi() {
   return {
       .name = "redis/redisson_multi",
-      .summary = "Redisson's RMultiLock: several RLocks at once, taken in order",
+      .summary =
+          "a reimplementation of Redisson's multi-lock, which acquires several RLocks in order and "
+          "holds them together",
       .has = feature::lease | feature::renewable | feature::server_wait | feature::reentrant,
       .promises = safety::best_effort,
       .topologies = "redis redis-sentinel redis-cluster redis-independent",
       .algorithm = "Redisson 3.52 to 4.7, RedissonMultiLock",
       .cost = {12, 9},
-      .options =
-          and_also({.name = "locks",
-                    .values = "1 to 9",
-                    .preset = "3",
-                    .help = "how many locks are one together; where the target names several "
-                            "deployments, there is one in each instead",
-                    .accepts = [](std::string_view v) { return number_of_locks(v) > 0; }},
-                   redisson_options()),
+      .options = and_also(
+          {.name = "locks",
+           .values = "1 to 9",
+           .preset = "3",
+           .help = "the number of locks that make up the multi-lock. If the target lists several "
+                   "deployments, this option is ignored and each deployment has one lock",
+           .accepts = [](std::string_view v) { return number_of_locks(v) > 0; }},
+          redisson_options()),
       .make = make_driver_of<multi_recipe>,
   };
 }
@@ -262,7 +264,9 @@ lock_kind redisson_multi() {
 lock_kind redisson_red() {
   return {
       .name = "redis/redisson_red",
-      .summary = "Redisson's RedissonRedLock: RLocks in a majority of masters; checks no validity",
+      .summary =
+          "a reimplementation of RedissonRedLock, which acquires an RLock on a majority of "
+          "independent servers. It does not check whether the lease expired during the acquisition",
       .has = feature::lease | feature::renewable | feature::server_wait | feature::reentrant,
       .promises = safety::best_effort,
       .topologies = "redis-independent",

@@ -248,7 +248,9 @@ constexpr recipe write_recipe{.make_session = make_session<write_session>,
 lock_kind redisson_read() {
   return {
       .name = "redis/redisson_read",
-      .summary = "readers of Redisson's RReadWriteLock; redis/redisson_write excludes them",
+      .summary =
+          "a reimplementation of the read lock of Redisson's RReadWriteLock; redis/redisson_write "
+          "is the matching write lock",
       .has = feature::lease | feature::renewable | feature::server_wait | feature::reentrant |
              feature::shared,
       .promises = safety::best_effort,
@@ -264,7 +266,9 @@ lock_kind redisson_read() {
 lock_kind redisson_write() {
   return {
       .name = "redis/redisson_write",
-      .summary = "writers of Redisson's RReadWriteLock; redis/redisson_read are its readers",
+      .summary =
+          "a reimplementation of the write lock of Redisson's RReadWriteLock; redis/redisson_read "
+          "is the matching read lock",
       .has = feature::lease | feature::renewable | feature::server_wait | feature::reentrant,
       .promises = safety::best_effort,
       .topologies = one_deployment,

@@ -37,15 +37,15 @@ std::vector<lock_option> redisson_options() {
       {.name = "wait",
        .values = "check, ignore, none, true, false",
        .preset = "check",
-       .help = "under Sentinel and in a Cluster: a lock is only taken once a replica has confirmed "
-               "it (check); replicas are waited for, and what they say is ignored, as with "
-               "checkLockSyncedSlaves=false (ignore); they are not waited for (none); true means "
-               "check, and false means none",
+       .help =
+           "whether an acquisition waits for replicas on Sentinel and Cluster targets. 'check' (or "
+           "'true') fails the attempt unless a replica confirms it. 'ignore' waits but ignores the "
+           "result, like checkLockSyncedSlaves=false. 'none' (or 'false') does not wait",
        .accepts = [](std::string_view v) { return sync_of(v).has_value(); }},
-      yes_or_no("wait_aof", "false",
-                "whether replicas are waited for by WAITAOF, where the server has an "
-                "append-only file and is 7.2 or newer, as Redisson 3.52 does; 4.7 waits by "
-                "WAIT")};
+      yes_or_no(
+          "wait_aof", "false",
+          "whether to wait for replicas with WAITAOF, like Redisson 3.52, instead of WAIT, like "
+          "Redisson 4.7. This applies only to Redis 7.2 or later with an append-only file")};
 }
 
 redisson_session::redisson_session(loop& l, run_data& run, const instance& who)
@@ -269,7 +269,7 @@ time_point redisson_session::until_worth_asking(std::int64_t pttl_ms, const requ
 }
 
 void redisson_session::throw_unexpected(const rlock& what, const reply& said) const {
-  throw no_server(answered_wrongly(run_.places[what.place].name(), "a script of the lock", said));
+  throw no_server(answered_wrongly(run_.places[what.place].name(), "a lock script", said));
 }
 
 // The DEL of the client's last latch may have been lost with the request that just failed.

@@ -135,18 +135,18 @@ lock_kind redlock() {
   return {
       .name = "redis/redlock",
       .summary =
-          "SET NX PX in a majority of independent masters; tries once, the retry with its "
-          "random delay is the workload's",
+          "the Redlock algorithm, which acquires with SET NX PX on a majority of independent "
+          "servers. Waiters poll according to the job's retry settings",
       .has = feature::lease | feature::renewable,
       .promises = safety::best_effort,
       .topologies = "redis-independent",
-      .algorithm = "Redis's documentation of distributed locks, with the clients' usual drift",
+      .algorithm = "Redlock from the Redis documentation, with the usual allowance for clock drift",
       .cost = {10, 10},
       .options = {{.name = "node_timeout",
                    .values = "1ms to 10000ms",
                    .preset = "50ms",
-                   .help = "how long one master is waited for; far below the lease, for each "
-                           "attempt waits as long for a master that is down",
+                   .help = "how long to wait for each server's reply. Keep this much shorter than "
+                           "the lease, because every attempt waits this long if a server is down",
                    .accepts =
                        [](std::string_view value) { return timeout_of(value).count() > 0; }}},
       .make = make_driver_of<in_most>,

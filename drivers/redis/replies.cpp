@@ -55,10 +55,10 @@ std::string describe(const reply& r) {
     case kind::status: return fmt::format("the status '{}'", excerpt(r.text));
     case kind::error: return fmt::format("the error '{}'", excerpt(r.text));
     case kind::integer: return fmt::format("the number {}", r.number);
-    case kind::text: return fmt::format("the text '{}'", excerpt(r.text));
-    case kind::array: return fmt::format("a list of {}", r.parts.size());
+    case kind::text: return fmt::format("the string '{}'", excerpt(r.text));
+    case kind::array: return fmt::format("an array of length {}", r.parts.size());
   }
-  return "something else";
+  return "a value of an unknown type";
 }
 
 std::string excerpt(std::string_view said) {
@@ -71,12 +71,11 @@ std::string excerpt(std::string_view said) {
 }
 
 std::string answered_with_error(std::string_view server, std::string_view command, const reply& r) {
-  return fmt::format("{} answered {} with an error: {}", server, command, excerpt(r.text));
+  return fmt::format("{} replied to {} with an error: {}", server, command, excerpt(r.text));
 }
 
 std::string answered_wrongly(std::string_view server, std::string_view command, const reply& r) {
-  return fmt::format("{} answered {} with {}, which is no answer to it", server, command,
-                     describe(r));
+  return fmt::format("{} sent an unexpected reply to {}: {}", server, command, describe(r));
 }
 
 std::string_view info_field(std::string_view info, std::string_view name) {

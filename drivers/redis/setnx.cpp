@@ -80,19 +80,18 @@ constexpr recipe by_setnx_and_expire{.make_session = make_session<setnx_expire_s
 lock_kind setnx() {
   return {
       .name = "redis/setnx",
-      .summary = "SETNX and DEL: no lease, no owner",
+      .summary = "acquires with SETNX and releases with DEL, with no lease and no owner check",
       .has = {},
       .promises = safety::none,
       .topologies = one_deployment,
-      .algorithm = "the pattern of the SETNX page of Redis's documentation",
+      .algorithm = "the pattern from the Redis SETNX documentation",
       .cost = {2, 2},
       .options = {{.name = "grant",
                    .values = "answer, exists",
                    .preset = "answer",
-                   .help =
-                       "what a grant is taken from: SETNX's answer; or exists, wrong on purpose: "
-                       "that answer is ignored, and whoever then finds the key there, by EXISTS, "
-                       "has the lock, which is everybody",
+                   .help = "how a client decides that it has acquired the lock. 'answer' uses the "
+                           "reply to SETNX. 'exists' is a deliberate bug that only checks whether "
+                           "the key exists, so every client gets the lock",
                    .accepts = [](std::string_view v) { return granted_by_of(v).has_value(); }}},
       .make = make_driver_of<by_setnx>,
   };
@@ -102,12 +101,12 @@ lock_kind setnx_expire() {
   return {
       .name = "redis/setnx_expire",
       .summary =
-          "SETNX, then EXPIRE as a second command; DEL: a crash in between leaves the lock held "
-          "forever",
+          "acquires with SETNX followed by a separate EXPIRE. If the client crashes between the "
+          "two commands, the lock never expires",
       .has = feature::lease,
       .promises = safety::none,
       .topologies = one_deployment,
-      .algorithm = "two commands, as often seen before SET knew NX and PX together",
+      .algorithm = "SETNX and EXPIRE, a common pattern before SET supported NX and PX",
       .cost = {3, 3},
       .options = {},
       .make = make_driver_of<by_setnx_and_expire>,

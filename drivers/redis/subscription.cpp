@@ -229,7 +229,7 @@ void subscription::take(wire& w, const reply& r) {
   if (r.is(reply::kind::error)) return take_error(w, r);
   const auto said = parse_push(r, sharded());
   if (!said) {
-    return refuse(w, fmt::format("{} sent {} to a subscriber, which is no message",
+    return refuse(w, fmt::format("{} sent {} to a subscriber instead of a pub/sub message",
                                  w.to.where().name(), describe(r)));
   }
   const auto at = channels_.find(said->channel);

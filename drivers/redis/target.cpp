@@ -46,7 +46,7 @@ std::vector<target> parse_targets(std::string_view url) {
   const auto read = config::parse_target(url);
   if (!read) throw usage_error("the Redis URL {}", read.error().sentence);
   if (!read->scheme.starts_with("redis")) {
-    throw usage_error("a {} target is none of Redis", read->scheme);
+    throw usage_error("this lock needs a Redis target, but the URL scheme is {}", read->scheme);
   }
   if (!read->user.empty() && read->password.empty()) {
     throw usage_error("the Redis URL has a user without a password");

@@ -91,8 +91,8 @@ task<bool> topology_cache::ask(host_port at, time_point deadline) {
     co_return false;
   }
   if (!error) co_return understand(said, at);
-  reason_ = fmt::format("{}: nobody could be asked; {}:{}, the last, {}", where_.name(), at.host,
-                        at.port, predicate(error));
+  reason_ = fmt::format("{}: none of the servers is available. The last one tried, {}:{}, {}",
+                        where_.name(), at.host, at.port, predicate(error));
   co_return false;
 }
 
@@ -113,9 +113,10 @@ bool topology_cache::understand(const reply& said, const host_port& from) {
       return true;
     }
     reason_ = said.is(reply::kind::error)
-                  ? fmt::format("{}: a sentinel answered with an error: {}", where_.name(),
+                  ? fmt::format("{}: a Sentinel replied with an error: {}", where_.name(),
                                 excerpt(said.text))
-                  : fmt::format("{}: its sentinels know no master of that name", where_.name());
+                  : fmt::format("{}: the Sentinels do not monitor a master with this name",
+                                where_.name());
     return false;
   }
   if (map_.read(said, from, where_.nat)) return true;
@@ -130,8 +131,9 @@ bool topology_cache::understand(const reply& said, const host_port& from) {
                           where_.name(), excerpt(said.text));
     return false;
   }
-  reason_ = fmt::format("{}: {}:{} is no node of a Cluster with slots{}{}", where_.name(),
-                        from.host, from.port, said.text.empty() ? "" : ": ", excerpt(said.text));
+  reason_ =
+      fmt::format("{}: {}:{} did not return a valid Redis Cluster slot map{}{}", where_.name(),
+                  from.host, from.port, said.text.empty() ? "" : ": ", excerpt(said.text));
   return false;
 }
 
@@ -166,8 +168,9 @@ task<std::error_code> topology_cache::confirm_master(link& l, time_point deadlin
   if (is_denied(role)) asks_role_ = false;
   if (error || is_master(role) || role.is(reply::kind::error)) co_return error;
   l.close();
-  reason_ = fmt::format("{}: {}:{}, which its sentinels name, is no master", where_.name(),
-                        master_.host, master_.port);
+  reason_ =
+      fmt::format("{}: the Sentinels report {}:{} as the primary, but that server is not a primary",
+                  where_.name(), master_.host, master_.port);
   co_return std::make_error_code(std::errc::permission_denied);
 }
 

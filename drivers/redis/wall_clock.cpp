@@ -23,8 +23,8 @@ task<void> wall_clock::set(connection& c, std::string scratch_key, time_point de
     }
     const auto said = time_of_day(r);
     if (!said) {
-      throw no_server(fmt::format("{} does not tell its time: it answered TIME with {}", c.name(),
-                                  describe(r)));
+      throw no_server(fmt::format("cannot read the clock of {}: it replied to TIME with {}",
+                                  c.name(), describe(r)));
     }
     add_sample(asked, *said);
   }
@@ -44,9 +44,10 @@ task<void> wall_clock::set_from_expiry(connection& c, std::string key, time_poin
   }
   co_await c.demand(deadline, "DEL", key);
   if (readable) co_return;
-  throw no_server(fmt::format(
-      "this lock needs the clock of {}: allow TIME, or PEXPIREAT and PTTL (the last reply was {})",
-      c.name(), describe(r)));
+  throw no_server(
+      fmt::format("this lock needs to read the clock of {}: allow TIME, or both PEXPIREAT and PTTL "
+                  "(the last reply was {})",
+                  c.name(), describe(r)));
 }
 
 void wall_clock::add_sample(time_point asked, duration since_1970) {

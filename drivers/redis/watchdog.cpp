@@ -19,7 +19,8 @@ constexpr std::size_t most_connections = 32;
 
 lock_option watchdog_option() {
   return yes_or_no("watchdog", "false",
-                   "whether the lock renews itself every third of its lease while it is held");
+                   "whether the client automatically renews a held lock, at intervals of one third "
+                   "of the lease");
 }
 
 bool watched(const option_values& options) {

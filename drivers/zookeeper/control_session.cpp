@@ -33,12 +33,12 @@ std::string diagnose(const word_answer& srvr) {
 }  // namespace
 
 no_server no_session(const servers& where, std::string_view why) {
-  std::string text = fmt::format("{}: no session within the time allowed: {}", where.name(),
-                                 why.empty() ? "the server does not answer" : why);
+  std::string text = fmt::format("{}: timed out opening a session: {}", where.name(),
+                                 why.empty() ? "the server did not reply" : why);
   if (why == closed_by_server) {
     text += fmt::format(
-        "; check that it has a quorum and that maxClientCnxns is not reached, or if the port "
-        "requires TLS, {}",
+        ". Check that it has a quorum and has not reached maxClientCnxns. If the port requires "
+        "TLS, {}",
         tls_remedy);
   }
   return no_server(text);
@@ -95,15 +95,15 @@ task<void> control_session::run_once(work what, time_point deadline) {
 std::string control_session::explain(const reply& r, std::string_view action) const {
   if (requires_authentication(r)) {
     return fmt::format(
-        "{}: the server requires SASL or another login (enforce.auth.schemes), and lockmark's "
-        "ZooKeeper client supports only digest users: for SASL, use --lock exec/curator with "
-        "LOCKMARK_JAVA_OPTIONS=-Djava.security.auth.login.config=FILE",
+        "{}: the server requires SASL or another authentication scheme (enforce.auth.schemes), but "
+        "lockmark's ZooKeeper client supports only digest authentication. For SASL, use --lock "
+        "exec/curator with LOCKMARK_JAVA_OPTIONS=-Djava.security.auth.login.config=FILE",
         where_.name());
   }
   if (r.ended == status::no_rights) {
     return fmt::format(
-        "{}: no right to {}: name a user who has it, as zookeeper://user:password@..., or choose a "
-        "writable chroot or prefix",
+        "{}: no permission to {}. Add an authorized user to the URL "
+        "(zookeeper://user:password@...), or choose a writable chroot or prefix",
         where_.name(), action);
   }
   return fmt::format("{}: cannot {}: {}", where_.name(), action, describe_failure(r));

@@ -38,12 +38,13 @@ class ephemeral_session final : public node_session {
 lock_kind ephemeral() {
   return {
       .name = "zookeeper/ephemeral",
-      .summary = "one ephemeral node, watched by all who wait: each release wakes the whole herd",
+      .summary =
+          "a single ephemeral node that all waiters watch, so each release wakes every waiter",
       .has = feature::fencing_token | feature::session_bound | feature::session_timeout |
              feature::server_wait,
       .promises = safety::session,
       .topologies = all_topologies,
-      .algorithm = "one ephemeral node and exists watches, as in ZooKeeper tutorials",
+      .algorithm = "one ephemeral node watched with exists(), as in ZooKeeper tutorials",
       .cost = {2, 2},
       .options = {},
       .make = make_driver_of<ephemeral_session>,

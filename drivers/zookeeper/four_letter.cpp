@@ -26,7 +26,7 @@ task<void> ask_into(loop& l, config::host_port at, std::string word, time_point 
   }
   if (error == std::errc::timed_out) {
     answer.text.clear();
-    answer.failure = "the server does not answer";
+    answer.failure = "the server did not reply";
     answer.timed_out = true;
   } else if (answer.text.empty()) {
     answer.failure =

@@ -68,11 +68,11 @@ class frame_reader {
 std::string wrong_in_notification(frame_reader rest) {
   std::int32_t type = 0;
   std::int32_t state = 0;
-  if (!rest.number(type) || !rest.number(state) || !rest.text()) return "a notification cut short";
+  if (!rest.number(type) || !rest.number(state) || !rest.text()) return "a truncated notification";
   constexpr std::int32_t created = 1;
   constexpr std::int32_t children_changed = 4;
   if (type >= created && type <= children_changed) return "";
-  return fmt::format("a notification of type {}", type);
+  return fmt::format("a notification of unknown type {}", type);
 }
 
 }  // namespace
@@ -91,13 +91,13 @@ std::string wrong_in(std::string_view frame, std::optional<body> awaited) {
   constexpr std::size_t transaction = 8;
   if (!rest.number(length) || !rest.number(request) || !rest.skip(transaction) ||
       !rest.number(error)) {
-    return "a message cut short";
+    return "a truncated message";
   }
   if (request == notification) return wrong_in_notification(rest);
   if (request == ping || request == login || request == watches) return "";
-  if (!awaited) return fmt::format("an answer to request {}, which nobody made", request);
+  if (!awaited) return fmt::format("a reply to request {}, which was never sent", request);
   if (error != 0 || rest.read(*awaited)) return "";
-  return fmt::format("an answer to request {} that is cut short", request);
+  return fmt::format("a truncated reply to request {}", request);
 }
 
 }  // namespace lockmark::zookeeper

@@ -70,8 +70,8 @@ handle::handle(loop& l, const handle_settings& s)
   zk_ = zookeeper_init2(s.hosts.c_str(), on_session_event, static_cast<int>(timeout_ms), nullptr,
                         this, ZOO_NO_LOG_CLIENTENV, drop_log_line);
   if (zk_ == nullptr)
-    throw no_server(
-        fmt::format("zookeeper://{}: cannot be resolved: {}", s.hosts, std::strerror(errno)));
+    throw no_server(fmt::format("zookeeper://{}: cannot resolve the address: {}", s.hosts,
+                                std::strerror(errno)));
   // Otherwise every zookeeper_interest resolves the names again.
   zoo_set_servers_resolution_delay(zk_, -1);
   // Sent first on each connection.
@@ -138,12 +138,12 @@ void handle::session_changed(int state) {
     local_address_ = address_of(duplicate_);
     cork(duplicate_);
     inbox_.forget();
-    if (zoo_recv_timeout(zk_) <= 0) disbelieve("a session that ends at once");
+    if (zoo_recv_timeout(zk_) <= 0) disbelieve("a session timeout of zero or less");
     look_again_at_ = heard_at_;  // sends requests made in the meantime
   }
   const bool ended = state == ZOO_AUTH_FAILED_STATE || state == ZOO_EXPIRED_SESSION_STATE;
   if (ended && end_cause_.empty()) {
-    end_cause_ = state == ZOO_AUTH_FAILED_STATE ? "the server refuses the user" : "session expired";
+    end_cause_ = state == ZOO_AUTH_FAILED_STATE ? "authentication failed" : "session expired";
     last_failure_ = end_cause_;
     if (on_session_lost_) on_session_lost_(end_cause_);
   }
@@ -216,7 +216,7 @@ bool handle::may_read() {
 
 // The library will see the connection end, and so will all waiters.
 void handle::disbelieve(const std::string& what) {
-  nonsense_ = fmt::format("zookeeper://{}: said what no ZooKeeper server says: {}", hosts_, what);
+  nonsense_ = fmt::format("zookeeper://{}: sent an invalid ZooKeeper message: {}", hosts_, what);
   cut(duplicate_);
 }
 

@@ -43,7 +43,7 @@ int mode_of(node_kind kind) {
 
 std::string describe_failure(const reply& r) {
   constexpr int quota_exceeded = -125;  // the C client has no name for it
-  if (r.ended == status::silent) return "no answer in time";
+  if (r.ended == status::silent) return "timed out waiting for a reply";
   switch (r.code) {
     case quota_exceeded: return "a hard quota is exceeded (see listquota)";
     case ZEPHEMERALONLOCALSESSION:

@@ -46,9 +46,9 @@ std::vector<std::string> servers_down(const servers& where,
 }
 
 finding word_unavailable(std::string_view what, std::string_view word) {
-  return {.sentence = fmt::format(
-              "{} could not be read: allow the word {} in 4lw.commands.whitelist", what, word),
-          .unchecked = true};
+  return {
+      .sentence = fmt::format("{} could not be read: add {} to 4lw.commands.whitelist", what, word),
+      .unchecked = true};
 }
 
 }  // namespace

@@ -54,14 +54,16 @@ class multi_session final : public node_session {
 lock_kind multi() {
   return {
       .name = "zookeeper/multi",
-      .summary = "several sequential locks taken in order, released in reverse",
+      .summary =
+          "a multi-lock that acquires several zookeeper/sequential locks in order and releases "
+          "them in reverse order",
       .has = feature::fencing_token | feature::session_bound | feature::session_timeout |
              feature::server_wait | feature::fair | feature::reentrant,
       .promises = safety::session,
       .topologies = all_topologies,
       .algorithm = "Curator 5.4, InterProcessMultiLock",
       .cost = {9, 9},
-      .options = {count_option("locks", "3", "how many locks a key is made of")},
+      .options = {count_option("locks", "3", "the number of locks that make up the multi-lock")},
       .make = make_driver_of<multi_session, multi_nodes>,
   };
 }

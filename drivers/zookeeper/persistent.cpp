@@ -102,13 +102,11 @@ class persistent_session final : public instance_session {
 lock_kind persistent() {
   return {
       .name = "zookeeper/persistent",
-      .summary =
-          "one plain node that nobody else deletes: if its holder dies, the key stays "
-          "locked",
+      .summary = "a single persistent node. If the holder crashes, the lock is never released",
       .has = feature::fencing_token,
       .promises = safety::none,
       .topologies = all_topologies,
-      .algorithm = "create and delete of a persistent node, the mistake before ephemeral nodes",
+      .algorithm = "creating and deleting a persistent node, a common mistake",
       .cost = {2, 2},
       .options = {},
       .make = make_driver_of<persistent_session>,

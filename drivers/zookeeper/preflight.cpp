@@ -29,11 +29,12 @@ std::uint64_t limit_of(const std::optional<std::uint64_t>& told) {
 
 std::optional<finding> judge_session_timeout(duration asked, duration granted) {
   if (in_ms(asked) == in_ms(granted)) return std::nullopt;
-  return finding{false,
-                 fmt::format("a session timeout of {} ms was asked for, and the servers grant {} "
-                             "ms: ask for what lies between their minSessionTimeout and "
-                             "maxSessionTimeout, or change their tickTime",
-                             in_ms(asked), in_ms(granted))};
+  return finding{
+      false,
+      fmt::format(
+          "the job requests a session timeout of {} ms, but the servers grant {} ms: use a value "
+          "between their minSessionTimeout and maxSessionTimeout, or change their tickTime",
+          in_ms(asked), in_ms(granted))};
 }
 
 std::optional<finding> judge_connections(const std::vector<std::optional<std::uint64_t>>& limits,
@@ -48,23 +49,24 @@ std::optional<finding> judge_connections(const std::vector<std::optional<std::ui
     all_tell = all_tell && told.has_value();
   }
   if (sessions > sum) {
-    return finding{true, fmt::format("{} sessions were asked for, and the servers take {} "
-                                     "connections from one address: raise their maxClientCnxns, "
-                                     "or set it to 0",
-                                     sessions, sum)};
+    return finding{
+        true, fmt::format("the run needs {} sessions, but the servers accept only {} connections "
+                          "from one address: raise maxClientCnxns, or set it to 0 for no limit",
+                          sessions, sum)};
   }
   if (sessions > least) {
-    return finding{false, fmt::format("{} sessions were asked for, and one server alone takes {} "
-                                      "connections from one address: should too many come to it, "
-                                      "they wait; raise maxClientCnxns",
+    return finding{false, fmt::format("the run needs {} sessions, but one of the servers accepts "
+                                      "only {} connections from one address. Sessions are delayed "
+                                      "if too many choose that server, so raise maxClientCnxns",
                                       sessions, least)};
   }
   if (!all_tell && sessions > default_limit) {
-    return finding{false,
-                   fmt::format("{} sessions were asked for, and not every server tells how many "
-                               "connections it takes from one address, by default {}: allow the "
-                               "word conf in 4lw.commands.whitelist",
-                               sessions, default_limit)};
+    return finding{
+        false,
+        fmt::format(
+            "the run needs {} sessions, which may exceed maxClientCnxns ({} by default). To let "
+            "lockmark check this limit, add conf to 4lw.commands.whitelist on every server",
+            sessions, default_limit)};
   }
   return std::nullopt;
 }
@@ -81,7 +83,7 @@ std::optional<finding> judge_shared_address(const std::vector<std::optional<std:
   return finding{
       true,
       fmt::format(
-          "the run's {} sessions and the {} of other clients at this address would use up the {} "
+          "the run's {} sessions and {} other connections from this address would use up the {} "
           "connections that maxClientCnxns allows: lower load.instances or raise maxClientCnxns",
           sessions, others, sum)};
 }
@@ -99,7 +101,7 @@ std::optional<finding> judge_quota(const quota& q, std::uint64_t nodes, std::uin
     const std::uint64_t total = usage.used + more;
     if (usage.hard && total > *usage.hard - (*usage.hard + 9) / 10) {
       return finding{
-          true, fmt::format("with this run {} reaches {} {}, more than 90% of its hard quota of "
+          true, fmt::format("this run would bring {} to {} {}, more than 90% of its hard quota of "
                             "{}: use fewer keys or clients, or raise the quota with setquota",
                             q.path, total, unit, *usage.hard)};
     }
@@ -107,8 +109,8 @@ std::optional<finding> judge_quota(const quota& q, std::uint64_t nodes, std::uin
       warning = finding{
           false,
           fmt::format(
-              "with this run {} reaches {} {}, more than its soft quota of {}, so the servers log "
-              "warnings: use fewer keys or clients, or raise the quota with setquota",
+              "this run would bring {} to {} {}, more than its soft quota of {}, so the servers "
+              "would log warnings: use fewer keys or clients, or raise the quota with setquota",
               q.path, total, unit, *usage.soft)};
     }
   }
@@ -123,8 +125,8 @@ void check_tree_size(const std::vector<std::string>& keys, std::size_t nodes_per
     listing_bytes += length_bytes + keys[i].size();
     if (listing_bytes <= frame_limit) continue;
     throw usage_error(
-        "{} keys are too many for ZooKeeper: their list would exceed the default jute.maxbuffer of "
-        "1 MiB, so standard tools could not list or remove them; use at most {} keys",
+        "{} keys are too many for ZooKeeper. Their list would exceed the default jute.maxbuffer of "
+        "1 MiB, so standard tools could not list or remove them. Use at most {} keys",
         keys.size(), std::min(i, max_nodes / nodes_per_key));
   }
   if (keys.size() * nodes_per_key <= max_nodes) return;
@@ -139,14 +141,14 @@ std::optional<finding> judge_descriptors(std::uint64_t limit, std::uint64_t in_u
   constexpr std::uint64_t spare = 32;
   const std::uint64_t needed = each * sessions + in_use + spare;
   if (needed <= limit) return std::nullopt;
-  return finding{true, fmt::format("{} sessions need {} file descriptors, {} each, and this "
-                                   "process may have {}: raise the limit with ulimit -n {}",
+  return finding{true, fmt::format("{} sessions need {} file descriptors ({} per session), but the "
+                                   "limit is {}: raise it with ulimit -n {}",
                                    sessions, needed, each, limit, needed)};
 }
 
 std::optional<finding> judge_silence(const std::vector<std::string>& silent, std::size_t all) {
   if (silent.empty()) return std::nullopt;
-  return finding{false, fmt::format("{} of {} servers do not answer: {}", silent.size(), all,
+  return finding{false, fmt::format("{} of {} servers did not reply: {}", silent.size(), all,
                                     fmt::join(silent, ", "))};
 }
 

@@ -84,14 +84,17 @@ constexpr auto make_semaphore = make_driver_of<semaphore_session, semaphore_node
 lock_kind semaphore() {
   return {
       .name = "zookeeper/semaphore",
-      .summary = "a number of leases, handed out under a mutex; watches on the leases' parent",
+      .summary =
+          "a reimplementation of Curator's counting semaphore, in which each holder creates an "
+          "ephemeral node while it holds an internal mutex",
       .has = feature::session_bound | feature::session_timeout | feature::server_wait |
              feature::fair | feature::shared,
       .promises = safety::session,
       .topologies = all_topologies,
       .algorithm = "Curator 5.4, InterProcessSemaphoreV2",
       .cost = {7, 6},
-      .options = {count_option("leases", "3", "how many may hold a key at once")},
+      .options = {count_option("leases", "3",
+                               "the number of clients that can hold a key at the same time")},
       .make = make_semaphore,
       .holders = [](const option_values& o) { return count_of(o, "leases"); },
   };
@@ -100,7 +103,8 @@ lock_kind semaphore() {
 lock_kind semaphore_mutex() {
   return {
       .name = "zookeeper/semaphore_mutex",
-      .summary = "a semaphore with one lease: a mutex that is not reentrant",
+      .summary =
+          "a non-reentrant mutex, implemented as a zookeeper/semaphore that allows one holder",
       .has = feature::fencing_token | feature::session_bound | feature::session_timeout |
              feature::server_wait | feature::fair,
       .promises = safety::session,

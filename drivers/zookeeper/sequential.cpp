@@ -130,7 +130,9 @@ class writer_session final : public node_session {
 lock_kind sequential() {
   return {
       .name = "zookeeper/sequential",
-      .summary = "a queue of ephemeral sequential nodes, each watching the one before it",
+      .summary =
+          "a queue of ephemeral sequential nodes in which each waiter watches the node ahead of "
+          "its own",
       .has = feature::fencing_token | feature::session_bound | feature::session_timeout |
              feature::server_wait | feature::fair | feature::reentrant,
       .promises = safety::session,
@@ -140,8 +142,9 @@ lock_kind sequential() {
       .options = {{.name = "watch",
                    .values = "data, exists",
                    .preset = "data",
-                   .help = "how a waiter watches the node before its own: by getData, as Curator; "
-                           "or by exists, which leaves a watch behind if that node has just gone",
+                   .help = "how a waiter watches the node ahead of its own. 'data' calls "
+                           "getData(), as Curator does. 'exists' calls exists(), which leaks a "
+                           "watch if that node has just been deleted",
                    .accepts = is_watch}},
       .make = make_driver_of<queue_session<mutex_queue>>,
   };
@@ -150,7 +153,8 @@ lock_kind sequential() {
 lock_kind read() {
   return {
       .name = "zookeeper/read",
-      .summary = "the shared half of a read-write lock: waits for the first writer before it",
+      .summary =
+          "a reimplementation of Curator's read lock; a reader waits for all earlier writers",
       .has = feature::session_bound | feature::session_timeout | feature::server_wait |
              feature::fair | feature::reentrant | feature::shared,
       .promises = safety::session,
@@ -166,7 +170,9 @@ lock_kind read() {
 lock_kind write() {
   return {
       .name = "zookeeper/write",
-      .summary = "the exclusive half of a read-write lock: waits for the node before it",
+      .summary =
+          "a reimplementation of Curator's write lock; a writer waits for all earlier readers and "
+          "writers",
       .has = feature::fencing_token | feature::session_bound | feature::session_timeout |
              feature::server_wait | feature::fair | feature::reentrant,
       .promises = safety::session,
@@ -176,10 +182,10 @@ lock_kind write() {
       .options = {{.name = "hold",
                    .values = "write, downgraded, downgraded_5.4",
                    .preset = "write",
-                   .help =
-                       "what is held: the write lock; or the read lock to which it was "
-                       "downgraded, which keeps writers out and lets readers in; or the same as "
-                       "up to Curator 5.4, which lets the next writer in",
+                   .help = "the lock that the client keeps during the hold time. 'write' keeps the "
+                           "write lock. 'downgraded' downgrades it to a read lock, which still "
+                           "blocks writers. 'downgraded_5.4' reproduces a bug in Curator 5.4 and "
+                           "earlier, in which the downgrade lets the next writer acquire the lock",
                    .accepts = [](std::string_view v) { return held_as_of(v).has_value(); }}},
       .make = make_driver_of<writer_session>,
       .readers = "zookeeper/read",

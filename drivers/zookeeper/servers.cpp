@@ -30,7 +30,7 @@ servers servers_at(std::string_view url) {
   const auto parsed = config::parse_target(url);
   if (!parsed) refuse(parsed.error().sentence);
   const config::target& where = *parsed;
-  if (where.scheme != "zookeeper") refuse("has another scheme");
+  if (where.scheme != "zookeeper") refuse("has the wrong scheme");
   if (where.tls.on || where.tls.preferred)
     throw usage_error(
         "the ZooKeeper URL asks for TLS, which lockmark's ZooKeeper client does not support: {}",

@@ -94,7 +94,7 @@ inbox::sight inbox::look(int fd, std::optional<body> awaited) {
     const auto seen = std::string_view{bytes_}.substr(0, static_cast<std::size_t>(n));
     if (const auto length = frame_length(seen)) {
       if (*length < 0 || *length > static_cast<std::int64_t>(max_bytes_)) {
-        wrong_ = fmt::format("a message of {} bytes", *length);
+        wrong_ = fmt::format("a length of {} bytes, which is out of range", *length);
         return sight::wrong;
       }
       wanted = std::max(wanted, static_cast<std::size_t>(*length));
@@ -109,8 +109,10 @@ inbox::sight inbox::look(int fd, std::optional<body> awaited) {
   }
   wait_for(fd, static_cast<int>(wanted));
   if (wanted > frame_limit && low_water_mark(fd) < wanted) {
-    wrong_ = fmt::format("a message of {} bytes; to read it, raise net.ipv4.tcp_rmem to twice that",
-                         wanted);
+    wrong_ = fmt::format(
+        "a message of {} bytes does not fit in the socket buffer; raise net.ipv4.tcp_rmem to twice "
+        "that size",
+        wanted);
     return sight::wrong;
   }
   return has_ended(fd) ? sight::whole : sight::part;

@@ -29,7 +29,9 @@ void loop::run_simulated() {
     ++turn_;
     if (context_.poll_one() > 0) continue;
     const auto next = timers_.earliest();
-    if (!next) throw std::logic_error("every task waits for something that will never happen");
+    if (!next)
+      throw std::logic_error(
+          "deadlock in the event loop: all tasks are waiting and no timer is set");
     simulated_->advance_to(*next);
     timers_.fire_due(now());
   }

@@ -22,14 +22,14 @@ class category final : public std::error_category {
   const char* name() const noexcept override { return "tls"; }
   std::string message(int code) const override {
     if (code == closed_early) {
-      return "the server closed the connection after the TLS handshake; it may want a client "
-             "certificate (cert and key)";
+      return "the server closed the connection after the TLS handshake; it may require a client "
+             "certificate (the cert and key parameters)";
     }
     if (code < first_queued) {
       return fmt::format("certificate verify failed: {}", X509_verify_cert_error_string(code));
     }
     const char* const reason = ERR_reason_error_string(static_cast<unsigned long>(code));
-    return fmt::format("TLS failed: {}", reason == nullptr ? "for an unknown reason" : reason);
+    return fmt::format("TLS failed: {}", reason == nullptr ? "unknown reason" : reason);
   }
 };
 
@@ -46,7 +46,7 @@ void read_authorities(ssl_ctx_st* context, const std::string& file) {
     SSL_CTX_set_default_verify_paths(context);
   } else if (SSL_CTX_load_verify_locations(context, file.c_str(), nullptr) != 1) {
     throw std::runtime_error(
-        fmt::format("the certificates of {} cannot be read: {}", file, reason()));
+        fmt::format("the CA certificates in {} cannot be read: {}", file, reason()));
   }
 }
 

@@ -1,5 +1,5 @@
-// The line protocol of drivers/exec/README.md, for clients in Java: each logical client is a thread
-// of its own, because that is what Java's lock libraries tell owners apart by.
+// The line protocol of docs/reference/adapter-protocol.md, for clients in Java: each logical client
+// is a thread of its own, because that is what Java's lock libraries tell owners apart by.
 import com.google.gson.Gson;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -101,7 +101,7 @@ abstract class Adapter {
     try {
       close();
     } catch (Exception e) {
-      System.err.println("while closing: " + e);
+      System.err.println("error while closing: " + e);
     }
     Runtime.getRuntime().halt(0);
   }

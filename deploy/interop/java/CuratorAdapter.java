@@ -40,7 +40,7 @@ public final class CuratorAdapter extends Adapter {
     });
     curator.start();
     if (!curator.blockUntilConnected(Math.max(1000, hello.within_ms), TimeUnit.MILLISECONDS)) {
-      throw new IllegalStateException("no session with " + hello.server.hosts);
+      throw new IllegalStateException("cannot open a session with " + hello.server.hosts);
     }
     return "Curator " + versionOf(InterProcessMutex.class) + ", " + kind;
   }

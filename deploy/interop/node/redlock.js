@@ -1,5 +1,5 @@
-// node-redlock behind the line protocol of drivers/exec/README.md. It tries once a call: how to try
-// again is the workload's affair.
+// node-redlock behind the line protocol of docs/reference/adapter-protocol.md. It tries once a
+// call: how to try again is the workload's affair.
 "use strict";
 const fs = require("fs");
 const readline = require("readline");
@@ -39,7 +39,7 @@ function connect() {
 async function reach() {
   const quorum = Math.floor(nodes.length / 2) + 1;
   const late = new Promise((_, no) =>
-    setTimeout(() => no(new Error(`no answer from ${hello.server.hosts}`)), hello.within_ms));
+    setTimeout(() => no(new Error(`no reply from ${hello.server.hosts}`)), hello.within_ms));
   let answered = 0;
   const enough = new Promise((yes) =>
     nodes.forEach((n) => n.ping().then(() => { if (++answered >= quorum) yes(); }, () => {})));

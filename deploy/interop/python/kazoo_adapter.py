@@ -1,4 +1,4 @@
-# kazoo's Lock behind the line protocol of drivers/exec/README.md.
+# kazoo's Lock behind the line protocol of docs/reference/adapter-protocol.md.
 #
 # kazoo can be told that Curator's nodes (..-lock-<number>) are contenders too. Curator cannot be
 # told that kazoo's are (..__lock__<number>): it sorts them behind all of its own, and so takes a
@@ -98,7 +98,7 @@ def main():
     try:
         zookeeper = connect()
     except Exception as e:
-        say(failed="no session: %r" % e)
+        say(failed="cannot open a session: %r" % e)
         os._exit(0)
     say(ready=True, version="kazoo " + kazoo.__version__)
     clients = []

@@ -1,5 +1,5 @@
-// Package adapter is the line protocol of drivers/exec/README.md, for clients in Go: each logical
-// client is a goroutine of its own, and one reads.
+// Package adapter is the line protocol of docs/reference/adapter-protocol.md, for clients in Go:
+// each logical client is a goroutine of its own, and one reads.
 package adapter
 
 import (
@@ -148,7 +148,7 @@ func Version(module string) string {
 			}
 		}
 	}
-	return "of unknown version"
+	return "(unknown version)"
 }
 
 // Run serves the standard input to its end.

@@ -1,6 +1,6 @@
-// etcd's own Go client behind the line protocol of drivers/exec/README.md: concurrency.Mutex, or a
-// half of recipe.RWMutex. An instance is one client with one connection, and each logical client of
-// it a concurrency.Session with a lease of its own.
+// etcd's own Go client behind the line protocol of docs/reference/adapter-protocol.md:
+// concurrency.Mutex, or a half of recipe.RWMutex. An instance is one client with one connection,
+// and each logical client of it a concurrency.Session with a lease of its own.
 package main
 
 import (

@@ -1,6 +1,6 @@
-// go-pglock behind the line protocol of drivers/exec/README.md: advisory locks of sessions. An
-// instance is one sql.DB; each logical client has a connection of its own for each of its keys, as
-// the library wants it.
+// go-pglock behind the line protocol of docs/reference/adapter-protocol.md: advisory locks of
+// sessions. An instance is one sql.DB; each logical client has a connection of its own for each of
+// its keys, as the library wants it.
 package main
 
 import (

@@ -1,5 +1,5 @@
-// redsync behind the line protocol of drivers/exec/README.md. It tries once a call: how to try
-// again is the workload's affair.
+// redsync behind the line protocol of docs/reference/adapter-protocol.md. It tries once a call: how
+// to try again is the workload's affair.
 package main
 
 import (
@@ -61,7 +61,7 @@ func (l *library) reachMost(within time.Duration) error {
 		}
 	}
 	if answered < len(l.nodes)/2+1 {
-		return fmt.Errorf("%d of %d nodes answer: %w", answered, len(l.nodes), last)
+		return fmt.Errorf("only %d of %d nodes replied: %w", answered, len(l.nodes), last)
 	}
 	return nil
 }
