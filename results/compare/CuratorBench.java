@@ -57,7 +57,7 @@ public final class CuratorBench {
         }
         for (CuratorFramework session : sessions) {
             if (!session.blockUntilConnected(CONNECTION_TIMEOUT_MS, TimeUnit.MILLISECONDS)) {
-                throw new IllegalStateException("no ZooKeeper answers at " + server);
+                throw new IllegalStateException("cannot connect to ZooKeeper at " + server);
             }
         }
         return sessions;

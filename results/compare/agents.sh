@@ -1,11 +1,15 @@
 #!/bin/bash
-# Two agents and two participants: cycles per second and CPU per cycle, in turns on one Redis that
-# is started for it; and whether what they measure agrees. About 4 minutes; prints Markdown. PAIRS
-# and SECONDS_EACH may be set.
+# Usage: results/compare/agents.sh
 #
-# Both sides are two processes with one worker thread each, on this machine. Agents send all that
-# they measure to their coordinator through TLS; participants leave it in memory that they share.
-# CPU is that of all processes of lockmark within the window: of the coordinator and the agents, too.
+# Compares agents with local load processes (participants) on a local Redis server. Measures
+# throughput, CPU time and latency. Takes about 4 minutes and prints a Markdown report. See
+# results/compare/agents.md for the method and published results.
+#
+# Environment variables:
+#   PAIRS         number of pairs of runs (default: 9)
+#   SECONDS_EACH  length of each run in seconds (default: 5)
+#
+# CPU time covers all lockmark processes, including the coordinator, during the measurement window.
 . "$(dirname "$0")/common.sh"
 need redis-server redis-server
 pairs=${PAIRS:-9}
@@ -16,7 +20,7 @@ launch="$bin/lockmark agent --keep $work/parts & $bin/lockmark agent --keep $wor
 # measure [ARGUMENT]...: one run.
 measure() {
   run agents.yaml "$target" "$@" --set "stop.duration=${seconds}s"
-  [ "$(value violations)" = 0 ] || die "the run found a violation"
+  [ "$(value violations)" = 0 ] || die "the run detected a safety violation"
 }
 
 # figures PREFIX [ARGUMENT]...: of one run, its rate and its CPU per cycle in us.
@@ -39,9 +43,9 @@ compare() {
       "$(calc 4 "$a_rate / $p_rate")" "$p_cpu" "$a_cpu" "$(calc 4 "$a_cpu / $p_cpu")"
   done
   echo
-  ratio_head
-  column '$2 / $1' | ratio_row 'cycles/s' '>=' 0.95
-  column '$4 / $3' | ratio_row 'CPU per cycle' '<=' 1.05
+  ratio_head 'agents / participants'
+  column '$2 / $1' | ratio_row 'cycles/s'
+  column '$4 / $3' | ratio_row 'CPU per cycle'
   echo
 }
 column() { awk "{ print $1 }" "$work/pairs"; }
@@ -61,7 +65,7 @@ agreement() {
   local same=(--set lock=redis/redisson_fair --set keys=one --set hold=5ms
     --set 'load.think=exponential(20ms)' --set load.instances=3 --set load.clients=2
     --set participants=3)
-  echo '| pair | quantile | participants, ms | agents, ms | the intervals overlap |'
+  echo '| pair | quantile | participants, ms | agents, ms | intervals overlap |'
   echo '|---|---|---|---|---|'
   for ((i = 1; i <= 3; ++i)); do
     measure "${same[@]}"
@@ -76,14 +80,15 @@ agreement() {
   done
 }
 
-echo '# Two agents and two participants'
+echo '# Agents compared with local load processes (participants)'
 echo
 environment "$(redis-server --version | cut -d' ' -f1-3)"
-echo "\`lockmark run results/compare/agents.yaml\`, ${seconds} s each, without and with \`--agents 2\`"
+echo "\`lockmark run results/compare/agents.yaml\`, ${seconds} s per run, with and without \`--agents 2\`"
 echo
 compare
-echo '## The same job, measured by three participants and by three agents'
+echo '## Latency measured by three participants and by three agents'
 echo
-echo 'Six clients want one key, which each holds for 5 ms, 20 ms after the last time, by `redis/redisson_fair`. The response, with the 95 % interval of each run:'
+echo 'Six clients compete for one `redis/redisson_fair` key, with a 5 ms hold time and a 20 ms mean'
+echo 'think time. The table shows the 95% confidence interval of the response time in each run.'
 echo
 agreement

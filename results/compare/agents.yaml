@@ -1,4 +1,5 @@
-# As many cycles as two participants can do on a Redis: 10 clients of each, one worker thread each.
+# Job for agents.sh. Two load processes with ten clients each acquire and release Redis locks as
+# fast as possible.
 load:
   loop: closed
   instances: 2

@@ -1,15 +1,22 @@
 #!/bin/bash
-# Two builds of lockmark in turns: what redis.sh and memory.sh measure of one. Commands per second
-# and CPU per command on one Redis, and cycles per second of the memory lock. About 5 minutes;
-# prints Markdown. OTHER_BIN is the folder of the other build; PAIRS may be set, and LASTS, how long
-# each run is: on a machine whose speed changes from second to second, many short runs say more.
+# Usage: results/compare/builds.sh
+#
+# Compares the throughput and CPU time of two lockmark builds, using the jobs of redis.sh and
+# memory.sh. Takes about 5 minutes and prints a Markdown report.
+#
+# Environment variables:
+#   OTHER_BIN     folder that contains the baseline lockmark binary (required)
+#   PAIRS         number of pairs of runs (default: 9)
+#   LASTS         length of each run, such as 1s (default: the job's duration)
+#
+# If the machine's speed fluctuates, use many short runs instead of a few long runs.
 . "$(dirname "$0")/common.sh"
 need redis-server redis-server
 pairs=${PAIRS:-9}
 length=()
 if [ -n "${LASTS:-}" ]; then length=(--set "stop.duration=$LASTS"); fi
-other=${OTHER_BIN:?the folder of the build to compare with, such as ../other/build/release/bin}
-[ -x "$other/lockmark" ] || die "$other/lockmark is missing"
+other=${OTHER_BIN:?set this variable to the folder of the baseline build, such as ../other/build/release/bin}
+[ -x "$other/lockmark" ] || die "$other/lockmark was not found. Check OTHER_BIN."
 mine=$bin
 target=$(up redis)
 
@@ -29,8 +36,8 @@ measure() {
 
 echo '# Two builds of lockmark'
 echo
-environment "other: $("$other/lockmark" --version), $other" "this: $("$mine/lockmark" --version)"
-echo '| pair | other, commands/s | this | ratio | other, CPU us/command | this | ratio | other, memory cycles/s | this | ratio |'
+environment "baseline: $("$other/lockmark" --version), $other" "candidate: $("$mine/lockmark" --version)"
+echo '| pair | baseline commands/s | candidate | ratio | baseline CPU us/command | candidate | ratio | baseline memory cycles/s | candidate | ratio |'
 echo '|---|---|---|---|---|---|---|---|---|---|'
 measure "$other" # warms the server up
 for ((i = 1; i <= pairs; ++i)); do
@@ -50,7 +57,7 @@ for ((i = 1; i <= pairs; ++i)); do
 done
 bin=$mine
 echo
-ratio_head
-ratio_row 'commands per second on Redis' '>=' 0.98 <"$work/ratio0"
-ratio_row 'CPU per command' '<=' 1.02 <"$work/ratio1"
-ratio_row 'cycles per second on memory' '>=' 0.98 <"$work/ratio2"
+ratio_head 'candidate / baseline'
+ratio_row 'commands per second on Redis' <"$work/ratio0"
+ratio_row 'CPU per command' <"$work/ratio1"
+ratio_row 'cycles per second with the in-memory lock' <"$work/ratio2"

@@ -1,16 +1,24 @@
 #!/bin/bash
-# How much one lock bears, and what to deploy for it: `lockmark capacity hot_lock` on
-# redis/redisson, zookeeper/sequential and mysql/for_update, each on a server that is started for
-# it, and then five later runs at each confirmed rate, which must hold the objective. Close to the
-# edge a minute is too short to tell: its p99 rests on some fifty late attempts, which come in
-# crowds. So they last five. About an hour a lock.
+# Usage: results/compare/capacity.sh OUT
 #
-# results/compare/capacity.sh OUT: OUT/redisson/capacity.md and so on, with their run folders; a
-# study that is whole is not made again, only its later runs.
-# PROBE (25s), SLO (p99<50ms), WANT (1000/s), LATER (5), LATER_FOR (300s) and REPEAT (3, of each
-# cell of the sweep) may be set; LOCKS to some of the three.
+# Runs `lockmark capacity hot_lock` on local servers for redis/redisson, zookeeper/sequential and
+# mysql/for_update. Then validates each confirmed rate with additional runs. Takes up to an hour per
+# lock and prints a Markdown report. See results/capacity/README.md for the method and published
+# results.
+#
+# Environment variables:
+#   LOCKS         space-separated locks to measure (default: all three)
+#   SLO           latency objective (default: p99<50ms)
+#   WANT          request rate to plan for (default: 1000/s)
+#   PROBE         length of each search run (default: 25s)
+#   REPEAT        runs for each point of the contention sweep (default: 3)
+#   LATER         number of validation runs (default: 5)
+#   LATER_FOR     length of each validation run (default: 300s)
+#
+# Reports and run folders are written to OUT, in one subfolder per lock. If OUT already contains a
+# completed search, only the validation is repeated.
 . "$(dirname "$0")/common.sh"
-[ $# = 1 ] || die "say where to put the reports: capacity.sh OUT"
+[ $# = 1 ] || die "expected one output folder. Usage: capacity.sh OUT"
 out=$1
 probe=${PROBE:-25s} slo=${SLO:-p99<50ms} want=${WANT:-1000/s} later=${LATER:-5}
 later_for=${LATER_FOR:-300s}
@@ -18,7 +26,7 @@ limit_ms=${slo#*<}
 limit_ms=${limit_ms%ms}
 q=0.${slo%%<*}
 q=${q/p/}
-case $slo in p[0-9][0-9]\<*ms) ;; *) die "SLO: give one like p99<50ms" ;; esac
+case $slo in p[0-9][0-9]\<*ms) ;; *) die "SLO must have the form p99<50ms" ;; esac
 
 study() { # NAME TOPOLOGY LOCK
   local name=$1 target
@@ -33,7 +41,7 @@ measure() { # NAME TARGET LOCK
   "$bin/lockmark" capacity hot_lock --on "$2" --set "lock=$3" --slo "$slo" --want "$want" \
     --probe "$probe" --clients 1,2,4,8,16,32,48,64 --keys one --keys own --repeat "${REPEAT:-3}" \
     --out "$out/$1" >/dev/null || status=$?
-  [ "$status" = 0 ] || [ "$status" = 3 ] || die "lockmark capacity on $3 ended with status $status"
+  [ "$status" = 0 ] || [ "$status" = 3 ] || die "lockmark capacity on $3 exited with status $status"
   touch "$out/$1/whole"
 }
 
@@ -45,18 +53,18 @@ check() { # NAME TARGET LOCK
   for ((i = 1; i <= later; ++i)); do
     "$bin/lockmark" run hot_lock --on "$2" --set "lock=$3" --set "load.rate=$(calc 3 "$rate")/s" \
       --set "seed=$((1000 + i))" --set "stop.duration=$later_for" --set "stop.at_most=$later_for" \
-      --out "$out/$1/later" --quiet >/dev/null || [ $? = 3 ] || die "a later run of $3 failed"
+      --out "$out/$1/later" --quiet >/dev/null || [ $? = 3 ] || die "a validation run of $3 failed"
     run_json=$(ls -t "$out/$1/later"/*/run.json | head -1)
     value=$(awk -v q="\"q\": $q," '/"response"/ { inside = 1 }
       inside && index($0, q) { hit = 1 }
       hit && /"value_ns"/ { gsub(/[",]/, ""); print $2 == ">" ? 1e18 : $2; exit }' "$run_json")
     [ "$(awk "BEGIN { print ($value < $limit_ms * 1e6) }")" = 1 ] && held=$((held + 1))
   done
-  echo "| $3 | $(calc 1 "$rate")/s | $held of $later of $later_for |"
+  echo "| $3 | $(calc 1 "$rate")/s | $held of $later ($later_for each) |"
 }
 
 environment
-echo "| lock | highest rate with $slo | later runs that held it |"
+echo "| lock | highest rate with $slo | validation runs that met the objective |"
 echo '|---|---|---|'
 for row in "redisson redis redis/redisson" "sequential zookeeper zookeeper/sequential" \
   "for_update mysql mysql/for_update"; do

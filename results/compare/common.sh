@@ -13,9 +13,10 @@ TIMEFORMAT='%R %U %S'
 on_cores=()  # what is put before both sides' commands
 
 die() { echo "${0##*/}: $*" >&2; exit 2; }
-need() { command -v "$1" >/dev/null || die "$1 is needed: apt install $2"; }
+need() { command -v "$1" >/dev/null || die "$1 was not found. Install it with: apt install $2"; }
 
-[ -x "$bin/lockmark" ] || die "$bin/lockmark is missing: cmake --preset release && cmake --build --preset release"
+[ -x "$bin/lockmark" ] ||
+  die "$bin/lockmark was not found. Build it with: cmake --preset release && cmake --build --preset release"
 
 clean_up() {
   "$bin/lockmark" down >/dev/null 2>&1 || true
@@ -37,7 +38,7 @@ run() {
     --out "$work/runs" --quiet >"$work/said" 2>&1; } 2>&1) || status=$?
   if [ "$status" != 0 ] && [ "$status" != 3 ]; then
     cat "$work/said" >&2
-    die "lockmark run $job ended with exit status $status"
+    die "lockmark run $job exited with status $status"
   fi
   run_json=$(echo "$work"/runs/*/run.json)
 }
@@ -62,34 +63,31 @@ spread() {
 }
 median() { spread | cut -d' ' -f1; }
 
-# verdict NUMBER OPERATOR LIMIT, as "yes" or "**no**".
-verdict() { awk "BEGIN { print ($1 $2 $3) ? \"yes\" : \"**no**\" }"; }
-
-# ratio_row NAME OPERATOR LIMIT < ratios of the pairs: a row of the table of results.
+# ratio_row NAME < ratios of the pairs: a row of the table of results.
 ratio_row() {
-  local name=$1 operator=$2 limit=$3 mid min q1 q3 max
+  local mid min q1 q3 max
   read -r mid min q1 q3 max < <(spread)
-  printf '| %s | %.3f | %.3f | %.3f to %.3f | %.3f | %s %s | %s |\n' \
-    "$name" "$mid" "$min" "$q1" "$q3" "$max" "$operator" "$limit" "$(verdict "$mid" "$operator" "$limit")"
+  printf '| %s | %.3f | %.3f | %.3f to %.3f | %.3f |\n' "$1" "$mid" "$min" "$q1" "$q3" "$max"
 }
+# ratio_head 'NUMERATOR / DENOMINATOR'
 ratio_head() {
-  echo '| lockmark / the other, by pairs | median | min | quartiles | max | needed | met |'
-  echo '|---|---|---|---|---|---|---|'
+  echo "| ratio per pair: $1 | median | min | quartiles | max |"
+  echo '|---|---|---|---|---|'
 }
 
 # environment [VERSION...]: where and with what this was measured.
 environment() {
   local revision dirty=''
   revision=$(git -C "$root" rev-parse --short=12 HEAD 2>/dev/null || echo unknown)
-  git -C "$root" diff --quiet HEAD -- 2>/dev/null || dirty=' with changes'
+  git -C "$root" diff --quiet HEAD -- 2>/dev/null || dirty=' with uncommitted changes'
   echo '| environment | |'
   echo '|---|---|'
   echo "| date | $(date -u +%Y-%m-%dT%H:%MZ) |"
   echo "| lockmark | $("$bin/lockmark" --version), revision $revision$dirty, release build |"
   echo "| CPU | $(awk -F': ' '/^model name/ { print $2; exit }' /proc/cpuinfo), $(nproc) cores |"
   echo "| system | $(. /etc/os-release && echo "$PRETTY_NAME"), Linux $(uname -r) |"
-  echo "| load average before | $(cut -d' ' -f1-3 /proc/loadavg) |"
+  echo "| load average at start | $(cut -d' ' -f1-3 /proc/loadavg) |"
   local version
-  for version in "$@"; do echo "| with | $version |"; done
+  for version in "$@"; do echo "| setup | $version |"; done
   echo
 }

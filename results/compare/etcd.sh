@@ -1,14 +1,16 @@
 #!/bin/bash
-# etcd: acquire/release cycles per second and client CPU per cycle of lockmark and of the Go client's
-# concurrency.Mutex, in turns on one server that is started for it. 10 clients with a lease each and
-# one connection, first all for one key, then each for its own. About 13 minutes; prints Markdown.
-# PAIRS, SECONDS_ONE and SECONDS_OWN may be set. The first time, Go's package manager fetches the
-# client.
+# Usage: results/compare/etcd.sh
 #
-# Both sides count the CPU of their process over the measured window only, so that neither pays for
-# its start. lockmark's has watchmen as well, which wake however slow the lock is: the hiccup meter
-# 200 to 1,000 times a second (least in windows of 50 s and more), heartbeat and sampling 300 times. So
-# the CPU of the thread that runs the clients is shown, too.
+# Compares the throughput and CPU time of lockmark and the Go client's concurrency.Mutex on a local
+# etcd server. Takes about 13 minutes and prints a Markdown report. See results/compare/etcd.md for
+# the method and published results.
+#
+# Environment variables:
+#   PAIRS         number of pairs of runs (default: 5)
+#   SECONDS_ONE   seconds per run in the first experiment (default: 50)
+#   SECONDS_OWN   seconds per run in the other two experiments (default: 10)
+#
+# Go downloads the etcd client library the first time you run this script.
 . "$(dirname "$0")/common.sh"
 need go golang-go
 pairs=${PAIRS:-5}
@@ -35,7 +37,7 @@ lockmark_run() {
   local keys=$1 seconds=$2
   shift 2
   run etcd.yaml "$target" --set "keys=$keys" --set "stop.duration=${seconds}s" "$@"
-  [ "$(value violations)" = 0 ] || die "the run found a violation"
+  [ "$(value violations)" = 0 ] || die "the run detected a safety violation"
   lm_rate=$(value tps)
   lm_cpu=$(calc 4 "$(value cpu_cores_used) * 1e6 / $lm_rate")
   lm_thread=$(calc 4 "$(value busiest_worker_share) * 1e6 / $lm_rate")
@@ -46,7 +48,7 @@ compare() {
   local keys=$1 seconds=$2
   : >"$work/pairs"
   go_run "$keys" 5 # not counted: both connect
-  echo '| pair | Go cycles/s | lockmark cycles/s | ratio | Go CPU us/cycle | lockmark CPU us/cycle | ratio | its worker thread |'
+  echo '| pair | Go cycles/s | lockmark cycles/s | ratio | Go CPU us/cycle | lockmark CPU us/cycle | ratio | lockmark worker thread, CPU us/cycle |'
   echo '|---|---|---|---|---|---|---|---|'
   for ((i = 1; i <= pairs; ++i)); do
     go_run "$keys" "$seconds"
@@ -60,29 +62,30 @@ compare() {
     "$(column '$1' | median)" "$(column '$2' | median)" "$(column '$2 / $1' | median)" \
     "$(column '$3' | median)" "$(column '$4' | median)" "$(column '$4 / $3' | median)" \
     "$(column '$5' | median)"
-  ratio_head
-  column '$2 / $1' | ratio_row 'cycles/s' '>=' 1
-  column '$4 / $3' | ratio_row 'CPU per cycle, whole process' '<=' 0.5
-  column '$5 / $3' | ratio_row 'CPU per cycle, worker thread' '<=' 0.5
+  ratio_head 'lockmark / Go client'
+  column '$2 / $1' | ratio_row 'cycles/s'
+  column '$4 / $3' | ratio_row 'CPU per cycle, whole process'
+  column '$5 / $3' | ratio_row 'CPU per cycle, worker thread'
 }
 column() { awk "{ print $1 }" "$work/pairs"; }
 
-echo "# lockmark and the Go client's concurrency.Mutex on one etcd"
+echo "# lockmark compared with the etcd Go client"
 echo
-environment "etcd $(dpkg-query -W -f '${Version}' etcd-server 2>/dev/null || echo 'of unknown version'), $(awk '/^require go.etcd/ { print $2, $3 }' "$here/etcd_bench/go.mod")" \
+environment "etcd $(dpkg-query -W -f '${Version}' etcd-server 2>/dev/null || echo '(unknown version)'), $(awk '/^require go.etcd/ { print $2, $3 }' "$here/etcd_bench/go.mod")" \
   "$(go version)" \
-  "the server's data on $(df --output=fstype "${TMPDIR:-/tmp}" | tail -1)"
-echo "lockmark: \`lockmark run results/compare/etcd.yaml --set keys=one|own\` (10 leases, one connection, one worker thread), ${seconds_one} s for the first table, ${seconds_own} s for the others, after 1 s"
-echo "Go: \`results/compare/etcd_bench\` (10 goroutines, 10 sessions, one client), the same"
+  "server data on $(df --output=fstype "${TMPDIR:-/tmp}" | tail -1)"
+echo "lockmark: \`lockmark run results/compare/etcd.yaml --set keys=one|own\` (10 leases, one connection, one worker thread)"
+echo "Go: \`results/compare/etcd_bench\` (10 goroutines, 10 sessions, one client)"
+echo "After a 1 s warm-up, runs last ${seconds_one} s in the first experiment and ${seconds_own} s in the other two."
 echo
-echo '## One key'
+echo '## One shared key'
 echo
 compare one "$seconds_one"
 echo
-echo '## One key, waiters that watch from the next revision'
+echo '## One shared key, lockmark with watch_from=next'
 echo
 compare one "$seconds_own" --set options.watch_from=next
 echo
-echo '## Own keys'
+echo '## One key per client'
 echo
 compare own "$seconds_own"

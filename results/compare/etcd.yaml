@@ -1,5 +1,5 @@
-# etcd's lock as its Go client has it, on 10 clients with a lease each and one connection: the
-# lockmark side of etcd.sh, which chooses the keys: one for all, or one each.
+# Job for etcd.sh. Ten clients share one connection, and each client has its own lease. The script
+# selects one shared key or one key per client.
 lock: etcd/mutex
 load:
   loop: closed

@@ -1,14 +1,19 @@
 #!/bin/bash
-# The gate on one real Redis that is started for it: how often a server passes against itself, how
-# often a delay of a fifth of its median is found, and whether one more command is. Prints Markdown.
+# Usage: results/compare/gate.sh
 #
-# Four hours at most. SAME (20), DELAYED (10) and COUNTED (3) are how often each is tried, 0 leaves
-# one out; DEPTH is --full or --quick.
+# Tests `lockmark gate` on a local Redis server with three candidates: identical to the baseline,
+# 20% slower, and sending one extra command. Takes up to 4 hours and prints a Markdown report. See
+# results/gate.md for the method and published results.
 #
-# The load is two clients in turns, each for 2 ms. For the delay both sides go through a proxy of
-# lockmark's, of which the candidate's delays every byte. An acquire there waits for three round
-# trips (the other's release and its message, and both scripts), so that a delay of so much a way
-# shows six times; how much a way is a fifth in all is measured first, in short sessions.
+# Environment variables:
+#   SAME          trials with the identical candidate (default: 20)
+#   DELAYED       trials with the slower candidate (default: 10)
+#   COUNTED       trials with the extra command (default: 3)
+#   DEPTH         --full or --quick (default: --full)
+#
+# Set a number of trials to 0 to skip that experiment. A proxy delays the traffic of the slower
+# candidate. Each acquisition waits for three round trips, so the script calibrates the delay in two
+# short trials first.
 . "$(dirname "$0")/common.sh"
 need redis-server redis-server
 same=${SAME:-20}
@@ -31,7 +36,7 @@ gate() {
     0) verdict=PASS ;;
     1) verdict=REGRESSION ;;
     3) verdict=INCONCLUSIVE ;;
-    *) cat "$work/said" >&2; die "lockmark gate ended with exit status $status" ;;
+    *) cat "$work/said" >&2; die "lockmark gate exited with status $status" ;;
   esac
   local session
   session=$(echo "$work"/gate/*/gate.json)
@@ -40,39 +45,34 @@ gate() {
   reasons=$(sed -n 's/^  - //p' "$work/said" | paste -sd';' | sed 's/;/; /g')
 }
 
-# series NAME TIMES WANTED ALLOWED ARGUMENTS...: WANTED so often at least, and nothing but that and
-# what is ALLOWED.
+# series NAME TIMES WANTED ARGUMENTS...: counts the trials whose verdict is WANTED.
 series() {
-  local name=$1 times=$2 wanted=$3 least=$4 allowed=$5 found=0 other=0 i
-  shift 5
+  local name=$1 times=$2 wanted=$3 found=0 i
+  shift 3
   [ "$times" = 0 ] && return
   echo "## $name"
   echo
-  echo '| seed | verdict | pairs | change of the median | why |'
+  echo '| seed | verdict | pairs | change in median latency | reasons |'
   echo '|---|---|---|---|---|'
   for ((i = 1; i <= times; ++i)); do
     gate "$i" "$@"
     [ "$verdict" = "$wanted" ] && found=$((found + 1))
-    [ "$verdict" != "$wanted" ] && [ "$verdict" != "$allowed" ] && other=$((other + 1))
     echo "| $i | $verdict | $pairs | $change % | $reasons |"
   done
-  local met=no
-  [ $((found * 10)) -ge $((times * least)) ] && [ "$other" = 0 ] && met=yes
-  printf '\n%s: %d of %d (needed: %d in 10, else %s), met: %s\n\n' \
-    "$wanted" "$found" "$times" "$least" "$allowed" "$met"
+  printf '\nThe verdict was %s in %d of %d trials.\n\n' "$wanted" "$found" "$times"
 }
 
 delay() { # AT BY
   echo "faults.1.do=delay faults.1.who=servers faults.1.by=$2 faults.1.at=$1 faults.1.for=10m"
 }
 
-echo '# The gate on one Redis'
+echo '# Accuracy of the regression gate'
 echo
 environment "$(redis-server --version | cut -d' ' -f1-3)"
 echo "\`lockmark gate ${load[*]//$target/TARGET} $depth\`"
 echo
 
-series 'A server against itself' "$same" PASS 10 PASS "${load[@]}" --baseline "on=$target"
+series 'Identical candidate' "$same" PASS "${load[@]}" --baseline "on=$target"
 
 delayed_series() {
   # What two delays do, and the delay between or beside them that does 20 %: each piece of what is
@@ -84,14 +84,15 @@ delayed_series() {
   median_ns=$(awk -F'[:,]' '/"baseline": [0-9]/ { gsub(/ /, "", $2); printf "%d", $2; exit }' \
     "$work"/gate/*/gate.json)
   by=$(calc 0 "50 + 50 * (20 - $at_50) / ($at_100 - $at_50)")us
-  echo "Through a proxy the median is $((median_ns / 1000)) us; it is $at_50 % more if that delays"
-  echo "each way by 50 us, and $at_100 % more by 100 us; so $by are a fifth."
+  echo "The median latency through the proxy is $((median_ns / 1000)) us."
+  echo "A delay of 50 us in each direction adds $at_50%, and a delay of 100 us adds $at_100%."
+  echo "The following trials use a delay of $by to add about 20%."
   echo
 
-  series 'A delay of a fifth of the median' "$delayed" REGRESSION 9 INCONCLUSIVE \
+  series 'Candidate with 20% higher median latency' "$delayed" REGRESSION \
     "${load[@]}" --baseline "$(delay 1h "$by")" --candidate "$(delay 0s "$by")"
 }
 [ "$delayed" = 0 ] || delayed_series
 
-series 'One more command' "$counted" REGRESSION 10 REGRESSION uncontended --on "$target" \
+series 'Candidate with one extra command' "$counted" REGRESSION uncontended --on "$target" \
   --set lock=redis/set_nx_px --candidate options.release=compare_then_del

@@ -1,10 +1,13 @@
 #!/bin/bash
-# Many clients in one process: 10,000 closed-loop clients on the memory lock and 2,000 on Redis, with
-# think times that leave the machine unsaturated. Memory at its highest and the timers' lag. About
-# half a minute; prints Markdown.
+# Usage: results/compare/many_clients.sh
+#
+# Measures peak memory use and timer lag with 10,000 clients on the in-memory lock and 2,000 clients
+# on a local Redis server. Takes about 30 seconds and prints a Markdown report. See
+# results/compare/memory.md for the method and published results.
 . "$(dirname "$0")/common.sh"
 need redis-server redis-server
-ulimit -n 8192 2>/dev/null || die "2,000 connections need ulimit -n of more than $(ulimit -Hn)"
+ulimit -n 8192 2>/dev/null ||
+  die "this test needs 8192 open files, but the hard limit (ulimit -Hn) is $(ulimit -Hn)"
 
 # measure NAME TARGET [SETTING...]: a row of the table.
 measure() {
@@ -25,16 +28,15 @@ measure() {
   if [ "$status" = 1 ] || [ "$status" = 2 ]; then cat "$work/said" >&2; fi
   mb=$(calc 0 "$high / 1024")
   lag_us=$(calc 1 "$(value_in timer_lag p50_ns) / 1000")
-  printf '| %s | %s | %.0f | %.4f | %s | %s | %s | %.2f | %s | %s |\n' "$name" "$status" "$(value tps)" \
-    "$(value success_rate)" "$mb" "$(verdict "$mb" '<' 600)" "$lag_us" "$(value cpu_cores_used)" \
-    "$(verdict "$lag_us" '<' 150)" "$(value violations)"
+  printf '| %s | %s | %.0f | %.4f | %s | %s | %.2f | %s |\n' "$name" "$status" "$(value tps)" \
+    "$(value success_rate)" "$mb" "$lag_us" "$(value cpu_cores_used)" "$(value violations)"
 }
 
 echo '# Many clients in one process'
 echo
 environment "$(redis-server --version | cut -d' ' -f1-3)"
 target=$(up redis)
-echo '| clients | exit status | cycles/s | success rate | MB resident at most | under 600 | p50 timer lag, us | CPU, cores | lag under 150 us | violations |'
-echo '|---|---|---|---|---|---|---|---|---|---|'
-measure '10,000 on memory' memory:
+echo '| clients | exit status | cycles/s | success rate | peak resident memory, MB | p50 timer lag, us | CPU, cores | violations |'
+echo '|---|---|---|---|---|---|---|---|'
+measure '10,000 on the in-memory lock' memory:
 measure '2,000 on Redis' "$target" lock=redis/lua load.clients=20

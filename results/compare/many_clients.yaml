@@ -1,6 +1,5 @@
-# Does the harness carry 10,000 clients in one process, or 2,000 connections to one Redis? Each client
-# has a key and about a second of thought, so that nothing is saturated and the timers' lag is the
-# harness's.
+# Job for many_clients.sh. Each of 10,000 clients has its own key. The long think time keeps the
+# machine from saturating, so any timer lag comes from the load generator.
 lock: memory/lock
 load:
   loop: closed

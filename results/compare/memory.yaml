@@ -1,5 +1,5 @@
-# How fast is the harness with no server behind it? Locks in this process, 16 clients with a key
-# each on one worker thread: every cycle stamped, recorded and checked. The job of memory.sh.
+# Job for memory.sh. Sixteen clients on one thread use the in-memory lock, each with its own key.
+# This measures the peak throughput of the load generator.
 lock: memory/lock
 load:
   loop: closed

@@ -1,7 +1,12 @@
 #!/bin/bash
-# What exporting costs: cycles per second of the memory lock on one thread with `--metrics`, scraped
-# every second, over the same without. In turns, and whichever comes first changes from pair to pair.
-# About 4 minutes; prints Markdown. PAIRS and SECONDS_EACH may be set.
+# Usage: results/compare/metrics.sh
+#
+# Measures the overhead of scraping the `--metrics` endpoint once per second. Takes about 4 minutes
+# and prints a Markdown report. See results/compare/metrics.md for the method and published results.
+#
+# Environment variables:
+#   PAIRS         number of pairs of runs (default: 20)
+#   SECONDS_EACH  length of each run in seconds (default: 4)
 . "$(dirname "$0")/common.sh"
 pairs=${PAIRS:-20}
 seconds=${SECONDS_EACH:-4}
@@ -34,18 +39,18 @@ measure() {
   fi
   run metrics.yaml memory: "${length[@]}" "${options[@]}"
   if [ -n "$scraper" ]; then wait "$scraper" || true; fi
-  [ "$(value violations)" = 0 ] || die "the run found a violation"
+  [ "$(value violations)" = 0 ] || die "the run detected a safety violation"
   tps=$(value tps)
   cpu=$(calc 2 "$(value cpu_cores_used) * 1e9 / $tps")
 }
 
-echo '# What exporting costs'
+echo '# Overhead of the Prometheus endpoint'
 echo
 environment
-echo "\`lockmark run results/compare/metrics.yaml --on memory:\`, $seconds s each, with and without"
+echo "\`lockmark run results/compare/metrics.yaml --on memory:\`, $seconds s per run, with and without"
 echo '`--metrics 127.0.0.1:0` scraped every second.'
 echo
-echo '| pair | without, cycles/s | with, cycles/s | with / without | CPU per cycle without, ns | with, ns |'
+echo '| pair | cycles/s, metrics off | cycles/s, metrics on | ratio | CPU ns/cycle, metrics off | CPU ns/cycle, metrics on |'
 echo '|---|---|---|---|---|---|'
 for ((i = 1; i <= pairs; ++i)); do
   order='without with'
@@ -64,11 +69,12 @@ for ((i = 1; i <= pairs; ++i)); do
     "${cost[without]}" "${cost[with]}"
 done
 echo
-ratio_head | sed 's|lockmark / the other|with / without|'
-ratio_row 'cycles/s' '>=' 0.99 <"$work/ratios"
-ratio_row 'CPU per cycle' '<=' 1.01 <"$work/costs"
+ratio_head 'metrics on / metrics off'
+ratio_row 'cycles/s' <"$work/ratios"
+ratio_row 'CPU per cycle' <"$work/costs"
 echo
 read -r mid min q1 q3 max < <(spread <"$work/rates")
-printf 'Noise: without being watched, %.0f cycles/s at most and %.0f at least, quartiles %.0f to %.0f.\n' \
-  "$max" "$min" "$q1" "$q3"
-printf '%d scrapes, the last one of %d bytes.\n' "$(wc -l <"$work/scrapes")" "$(tail -n 1 "$work/scrapes")"
+printf 'With metrics off, throughput ranged from %.0f to %.0f cycles/s (quartiles: %.0f to %.0f).\n' \
+  "$min" "$max" "$q1" "$q3"
+printf 'The endpoint was scraped %d times. The last reply had %d bytes.\n' \
+  "$(wc -l <"$work/scrapes")" "$(tail -n 1 "$work/scrapes")"

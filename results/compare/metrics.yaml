@@ -1,5 +1,5 @@
-# What does it cost to be watched? The memory lock at full speed on one worker thread, as in
-# memory.yaml; metrics.sh runs it with and without a scraper. The job of metrics.sh.
+# Job for metrics.sh. One thread drives the in-memory lock at full speed. The script runs this job
+# with and without the metrics endpoint.
 lock: memory/lock
 load:
   loop: closed

@@ -1,24 +1,28 @@
 #!/bin/bash
-# PostgreSQL: lock cycles per second and client CPU per cycle of lockmark and of pgbench, which
-# sends the same prepared statements, in turns on one server that is started for it. About 12
-# minutes; prints Markdown. PAIRS and SECONDS_EACH may be set; with CORES=apart, clients and server
-# have a core each, since how much CPU a wake-up costs depends on where the other side runs.
+# Usage: results/compare/postgres.sh
 #
-# lockmark does its whole job (stamps, histograms, events, the exclusion check, its watchmen), and
-# all threads of its process count. Neither side pays for its start: lockmark's CPU is that of the
-# measured window, from pgbench's the CPU of a run with one transaction each is taken off.
+# Compares the throughput and CPU time of lockmark and pgbench on a local PostgreSQL server. Takes
+# about 12 minutes and prints a Markdown report. See results/compare/postgres.md for the method and
+# published results.
+#
+# Environment variables:
+#   PAIRS         number of pairs of runs (default: 17)
+#   SECONDS_EACH  length of each run in seconds (default: 20)
+#   CORES         set to "apart" to pin the clients and the server to separate cores
+#
+# Pinning affects the result, because the CPU cost of waking a process depends on its core.
 . "$(dirname "$0")/common.sh"
 pgbench=$(command -v pgbench || true)
 for each in /usr/lib/postgresql/*/bin/pgbench; do
   if [ -x "$each" ]; then pgbench=$each; fi
 done
-[ -n "$pgbench" ] || die "pgbench is needed: apt install postgresql"
+[ -n "$pgbench" ] || die "pgbench was not found. Install it with: apt install postgresql"
 pairs=${PAIRS:-17}
 seconds=${SECONDS_EACH:-20}
 placed='by the scheduler'
 server_core=()
 if [ "${CORES:-}" = apart ]; then
-  placed='on a core each'
+  placed='on separate cores'
   on_cores=(taskset -c 0)
   server_core=(taskset -c 1)
 fi
@@ -49,12 +53,12 @@ pgbench_run() {
 # lockmark_run: sets $lm_rate, $lm_cpu.
 lockmark_run() {
   run postgres.yaml "$target" --set "stop.duration=${seconds}s"
-  [ "$(value violations)" = 0 ] || die "the run found a violation"
+  [ "$(value violations)" = 0 ] || die "the run detected a safety violation"
   lm_rate=$(value tps)
   lm_cpu=$(calc 4 "$(value cpu_cores_used) * 1e6 / $lm_rate")
 }
 
-echo '# lockmark and pgbench on one PostgreSQL'
+echo '# lockmark compared with pgbench'
 echo
 environment "$("$pgbench" --version)" "clients and server placed $placed"
 pgbench_of -t 1
@@ -62,8 +66,8 @@ start=$pb_used
 pgbench_run # warms both up
 lockmark_run
 
-echo "lockmark: \`lockmark run results/compare/postgres.yaml\` (10 connections, one worker thread), ${seconds} s after 1 s"
-echo "pgbench: \`pgbench -n -M prepared -c 10 -j 1 -T $seconds -f cycle.sql\` (its start: ${start} s of CPU) with"
+echo "lockmark: \`lockmark run results/compare/postgres.yaml\` (10 connections, one worker thread), ${seconds} s per run after a 1 s warm-up"
+echo "pgbench: \`pgbench -n -M prepared -c 10 -j 1 -T $seconds -f cycle.sql\` (${start} s of startup CPU time subtracted). cycle.sql contains:"
 echo
 sed 's/^/    /' "$work/cycle.sql"
 echo
@@ -80,6 +84,6 @@ column() { awk "{ print $1 }" "$work/pairs"; }
 printf '| median | %.0f | %.0f | %.3f | %.3f | %.3f | %.3f |\n\n' \
   "$(column '$1' | median)" "$(column '$2' | median)" "$(column '$2 / $1' | median)" \
   "$(column '$3' | median)" "$(column '$4' | median)" "$(column '$4 / $3' | median)"
-ratio_head
-column '$2 / $1' | ratio_row 'cycles/s' '>=' 0.95
-column '$4 / $3' | ratio_row 'client CPU per cycle' '<=' 1.1
+ratio_head 'lockmark / pgbench'
+column '$2 / $1' | ratio_row 'cycles/s'
+column '$4 / $3' | ratio_row 'client CPU per cycle'

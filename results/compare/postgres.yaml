@@ -1,6 +1,5 @@
-# What does lockmark cost beside a bare loop of the same statements? 10 connections to one
-# PostgreSQL, an advisory lock of its own for each, one worker thread, no hold: a SELECT that locks
-# and one that frees, two commands for each cycle. The lockmark side of postgres.sh.
+# Job for postgres.sh. One thread drives ten connections, each with its own advisory lock. A cycle
+# is one SELECT to acquire and one SELECT to release.
 lock: postgres/advisory
 load:
   loop: closed

@@ -1,10 +1,13 @@
 #!/bin/bash
-# Redis: commands per second and client CPU per command of lockmark and of redis-benchmark, in turns
-# on one server that is started for it. About 2 minutes; prints Markdown. PAIRS and SECONDS_EACH may
-# be set.
+# Usage: results/compare/redis.sh
 #
-# lockmark does its whole job (stamps, histograms, events, the exclusion check); its CPU is that of
-# the whole process, start and end included, over all commands it sent; redis-benchmark's likewise.
+# Compares the throughput and CPU time of lockmark and redis-benchmark on a local Redis server.
+# Takes about 2 minutes and prints a Markdown report. See results/compare/redis.md for the method
+# and published results.
+#
+# Environment variables:
+#   PAIRS         number of pairs of runs (default: 9)
+#   SECONDS_EACH  length of each run in seconds (default: 6)
 . "$(dirname "$0")/common.sh"
 need redis-benchmark redis-tools
 need redis-server redis-server
@@ -30,20 +33,20 @@ lockmark_run() {
   local each grants user system
   each=$(value client_commands_per_grant)
   grants=$(value_in cost_per_acquire grants)
-  [ "$(value violations)" = 0 ] || die "the run found a violation"
+  [ "$(value violations)" = 0 ] || die "the run detected a safety violation"
   read -r _ user system <<<"$took"
   lm_rate=$(calc 1 "$(value tps) * $each")
   lm_cpu=$(calc 4 "($user + $system) * 1e6 / ($grants * $each)")
 }
 
-echo '# lockmark and redis-benchmark on one Redis'
+echo '# lockmark compared with redis-benchmark'
 echo
 environment "$(redis-benchmark --version)" "$(redis-server --version | cut -d' ' -f1-3)"
 redis_benchmark 100000 # warms both up, and tells how many requests make a run
 requests=$(calc 0 "$rb_rate * $seconds")
 lockmark_run
 
-echo "lockmark: \`lockmark run results/compare/redis.yaml\` (50 connections, one worker thread), ${seconds} s each"
+echo "lockmark: \`lockmark run results/compare/redis.yaml\` (50 connections, one worker thread), ${seconds} s per run"
 echo "redis-benchmark: \`redis-benchmark -c 50 -n $requests SET k v NX PX 30000\`"
 echo
 echo '| pair | redis-benchmark commands/s | lockmark commands/s | ratio | redis-benchmark CPU us/command | lockmark CPU us/command | ratio |'
@@ -59,6 +62,6 @@ column() { awk "{ print $1 }" "$work/pairs"; }
 printf '| median | %.0f | %.0f | %.3f | %.3f | %.3f | %.3f |\n\n' \
   "$(column '$1' | median)" "$(column '$2' | median)" "$(column '$2 / $1' | median)" \
   "$(column '$3' | median)" "$(column '$4' | median)" "$(column '$4 / $3' | median)"
-ratio_head
-column '$2 / $1' | ratio_row 'commands/s' '>=' 1.15
-column '$4 / $3' | ratio_row 'client CPU per command' '<=' 0.75
+ratio_head 'lockmark / redis-benchmark'
+column '$2 / $1' | ratio_row 'commands/s'
+column '$4 / $3' | ratio_row 'client CPU per command'

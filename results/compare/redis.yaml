@@ -1,8 +1,6 @@
-# How many commands a second can the harness drive, and what does each cost it? 50 connections to one
-# Redis, a lock of its own for each, one worker thread, no hold: SET NX PX and a script that releases,
-# two commands for each cycle. The lockmark side of redis.sh.
-#
-# The floor is not measured first: its half second of full CPU has no commands to be divided by.
+# Job for redis.sh. One thread drives 50 connections, each with its own key. A cycle is SET NX PX
+# followed by a release script. Calibration (floor) is disabled because it would inflate the CPU
+# time per command.
 lock: redis/set_nx_px
 options:
   release: script

@@ -1,9 +1,13 @@
 #!/bin/bash
-# Whether correct locks hold where nothing goes wrong: the shipped job `soak` on each, until its
-# keys have changed owners a million times (Redis) or a hundred thousand times (ZooKeeper, MySQL),
-# while a register that each holder reads first and writes last looks for what was lost. An hour or
-# more; prints Markdown, and exits 1 if a lock failed. CHANGES (instead of both) and LOCKS (names,
-# without their backend) may be set.
+# Usage: results/compare/soak.sh
+#
+# Runs the built-in `soak` job on 21 locks, using local servers and no injected faults. Exits with
+# status 1 if any lock fails. Takes an hour or more and prints a Markdown report. See
+# results/soak.md for the method and published results.
+#
+# Environment variables:
+#   CHANGES       owner changes per lock (default: 1000000 for Redis, otherwise 100000)
+#   LOCKS         space-separated lock names without the backend, such as "lua sequential"
 . "$(dirname "$0")/common.sh"
 failed=0
 
@@ -25,7 +29,7 @@ soak() {
     case $status in
       0 | 3) ;;
       1) failed=1 ;;
-      *) cat "$work/said" >&2 && die "lockmark run soak on $lock ended with exit status $status" ;;
+      *) cat "$work/said" >&2 && die "lockmark run soak on $lock exited with status $status" ;;
     esac
     run_json=$(echo "$work"/runs/*/run.json)
     printf '| %s | %s | %s | %s | %s | %s | 1 in %.0f | %.0f |\n' "$lock" "$topology" \
@@ -36,10 +40,10 @@ soak() {
   "$bin/lockmark" down >/dev/null
 }
 
-echo '# Correct locks, left alone'
+echo '# Soak test'
 echo
 environment
-echo '| lock | servers | owner changes | chances | violations | lost updates | fewer violations than (95 %) | s |'
+echo '| lock | servers | owner changes | requests for a held key | violations | lost updates | maximum violation rate (95% confidence) | duration, s |'
 echo '|---|---|---:|---:|---:|---:|---:|---:|'
 soak redis 1000000 redis/set_nx_px redis/lua redis/redisson redis/redisson_spin \
   redis/redisson_fair redis/redisson_write redis/redisson_fenced redis/redisson_multi

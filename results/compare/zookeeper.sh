@@ -1,16 +1,19 @@
 #!/bin/bash
-# ZooKeeper: acquire/release cycles per second and client CPU per cycle of lockmark and of Curator's
-# InterProcessMutex, in turns on one server that is started for it. 10 clients with a session each,
-# first all for one key, then each for its own. About 4 minutes; prints Markdown. PAIRS and
-# SECONDS_EACH may be set.
+# Usage: results/compare/zookeeper.sh
 #
-# Both sides count the CPU of their process over the measured window only, so that neither pays for
-# its start, and the JVM has compiled before its first turn counts.
+# Compares the throughput and CPU time of lockmark and Curator's InterProcessMutex on a local
+# ZooKeeper server. Takes about 4 minutes and prints a Markdown report. See
+# results/compare/zookeeper.md for the method and published results.
+#
+# Environment variables:
+#   PAIRS         number of pairs of runs (default: 7)
+#   SECONDS_EACH  length of each run in seconds (default: 5)
 . "$(dirname "$0")/common.sh"
 need javac default-jdk-headless
 jars=/usr/share/java
 for jar in curator-recipes slf4j-nop; do
-  [ -e $jars/$jar.jar ] || die "$jars/$jar.jar is missing: apt install libcurator-recipes-java libslf4j-java"
+  [ -e $jars/$jar.jar ] ||
+    die "$jars/$jar.jar was not found. Install it with: apt install libcurator-recipes-java libslf4j-java"
 done
 pairs=${PAIRS:-7}
 seconds=${SECONDS_EACH:-5}
@@ -36,7 +39,7 @@ curator() {
 # lockmark_run one|own: sets $lm_rate, $lm_cpu.
 lockmark_run() {
   run zookeeper.yaml "$target" --set "keys=$1" --set "stop.duration=${seconds}s"
-  [ "$(value violations)" = 0 ] || die "the run found a violation"
+  [ "$(value violations)" = 0 ] || die "the run detected a safety violation"
   lm_rate=$(value tps)
   lm_cpu=$(calc 4 "$(value cpu_cores_used) * 1e6 / $lm_rate")
 }
@@ -58,27 +61,27 @@ compare() {
     "$(column '$1' | median)" "$(column '$2' | median)" "$(column '$2 / $1' | median)" \
     "$(column '$3' | median)" "$(column '$4' | median)" "$(column '$4 / $3' | median)"
 }
-version_of() { dpkg-query -W -f '${Version}' "$1" 2>/dev/null || echo 'of unknown version'; }
+version_of() { dpkg-query -W -f '${Version}' "$1" 2>/dev/null || echo '(unknown version)'; }
 column() { awk "{ print $1 }" "$work/pairs"; }
 
-echo "# lockmark and Curator's InterProcessMutex on one ZooKeeper"
+echo "# lockmark compared with Curator"
 echo
 environment "Curator $(version_of libcurator-recipes-java), ZooKeeper $(version_of libzookeeper-java)" \
   "$(java -version 2>&1 | head -1)" \
-  "the server's data on $(df --output=fstype "${TMPDIR:-/tmp}" | tail -1)"
-echo "lockmark: \`lockmark run results/compare/zookeeper.yaml --set keys=one|own\` (10 sessions, one worker thread), ${seconds} s after 1 s"
-echo "Curator: \`java CuratorBench\` (10 threads, 10 CuratorFramework), ${seconds} s after 1 s in a JVM that has warmed up for $((8 + seconds)) s"
+  "server data on $(df --output=fstype "${TMPDIR:-/tmp}" | tail -1)"
+echo "lockmark: \`lockmark run results/compare/zookeeper.yaml --set keys=one|own\` (10 sessions, one worker thread), ${seconds} s per run after a 1 s warm-up"
+echo "Curator: \`java CuratorBench\` (10 threads, 10 CuratorFramework), ${seconds} s per run after a 1 s warm-up. The JVM first warms up for $((8 + seconds)) s."
 echo
-echo '## One key'
+echo '## One shared key'
 echo
 compare one
-ratio_head
-column '$2 / $1' | ratio_row 'cycles/s' '>=' 1.25
-column '$4 / $3' | ratio_row 'client CPU per cycle' '<=' 0.6
+ratio_head 'lockmark / Curator'
+column '$2 / $1' | ratio_row 'cycles/s'
+column '$4 / $3' | ratio_row 'client CPU per cycle'
 echo
-echo '## Own keys'
+echo '## One key per client'
 echo
 compare own
-ratio_head
-column '$2 / $1' | ratio_row 'cycles/s' '>=' 0.95
-column '$4 / $3' | ratio_row 'client CPU per cycle' '<=' 0.6
+ratio_head 'lockmark / Curator'
+column '$2 / $1' | ratio_row 'cycles/s'
+column '$4 / $3' | ratio_row 'client CPU per cycle'

@@ -1,5 +1,5 @@
-# ZooKeeper's lock as Curator has it, on 10 sessions of one client each: the lockmark side of
-# zookeeper.sh, which chooses the keys: one for all, or one each.
+# Job for zookeeper.sh. Ten clients, each with its own session, use Curator's lock recipe. The
+# script selects one shared key or one key per client.
 lock: zookeeper/sequential
 load:
   loop: closed
