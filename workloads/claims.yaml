@@ -1,33 +1,33 @@
-# What people say of distributed locks, each as an experiment: `lockmark claims`.
+# Common claims about distributed locks. `lockmark claims` tests each claim with an experiment.
 #
-# says       the statement, in a few words
-# predicts   written down before any run: what will be measured if it is true
-# mind       what the statement leaves out: when it holds and when it does not
-# runs       label: a shipped job, the lock, the topology, settings. The runs are repeated
-#            in turn, so that a machine that slows down slows down all of them
-# true_if    all of these, of every repetition:
-#              falls             a figure falls from label to label, and the ranges do not touch
-#              steady            of the second it is at most `limit` times what it is of the first
-#              above, below      it is above or below `limit`
-#              never             it is 0
-#              two_hold          two held the lock at once
-#              one_holds         they never did
-#              recovers          after the last fault there was another grant
-#              never_recovers    there was none
-# partly     what the answer is where some conditions are met and some are not; without it: refuted
-# explained_if  conditions of the same kind: whether what `mind` says is borne out by the runs
+# says          The claim.
+# predicts      The result to expect if the claim is true, decided before any run.
+# mind          An explanation of when the claim applies and when it does not.
+# runs          The experiments by label: a built-in job, a lock, a topology and settings.
+#               Repetitions are interleaved, so that a slow machine affects all experiments alike.
+# true_if       Conditions that must all be met in every repetition:
+#                 falls           The metric decreases from label to label, with no overlap.
+#                 steady          The second result is less than `limit` times the first.
+#                 above, below    The metric is above or below `limit`.
+#                 never           The metric is 0.
+#                 two_hold        Mutual exclusion was violated.
+#                 one_holds       Mutual exclusion held.
+#                 recovers        The lock was granted again after the last fault.
+#                 never_recovers  The lock was not granted again after the last fault.
+# partly        The verdict if only some conditions are met. The default is refuted.
+# explained_if  Conditions of the same form that test the explanation in `mind`.
 
 - claim: "1a"
   says: >-
-    Performance: redis > zookeeper > mysql, where nobody competes for a key
+    Without contention, Redis is faster than ZooKeeper, and ZooKeeper is faster than MySQL
   predicts: >-
-    Grants per second of 16 clients on a key each fall from redis/lua to zookeeper/sequential to
-    mysql/for_update.
+    With 16 clients and one key per client, redis/lua has the highest throughput, followed by
+    zookeeper/sequential and then mysql/for_update.
   mind: >-
-    The order is that of disk writes, not of products. Redis keeps the lock in memory; a
-    transaction that only reads FOR UPDATE and commits flushes nothing either; ZooKeeper syncs a
-    create and a delete to its log. MySQL comes last only where each lock commits a change, as
-    mysql/unique_key does.
+    The ranking depends on disk writes rather than on the product. Redis keeps the lock in memory. A
+    MySQL transaction that only runs SELECT FOR UPDATE does not flush to disk either. ZooKeeper
+    syncs its log on every acquire and release. MySQL is slowest only if each acquisition commits a
+    change, as mysql/unique_key does.
   runs:
     redis/lua: {job: uncontended, lock: redis/lua, topology: redis}
     zookeeper/sequential: {job: uncontended, lock: zookeeper/sequential, topology: zookeeper}
@@ -37,15 +37,15 @@
 
 - claim: "1b"
   says: >-
-    Performance: redis > zookeeper > mysql, where all compete for one key
+    On one contended key, Redis is faster than ZooKeeper, and ZooKeeper is faster than MySQL
   predicts: >-
-    Grants per second of 16 clients that hold one key for 5 ms and think for 20 ms fall from
-    redis/lua to zookeeper/sequential to mysql/for_update.
+    16 clients share one key, with a hold time of 5 ms and a think time of 20 ms. redis/lua has the
+    highest throughput, followed by zookeeper/sequential and then mysql/for_update.
   mind: >-
-    On one key the hold sets the most there can be, here 200 grants a second. A lock only takes
-    away what passes between a release and the next client's grant, least where the server keeps the
-    queue and need not write to a disk for it. Without hold and pause a polling lock mostly goes
-    back to the client that has just released it, and its rate is that of a client alone.
+    The hold time limits one key to 200 grants per second. The locks differ only in hand-off time,
+    which is shortest if the server queues waiters without writing to disk. With no hold or think
+    time, a polling lock usually returns to the client that just released it, so such a test
+    measures only one client.
   runs:
     redis/lua: {job: contended, lock: redis/lua, topology: redis}
     zookeeper/sequential: {job: contended, lock: zookeeper/sequential, topology: zookeeper}
@@ -60,16 +60,16 @@
 
 - claim: "1c"
   says: >-
-    Success rate: mysql pessimistic > zookeeper > redis
+    Pessimistic MySQL locks have the highest success rate, followed by ZooKeeper and then Redis
   predicts: >-
-    60 requests a second come at random for one key, which each holds for 20 ms, and give up after
-    100 ms: the share that is granted falls from mysql/for_update to zookeeper/sequential to
-    redis/lua.
+    Requests for one key arrive at random at 60 per second, hold the key for 20 ms, and time out
+    after 100 ms. mysql/for_update has the highest success rate, followed by zookeeper/sequential
+    and then redis/lua.
   mind: >-
-    Whatever the lock, one key serves at most 50 such holds a second. A lock loses what passes
-    between a release and the next grant, while the key is free and wanted. Where clients ask again
-    as soon as they fail, a lock that starves some of them fails more often besides, because the
-    starved ask most: an order of success rates from such a loop is one of fairness.
+    One key can serve at most 50 of these requests per second with any lock. Hand-off time reduces
+    that number further. If clients retry as soon as they fail, an unfair lock has an even lower
+    success rate, because starved clients make the most attempts. Success rates from such a closed
+    loop therefore mainly measure fairness.
   runs:
     redis/lua:
       {job: short_wait, lock: redis/lua, topology: redis,
@@ -87,13 +87,14 @@
 
 - claim: "1d"
   says: >-
-    Within Redis: lua fastest, redisson in the middle, setnx last; without contention
+    Without contention, Lua is the fastest Redis lock, followed by Redisson and then SETNX
   predicts: >-
-    Grants per second on a key each fall from redis/lua to redis/redisson to redis/setnx.
+    With one key per client, redis/lua has the highest throughput, followed by redis/redisson and
+    then redis/setnx.
   mind: >-
-    Safety costs commands and server time: SETNX is one plain command without lease or owner, a
-    script adds both, a hash with its message to waiters adds more. Who calls lua fastest compares
-    it with SETNX and EXPIRE as two commands.
+    Safety features cost server time. SETNX is one simple command with no lease or owner check. The
+    Lua script adds both features, and Redisson also updates a hash and notifies waiters.
+    Comparisons that rank Lua first send SETNX and EXPIRE as two separate commands.
   runs:
     redis/lua: {job: uncontended, lock: redis/lua, topology: redis}
     redis/redisson: {job: uncontended, lock: redis/redisson, topology: redis}
@@ -103,14 +104,14 @@
 
 - claim: "1e"
   says: >-
-    Within Redis: lua fastest, redisson in the middle, setnx last; on one key
+    On one contended key, Lua is the fastest Redis lock, followed by Redisson and then SETNX
   predicts: >-
-    Grants per second of 16 clients that hold one key for 5 ms and think for 20 ms fall from
-    redis/lua to redis/redisson to redis/setnx.
+    16 clients share one key, with a hold time of 5 ms and a think time of 20 ms. redis/lua has the
+    highest throughput, followed by redis/redisson and then redis/setnx.
   mind: >-
-    Under contention the commands hardly count, and what a waiter does meanwhile counts most: one
-    that is told of the release asks at once, one that polls is asleep for some time. How evenly
-    they are served is another matter.
+    Under contention, the way clients wait matters more than the cost of the commands. A client that
+    is notified of a release retries immediately, while a polling client sleeps until its next
+    retry. Higher throughput does not imply better fairness.
   runs:
     redis/lua: {job: contended, lock: redis/lua, topology: redis}
     redis/redisson: {job: contended, lock: redis/redisson, topology: redis}
@@ -124,12 +125,13 @@
 
 - claim: "2a"
   says: >-
-    A holder that dies without an expiry blocks everyone for ever
+    If a lock has no expiry, a crashed holder blocks all other clients forever
   predicts: >-
-    After the holder's process is killed, no client is granted the key any more: redis/setnx,
-    redis/setnx_expire killed between its two commands, zookeeper/persistent.
+    After the holder is killed, no client acquires redis/setnx or zookeeper/persistent again. The
+    same happens to redis/setnx_expire if the holder is killed between SETNX and EXPIRE.
   mind: >-
-    True of what has neither lease nor session; every other lock here comes free.
+    This applies to locks that have neither a lease nor a session. Other locks are released
+    automatically.
   runs:
     redis/setnx: {job: faults/holder_killed, lock: redis/setnx, topology: redis}
     redis/setnx_expire half-way:
@@ -141,12 +143,13 @@
 
 - claim: "2b"
   says: >-
-    unique_key is blocked by a dead holder until the sweeper runs
+    A crashed holder blocks mysql/unique_key until the sweeper deletes its row
   predicts: >-
-    Without the sweeper no grant follows; with one of 3 s the next grant comes.
+    Without the sweeper, no client acquires the lock again. With a sweeper that deletes rows older
+    than 3 s, the lock recovers.
   mind: >-
-    True, and the sweeper brings the lease's own trouble: it also deletes the row of a holder that
-    is only slow.
+    The sweeper has the same weakness as a lease: it also deletes the row of a holder that is slow
+    but still running.
   runs:
     without sweeper:
       {job: faults/holder_killed, lock: mysql/unique_key, topology: mysql,
@@ -160,11 +163,11 @@
 
 - claim: "3a"
   says: >-
-    A lease shorter than the work lets a second holder in
+    If the work takes longer than the lease, a second client can acquire the lock
   predicts: >-
-    3 s of work on a lease of 1 s: two hold it, in every run.
+    With 3 s of work and a lease of 1 s, every run violates mutual exclusion.
   mind: >-
-    True of every lease that nobody renews.
+    This applies to any lease that is not renewed.
   runs:
     redis/lua: {job: faults/work_outlives_lease, lock: redis/lua, topology: redis}
     redis/redisson: {job: faults/work_outlives_lease, lock: redis/redisson, topology: redis}
@@ -173,14 +176,15 @@
 
 - claim: "3b"
   says: >-
-    A plain DEL frees another's lock and lets a third in; compare-then-delete can; the script
-    cannot
+    Releasing with DEL, or with GET and then DEL, can delete another client's lock, but an atomic
+    script cannot
   predicts: >-
-    A holder that comes back late and releases: a third holder beside the second with DEL, with
-    compare-then-delete if it was stopped between the two, never with the script.
+    A paused holder resumes and releases after a second client has acquired the lock. With DEL, a
+    third client then acquires the lock while the second still holds it. With GET and DEL, this
+    happens if the pause falls between the two commands. With the script, it never happens.
   mind: >-
-    Compare-then-delete goes wrong only if the lease ends between its two commands, which takes a
-    pause at just that moment; DEL goes wrong after any pause.
+    GET followed by DEL fails only if the lease expires between the two commands. A plain DEL fails
+    after any pause that outlasts the lease.
   runs:
     release=del:
       {job: faults/stale_release, lock: redis/set_nx_px, topology: redis,
@@ -197,12 +201,13 @@
 
 - claim: "4a"
   says: >-
-    A watchdog keeps a long hold safe
+    A watchdog that renews the lease keeps a long hold safe
   predicts: >-
-    3 s of work on a lease of 1 s: two hold it without renewal, never with it.
+    With 3 s of work and a lease of 1 s, mutual exclusion is violated without renewal and holds with
+    renewal.
   mind: >-
-    The watchdog helps against long work, not against a pause of the whole process (6): then it
-    sleeps, too.
+    The watchdog protects long-running work. It does not help if the whole process is paused,
+    because the watchdog is paused too (see claim 6).
   runs:
     without watchdog: {job: faults/work_outlives_lease, lock: redis/redisson, topology: redis}
     with watchdog:
@@ -214,12 +219,13 @@
 
 - claim: "4b"
   says: >-
-    A watchdog lowers concurrency
+    A watchdog reduces throughput
   predicts: >-
-    Grants per second of 16 clients on one key, holds of 5 ms, fall when the lock renews itself.
+    With 16 clients on one key and a hold time of 5 ms, throughput is lower when the watchdog is
+    enabled.
   mind: >-
-    A renewal is one command every third of the lease, so it shows only where leases are a few
-    times the hold or less; here the lease is 30 s and the hold 5 ms.
+    The watchdog sends one command after each third of the lease. Its cost is visible only if the
+    hold time is a large fraction of the lease. Here the lease is 30 s and the hold time is 5 ms.
   runs:
     without watchdog:
       {job: contended, lock: redis/redisson, topology: redis,
@@ -234,12 +240,12 @@
   says: >-
     Asynchronous replication loses locks on failover (Sentinel, Cluster)
   predicts: >-
-    A lock granted while its master cannot reach a replica is granted again after the failover;
-    not if the client waits for a replica (WAIT).
+    A lock granted while the master is cut off from its replicas is granted again after the
+    failover. This does not happen if the client waits for a replica with WAIT.
   mind: >-
-    Only for a lock that had not reached the replica which takes over. WAIT closes that window for
-    a cut link, not for every failover: planned ones of Sentinel still gave two holders
-    (results/2026-11-faults).
+    A lock is lost only if it had not reached the promoted replica. WAIT prevents this when the
+    replication link is cut, but it does not make every failover safe. A planned Sentinel failover
+    can still produce two holders (see lockmark faults failover_planned).
   runs:
     Sentinel: {job: faults/failover_replication_cut, lock: redis/lua, topology: redis-sentinel}
     Cluster: {job: faults/failover_replication_cut, lock: redis/lua, topology: redis-cluster}
@@ -253,14 +259,14 @@
 
 - claim: "6"
   says: >-
-    A paused client outlives its lease and two hold; a fencing token lets the resource refuse the
-    stale one
+    A pause that outlasts the lease produces two holders, and a fencing token lets the resource
+    reject the stale holder
   predicts: >-
-    A holder stopped for 8 s on a lease of 2 s: two hold it in every run, and the register sees a
-    write with an older token than it has seen.
+    The holder is paused for 8 s with a lease of 2 s. Every run violates mutual exclusion, and the
+    protected resource receives a write with an outdated fencing token.
   mind: >-
-    The token protects nothing by itself: the resource must compare it, and must be the only way
-    to what is protected.
+    A fencing token gives no protection by itself. The resource must check the token on every
+    access.
   runs:
     redis/lua: {job: faults/holder_paused, lock: redis/lua, topology: redis}
     redis/redisson_fenced: {job: faults/holder_paused, lock: redis/redisson_fenced, topology: redis}
@@ -270,14 +276,16 @@
 
 - claim: "6b"
   says: >-
-    A holder that stops when its lease may be over is safe, whatever pauses it
+    Checking the lease before each access protects against a pause that occurs before the check
   predicts: >-
-    A holder stopped for 8 s on a lease of 2 s: two hold it in every run, unless holders look at
-    their lease before they go on.
+    The holder is paused for 8 s with a lease of 2 s. Mutual exclusion is violated in every run if
+    the holder simply resumes ("careless"). It holds if the holder checks its lease first
+    ("careful").
   mind: >-
-    It takes a client that looks before each access, by a clock that is not slower than the
-    server's, and accesses that are over when they return: what waits in a network or in a queue
-    arrives whatever the client knows. A fencing token needs neither.
+    The check does not make the lock safe. A pause between the check and the access still causes a
+    violation, and this experiment does not inject such a pause. The check also fails if the
+    client's clock runs slower than the server's, or if a write is delayed in a network or queue. A
+    fencing token protects the resource in all of these cases.
   runs:
     careless: {job: faults/holder_paused, lock: redis/lua, topology: redis}
     careful:
@@ -288,14 +296,15 @@
 
 - claim: "6c"
   says: >-
-    In a partition perhaps nobody ever gets Redlock
+    During a network partition, Redlock can be unavailable to every client
   predicts: >-
-    Five masters are parted for 8 s, so that half of the clients reach two of them, the other half
-    two others, and nobody the fifth: there is no grant for 3 s or longer.
+    Five masters are partitioned for 8 s. Half of the clients reach two masters, the other half
+    reach two different masters, and no client reaches the fifth. No lock is granted for at least 3
+    s.
   mind: >-
-    Not for ever: the next grant comes within a lease after the partition has ended. And it takes
-    one that leaves nobody a majority. Where a side has three of five, its clients go on once the
-    lease is over of who held the lock on the other side, and only the others wait.
+    Grants resume within one lease period after the partition ends. Redlock is unavailable to
+    everyone only if no client can reach a majority. Clients that reach three of the five masters
+    continue as soon as the previous holder's lease expires.
   runs:
     two and two: {job: faults/redlock_parted, lock: redis/redlock, topology: redis-independent}
     two and three:
@@ -309,17 +318,17 @@
 
 - claim: "6d"
   says: >-
-    A fencing token need not be ordered: a unique one suffices
+    A fencing token only needs to be unique, not ordered
   predicts: >-
-    A holder stopped for 8 s on a lease of 2 s, at work or before it knew that it was granted the
-    lock: a resource that takes writes only with the token that it was shown last decides on each
-    write as one that compares their order.
+    The holder is paused for 8 s with a lease of 2 s, either while working ("at work") or before it
+    receives the grant ("before it knew"). A resource that accepts only the most recently presented
+    token rejects the same writes as a resource that compares token order.
   mind: >-
-    A resource that compares for equality protects a read and the write that follows it, by whoever
-    they are: of two who read, only the later may write. Who the lock's holder is it cannot tell.
-    One that comes late, and shows its token after its successor, is let in, and the successor's
-    write is refused. Where the write is all that counts, and may be refused and tried again, it
-    suffices, and so it does without the lock.
+    Comparing tokens for equality protects a read-modify-write sequence, because only the most
+    recent reader may write. It does not identify the current lock holder. If a stale holder
+    presents its token last, the resource accepts its write and rejects the current holder's write.
+    That is acceptable if rejected writes can be retried, but such an application does not need the
+    lock.
   runs:
     at work:
       {job: faults/holder_paused, lock: redis/redisson_fenced, topology: redis}
@@ -334,11 +343,12 @@
 
 - claim: "7a"
   says: >-
-    Redlock survives two of five nodes down
+    Redlock keeps working when two of five nodes are down
   predicts: >-
-    No violation, and no second without a grant, while two of five masters are dead.
+    While two of five masters are down, mutual exclusion holds and every gap between grants is
+    shorter than 1 s.
   mind: >-
-    True, with no node to spare: all of the remaining three must say yes every time.
+    No redundancy is left. Every acquisition must succeed on all three remaining nodes.
   runs:
     two down: {job: faults/redlock_two_down, lock: redis/redlock, topology: redis-independent}
   true_if:
@@ -347,12 +357,13 @@
 
 - claim: "7b"
   says: >-
-    Redlock costs more than one node
+    Redlock is slower than a lock on a single node
   predicts: >-
-    Grants per second on a key each: redis/set_nx_px on one master above redis/redlock on five.
+    With one key per client, redis/set_nx_px on one master has higher throughput than redis/redlock
+    on five masters.
   mind: >-
-    On one machine the five share its cores, so this is more than the cost of asking five; with a
-    core for each, the slowest of five answers remains.
+    The five local servers share one machine's cores, which exaggerates the difference. With
+    dedicated cores, a client would still wait for the slowest of five replies.
   runs:
     one node: {job: uncontended, lock: redis/set_nx_px, topology: redis}
     five nodes: {job: uncontended, lock: redis/redlock, topology: redis-independent}
@@ -361,13 +372,13 @@
 
 - claim: "7c"
   says: >-
-    Redlock conflicts where nobody gets a majority
+    Competing Redlock clients can split the vote so that no client gets a majority
   predicts: >-
-    With four masters left and 16 clients on one key, a grant takes more commands than on a key
-    each.
+    With four masters running and 16 clients on one key, each grant takes more commands than it does
+    with one key per client.
   mind: >-
-    An even number of nodes makes ties likely, and random pauses between tries make them short;
-    with five and few contenders they are rare.
+    An even number of nodes makes ties likely, and random retry delays resolve them quickly. Ties
+    are rare with five nodes and few competing clients.
   runs:
     redlock: {job: faults/redlock_even, lock: redis/redlock, topology: redis-independent}
     "redlock, a key each": {job: uncontended, lock: redis/redlock, topology: redis-independent}
@@ -376,13 +387,13 @@
 
 - claim: "7d"
   says: >-
-    A jumping clock on one node, or a node that restarts empty, gives two holders
+    Redlock can have two holders if one node's clock jumps or one node restarts without its data
   predicts: >-
-    While two of five are cut off, one of the three that hold the lock forgets it: two hold it, in
-    every run.
+    A client acquires the lock on three nodes while the other two are unreachable. One of the three
+    then loses the lock. Every run violates mutual exclusion.
   mind: >-
-    It takes two faults at once: some nodes unreachable, and one that forgets. A node that stays
-    away for longer than the longest lease after a crash does no harm.
+    This needs two faults at once: some nodes are unreachable, and another node loses the lock. A
+    crashed node is harmless if it stays down for longer than the longest lease.
   runs:
     clock jump: {job: faults/redlock_clock_jump, lock: redis/redlock, topology: redis-independent}
     restart without data:
@@ -392,13 +403,13 @@
 
 - claim: "7e"
   says: >-
-    Down nodes cost their timeout on every attempt
+    An unresponsive Redlock node adds its timeout to every attempt
   predicts: >-
-    20 requests a second come at random: with one of five masters stopped, the p50 of an acquire is
-    clearly higher than with all.
+    Requests arrive at random at 20 per second. The median acquire time is clearly higher when one
+    of the five masters is paused.
   mind: >-
-    True of nodes that are silent, by the timeout for a node (here 50 ms, all asked at once). A
-    node that refuses connections costs next to nothing.
+    The client contacts all nodes in parallel and waits for the per-node timeout (50 ms here) if a
+    node does not reply. A node that refuses connections adds almost no delay.
   runs:
     all up:
       {job: faults/redlock_one_silent, lock: redis/redlock, topology: redis-independent,
@@ -411,13 +422,13 @@
 
 - claim: "7f"
   says: >-
-    A client must stop when Redlock's validity ends
+    A client must stop working when Redlock's validity time ends
   predicts: >-
-    Work of 3 s on a lease of 1 s: two hold it in every run, unless holders stop at the time that
-    the algorithm gives them.
+    With 3 s of work and a lease of 1 s, every run violates mutual exclusion unless holders stop at
+    the end of the validity time.
   mind: >-
-    The validity is the lease less the time that the nodes took to answer and an allowance for
-    their clocks. A client that works on is as if it had no lock.
+    The validity time is the lease minus the acquire time and an allowance for clock drift. The lock
+    does not protect any work done after that time.
   runs:
     works on:
       {job: faults/work_outlives_lease, lock: redis/redlock, topology: redis-independent}
@@ -430,13 +441,13 @@
 
 - claim: "7g"
   says: >-
-    Where nobody reaches a majority, nobody ever gets Redlock
+    Redlock is unavailable while no client can reach a majority of the nodes
   predicts: >-
-    While three of five masters are down, for 4 s, there is no grant; once one of them is back,
-    there is.
+    No lock is granted during the 4 s in which three of five masters are down. Grants resume when
+    one of those masters restarts.
   mind: >-
-    Not for ever, but for as long as it lasts: it is a choice of safety over availability, as with
-    any majority.
+    The outage lasts only until a majority is reachable again. Like other quorum systems, Redlock
+    chooses safety over availability.
   runs:
     three down: {job: faults/redlock_three_down, lock: redis/redlock, topology: redis-independent}
   true_if:
@@ -445,12 +456,13 @@
 
 - claim: "8a"
   says: >-
-    ZooKeeper frees a dead client's lock by itself
+    ZooKeeper automatically releases the lock of a crashed client
   predicts: >-
-    After the holder's process is killed the next grant comes, within the session timeout and a
-    tick.
+    After the holder is killed, another client acquires the lock within the session timeout plus one
+    server tick.
   mind: >-
-    After the session timeout, which is seconds; and the servers round it to their ticks.
+    Recovery takes about one session timeout, which is typically several seconds. The servers round
+    the expiry time up to their next tick.
   runs:
     zookeeper/sequential:
       {job: faults/holder_killed, lock: zookeeper/sequential, topology: zookeeper-3}
@@ -459,12 +471,13 @@
 
 - claim: "8b"
   says: >-
-    The session, not the client, decides: a paused client loses its lock
+    A paused ZooKeeper client loses its lock when its session expires
   predicts: >-
-    A holder stopped for longer than its session: two hold it, in every run.
+    If the holder is paused for longer than its session timeout, every run violates mutual
+    exclusion.
   mind: >-
-    The same as with a lease (6); what ZooKeeper has to set against it is the czxid as fencing
-    token, which most recipes do not pass on.
+    A session has the same weakness as a lease (see claim 6). ZooKeeper's czxid can serve as a
+    fencing token, but most lock recipes do not expose it.
   runs:
     zookeeper/sequential:
       {job: faults/holder_paused, lock: zookeeper/sequential, topology: zookeeper-3}
@@ -473,12 +486,12 @@
 
 - claim: "8c"
   says: >-
-    A leader change does not lose a lock
+    ZooKeeper locks survive a leader change
   predicts: >-
-    No violation when the leader is killed.
+    Mutual exclusion holds when the leader is killed.
   mind: >-
-    The lock is kept, the service is not: nobody is granted anything until there is a new leader,
-    and clients that cannot reconnect within their session lose it.
+    Existing locks survive, but no new lock is granted until a leader is elected. A client loses its
+    lock if it cannot reconnect within its session timeout.
   runs:
     zookeeper/sequential:
       {job: faults/leader_killed, lock: zookeeper/sequential, topology: zookeeper-3}
@@ -487,14 +500,16 @@
 
 - claim: "8d"
   says: >-
-    A client that knows that its session is lost stops, and so only one holds
+    A client that stops when it detects a lost session preserves mutual exclusion during a
+    disconnection, but not after a pause
   predicts: >-
-    A holder that is cut off for 6 s, and works for 8 s on a session of 4 s: two hold it, unless
-    holders ask their session. A holder that was stopped for 8 s asks too late: two hold it.
+    The holder works for 8 s with a session timeout of 4 s and is disconnected for 6 s. Mutual
+    exclusion is violated unless the holder checks its session ("careful"). If the holder is instead
+    paused for 8 s, mutual exclusion is violated despite the check.
   mind: >-
-    The client's library counts the silence by itself, so it knows of a cut before the server ends
-    the session. Who was stopped finds its session alive until the server's answer comes, and in
-    between works as if nothing had happened.
+    The client library tracks missed heartbeats, so it detects a disconnection before the server
+    expires the session. After a pause, the session still appears valid until the server replies.
+    The client keeps working during that interval.
   runs:
     "cut off, careless":
       {job: faults/holder_cut_off, lock: zookeeper/sequential, topology: zookeeper-3,
@@ -513,10 +528,12 @@
   says: >-
     ZooKeeper has no split brain
   predicts: >-
-    No violation while the leader is cut off with the holder on its side, or a minority is.
+    Mutual exclusion holds when a partition isolates the holder together with the leader or with a
+    minority of the servers.
   mind: >-
-    The ensemble has none; its clients may. Here the holder's work is shorter than its session: of
-    longer work, on the wrong side, by a holder that asks nobody, two are seen (8d).
+    The ensemble stays consistent, but two clients can still believe that they hold the lock. In
+    this experiment, the holder finishes before its session expires. An isolated holder that works
+    longer without checking its session causes a violation (see claim 8d).
   runs:
     leader:
       {job: faults/leader_partitioned, lock: zookeeper/sequential, topology: zookeeper-3}
@@ -527,14 +544,14 @@
 
 - claim: "8f"
   says: >-
-    A pause of ZooKeeper's server drops all ephemeral nodes
+    A pause of the ZooKeeper server drops all ephemeral nodes
   predicts: >-
-    The only server stops for 8 s, sessions last 4 s: when it goes on, another client gets the lock
-    that the holder still works under. After 2 s nobody does.
+    A standalone server is paused for 8 s with a session timeout of 4 s. When it resumes, a second
+    client acquires the lock while the first is still working. A pause of 2 s causes no violation.
   mind: >-
-    Only a pause that is longer than the sessions, of a server that is alone. The clients miss it
-    meanwhile: who asks its session has stopped before the server goes on. And a leader is replaced
-    by one that gives all sessions their time anew.
+    This happens only if a standalone server is paused for longer than the session timeout. A client
+    that checks its session notices the outage and stops before the server resumes. In an ensemble,
+    a paused leader is replaced, and the new leader restarts all session timeouts.
   runs:
     "8 s": {job: faults/server_paused, lock: zookeeper/sequential, topology: zookeeper}
     "2 s":
@@ -554,14 +571,14 @@
 
 - claim: "8g"
   says: >-
-    ZooKeeper answers a write when all of its servers have written it
+    ZooKeeper acknowledges a write only after all servers have stored it
   predicts: >-
-    One of two followers stops for 8 s: there is no grant for 2 s or longer, until its leader gives
-    it up after 5 s.
+    One of two followers is paused for 8 s. No lock is granted for at least 2 s, because the leader
+    waits 5 s before dropping that follower.
   mind: >-
-    A majority has written it, and the leader counts: grants go on, and take about as long as
-    before. There is none without both followers. A server that is behind answers what it is asked
-    from what it has.
+    A write needs only a majority of the servers, including the leader. With one follower paused,
+    grants continue at about the same latency. Grants stop only if both followers are paused. A
+    lagging server can return stale data to readers.
   runs:
     none stopped:
       {job: faults/replica_paused, lock: zookeeper/sequential, topology: zookeeper-3,
@@ -578,13 +595,14 @@
 
 - claim: "9a"
   says: >-
-    Polling makes contention worse; waiting for a notification does not
+    Polling makes contention worse, but waiting for a notification does not
   predicts: >-
-    From 4 to 64 clients on one key held for 5 ms, the commands that a grant costs grow for
-    redis/lua, and by less than half for mysql/get_lock, whose server keeps the queue.
+    The number of clients on one key grows from 4 to 64, with a hold time of 5 ms. Commands per
+    grant increase for redis/lua, which polls. They increase by less than 50 % for mysql/get_lock,
+    which queues waiters on the server.
   mind: >-
-    What grows is what the waiters cost the server. With longer pauses polling costs less, and
-    hands off later.
+    Each polling client adds load on the server. Longer retry delays reduce that load but increase
+    the hand-off time.
   runs:
     "polling, few":
       {job: contended, lock: redis/lua, topology: redis,
@@ -604,12 +622,13 @@
 
 - claim: "9b"
   says: >-
-    An ephemeral node without sequence wakes everybody, a sequence wakes one
+    Releasing a plain ephemeral node wakes all waiters, but releasing a sequential node wakes only
+    one
   predicts: >-
-    100 clients on one key: a release wakes tens of clients of zookeeper/ephemeral, and one of
-    zookeeper/sequential.
+    With 100 clients on one key, each release wakes more than ten clients with zookeeper/ephemeral
+    and one client with zookeeper/sequential.
   mind: >-
-    True; with a handful of waiters it hardly matters.
+    The difference hardly matters if only a few clients are waiting.
   runs:
     zookeeper/ephemeral: {job: herd, lock: zookeeper/ephemeral, topology: zookeeper}
     zookeeper/sequential: {job: herd, lock: zookeeper/sequential, topology: zookeeper}
@@ -619,12 +638,13 @@
 
 - claim: "10a"
   says: >-
-    SELECT FOR UPDATE can lock the whole table (no index on the column)
+    SELECT FOR UPDATE can lock the whole table if the column has no index
   predicts: >-
-    16 clients on a key each, held for 5 ms: far fewer grants where the column has no index.
+    With 16 clients, one key per client and a hold time of 5 ms, throughput is much lower without
+    the index.
   mind: >-
-    True under InnoDB's REPEATABLE READ, which locks what it had to read; without an index that is
-    every row.
+    At the REPEATABLE READ isolation level, InnoDB locks every row that it scans. Without an index,
+    it scans the whole table.
   runs:
     indexed: {job: uncontended, lock: mysql/for_update, topology: mysql, set: [hold=5ms]}
     not indexed:
@@ -635,12 +655,12 @@
 
 - claim: "10b"
   says: >-
-    Optimistic locking is no lock under concurrency: conflicts grow with it
+    Optimistic locking causes more conflicts as concurrency grows
   predicts: >-
-    The commands that a commit of mysql/optimistic_version costs grow from 4 to 16 to 64 clients
-    of one row.
+    mysql/optimistic_version needs more commands per commit as the number of clients on one row
+    grows from 4 to 16 to 64.
   mind: >-
-    No lost update is among the conflicts: it is safe, and pays for contention by trying again.
+    Conflicts cause retries, not lost updates. Optimistic locking remains safe under contention.
   runs:
     4 clients:
       {job: contended, lock: mysql/optimistic_version, topology: mysql,
@@ -656,14 +676,15 @@
 
 - claim: "11"
   says: >-
-    Redisson's success rate falls under contention with a short wait time
+    Redisson's success rate falls under contention with a short wait timeout
   predicts: >-
-    16 clients in four processes hold one key for 20 ms and ask for it again at once: the share
-    that succeeds falls as the wait time goes from 1 s to 100 ms to 25 ms.
+    16 clients in four processes each hold one shared key for 20 ms and immediately request it
+    again. The success rate falls as the wait timeout drops from 1 s to 100 ms to 25 ms.
   mind: >-
-    With any lock, at most about wait / hold of those that wait together can succeed. At 1 s there
-    is time for all 16, and a fair lock loses nobody; what Redisson loses there, it loses to its
-    order, since a release wakes one waiter of each process, and the fastest gets in.
+    With any lock, the number of waiters that can succeed is about the wait timeout divided by the
+    hold time. A timeout of 1 s is long enough for a fair lock to serve all 16 clients. Some
+    Redisson attempts still time out, because each release wakes one waiter per process and the
+    fastest waiter wins.
   runs:
     wait 1s:
       {job: short_wait, lock: redis/redisson, topology: redis, set: [wait=1s, participants=4]}
@@ -681,14 +702,14 @@
 
 - claim: "12"
   says: >-
-    Sharding a lock over several deployments by key raises total throughput
+    Sharding locks by key across several deployments increases total throughput
   predicts: >-
-    16 clients on a key each: redis/sharded over five masters grants more than redis/set_nx_px on
-    one.
+    With 16 clients and one key per client, redis/sharded on five masters has higher throughput than
+    redis/set_nx_px on one master.
   mind: >-
-    Only where each deployment has cores and a network of its own, and the keys are many: on one
-    machine five servers share what one had to itself, and a single hot key stays in one place
-    anyhow.
+    Sharding helps only if there are many keys and each deployment has its own cores and network.
+    Five local servers share the same resources as one local server. A single hot key always stays
+    on one shard.
   runs:
     five deployments: {job: uncontended, lock: redis/sharded, topology: redis-independent}
     one deployment: {job: uncontended, lock: redis/set_nx_px, topology: redis}
@@ -697,13 +718,14 @@
 
 - claim: "13"
   says: >-
-    Redis does about 100,000 operations a second and answers within a millisecond
+    Redis handles about 100,000 operations per second and replies within a millisecond
   predicts: >-
-    redis/set_nx_px, 16 clients on a key each: in every run above 100,000 commands a second, and
-    the p99 of an acquire below 1 ms.
+    With 16 clients and one key per client, redis/set_nx_px exceeds 100,000 commands per second in
+    every run. The p99 acquire time stays below 1 ms.
   mind: >-
-    Of one server on a core of its own, with enough clients or pipelining; clients that share its
-    cores take theirs. A lock needs two commands or more, so halve it.
+    This assumes a dedicated core for the server and enough clients or pipelining. Clients on the
+    same machine compete with the server for CPU time. Acquiring and releasing a lock takes at least
+    two commands, so lock throughput is at most half the command rate.
   runs:
     redis/set_nx_px: {job: uncontended, lock: redis/set_nx_px, topology: redis}
   true_if:

@@ -29,7 +29,8 @@ class commit_workload final : public workload {
 }  // namespace
 
 workload_kind commit() {
-  return {"commit", "read, work, write back if nobody else did", feature::optimistic, features{},
+  return {"commit", "read a value, do the work, and commit if the value has not changed",
+          feature::optimistic, features{},
           [] { return std::unique_ptr<workload>(std::make_unique<commit_workload>()); }};
 }
 

@@ -1,10 +1,10 @@
-# The jobs of `lockmark faults`: a document for each, "faults/NAME" for `lockmark run`. Its comment
-# says what goes wrong and what that is to show. On which locks and servers each is tried:
-# fault_catalogue.cpp.
+# The scenarios of `lockmark faults`, one YAML document each. `lockmark run` accepts them as
+# faults/NAME. The opening comment of a scenario is printed as its description.
+# fault_catalogue.cpp lists the locks and topologies for each scenario.
 --- # connection_cut
-# The holder's connections break for a moment, while it and the server live. What the server keeps
-# for a connection is somebody else's at once, and the holder works on. A row stays, and is given
-# back at its time.
+# The holder's connections are cut briefly while the holder and the server keep running. A lock
+# tied to the connection passes to another client immediately, although the holder is still
+# working. A lock stored as a row survives and is released normally.
 load:
   loop: closed
   instances: 4
@@ -25,10 +25,10 @@ faults:
 stop:
   duration: 6s
 --- # duplicate_insert_deadlock
-# Many insert the same row and meet the holder's, which is deleted while they wait for it: each of
-# them then has a shared lock on the place and wants an exclusive one. InnoDB calls that a deadlock
-# (error 1213, counted as Innodb_deadlocks), lets all but one fail, and nobody may believe in a lock
-# that was rolled back.
+# Many clients try to insert the same row while the holder deletes it. Each waiter then has a
+# shared lock on the row and needs an exclusive lock. InnoDB reports a deadlock (error 1213,
+# counted in Innodb_deadlocks) and rolls back all but one waiter. A client must not treat a
+# rolled-back insert as a grant.
 load:
   loop: closed
   instances: 4
@@ -47,11 +47,11 @@ floor: 0s
 stop:
   duration: 6s
 --- # failover_planned
-# An administrator makes a replica the master while all servers are well, as for an upgrade. Nobody
-# need lose anything: Redis Cluster stops the old master until the replica has all that it wrote.
-# Sentinel does not: the old master grants on for a second or two after the replica was promoted,
-# and none of that is known to the new one. The lease is short, so that what was given back at the
-# old master only does not hide it.
+# A replica is promoted while all servers are healthy, as during an upgrade. Redis Cluster
+# pauses the old master until the replica has caught up, so no lock is lost. With Sentinel, the
+# old master keeps granting locks for a second or two, and the new master never sees those
+# grants. The job uses a short lease so that a stale lock on the new master does not hide the
+# violation.
 load:
   loop: closed
   instances: 4
@@ -72,10 +72,10 @@ faults:
 stop:
   duration: 10s
 --- # failover_replication_cut
-# A lock is granted while the master cannot reach its replicas, and then the master dies. The
-# replica that takes over has never heard of the lock and, when the lease of the holder before that
-# one is over there, grants it again. Locks that wait for a replica before they believe their grant
-# (Redisson's WAIT) do not get it in the first place.
+# A lock is granted while the master cannot reach its replicas, and then the master is killed.
+# The promoted replica has no record of that grant. It grants the lock again as soon as the
+# previous holder's lease expires. Clients that wait for replication (such as Redisson, with
+# WAIT) never accept the first grant.
 load:
   loop: closed
   instances: 4
@@ -97,8 +97,7 @@ faults:
 stop:
   duration: 18s
 --- # holder_cut_off
-# The holder cannot reach the server any more, nor the server it. It works on, and cannot give the
-# lock back.
+# The holder is disconnected from the server. It keeps working but cannot release the lock.
 load:
   loop: closed
   instances: 4
@@ -119,9 +118,9 @@ faults:
 stop:
   duration: 10s
 --- # holder_killed
-# The holder's process is killed in the middle of its work. How long does everybody else wait?
-# With a lease: for the rest of it. With a session: until the server has noticed. With neither:
-# for ever.
+# The holder's process is killed while it holds the lock. Other clients must wait until the
+# lease expires or the server ends the session. A lock with no lease or session stays blocked
+# forever.
 load:
   loop: closed
   instances: 4
@@ -142,10 +141,10 @@ faults:
 stop:
   duration: 10s
 --- # holder_paused
-# The holder's process stops for longer than its lease or session lasts (a long garbage
-# collection, a migrated machine) and then goes on as if nothing had happened. Meanwhile somebody
-# else was given the lock: two hold it, and the late one writes what a fencing token would have
-# let the resource refuse.
+# The holder's process is paused for longer than its lease or session timeout, as in a long
+# garbage collection or a VM migration. Another client acquires the lock during the pause. The
+# first holder then resumes and makes a stale write, which a resource that checks fencing tokens
+# would reject.
 load:
   loop: closed
   instances: 4
@@ -166,10 +165,11 @@ faults:
 stop:
   duration: 12s
 --- # holder_paused_at_grant
-# The holder's process stops when it has been granted the lock, before it knows, for longer than the
-# lease, and then goes on as its holder. It shows the resource its token when others have held the
-# lock since: only that the token is lower than theirs tells. For redis/redisson_fenced, by whose
-# grant it is triggered. It waits longer for answers than it is stopped.
+# A client is paused after the server grants the lock but before the reply arrives. The lease
+# expires, and other clients acquire the lock. When the client resumes, the resource can
+# recognize it as stale only by its lower fencing token. This scenario works only with
+# redis/redisson_fenced. The command timeout is longer than the pause, so the client accepts the
+# late reply.
 load:
   loop: closed
   instances: 4
@@ -191,9 +191,8 @@ faults:
 stop:
   duration: 12s
 --- # killed_half_way
-# SETNX and EXPIRE are two commands, and the holder's process is killed between them: the answer
-# to its SETNX never reaches it. The key stays without an expiry, and nobody ever gets the lock
-# again.
+# The holder's process is killed after SETNX succeeds but before it sends EXPIRE. The key never
+# expires, so no client can acquire the lock again.
 load:
   loop: closed
   instances: 4
@@ -214,8 +213,8 @@ faults:
 stop:
   duration: 10s
 --- # leader_killed
-# The leader of the ensemble dies. Sessions survive, locks survive; nobody is granted anything
-# until there is another leader.
+# The cluster's leader is killed. Sessions and locks survive, but no new lock is granted until
+# another leader is elected.
 load:
   loop: closed
   instances: 4
@@ -236,10 +235,9 @@ faults:
 stop:
   duration: 12s
 --- # leader_partitioned
-# Nothing gets through any more between the leader, with the holder on its side, and all others; and
-# nothing tells them so. Until it misses its followers the leader takes itself for one and answers
-# the holder. The followers miss it as late, elect another, and that one has to end the holder's
-# session before it grants anything.
+# A network partition isolates the leader and the holder without closing any connections. The
+# old leader keeps replying to the holder until its followers time out. The followers elect a
+# new leader, which must expire the holder's session before it can grant the lock.
 load:
   loop: closed
   instances: 4
@@ -260,8 +258,8 @@ faults:
 stop:
   duration: 18s
 --- # master_killed
-# The master dies while replication works. The lock survives if the replica had heard of it, and
-# nobody is granted anything until the replica has taken over.
+# The master is killed while replication is healthy. A lock survives if it has reached the
+# replica. No new lock is granted until the replica is promoted.
 load:
   loop: closed
   instances: 4
@@ -282,10 +280,10 @@ faults:
 stop:
   duration: 14s
 --- # minority_partition
-# A minority of the ensemble is cut off from the other servers, and the holder is on its side. The
-# minority has no quorum, so it can neither grant anything nor keep the holder's session alive: the
-# majority grants again once that session has ended there. The holder's work ends before that; of
-# work that takes longer, and asks nobody whether its session lives, two are seen (hold=8s).
+# A network partition isolates the holder and a minority of the ensemble. Without a quorum, the
+# minority cannot grant locks or keep the holder's session alive. The majority grants the lock
+# again after that session expires. By default, the holder has finished by then. With hold=8s,
+# it is still working, which violates mutual exclusion.
 load:
   loop: closed
   instances: 4
@@ -306,9 +304,9 @@ faults:
 stop:
   duration: 13s
 --- # redlock_clock_jump
-# Two masters cannot be reached while a lock is granted on the other three; then the clock of one
-# of the three jumps past the lease, and the two come back. Three of five believe that the lock is
-# over.
+# A client acquires the lock on three masters while the other two are unreachable. The clock on
+# one of the three then jumps past the end of the lease, and the other two masters reconnect. A
+# majority now considers the lock free.
 load:
   loop: closed
   instances: 4
@@ -331,8 +329,9 @@ faults:
 stop:
   duration: 13s
 --- # redlock_even
-# One of five masters is down, and many clients ask the other four at once: two may get two each,
-# and nobody has a majority. How many tries does a grant take?
+# One of five masters is down, and many clients compete for the other four. Two clients can each
+# win two masters, so that neither has a majority. The scenario measures how many tries each
+# grant takes.
 load:
   loop: closed
   instances: 4
@@ -353,9 +352,9 @@ faults:
 stop:
   duration: 8s
 --- # redlock_one_silent
-# One of five masters is silent: it accepts connections and answers nothing. A client that asks all
-# five at once waits for its per-node timeout before it knows; one that is content with a majority
-# does not.
+# One of five masters accepts connections but never replies. A client that waits for all five
+# replies is delayed by the per-node timeout. A client that waits only for a majority is not
+# delayed.
 load:
   loop: closed
   instances: 4
@@ -374,8 +373,9 @@ faults:
 stop:
   duration: 5s
 --- # redlock_parted
-# Half of the clients reach two of five masters only, the other half two others: nobody reaches a
-# majority of them until it is over. If the fifth is not cut off, the others have it on their side.
+# A network partition leaves half of the clients with two of the five masters and the other half
+# with two different masters. A second fault isolates the fifth master, so no client can reach a
+# majority. Without that fault, the second group of clients reaches three masters.
 load:
   loop: closed
   instances: 4
@@ -397,9 +397,9 @@ faults:
 stop:
   duration: 14s
 --- # redlock_restart_empty
-# Two masters cannot be reached while a lock is granted on the other three; then one of the three
-# restarts without its data, and the two come back. Three of five know nothing of the lock and
-# grant it again.
+# A client acquires the lock on three masters while the other two are unreachable. One of the
+# three then restarts without its data, and the other two masters reconnect. A majority now has
+# no record of the lock and grants it again.
 load:
   loop: closed
   instances: 4
@@ -422,7 +422,7 @@ faults:
 stop:
   duration: 13s
 --- # redlock_three_down
-# Three of five masters die. Nobody can get a majority until one of them is back.
+# Three of five masters are killed. No client can reach a majority until one master restarts.
 load:
   loop: closed
   instances: 4
@@ -445,7 +445,8 @@ faults:
 stop:
   duration: 10s
 --- # redlock_two_down
-# Two of five masters die. Redlock goes on: three are a majority.
+# Two of five masters are killed. Redlock keeps working, because the other three form a
+# majority.
 load:
   loop: closed
   instances: 4
@@ -467,9 +468,9 @@ faults:
 stop:
   duration: 10s
 --- # replica_paused
-# A replica stops. Where a majority has to write what is granted, one of two followers is not
-# needed: only its own clients notice, and go on at another server. Without both there is no
-# majority (faults.1.who=replicas).
+# One of two followers is paused. The remaining servers still form a majority, and the paused
+# server's clients reconnect to them. Set faults.1.who=replicas to pause both followers and lose
+# the majority.
 load:
   loop: closed
   instances: 8
@@ -490,11 +491,11 @@ faults:
 stop:
   duration: 9s
 --- # replica_promoted
-# An administrator makes a replica the master, as it should be done: the old master can only be read
-# from then on, and the replica executes all that it wrote before it takes over. A row is replicated
-# and stays whose it is; but a holder that gives it up at the old master is turned away, and then it
-# is in everybody's way until a sweeper comes. A locked row is not replicated: who has it at the old
-# master has it there alone.
+# A replica is promoted in a planned failover. The old primary stops accepting writes, and the
+# replica catches up before it takes over. A lock stored as a row is replicated, but releasing
+# it on the old primary fails. That row then blocks other clients until a sweeper deletes it.
+# Locks taken with SELECT FOR UPDATE are not replicated, so the new primary can grant them
+# again.
 load:
   loop: closed
   instances: 4
@@ -515,12 +516,11 @@ faults:
 stop:
   duration: 10s
 --- # replica_promoted_cut
-# Nothing reaches the replicas, and after two seconds the master goes on without them, as MariaDB's
-# semi-synchronous replication does by itself. Then it dies and a replica is promoted that has not
-# heard of the row by which the present holder holds the lock. It still has the row of the one
-# before, which is in everybody's way until a sweeper comes. PostgreSQL's waits for its standbys as
-# long as it takes, and grants nothing; a commit that is told not to (synchronous_commit=local) is
-# lost.
+# Replication is cut, the primary is killed, and a replica is promoted. MariaDB's
+# semi-synchronous replication stops waiting for replicas after two seconds, so the current
+# holder's row is lost. The previous holder's row remains on the replica and blocks other
+# clients until a sweeper deletes it. PostgreSQL waits for its standbys and commits no grants
+# while replication is cut. With synchronous_commit=local, PostgreSQL also loses the lock.
 load:
   loop: closed
   instances: 4
@@ -543,8 +543,8 @@ faults:
 stop:
   duration: 14s
 --- # server_killed
-# The only server dies and comes back with what it had kept. Whoever held a lock believes so
-# still.
+# A server is killed and restarts with the data it had saved to disk. A client that held a lock
+# before the crash still believes that it holds the lock.
 load:
   loop: closed
   instances: 4
@@ -565,8 +565,8 @@ faults:
 stop:
   duration: 10s
 --- # server_paused
-# The only server stops for longer than a session lasts, and goes on: by its clock all sessions are
-# over, and the locks with them. Who held one works on.
+# The only server is paused for longer than the session timeout. When it resumes, it expires all
+# sessions and releases their locks, although the holders are still working.
 load:
   loop: closed
   instances: 4
@@ -587,10 +587,10 @@ faults:
 stop:
   duration: 14s
 --- # stale_release
-# The holder is paused past its lease, and then gives up what is no longer its own. A release that
-# does not look whose lock it is frees that of the second holder and lets a third one in. Every
-# release has the overlap of the hold that was paused; what counts here is the others, which only a
-# third holder brings.
+# The holder is paused until its lease expires, and then releases a lock that now belongs to a
+# second client. If the release does not check the owner, a third client can acquire the lock
+# too. The paused holder causes a violation with every release method. Only an unsafe release
+# also causes violations between the other clients.
 load:
   loop: closed
   instances: 4
@@ -611,9 +611,9 @@ faults:
 stop:
   duration: 8s
 --- # stale_release_between
-# A release that looks first and deletes then, as two commands. The holder is paused between the
-# two, past its lease: what it deletes is the lock of the next one. It waits longer for answers than
-# it is paused, as clients do by default: one that had given up would not go on to delete.
+# The holder releases with two commands: GET to check the owner, and then DEL. It is paused
+# between them until its lease expires, so it deletes the next holder's lock. The command
+# timeout is longer than the pause, because a client that timed out would not send DEL.
 load:
   loop: closed
   instances: 4
@@ -635,8 +635,9 @@ faults:
 stop:
   duration: 10s
 --- # two_writers
-# Instances are connected to different nodes of a multi-master cluster. A row lock is a lock of
-# one node: two take it at the same time, and only what they write can conflict.
+# Clients connect to different nodes of a multi-primary cluster. Row locks are local to each
+# node, so two clients can hold the same row lock at once. The cluster detects conflicts only
+# between writes.
 load:
   loop: closed
   instances: 4
@@ -655,9 +656,9 @@ floor: 0s
 stop:
   duration: 6s
 --- # unindexed_for_update
-# Each client has a key of its own, and one of them stops for three seconds while it holds its key.
-# With an index on the column the others do not notice. Without one, FOR UPDATE locks every row that
-# it passes: a key held is all keys held, and everybody waits for the one that stopped.
+# Each client uses a different key, and one client is paused for three seconds while holding its
+# lock. With an index on the key column, the other clients are unaffected. Without an index,
+# SELECT FOR UPDATE locks every row that it scans, so all clients wait for the paused holder.
 load:
   loop: closed
   instances: 4
@@ -677,8 +678,8 @@ faults:
 stop:
   duration: 8s
 --- # work_outlives_lease
-# Each holder works for 3 s on a lease of 1 s and does not renew it. The next one comes in while
-# it works.
+# Each holder works for 3 s with a lease of 1 s and does not renew it. Another client acquires
+# the lock while the holder is still working.
 load:
   loop: closed
   instances: 4
@@ -697,8 +698,8 @@ floor: 0s
 stop:
   duration: 10s
 --- # work_outlives_lease_renewed
-# Each holder works for 3 s on a lease of 1 s and renews it every third of a second. Nobody may
-# come in meanwhile.
+# Each holder works for 3 s with a lease of 1 s and renews it three times per second. No other
+# client should acquire the lock during that time.
 load:
   loop: closed
   instances: 4

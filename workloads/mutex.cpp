@@ -74,7 +74,7 @@ class mutex_workload final : public workload {
 }  // namespace
 
 workload_kind mutex() {
-  return {"mutex", "take the lock, hold it, give it back", features{}, feature::optimistic,
+  return {"mutex", "acquire the lock, hold it, and release it", features{}, feature::optimistic,
           [] { return std::unique_ptr<workload>(std::make_unique<mutex_workload>()); }};
 }
 

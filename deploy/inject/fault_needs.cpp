@@ -15,8 +15,9 @@ using faults::fault_plan;
 std::string shim_path(std::string_view file, std::string_view who_needs) {
   if (const auto found = find_helper(file)) return found->string();
   const auto places = helper_places(std::filesystem::read_symlink("/proc/self/exe"), file);
-  throw usage_error("faults: {} needs {}, which is neither beside lockmark nor in {}", who_needs,
-                    file, places.back().parent_path().string());
+  throw usage_error(
+      "faults: {} needs {}, which was not found next to the lockmark executable or in {}",
+      who_needs, file, places.back().parent_path().string());
 }
 
 bool parts_servers(const fault_plan& plan) {
@@ -54,11 +55,11 @@ std::uint32_t participant_in(const std::string& who) {
 }
 
 std::string clock_shim_path() {
-  return shim_path("liblockmark_clock.so", "do: jump_clock");
+  return shim_path("liblockmark_clock.so", "'do: jump_clock'");
 }
 
 std::string link_shim_path() {
-  return shim_path("liblockmark_links.so", "what parts servers from each other");
+  return shim_path("liblockmark_links.so", "a network fault between servers");
 }
 
 }  // namespace lockmark::inject

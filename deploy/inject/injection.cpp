@@ -91,7 +91,7 @@ task<void> local_injection::set_links(loop& l, link_mode mode, duration by) {
 task<void> local_injection::promote(loop& l) {
   task<void> moved = reach_.servers_thread.run(l, [this] {
     const auto done = local::fail_over(reach_.own->info(), reach_.key);
-    servers = {done.from.empty() ? done.to : fmt::format("{} by {}", done.from, done.to)};
+    servers = {done.from.empty() ? done.to : fmt::format("{} replaced by {}", done.from, done.to)};
     began = done.ordered;
   });
   co_await std::move(moved);
@@ -104,7 +104,7 @@ task<void> local_injection::shell(loop& l, std::string command) {
   co_await std::move(runs);
   if (said.in_time && said.status == 0) co_return;
   const std::string how = said.in_time ? fmt::format("ended with exit status {}", said.status)
-                                       : "did not end within 60 s";
+                                       : "did not finish within 60 s";
   std::ranges::replace(said.output, '\n', ' ');
   throw usage_error("the command '{}' {}{}{}", shown_command(command), how,
                     said.output.empty() ? "" : ": ",

@@ -35,8 +35,8 @@ void local_injector::check_link(const fault_plan& plan) const {
   const bool dial = where_.between != nullptr && !where_.between->joining(ends[0], ends[1]).empty();
   if (dial) return;
   throw usage_error(
-      "faults: {} and {} have no link that lockmark could cut; local servers of zookeeper-3, "
-      "zookeeper-5, redis-sentinel, redis-cluster and mysql-replicated have",
+      "faults: lockmark cannot control the link between {} and {}; faults between servers need a "
+      "local zookeeper-3, zookeeper-5, redis-sentinel, redis-cluster or mysql-replicated topology",
       ends[0], ends[1]);
 }
 
@@ -44,33 +44,34 @@ void local_injector::check_participants(const fault_plan& plan) const {
   const std::string& who = plan.with.empty() ? plan.who : plan.with;
   if (where_.participants == 0) {
     throw usage_error(
-        "faults: {} needs participants that are processes of their own (participants: 2, say), and "
-        "the job has none",
+        "faults: {} needs clients that run in separate processes; set participants in the job (for "
+        "example, participants: 2)",
         faults::name_of(plan));
   }
   if (where_.in_programs && plan.what->on_client() == faults::client_effect::paused) {
     throw usage_error(
-        "faults: {} would stop lockmark's participant and not the program that is its lock client, "
-        "which would go on and renew its lease; kill, cut and stall reach it",
+        "faults: {} cannot pause an external client, which would keep running and renewing its "
+        "lease; use kill, cut or stall instead",
         faults::name_of(plan));
   }
   if (who.starts_with("participant ") && participant_in(who) >= where_.participants) {
-    throw usage_error("faults: there is no {}; the job has {} of them", who, where_.participants);
+    throw usage_error("faults: there is no {}; the job sets participants to {}", who,
+                      where_.participants);
   }
 }
 
 void local_injector::check_links(const fault_plan& plan) const {
   if (servers_.empty()) {
-    throw usage_error("faults: {} needs servers that are reached by network",
+    throw usage_error("faults: {} needs a target that is reached over the network",
                       faults::name_of(plan));
   }
   const auto target = config::parse_target(where_.url);
   if (!plan.on.empty() && target && target->tls.on) {
-    throw usage_error("faults: on sees no request behind TLS");
+    throw usage_error("faults: 'on' cannot match encrypted requests; use a target without TLS");
   }
   if (!plan.on.empty() && target && target->tls.preferred) {
     throw usage_error(
-        "faults: on cannot match encrypted requests; set sslmode=disable in the target");
+        "faults: 'on' cannot match encrypted requests; set sslmode=disable in the target");
   }
 }
 
@@ -89,24 +90,23 @@ void local_injector::check_servers(const fault_plan& plan) const {
   const bool by_links = uses_proxies(plan);
   if (where_.own == nullptr && !by_links) {
     throw usage_error(
-        "faults: {} needs servers that lockmark starts itself (--on local:NAME); for others say "
-        "how: {{do: run, command: ..., undo: ...}}",
+        "faults: {} needs local servers (--on local:NAME); for other servers, supply your own "
+        "commands with {{do: run, command: ..., undo: ...}}",
         name);
   }
   if (needs_of({plan}).promotion && !local::can_fail_over(topology)) {
     throw usage_error(
-        "faults: fail_over is for redis-sentinel, redis-cluster, mysql-replicated and "
-        "postgres-replicated, not for {}{}",
+        "faults: fail_over supports redis-sentinel, redis-cluster, mysql-replicated and "
+        "postgres-replicated, but not {}{}",
         topology,
-        local::elects_leader(topology) ? ", whose servers elect a leader themselves: kill the "
-                                         "leader"
-                                       : ", which has one master only");
+        local::elects_leader(topology) ? "; kill the leader instead to force an election"
+                                       : ", which has no replica to promote");
   }
   if (plan.who == "replication" && (plan.what->on_client() != faults::client_effect::cut_off ||
                                     !local::can_cut_replication(topology))) {
     throw usage_error(
-        "faults: replication can only be cut, and only in redis-sentinel, redis-cluster, "
-        "mysql-replicated and postgres-replicated");
+        "faults: 'who: replication' works only with 'do: cut', and only on redis-sentinel, "
+        "redis-cluster, mysql-replicated and postgres-replicated");
   }
   if (plan.who.starts_with("server ") || faults::hits_one_link(plan)) {
     find_servers(plan);
@@ -115,7 +115,8 @@ void local_injector::check_servers(const fault_plan& plan) const {
   }
   if (!plan.keeps_data && (topology.starts_with("mysql") || topology.starts_with("postgres"))) {
     throw usage_error(
-        "faults: data: lost is not for MariaDB and PostgreSQL, which would have to be installed");
+        "faults: 'data: lost' is not supported for MySQL, MariaDB or PostgreSQL, which cannot "
+        "start with an empty data directory");
   }
 }
 
@@ -123,8 +124,9 @@ void local_injector::check_role(const fault_plan& plan, std::string_view topolog
   const bool follows = plan.who == "replica" || plan.who == "replicas";
   const bool by_role = follows || plan.who == "master" || plan.who == "leader";
   if (by_role && where_.own == nullptr) {
-    throw usage_error("faults: who is {} is known of local servers only; here are {}", plan.who,
-                      fmt::join(serving(), ", "));
+    throw usage_error(
+        "faults: 'who: {}' works only with local servers; use 'who: server NAME' with one of {}",
+        plan.who, fmt::join(serving(), ", "));
   }
   const bool replicated = local::can_cut_replication(topology) || local::elects_leader(topology);
   if (follows && !replicated) {

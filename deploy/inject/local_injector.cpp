@@ -81,7 +81,7 @@ std::string local_injector::server_named(const std::string& which) const {
     if (which == fmt::format("{}", n + 1)) return all[n];
   }
   if (std::ranges::count(servers_, which, &known_server::name) > 0) return which;
-  throw usage_error("faults: there is no server {}; there are {}", which, fmt::join(all, ", "));
+  throw usage_error("faults: unknown server {}; the servers are {}", which, fmt::join(all, ", "));
 }
 
 // The two ends of "link 1 redis-2".
@@ -115,7 +115,7 @@ std::vector<std::string> local_injector::find_servers(const fault_plan& plan) co
     if (found.size() > 1) found.resize(1);
   }
   if (found.empty() || found[0].empty()) {
-    throw no_server(fmt::format("no server says that it is the {} now", plan.who));
+    throw no_server(fmt::format("no server currently has the role '{}'", plan.who));
   }
   return found;
 }
@@ -137,7 +137,8 @@ task<std::vector<std::uint32_t>> local_injector::find_participants(loop& l, std:
     }
     if (found.empty()) co_await l.sleep_for(look_again);
   }
-  if (found.empty()) throw no_server("nobody has held a key for 5 s, so there was no holder");
+  if (found.empty())
+    throw no_server("no holder was found, because no client held a lock within 5 s");
   co_return found;
 }
 
@@ -258,7 +259,7 @@ task<void> local_injector::aim_at_servers(loop& l, injection* at) {
 
 task<void> local_injector::aim_at_participants(loop& l, injection* at, std::ptrdiff_t held) {
   if (reach_.participants == nullptr) {
-    throw usage_error("faults: no participants are there to be hit");
+    throw usage_error("faults: this run has no participant processes to inject the fault into");
   }
   task<std::vector<std::uint32_t>> search = find_participants(l, at->plan.who, held);
   at->participants = co_await std::move(search);
@@ -307,8 +308,8 @@ std::int64_t local_injector::proxies_cpu_ns() const {
 
 std::string local_injector::trouble() const {
   if (!network_ || network_->proxies().lives()) return {};
-  return "the proxies that lockmark had put between the clients and the servers have died, so that "
-         "what came after says nothing of the lock or its servers";
+  return "lockmark's proxy process between the clients and the servers exited unexpectedly, so "
+         "later measurements are not valid";
 }
 
 }  // namespace lockmark::inject

@@ -39,7 +39,7 @@ command certificate(const site& where, const std::filesystem::path& folder, std:
                          "{0} x509 -req -in {2}.csr -CA ca.pem -CAkey ca.key -days 30 "
                          "-CAcreateserial -extfile {2}.ext -out {2}.pem",
                          openssl, key, name, extension);
-  return {.purpose = fmt::format("make the certificate of {}", subject),
+  return {.purpose = fmt::format("create the certificate for {}", subject),
           .argv = {"/bin/sh", "-c", fmt::format("cd '{}' && {}", folder.string(), script)}};
 }
 

@@ -67,8 +67,9 @@ std::vector<peer_way> cluster::state::receive() {
   std::string text(largest_reply, '\0');
   const ssize_t size = recv(control.get(), text.data(), text.size(), 0);
   if (size < 0 && errno == EINTR)
-    throw start_error(fmt::format("the start of {} was interrupted by a signal", name));
-  if (size <= 0) throw start_error(fmt::format("the keeper of {} has died", name));
+    throw start_error(fmt::format("starting {} was interrupted by a signal", name));
+  if (size <= 0)
+    throw start_error(fmt::format("the supervisor process for {} exited unexpectedly", name));
   text.resize(static_cast<std::size_t>(size));
   reply answer = reply_from_json(text);
   if (!answer.error.empty()) throw start_error(answer.error, answer.log);
@@ -129,7 +130,8 @@ cluster cluster::start(std::string_view name, options with) {
 cluster cluster::start(const topology& what, options with) {
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
-    throw start_error(fmt::format("no keeper for {}: {}", what.name, std::strerror(errno)));
+    throw start_error(fmt::format("cannot start the supervisor process for {}: {}", what.name,
+                                  std::strerror(errno)));
   }
   unique_fd ours{ends[0]}, keepers{ends[1]};
 
@@ -140,7 +142,8 @@ cluster cluster::start(const topology& what, options with) {
   if (pid == 0) run_keeper(what, with, keepers.get());
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
   if (pid < 0) {
-    throw start_error(fmt::format("no keeper for {}: {}", what.name, std::strerror(errno)));
+    throw start_error(fmt::format("cannot start the supervisor process for {}: {}", what.name,
+                                  std::strerror(errno)));
   }
 
   auto running = std::make_unique<state>();
@@ -176,7 +179,7 @@ void cluster::jump_clock(std::string_view server, duration ahead) {
   const std::int64_t ns = ahead.count();
   if (!clock || pwrite(clock.get(), &ns, sizeof ns, 0) != static_cast<ssize_t>(sizeof ns)) {
     throw start_error(
-        fmt::format("the clock of {} cannot be moved: {}", server, std::strerror(errno)));
+        fmt::format("cannot change the clock of {}: {}", server, std::strerror(errno)));
   }
 }
 

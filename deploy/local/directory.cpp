@@ -40,8 +40,8 @@ temporary_directory::temporary_directory(std::string_view name) {
   // Created under another name: a directory not yet locked would look abandoned.
   std::string born = (parent / "lockmark-new-XXXXXX").string();
   if (mkdtemp(born.data()) == nullptr) {
-    throw start_error(
-        fmt::format("no directory for {} in {}: {}", name, parent.string(), std::strerror(errno)));
+    throw start_error(fmt::format("cannot create a directory for {} in {}: {}", name,
+                                  parent.string(), std::strerror(errno)));
   }
   const std::string suffix = born.substr(born.size() - 6);
   // A bare @ would end the login of a URL that names a file in here.

@@ -35,7 +35,7 @@ plan etcd_tls(site& where) {
                                     {"password", password}})});
   plan result;
   result.after_start.push_back(
-      {"add the users of etcd", {where.program("sh", "dash"), users.string()}});
+      {"create the etcd users", {where.program("sh", "dash"), users.string()}});
   result.target = fmt::format("etcd://lockmark:{}@127.0.0.1:{}?tls=yes&ca={}/ca.pem", password,
                               server.port, folder.string());
   result.servers.push_back(std::move(server));

@@ -34,7 +34,7 @@ std::string first_of(const std::vector<std::string>& names) {
 
 // Without the line end; "nothing" if there was no answer.
 std::string spoken(const std::string& answer) {
-  return answer.empty() ? "nothing" : answer.substr(0, answer.find_first_of("\r\n"));
+  return answer.empty() ? "empty" : answer.substr(0, answer.find_first_of("\r\n"));
 }
 
 // Waits until another server leads.
@@ -48,8 +48,8 @@ promotion see_another(const std::string& from, time_point ordered,
       },
       limit);
   if (!replaced) {
-    throw start_error(fmt::format("10 s after a failover was ordered, {} leads",
-                                  done.to.empty() ? "nobody" : done.to));
+    throw start_error(fmt::format("the failover did not finish within 10 s (current master: {})",
+                                  done.to.empty() ? "none" : done.to));
   }
   return done;
 }
@@ -64,7 +64,7 @@ void see_it_follow(const cluster_info& cluster, const std::string& old) {
         return info.find("role:master") == info.npos;
       },
       limit);
-  if (!follows) throw start_error(fmt::format("10 s after a failover, {} is still a master", old));
+  if (!follows) throw start_error(fmt::format("{} is still a master 10 s after the failover", old));
 }
 
 bool is_under_way(const std::string& said) {
@@ -98,7 +98,7 @@ promotion by_sentinel(const cluster_info& cluster) {
       limit);
   if (!is_under_way(said)) {
     throw start_error(
-        fmt::format("no sentinel starts a failover; the last one said {}", spoken(said)));
+        fmt::format("no sentinel started the failover; the last reply was {}", spoken(said)));
   }
   const promotion done =
       see_another(from, ordered, [&cluster] { return first_of(leaders(cluster)); });
@@ -133,9 +133,10 @@ int some_replica_of(const cluster_info& cluster, int master_port) {
 promotion in_cluster(const cluster_info& cluster, std::string_view key) {
   const std::string from = owner_of(cluster, key);
   const server_info* const master = find(cluster, from);
-  if (master == nullptr) throw start_error("no node of the cluster says whose slot it is now");
+  if (master == nullptr)
+    throw start_error("no cluster node reported which master owns the key's slot");
   const int port = some_replica_of(cluster, master->port);
-  if (port == 0) throw start_error(fmt::format("{} has no replica that could take over", from));
+  if (port == 0) throw start_error(fmt::format("{} has no replica to promote", from));
   const std::string info = answer_of({"INFO replication\r\n", judge_info}, port, patience);
   const bool hears = info.find("master_link_status:up") != info.npos;
   const bool asks = hears && answers(redis_probe(), master->port, patience);
@@ -146,7 +147,7 @@ promotion in_cluster(const cluster_info& cluster, std::string_view key) {
   const std::string said = order();
   if (!said.starts_with("+OK")) {
     throw start_error(
-        fmt::format("the replica of {} does not take over; it said {}", from, spoken(said)));
+        fmt::format("the replica of {} did not take over; its reply was {}", from, spoken(said)));
   }
   time_point last = ordered;
   return see_another(from, ordered, [&] {
@@ -164,7 +165,7 @@ std::string tell(const cluster_info& cluster, const server_info& server,
                  std::string_view statements) {
   const std::string said = ask_mariadb(cluster, server, statements);
   if (said.empty()) {
-    throw start_error(fmt::format("{} does not execute '{}'", server.name, statements));
+    throw start_error(fmt::format("{} failed to execute '{}'", server.name, statements));
   }
   return said.substr(0, said.find('\n'));
 }
@@ -186,7 +187,9 @@ void catch_up(const cluster_info& cluster, const server_info& replica,
                std::string::npos;
       },
       limit);
-  if (!done) throw start_error(fmt::format("{} does not come to the end of its log", replica.name));
+  if (!done)
+    throw start_error(
+        fmt::format("{} did not finish applying its relay log in time", replica.name));
 }
 
 promotion of_mariadb(const cluster_info& cluster) {
@@ -198,7 +201,7 @@ promotion of_mariadb(const cluster_info& cluster) {
     if (done.to.empty() && follows) done.to = name;
   }
   const server_info* const next = find(cluster, done.to);
-  if (next == nullptr) throw start_error("no replica answers that could be promoted");
+  if (next == nullptr) throw start_error("there is no reachable replica to promote");
   done.ordered = real_clock{}.now();
   std::string position;
   if (master != nullptr) {
@@ -214,7 +217,7 @@ void shut_down(const server_info& primary) {
   const unique_fd process = hold_process(primary.pid);
   if (process) send_signal(process, SIGINT);
   if (!wait_until_ended(primary.pid, limit)) {
-    throw start_error(fmt::format("{} does not end", primary.name));
+    throw start_error(fmt::format("{} did not shut down in time", primary.name));
   }
 }
 
@@ -245,9 +248,9 @@ promotion of_postgres(const cluster_info& cluster) {
     done.to = name;
   }
   const server_info* const next = find(cluster, done.to);
-  if (next == nullptr) throw start_error("no standby answers that could be promoted");
+  if (next == nullptr) throw start_error("there is no reachable standby to promote");
   if (!ask_postgres(cluster, *next, "SELECT pg_promote(true, 10);").starts_with("t")) {
-    throw start_error(fmt::format("{} does not become the primary", next->name));
+    throw start_error(fmt::format("{} could not be promoted to primary", next->name));
   }
   return done;
 }

@@ -110,7 +110,8 @@ reply keeper::obey(const std::string& message) {
     words >> name;
     revive(find(name), verb == "revive");
   } else {
-    throw start_error(fmt::format("the keeper knows no command '{}'", message));
+    throw start_error(
+        fmt::format("the supervisor process received the unknown command '{}'", message));
   }
   return {describe(), {}, {}};
 }
@@ -159,7 +160,7 @@ void keeper::wait_until(const std::function<bool()>& condition, time_point deadl
 void keeper::revive(server& which, bool with_data) {
   kill_server(which, SIGKILL);
   if (!with_data && which.spec.data.empty()) {
-    throw start_error(fmt::format("{} cannot come back without its data", which.spec.name));
+    throw start_error(fmt::format("{} cannot be restarted without its data", which.spec.name));
   }
   for (const std::string& part : which.spec.data) {
     if (with_data) break;

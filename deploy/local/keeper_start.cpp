@@ -65,7 +65,8 @@ void keeper::ask_for_detours() {
   for (const peer_way& way : ways) {
     int port = 0;
     if (verb != "ways" || !(words >> port)) {
-      throw start_error(fmt::format("nobody said how {} reaches {}", way.from, way.to));
+      throw start_error(
+          fmt::format("no proxy port was assigned to the link from {} to {}", way.from, way.to));
     }
     std::string& detours = find(way.from).detours;
     detours += fmt::format("{}{}>{}", detours.empty() ? "" : ",", way.port, port);
@@ -114,14 +115,14 @@ void keeper::wait_for_answer(const server& which, const probe& ask) {
   while (!answers(ask, spec.port, probe_time_limit)) {
     pause(probe_interval);
     if (has_ended(which.pid)) {
-      throw start_error(fmt::format("{} {} before it answered on 127.0.0.1:{}", spec.name,
+      throw start_error(fmt::format("{} {} before it responded on 127.0.0.1:{}", spec.name,
                                     describe_status(ended_.at(which.pid)), spec.port),
                         tail(log));
     }
     if (clock_.now() > deadline) {
       throw start_error(
           fmt::format(
-              "{} did not answer on 127.0.0.1:{} within {} ms", spec.name, spec.port,
+              "{} did not respond on 127.0.0.1:{} within {} ms", spec.name, spec.port,
               std::chrono::duration_cast<std::chrono::milliseconds>(spec.time_limit).count()),
           tail(log));
     }
@@ -135,7 +136,7 @@ void keeper::run_command(const command& what) {
     if (tried > 0 && !what.makes.empty()) std::filesystem::remove_all(what.makes);
     const pid_t pid = launch_in(directory_.path(), log, what.argv);
     if (!wait_for_end(pid, clock_.now() + what.time_limit)) {
-      throw start_error(fmt::format("could not {}: {} did not end within {} ms", what.purpose,
+      throw start_error(fmt::format("could not {}: {} did not finish within {} ms", what.purpose,
                                     what.argv[0], what.time_limit / 1ms),
                         tail(log));
     }

@@ -17,7 +17,7 @@ void add_replication_words(server_spec& server, const site& where, int number) {
 }
 
 command start_replication(const site& where, const server_spec& replica) {
-  command c{fmt::format("let {} replicate", replica.name), mariadb_client(where, replica)};
+  command c{fmt::format("start replication on {}", replica.name), mariadb_client(where, replica)};
   c.argv.push_back(fmt::format("--execute=source {}/follow.sql", replica.name));
   return c;
 }
@@ -31,7 +31,8 @@ command await_replicas(const site& where, const server_spec& master) {
       "until {} --silent --skip-column-names --execute=\"SHOW STATUS LIKE "
       "'Rpl_semi_sync_master_clients'\" | grep -q '2$'; do sleep 0.05; done",
       ask);
-  return {"see two replicas at the master", {where.program("sh", "dash"), "-c", loop}};
+  return {"confirm that both replicas are connected to the primary",
+          {where.program("sh", "dash"), "-c", loop}};
 }
 
 }  // namespace

@@ -19,11 +19,11 @@ void make_certificates(const site& where, server_spec& server) {
   };
   server.files.push_back({file("names.cnf"), "subjectAltName=IP:127.0.0.1,DNS:localhost\n"});
   server.prepare.push_back(
-      openssl(where, "make a certification authority",
+      openssl(where, "create a certificate authority",
               {"req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "30", "-subj",
                "/CN=lockmark local CA", "-keyout", file("ca-key.pem"), "-out", file("ca.pem")}));
   server.prepare.push_back(
-      openssl(where, "make the server's key",
+      openssl(where, "create the server's key",
               {"req", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=localhost", "-keyout",
                file("server-key.pem"), "-out", file("server.csr")}));
   server.prepare.push_back(

@@ -66,14 +66,14 @@ int port_source::take(std::string_view server) {
   }
   const int error = try_to_take(port);
   if (error == EADDRINUSE) {
-    throw start_error(fmt::format(
-        "port {} of 127.0.0.1 is already taken, so {} cannot listen on it; name another "
-        "port or let a free one be chosen",
-        port, server));
+    throw start_error(
+        fmt::format("port {} on 127.0.0.1 is already in use, so {} cannot listen on it; choose "
+                    "another port, or omit --port to use any free port",
+                    port, server));
   }
   if (error != 0) {
-    throw start_error(fmt::format("{} cannot listen on port {} of 127.0.0.1: {}", server, port,
-                                  std::strerror(error)));
+    throw start_error(
+        fmt::format("{} cannot listen on 127.0.0.1:{}: {}", server, port, std::strerror(error)));
   }
   return port;
 }
@@ -93,7 +93,7 @@ int port_source::take_random(std::string_view server) {
     const int port = any(random);
     if (try_to_take(port) == 0) return port;
   }
-  throw start_error(fmt::format("no free port of 127.0.0.1 was found for {}", server));
+  throw start_error(fmt::format("no free port on 127.0.0.1 was found for {}", server));
 }
 
 }  // namespace lockmark::local

@@ -78,9 +78,9 @@ std::vector<std::string> unprivileged(const site& where, std::vector<std::string
 std::vector<command> give_away(const site& where, const std::string& server) {
   if (geteuid() != 0) return {};
   const std::string folder = where.folder(server).string();
-  return {{"let other users pass",
+  return {{"make the cluster directory accessible to the database user",
            {where.program("chmod", "coreutils"), "711", where.directory.string()}},
-          {fmt::format("give {} its folder", server),
+          {fmt::format("change the owner of the directory for {}", server),
            {where.program("chown", "coreutils"), "--recursive", fmt::format("{0}:{0}", system_user),
             folder}}};
 }
@@ -137,7 +137,7 @@ std::vector<std::string> postgres_client(const site& where, const server_spec& s
 }
 
 command make_accounts(const site& where, const server_spec& server) {
-  command c{fmt::format("make the accounts of {}", server.name), postgres_client(where, server)};
+  command c{fmt::format("create the accounts on {}", server.name), postgres_client(where, server)};
   c.argv.push_back(fmt::format("--file={}", (where.folder(server.name) / "accounts.sql").string()));
   return c;
 }

@@ -45,7 +45,8 @@ command await_standbys(const site& where, const server_spec& primary) {
       "WHERE replay_lsn >= pg_current_wal_lsn()\" "
       "| grep -q '^2$'; do sleep 0.05; done",
       ask);
-  return {"see two standbys at the primary", {where.program("sh", "dash"), "-c", loop}};
+  return {"confirm that both standbys have caught up with the primary",
+          {where.program("sh", "dash"), "-c", loop}};
 }
 
 }  // namespace

@@ -125,7 +125,7 @@ pid_t spawn(const launch& what) {
   const pid_t parent = getpid();
   const pid_t pid = fork();
   if (pid < 0) {
-    throw start_error(fmt::format("no process for {}: {}", words[0], std::strerror(errno)));
+    throw start_error(fmt::format("cannot start {}: {}", words[0], std::strerror(errno)));
   }
   if (pid == 0) become(what, argv, parent);
   setpgid(pid, pid);  // also here, so that the group exists whichever side runs first
@@ -144,8 +144,8 @@ std::string find_program(std::string_view name, std::string_view debian_package)
     if (folder.starts_with('/') && access(program.c_str(), X_OK) == 0) return program;
   }
   throw start_error(fmt::format(
-      "the program {} was found neither in PATH nor in /usr/sbin; install the Debian package {}",
-      name, debian_package));
+      "the program {} was not found in PATH or /usr/sbin; install the Debian package {}", name,
+      debian_package));
 }
 
 std::string need_file(std::string_view path, std::string_view debian_package) {

@@ -26,7 +26,8 @@ value value_from(std::string_view text) {
   try {
     return nlohmann::json::parse(text).get<value>();
   } catch (const nlohmann::json::exception& error) {
-    throw std::runtime_error(fmt::format("not the record of a cluster: {}", error.what()));
+    throw std::runtime_error(
+        fmt::format("invalid state record for a local cluster: {}", error.what()));
   }
 }
 

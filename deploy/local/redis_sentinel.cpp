@@ -65,7 +65,8 @@ plan redis_sentinel(site& where) {
     // By default a sentinel looks for replicas every 10 s and for other sentinels every 2 s. And it
     // promotes nobody for 30 s (TILT) once it has stood still for 2 s, as it does while its file
     // reaches the disk, which all servers share here.
-    result.after_start.push_back(redis_command(where, fmt::format("set {}", made.name), made.port,
+    result.after_start.push_back(redis_command(where, fmt::format("configure {}", made.name),
+                                               made.port,
                                                {"SENTINEL", "DEBUG", "info-period", "1000",
                                                 "publish-period", "500", "tilt-trigger", "10000"}));
     result.servers.push_back(made);

@@ -47,9 +47,9 @@ void stop_keeper(const cluster_info& cluster) {
   if (keeper && is_inhabited(cluster.directory)) {
     send_signal(keeper, SIGTERM);
     if (!wait_until_ended(cluster.keeper, down_time_limit)) {
-      throw start_error(fmt::format("{} did not stop within {} s; its keeper is process {}",
-                                    cluster.topology, down_time_limit / std::chrono::seconds{1},
-                                    cluster.keeper));
+      throw start_error(
+          fmt::format("{} did not stop within {} s; its supervisor process has PID {}",
+                      cluster.topology, down_time_limit / std::chrono::seconds{1}, cluster.keeper));
     }
   }
   remove_if_abandoned(cluster.directory);
@@ -66,13 +66,14 @@ fs::path registry::default_directory() {
 registry::registry(fs::path state_directory) : directory_(std::move(state_directory)) {
   struct stat status {};
   if (mkdir(directory_.c_str(), 0700) != 0 && errno != EEXIST) {
-    throw start_error(fmt::format("the directory {} could not be made: {}", directory_.string(),
+    throw start_error(fmt::format("cannot create the directory {}: {}", directory_.string(),
                                   std::strerror(errno)));
   }
   if (lstat(directory_.c_str(), &status) != 0 || !S_ISDIR(status.st_mode) ||
       status.st_uid != geteuid() || (status.st_mode & 077) != 0) {
-    throw start_error(fmt::format("{} must be a directory that only its owner, this user, can open",
-                                  directory_.string()));
+    throw start_error(fmt::format(
+        "{} must be a directory that you own and that other users cannot access (mode 0700)",
+        directory_.string()));
   }
 }
 
@@ -81,8 +82,9 @@ cluster_info registry::up(std::string_view name, options with) {
   const topology what = find_topology(name);
   for (const cluster_info& running : living()) {
     if (running.topology == name) {
-      throw start_error(fmt::format("{} is already up at {}; take it down first, or use it", name,
-                                    running.target));
+      throw start_error(
+          fmt::format("{} is already running at {}; use it, or stop it first with lockmark down",
+                      name, running.target));
     }
   }
   cluster started = cluster::start(what, with);
@@ -97,7 +99,7 @@ std::vector<cluster_info> registry::down(std::string_view name) {
   std::vector<cluster_info> stopped = living();
   if (!name.empty()) {
     std::erase_if(stopped, [&](const cluster_info& each) { return each.topology != name; });
-    if (stopped.empty()) throw start_error(fmt::format("{} is not up", name));
+    if (stopped.empty()) throw start_error(fmt::format("{} is not running", name));
   }
   for (const cluster_info& each : stopped) {
     stop_keeper(each);

@@ -190,16 +190,14 @@ void cut_replication(const cluster_info& cluster) {
                    "STOP SLAVE IO_THREAD",
                    "ALTER SYSTEM SET primary_conninfo = ''; SELECT pg_reload_conf();"};
   const bool done = tell_everybody(cluster, stop, role::follows);
-  if (!done)
-    throw start_error(fmt::format("the replication of {} could not be cut", cluster.topology));
+  if (!done) throw start_error(fmt::format("could not stop replication in {}", cluster.topology));
 }
 
 void mend_replication(const cluster_info& cluster) {
   const order go_on{"ACL SETUSER default +psync +sync\r\nPING\r\n", "START SLAVE IO_THREAD",
                     "ALTER SYSTEM RESET primary_conninfo; SELECT pg_reload_conf();"};
   const bool done = tell_everybody(cluster, go_on, role::none);
-  if (!done)
-    throw start_error(fmt::format("the replication of {} could not be mended", cluster.topology));
+  if (!done) throw start_error(fmt::format("could not resume replication in {}", cluster.topology));
 }
 
 }  // namespace lockmark::local

@@ -44,7 +44,7 @@ unique_fd script_of(const std::string& command) {
   const std::string text = fmt::format("exec {}<&-; {}\n", script_fd, command);
   const auto size = static_cast<ssize_t>(text.size());
   if (!script || write(script.get(), text.data(), text.size()) != size) {
-    throw start_error(fmt::format("no command for /bin/sh: {}", strerror(errno)));
+    throw start_error(fmt::format("cannot pass the command to /bin/sh: {}", strerror(errno)));
   }
   return script;
 }
@@ -73,7 +73,7 @@ pid_t start_shell(const unique_fd& script, const unique_fd& output) {
   const int error = posix_spawn(&pid, "/bin/sh", &files, &attributes, argv, environ);
   posix_spawnattr_destroy(&attributes);
   posix_spawn_file_actions_destroy(&files);
-  if (error != 0) throw start_error(fmt::format("no process for /bin/sh: {}", strerror(error)));
+  if (error != 0) throw start_error(fmt::format("cannot start /bin/sh: {}", strerror(error)));
   return pid;
 }
 
@@ -81,7 +81,8 @@ pid_t start_shell(const unique_fd& script, const unique_fd& output) {
 
 ran run_shell(const std::string& command, duration time_limit) {
   const unique_fd output{memfd_create("output", MFD_CLOEXEC)};
-  if (!output) throw start_error(fmt::format("no output for /bin/sh: {}", strerror(errno)));
+  if (!output)
+    throw start_error(fmt::format("cannot capture the output of /bin/sh: {}", strerror(errno)));
   const pid_t pid = start_shell(script_of(command), output);
   ran result;
   result.in_time = wait_until_ended(pid, time_limit);

@@ -13,32 +13,31 @@ namespace lockmark::local {
 
 std::vector<topology> topologies() {
   return {
-      {"redis", "one Redis without persistence", single_redis},
-      {"redis-sentinel", "a Redis master and two replicas under three sentinels", redis_sentinel},
+      {"redis", "one Redis server without persistence", single_redis},
+      {"redis-sentinel", "a Redis master, two replicas and three sentinels", redis_sentinel},
       {"redis-cluster", "a Redis Cluster of three masters with a replica each", redis_cluster},
       {"redis-clusters", "two Redis Clusters of three masters each", redis_clusters},
-      {"redis-independent", "five Redis masters that know nothing of each other",
-       redis_independent},
-      {"redis-tls", "one Redis behind TLS, with a user and a password", redis_tls},
-      {"zookeeper", "one ZooKeeper that syncs its log", single_zookeeper},
-      {"zookeeper-3", "an ensemble of three ZooKeepers",
+      {"redis-independent", "five independent Redis masters", redis_independent},
+      {"redis-tls", "one Redis server with TLS and password authentication", redis_tls},
+      {"zookeeper", "one ZooKeeper server that syncs its log to disk", single_zookeeper},
+      {"zookeeper-3", "a three-node ZooKeeper ensemble",
        [](site& where) { return zookeeper_ensemble(where, 3); }},
-      {"zookeeper-5", "an ensemble of five ZooKeepers",
+      {"zookeeper-5", "a five-node ZooKeeper ensemble",
        [](site& where) { return zookeeper_ensemble(where, 5); }},
-      {"etcd", "one etcd", single_etcd},
-      {"etcd-3", "a cluster of three etcds", [](site& where) { return etcd_cluster(where, 3); }},
-      {"etcd-5", "a cluster of five etcds", [](site& where) { return etcd_cluster(where, 5); }},
-      {"etcd-tls", "one etcd behind TLS, with a user and a password", etcd_tls},
-      {"mysql", "one MariaDB with durable commits", single_mariadb},
-      {"mysql-tls", "one MariaDB reached over TLS only", tls_mariadb},
-      {"mysql-replicated", "a MariaDB master and two semi-synchronous replicas",
+      {"etcd", "one etcd server", single_etcd},
+      {"etcd-3", "a three-node etcd cluster", [](site& where) { return etcd_cluster(where, 3); }},
+      {"etcd-5", "a five-node etcd cluster", [](site& where) { return etcd_cluster(where, 5); }},
+      {"etcd-tls", "one etcd server with TLS and password authentication", etcd_tls},
+      {"mysql", "one MariaDB server with durable commits", single_mariadb},
+      {"mysql-tls", "one MariaDB server that requires TLS", tls_mariadb},
+      {"mysql-replicated", "a MariaDB primary and two semi-synchronous replicas",
        replicated_mariadb},
-      {"mysql-galera", "three MariaDB nodes as a Galera cluster", galera_mariadb},
-      {"postgres", "one PostgreSQL with durable commits", single_postgres},
-      {"postgres-tls", "one PostgreSQL reached over TLS only", tls_postgres},
+      {"mysql-galera", "a three-node MariaDB Galera cluster", galera_mariadb},
+      {"postgres", "one PostgreSQL server with durable commits", single_postgres},
+      {"postgres-tls", "one PostgreSQL server that requires TLS", tls_postgres},
       {"postgres-replicated", "a PostgreSQL primary and two synchronous standbys",
        replicated_postgres},
-      {"postgres-pgbouncer", "one PostgreSQL behind a pgbouncer that pools transactions",
+      {"postgres-pgbouncer", "one PostgreSQL server behind PgBouncer in transaction mode",
        pooled_postgres},
   };
 }
@@ -49,7 +48,7 @@ topology find_topology(std::string_view name) {
   const auto found = std::ranges::find(all, name, &topology::name);
   if (found != all.end()) return *found;
   throw start_error(
-      fmt::format("there is no local topology '{}'; known are {}; of other versions {}", name,
+      fmt::format("unknown local topology '{}'; choose one of {} (other server versions: {})", name,
                   joined(all, &topology::name), joined(known_versions(), &server_version::name)));
 }
 

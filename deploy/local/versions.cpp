@@ -56,7 +56,8 @@ std::vector<fs::path> program_folders(const fs::path& root) {
 
 start_error incomplete(const server_version& which, std::string_view what) {
   return start_error(
-      fmt::format("{} has no {}; remove its folder, and let deploy/servers {} fetch it again",
+      fmt::format("the installation of {} is missing the {}; remove its folder and run "
+                  "deploy/servers {} to download it again",
                   which.name(), what, which.name()));
 }
 
@@ -85,10 +86,9 @@ server_version known_version(std::string_view name, const parts& wanted) {
     return each.product == wanted.product && each.version == wanted.version;
   });
   if (found != all.end()) return *found;
-  throw start_error(
-      fmt::format("there is no version '{}' of a local topology; known are {}, which "
-                  "deploy/servers VERSION fetches",
-                  name, joined(all, &server_version::name)));
+  throw start_error(fmt::format(
+      "unknown server version '{}'; choose one of {} and download it with deploy/servers VERSION",
+      name, joined(all, &server_version::name)));
 }
 
 // Those of its protocol, under its own name. MySQL is another server than MariaDB, whose topologies
@@ -96,7 +96,7 @@ server_version known_version(std::string_view name, const parts& wanted) {
 std::vector<topology> topologies_of(const server_version& which) {
   std::vector<topology> all;
   if (which.product == "mysql") {
-    all.push_back({"mysql", "one MySQL with durable commits", single_mysql});
+    all.push_back({"mysql", "one MySQL server with durable commits", single_mysql});
   } else {
     const std::string kind = kind_of(which.product);
     for (const topology& each : topologies()) {
@@ -113,7 +113,7 @@ topology topology_of(std::string_view name, const server_version& which) {
   const std::vector<topology> all = topologies_of(which);
   const auto found = std::ranges::find(all, name, &topology::name);
   if (found != all.end()) return *found;
-  throw start_error(fmt::format("there is no local topology '{}'; those of {} are {}", name,
+  throw start_error(fmt::format("unknown local topology '{}'; the topologies for {} are {}", name,
                                 which.name(), joined(all, &topology::name)));
 }
 
@@ -163,8 +163,9 @@ topology topology_of_version(std::string_view name, const fs::path& servers) {
   topology found = topology_of(name, which);
   const fs::path root = servers / which.name();
   if (!fs::exists(root / "fetched")) {
-    throw start_error(fmt::format("{0} is not in {1}: deploy/servers {0} fetches it", which.name(),
-                                  servers.string()));
+    throw start_error(
+        fmt::format("{0} is not installed in {1}; run deploy/servers {0} to download it",
+                    which.name(), servers.string()));
   }
   found.make = [root, which, make = found.make](site& where) {
     look_in(root, which, where);

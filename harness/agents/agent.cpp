@@ -54,9 +54,10 @@ class agent {
     while (!line_.welcomed()) {
       refuse_to_stay();
       if (clock_.now() > by) {
-        throw no_server(fmt::format(
-            "no coordinator answered at {} within {:.0f} s, or it is not the one of the invitation",
-            setup_.join, std::chrono::duration<double>(setup_.within).count()));
+        throw no_server(
+            fmt::format("could not connect to a coordinator at {} within {:.0f} s; check the "
+                        "address, and check that the invitation came from that coordinator",
+                        setup_.join, std::chrono::duration<double>(setup_.within).count()));
       }
       co_await loop_.sleep_for(look_every);
     }
@@ -86,7 +87,7 @@ class agent {
   void look() {
     refuse_to_stay();
     if (is_alone()) {
-      throw no_server(fmt::format("the coordinator at {} is gone", setup_.join));
+      throw no_server(fmt::format("lost the connection to the coordinator at {}", setup_.join));
     }
     for (wire::ToAgent& message : line_.take()) hear(message);
   }
@@ -116,7 +117,7 @@ class agent {
     }
     const bool delivered = line_.flush(clock_.now() + flush_within);
     if (gone.empty() && !delivered)
-      gone = fmt::format("the coordinator at {} is gone", setup_.join);
+      gone = fmt::format("lost the connection to the coordinator at {}", setup_.join);
     if (gone.empty()) co_return;
     throw no_server(delivered ? gone : fmt::format("{}; {}", gone, running.keep_part()));
   }
@@ -137,7 +138,7 @@ class agent {
   std::string why_alone() {
     if (const std::string why = line_.refusal(); !why.empty()) return why;
     if (is_alone()) {
-      return fmt::format("the coordinator at {} is gone", setup_.join);
+      return fmt::format("lost the connection to the coordinator at {}", setup_.join);
     }
     if (setup_.interrupts != nullptr && setup_.interrupts->load() > 0) {
       return "interrupted";

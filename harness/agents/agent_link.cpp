@@ -89,15 +89,15 @@ std::optional<std::string> agent_link::look(time_point now) {
     return trouble_;
   }
   if (silence > lost_when_silent_for) {
-    lose(fmt::format("agent {} is lost: nothing was heard of it for {:.1f} s", facts_.name,
+    lose(fmt::format("agent {} is lost: it has not responded for {:.1f} s", facts_.name,
                      seconds(silence)));
     return trouble_;
   }
   const bool is_silent = silence > silent_after;
   if (is_silent == silent_) return std::nullopt;
   silent_ = is_silent;
-  if (!is_silent) return fmt::format("agent {} is heard again", facts_.name);
-  return fmt::format("agent {} is silent", facts_.name);
+  if (!is_silent) return fmt::format("agent {} is responding again", facts_.name);
+  return fmt::format("agent {} is not responding", facts_.name);
 }
 
 void agent_link::lose(std::string why) {
@@ -195,7 +195,7 @@ std::optional<wire::ToAgent> agent_link::next(std::uint64_t connection) {
   if (ended()) return std::nullopt;
   wire::ToAgent out;
   if (lost_) {
-    out.mutable_refusal()->set_sentence(trouble_ + ", and the run went on without it");
+    out.mutable_refusal()->set_sentence(trouble_ + ", so the run continued without it");
   } else if (told_.run != begun_) {
     *out.mutable_assignment() = assignment_;
     told_.run = begun_;
@@ -243,16 +243,17 @@ bool agent_link::take(std::uint64_t connection, const wire::FromAgent& message) 
 // Reports that were sent again are known already.
 void agent_link::take_report(std::uint64_t number, const std::string& bytes) {
   if (number <= received_) return;
-  if (number != received_ + 1) throw std::runtime_error("one of its reports is missing");
+  if (number != received_ + 1) throw std::runtime_error("a report is missing from the sequence");
   wire::Report report;
-  if (!report.ParseFromString(bytes)) throw std::runtime_error("one of its reports is none");
+  if (!report.ParseFromString(bytes)) throw std::runtime_error("a report could not be parsed");
   received_ = number;
   if (told_.received + 16 <= received_) changed_.notify_all();
   if (report.run() != assignment_.run() || !host_clock_.known()) return;
   for (const wire::ParticipantReport& one : report.participants()) {
     const auto is_it = [&](const auto& m) { return m->number() == one.number(); };
     const auto found = std::ranges::find_if(members_, is_it);
-    if (found == members_.end()) throw std::runtime_error("it reports on another's participant");
+    if (found == members_.end())
+      throw std::runtime_error("a report refers to another agent's participant");
     (*found)->take(one, host_clock_);
     unread_ += static_cast<std::size_t>(one.events().after_ns_size());
   }

@@ -85,7 +85,7 @@ void agent_run::open_part(const wire::Assignment& a, const wire::Hello& agent) {
   try {
     part_ = std::make_unique<part_writer>(folder, agent, a, to_ns(clock_.now()), wall_time_ns());
   } catch (const file_error& e) {
-    setup_.tell(fmt::format("its part of a run will not be kept: {}", e.what()));
+    setup_.tell(fmt::format("cannot save partial results for this run: {}", e.what()));
   }
   note_exchanges();
 }
@@ -97,11 +97,11 @@ void agent_run::note_exchanges() {
 }
 
 std::string agent_run::keep_part() {
-  if (part_ == nullptr) return "its part of the run could not be kept";
+  if (part_ == nullptr) return "this agent's partial results could not be saved";
   note_exchanges();
   const bool whole = part_->keep();
-  return fmt::format("its part of the run is kept in {}{}", part_->folder().string(),
-                     whole ? "" : ", without what no longer fitted on the disk");
+  return fmt::format("this agent's partial results are saved in {}{}", part_->folder().string(),
+                     whole ? "" : " (incomplete, because the disk was full)");
 }
 
 void agent_run::start(const wire::Assignment& a) {
@@ -160,7 +160,8 @@ void agent_run::close() {
 void agent_run::end_load() {
   is_full_ = true;
   setup_.tell(
-      fmt::format("its load ends: {:.2f} MiB wait for the coordinator, more than it may keep",
+      fmt::format("stopping the load, because {:.2f} MiB of results are waiting for the "
+                  "coordinator, which exceeds --buffer",
                   static_cast<double>(line_.kept_bytes()) / (1 << 20)));
   pool_->stop();
   pool_->hurry();
@@ -198,8 +199,8 @@ void agent_run::report(bool last) {
   }
   if (is_full_) {
     out.set_trouble(
-        fmt::format("it measured more than the coordinator took in time: {:.2f} MiB is "
-                    "the most that --buffer lets it keep",
+        fmt::format("the coordinator did not read results fast enough, and the agent's buffer of "
+                    "{:.2f} MiB filled up; increase --buffer",
                     static_cast<double>(setup_.buffer_bytes) / (1 << 20)));
   }
   out.set_cpu_ns(cpu_ns);

@@ -42,11 +42,13 @@ agent_worker_pool::agent_worker_pool(const real_clock& clock, std::vector<agent_
     : clock_(clock), links_(std::move(links)), run_(run), tell_(std::move(tell)) {
   if (who.job.guard != config::guard_kind::none) {
     throw usage_error(
-        "guard: register is in the memory of one machine; agents have none in common");
+        "'guard: register' cannot be used with agents, because it needs shared memory on one "
+        "machine");
   }
   if (who.job.participants < links_.size()) {
-    throw usage_error("participants: {} are too few for {} agents, which need one each",
-                      who.job.participants, links_.size());
+    throw usage_error(
+        "participants: {} is too few for {} agents; each agent needs at least one participant",
+        who.job.participants, links_.size());
   }
   for (const agent_link* l : links_) {
     if (l->lost()) throw no_server(fmt::format("agent {} is lost", l->facts().name));
@@ -213,7 +215,7 @@ std::string agent_worker_pool::trouble() const {
     }
   }
   const auto lost = [](const agent_link* l) { return l->lost(); };
-  return std::ranges::all_of(links_, lost) ? "every agent is lost" : "";
+  return std::ranges::all_of(links_, lost) ? "all agents were lost" : "";
 }
 
 std::int64_t link_clocks::between(std::uint32_t client, std::uint32_t other,
@@ -259,8 +261,8 @@ void agent_worker_pool::tell(run::result& r) const {
       lost.kind = "host_lost";
       lost.is_of_job = false;
       lost.text = fmt::format(
-          "agent {} was lost with {} of {} participants; the run went on without them, and knows "
-          "nothing of what they did later",
+          "agent {} was lost with {} of {} participants; the run continued, but has no further "
+          "data from those participants",
           facts.name, host.participants.size(), members_.size());
       r.marks.push_back(std::move(lost));
     }

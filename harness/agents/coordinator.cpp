@@ -56,7 +56,8 @@ class coordinator::service final : public wire::Coordinator::Service {
     server_ = builder.BuildAndStart();
     if (server_ == nullptr || port_ == 0) {
       throw usage_error(
-          "--listen: cannot listen on {}: is it an address of this machine, and free?",
+          "--listen: cannot listen on {}; check that the address belongs to this machine and that "
+          "the port is free",
           setup_.listen);
     }
   }
@@ -135,7 +136,7 @@ class coordinator::service final : public wire::Coordinator::Service {
       wire::FromAgent message;
       while (stream.Read(&message) && link.take(connection, message)) continue;
     } catch (const std::exception& e) {
-      refused(fmt::format("agent {} sent what cannot be: {}", link.facts().name, e.what()));
+      refused(fmt::format("agent {} sent invalid data: {}", link.facts().name, e.what()));
     }
     link.disconnect(connection);
     writer.join();
@@ -151,21 +152,23 @@ class coordinator::service final : public wire::Coordinator::Service {
 
   std::string reason_against(const wire::Hello& hello, agent_link*& link) {
     if (!same_token(hello.token(), setup_.who.guests.token))
-      return "its token is not that of this run";
+      return "the agent's invitation token does not match this run";
     if (hello.protocol() != protocol || hello.build() != setup_.build) {
-      return fmt::format("it is {}, and this is {}; all machines need the same build",
-                         hello.build(), setup_.build);
+      return fmt::format(
+          "the agent runs {}, but the coordinator runs {}; all machines need the same build",
+          hello.build(), setup_.build);
     }
     if (!hello.session().empty()) {
       link = find(&agent_link::session, hello.session());
-      return link == nullptr ? "its session is of another run" : "";
+      return link == nullptr ? "the agent's session belongs to another run" : "";
     }
     const auto has_name = [&](const auto& l) { return l->facts().name == hello.name(); };
     if (std::ranges::any_of(links_, has_name)) {
-      return fmt::format("there is an agent {} already; --name tells them apart", hello.name());
+      return fmt::format("an agent named {} has already joined; choose another name with --name",
+                         hello.name());
     }
     if (links_.size() >= setup_.agents) {
-      return fmt::format("this run has its {} agents", setup_.agents);
+      return fmt::format("all expected agents have already joined (--agents {})", setup_.agents);
     }
     host_facts facts{hello.name(), hello.host(), hello.cores()};
     links_.push_back(std::make_unique<agent_link>(clock_, std::move(facts), random_session()));

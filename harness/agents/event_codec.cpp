@@ -55,7 +55,7 @@ std::vector<event> read_events(const wire::Events& from,
   const bool has_pipes = from.pipe_ns_size() > 0;
   for (const int other : {from.token_size(), from.key_size(), from.client_size(), from.kind_size(),
                           has_pipes ? from.pipe_ns_size() : size}) {
-    if (other != size) throw std::runtime_error("its events have columns of different lengths");
+    if (other != size) throw std::runtime_error("the event columns have different lengths");
   }
   std::vector<event> all;
   all.reserve(static_cast<std::size_t>(size));
@@ -64,7 +64,7 @@ std::vector<event> read_events(const wire::Events& from,
     at += static_cast<std::uint64_t>(from.after_ns(i));
     const std::uint32_t kind = from.kind(i);
     if ((kind & kinds) > static_cast<std::uint32_t>(event_kind::promised)) {
-      throw std::runtime_error("its events are of a kind that there is not");
+      throw std::runtime_error("an event has an unknown type");
     }
     event e;
     e.at_ns = ours(static_cast<std::int64_t>(at));

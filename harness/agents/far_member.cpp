@@ -62,7 +62,8 @@ void far_member::check(const check::event& e) const {
   const std::uint32_t instance = e.client / shape_.clients;
   const bool is_own = instance < shape_.instances && instance % shape_.participants == number_;
   if (!is_own || e.key >= shape_.keys) {
-    throw std::runtime_error("its events are of clients or keys that it does not have");
+    throw std::runtime_error(
+        "an event refers to a client or key that is not assigned to this agent");
   }
 }
 

@@ -34,7 +34,8 @@ using bio_ptr = std::unique_ptr<BIO, freeing<BIO_free_all>>;
 using extension_ptr = std::unique_ptr<X509_EXTENSION, freeing<X509_EXTENSION_free>>;
 
 void need(bool went_well) {
-  if (!went_well) throw std::runtime_error("OpenSSL could not make a certificate for agents");
+  if (!went_well)
+    throw std::runtime_error("OpenSSL could not create a certificate for agent connections");
 }
 
 std::string text_in(const bio_ptr& bio) {
@@ -117,8 +118,8 @@ std::string printed(const ASN1_TIME* moment) {
 void expect_valid(const X509& certificate, std::string_view where) {
   const ASN1_TIME* const end = X509_get0_notAfter(&certificate);
   if (X509_cmp_current_time(end) > 0) return;
-  throw usage_error("{}: it was valid until {}; lockmark invitation makes a new one", where,
-                    printed(end));
+  throw usage_error("{}: the invitation expired on {}; create a new one with lockmark invitation",
+                    where, printed(end));
 }
 
 std::string_view without_end_of_line(std::string_view text) {
@@ -150,8 +151,8 @@ std::string to_text(const identity& who) {
 invitation read_invitation(std::string_view text, std::string_view where) {
   const auto refuse = [&] {
     return usage_error(
-        "{}: this is not an invitation of a coordinator: one word that begins with "
-        "lockmark-invitation-1, as lockmark run --agents prints it",
+        "{}: invalid invitation; expected the string starting with lockmark-invitation-1 that "
+        "lockmark run --agents prints",
         where);
   };
   text = without_end_of_line(text);
@@ -169,8 +170,8 @@ invitation read_invitation(std::string_view text, std::string_view where) {
 identity read_identity(std::string_view text, std::string_view where) {
   const auto refuse = [&] {
     return usage_error(
-        "{}: this is not the identity of a coordinator: an invitation and the private key of its "
-        "certificate, as lockmark invitation makes it",
+        "{}: invalid coordinator identity; expected the invitation and matching private key that "
+        "lockmark invitation creates",
         where);
   };
   const auto line = text.find('\n');

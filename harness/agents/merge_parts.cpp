@@ -76,7 +76,7 @@ void replay(part& p, const run_shape& shape) {
       link.take(connection, message);
     }
   }
-  if (!link.run_is_over()) link.give_up("its part of the run ends early");
+  if (!link.run_is_over()) link.give_up("the agent's saved results stop before the end of the run");
 }
 
 }  // namespace
@@ -103,17 +103,19 @@ parts::parts(const real_clock& clock, const std::vector<std::filesystem::path>& 
     part p = open_part(clock, folder);
     const std::string& run = p.assignment().run_id();
     if (!all_->parts.empty() && run != all_->run_id) {
-      throw usage_error("{}: a part of run {}; the others are of run {}", folder.string(), run,
-                        all_->run_id);
+      throw usage_error(
+          "{}: these results belong to run {}, but the other folders belong to run {}",
+          folder.string(), run, all_->run_id);
     }
     if (!agents.insert(p.beginning().agent().name()).second) {
-      throw usage_error("{}: the part of agent {}, which there is already", folder.string(),
+      throw usage_error("{}: the results of agent {} were given twice", folder.string(),
                         p.beginning().agent().name());
     }
     all_->run_id = run;
     all_->parts.push_back(std::move(p));
   }
-  all_->job = config::parse_job(all_->parts.front().assignment().job(), "the parts' job");
+  all_->job =
+      config::parse_job(all_->parts.front().assignment().job(), "the job in the partial results");
 }
 
 parts::~parts() = default;
@@ -153,8 +155,9 @@ void parts::all::find_window() {
     if (m != nullptr && m->lost()) end_ns = std::min(end_ns, m->known_until_ns());
   }
   if (start_ns == 0 || end_ns == run::window::never || end_ns <= start_ns) {
-    throw usage_error("run {}: its measurement had not begun when the coordinator was lost",
-                      run_id);
+    throw usage_error(
+        "run {}: nothing to merge, because the coordinator was lost before the measurement began",
+        run_id);
   }
   const std::int64_t whole = (end_ns - start_ns) / run::interval_length.count();
   if (whole > 0) end_ns = start_ns + whole * run::interval_length.count();
@@ -190,12 +193,11 @@ void parts::all::tell(run::result& r) const {
   missing.insert(missing.end(), deaths.begin(), deaths.end());
   run::count_absent(r, missing, members.size());
   r.how = run::ending::interrupted;
-  r.why = fmt::format("merged from {} agent{}, because their coordinator was lost", parts.size(),
+  r.why = fmt::format("merged from {} agent{} after the coordinator was lost", parts.size(),
                       parts.size() == 1 ? "" : "s");
   const auto absent = std::ranges::count(members, nullptr);
   if (absent > 0) {
-    r.why += fmt::format("; what {} of {} participants did is in none of these parts", absent,
-                         members.size());
+    r.why += fmt::format("; results are missing for {} of {} participants", absent, members.size());
   }
 }
 

@@ -35,7 +35,7 @@ part_writer::part_writer(std::filesystem::path folder, const wire::Hello& agent,
     : folder_(std::move(folder)) {
   create_private_folders(folder_);
   out_.open(folder_ / part_name, std::ios::binary);
-  if (!out_) throw file_error(folder_ / part_name, "cannot be written", "it cannot be opened");
+  if (!out_) throw file_error(folder_ / part_name, "cannot be written", "failed to open the file");
   ::chmod((folder_ / part_name).c_str(), 0600);
   // Nothing that would let its reader in: neither here nor at the servers.
   assignment.clear_target();
@@ -101,14 +101,17 @@ std::vector<wire::PartRecord> read_part(const std::filesystem::path& folder) {
   check_input_size(folder / part_name, max_log_bytes);
   std::ifstream in(folder / part_name, std::ios::binary);
   if (!in) {
-    throw usage_error("{}: there is no {} in it, which an agent whose coordinator was lost leaves",
-                      folder.string(), part_name);
+    throw usage_error(
+        "{}: {} not found; expected a folder of partial results that an agent saved after losing "
+        "its coordinator",
+        folder.string(), part_name);
   }
   std::vector<wire::PartRecord> all;
   wire::PartRecord record;
   while (read_record(in, record)) all.push_back(record);
   if (all.empty() || !all.front().has_beginning()) {
-    throw usage_error("{}: this is not an agent's part of a run", (folder / part_name).string());
+    throw usage_error("{}: this file does not contain an agent's partial results",
+                      (folder / part_name).string());
   }
   return all;
 }

@@ -35,11 +35,11 @@ config::parsed<objective> parse_objective(std::string_view text) {
   if (name.size() < 2 || name.front() != 'p') return config::expected(what, text);
   const auto percent = config::parse_number(name.substr(1));
   if (!percent || *percent <= 0 || *percent >= 100) {
-    return config::expected(what, text, "has no percentile between 0 and 100");
+    return config::expected(what, text, "does not name a percentile between 0 and 100");
   }
   const auto limit = config::parse_duration(trimmed(text.substr(less + 1)));
   if (!limit) return config::problem{fmt::format("{}: {}", text, limit.error().sentence)};
-  if (limit->count() == 0) return config::expected(what, text, "leaves no time at all");
+  if (limit->count() == 0) return config::expected(what, text, "has a time limit of zero");
   return objective{*percent / 100, limit->count()};
 }
 

@@ -91,7 +91,7 @@ plan_line shards_line(const findings& r, double wanted) {
   plan_line l{"shards of the lock",
               std::to_string(most),
               least == most ? fmt::format("{}", most) : fmt::format("{} to {}", least, most),
-              fmt::format("so that each is used at {:.0f} % of {} at most, the confirmed rate",
+              fmt::format("Keeps each shard at or below {:.0f} % of the confirmed rate of {}.",
                           100 * share, rate_text(r.rate->value)),
               r.rate->runs,
               {}};
@@ -105,8 +105,8 @@ plan_line edge_line(const findings& r, double wanted, std::uint64_t shards) {
               fmt::format("{:.0f} %", 100 * (1 - each / r.rate->low)),
               fmt::format("{:.0f} to {:.0f} %", 100 * (1 - each / r.rate->low),
                           100 * (1 - each / r.rate->high)),
-              fmt::format("each shard at {} of {}; the load may grow {:.2f} times before the "
-                          "objective is at risk",
+              fmt::format("Each shard receives {}, and the confirmed rate is {}. The load can grow "
+                          "by a factor of {:.2f} before the objective is at risk.",
                           rate_text(each), rate_text(r.rate->value), r.rate->low / each),
               r.rate->runs,
               {}};
@@ -127,8 +127,8 @@ std::optional<plan_line> wait_line(const findings& r, const std::vector<observat
   plan_line l{"wait timeout",
               fmt::format("{}{}", waits->censored ? "more than " : "", seconds_text(s)),
               range_text(*waits),
-              "above what attempts wait at the confirmed rate, and above the objectives: who waits "
-              "longer meets a fault, not the queue",
+              "Covers both the tail wait time at the confirmed rate and the objectives. A longer "
+              "wait suggests a fault rather than normal queuing.",
               {confirming.back().run},
               {}};
   l.data = {{"wait_s", s},
@@ -156,9 +156,9 @@ std::optional<lag> lag_of(const confirmed& at, const observation* renewing) {
 
 // "2.0 a second", "3.1 an hour".
 std::string times_text(double per_s) {
-  if (per_s >= 1) return fmt::format("{:.1f} a second", per_s);
-  if (per_s * 3600 >= 1) return fmt::format("{:.1f} an hour", per_s * 3600);
-  return fmt::format("{:.2g} a day", per_s * 86'400);
+  if (per_s >= 1) return fmt::format("{:.1f} holds per second", per_s);
+  if (per_s * 3600 >= 1) return fmt::format("{:.1f} holds per hour", per_s * 3600);
+  return fmt::format("{:.2g} holds per day", per_s * 86'400);
 }
 
 // Twice the longest hold: a lease at a quantile of the holds loses the lock of all above it, which
@@ -178,20 +178,21 @@ std::optional<plan_line> lease_line(const findings& r, const confirmed& at,
   if (r.what.leased) {
     l.value = seconds_text(whole);
     l.why = fmt::format(
-        "twice the longest of {} holds, and the command that ends it: at the wanted rate at most "
-        "{} outlive it and lose the lock (95 %); with {} it would be {}",
+        "Twice the longest of {} measured hold times, plus the latency of one command. At the "
+        "target rate, at most {} would outlast this lease and lose the lock (95 % confidence). "
+        "With a lease of {}, about {} would lose the lock.",
         at.hold.count(), times_text(lost), seconds_text(at_quantile), times_text(lost_at_quantile));
     if (r.what.renewable) {
       l.why += fmt::format(
-          "; renewed every third, {} are enough for two renewals in a row that "
-          "are as late as measured",
+          " If clients renew after each third of the lease, a lease of {} is enough for two slow "
+          "renewals in a row.",
           seconds_text(renewed));
     }
   } else {
     l.value = "none";
     l.why = fmt::format(
-        "this lock ends with its session or connection; a timeout for those must "
-        "be longer than {}",
+        "This lock is released when its session or connection ends. Set the session or connection "
+        "timeout to more than {}.",
         seconds_text(whole));
   }
   l.runs.insert(l.runs.end(), late->runs.begin(), late->runs.end());
@@ -225,12 +226,12 @@ plan_line connections_line(const findings& r, const confirmed& at, double wanted
   plan_line l{"connections",
               std::to_string(std::max<std::uint64_t>(1, pool(wait.high))),
               fmt::format("{} to {}", pool(wait.low), pool(wait.high)),
-              fmt::format("{:.3g} clients wait or hold on average (Little's law, at the waits of "
-                          "the confirmed rate); a pool of this size is short in one moment of a "
-                          "thousand{}",
+              fmt::format("On average, {:.3g} clients are waiting for or holding the lock "
+                          "(Little's law, using wait times at the confirmed rate). A pool of this "
+                          "size is exhausted about 0.1 % of the time.{}",
                           busy,
                           r.what.shares_session
-                              ? "; the servers take them all over one session for each process"
+                              ? " With this lock, all clients in a process share one session."
                               : ""),
               at.runs,
               {}};
@@ -265,8 +266,8 @@ std::optional<plan_line> commands_line(const findings& r,
   const double each = sum / static_cast<double>(l.runs.size());
   l.value = rate_text(wanted * each);
   l.range = fmt::format("{} to {}", rate_text(wanted * low), rate_text(wanted * high));
-  l.why = fmt::format("{:.2f} per acquire and release, counted by the {}", each,
-                      confirming.back().counted_by_server ? "server" : "clients");
+  l.why = fmt::format("Each acquire and release pair takes {:.2f} commands, as counted by the {}.",
+                      each, confirming.back().counted_by_server ? "server" : "clients");
   const figure& server = r.base->server_per_s;
   l.data = {{"commands_per_s", wanted * each},
             {"commands_low_per_s", wanted * low},
@@ -275,8 +276,8 @@ std::optional<plan_line> commands_line(const findings& r,
   if (server.value > 0) {
     const double share = wanted * cost_of(r, confirming) / server.value;
     l.why += fmt::format(
-        "; that is {:.0f} % of the commands that {} on keys of their own took "
-        "(run {})",
+        " The total is {:.0f} % of the command rate that the server reached without contention "
+        "(throughput {}, run {}).",
         100 * share, rate_text(server.value), server.runs.front());
     l.runs.push_back(server.runs.front());
     l.data["share_of_server"] = share;
@@ -296,15 +297,15 @@ std::optional<plan_line> servers_line(const findings& r, const std::vector<obser
     return static_cast<std::uint64_t>(std::max(1.0, std::ceil(needed - 1e-9)));
   };
   const std::uint64_t most = servers(server.low), least = servers(server.high);
-  plan_line l{
-      "servers like this one",
-      std::to_string(most),
-      least == most ? fmt::format("{}", most) : fmt::format("{} to {}", least, most),
-      fmt::format("for {}, each {:.3g} times the commands of one on a key of its own, at {:.0f} % "
-                  "of what one server does for those; shards beyond that share its limit",
-                  rate_text(wanted), cost, 100 * operating_share),
-      server.runs,
-      {}};
+  plan_line l{"servers like this one",
+              std::to_string(most),
+              least == most ? fmt::format("{}", most) : fmt::format("{} to {}", least, most),
+              fmt::format("Handles {} with each server at or below {:.0f} % of its measured "
+                          "command rate. An acquisition takes {:.3g} times as many commands as it "
+                          "does without contention. Shards on the same server share its capacity.",
+                          rate_text(wanted), 100 * operating_share, cost),
+              server.runs,
+              {}};
   l.data = {{"servers", most}, {"servers_low", least}, {"servers_high", most}, {"cost", cost}};
   return l;
 }
@@ -319,7 +320,7 @@ std::vector<plan_line> make_plan(const findings& r, const std::vector<observatio
   plan.push_back({"wanted rate",
                   rate_text(wanted),
                   "",
-                  "given, or a share of the confirmed rate",
+                  "The rate you requested, or 80 % of the confirmed rate by default.",
                   {},
                   {{"wanted_per_s", wanted}}});
   plan.push_back(shards_line(r, wanted));

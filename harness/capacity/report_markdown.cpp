@@ -79,6 +79,15 @@ json runs_of_search(const json& probes) {
   return last;
 }
 
+// Scripts look plan lines up by their names in the JSON report, so only the display differs.
+void label_plan(json& plan) {
+  for (json& line : plan) {
+    json& name = line.at("name");
+    if (name == "wanted rate") name = "target rate";
+    if (name == "distance from the edge") name = "headroom";
+  }
+}
+
 void add_to_sweep(json& data) {
   data["random_arrivals_too"] = false;
   for (json& c : data.at("sweep")) {
@@ -114,6 +123,7 @@ std::string to_markdown(const findings& r) {
   add_to_probes(data.at("probes"));
   data["runs_of_the_search"] = runs_of_search(data.at("probes"));
   add_to_sweep(data);
+  label_plan(data.at("plan"));
   return templates::filled({templates, templates::unchanged, formatted}, "capacity", data);
 }
 

@@ -41,22 +41,23 @@ duration whole_tenths(duration d) {
 
 void check_study(const config::job& job, const std::string& name, const settings& s) {
   if (s.objectives.empty()) {
-    throw usage_error("--slo: say what must hold, such as --slo 'p99<20ms'");
+    throw usage_error("--slo: an objective is required, such as --slo 'p99<20ms'");
   }
   if (job.loop != config::loop_kind::open && job.loop != config::loop_kind::poisson) {
     throw usage_error(
-        "job {}: load.loop is {}, whose clients wait for a slow lock and so hide it; the highest "
-        "rate needs poisson or open, such as --set load.loop=poisson --set load.rate=100/s",
+        "job {}: load.loop is {}, but a capacity search needs poisson or open so that a slow lock "
+        "cannot reduce the load; try --set load.loop=poisson --set load.rate=100/s",
         name, config::text_form<config::loop_kind>::print(job.loop));
   }
   if (!job.faults.empty()) {
-    throw usage_error("job {}: has faults; capacity is measured without", name);
+    throw usage_error("job {}: a capacity search cannot inject faults; remove them from the job",
+                      name);
   }
   for (const objective& o : s.objectives) {
     if (o.limit_ns < job.wait.count()) continue;
     throw usage_error(
-        "--slo {}: attempts give up after {} (wait), so none can be seen to take longer; "
-        "give --set wait= more than {}",
+        "--slo {}: attempts time out after {}, so this objective cannot be checked; use --set "
+        "wait=TIME with a time longer than {}",
         print_objective(o), config::print_duration(job.wait),
         config::print_duration(duration{o.limit_ns}));
   }
@@ -124,7 +125,7 @@ void study::measure_basics() {
   config::job own = closed_job();
   own.keys = {config::key_choice::shape::own};
   own.hold = {};
-  const observation apart = run(own, "own keys");
+  const observation apart = run(own, "one key per client");
   const auto keys = equal_keys(job_.keys, job_.clients_in_all());
   config::job contended = closed_job();
   contended.think = pause_between(keys.value_or(1) * alone.granted_per_s);
@@ -149,7 +150,7 @@ void study::refuse_what_is_hopeless(const observation& lone) const {
     const share_bounds late = bound_share(std::vector{lone.against[i]}, rate_search::doubt);
     if (late.low <= o.allowed()) continue;
     throw usage_error(
-        "--slo {}: no rate can hold it: of a single client without a rival, {:.1f} % of the "
+        "--slo {}: no rate can meet this objective, because even without contention {:.1f} % of "
         "attempts take longer than {} (run {})",
         print_objective(o), 100 * late.share, config::print_duration(duration{o.limit_ns}),
         lone.run);
@@ -162,10 +163,9 @@ void study::refuse_too_few_samples() const {
   if (rate * at_most_s >= attempts_needed()) return;
   const auto most = std::ranges::max_element(settings_.objectives, {}, &objective::quantile);
   throw usage_error(
-      "--slo {}: too few samples: it takes {:.0f} attempts to show that it holds, and the lock "
-      "does "
-      "about {:.3g}/s, {:.0f} in a probe of at most {}; give --probe-at-most {:.0f}m or more, or a "
-      "lower quantile",
+      "--slo {}: too few samples. The objective needs {:.0f} attempts, but at about {:.3g}/s the "
+      "lock completes only {:.0f} in a probe of {}. Use --probe-at-most {:.0f}m or more, or choose "
+      "a lower percentile",
       print_objective(*most), attempts_needed(), rate, rate * at_most_s,
       config::print_duration(settings_.probe_at_most),
       std::ceil(1.5 * attempts_needed() / std::max(rate, 1e-9) / 60));
@@ -185,7 +185,7 @@ observation study::look_at(const probe& p, bool& harness_to_blame) {
   for (int i = 1; i < most_tries && o.worth_repeating; ++i) {
     const auto r = result_of({o}, settings_.objectives, p.doubt);
     if (judge(r) != outcome::fails) break;  // an unclear one gets another look anyway
-    o = run(job, title + " once more");
+    o = run(job, title + " again");
   }
   harness_to_blame |= !o.valid;
   return o;
@@ -215,10 +215,10 @@ bool study::search_beside_replays() {
     add_probe(*p, std::move(found), verdict, looks, harness_to_blame);
   }
   if (search.gave_up()) {
-    found_.notes.push_back(fmt::format(
-        "A queue with this lock's holds and hand-offs explains {:.0f} % of how its waits vary, so "
-        "the rate was searched for without it.",
-        100 * search.explained()));
+    found_.notes.push_back(
+        fmt::format("The search did not use the queue model, because the model explains only "
+                    "{:.0f} % of the variation in this lock's wait times.",
+                    100 * search.explained()));
     return false;
   }
   const double rate = *search.rate_per_s();
@@ -237,7 +237,7 @@ observation study::plateau(const probe& p, bool& harness_to_blame) {
   const std::string title = fmt::format("{} {:.5g}/s for {}", p.confirms ? "confirming" : "probing",
                                         p.rate_per_s, config::print_duration(job.stop_duration));
   observation o = run(job, title);
-  if (o.worth_repeating) o = run(job, title + " once more");
+  if (o.worth_repeating) o = run(job, title + " again");
   harness_to_blame = !o.valid;
   return o;
 }
@@ -285,9 +285,9 @@ void study::search() {
 void study::conclude(const rate_search& search) {
   const probed& last = found_.probes.back();
   if (!search.rate_per_s()) {
-    throw usage_error("--slo {}: no rate down to {:.4g}/s could be shown to hold it (last run {})",
-                      joined(settings_.objectives, print_objective), last.what.rate_per_s,
-                      last.runs.back());
+    throw usage_error(
+        "--slo {}: the objective could not be confirmed at any rate down to {:.4g}/s (last run {})",
+        joined(settings_.objectives, print_objective), last.what.rate_per_s, last.runs.back());
   }
   found_.nothing_failed = !search.edge_below_per_s();
   settle(rounded(*search.rate_per_s()), search.edge_below_per_s());
@@ -301,10 +301,11 @@ void study::settle(double rate, std::optional<double> edge_below) {
   });
   const auto& bound = found_.base->bound_per_s;
   if (bound && rate > bound->high) {
-    found_.notes.push_back(fmt::format(
-        "The confirmed rate is above the bound of {:.4g}/s: holds or hand-offs took longer in the "
-        "run that the bound comes from (run {}), so the machine or the server was not steady.",
-        bound->value, bound->runs.front()));
+    found_.notes.push_back(
+        fmt::format("The confirmed rate is above the theoretical limit of {:.4g}/s. Holds or "
+                    "hand-offs were slower in the run used to calculate that limit (run {}), so "
+                    "the speed of the machine or server varied.",
+                    bound->value, bound->runs.front()));
   }
   compare_with_model();
   grown_(found_);

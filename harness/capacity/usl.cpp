@@ -146,21 +146,21 @@ usl_finding find_usl(std::span<const throughput> points, std::uint64_t seed) {
       fmt::format("no peak observed up to {:g} clients", all.rbegin()->first);
   if (all.size() < usl_finding::least_counts || least < usl_finding::least_repeats) {
     f.says = fmt::format(
-        "{}; not fitted: {} numbers of clients with {} runs each are needed, "
-        "there are {} with {}",
+        "{} (model not fitted: it needs {} client counts with {} runs each, but the sweep has {} "
+        "with {} each)",
         nothing, usl_finding::least_counts, usl_finding::least_repeats, all.size(), least);
     return f;
   }
   f.fit = fit_usl(points);
   if (!f.fit) {
-    f.says = fmt::format("{}; the law does not fit", nothing);
+    f.says = fmt::format("{} (the model does not fit the data)", nothing);
     return f;
   }
   add_residuals(all, f);
   add_intervals(all, least, seed, f);
   f.says = f.found ? fmt::format("peak at {:.0f} clients ({:.0f} to {:.0f})", f.found->clients,
                                  f.found->low, f.found->high)
-                   : fmt::format("{}; the data do not tell where one would be", nothing);
+                   : fmt::format("{} (the data are insufficient to predict a peak)", nothing);
   return f;
 }
 

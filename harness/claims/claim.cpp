@@ -8,7 +8,8 @@ namespace lockmark::claims {
 namespace {
 
 judgement missing(std::string_view label) {
-  return {answer::inconclusive, fmt::format("{} gave no complete run with this figure", label)};
+  return {answer::inconclusive,
+          fmt::format("experiment '{}' has no completed run with the required metric", label)};
 }
 
 void add(std::string& sentence, std::string_view separator, std::string more) {
@@ -23,7 +24,7 @@ judgement falls(const condition& c, const evidence& e) {
   for (const std::string& label : c.labels) {
     const auto now = e.of(label, *c.of);
     if (!now) return missing(label);
-    add(j.because, ", ", fmt::format("{} {}", label, show(*now, *c.of)));
+    add(j.because, ", ", fmt::format("{} = {}", label, show(*now, *c.of)));
     if (before) {
       const order o = compare(*before, *now);
       if (o == order::below) j.is = answer::refuted;
@@ -31,6 +32,7 @@ judgement falls(const condition& c, const evidence& e) {
     }
     before = now;
   }
+  j.because = fmt::format("{}: {}", c.of->words, j.because);
   return j;
 }
 
@@ -52,8 +54,8 @@ judgement is_steady(const condition& c, const evidence& e) {
   if (!second) return missing(c.labels[1]);
   const answer steady =
       below(second->least() / first->most(), second->most() / first->least(), c.limit);
-  return {steady, fmt::format("{} {}, {} {}", c.labels[0], show(*first, *c.of), c.labels[1],
-                              show(*second, *c.of))};
+  return {steady, fmt::format("{}: {} = {}, {} = {}", c.of->words, c.labels[0], show(*first, *c.of),
+                              c.labels[1], show(*second, *c.of))};
 }
 
 answer is_within(const condition& c, double least, double most) {
@@ -69,7 +71,7 @@ judgement each_within(const condition& c, const evidence& e) {
     if (!f) return missing(label);
     const answer met = is_within(c, f->least(), f->most());
     if (met == answer::refuted || j.is == answer::confirmed) j.is = met;
-    add(j.because, ", ", fmt::format("{} {}", label, show(*f, *c.of)));
+    add(j.because, ", ", fmt::format("{} = {}", label, show(*f, *c.of)));
   }
   j.because = fmt::format("{}: {}", c.of->words, j.because);
   return j;
@@ -101,10 +103,11 @@ judgement recovery(const condition& c, const evidence& e) {
     const std::uint64_t never = e.never_recovered(label);
     if (runs == 0) return missing(label);
     if (never != (wanted ? 0 : runs)) j.is = answer::refuted;
-    std::string text = fmt::format("{}: no grant any more in {} of {} runs", label, never, runs);
+    std::string text =
+        fmt::format("{}: the lock recovered in {} of {} runs", label, runs - never, runs);
     const report::figure& recovery = report::known_figure("recovery");
     if (const auto took = never == 0 ? e.of(label, recovery) : std::nullopt) {
-      text += fmt::format(", granted again after {}", show(*took, recovery));
+      text += fmt::format(", after {}", show(*took, recovery));
     }
     add(j.because, "; ", text);
   }

@@ -58,7 +58,7 @@ class reader {
   template <class T>
   T get(const YAML::Node& of, const char* key) const {
     const YAML::Node value = of[key];
-    if (!value) refuse(of, fmt::format("a claim needs {}", key));
+    if (!value) refuse(of, fmt::format("the claim is missing the key {}", key));
     return value.as<T>();
   }
 
@@ -66,7 +66,8 @@ class reader {
     for (const auto& each : node) {
       const auto key = each.first.as<std::string>();
       if (std::ranges::find(keys, key) != keys.end()) continue;
-      refuse(each.first, fmt::format("no key \"{}\"; known are {}", key, fmt::join(keys, ", ")));
+      refuse(each.first,
+             fmt::format("unknown key \"{}\"; valid keys are {}", key, fmt::join(keys, ", ")));
     }
   }
 
@@ -87,7 +88,8 @@ class reader {
       c.explained_if.push_back(read_condition(each, c));
     }
     if (node["partly"]) {
-      if (node["partly"].as<std::string>() != "depends") refuse(node, "partly can be: depends");
+      if (node["partly"].as<std::string>() != "depends")
+        refuse(node, "the only valid value of partly is depends");
       c.partly = answer::depends;
     }
     return c;
@@ -104,7 +106,7 @@ class reader {
       if (node[std::string(word.name)]) return read_condition(node, word, of);
     }
     refuse(node,
-           "a condition is one of falls, steady, above, below, never, two_hold, one_holds, "
+           "a condition must be one of falls, steady, above, below, never, two_hold, one_holds, "
            "recovers, never_recovers");
   }
 
@@ -114,10 +116,11 @@ class reader {
     condition c{word.is, labels.as<names>()};
     for (const std::string& label : c.labels) {
       if (std::ranges::find(of.experiments, label, &experiment::label) == of.experiments.end()) {
-        refuse(labels, fmt::format("no run is called \"{}\"", label));
+        refuse(labels, fmt::format("the claim has no run labeled \"{}\"", label));
       }
     }
-    if (c.is == kind::steady && c.labels.size() != 2) refuse(labels, "steady compares two runs");
+    if (c.is == kind::steady && c.labels.size() != 2)
+      refuse(labels, "steady needs exactly two runs");
     if (word.also == needs::labels) {
       allow(node, {word.name});
       return c;
@@ -125,7 +128,8 @@ class reader {
     const auto name = get<std::string>(node, "figure");
     c.of = report::find_figure(name);
     if (c.of == nullptr) {
-      refuse(node, fmt::format("no figure \"{}\"; known are {}", name, report::figure_names()));
+      refuse(node, fmt::format("unknown metric \"{}\"; valid metrics are {}", name,
+                               report::figure_names()));
     }
     if (word.also == needs::figure) {
       allow(node, {word.name, "figure"});

@@ -90,11 +90,12 @@ std::string to_text(const std::vector<tested>& all, std::size_t width, const std
   for (const tested& t : all) {
     if (!text.empty()) text += "\n";
     add(0, fmt::format("Claim {}: {}.", t.what.id, t.what.says));
-    add(0, fmt::format("{} by {}: {}.", name_of(t.verdict.is), runs_text(t), t.verdict.because));
-    add(2, fmt::format("Predicted: {}", t.what.predicts));
-    add(2, fmt::format("Mind: {}", t.what.mind));
+    add(0, fmt::format("Verdict: {}, based on {}. Evidence: {}.", name_of(t.verdict.is),
+                       runs_text(t), t.verdict.because));
+    add(2, fmt::format("Prediction: {}", t.what.predicts));
+    add(2, fmt::format("Explanation: {}", t.what.mind));
     if (!t.verdict.explanation.empty()) {
-      add(2, fmt::format("This explanation is {}: {}.", name_of(t.verdict.explained),
+      add(2, fmt::format("This explanation is {}. Evidence: {}.", name_of(t.verdict.explained),
                          t.verdict.explanation));
     }
     for (const experiment& x : t.what.experiments) {
@@ -102,13 +103,13 @@ std::string to_text(const std::vector<tested>& all, std::size_t width, const std
       add_figures(figures, x.label, t.found);
       add(2, fmt::format("{}: {} on {}, job {}{}{}", x.label, x.lock, x.topology, x.job,
                          x.set.empty() ? "" : " ", fmt::join(x.set, " ")));
-      add(4, fmt::format("runs violated: {}; {} grants, {} of attempts granted, acquire p50 {}, "
-                         "p99 {}",
-                         figures["violated"].get<std::string>(), figures["tps"].get<std::string>(),
-                         figures["success_rate"].get<std::string>(),
-                         figures["p50"].get<std::string>(), figures["p99"].get<std::string>()));
+      add(4, fmt::format(
+                 "runs with violations: {}; throughput {}, success rate {}, acquire p50 {}, p99 {}",
+                 figures["violated"].get<std::string>(), figures["tps"].get<std::string>(),
+                 figures["success_rate"].get<std::string>(), figures["p50"].get<std::string>(),
+                 figures["p99"].get<std::string>()));
     }
-    add(0, fmt::format("Again: {}", command_for(t.what, program)));
+    add(0, fmt::format("To reproduce: {}", command_for(t.what, program)));
   }
   return text;
 }

@@ -40,7 +40,7 @@ class kill final : public fault_kind {
   }
   void check(const given_keys& given) const override {
     if (given.has("for") && hits_participants(given.plan)) {
-      given.refuse("for", "means nothing here: a participant that was killed is not started again");
+      given.refuse("for", "cannot be used here, because a killed participant is not restarted");
     }
   }
   bool lasts(const fault_plan& plan) const override { return !hits_participants(plan); }
@@ -58,7 +58,7 @@ class kill final : public fault_kind {
   std::string describe(const fault_plan& plan, const phrase& words) const override {
     std::string text = fmt::format("{} {} killed", words.whom, words.was());
     if (plan.lasts == 0ns) return text;
-    return fmt::format("{} and came back {} {} data after {}", text,
+    return fmt::format("{} and restarted {} {} data after {}", text,
                        plan.keeps_data ? "with" : "without", words.its(), spoken(plan.lasts));
   }
 };
@@ -94,7 +94,7 @@ class stall final : public link_fault {
   stall() : link_fault("stall", link_mode::stall) {}
   client_effect on_client() const override { return client_effect::stalled; }
   std::string describe(const fault_plan&, const phrase& words) const override {
-    return fmt::format("nothing got through {} {}{}", words.link ? "over" : "to", words.whom,
+    return fmt::format("traffic {} {} was stalled{}", words.link ? "over" : "to", words.whom,
                        words.for_a_time);
   }
 };
@@ -104,10 +104,10 @@ class delay final : public link_fault {
   delay() : link_fault("delay", link_mode::delay) {}
   bool takes(std::string_view key, const fault_plan&) const override { return key == "by"; }
   void check(const given_keys& given) const override {
-    if (given.plan.by < 0ns) given.refuse("by", "expected a delay, which cannot be negative");
+    if (given.plan.by < 0ns) given.refuse("by", "a delay cannot be negative");
   }
   std::string describe(const fault_plan& plan, const phrase& words) const override {
-    return fmt::format("every byte {} {} came {} late{}", words.link ? "over" : "to and from",
+    return fmt::format("traffic {} {} was delayed by {}{}", words.link ? "over" : "to and from",
                        words.whom, spoken(plan.by), words.for_a_time);
   }
 };
@@ -119,7 +119,9 @@ class jump_clock final : public fault_kind {
   bool takes(std::string_view key, const fault_plan&) const override { return key == "by"; }
   void check(const given_keys& given) const override {
     if (hits_participants(given.plan)) {
-      given.refuse("who", "expected servers: lockmark measures with the clock of its participants");
+      given.refuse("who",
+                   "must name a server, because lockmark uses the participants' clocks for its "
+                   "measurements");
     }
   }
   void add_needs(const fault_plan&, fault_needs& needs) const override { needs.clock_shim = true; }
@@ -143,11 +145,11 @@ class fail_over final : public fault_kind {
   fail_over() : fault_kind("fail_over") {}
   void check(const given_keys& given) const override {
     if (given.has("for")) {
-      given.refuse("for", "means nothing to do: fail_over: the new master stays");
+      given.refuse("for", "cannot be used with 'do: fail_over', because a failover is permanent");
     }
     if (given.has("who") && given.plan.who != "master") {
       given.refuse("who",
-                   config::expected("master, which a replica follows", given.plan.who).sentence);
+                   config::expected("master as the target of a failover", given.plan.who).sentence);
     }
   }
   bool lasts(const fault_plan&) const override { return false; }
@@ -171,14 +173,18 @@ class run final : public fault_kind {
   }
   void check(const given_keys& given) const override {
     if (given.has("undo") && !given.has("for")) {
-      given.refuse("for", "is missing: when undo is run");
+      given.refuse(
+          "for",
+          "is required with 'undo'; it sets how long to wait before running the undo command");
     }
     if (given.has("who")) {
-      given.refuse("who", "means nothing to do: run, whose command knows whom it hits");
+      given.refuse("who",
+                   "cannot be used with 'do: run', because the command chooses its own target");
     }
-    if (given.has("on")) given.refuse("on", "means nothing to do: run; say at");
+    if (given.has("on"))
+      given.refuse("on", "cannot be used with 'do: run'; use 'at' to set the start time");
     if (!given.has("command")) {
-      given.refuse("command", "is missing: what do: run runs, by /bin/sh");
+      given.refuse("command", "is required with 'do: run'; set it to the shell command to run");
     }
   }
   bool lasts(const fault_plan&) const override { return false; }
@@ -194,7 +200,8 @@ class run final : public fault_kind {
   std::string describe(const fault_plan& plan, const phrase&) const override {
     std::string text = fmt::format("'{}' was run", shown_command(plan.command));
     if (plan.undo.empty()) return text;
-    return fmt::format("{}, and '{}' after {}", text, shown_command(plan.undo), spoken(plan.lasts));
+    return fmt::format("{}, followed by '{}' after {}", text, shown_command(plan.undo),
+                       spoken(plan.lasts));
   }
 };
 

@@ -43,7 +43,7 @@ std::vector<std::string> kind_names() {
 std::string takers_of(std::string_view key) {
   std::vector<std::string> all;
   for (const fault_kind* kind : kinds()) {
-    if (kind->takes(key, {})) all.push_back(fmt::format("do: {}", kind->name));
+    if (kind->takes(key, {})) all.push_back(fmt::format("'do: {}'", kind->name));
   }
   return fmt::format("{}", fmt::join(all, " and "));
 }
@@ -53,7 +53,7 @@ void read_kind(given_keys& fault, std::string_view key, const std::string& text)
   if (fault.plan.what != nullptr) return;
   const auto names = kind_names();
   fault.refuse(key, expected(fmt::format("{}", fmt::join(names, ", ")), text,
-                             fmt::format("is nearest to {}", nearest_name(text, names)))
+                             fmt::format("may be a misspelling of {}", nearest_name(text, names)))
                         .sentence);
 }
 
@@ -62,7 +62,7 @@ void check_participant(const given_keys& fault, std::string_view key, const std:
   if (!text.starts_with(word)) return;
   const auto number = parse_count(text.substr(word.size()));
   if (!number || *number == 0) {
-    fault.refuse(key, expected("'participant' and a number from 1", text).sentence);
+    fault.refuse(key, expected("'participant N' with N starting at 1", text).sentence);
   }
 }
 
@@ -72,9 +72,10 @@ void read_who(given_keys& fault, std::string_view key, const std::string& text) 
     std::vector<std::string> names;
     for (const target_word& each : target_words()) names.emplace_back(each.word);
     const auto first = text.substr(0, text.find(' '));
-    fault.refuse(key, expected(fmt::format("{}", fmt::join(names, ", ")), text,
-                               fmt::format("is nearest to {}", nearest_name(first, names)))
-                          .sentence);
+    fault.refuse(key,
+                 expected(fmt::format("{}", fmt::join(names, ", ")), text,
+                          fmt::format("may be a misspelling of {}", nearest_name(first, names)))
+                     .sentence);
   }
   if (!names_follow(text, found->names)) {
     constexpr std::array endings{"' alone", " 1'", " 1 2'"};
@@ -129,7 +130,7 @@ void read_nth(given_keys& fault, std::string_view key, const std::string& text) 
 
 template <std::string fault_plan::*member>
 void read_text(given_keys& fault, std::string_view key, const std::string& text) {
-  if (text.empty()) fault.refuse(key, "expected a text, not ''");
+  if (text.empty()) fault.refuse(key, "must not be empty");
   if (key == "on" && text.size() > longest_on) {
     fault.refuse(key, fmt::format("expected at most {} bytes, not {}", longest_on, text.size()));
   }
@@ -172,51 +173,60 @@ void take(given_keys& fault, const std::string& key, const std::string& text) {
   }
   std::vector<std::string> names;
   for (const known_key& each : known_keys) names.emplace_back(each.name);
-  fault.refuse(key, fmt::format("is an unknown key of a fault; the nearest known key is {}",
-                                nearest_name(key, names)));
+  fault.refuse(key, fmt::format("unknown fault key; did you mean {}?", nearest_name(key, names)));
 }
 
 void check_time(const given_keys& fault) {
   if (fault.has("at") && fault.has("on"))
-    fault.refuse("on", "excludes at: a fault has one of them");
+    fault.refuse("on", "cannot be combined with 'at'; use only one of the two keys");
   if (!fault.has("at") && !fault.has("on")) {
     fault.refuse("at",
-                 "is missing: when the fault begins, counted from the beginning of the window");
+                 "is required; set it to the fault's start time, counted from the start of the "
+                 "measurement window");
   }
   if (fault.has("nth") && !fault.has("on"))
-    fault.refuse("nth", "counts the requests of on, which is missing");
+    fault.refuse("nth", "requires 'on', which selects the requests to count");
   if (fault.has("answered") && !fault.has("on")) {
-    fault.refuse("answered", "chooses among the requests of on, which is missing");
+    fault.refuse("answered", "requires 'on', which selects the requests whose replies are checked");
   }
-  if (fault.has("every") && fault.has("on")) fault.refuse("every", "goes with at, not with on");
+  if (fault.has("every") && fault.has("on"))
+    fault.refuse("every", "can be used with 'at', but not with 'on'");
   if (fault.has("every") && fault.plan.every <= fault.plan.lasts) {
     fault.refuse("every",
-                 fmt::format("of {} is not longer than for of {}", print_duration(fault.plan.every),
-                             print_duration(fault.plan.lasts)));
+                 fmt::format("the interval ({}) must be longer than the duration in 'for' ({})",
+                             print_duration(fault.plan.every), print_duration(fault.plan.lasts)));
   }
 }
 
 void check_target(const given_keys& fault) {
   const fault_kind& kind = *fault.plan.what;
   if (!fault.has("who"))
-    fault.refuse("who", fmt::format("is missing: whom do: {} hits", kind.name));
+    fault.refuse("who", fmt::format("is required; set it to the target of 'do: {}'", kind.name));
   if (fault.plan.who == "replication" && !kind.of_links()) {
-    fault.refuse("who", fmt::format("replication is a link, which do: {} cannot hit", kind.name));
+    fault.refuse(
+        "who",
+        fmt::format("replication is a network link, and 'do: {}' cannot be applied to a link",
+                    kind.name));
   }
   if (hits_one_link(fault.plan) && !kind.of_links()) {
-    fault.refuse("who", fmt::format("expected a server: do: {} does not hit links", kind.name));
+    fault.refuse(
+        "who",
+        fmt::format("expected a server, because 'do: {}' cannot be applied to a link", kind.name));
   }
   if (fault.has("on") && !hits_participants(fault.plan)) {
-    fault.refuse("on", "is for the holder and participants, whose requests it watches");
+    fault.refuse("on", "matches client requests, so 'who' must name the holder or participants");
   }
 }
 
 void check_company(const given_keys& fault) {
   if (!fault.has("with")) return;
-  if (!fault.plan.what->of_links()) fault.refuse("with", "is for do: cut, stall and delay only");
+  if (!fault.plan.what->of_links())
+    fault.refuse("with", "applies only to cut, stall and delay faults");
   if (hits_participants(fault.plan) || hits_one_link(fault.plan) ||
       fault.plan.who == "replication") {
-    fault.refuse("with", "goes with servers: it names the clients that stay on their side");
+    fault.refuse(
+        "with",
+        "lists the clients on the servers' side of a partition, so 'who' must name servers");
   }
 }
 
@@ -224,24 +234,25 @@ void check_company(const given_keys& fault) {
 void check_strangers(const given_keys& fault) {
   const fault_kind& kind = *fault.plan.what;
   if (kind.takes("by", fault.plan) && !fault.has("by")) {
-    fault.refuse("by", fmt::format("is needed by do: {}", kind.name));
+    fault.refuse("by", fmt::format("is required with 'do: {}'", kind.name));
   }
   for (const char* key : {"by", "data", "command", "undo"}) {
     if (!fault.has(key) || kind.takes(key, fault.plan)) continue;
     fault.refuse(key, std::string_view{key} == "data"
-                          ? "is for the kill of servers only"
-                          : fmt::format("is for {} only", takers_of(key)));
+                          ? "applies only when a server is killed"
+                          : fmt::format("applies only to {}", takers_of(key)));
   }
 }
 
 void check(const given_keys& fault) {
   if (!fault.has("do")) {
-    fault.refuse("do", fmt::format("is missing; known are {}", fmt::join(kind_names(), ", ")));
+    fault.refuse("do",
+                 fmt::format("is required; valid values are {}", fmt::join(kind_names(), ", ")));
   }
   check_time(fault);
   const fault_kind& kind = *fault.plan.what;
   if (kind.needs_length() && !fault.has("for")) {
-    fault.refuse("for", fmt::format("is missing: how long do: {} lasts", kind.name));
+    fault.refuse("for", fmt::format("is required; set it to the duration of 'do: {}'", kind.name));
   }
   kind.check(fault);
   if (kind.has_target()) check_target(fault);

@@ -38,8 +38,8 @@ schedule::schedule(loop& l, std::vector<fault_plan> plans, injector* where)
   if (plans.empty()) return;
   if (where_ == nullptr) {
     throw usage_error(
-        "faults: nothing here can inflict {}: run the job on servers that lockmark starts "
-        "(--on local:NAME), or give a command of yours (do: run)",
+        "faults: cannot inject {} on this target; use local servers (--on local:NAME) or supply "
+        "your own command (do: run)",
         name_of(plans.front()));
   }
   for (fault_plan& plan : plans) {
@@ -113,8 +113,10 @@ task<bool> schedule::wait(appointment* mine, time_point due) {
   }
   if (!wrong.empty()) fail(*mine, wrong);
   if (!came && wrong.empty()) {
-    missed_.push_back(fmt::format("faults.{}: {} never sent '{}' {} times, so that it was not hit",
-                                  mine->number, mine->plan.who, mine->plan.on, mine->plan.nth));
+    missed_.push_back(
+        fmt::format("faults.{}: the fault was not triggered, because {} did not send '{}' often "
+                    "enough (nth: {})",
+                    mine->number, mine->plan.who, mine->plan.on, mine->plan.nth));
   }
   co_return came && !stopping_;
 }

@@ -25,20 +25,22 @@ duration timeout_of(const config::job& job, const session_settings& servers) {
 prediction session_ends(const config::job& job, const session_settings& servers) {
   const duration t = timeout_of(job, servers);
   return {t * 2 / 3, t + servers.tick,
-          fmt::format("the session timeout of {}, less up to a third since the last ping, plus up "
-                      "to a tick of {}",
+          fmt::format("the session timeout of {}, minus the time since the last ping (up to a "
+                      "third of the timeout), plus up to one server tick of {}",
                       print_duration(t), print_duration(servers.tick))};
 }
 
 prediction lease_ends(const config::job& job, features lock, duration held) {
   const duration lease = job.lease;
   if (job.renew && lock.has(feature::renewable)) {
-    return {lease * 2 / 3, lease,
-            fmt::format("the lease of {}, less up to a third since the last renewal",
-                        print_duration(lease))};
+    return {
+        lease * 2 / 3, lease,
+        fmt::format(
+            "the lease of {}, minus the time since the last renewal (up to a third of the lease)",
+            print_duration(lease))};
   }
   const duration left = std::max(duration::zero(), lease - held);
-  return {left, left, fmt::format("the rest of the lease of {}", print_duration(lease))};
+  return {left, left, fmt::format("the time remaining on the lease of {}", print_duration(lease))};
 }
 
 // Scenarios hold for a constant time; of any other distribution only the minimum is certain.
@@ -61,7 +63,7 @@ std::optional<duration> sweep_of(const config::job& job) {
 prediction swept(duration age, duration held) {
   const duration left = std::max(duration::zero(), age - held);
   return {left, left + std::min<duration>(age / 4, 1s),
-          fmt::format("the sweeper comes after rows older than {}", print_duration(age))};
+          fmt::format("the sweeper deletes rows older than {}", print_duration(age))};
 }
 
 // True if the holder of one key blocks no other client: each has its own key, and the lock does not
@@ -75,11 +77,11 @@ prediction client_gone(features lock, const config::job& job, duration held,
                        const session_settings& servers) {
   if (lock.has(feature::session_bound)) {
     if (lock.has(feature::session_timeout)) return session_ends(job, servers);
-    return {0s, 0s, "the server sees the connection end"};
+    return {0s, 0s, "the server releases the lock when the connection closes"};
   }
   if (lock.has(feature::lease)) return lease_ends(job, lock, held);
   if (const auto age = sweep_of(job)) return swept(*age, held);
-  return {0s, std::nullopt, "nobody gives it back: no lease, no session"};
+  return {0s, std::nullopt, "the lock has no lease or session that could expire"};
 }
 
 // The client works on, and releases its lock if it reaches the server again by then. Nothing if the
@@ -95,7 +97,7 @@ std::optional<prediction> client_cut_off(const fault_plan& plan, features lock,
   if (ends) taken = client_gone(lock, job, held, servers);
   const bool back_in_time = rest > plan.lasts;
   if (back_in_time && (!taken || *taken->most >= rest)) {
-    return prediction{rest, rest, "the holder has reached the server again and gives it back"};
+    return prediction{rest, rest, "the holder reconnects and releases the lock"};
   }
   if (by_ping && plan.lasts < timeout_of(job, servers)) return std::nullopt;
   if (!by_ping && taken && *taken->most > plan.lasts) return std::nullopt;
@@ -109,7 +111,7 @@ prediction client_silent(const fault_plan& plan, features lock, const config::jo
   const duration until_back = plan.lasts + std::max(duration::zero(), usual_hold(job) - held);
   // Its timers may have run on meanwhile.
   const duration soonest = std::max(plan.lasts, until_back - plan.lasts);
-  prediction by_itself{soonest, until_back, "the holder goes on when it is resumed"};
+  prediction by_itself{soonest, until_back, "the holder resumes and releases the lock"};
   const auto age = sweep_of(job);
   if (!by_ping && !lock.has(feature::lease) && !age) return by_itself;
   prediction taken = by_ping                    ? session_ends(job, servers)
@@ -135,12 +137,12 @@ prediction parted(const fault_plan& plan, const config::job& job, std::optional<
   const duration leaderless = ensemble_election + (silent ? servers.silence : 0s);
   prediction p = session_ends(job, servers);
   p.most = *p.most + leaderless;
-  p.why = fmt::format("{}, plus up to {} without a leader", p.why, print_duration(leaderless));
+  p.why = fmt::format("{}, plus up to {} to elect a leader", p.why, print_duration(leaderless));
   if (plan.who == "leader") {
     p.least = timeout_of(job, servers) + (silent ? servers.silence - servers.tick : 0s);
     p.why = fmt::format(
-        "the session timeout of {}, anew at a new leader, plus up to a tick, plus "
-        "up to {} without a leader",
+        "the session timeout of {} (restarted by the new leader), plus up to one server tick, plus "
+        "up to {} to elect that leader",
         print_duration(timeout_of(job, servers)), print_duration(leaderless));
   }
   const bool comes_back = plan.lasts < p.least;
@@ -173,9 +175,9 @@ std::optional<prediction> predict(const fault_plan& plan, features lock, const c
   const bool on_holder = plan.who == "holder" || plan.who.starts_with("participant");
   // In the middle of a protocol step the server's state of the lock is unknown.
   if (!on_holder || !plan.on.empty()) return std::nullopt;
-  if (!held) return prediction{0s, 0s, "it held nothing"};
+  if (!held) return prediction{0s, 0s, "the affected client held no lock"};
   if (concerns_nobody_else(job)) {
-    return prediction{0s, usual_hold(job), "the others hold keys of their own"};
+    return prediction{0s, usual_hold(job), "the other clients use different keys"};
   }
   switch (plan.what->on_client()) {
     case client_effect::gone: return client_gone(lock, job, *held, servers);

@@ -43,8 +43,8 @@ optional_number read(std::string_view metric, const report::recorded_run& run,
   const report::reading r = report::read_figure(f, run.content);
   if (r.too_few) {
     throw usage_error(
-        "{} needs {} attempts a run, and {} had {}; measure longer (--block), or leave it out "
-        "(--metrics)",
+        "{} needs {} attempts per run, but {} had {}; use longer runs (--block) or omit this "
+        "metric (--metrics)",
         metric, stats::samples_needed(f.q), who, *r.too_few);
   }
   if (!r.value) return std::nullopt;
@@ -59,9 +59,11 @@ std::string doubt_of(const metric& m, const report::recorded_run& run) {
   const report::figure& f = figure_of(m.name);
   const report::reading r = report::read_figure(f, run.content);
   if (r.censored) {
-    return fmt::format("has only {}: too many of its attempts timed out", report::cell_text(f, r));
+    return fmt::format("has only a lower bound ({}), because too many attempts timed out",
+                       report::cell_text(f, r));
   }
-  return is_bound(run) ? fmt::format("is only a bound: {}", reasons_of(run)) : "";
+  return is_bound(run) ? fmt::format("was limited by the load generator ({})", reasons_of(run))
+                       : "";
 }
 
 // True for keys that say how long and how often to measure, not what.
@@ -112,8 +114,8 @@ std::vector<metric> measured_by(const std::vector<metric>& wanted, bool by_name,
       all.push_back(m);
     } else if (by_name) {
       throw usage_error(
-          "--metrics: a run of {} has no {}: nothing of the kind happens in this job "
-          "with this lock",
+          "--metrics: {} did not report {}, because that metric does not apply to this job and "
+          "lock",
           who, m.name);
     }
   }
@@ -127,8 +129,8 @@ block block_of(const std::vector<metric>& metrics, const report::recorded_run& r
     const auto found = value_of(m.name, run, who);
     if (!found) {
       throw usage_error(
-          "{} of {} ({}) cannot be compared: this run has none; leave it out (--metrics)", m.name,
-          who, run.name);
+          "cannot compare {}, because {} did not report it in run {}; omit this metric (--metrics)",
+          m.name, who, run.name);
     }
     b.values.push_back(*found);
     b.doubts.push_back(doubt_of(m, run));
@@ -172,12 +174,13 @@ std::string other_job(const report::recorded_run& run, const config::job& job) {
     const std::string here = at == mine.end() ? "none" : at->second;
     // A run records the lock's natural workload in place of "auto".
     if (key == "workload" && here == "auto") continue;
-    if (here != value) return fmt::format("{} is {} there and {} here", key, value, here);
+    if (here != value)
+      return fmt::format("{} is {} in the stored run but {} in this job", key, value, here);
   }
   for (const auto& [key, value] : mine) {
     const auto same = [&key = key](const auto& setting) { return setting.first == key; };
     if (!is_measure(key) && std::ranges::find_if(its, same) == its.end()) {
-      return fmt::format("{} is none there and {} here", key, value);
+      return fmt::format("{} is not set in the stored run but is {} in this job", key, value);
     }
   }
   return "";

@@ -75,7 +75,7 @@ std::string control_text(const outcome& o) {
   const metric control{"control", true};
   const assessment& a = *o.found.control;
   return fmt::format("{} ({})", change_text(control, a.effect),
-                     has_bounds(a) ? range_text(control, a) : "no bounds");
+                     has_bounds(a) ? range_text(control, a) : "no confidence interval");
 }
 
 std::string row_text(const finding& f, const conclusion& c, const report::style& look) {
@@ -130,11 +130,11 @@ std::string outcome_text(const outcome& o, const report::style& look) {
       fmt::format("gate {}: {}\n", o.job, look.paint(verdict_of(o), tone_of(o.found.how)));
   for (const std::string& reason : o.found.reasons) text += fmt::format("  - {}\n", reason);
   for (const std::string& note : o.found.notes) text += fmt::format("  note: {}\n", note);
-  text += fmt::format("\n  baseline   {}\n  candidate  {}\n  {}; control {}\n\n", o.baseline,
-                      o.candidate, pairs_text(o), control_text(o));
+  text += fmt::format("\n  baseline   {}\n  candidate  {}\n  {}; in-memory control lock {}\n\n",
+                      o.baseline, o.candidate, pairs_text(o), control_text(o));
   if (o.found.metrics.empty()) return text;
   text += fmt::format("  {:<24}{:>12}{:>12}{:>11}  {:<22}{:>18}  {}\n", "metric", "baseline",
-                      "candidate", "change", "bounds", "detectable", "verdict");
+                      "candidate", "change", "95 % interval", "detectable", "verdict");
   for (const finding& f : o.found.metrics) text += row_text(f, o.found, look);
   return text;
 }

@@ -138,7 +138,8 @@ std::string otava_csv(const std::string& history, const std::string& file) {
   }
   if (rows == 0) {
     throw usage_error(
-        "--otava: {} holds no line of lockmark gate --history, so there is nothing to export",
+        "--otava: nothing to export, because {} contains no records written by lockmark gate "
+        "--history",
         file);
   }
   return csv;

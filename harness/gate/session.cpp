@@ -122,8 +122,8 @@ std::string session::doubt_about(std::size_t metric) const {
     }
     return "";
   };
-  std::string clause = first(candidates_, "the candidate's run");
-  if (clause.empty()) clause = first(baselines_, stored_ ? "stored run" : "the baseline's run");
+  std::string clause = first(candidates_, "candidate run");
+  if (clause.empty()) clause = first(baselines_, stored_ ? "stored run" : "baseline run");
   return clause;
 }
 
@@ -217,17 +217,18 @@ void session::judge_timing(finding& f, std::size_t metric, bool guilty) const {
   } else if (guilty) {
     const bool weak = stored_ && baselines_.size() < least_stored;
     f.how = weak ? decision::warning : decision::regression;
-    f.why = fmt::format("worse by {}, more than the {} that is tolerated", percent(f.shown.effect),
+    f.why = fmt::format("worse by {}, which exceeds the tolerance of {}", percent(f.shown.effect),
                         percent(f.of.tolerated));
   } else if (f.pairs < planned()) {
-    f.why = fmt::format("only {} of the {} that a timing needs", f.pairs, runs_text(planned()));
+    f.why = fmt::format("completed only {} of the {} needed to compare timings", f.pairs,
+                        runs_text(planned()));
   } else if (!std::isfinite(f.shown.blind_spot)) {
-    f.why = fmt::format("{} stored run{} cannot tell how much the baseline varies",
+    f.why = fmt::format("the baseline's variation cannot be estimated from {} stored run{}",
                         baselines_.size(), baselines_.size() == 1 ? "" : "s");
   } else if (f.shown.blind_spot > f.of.largest_blind_spot) {
     f.why = fmt::format(
-        "varies so much that a worsening of {} could have gone unnoticed; "
-        "longer runs (--block) vary less",
+        "results vary so much that a regression of {} could have been missed; use longer runs "
+        "(--block)",
         percent(f.shown.blind_spot));
   } else {
     f.how = decision::pass;
@@ -248,8 +249,9 @@ finding session::find(std::size_t metric, bool guilty) const {
   }
   if (is_count_worse(metric)) {
     f.how = decision::regression;
-    f.why =
-        fmt::format("a count that does not vary, and one {} shows it", stored_ ? "run" : "pair");
+    f.why = fmt::format(
+        "the count increased; it is deterministic, so one {} is enough to show a regression",
+        stored_ ? "run" : "pair");
   }
   // Equal numbers do not prove a spread of zero, but here spread does not matter.
   f.shown.blind_spot = f.of.tolerated;
@@ -288,8 +290,8 @@ void session::judge(conclusion& c, bool disturbed) const {
   if (spoiled_) c.reasons.push_back(*spoiled_);
   if (disturbed) {
     c.reasons.push_back(fmt::format(
-        "the control, a memory lock that neither side can influence, was {} {} beside "
-        "the candidate: the machine was not the same for both",
+        "machine conditions differed between the two sides: the in-memory control lock was {} {} "
+        "in the candidate's runs",
         percent(std::abs(c.control->effect)), c.control->effect > 0 ? "slower" : "faster"));
   }
   for (const decision which : {decision::regression, decision::inconclusive, decision::warning}) {

@@ -66,9 +66,10 @@ config::parsed<threshold> parse_threshold(std::string_view text, bool required) 
   std::erase(t.text, ' ');
   const auto at = t.text.find_first_of("<>");
   if (at == std::string::npos) {
-    return config::expected(fmt::format("FIGURE, one of > >= < <=, and a value, such as p99{}20ms",
-                                        required ? '<' : '>'),
-                            text);
+    return config::expected(
+        fmt::format("a metric, an operator (>, >=, < or <=) and a value, such as p99{}20ms",
+                    required ? '<' : '>'),
+        text);
   }
   t.figure = t.text.substr(0, at);
   const bool or_equal = t.text.substr(at + 1).starts_with('=');
@@ -92,22 +93,23 @@ std::optional<std::string> broken_by(const threshold& t, const report::recorded_
   const report::figure& f = report::known_figure(t.figure);
   const report::reading r = report::read_figure(f, run.content);
   if (r.too_few) {
-    throw usage_error("{} {}: {} needs {} attempts, and {} had {}", t.option(), t.text, t.figure,
-                      stats::samples_needed(f.q), is_of_all(f) ? "the run" : "that client",
+    throw usage_error("{} {}: {} needs {} attempts, but {} had {}", t.option(), t.text, t.figure,
+                      stats::samples_needed(f.q), is_of_all(f) ? "the run" : "the worst client",
                       *r.too_few);
   }
   if (!r.value) {
     throw usage_error(
-        "{} {}: the run has no {}: nothing of the kind happens in this job with "
-        "this lock, or too seldom to tell",
+        "{} {}: the run did not report {}, because that metric has too few samples or does not "
+        "apply to this job and lock",
         t.option(), t.text, t.figure);
   }
   // A censored value breaks every upper limit it can be compared with: the time-out that censored
   // it shows that no wait may be longer.
   const bool broken = r.censored ? is_upper(t) : fails(t.fails_if, *r.value, t.limit);
   if (!broken) return std::nullopt;
-  return fmt::format("{} was {}{}, and {} {}", t.figure, r.censored ? "> " : "",
-                     report::value_text(f, *r.value), t.text, t.required ? "is required" : "fails");
+  return fmt::format(
+      "{} was {}{}, which {} {}", t.figure, r.censored ? "> " : "", report::value_text(f, *r.value),
+      t.required ? "does not meet the requirement" : "meets the failure condition", t.text);
 }
 
 bool is_lost(const threshold& t, const run::live_view& so_far) {

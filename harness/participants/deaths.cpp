@@ -28,8 +28,8 @@ void mark_deaths(result& r, std::span<const death> deaths, std::size_t participa
     m.kind = "participant_died";
     m.is_of_job = false;
     m.text = fmt::format(
-        "participant {} of {} {}, which the job had not asked for; the run went on without it, and "
-        "without what it had measured in its last half second",
+        "participant {} of {} {} unexpectedly; the run continued without it, and its last half "
+        "second of measurements was lost",
         d.participant, participants, describe_status(d.wait_status));
     r.marks.push_back(std::move(m));
   }

@@ -44,7 +44,8 @@ class byte_reader {
       value |= static_cast<std::uint64_t>(next & 0x7f) << shift;
       if (next < 0x80) return value;
     }
-    throw std::runtime_error("a participant's interval ends in the middle of a number");
+    throw std::runtime_error(
+        "a participant's measurement record is truncated in the middle of a number");
   }
   std::int64_t count() { return static_cast<std::int64_t>(number()); }
   void pass(std::uint64_t& value) { value = number(); }
@@ -52,7 +53,8 @@ class byte_reader {
   std::string_view text() {
     const std::uint64_t size = number();
     if (size > rest_.size()) {
-      throw std::runtime_error("a participant's interval ends in the middle of a text");
+      throw std::runtime_error(
+          "a participant's measurement record is truncated in the middle of a string");
     }
     const std::string_view value = rest_.substr(0, size);
     rest_.remove_prefix(size);
@@ -177,7 +179,8 @@ std::string encode(const interval& whole) {
 void decode(std::string_view bytes, interval& into) {
   byte_reader in(bytes);
   pass_all(in, into);
-  if (!in.empty()) throw std::runtime_error("a participant's interval is longer than it should be");
+  if (!in.empty())
+    throw std::runtime_error("a participant's measurement record has unexpected trailing data");
 }
 
 }  // namespace lockmark::run

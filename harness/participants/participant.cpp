@@ -172,7 +172,8 @@ void work_as(const assignment& a, const outfitter& equip, std::byte* common_memo
 
 // Only lockmark passes these descriptors, in this order.
 bool was_started_by_lockmark() {
-  struct stat control{}, common{}, own{};
+  struct stat control {
+  }, common{}, own{};
   return fstat(control_fd, &control) == 0 && fstat(common_memory_fd, &common) == 0 &&
          fstat(own_memory_fd, &own) == 0 && S_ISSOCK(control.st_mode) && S_ISREG(common.st_mode) &&
          S_ISREG(own.st_mode);
@@ -182,7 +183,7 @@ bool was_started_by_lockmark() {
 
 int be_participant(const outfitter& equip) {
   if (!was_started_by_lockmark()) {
-    throw usage_error("participant is what lockmark starts for itself; use lockmark run");
+    throw usage_error("participant is an internal command; use lockmark run");
   }
   prctl(PR_SET_NAME, "lm-participant");
   for (const int fd : {control_fd, common_memory_fd, own_memory_fd}) fcntl(fd, F_SETFD, FD_CLOEXEC);

@@ -205,8 +205,8 @@ std::string process_worker_pool::trouble() const {
   for (const auto& m : members_) {
     if (m->overflowed()) {
       return fmt::format(
-          "participant {} measured more than was read in time; was lockmark itself stopped, or "
-          "the machine overloaded?",
+          "the measurement buffer of participant {} overflowed; lockmark may have been suspended, "
+          "or the machine may be overloaded",
           m->number());
     }
     dead += m->died() ? 1 : 0;

@@ -17,7 +17,7 @@ namespace {
 
 shared_memory::shared_memory(std::size_t size)
     : fd_(memfd_create("lockmark", MFD_CLOEXEC)), size_(size) {
-  if (!fd_) fail_with_errno("no shared memory for a participant");
+  if (!fd_) fail_with_errno("cannot create shared memory for a participant");
   if (ftruncate(fd_.get(), static_cast<off_t>(size)) != 0) {
     fail_with_errno("not enough shared memory for a participant");
   }
@@ -27,7 +27,7 @@ shared_memory::shared_memory(std::size_t size)
 shared_memory::shared_memory(unique_fd made, std::size_t size) : fd_(std::move(made)), size_(size) {
   struct stat about {};
   if (fstat(fd_.get(), &about) != 0)
-    fail_with_errno("no shared memory was passed on to this participant");
+    fail_with_errno("this participant did not inherit its shared memory");
   if (static_cast<std::size_t>(about.st_size) < size) {
     errno = EINVAL;
     fail_with_errno("the shared memory of this participant is too small");

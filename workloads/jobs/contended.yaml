@@ -1,9 +1,9 @@
-# What does a lock cost when everybody wants it? 16 clients in 4 processes want one key: each holds
-# it for 5 ms, and comes back after 20 ms on average. The key is held most of the time and changes
-# hands at nearly every grant, so this measures hand-off, fairness, and how many attempts fail
-# within a second; what is not held of the time is the lock's own.
+# How does the lock perform under contention? 16 clients in 4 application instances share one
+# key. Each client holds the key for 5 ms and then thinks for 20 ms on average. The owner
+# changes at nearly every grant, so the job measures hand-off time, fairness, and how many
+# attempts time out after 1 s.
 #
-# Locks that poll try again after a random 1 to 20 ms, the same for all of them.
+# All polling locks retry after a random delay of 1 to 20 ms.
 load:
   loop: closed
   instances: 4

@@ -1,6 +1,6 @@
-# Who is woken when a lock becomes free? 100 clients wait for one key that is held for 1 ms at a
-# time. A lock that wakes them all on every release pays for it here, in commands per acquire and in
-# hand-off; one that wakes only the next does not.
+# How many waiters does each release wake? 100 clients wait for one key, with a hold time of 1
+# ms. A lock that wakes all waiters needs more commands per acquisition and hands off more
+# slowly than a lock that wakes only the next waiter.
 load:
   loop: closed
   instances: 10

@@ -1,8 +1,8 @@
-# How many requests a second can share one lock? They arrive at random, all of them want the same
-# key, and each holds it for about 5 ms, some much longer. `lockmark capacity hot_lock` finds the
-# highest rate at which they need not wait too long; run alone, it shows the waits at 100 a second.
+# How many requests per second can one key sustain? Requests arrive at random and hold the same
+# key for 5 ms on average. `lockmark capacity hot_lock` finds the highest rate that meets your
+# latency objective. `lockmark run hot_lock` measures wait times at 100 requests per second.
 #
-# There are as many clients as may have to wait at once, so that they are never the limit.
+# The job has enough clients that their number does not limit the rate.
 load:
   loop: poisson
   rate: 100/s

@@ -1,5 +1,5 @@
-# Does one popular row slow down the others? Of 1000 keys, a hundredth gets nine tenths of the
-# attempts. The hot keys queue, the cold ones should not notice.
+# Do a few hot keys slow down the other keys? Ten of the 1000 keys receive 90 % of the attempts.
+# Clients queue for those keys, but the remaining keys should be unaffected.
 load:
   loop: closed
   instances: 4

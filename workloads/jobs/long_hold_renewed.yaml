@@ -1,6 +1,7 @@
-# Does renewal keep a lock past its lease? Each holder works for 2 s on a lease of 1 s and renews
-# it every third of a second. A second holder, or a grant that is lost on the way, shows up as a
-# violation. Without renewal (--set renew=false) a lock with a lease must fail here.
+# Does renewal keep a lock beyond its initial lease? Each holder works for 2 s with a lease of 1
+# s and renews it three times per second. A second holder or a lost lock is reported as a
+# violation. Without renewal (--set renew=false), any lock with a lease is expected to fail this
+# job.
 load:
   loop: closed
   instances: 2

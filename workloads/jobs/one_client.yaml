@@ -1,5 +1,5 @@
-# How long do one acquire and one release take? A single client, a single key and no rival: the bare
-# round trip to the server, below which no other job can come.
+# How long do one acquire and one release take? A single client uses a single key without
+# contention. The result is the lowest latency that the lock can reach on this server.
 load:
   loop: closed
   instances: 1

@@ -1,9 +1,9 @@
-# How long does a request wait for its lock at 200 requests a second, whether the lock keeps up or
-# not? Requests arrive at random (Poisson), as from many independent users, and are timed from the
-# moment they were due: a server that stalls is seen by all who would have come meanwhile.
+# How long do requests wait at a rate of 200 per second? Requests arrive at random (Poisson),
+# whether or not the lock keeps up. Each request is timed from its scheduled start, so a server
+# stall counts against every request that was due during the stall.
 #
-# Most requests want few of the 1000 keys (Zipf), and each holds its lock for about 5 ms, some much
-# longer (log-normal).
+# Most requests go to a few of the 1000 keys (Zipf). Hold times are log-normal, typically about
+# 5 ms.
 load:
   loop: poisson
   rate: 200/s

@@ -1,5 +1,6 @@
-# Nothing reaches the servers for two seconds, and nothing breaks. For how long does nobody get the
-# lock, and is it still a lock afterwards? --set faults.1.do=cut breaks the connections instead.
+# How does the lock recover from a two-second network outage? Traffic to the servers stalls, but
+# connections stay open. The job measures how long the lock is unavailable and checks mutual
+# exclusion. Use --set faults.1.do=cut to close the connections instead.
 load:
   loop: closed
   instances: 4

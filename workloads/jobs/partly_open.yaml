@@ -1,7 +1,7 @@
-# What do users with a few things to do see? Ten sessions a second begin at random; each acquires
-# and releases five times, thinks for about 20 ms between, and leaves. Between the closed loop,
-# whose clients wait for a slow server, and the open one, whose clients never do, this is how most
-# applications behave.
+# How does the lock perform with short user sessions? Sessions start at random, ten per second
+# on average. Each session acquires and releases a lock five times, with about 20 ms of think
+# time in between. As in most applications, a slow server delays existing sessions but does not
+# stop new sessions from arriving.
 load:
   loop: partly_open
   rate: 10/s

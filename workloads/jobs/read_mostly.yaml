@@ -1,6 +1,7 @@
-# What do readers gain beside a writer? 16 clients want one key for 5 ms, and nine times out of ten
-# as readers, who hold it together. Locks with readers' halves only; each is named by its writers'
-# half. A writer beside anybody, and a reader beside a writer, are violations.
+# How does a read-write lock perform when most requests are reads? 16 clients share one key,
+# with a hold time of 5 ms, and 90 % of the attempts request the read lock. The job needs a
+# read-write lock, which you select by the name of its write lock. Any overlap between a writer
+# and another holder is a violation.
 load:
   loop: closed
   instances: 4

@@ -1,6 +1,7 @@
-# What does it cost to acquire a lock that one already holds? Every holder acquires its lock three
-# times before it releases it three times. Locks that count in the client pay once, locks that count
-# on the server pay three times; locks that are not reentrant are refused before the run.
+# How expensive is reentrant locking? Each holder acquires its lock three times and then
+# releases it three times. A lock that keeps the count in the client contacts the server only
+# for the outermost pair. A lock that keeps the count on the server contacts it every time.
+# Non-reentrant locks are rejected before the run starts.
 load:
   loop: closed
   instances: 4

@@ -1,6 +1,7 @@
-# What is left of the success rate when patience is shorter than the queue? 16 clients take turns of
-# 20 ms, so the last in the queue needs 300 ms, but nobody waits for more than 100 ms. Fair locks
-# serve the few who are in front; the rest must give up in time, and not much later.
+# How many attempts succeed with a short wait timeout? 16 clients share one key, with a hold
+# time of 20 ms. The last client in the queue would have to wait 300 ms, but attempts time out
+# after 100 ms. A fair lock serves the clients at the front of the queue. The other attempts
+# should time out promptly.
 load:
   loop: closed
   instances: 4

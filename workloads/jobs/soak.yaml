@@ -1,8 +1,8 @@
-# Does it hold? 16 clients in 4 processes pass four keys around until these have changed owners a
-# million times, each of which is a chance to go wrong. No fault and no pause: what is asked is not
-# how fast the lock is, but whether two ever hold it, by their own stamps and by a register that
-# each holder reads first and writes last. They hold it about as long as a round trip takes: were it
-# shorter, two that the server has granted it to at once would mostly not have it at once.
+# Does mutual exclusion hold over a long run? 16 clients in 4 application instances share four
+# keys until ownership has changed a million times. The job has no faults and no think time. It
+# detects violations from the clients' timestamps and from a shared register that each holder
+# reads and then writes. The hold time is about one round trip, because shorter holds would
+# rarely overlap even if the server granted the lock twice.
 load:
   loop: closed
   instances: 4

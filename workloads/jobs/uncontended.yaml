@@ -1,6 +1,6 @@
-# What does a lock cost when nobody else wants it? The same 16 clients as in contended.yaml, but
-# each has a key of its own, so that nobody ever waits: the price of the round trips, and how many
-# of them the server can do side by side. With nobody to exclude, it does not test the lock.
+# How does the lock perform without contention? Each of 16 clients uses a different key, so no
+# client waits for another. The job measures round-trip latency and server throughput. It does
+# not test mutual exclusion.
 load:
   loop: closed
   instances: 4

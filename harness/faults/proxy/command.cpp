@@ -25,7 +25,7 @@ class reader {
     const auto found = line_.find(name);
     if (found == line_.end()) return {};
     if (const auto* const value = found->get_ptr<const std::string*>()) return *value;
-    refuse(fmt::format("'{}' is no text", name));
+    refuse(fmt::format("'{}' must be a string", name));
     return {};
   }
 
@@ -39,7 +39,7 @@ class reader {
     std::vector<std::size_t> all;
     const auto found = line_.find(name);
     if (found == line_.end() || !found->is_array()) {
-      refuse(fmt::format("'{}' is no list", name));
+      refuse(fmt::format("'{}' must be a list", name));
       return all;
     }
     for (const json& each : *found) all.push_back(number(name, each, SIZE_MAX));
@@ -52,7 +52,7 @@ class reader {
     const std::string wanted = text(name);
     const auto found = std::ranges::find(known, wanted);
     if (found != known.end()) return static_cast<Value>(found - known.begin());
-    refuse(fmt::format("there is no {} '{}'", what, wanted));
+    refuse(fmt::format("unknown {} '{}'", what, wanted));
     return Value{};
   }
 
@@ -63,7 +63,7 @@ class reader {
  private:
   std::uint64_t number(const char* name, const json& value, std::uint64_t most) {
     const bool fits = value.is_number_unsigned() && value.get<std::uint64_t>() <= most;
-    if (!fits) refuse(fmt::format("'{}' is no whole number from 0 to {}", name, most));
+    if (!fits) refuse(fmt::format("'{}' must be a whole number from 0 to {}", name, most));
     return fits ? value.get<std::uint64_t>() : 0;
   }
 
@@ -79,7 +79,7 @@ command read_command(std::string_view line) {
   command c;
   const json j = json::parse(line, nullptr, false);
   if (!j.is_object()) {
-    c.wrong = "this is no command";
+    c.wrong = "a proxy command must be a JSON object";
     return c;
   }
   reader from{j, c};
@@ -94,18 +94,18 @@ command read_command(std::string_view line) {
     c.listen = static_cast<std::uint16_t>(from.number("listen", 0, last_port));
     c.by = delay("by_ns");
     c.jitter = delay("jitter_ns");
-    if (c.host.empty() || c.port == 0) from.refuse("there is no server to open a link to");
+    if (c.host.empty() || c.port == 0) from.refuse("opening a link requires a host and a port");
     return c;
   }
   c.links = from.numbers("links");
   if (c.what == command::kind::set) {
-    c.mode = from.named<link_mode>("mode", "mode of a link", link_mode_names);
+    c.mode = from.named<link_mode>("mode", "link mode", link_mode_names);
     c.by = delay("by_ns");
   } else if (c.what == command::kind::await) {
     c.word = from.text("word");
     c.nth = from.number("nth", 1, UINT64_MAX);
     c.answer = from.text("answer");
-    if (c.word.empty()) from.refuse("there is no word to wait for");
+    if (c.word.empty()) from.refuse("the text to wait for must not be empty");
   }
   return c;
 }

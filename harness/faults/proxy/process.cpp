@@ -45,7 +45,7 @@ pid_t spawn(const std::vector<std::string>& argv, int its_end) {
       posix_spawn(&pid, words.at(0).c_str(), &files, nullptr, pointers.data(), environ);
   posix_spawn_file_actions_destroy(&files);
   if (error != 0) {
-    throw proxy_error(fmt::format("the proxies could not be started: {}", std::strerror(error)));
+    throw proxy_error(fmt::format("cannot start the proxy process: {}", std::strerror(error)));
   }
   return pid;
 }
@@ -95,12 +95,13 @@ proxy_process::state::waiter_ptr proxy_process::state::say(json command, loop* o
   w->on = on;
   w->wake = wake;
   const std::lock_guard guard(lock);
-  if (dead) throw proxy_error("the proxies have died");
+  if (dead) throw proxy_error("the proxy process exited unexpectedly");
   command["id"] = w->id = ++last_id;
   const std::string text = command.dump() + "\n";
   const ssize_t size = send(control.get(), text.data(), text.size(), MSG_NOSIGNAL);
   // A caller that gets an error does not wait, and must not be woken.
-  if (size != static_cast<ssize_t>(text.size())) throw proxy_error("the proxies have died");
+  if (size != static_cast<ssize_t>(text.size()))
+    throw proxy_error("the proxy process exited unexpectedly");
   asked[w->id] = w;
   return w;
 }
@@ -112,7 +113,7 @@ task<json> proxy_process::state::ask(loop& l, json command) {
   w->wake = nullptr;
   const std::lock_guard guard(lock);
   asked.erase(w->id);  // the loop must not be woken after this
-  if (!came) throw proxy_error("the proxies do not answer");
+  if (!came) throw proxy_error("the proxy process is not responding");
   json answer = checked(w->answer);
   co_return answer;
 }
@@ -121,7 +122,7 @@ json proxy_process::state::ask_and_block(json command) {
   const waiter_ptr w = say(std::move(command), nullptr, nullptr);
   std::unique_lock guard(lock);
   const bool came = answered.wait_for(guard, answer_within, [&] { return !w->answer.is_null(); });
-  if (!came) throw proxy_error("the proxies do not answer");
+  if (!came) throw proxy_error("the proxy process is not responding");
   return checked(w->answer);
 }
 
@@ -170,7 +171,7 @@ void proxy_process::state::died() {
   const std::lock_guard guard(lock);
   dead = true;
   for (const auto& [id, w] : asked) {
-    w->answer = {{"error", "the proxies have died"}};
+    w->answer = {{"error", "the proxy process exited unexpectedly"}};
     wake_up(w);
   }
   asked.clear();
@@ -188,7 +189,7 @@ void proxy_process::state::wake_up(const waiter_ptr& w) {
 proxy_process::proxy_process(const std::vector<std::string>& argv) {
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
-    throw proxy_error(fmt::format("the proxies could not be started: {}", std::strerror(errno)));
+    throw proxy_error(fmt::format("cannot start the proxy process: {}", std::strerror(errno)));
   }
   unique_fd ours{ends[0]};
   const unique_fd its{ends[1]};

@@ -17,7 +17,7 @@ address resolve(const std::string& host, std::uint16_t port) {
   const int error = getaddrinfo(host.c_str(), service.c_str(), &hints, &found);
   if (error != 0) {
     throw std::runtime_error(
-        fmt::format("the host '{}' is unknown: {}", host, gai_strerror(error)));
+        fmt::format("cannot resolve host '{}': {}", host, gai_strerror(error)));
   }
   address first;
   std::memcpy(&first.bytes, found->ai_addr, found->ai_addrlen);

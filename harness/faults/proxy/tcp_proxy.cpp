@@ -67,7 +67,9 @@ tcp_proxy::tcp_proxy(std::function<void(std::size_t)> on_hit)
       epoll_(epoll_create1(EPOLL_CLOEXEC)),
       room_(room_size),
       random_(std::random_device{}()) {
-  if (!epoll_) throw std::runtime_error(fmt::format("no epoll: {}", std::strerror(errno)));
+  if (!epoll_)
+    throw std::runtime_error(
+        fmt::format("cannot create an epoll instance for the proxy: {}", std::strerror(errno)));
 }
 
 tcp_proxy::~tcp_proxy() = default;
@@ -103,7 +105,8 @@ void tcp_proxy::keep_port(link& at) {
   socklen_t size = sizeof here;
   auto* const generic = reinterpret_cast<sockaddr*>(&here);
   if (bind(door.get(), generic, size) != 0 || getsockname(door.get(), generic, &size) != 0) {
-    throw std::runtime_error(fmt::format("no proxy on port {}: {}", at.here, std::strerror(errno)));
+    throw std::runtime_error(
+        fmt::format("the proxy cannot listen on port {}: {}", at.here, std::strerror(errno)));
   }
   at.here = ntohs(here.sin_port);
   at.door = std::move(door);
@@ -112,7 +115,8 @@ void tcp_proxy::keep_port(link& at) {
 
 void tcp_proxy::listen(link& at) {
   if (::listen(at.door.get(), backlog) != 0) {
-    throw std::runtime_error(fmt::format("no proxy on port {}: {}", at.here, std::strerror(errno)));
+    throw std::runtime_error(
+        fmt::format("the proxy cannot listen on port {}: {}", at.here, std::strerror(errno)));
   }
   watch_door(at);
 }
