@@ -46,7 +46,10 @@ launcher_packages=(
 )
 # A clang with libFuzzer, which g++ has not. A newer one on PATH is preferred to it.
 fuzz_packages=(clang-19 libclang-rt-19-dev)
-lint_packages=(clang-19 clang-tidy-19 clang-format-14 shellcheck python3-pip golang-go:go)
+lint_packages=(
+  clang-tidy-22 clang-format-14 shellcheck python3-pip golang-go:go nodejs:node npm:npm
+  ca-certificates
+)
 
 # missing_packages NAME[:PROGRAM]...: prints those that are not installed, in one line.
 missing_packages() {

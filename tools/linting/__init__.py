@@ -1,0 +1,1 @@
+"""The implementation of tools/lint. Paths are relative to the repository root."""

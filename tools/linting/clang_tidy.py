@@ -1,0 +1,84 @@
+"""Runs clang-tidy in batches, and skips batches that have not changed since they passed."""
+
+import hashlib
+import json
+import os
+import re
+from collections import defaultdict
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from .process import passes, require
+
+# From version 22 on, clang-tidy skips system headers, which makes it several times faster.
+CLANG_TIDY = "clang-tidy-22"
+COMPILER = "clang++-22"
+BUILD = Path("build/lint")
+PASSED = BUILD / "passed"
+
+
+def _configure() -> dict[Path, str]:
+    """Generate the headers that sources need, and return each source's compile command."""
+    require("cmake", "--preset", "edit", "-B", BUILD, f"-DCMAKE_CXX_COMPILER={COMPILER}")
+    targets = require("ninja", "-C", BUILD, "-t", "targets", "all")
+    generated = re.findall(r"^([^/\n][^:\n]*\.pb\.h|lm_revision):", targets, re.MULTILINE)
+    if generated:
+        require("ninja", "-C", BUILD, *generated)
+    entries = json.loads((BUILD / "compile_commands.json").read_text())
+    return {Path(os.path.relpath(entry["file"])): entry["command"] for entry in entries}
+
+
+def _with_includes(files: list[Path]) -> set[Path]:
+    found: set[Path] = set()
+    pending = list(files)
+    while pending:
+        file = pending.pop()
+        if file in found or not file.is_file():
+            continue
+        found.add(file)
+        for name in re.findall(r'^#include "(.+?)"', file.read_text(), re.MULTILINE):
+            pending += [Path(name), file.parent / name]
+    return found
+
+
+def _batches(files: list[Path], commands: dict[Path, str]) -> list[list[Path]]:
+    """Group sources by CMake target, and headers that no such source includes by folder."""
+    groups: dict[str | Path, list[Path]] = defaultdict(list)
+    sources = [file for file in files if file.suffix in (".c", ".cpp")]
+    for source in sources:
+        target = re.search(r"CMakeFiles/([^/]+)\.dir/", commands.get(source, ""))
+        groups[target[1] if target else source].append(source)
+    for header in sorted(set(files) - _with_includes(sources)):
+        groups[header.parent].append(header)
+    return sorted(groups.values(), key=len, reverse=True)
+
+
+def _check(batch: list[Path], selected: list[Path], compile_command: str) -> bool:
+    inputs = sorted(_with_includes(batch))
+    reported = "|".join(re.escape(str(file)) for file in inputs if file in selected)
+    command = [
+        CLANG_TIDY,
+        f"-p={BUILD}",
+        "--quiet",
+        f"--header-filter=(^|/)({reported})$",
+        str(batch[0]),
+        *(f"--extra-arg=-include{file.resolve()}" for file in batch[1:]),
+    ]
+    digest = hashlib.sha256(repr((command, compile_command)).encode())
+    for file in [Path(".clang-tidy"), *inputs]:
+        digest.update(file.read_bytes())
+    marker = PASSED / digest.hexdigest()
+    if not marker.exists() and passes(*command):
+        marker.touch()
+    return marker.exists()
+
+
+def clang_tidy(files: list[Path]) -> bool:
+    commands = _configure()
+    PASSED.mkdir(exist_ok=True)
+    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+        checks = [
+            pool.submit(_check, batch, files, commands.get(batch[0], ""))
+            for batch in _batches(files, commands)
+        ]
+    return all(check.result() for check in checks)

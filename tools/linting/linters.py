@@ -1,0 +1,113 @@
+"""The linters and type checkers. Python and npm tools are installed under build/ on first use."""
+
+import hashlib
+import shutil
+import sys
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+
+from .clang_tidy import clang_tidy
+from .files import is_test, language
+from .process import passes, require
+
+CONFIG = Path("tools/linting")
+
+
+@dataclass(frozen=True)
+class Linter:
+    name: str
+    language: str
+    run: Callable[[list[Path]], bool]
+    checks_tests: bool = True
+
+    def select(self, files: list[Path]) -> list[Path]:
+        matching = (file for file in files if language(file) == self.language)
+        return [file for file in matching if self.checks_tests or not is_test(file)]
+
+
+def _installed(manifest: Path, install: Callable[[Path], object]) -> Path:
+    """Return the folder with the tools that this version of the manifest lists."""
+    folder = Path("build/linters", hashlib.sha256(manifest.read_bytes()).hexdigest()[:12]).resolve()
+    complete = folder / "complete"
+    if not complete.exists():
+        folder.mkdir(parents=True, exist_ok=True)
+        install(folder)
+        complete.touch()
+    return folder
+
+
+def _python_tools() -> Path:
+    manifest = CONFIG / "requirements.txt"
+    pip = (sys.executable, "-m", "pip", "install", "--upgrade", "--no-compile", "-r", manifest)
+    return _installed(manifest, lambda folder: require(*pip, "--target", folder))
+
+
+def _node_modules() -> Path:
+    def install(folder: Path) -> None:
+        for name in ("package.json", "package-lock.json"):
+            shutil.copy(CONFIG / name, folder)
+        require("npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", "--prefix", folder)
+
+    return _installed(CONFIG / "package-lock.json", install) / "node_modules"
+
+
+def _clang_format(files: list[Path]) -> bool:
+    return passes("clang-format-14", "--dry-run", "--Werror", *files)
+
+
+def _shellcheck(files: list[Path]) -> bool:
+    return passes("shellcheck", "--external-sources", *files)
+
+
+def _ruff(files: list[Path]) -> bool:
+    return passes(_python_tools() / "bin/ruff", "check", "--no-cache", *files)
+
+
+def _mypy(files: list[Path]) -> bool:
+    mypy = (f"PYTHONPATH={_python_tools()}", sys.executable, "-m", "mypy", "--strict")
+    options = ("--follow-imports=silent", "--cache-dir=build/mypy")
+    results = []
+    # One run per file, because unrelated scripts may have the same module name.
+    for file in files:
+        script_folder = "" if file.suffix else file.parent
+        results.append(passes("env", f"MYPYPATH={script_folder}", *mypy, *options, file))
+    return all(results)
+
+
+def _go_vet(files: list[Path]) -> bool:
+    results = []
+    for folder in sorted({file.parent for file in files}):
+        in_module = any((parent / "go.mod").exists() for parent in (folder, *folder.parents))
+        package = ["."] if in_module else [file.name for file in folder.glob("*.go")]
+        results.append(passes("env", "-C", folder, "go", "vet", *package))
+    return all(results)
+
+
+def _eslint(files: list[Path]) -> bool:
+    modules = _node_modules()
+    eslint = ("env", f"NODE_PATH={modules}", modules / ".bin/eslint")
+    return passes(*eslint, "--config", CONFIG / "eslint.config.cjs", "--max-warnings=0", *files)
+
+
+def _tsc(files: list[Path]) -> bool:
+    modules = _node_modules()
+    return passes(
+        modules / ".bin/tsc",
+        *("--noEmit", "--strict", "--allowJs", "--checkJs", "--skipLibCheck"),
+        *("--target", "es2022", "--module", "preserve", "--moduleDetection", "force"),
+        *("--baseUrl", modules, "--typeRoots", modules / "@types", "--types", "node"),
+        *files,
+    )
+
+
+LINTERS = [
+    Linter("clang-format", "c++", _clang_format),
+    Linter("shellcheck", "shell", _shellcheck),
+    Linter("ruff", "python", _ruff),
+    Linter("mypy", "python", _mypy, checks_tests=False),
+    Linter("go vet", "go", _go_vet),
+    Linter("eslint", "javascript", _eslint),
+    Linter("tsc", "javascript", _tsc, checks_tests=False),
+    Linter("clang-tidy", "c++", clang_tidy),
+]
