@@ -120,7 +120,7 @@ endforeach()
 if(LOCKMARK_BUILD_TESTS)
   add_subdirectory(tests)
   add_subdirectory(dashboards)
-  add_subdirectory(tools/tidy)
+  add_subdirectory(tools)
 endif()
 
 include(deploy/package/package.cmake)

@@ -6,5 +6,5 @@ end_to_end_test(dashboards_unit_test
 end_to_end_test(dashboards_test
   SOURCES dashboards_test.cpp promtool_test.cpp testing/prometheus.cpp testing/queries.cpp
     testing/watched_run.cpp
-  USES lm_metrics_testing yaml-cpp LABELS server)
+  USES lm_metrics_testing yaml-cpp LABELS extended)
 end_to_end_test(dashboards_schema_test SOURCES schema_test.cpp LABELS schema)

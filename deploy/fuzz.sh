@@ -71,15 +71,15 @@ fuzz_one() {
     -artifact_prefix="$work/findings/$name/" "$work/corpus/$name" "$work/seeds/$name" \
     </dev/null >"$log" 2>&1; then
     touch "$log.passed"
-    printf '%s: %s executions, %s a second\n' "$name" \
+    printf '%s: %s executions, %s per second\n' "$name" \
       "$(sed -n 's/^stat::number_of_executed_units: *//p' "$log")" \
       "$(sed -n 's/^stat::average_exec_per_sec: *//p' "$log")"
     return
   fi
   found=$(sed -n 's/.*Test unit written to //p' "$log" | tail -1)
   grep -vE '^(#[0-9]+|INFO|[[:space:]]NEW_FUNC.*)[:[:space:]]' "$log" | tail -60
-  echo "$name failed; all it printed: $log"
-  if [ -n "$found" ]; then echo "its input is $found; again: $program $found"; fi
+  echo "$name failed. Full log: $log"
+  if [ -n "$found" ]; then echo "To reproduce it, run: $program $found"; fi
 }
 
 # run_fuzzers LIMIT [NAME...]: as many at a time as there are cores. LIMIT is executions=N or

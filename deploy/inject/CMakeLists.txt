@@ -8,5 +8,5 @@ lockmark_test(inject_unit_test
 # The injector starts lockmark as its proxies.
 lockmark_test(local_injector_test
   SOURCES testing/injector_fixture.cpp injector_links_test.cpp local_injector_test.cpp
-  USES lm_inject LABELS server)
+  USES lm_inject LABELS extended)
 starts_lockmark(local_injector_test)

@@ -21,12 +21,12 @@ lockmark_test(local_unit_test
 lockmark_test(local_server_test
   SOURCES cluster_test.cpp failure_test.cpp registry_test.cpp etcd_test.cpp
     zookeeper_test.cpp
-  USES lm_local_testing LABELS server)
+  USES lm_local_testing LABELS extended)
 lockmark_test(local_fail_over_test SOURCES fail_over_test.cpp
-  USES lm_local LABELS server)
+  USES lm_local LABELS extended)
 lockmark_test(local_mariadb_test
   SOURCES mariadb_test.cpp
-  USES lm_local_testing LABELS server)
+  USES lm_local_testing LABELS extended)
 lockmark_test(local_postgres_test
   SOURCES postgres_test.cpp
-  USES lm_local_testing LABELS server)
+  USES lm_local_testing LABELS extended)

@@ -42,7 +42,7 @@ lockmark_test(etcd_server_test SOURCES server_test.cpp
 lockmark_test(etcd_access_test SOURCES access_test.cpp
   USES lm_etcd lm_local LABELS server)
 lockmark_test(etcd_cluster_test SOURCES cluster_test.cpp
-  USES lm_etcd lm_local LABELS server)
+  USES lm_etcd lm_local LABELS extended)
 
 # The suite on each topology; for races, one is as good as all.
 foreach(topology IN ITEMS etcd etcd-3 etcd-5 etcd-tls)

@@ -36,7 +36,7 @@ lockmark_test(mysql_server_test
 lockmark_test(mysql_tls_test SOURCES tls_test.cpp
   USES lm_mysql lm_local lm_conformance LABELS server)
 lockmark_test(mysql_failover_test
-  SOURCES failover_test.cpp USES lm_mysql lm_local LABELS server)
+  SOURCES failover_test.cpp USES lm_mysql lm_local LABELS extended)
 # The suite on each topology, one after the other, because they all wait for the disk and the
 # suite's deadlines are short.
 foreach(topology IN ITEMS mysql mysql-replicated mysql-galera)

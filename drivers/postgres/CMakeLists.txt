@@ -22,7 +22,7 @@ lockmark_test(postgres_server_test
 lockmark_test(postgres_tls_test SOURCES tls_test.cpp
   USES lm_postgres lm_local lm_conformance LABELS server)
 lockmark_test(postgres_failover_test
-  SOURCES failover_test.cpp USES lm_postgres lm_local LABELS server)
+  SOURCES failover_test.cpp USES lm_postgres lm_local LABELS extended)
 lockmark_test(postgres_pooler_test
   SOURCES pooler_test.cpp USES lm_postgres lm_local lm_conformance LABELS server)
 # The suite on each topology, one after the other, because they all wait for the disk and the

@@ -41,9 +41,9 @@ foreach(topology IN ITEMS redis redis-sentinel redis-cluster redis-clusters redi
     DEFINES LOCKMARK_TOPOLOGY="${topology}")
 endforeach()
 lockmark_test(redis_failover_test SOURCES redis_failover_test.cpp
-  USES lm_redis lm_local LABELS server)
+  USES lm_redis lm_local LABELS extended)
 lockmark_test(redis_topologies_test SOURCES redis_topologies_test.cpp
-  USES lm_redis lm_local LABELS server)
+  USES lm_redis lm_local LABELS extended)
 
 lockmark_fuzz(resp_fuzz SOURCES resp_fuzz.cpp resp.cpp LONGEST 256)
 lockmark_fuzz(key_names_fuzz SOURCES key_names_fuzz.cpp key_names.cpp LONGEST 256)

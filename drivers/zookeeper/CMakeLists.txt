@@ -20,7 +20,7 @@ lockmark_test(zookeeper_server_test
   USES lm_zookeeper lm_local lm_conformance LABELS server)
 
 lockmark_test(zookeeper_ensemble_test SOURCES ensemble_test.cpp
-  USES lm_zookeeper lm_local LABELS server)
+  USES lm_zookeeper lm_local LABELS extended)
 
 # The suite on each topology; for races, one is as good as all.
 foreach(topology IN ITEMS zookeeper zookeeper-3 zookeeper-5)

@@ -1,1 +1,1 @@
-end_to_end_test(capacity_cli_test SOURCES cli_capacity_test.cpp LABELS server LONG)
+end_to_end_test(capacity_cli_test SOURCES cli_capacity_test.cpp LABELS extended LONG)

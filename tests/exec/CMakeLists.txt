@@ -3,7 +3,7 @@ lockmark_test(external_clients_test SOURCES external_clients_test.cpp
 end_to_end_test(real_costs_test SOURCES real_costs_test.cpp
   USES lm_exec lm_redis lm_zookeeper LABELS interop versions_redis)
 end_to_end_test(exec_cli_test SOURCES cli_exec_readme_test.cpp cli_exec_test.cpp
-  USES lm_exec_readme LABELS server
+  USES lm_exec_readme LABELS extended
   RUNS odd_adapter DEFINES LOCKMARK_ODD_ADAPTER="$<TARGET_FILE:odd_adapter>")
 # Compares throughput, so it runs alone.
 end_to_end_test(likeness_test SOURCES likeness_test.cpp USES lm_conformance LABELS contention LONG)

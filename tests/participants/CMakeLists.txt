@@ -3,6 +3,6 @@ end_to_end_test(participants_test
   USES lm_cli LABELS unit LONG)
 end_to_end_test(participants_server_test
   SOURCES participants_server_test.cpp participants_fixture.cpp
-  USES lm_cli LABELS server LONG)
+  USES lm_cli LABELS extended LONG)
 end_to_end_test(survival_test SOURCES survival_test.cpp participants_fixture.cpp
   USES lm_cli LABELS server LONG)

@@ -2,4 +2,4 @@ end_to_end_test(verdict_cli_test SOURCES verdict_cli_test.cpp LABELS server LONG
 target_compile_definitions(verdict_cli_test PRIVATE
   DEFECTIVE_LOCK="${CMAKE_CURRENT_SOURCE_DIR}/defective_lock.py"
   WITH_AGENTS=$<BOOL:${LOCKMARK_AGENTS}>)
-end_to_end_test(power_test SOURCES power_test.cpp USES lm_cli lm_conformance LABELS server LONG)
+end_to_end_test(power_test SOURCES power_test.cpp USES lm_cli lm_conformance LABELS extended LONG)

@@ -44,14 +44,16 @@ struct played {
 
 // Nothing: the job is not for this lock.
 std::optional<played> play(const catalogue& known, const std::string& target, const lock_kind& base,
-                           const std::string& name) {
-  config::job job = find_job(name, {fmt::format("lock={}", base.name), "warmup=50ms", "floor=0s",
-                                    "stop.samples=0", "stop.owner_changes=0", "stop.duration=300ms",
-                                    "stop.at_most=300ms", "participants=0",
-                                    // An answer that is late on a busy machine would leave a doubt,
-                                    // for which a lost update is forgiven.
-                                    "command_timeout=30s"})
-                        .job;
+                           const std::string& name, std::chrono::milliseconds length) {
+  config::job job =
+      find_job(name,
+               {fmt::format("lock={}", base.name), "warmup=50ms", "floor=0s", "stop.samples=0",
+                "stop.owner_changes=0", fmt::format("stop.duration={}ms", length.count()),
+                fmt::format("stop.at_most={}ms", length.count()), "participants=0",
+                // An answer that is late on a busy machine would leave a doubt,
+                // for which a lost update is forgiven.
+                "command_timeout=30s"})
+          .job;
   if (!job.faults.empty()) return std::nullopt;
   // Where no client meets another, nothing can be let through wrongly.
   if (job.keys.kind == config::key_choice::shape::own || job.clients_in_all() == 1) return {};
@@ -105,8 +107,8 @@ std::uint64_t seen(const played& p) {
 }
 
 // "No violation in n chances" must not be said of chances that there were not, and at each of them
-// a wrong grant must show.
-void judge(const played& p, const std::string& job) {
+// a wrong grant must show. Returns whether the run had enough wrong grants to check that.
+bool judge(const played& p, const std::string& job) {
   const auto wrong = static_cast<std::uint64_t>(
       std::ranges::count_if(p.injected, &faulty::wrong_grant::was_taken));
   const std::uint64_t injected = p.injected.size(), found = seen(p);
@@ -117,12 +119,13 @@ void judge(const played& p, const std::string& job) {
   if (!p.result.why.starts_with("after the load, ")) {
     EXPECT_EQ(p.result.how, run::ending::complete) << p.result.why;
   }
-  if (p.result.found.overlaps.size() >= 10'000) return;  // no more are kept
   const auto chances = static_cast<double>(p.result.found.chances);
   EXPECT_LE(chances, 1.1 * static_cast<double>((injected + 1) * every) + 5);
-  if (p.result.untested() || wrong < 5) return;
+  if (p.result.found.overlaps.size() >= 10'000) return false;  // no more are kept
+  if (p.result.untested() || wrong < 5) return false;
   EXPECT_GE(static_cast<double>(found), 0.95 * static_cast<double>(wrong) - 1);
   EXPECT_GT(p.result.violations(), 0U);
+  return true;
 }
 
 class lock_case final : public testing::Test {
@@ -132,24 +135,35 @@ class lock_case final : public testing::Test {
 
   void TestBody() override {
     bool tested = false;
+    bool detection_checked = false;
     for (const auto& [name, text] : workloads::shipped_jobs()) {
       if (name.find('/') != name.npos) continue;
-      const auto p = play_in_time(name);
+      const auto p = play_in_time(name, 300ms);
       if (!p) continue;
-      judge(*p, name);
+      if (judge(*p, name)) detection_checked = true;
       tested = tested || !p->result.untested();
     }
     const bool lets_all_in =
         lock_.holders != nullptr && lock_.holders(lock_options(lock_, {})) == 0;
-    EXPECT_NE(tested, lets_all_in);
+    if (lets_all_in) {
+      EXPECT_FALSE(tested);
+      return;
+    }
+    // On a slow machine, the short runs may all have had too few wrong grants.
+    for (auto length = 1s; !detection_checked && length <= 16s; length *= 4) {
+      const auto p = play_in_time("contended", length);
+      ASSERT_TRUE(p);
+      detection_checked = judge(*p, "contended");
+    }
+    EXPECT_TRUE(detection_checked) << "no run had enough wrong grants to check their detection";
   }
 
  private:
   // A busy machine may not connect a hundred clients in time, which is not what is tested here.
-  std::optional<played> play_in_time(const std::string& name) {
+  std::optional<played> play_in_time(const std::string& name, std::chrono::milliseconds length) {
     for (int left = 2;; --left) {
       try {
-        return play(known_, target_, lock_, name);
+        return play(known_, target_, lock_, name, length);
       } catch (const no_server&) {
         if (left == 0) throw;
       }

@@ -1,4 +1,4 @@
-// The allowed directions of includes: harness/DESIGN.md section 3 as a table.
+// The allowed directions of includes: docs/design/architecture.md as a table.
 #include <fmt/format.h>
 
 #include <algorithm>

@@ -26,4 +26,4 @@ lockmark_test(report_html_test
 # Starts Chromium, headless and offline, through browser.py.
 lockmark_test(report_browser_test
   SOURCES browser_test.cpp testing/sample_runs.cpp
-  USES lm_sample_result lm_report_html lm_run LABELS server)
+  USES lm_sample_result lm_report_html lm_run LABELS extended)

@@ -1,0 +1,150 @@
+# shellcheck shell=bash
+# Builds and runs sets of test programs for ./check, and counts the results. Source it from the
+# repository root, after deploy/shell.sh and deploy/fuzz.sh. LABELS is a list such as "unit|server".
+
+passed=0
+failed=0
+area=
+background_job=
+scratch=$(mktemp -d)
+
+clean_up() {
+  if [ -n "$background_job" ]; then kill -- "-$background_job" 2>/dev/null || true; fi
+  rm -rf "$scratch"
+}
+trap clean_up EXIT
+
+# record_failure MESSAGE [COUNT]
+record_failure() {
+  echo "${LOCKMARK_VERSION:+$LOCKMARK_VERSION: }$1" >>"$scratch/failures"
+  failed=$((failed + ${2:-1}))
+}
+
+# configure_for PRESET: sanitizer builds use clang, which is faster there and provides libFuzzer.
+configure_for() {
+  local options=(-DLOCKMARK_BUILD_TESTS=ON -DLOCKMARK_WERROR=ON)
+  case "$1" in
+    dev) configure_with_clang dev -DLOCKMARK_FUZZ=ON "${options[@]}" ;;
+    tsan | fuzz) configure_with_clang "$1" "${options[@]}" ;;
+    mysql-client) configure_with_mysql_client "$LOCKMARK_VERSION" ;;
+    *) configure "$1" "${options[@]}" ;;
+  esac
+}
+
+# configure_with_mysql_client NAME@VERSION: links MySQL's client library from deploy/servers,
+# together with the C library that it was built for.
+configure_with_mysql_client() {
+  local folder=$PWD/build/servers/$1 libraries loader
+  libraries=$(dirname "$(find "$folder/usr/lib" -name libc.so.6 | head -n 1)")
+  loader=$(find "$folder/usr/" -path '*/ld-linux*' -name 'ld-linux*.so.*' | head -n 1)
+  PKG_CONFIG_PATH=$libraries/pkgconfig configure mysql-client \
+    "-DCMAKE_EXE_LINKER_FLAGS=-Wl,--dynamic-linker=$loader,-rpath,$libraries,\
+--disable-new-dtags,--allow-shlib-undefined"
+}
+
+# ctest_for PRESET LABELS OPTION...: runs ctest on the programs in $area that have one of LABELS.
+ctest_for() {
+  ctest --test-dir "build/$1" -L "^($2)\$" -L "/${area:+$area/}" "${@:3}" </dev/null
+}
+
+# programs PRESET LABELS
+programs() {
+  ctest_for "$1" "$2" -N | sed -n 's/^ *Test *#[0-9]*: *//p'
+}
+
+# build_suite PRESET LABELS [TARGET...]: fails if the build fails or there is nothing to run.
+build_suite() {
+  local preset=$1 labels=$2 start=$SECONDS names
+  if ! configure_for "$preset"; then
+    record_failure "cannot configure build/$preset"
+    return 1
+  fi
+  mapfile -t names < <(programs "$preset" "$labels")
+  if [ ${#names[@]} -eq 0 ]; then
+    if [ -z "$area" ]; then record_failure "no test program has the label $labels"; fi
+    return 1
+  fi
+  echo "== building ${labels//|/, } tests in build/$preset"
+  if ! build "$preset" "${names[@]}" "${@:3}"; then
+    record_failure "compilation failed in build/$preset"
+    return 1
+  fi
+  echo "== built in $(elapsed "$start")"
+}
+
+# prebuild PRESET LABELS: builds silently. The later build_suite reports any error.
+prebuild() {
+  local names
+  mapfile -t names < <(programs "$1" "$2")
+  build "$1" "${names[@]}" >/dev/null || true
+}
+
+# count_cases PRESET PROGRAM: reads PROGRAM.xml, or PROGRAM-N.xml if it ran in several processes.
+# A skipped case is a failure, and so is a crash, timeout, leak or race outside of any case.
+count_cases() {
+  local preset=$1 program=$2 results=build/$1/results/$2 xml cases failures skipped
+  xml=$(cat "$results.xml" "$results"-[0-9]*.xml 2>/dev/null || true)
+  cases=$(grep -c '<testcase ' <<<"$xml" || true)
+  failures=$(sed -n 's/.*<testsuites .*failures="\([0-9]*\)".*/\1/p' <<<"$xml" |
+    awk '{ sum += $1 } END { print sum + 0 }')
+  skipped=$(grep -cE 'result="(skipped|suppressed)"' <<<"$xml" || true)
+  passed=$((passed + cases - failures - skipped))
+  if [ $((failures + skipped)) -gt 0 ]; then
+    record_failure "$preset $program: failed cases: $failures, skipped cases: $skipped" \
+      $((failures + skipped))
+  elif [ "$cases" -eq 0 ] ||
+    grep -qs ":$program\$" "build/$preset/Testing/Temporary/LastTestsFailed.log"; then
+    record_failure "$preset $program: crashed, timed out or failed outside a test case"
+  fi
+}
+
+# run_suite PRESET LABELS JOBS: runs the programs that build_suite has built.
+run_suite() {
+  local preset=$1 labels=$2 jobs=$3 program
+  rm -rf "build/$preset/results" "build/$preset/Testing/Temporary/LastTestsFailed.log"
+  GTEST_OUTPUT="xml:$PWD/build/$preset/results/" \
+    ctest_for "$preset" "$labels" -j "$jobs" --output-on-failure --no-label-summary 2>&1 |
+    tee "$scratch/ctest" | grep --line-buffered -vE '^$|^Internal ctest|^ +Start +[0-9]+:' || true
+  sed -nE "s|^ *[0-9]+/[0-9]+ Test +#[0-9]+: ([^ ]+) .* ([0-9.]+) sec.*|\2 $preset \1|p" \
+    "$scratch/ctest" >>"$scratch/times"
+  for program in $(programs "$preset" "$labels"); do count_cases "$preset" "$program"; done
+}
+
+# suite PRESET LABELS JOBS [TARGET...]
+suite() {
+  if build_suite "$1" "$2" "${@:4}"; then run_suite "$1" "$2" "$3"; fi
+}
+
+# in_background COMMAND...: runs at the lowest priority, on the CPU time that waiting tests leave
+# unused. The job has its own process group, so that clean_up can stop all of it.
+in_background() {
+  set -m
+  { renice -n 19 -p "$BASHPID" >/dev/null; "$@"; } >"$scratch/background" 2>&1 </dev/null &
+  background_job=$!
+  set +m
+}
+
+# join_background: waits for the job, prints its output and returns its status.
+join_background() {
+  local status=0
+  wait "$background_job" || status=$?
+  background_job=
+  cat "$scratch/background"
+  return "$status"
+}
+
+# print_summary: fails if any test failed, or if no test ran.
+print_summary() {
+  if [ $((passed + failed)) -eq 0 ]; then record_failure "no tests were selected"; fi
+  if [ -s "$scratch/times" ]; then
+    echo "== slowest test programs"
+    sort -rn "$scratch/times" | awk 'NR <= 10 { printf "%7.1f s  %s %s\n", $1, $2, $3 }'
+  fi
+  if [ "$failed" -gt 0 ]; then
+    echo "== failures"
+    cat "$scratch/failures"
+  fi
+  echo "== took $(elapsed 0)"
+  echo "$passed passed, $failed failed"
+  [ "$failed" -eq 0 ]
+}
