@@ -14,10 +14,10 @@ endif()
 
 lockmark_library(lm_mysql
   SOURCES servers.cpp route.cpp answer.cpp ${client} connection.cpp
-          errors.cpp tables.cpp pool.cpp killer.cpp
+          errors.cpp tables.cpp connector.cpp killer.cpp
           table_session.cpp bound_session.cpp table_driver.cpp preflight.cpp
           settings.cpp inspector.cpp survey.cpp privileges.cpp table_lifecycle.cpp quotas.cpp
-          admin.cpp sweeper.cpp shedlock_sql.cpp
+          admin.cpp shedlock_sql.cpp
           for_update.cpp get_lock.cpp optimistic.cpp shedlock.cpp unique_key.cpp
   USES lm_async lm_config fmt::fmt PkgConfig::mysql_client)
 lockmark_test(mysql_test

@@ -14,8 +14,8 @@ namespace lockmark::mysql {
 class bound_session : public table_session {
  public:
   explicit bound_session(const opening& o)
-      : table_session(o), killer_(o.l, pool_.sent(), o.rows.prefix()), members_(o.who.clients) {
-    pool_.tag_with(killer_);
+      : table_session(o), killer_(o.l, pool_.counters(), o.rows.prefix()), members_(o.who.clients) {
+    pool_.connector().tag_with(killer_);
   }
 
   task<outcome<grant>> acquire(request r) final;

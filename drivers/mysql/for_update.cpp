@@ -22,8 +22,8 @@
 #include "drivers/mysql/bound_session.hpp"
 #include "drivers/mysql/errors.hpp"
 #include "drivers/mysql/mysql.hpp"
-#include "drivers/mysql/options.hpp"
 #include "drivers/mysql/table_driver.hpp"
+#include "drivers/sql/options.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -137,13 +137,13 @@ lock_kind for_update() {
                    .help =
                        "the behavior when the row is already locked. 'yes' waits on the server. "
                        "'nowait' and 'skip_locked' return immediately, using NOWAIT or SKIP LOCKED",
-                   .accepts = is_one_of<"yes", "nowait", "skip_locked">},
+                   .accepts = sql::is_one_of<"yes", "nowait", "skip_locked">},
                   {.name = "indexed",
                    .values = "true, false",
                    .preset = "true",
                    .help = "whether the row is looked up through an index. Without an index, "
                            "InnoDB locks every row in the table",
-                   .accepts = is_one_of<"true", "false">}},
+                   .accepts = sql::is_one_of<"true", "false">}},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
         return std::make_unique<table_driver>(
             setup,

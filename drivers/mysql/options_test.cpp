@@ -1,9 +1,8 @@
-#include "drivers/mysql/options.hpp"
+#include "drivers/sql/options.hpp"
 
 #include <gtest/gtest.h>
 
 #include "drivers/mysql/mysql.hpp"
-#include "drivers/mysql/sweeper.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -12,13 +11,13 @@ using namespace std::chrono_literals;
 
 // Durations have a unit and are above zero.
 TEST(options, read_durations) {
-  EXPECT_EQ(read_duration("250ms"), 250ms);
-  EXPECT_EQ(read_duration("30s"), 30s);
+  EXPECT_EQ(sql::read_duration("250ms"), 250ms);
+  EXPECT_EQ(sql::read_duration("30s"), 30s);
   for (const char* wrong : {"", "30", "0s", "-1s", "1m", "90000s", "s"}) {
-    EXPECT_FALSE(read_duration(wrong)) << wrong;
+    EXPECT_FALSE(sql::read_duration(wrong)) << wrong;
   }
-  EXPECT_TRUE(accepts_sweep("off"));
-  EXPECT_FALSE(accepts_sweep("on"));
+  EXPECT_TRUE(sql::accepts_sweep("off"));
+  EXPECT_FALSE(sql::accepts_sweep("on"));
 }
 
 // Every option accepts its preset, and no nonsense.

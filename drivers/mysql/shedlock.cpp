@@ -20,9 +20,9 @@
 
 #include "drivers/mysql/errors.hpp"
 #include "drivers/mysql/mysql.hpp"
-#include "drivers/mysql/options.hpp"
 #include "drivers/mysql/shedlock_sql.hpp"
 #include "drivers/mysql/table_driver.hpp"
+#include "drivers/sql/options.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -59,7 +59,8 @@ task<void> shedlock_session::connect(time_point deadline) {
   const outcome<answer> said = co_await ask(
       first, "SELECT CAST(UNIX_TIMESTAMP(NOW(6))*1000000 AS UNSIGNED)", "read the server's clock");
   if (!said.done()) {
-    throw no_server(fmt::format("{}: cannot read the server's clock", pool_.where().shown()));
+    throw no_server(fmt::format("{}: cannot read the server's clock",
+                                pool_.connector().current_server().shown()));
   }
   const duration server = std::chrono::microseconds{said.value().at(0, 1).number(0)};
   offset_ = server - (asked + (loop_.now() - asked) / 2).time_since_epoch();
@@ -140,7 +141,7 @@ lock_kind shedlock() {
                    .preset = "db",
                    .help = "the clock used for lease expiry. 'db' is the database server's clock, "
                            "as with ShedLock's usingDbTime(). 'client' is each client's own clock",
-                   .accepts = is_one_of<"db", "client">},
+                   .accepts = sql::is_one_of<"db", "client">},
                   {.name = "table",
                    .values = "own, or the name of a table",
                    .preset = "own",

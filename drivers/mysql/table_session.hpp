@@ -5,8 +5,9 @@
 #include <string>
 #include <string_view>
 
-#include "drivers/mysql/pool.hpp"
+#include "drivers/mysql/connector.hpp"
 #include "drivers/mysql/tables.hpp"
+#include "drivers/sql/pool.hpp"
 
 namespace lockmark::mysql {
 
@@ -25,7 +26,10 @@ inline session_settings settings_for(const table& rows) {
 class table_session : public session {
  public:
   explicit table_session(const opening& o)
-      : loop_(o.l), rows_(o.rows), id_(o.who.id), pool_(o.l, o.way, settings_for(o.rows), o.who) {}
+      : loop_(o.l),
+        rows_(o.rows),
+        id_(o.who.id),
+        pool_(o.l, connector{o.way, o.who, settings_for(o.rows)}, o.who) {}
 
   // Opens one connection per client. Called once, first. Throws no_server.
   virtual task<void> connect(time_point deadline) { return pool_.fill(deadline); }
@@ -56,7 +60,7 @@ class table_session : public session {
   loop& loop_;
   const table& rows_;
   const std::string id_;
-  pool pool_;
+  sql::pool<connector> pool_;
 };
 
 }  // namespace lockmark::mysql

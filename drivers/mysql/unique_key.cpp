@@ -29,9 +29,9 @@
 
 #include "drivers/mysql/errors.hpp"
 #include "drivers/mysql/mysql.hpp"
-#include "drivers/mysql/options.hpp"
-#include "drivers/mysql/sweeper.hpp"
 #include "drivers/mysql/table_driver.hpp"
+#include "drivers/sql/options.hpp"
+#include "drivers/sql/sweeper.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -41,7 +41,12 @@ class unique_key_session : public table_session {
   // `sweeps`: this session runs the process's sweeper, if there is one.
   unique_key_session(const opening& o, std::optional<duration> sweep, bool sweeps)
       : table_session(o), sweep_(sweep) {
-    if (sweep_ && sweeps) sweeper_.emplace(o.l, o.way, o.who, o.rows.name(), *sweep_);
+    if (sweep_ && sweeps) {
+      const std::string statement =
+          fmt::format("DELETE FROM {} WHERE taken_at < UTC_TIMESTAMP(6) - INTERVAL {} MICROSECOND",
+                      o.rows.name(), *sweep_ / std::chrono::microseconds{1});
+      sweeper_.emplace(o.l, connector{o.way, o.who}, statement, *sweep_);
+    }
   }
 
   task<void> connect(time_point deadline) override {
@@ -70,7 +75,7 @@ class unique_key_session : public table_session {
   virtual task<outcome<grant>> enter_again(request) { co_return refusal::busy; }
 
   const std::optional<duration> sweep_;
-  std::optional<sweeper> sweeper_;
+  std::optional<sql::sweeper<connector>> sweeper_;
 };
 
 task<outcome<grant>> unique_key_session::acquire(request r) {
@@ -124,7 +129,7 @@ task<outcome<nothing>> reentrant_session::release(request r) {
 
 template <class Session>
 std::unique_ptr<driver> make_swept(const driver_setup& setup, layout how) {
-  const auto sweep = read_sweep(setup.options.at("sweep"));
+  const auto sweep = sql::read_sweep(setup.options.at("sweep"));
   how.uses.deletes = true;
   const auto swept = std::make_shared<std::atomic_flag>();  // set: a session runs the sweeper
   return std::make_unique<table_driver>(
@@ -139,7 +144,7 @@ constexpr lock_option sweep_option{
     .preset = "30s",
     .help =
         "the age at which a background task deletes a lock's row, even if the lock is still held",
-    .accepts = accepts_sweep};
+    .accepts = sql::accepts_sweep};
 
 }  // namespace
 
@@ -163,7 +168,7 @@ lock_kind unique_key() {
                    .help = "the unique index that enforces the lock. 'primary' uses the primary "
                            "key. 'secondary' uses a separate index on a table with an "
                            "AUTO_INCREMENT primary key, so each failed INSERT consumes an id",
-                   .accepts = is_one_of<"primary", "secondary">}},
+                   .accepts = sql::is_one_of<"primary", "secondary">}},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
         return make_swept<unique_key_session>(setup,
                                               {.suffix = "unique_key",

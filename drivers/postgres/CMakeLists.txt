@@ -2,8 +2,8 @@ pkg_check_modules(libpq REQUIRED IMPORTED_TARGET libpq)
 
 lockmark_library(lm_postgres
   SOURCES servers.cpp answer.cpp wire_bytes.cpp connection.cpp login.cpp errors.cpp tables.cpp
-          route.cpp pool.cpp lock_session.cpp bound_session.cpp lock_driver.cpp preflight.cpp
-          sweeper.cpp advisory.cpp for_update.cpp lease_row.cpp unique_key.cpp
+          route.cpp connector.cpp lock_session.cpp bound_session.cpp lock_driver.cpp preflight.cpp
+          advisory.cpp for_update.cpp lease_row.cpp unique_key.cpp
           login_parameters.cpp settings.cpp control_connection.cpp server_facts.cpp
           proxy_checks.cpp cleanup.cpp admin.cpp
   USES lm_async lm_config fmt::fmt PkgConfig::libpq)

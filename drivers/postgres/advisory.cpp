@@ -68,7 +68,7 @@ constexpr lock_option wait_option{.name = "wait",
                                   .help =
                                       "the behavior when the lock is already held. 'yes' waits on "
                                       "the server, and 'nowait' returns immediately",
-                                  .accepts = is_one_of<"yes", "nowait">};
+                                  .accepts = sql::is_one_of<"yes", "nowait">};
 
 }  // namespace
 

@@ -66,7 +66,7 @@ lock_kind for_update() {
                    .help =
                        "the behavior when the row is already locked. 'yes' waits on the server. "
                        "'nowait' and 'skip_locked' return immediately, using NOWAIT or SKIP LOCKED",
-                   .accepts = is_one_of<"yes", "nowait", "skip_locked">},
+                   .accepts = sql::is_one_of<"yes", "nowait", "skip_locked">},
                   commit_option},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
         const layout how{.suffix = "for_update", .columns = ""};

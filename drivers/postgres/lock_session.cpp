@@ -5,7 +5,8 @@
 
 namespace lockmark::postgres {
 
-lock_session::lock_session(const opening& o) : loop_(o.l), pool_(o.l, o.way, o.hello, o.who) {
+lock_session::lock_session(const opening& o)
+    : loop_(o.l), pool_(o.l, connector{o.way, o.hello}, o.who) {
   for (std::uint32_t client = 0; client < o.who.clients; ++client) {
     owners_.push_back(owner_name(o.who.id, client));
   }

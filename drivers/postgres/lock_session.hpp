@@ -6,7 +6,8 @@
 #include <string_view>
 #include <vector>
 
-#include "drivers/postgres/pool.hpp"
+#include "drivers/postgres/connector.hpp"
+#include "drivers/sql/pool.hpp"
 
 namespace lockmark::postgres {
 
@@ -47,7 +48,7 @@ class lock_session : public session {
   const std::string& owner(request r) const { return owners_[r.client]; }
 
   loop& loop_;
-  pool pool_;
+  sql::pool<connector> pool_;
 
  private:
   std::vector<std::string> owners_;  // by client

@@ -1,42 +1,9 @@
 // Helpers for the options of the locks on PostgreSQL.
 #pragma once
 
-#include <algorithm>
-#include <charconv>
-#include <cstddef>
-#include <optional>
-#include <string_view>
-
-#include "harness/driver.hpp"
+#include "drivers/sql/options.hpp"
 
 namespace lockmark::postgres {
-
-// A string literal as a template argument.
-template <std::size_t N>
-struct word {
-  constexpr word(const char (&text)[N]) { std::copy_n(text, N, letters); }
-  constexpr std::string_view view() const { return {letters, N - 1}; }
-  char letters[N]{};
-};
-
-// lock_option::accepts for one of a few words.
-template <word... Words>
-bool is_one_of(std::string_view value) {
-  return ((value == Words.view()) || ...);
-}
-
-// "250ms" or "30s": above zero, at most a day.
-inline std::optional<duration> read_duration(std::string_view text) {
-  std::int64_t number = 0;
-  const char* const end = text.data() + text.size();
-  const auto [stopped, error] = std::from_chars(text.data(), end, number);
-  const std::string_view unit{stopped, static_cast<std::size_t>(end - stopped)};
-  if (error != std::errc{} || number <= 0 || (unit != "ms" && unit != "s")) return std::nullopt;
-  constexpr std::chrono::milliseconds longest = std::chrono::hours{24};
-  const std::int64_t unit_ms = unit == "s" ? 1000 : 1;
-  if (number > longest.count() / unit_ms) return std::nullopt;
-  return std::chrono::milliseconds{number * unit_ms};
-}
 
 // For locks that write: what a commit waits for.
 inline constexpr lock_option commit_option{
@@ -47,6 +14,6 @@ inline constexpr lock_option commit_option{
         "PostgreSQL's synchronous_commit setting for the lock's sessions. 'server' keeps the "
         "server's setting. A commit waits for the disk and synchronous standbys with 'on', for the "
         "local disk with 'local', and for neither with 'off'",
-    .accepts = is_one_of<"server", "on", "local", "off">};
+    .accepts = sql::is_one_of<"server", "on", "local", "off">};
 
 }  // namespace lockmark::postgres

@@ -4,7 +4,6 @@
 
 #include "drivers/postgres/lock_driver.hpp"
 #include "drivers/postgres/postgres.hpp"
-#include "drivers/postgres/sweeper.hpp"
 
 namespace lockmark::postgres {
 namespace {
@@ -13,13 +12,13 @@ using namespace std::chrono_literals;
 
 // Durations have a unit and are above zero.
 TEST(options, read_durations) {
-  EXPECT_EQ(read_duration("250ms"), 250ms);
-  EXPECT_EQ(read_duration("30s"), 30s);
+  EXPECT_EQ(sql::read_duration("250ms"), 250ms);
+  EXPECT_EQ(sql::read_duration("30s"), 30s);
   for (const char* wrong : {"", "30", "0s", "-1s", "1m", "90000s", "s"}) {
-    EXPECT_FALSE(read_duration(wrong)) << wrong;
+    EXPECT_FALSE(sql::read_duration(wrong)) << wrong;
   }
-  EXPECT_TRUE(accepts_sweep("off"));
-  EXPECT_FALSE(accepts_sweep("on"));
+  EXPECT_TRUE(sql::accepts_sweep("off"));
+  EXPECT_FALSE(sql::accepts_sweep("on"));
 }
 
 // Every option accepts its preset, and no nonsense.
@@ -35,8 +34,7 @@ TEST(options, accept_their_presets) {
 // What a commit waits for is left alone unless it is asked for.
 TEST(options, set_what_a_commit_waits_for) {
   EXPECT_EQ(writing_settings({{"synchronous_commit", "server"}}).size(), 0U);
-  EXPECT_EQ(writing_settings({{"synchronous_commit", "local"}}).at("synchronous_commit"),
-            "local");
+  EXPECT_EQ(writing_settings({{"synchronous_commit", "local"}}).at("synchronous_commit"), "local");
 }
 
 // The writers' lock knows its readers, and both their names.

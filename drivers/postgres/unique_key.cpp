@@ -16,7 +16,7 @@
 #include "drivers/postgres/lock_driver.hpp"
 #include "drivers/postgres/options.hpp"
 #include "drivers/postgres/postgres.hpp"
-#include "drivers/postgres/sweeper.hpp"
+#include "drivers/sql/sweeper.hpp"
 
 namespace lockmark::postgres {
 namespace {
@@ -28,7 +28,7 @@ struct unique_words {
                                      "VALUES ($1, $2, now()) ON CONFLICT DO NOTHING",
                                      rows.name())},
         remove{"remove", fmt::format("DELETE FROM {} WHERE name = $1 AND owner = $2", rows.name())},
-        sweep(read_sweep(setup.options.at("sweep"))) {}
+        sweep(sql::read_sweep(setup.options.at("sweep"))) {}
 
   table rows;
   statement insert;
@@ -41,7 +41,10 @@ class unique_key_session final : public lock_session {
  public:
   unique_key_session(const opening& o, unique_words& words) : lock_session(o), words_(words) {
     if (words.sweep && !words.is_swept.test_and_set()) {
-      sweeper_.emplace(o.l, o.way, o.hello, words.rows.name(), *words.sweep);
+      const std::string expire =
+          fmt::format("DELETE FROM {} WHERE taken_at < now() - interval '{} microseconds'",
+                      words.rows.name(), *words.sweep / std::chrono::microseconds{1});
+      sweeper_.emplace(o.l, connector{o.way, o.hello}, expire, *words.sweep);
     }
   }
 
@@ -67,7 +70,7 @@ class unique_key_session final : public lock_session {
 
  private:
   unique_words& words_;
-  std::optional<sweeper> sweeper_;
+  std::optional<sql::sweeper<connector>> sweeper_;
 };
 
 task<outcome<grant>> unique_key_session::acquire(request r) {
@@ -99,7 +102,7 @@ lock_kind unique_key() {
                    .preset = "30s",
                    .help = "the age at which a background task deletes a lock's row, even if the "
                            "lock is still held",
-                   .accepts = accepts_sweep},
+                   .accepts = sql::accepts_sweep},
                   commit_option},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
         const layout how{.suffix = "unique_key",

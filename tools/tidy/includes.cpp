@@ -147,14 +147,16 @@ std::string_view driver_of(std::string_view path) {
   return end == std::string_view::npos ? std::string_view{} : path.substr(0, end + 1);
 }
 
-// No driver uses another. Exceptions: the faulty one wraps the memory one, tests use the suite, and
-// the interoperability test of our locks with the real clients uses both.
+// No driver uses another. Exceptions: the SQL drivers share drivers/sql, the faulty one wraps the
+// memory one, tests use the suite, and the interoperability test of our locks with the real clients
+// uses both.
 bool is_other_driver(std::string_view path, std::string_view included) {
   const auto mine = driver_of(path);
   const auto other = driver_of(included);
   if (mine.empty() || other.empty() || mine == other) return false;
   if (mine == "drivers/conformance/") return false;  // has its own row above
   if (other == "drivers/conformance/") return !is_test(path);
+  if (other == "drivers/sql/") return mine != "drivers/mysql/" && mine != "drivers/postgres/";
   if (path == "drivers/exec/interop_test.cpp") return false;
   return !(mine == "drivers/faulty/" && other == "drivers/memory/");
 }

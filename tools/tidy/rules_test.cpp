@@ -114,6 +114,9 @@ TEST(includes, drivers_are_apart) {
   EXPECT_THAT(includes("drivers/redis/lua.cpp", "drivers/redis/script.hpp"), IsEmpty());
   EXPECT_THAT(includes("drivers/redis/x_test.cpp", "drivers/conformance/proxy.hpp"), IsEmpty());
   EXPECT_THAT(includes("drivers/faulty/faulty.cpp", "drivers/memory/memory.hpp"), IsEmpty());
+  EXPECT_THAT(includes("drivers/mysql/x.cpp", "drivers/sql/pool.hpp"), IsEmpty());
+  EXPECT_THAT(includes("drivers/redis/x.cpp", "drivers/sql/pool.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("drivers/sql/pool.hpp", "drivers/mysql/route.hpp"), SizeIs(1));
 }
 
 // Angle brackets count, too; so does the one place that may include everything else.

@@ -1,4 +1,4 @@
-// Helpers for the options of the locks on MySQL.
+// Helpers for the options of the locks on MySQL and PostgreSQL.
 #pragma once
 
 #include <algorithm>
@@ -9,7 +9,7 @@
 
 #include "harness/driver.hpp"
 
-namespace lockmark::mysql {
+namespace lockmark::sql {
 
 // A string literal as a template argument.
 template <std::size_t N>
@@ -38,4 +38,13 @@ inline std::optional<duration> read_duration(std::string_view text) {
   return std::chrono::milliseconds{number * unit_ms};
 }
 
-}  // namespace lockmark::mysql
+// The `sweep` option: a duration, or no value for "off". REQUIRES: accepts_sweep().
+inline std::optional<duration> read_sweep(std::string_view value) {
+  return value == "off" ? std::nullopt : read_duration(value);
+}
+
+inline bool accepts_sweep(std::string_view value) {
+  return value == "off" || read_duration(value).has_value();
+}
+
+}  // namespace lockmark::sql

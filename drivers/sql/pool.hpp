@@ -1,0 +1,139 @@
+// The command connections of one session: at least one per client, reopened when broken.
+//
+// A client that holds several keys has one connection for each, because ending a transaction
+// releases all of its locks.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "drivers/sql/connector.hpp"
+#include "harness/async/lanes.hpp"
+#include "harness/base/backoff.hpp"
+
+namespace lockmark::sql {
+
+template <backend_connector Connector>
+class pool {
+ public:
+  using connection = typename Connector::connection_type;
+
+  pool(loop& l, Connector backend, const instance& who)
+      : loop_(l), connector_(backend), who_(who), slots_(who.clients) {}
+
+  // Opens one connection per client. Throws no_server.
+  task<void> fill(time_point deadline) {
+    std::function<task<void>(std::size_t)> open_one = [this, deadline](std::size_t client) {
+      return log_in(static_cast<std::uint32_t>(client), deadline);
+    };
+    co_await in_lanes(loop_, slots_.size(), who_.logins, std::move(open_one));
+    who_.on_login = nullptr;
+  }
+
+  // Reserves an idle, usable connection of this client without waiting. Null if there is none.
+  connection* at_hand(std::uint32_t client) {
+    slot& s = idle_slot(client);
+    if (!connector_.is_usable(s.link)) return nullptr;
+    s.borrowed = true;
+    return &s.link;
+  }
+
+  // Reserves a connection and opens it if necessary. Returns `unavailable` if the login fails, and
+  // throws no_server if retrying cannot help.
+  task<outcome<connection*>> borrow(std::uint32_t client, time_point deadline) {
+    slot& s = idle_slot(client);
+    s.borrowed = true;
+    if (connector_.is_usable(s.link)) co_return &s.link;
+    const login_result login = co_await reconnect(s, deadline);
+    if (!login.failed()) co_return &s.link;
+    s.borrowed = false;
+    if (login.for_good) throw no_server(login.why);
+    report(login.why);
+    co_return refusal::unavailable;
+  }
+
+  void give_back(std::uint32_t client, const connection& link) {
+    const auto holds_link = [&](const auto& s) { return &s->link == &link; };
+    (*std::ranges::find_if(slots_[client], holds_link))->borrowed = false;
+  }
+
+  void quit() {
+    for (auto& client : slots_) {
+      for (auto& s : client) s->link.quit();
+    }
+  }
+
+  // Reports the cause of an unavailable or in-doubt outcome, or of a lost lock.
+  void report(std::string_view cause) const { who_.on_error(cause); }
+
+  Connector& connector() { return connector_; }
+
+  // The session's other connections may add their traffic here.
+  traffic& counters() { return counters_; }
+
+  traffic sent() const {
+    traffic total = counters_;
+    for (const auto& client : slots_) {
+      for (const auto& s : client) total += Connector::uncounted_traffic(s->link);
+    }
+    return total;
+  }
+
+ private:
+  using login_result = typename Connector::login_result;
+
+  struct slot {
+    slot(loop& l, traffic& sent) : link(l, sent) {}
+
+    connection link;
+    bool borrowed = false;
+    bool was_connected = false;
+    std::string last_failure;  // empty after a successful login
+    time_point retry_at{};
+    backoff retry_delay;
+  };
+
+  slot& idle_slot(std::uint32_t client) {
+    auto& own = slots_[client];
+    const auto idle = std::ranges::find_if(own, [](const auto& s) { return !s->borrowed; });
+    if (idle != own.end()) return **idle;
+    return *own.emplace_back(std::make_unique<slot>(loop_, counters_));
+  }
+
+  task<void> log_in(std::uint32_t client, time_point deadline) {
+    const time_point by = std::min(deadline, loop_.now() + who_.login_within);
+    const login_result login = co_await reconnect(idle_slot(client), by);
+    if (login.failed()) throw no_server(login.why);
+    if (who_.on_login) who_.on_login();
+  }
+
+  task<login_result> reconnect(slot& s, time_point deadline) {
+    s.link.drop();
+    if (!s.last_failure.empty() && loop_.now() < s.retry_at) {
+      co_await loop_.sleep_until(std::min(s.retry_at, deadline));
+      if (loop_.now() >= deadline) co_return login_result{.why = s.last_failure};
+    }
+    if (s.was_connected) ++counters_.reconnects;
+    login_result login = co_await connector_.connect(loop_, s.link, deadline);
+    s.last_failure = login.why;
+    if (login.failed()) {
+      s.retry_at = loop_.now() + s.retry_delay.next();
+    } else {
+      s.was_connected = true;
+      s.retry_delay.reset();
+    }
+    co_return login;
+  }
+
+  loop& loop_;
+  Connector connector_;
+  instance who_;
+  traffic counters_;
+  std::vector<std::vector<std::unique_ptr<slot>>> slots_;  // indexed by client
+};
+
+}  // namespace lockmark::sql
