@@ -1,0 +1,86 @@
+// Prints, for tools/reference, the declarations that no lockmark command prints as JSON.
+#include <exception>
+#include <iostream>
+#include <nlohmann/json.hpp>
+
+#include "deploy/local/topology.hpp"
+#include "harness/config/job.hpp"
+#include "harness/metrics/families.hpp"
+#include "harness/report/figures.hpp"
+#include "harness/result/testing/sample_result.hpp"
+#include "program/runner/catalogue.hpp"
+#include "workloads/fault_catalogue.hpp"
+#include "workloads/jobs.hpp"
+
+namespace lockmark {
+namespace {
+
+using nlohmann::json;
+
+const char* type_name(prometheus::MetricType type) {
+  switch (type) {
+    case prometheus::MetricType::Counter: return "counter";
+    case prometheus::MetricType::Gauge: return "gauge";
+    case prometheus::MetricType::Histogram: return "histogram";
+    default: return "untyped";
+  }
+}
+
+json exported_metrics() {
+  run::sample_run sample;
+  // Only a run with a fault exports lockmark_fault_active.
+  sample.r.marks = {{.at_s = 1, .for_s = 2, .kind = "kill_master", .text = ""}};
+  json all;
+  for (const auto& family : metrics::of_result(sample.r)) {
+    json labels = json::array();
+    for (const auto& series : family.metric) {
+      for (const auto& label : series.label) labels.push_back({label.name, label.value});
+    }
+    all.push_back({{"name", family.name},
+                   {"type", type_name(family.type)},
+                   {"help", family.help},
+                   {"labels", labels}});
+  }
+  return all;
+}
+
+json declarations() {
+  json all{{"agents", WITH_AGENTS},
+           {"jobs", workloads::shipped_jobs()},
+           {"metrics", exported_metrics()}};
+  for (const auto& key : config::job_options()) {
+    all["keys"].push_back({{"name", key.name},
+                           {"default", key.fallback},
+                           {"values", key.allowed},
+                           {"help", key.help}});
+  }
+  for (const auto& topology : local::topologies()) {
+    all["topologies"].push_back({{"name", topology.name}, {"help", topology.summary}});
+  }
+  for (const auto& scenario : workloads::fault_catalogue()) {
+    all["scenarios"].push_back(
+        {{"name", scenario.name}, {"locks", scenario.locks}, {"topologies", scenario.topologies}});
+  }
+  for (const auto& figure : report::figures()) {
+    all["results"].push_back({{"name", figure.name}, {"help", figure.words}});
+  }
+  const cli::catalogue known;
+  for (const auto& workload : known.workloads()) {
+    all["workloads"].push_back({{"name", workload.name}, {"help", workload.summary}});
+  }
+  for (const auto& lock : known.locks()) all["readers"][std::string(lock.name)] = lock.readers;
+  return all;
+}
+
+}  // namespace
+}  // namespace lockmark
+
+int main() {
+  try {
+    std::cout << lockmark::declarations() << '\n';
+    return 0;
+  } catch (const std::exception& error) {
+    std::cerr << "reference_dump: " << error.what() << '\n';
+    return 1;
+  }
+}
