@@ -20,6 +20,7 @@
 #include "harness/driver.hpp"
 #include "harness/faults/proxy/serve.hpp"
 #include "harness/result/build_info.hpp"
+#include "program/commands/help/help_page.hpp"
 #include "program/console/about.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/participants.hpp"
@@ -27,34 +28,58 @@
 namespace lockmark::cli {
 namespace {
 
+// The groups of commands in --help and in the manual page.
+namespace heading {
+constexpr const char* getting_started = "Get started";
+constexpr const char* performance = "Measure performance";
+constexpr const char* correctness = "Test correctness";
+constexpr const char* servers = "Manage servers";
+constexpr const char* distributed = "Generate load from several machines";
+constexpr const char* documentation = "Get help";
+}  // namespace heading
+
 struct row {
+  const char* group;
   const char* name;
   const char* help;
   command_action (*declare)(CLI::App&, const context&);
 };
 
 constexpr row commands[] = {
-    {"try", "a tour: a lock is broken before your eyes, and then held", try_command},
-    {"list", "locks, their features, and the topologies they run on", list_command},
-    {"run", "run one job", run_command},
-    {"job", "list the jobs, show one, or explain what it does", job_command},
-    {"agent", "carry a part of the load of a lockmark elsewhere", agent_command},
-    {"invitation", "make an invitation for agents ahead of their coordinator", invitation_command},
-    {"merge", "make a run of what agents kept of it", merge_command},
-    {"table", "run every lock and print the comparison table", table_command},
-    {"report", "print what run folders hold", report_command},
-    {"capacity", "find a lock's maximum sustainable load, and plan for it", capacity_command},
-    {"gate", "detect regressions: compare two servers, locks or lockmarks", gate_command},
-    {"faults", "break servers, clients and networks, and see what each lock does", faults_command},
-    {"claims", "test common claims about distributed locks", claims_command},
-    {"doctor", "check connectivity, permissions and settings, and try the lock", doctor_command},
-    {"clean", "list and remove the data that earlier runs left on a server", clean_command},
-    {"up", "start local servers and leave them running", up_command},
-    {"down", "stop local servers that `up` started", down_command},
-    {"status", "show local servers that `up` started", status_command},
-    {"completion", "print a completion script for a shell", completion_command},
-    {"help", "explain a command, or a concept such as hand-off", help_command},
-    {"man", "print the manual page: lockmark man | man -l -", man_command},
+    {heading::getting_started, "try", "see how a common Redis lock recipe fails, and how to fix it",
+     try_command},
+    {heading::getting_started, "list",
+     "list the locks, their features and their supported topologies", list_command},
+    {heading::getting_started, "job", "list the built-in jobs, or show or explain a job",
+     job_command},
+    {heading::performance, "run", "load-test a lock with one job", run_command},
+    {heading::performance, "table", "benchmark several locks and print a comparison table",
+     table_command},
+    {heading::performance, "capacity",
+     "find the highest rate at which a lock meets a latency objective", capacity_command},
+    {heading::performance, "gate",
+     "detect regressions between two servers, locks or lockmark builds", gate_command},
+    {heading::performance, "report", "print a report from saved run folders", report_command},
+    {heading::correctness, "faults",
+     "inject server, client and network faults and check lock safety", faults_command},
+    {heading::correctness, "claims", "test common claims about distributed locks", claims_command},
+    {heading::servers, "doctor", "check connectivity, permissions and server settings",
+     doctor_command},
+    {heading::servers, "clean", "list and remove the data that earlier runs left on a server",
+     clean_command},
+    {heading::servers, "up", "start local servers and leave them running", up_command},
+    {heading::servers, "down", "stop local servers started by lockmark up", down_command},
+    {heading::servers, "status", "show local servers started by lockmark up", status_command},
+    {heading::distributed, "agent", "generate load for a coordinator on another machine",
+     agent_command},
+    {heading::distributed, "invitation",
+     "create credentials for a coordinator and its agents in advance", invitation_command},
+    {heading::distributed, "merge", "merge partial results saved by agents", merge_command},
+    {heading::documentation, "help", "explain a command, or a concept such as hand-off",
+     help_command},
+    {heading::documentation, "man", "print the manual page (read it with: lockmark man | man -l -)",
+     man_command},
+    {heading::documentation, "completion", "print a shell completion script", completion_command},
 };
 
 // `ps` shows this very memory for this process and its forks.
@@ -125,33 +150,41 @@ std::string unexpected(std::vector<std::string> extra, const std::vector<std::st
     word = at < shown.size() ? shown[at] : std::string(hidden);
   }
   return fmt::format(
-      "not expected: {}{}", fmt::join(extra, " "),
+      "unexpected arguments: {}{}", fmt::join(extra, " "),
       has_pairs ? " (put a connection string in quotes, and --set before a job key)" : "");
 }
 
 int run(const std::vector<std::string>& given) {
   const std::vector<std::string> words = with_help_as_option(given);
   if (!words[1].starts_with('-') && command_of(words) == nullptr) return fail_unknown(words[1]);
-  CLI::App app{"Benchmarks distributed locks on real clusters, and checks that they are locks.",
+  CLI::App app{"Load-test distributed locks and check that they provide mutual exclusion.",
                "lockmark"};
   app.require_subcommand(1);
+  app.set_help_flag("-h,--help", "print this help and exit");
+  app.formatter_fn([](const CLI::App* command, const std::string&, CLI::AppFormatMode) {
+    return help_page(*command, help_width());
+  });
   bool verbose = false;
-  CLI::Option* const with_all =
-      app.add_flag("--verbose", verbose, "with --version: the revision and the libraries, too");
-  with_all->needs(app.set_version_flag(
-      "--version", [&verbose] { return verbose ? about() : lockmark::run::this_build().version; }));
+  CLI::Option* const with_all = app.add_flag(
+      "--verbose", verbose, "with --version, also print the revision, compiler and libraries");
+  with_all->needs(app.set_version_flag("--version",
+                                       [&verbose] {
+                                         return verbose ? about()
+                                                        : lockmark::run::this_build().version;
+                                       })
+                      ->description("print the version and exit"));
   app.footer(
-      "Exit status of run, table and capacity: 0 held; 1 the lock failed; 2 wrong usage or no\n"
-      "server; 3 inconclusive or INVALID. The others: see their --help.\n"
-      "Concepts: lockmark help closed-loop, hand-off, bounds, safety or exit-status.\n"
-      "A first look, on a Redis that lockmark starts itself:\n"
+      "Run lockmark help COMMAND for a command's options and exit statuses.\n"
+      "Run lockmark help TOPIC to read about closed-loop, hand-off, bounds, safety or "
+      "exit-status.\n\n"
+      "Example (starts a temporary Redis server):\n"
       "  lockmark run contended --on local:redis");
   const catalogue known;
   const context c{known, config::redacted_arguments(words)};
   int status = 2;
   for (const row& r : commands) {
-    CLI::App* const sub = app.add_subcommand(r.name, r.help);
-    sub->footer("");  // not the program's, whose exit status is that of a run
+    CLI::App* const sub = app.add_subcommand(r.name, r.help)->group(r.group);
+    sub->footer("");  // do not inherit the program's footer
     sub->final_callback([&status, action = r.declare(*sub, c)] { status = action(); });
   }
   try {

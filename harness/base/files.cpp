@@ -22,7 +22,7 @@ constexpr std::string_view not_written = "cannot be written";
 
 // The error of the last failed system call.
 std::string system_reason() {
-  return errno != 0 ? std::strerror(errno) : "the system does not say why";
+  return errno != 0 ? std::strerror(errno) : "unknown system error";
 }
 
 [[noreturn]] void fail_to_write(const fs::path& file) {
@@ -190,7 +190,7 @@ void append_to_file(const fs::path& file, std::string_view text) {
   }
   std::string why = system_reason();
   if (S_ISREG(before.st_mode) && ftruncate(out.fd(), before.st_size) != 0) {
-    throw file_error(file, "ends in half a line", std::move(why));
+    throw file_error(file, "was left with an incomplete last line", std::move(why));
   }
   throw file_error(file, not_written, std::move(why));
 }

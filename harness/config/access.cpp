@@ -30,8 +30,9 @@ bool is_variable(std::string_view name) {
 outcome from_variable(const std::string& name, std::string& secret) {
   const char* const value = std::getenv(name.c_str());
   if (value == nullptr || *value == '\0') {
-    return problem{fmt::format("wants its password from the variable {}, which is not set",
-                               is_variable(name) ? name : "(no name of a variable)")};
+    return problem{
+        fmt::format("takes its password from the environment variable {}, which is not set",
+                    is_variable(name) ? name : "(name hidden because it may be a password)")};
   }
   secret = value;
   return std::nullopt;
@@ -47,16 +48,16 @@ outcome from_file(const std::string& path, std::string& secret) {
   text.resize(static_cast<std::size_t>(file.gcount()));
   // A directory opens but cannot be read.
   if (!file.is_open() || file.bad()) {
-    return problem{fmt::format("wants its password from {}, which cannot be read", shown)};
+    return problem{fmt::format("takes its password from {}, which cannot be read", shown)};
   }
   if (text.size() > longest_secret) {
-    return problem{fmt::format("wants its password from {}, which has more than {} bytes", shown,
+    return problem{fmt::format("takes its password from {}, which is larger than {} bytes", shown,
                                longest_secret)};
   }
   secret = std::move(text);
   while (!secret.empty() && (secret.back() == '\n' || secret.back() == '\r')) secret.pop_back();
   if (secret.empty()) {
-    return problem{fmt::format("wants its password from {}, which is empty", shown)};
+    return problem{fmt::format("takes its password from {}, which is empty", shown)};
   }
   return std::nullopt;
 }
@@ -141,13 +142,13 @@ outcome read_one(const std::string& name, const std::string& value, target& t) {
   if (name == "sentinel-password-file") return from_file(value, t.sentinel_password);
   if (name == "tls" || name == "verify") {
     if (value == "yes" || value == "no") return std::nullopt;
-    return problem{fmt::format("has a query {} that is neither yes nor no", name)};
+    return problem{fmt::format("has an invalid value for the parameter {}; use yes or no", name)};
   }
   if (name == "sslmode") return check_sslmode(value);
   if (name == "nat") return read_nat(value, t.nat);
   if (name == "writers") {
     if (value == "one" || value == "all") return std::nullopt;
-    return problem{"has a query writers that is neither one nor all"};
+    return problem{"has an invalid value for the parameter writers; use one or all"};
   }
   const std::array<std::pair<std::string_view, std::string*>, 6> texts{{
       {"sentinel-user", &t.sentinel_user},
@@ -163,7 +164,7 @@ outcome read_one(const std::string& name, const std::string& value, target& t) {
     return std::nullopt;
   }
   return problem{
-      fmt::format("has an unknown name in its query; the known ones are {}", known_names)};
+      fmt::format("has an unknown query parameter; valid parameters are {}", known_names)};
 }
 
 }  // namespace
@@ -179,11 +180,12 @@ std::optional<problem> read_access(target& t) {
   }
   if (auto wrong = read_tls_mode(rule, t)) return wrong;
   if (t.tls.cert.empty() != t.tls.key.empty()) {
-    return problem{"has only one of cert and key in its query; a client certificate needs both"};
+    return problem{"sets only one of the parameters cert and key; a client certificate needs both"};
   }
   if (!t.tls.on && !t.tls.preferred &&
       (!t.tls.ca.empty() || !t.tls.cert.empty() || !t.tls.verify)) {
-    return problem{"has TLS options in its query, but neither a rediss scheme nor tls=yes"};
+    return problem{
+        "has TLS parameters but does not enable TLS; add tls=yes or use a rediss scheme"};
   }
   return std::nullopt;
 }

@@ -22,8 +22,7 @@ parsed<distribution> parse_uniform(const call& split, std::string_view text) {
   if (!least) return least.error();
   const auto greatest = parse_duration(split.arguments[1]);
   if (!greatest) return greatest.error();
-  if (*least > *greatest)
-    return expected("uniform(LEAST, GREATEST)", text, "is the wrong way round");
+  if (*least > *greatest) return expected("uniform(MIN, MAX)", text, "has the larger value first");
   return distribution{distribution::shape::uniform, *least, *greatest, 0};
 }
 

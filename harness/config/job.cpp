@@ -61,48 +61,60 @@ std::optional<misfit> find_load_misfit(const job& j) {
   const std::string loop = text_form<loop_kind>::print(j.loop);
   const bool partly_open = j.loop == loop_kind::partly_open;
   if (j.arrives_by_rate() && !j.rate) {
-    return misfit{"load.rate", fmt::format("is needed by load.loop {}, such as 200/s", loop)};
+    return misfit{"load.rate",
+                  fmt::format("is required when load.loop is {}; set a rate such as 200/s", loop)};
   }
   if (!j.arrives_by_rate() && j.rate) {
-    return misfit{"load.rate", "means nothing to load.loop closed, whose clients set the pace"};
+    return misfit{
+        "load.rate",
+        "cannot be set when load.loop is closed; remove it, or use an open or poisson loop"};
   }
   if (partly_open && j.cycles == 0) {
-    return misfit{"load.cycles", "is needed by load.loop partly_open: the attempts of a session"};
+    return misfit{
+        "load.cycles",
+        "is required when load.loop is partly_open; set the number of attempts per session"};
   }
   if (!partly_open && j.cycles != 0) {
-    return misfit{"load.cycles", fmt::format("is for load.loop partly_open only, not {}", loop)};
+    return misfit{"load.cycles",
+                  fmt::format("applies only when load.loop is partly_open, not {}", loop)};
   }
   if (j.arrives_by_rate() && !partly_open && !j.think.always_zero()) {
-    return misfit{"load.think",
-                  fmt::format("is for load.loop closed or partly_open only, not {}", loop)};
+    return misfit{
+        "load.think",
+        fmt::format("applies only when load.loop is closed or partly_open, not {}", loop)};
   }
   if (j.participants > j.instances) {
-    return misfit{"participants",
-                  fmt::format("{} are more than the {} of load.instances that live in them",
-                              j.participants, j.instances)};
+    return misfit{
+        "participants",
+        fmt::format("{} exceeds load.instances ({}); each participant needs at least one instance",
+                    j.participants, j.instances)};
   }
   if (j.participants > 0 && j.threads > 0) {
-    return misfit{"load.threads", "means nothing to participants, which have one thread each"};
+    return misfit{"load.threads",
+                  "cannot be combined with participants, because each participant has one thread"};
   }
   if (j.rtt_jitter > 0ns && j.rtt == 0ns) {
-    return misfit{"rtt_jitter", "comes on top of rtt, which is 0s"};
+    return misfit{"rtt_jitter", "requires an rtt greater than 0s"};
   }
   if (j.clients_in_all() > max_clients) {
-    return misfit{"load.clients",
-                  fmt::format("times load.instances makes {} clients; at most {} are allowed",
-                              j.clients_in_all(), max_clients)};
+    return misfit{
+        "load.clients",
+        fmt::format(
+            "the total of {} clients (load.instances times load.clients) exceeds the limit of {}",
+            j.clients_in_all(), max_clients)};
   }
   return std::nullopt;
 }
 
 std::optional<misfit> find_stop_misfit(const job& j) {
   if (j.stop_samples == 0 && j.stop_owner_changes == 0 && j.stop_duration == 0ns) {
-    return misfit{"stop",
-                  "needs stop.samples, stop.owner_changes or stop.duration, or the run has no end"};
+    return misfit{
+        "stop",
+        "the job has no stop condition; set stop.samples, stop.owner_changes or stop.duration"};
   }
   if (j.stop_duration > j.stop_at_most) {
     return misfit{"stop.at_most",
-                  fmt::format("of {} is shorter than stop.duration of {}",
+                  fmt::format("{} is shorter than stop.duration ({})",
                               print_duration(j.stop_at_most), print_duration(j.stop_duration))};
   }
   return std::nullopt;
@@ -176,73 +188,112 @@ std::string apply_assignment(job& target, std::string_view assignment) {
   return given.key;
 }
 
-}  // namespace
-
 // clang-format off
-option_table<job> job_options() {
+option_table<job> workload_keys() {
   return {
-    declare("lock", &job::lock, "", "as backend/algorithm; may be left to --set lock=..."),
+    declare("lock", &job::lock, "",
+            "lock to test, written as backend/algorithm; if omitted, the target's default lock is "
+            "used"),
     declare("workload", &job::workload, "auto",
-            "what clients do; auto: mutex for locks, commit for optimistic locks"),
-    declare_group("options", &job::options, "options of the chosen lock, checked by its driver"),
+            "how clients use the lock; auto selects commit for optimistic locks and mutex for all "
+            "others"),
+    declare_group("options", &job::options,
+                  "options specific to the selected lock, as shown by lockmark list"),
     declare("load.loop", &job::loop, "closed",
-            "attempts begin when the last ends, at a constant rate, at random, or in sessions"),
-    declare("load.instances", &job::instances, "1", {1, 100'000}, "simulated processes"),
+            "when attempts start: after the previous attempt ends (closed), at a constant rate "
+            "(open), at random intervals (poisson), or in randomly arriving sessions "
+            "(partly_open)"),
+    declare("load.instances", &job::instances, "1", {1, 100'000},
+            "number of simulated application processes"),
     declare("load.clients", &job::clients, "1", {1, max_clients},
-            "simulated threads of each instance"),
-    declare("load.threads", &job::threads, "0", {0, 1'024}, "worker threads; 0: one per core"),
+            "number of clients (simulated application threads) per instance"),
+    declare("load.threads", &job::threads, "0", {0, 1'024},
+            "number of load generator threads; 0 means one per core"),
     declare("load.rate", &job::rate, "none",
-            "attempts (partly_open: sessions) per time, of all clients together"),
+            "total arrival rate of attempts, or of sessions in a partly_open loop"),
     declare("load.cycles", &job::cycles, "0", {0, 1'000'000},
-            "attempts of each session of a partly_open loop"),
+            "number of attempts per session in a partly_open loop"),
     declare("load.think", &job::think, "0s",
-            "pause of a client between its attempts, in closed and partly_open loops"),
+            "time that a client pauses between attempts in a closed or partly_open loop"),
     declare("load.backlog", &job::backlog, "10000", {0, 100'000'000},
-            "due attempts that may wait for a free client; more are dropped and counted"),
+            "maximum number of scheduled attempts that can queue for an idle client; further "
+            "attempts are dropped and counted"),
     declare("participants", &job::participants, "0", {0, 1'000},
-            "processes that the instances live in and can die with; 0: threads of one"),
+            "number of child processes that run the instances, so that faults can kill or pause "
+            "them; 0 runs all instances in the main process"),
     declare("prefix", &job::prefix, "",
-            "placed before the name of every key, node, channel and table, such as app:"),
-    declare("keys", &job::keys, "one", "which key an attempt wants"),
-    declare("hold", &job::hold, "0s", "time from grant to the start of the release"),
+            "prefix for the name of every key, node, channel and table that the run creates, such "
+            "as app:"),
+    declare("keys", &job::keys, "one",
+            "how each attempt chooses its key: a single shared key (one), a separate key per "
+            "client (own), or a random key from a distribution"),
+    declare("hold", &job::hold, "0s", "time that a client holds the lock before releasing it"),
     declare("holder", &job::holder, "careless",
-            "careful holders end their work when the lease may be over or the session is lost"),
-    declare("wait", &job::wait, "1s", {1ns, 24h}, "acquire timeout"),
-    declare("lease", &job::lease, "30s", {1ms, 24h}, "how long the server keeps a lock by itself"),
-    declare("renew", &job::renew, "false", "renew every third of the lease while holding"),
-    declare("retry", &job::retry, "jittered(1ms, 20ms)", "pause between tries of a polling lock"),
-    declare("reentrancy", &job::reentrancy, "1", {1, 100}, "times a holder acquires its lock"),
+            "whether a holder stops working (careful) or continues (careless) once its lease may "
+            "have expired or its session is lost"),
+    declare("wait", &job::wait, "1s", {1ns, 24h},
+            "maximum time that a client waits to acquire the lock"),
+    declare("lease", &job::lease, "30s", {1ms, 24h},
+            "time after which the server expires a lock that has not been renewed"),
+    declare("renew", &job::renew, "false",
+            "whether a holder renews its lease each time a third of the lease has passed"),
+    declare("retry", &job::retry, "jittered(1ms, 20ms)",
+            "how long a client pauses before it retries a busy lock; applies only to locks that "
+            "poll"),
+    declare("reentrancy", &job::reentrancy, "1", {1, 100},
+            "number of nested acquisitions by each holder; values above 1 need a reentrant lock"),
     declare("read_share", &job::read_share, "0", {0.0, 1.0},
-            "share of the attempts that are readers', of a lock that readers may hold together"),
+            "fraction of attempts that take the read lock of a read-write lock"),
     declare("rtt", &job::rtt, "0s", {0s, 10s},
-            "added to each round trip between clients and servers, by proxies on this machine"),
+            "delay that a local proxy adds to each round trip between clients and servers"),
     declare("rtt_jitter", &job::rtt_jitter, "0s", {0s, 10s},
-            "up to so much more for each round trip, drawn anew for each message"),
+            "maximum random delay added to each round trip on top of rtt"),
     declare("session_timeout", &job::session_timeout, "10s", {1ms, 24h},
-            "after this silence ZooKeeper takes a client for dead"),
+            "time without contact after which ZooKeeper or etcd expires a client's session"),
     declare("guard", &job::guard, "none",
-            "a register beside the servers, which each holder reads first and writes last"),
-    declare("warmup", &job::warmup, "1s", {0s, 24h}, "load before the measurement begins"),
+            "simulated resource that the lock protects; with register, each holder reads a shared "
+            "value and later writes it, which reveals lost updates"),
+  };
+}
+
+option_table<job> run_control_keys() {
+  return {
+    declare("warmup", &job::warmup, "1s", {0s, 24h},
+            "how long the load runs before the measurement starts"),
     declare("stop.samples", &job::stop_samples, "0", {0, 1'000'000'000'000},
-            "the measurement ends after this many attempts, if the other stops are reached, too"),
+            "minimum number of attempts to measure; 0 means no minimum"),
     declare("stop.owner_changes", &job::stop_owner_changes, "0", {0, 1'000'000'000'000},
-            "the same for how often a key went from one client to another: chances to go wrong"),
+            "minimum number of times a key must pass from one client to another before the "
+            "measurement ends; 0 means no minimum"),
     declare("stop.duration", &job::stop_duration, "0s", {0s, longest_duration},
-            "the same for its time; of all three, 0 does not matter"),
+            "minimum length of the measurement; 0s means no minimum"),
     declare("stop.at_most", &job::stop_at_most, "10m", {1ms, longest_duration},
-            "the measurement ends after this time in any case"),
+            "maximum length of the measurement, even if the other stop conditions have not been "
+            "met"),
     declare("command_timeout", &job::command_timeout, "1s", {1ms, 24h},
-            "a server's answer that is overdue by so much leaves its attempt in doubt"),
+            "how long to wait for an overdue server reply before recording the attempt as in "
+            "doubt (outcome unknown)"),
     declare("give_up_after", &job::give_up_after, "5s", {1ms, 24h},
-            "the run ends when no attempt has reached a server for so long"),
+            "end the run if no attempt has reached a server for this long"),
     declare("floor", &job::floor, "500ms", {0s, 1h},
-            "how long the harness first measures itself without a server; 0s: not at all"),
-    declare("seed", &job::seed, "1", {0, UINT64_MAX}, "the same seed gives the same plan"),
+            "how long lockmark measures its own overhead with an in-memory lock before the run; "
+            "0s skips this step"),
+    declare("seed", &job::seed, "1", {0, UINT64_MAX},
+            "random seed; the same seed produces the same arrival times, keys and hold times"),
     declare_group("faults", &job::faults,
-                  "what goes wrong meanwhile: a list of {do: pause, who: holder, at: 2s, for: 5s}"),
+                  "list of faults to inject during the run, such as {do: pause, who: holder, at: "
+                  "2s, for: 5s}"),
   };
 }
 // clang-format on
+
+}  // namespace
+
+option_table<job> job_options() {
+  option_table<job> all = workload_keys();
+  for (option<job>& row : run_control_keys()) all.push_back(std::move(row));
+  return all;
+}
 
 job default_job() {
   static const job made = [] {

@@ -236,13 +236,14 @@ std::vector<std::pair<std::string, std::string>> write_all(const option_table<S>
   return all;
 }
 
-// Three lines per option: name and default, allowed values, meaning.
+// Three lines per option: name and default, meaning, allowed values.
 template <class S>
 std::string help_for(const option_table<S>& table) {
   std::string text;
   for (const option<S>& row : table) {
     const std::string fallback = row.fallback.empty() ? "" : " = " + row.fallback;
-    text += fmt::format("  {}{}\n      {}\n      {}\n", row.name, fallback, row.allowed, row.help);
+    text += fmt::format("  {}{}\n      {}\n      value: {}\n", row.name, fallback, row.help,
+                        row.allowed);
   }
   return text;
 }

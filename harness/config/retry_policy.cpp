@@ -24,7 +24,7 @@ parsed<retry_policy> parse_range(retry_policy::shape kind, const call& split,
   const auto greatest = parse_pause(split.arguments[1]);
   if (!greatest) return greatest.error();
   if (*least > *greatest) {
-    return expected("the shorter pause before the longer", text, "is the wrong way round");
+    return expected("the shorter pause first", text, "starts with the longer pause");
   }
   if (kind == retry_policy::shape::exponential && *least == duration::zero()) {
     return expected("a first pause above zero", text, "would stay at zero when doubled");

@@ -28,7 +28,7 @@ struct retry_policy {
 
   // The accepted forms, for errors and help.
   static constexpr std::string_view forms =
-      "none, spin, fixed(PAUSE), jittered(LEAST, GREATEST) or exponential(FIRST, GREATEST)";
+      "none, spin, fixed(PAUSE), jittered(MIN, MAX) or exponential(FIRST, MAX)";
 
   shape kind = shape::none;
   duration least{};     // fixed: the pause; jittered: the minimum; exponential: the first

@@ -67,7 +67,7 @@ void scan_one_document(const std::string& yaml, const std::string& file, documen
   std::istringstream text{yaml};
   YAML::Parser parser{text};
   if (parser.HandleNextDocument(marks) && parser.HandleNextDocument(marks)) {
-    fail(file, marks.last_line(), "expected one YAML document with nothing behind it");
+    fail(file, marks.last_line(), "expected a single YAML document, but more content follows it");
   }
 }
 
@@ -194,12 +194,13 @@ class flattener {
     charge(line, 0, key.size());
     const auto [first, is_new] = lines_.emplace(key, line);
     if (is_new) return;
-    fail(file_, line, fmt::format("{}: is given twice, first in line {}", key, first->second));
+    fail(file_, line, fmt::format("{}: is given twice, first on line {}", key, first->second));
   }
 
   void add_value(const std::string& key, const YAML::Node& value, int line) {
     if (settings_.size() == most_settings) {
-      fail(file_, line, fmt::format("{}: is one key more than {}", key, most_settings));
+      fail(file_, line,
+           fmt::format("{}: the file exceeds the limit of {} keys", key, most_settings));
     }
     charge(line, value.size(), value.Scalar().size());
     using form = setting::form;

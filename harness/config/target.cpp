@@ -41,8 +41,8 @@ class target_parser {
     if (behind.find('@') != std::string_view::npos ||
         path.value_or("").find('@') != std::string_view::npos) {
       return problem{
-          "has an '@' behind its hosts; write '/', '?' and '@' in a user, password, path "
-          "or query as %2F, %3F and %40"};
+          "has an '@' after the host list; write '/', '?' and '@' in a user, password, path or "
+          "query as %2F, %3F and %40"};
     }
     if (auto wrong = read_authority(rest)) return *wrong;
     if (auto wrong = read_path(path)) return *wrong;
@@ -56,12 +56,13 @@ class target_parser {
       std::string_view pair = *query;
       query = cut_at(pair, '&');
       const auto value = cut_at(pair, '=');
-      if (!value || pair.empty()) return problem{"has a query that is not ?name=value&name=value"};
+      if (!value || pair.empty())
+        return problem{"has a malformed query; expected ?name=value&name=value"};
       const auto name = percent_decoded(pair);
       const auto plain = percent_decoded(*value);
       if (!name || !plain) return bad_percent("query");
       if (!result_.query.emplace(*name, *plain).second) {
-        return problem{"has the same name twice in its query"};
+        return problem{"has a duplicate query parameter"};
       }
     }
     return std::nullopt;
@@ -122,12 +123,12 @@ class target_parser {
     }
     const bool is_socket = !bracketed && (host.starts_with("%2F") || host.starts_with("%2f"));
     if (!is_socket && !all_of(host, bracketed ? ":.%" : "-._")) {
-      return problem{fmt::format("has a character in {} that no host name has", which)};
+      return problem{fmt::format("has an invalid character in the name of {}", which)};
     }
     const auto port = read_port(port_part);
     if (!port) {
-      return problem{fmt::format("has no port from 1 to 65535 after the ':' of {}{}", which,
-                                 bracketed ? "" : " (an IPv6 address stands in brackets)")};
+      return problem{fmt::format("has an invalid port for {}; use a number from 1 to 65535{}",
+                                 which, bracketed ? "" : " (put an IPv6 address in brackets)")};
     }
     if (is_socket) return read_socket(host, *port);
     result_.hosts.push_back({std::string{host}, *port});
@@ -164,7 +165,7 @@ class target_parser {
     const auto plain = percent_decoded(text.value_or(""));
     if (!plain) return bad_percent("path");
     result_.path = *plain;
-    if (!path_fits()) return problem{fmt::format("has a wrong path; expected {}", rule_.usage)};
+    if (!path_fits()) return problem{fmt::format("has an invalid path; expected {}", rule_.usage)};
     if (rule_.path == path_rule::chroot && !plain->empty())
       result_.path = fmt::format("/{}", *plain);
     return std::nullopt;
@@ -207,11 +208,11 @@ parsed<target> parse_local(const scheme& rule, std::string_view rest) {
   const bool needs_name = rule.form == target_form::name;
   if (needs_name && (rest.empty() || !all_of(rest, "-_.@"))) {
     return problem{fmt::format(
-        "has no name of letters, digits, '-' and '_', with or without @VERSION; expected {}",
+        "has a missing or invalid topology name; expected {}, optionally followed by @VERSION",
         rule.usage)};
   }
   if (!needs_name && !rest.empty()) {
-    return problem{fmt::format("has something after {0}; expected {0}", rule.usage)};
+    return problem{fmt::format("has unexpected text after '{0}'; use '{0}' alone", rule.usage)};
   }
   if (auto wrong = parser.read_query(query)) return *wrong;
   target result = parser.take();
@@ -298,23 +299,25 @@ parsed<target> parse_target(std::string_view text) {
   const std::string_view scheme = text.substr(0, colon);
   if (colon == std::string_view::npos || scheme.empty() || !all_of(scheme, "+-.")) {
     return problem{
-        fmt::format("is no target: expected SCHEME://HOST, memory: or local:NAME with one "
-                    "of the schemes {}",
+        fmt::format("is not a valid URL: expected memory:, local:NAME or SCHEME://HOST with one of "
+                    "the schemes {}",
                     known_schemes())};
   }
   const config::scheme* const rule = find_scheme(scheme);
   if (rule == nullptr) {
-    return problem{fmt::format("has an unknown scheme; the known ones are {}", known_schemes())};
+    return problem{fmt::format("has an unknown scheme; valid schemes are {}", known_schemes())};
   }
   std::string_view rest = text.substr(colon + 1);
   if (rule->form == target_form::command) return parse_command(*rule, rest);
   const bool unprintable = std::any_of(rest.begin(), rest.end(), [](char c) {
     return static_cast<unsigned char>(c) <= 0x20 || c == 0x7f || c == '#';
   });
-  if (unprintable) return problem{"has a blank, a '#' or a control character; write it as %XX"};
+  if (unprintable)
+    return problem{"contains a space, a '#' or a control character; percent-encode it as %XX"};
   if (rule->form != target_form::network) return parse_local(*rule, rest);
   if (!rest.starts_with("//")) {
-    return problem{fmt::format("has no '//' after {}:; expected {}", rule->name, rule->usage)};
+    return problem{
+        fmt::format("is missing '//' after '{}:'; expected {}", rule->name, rule->usage)};
   }
   return target_parser{*rule}.parse(rest.substr(2));
 }

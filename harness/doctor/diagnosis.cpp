@@ -22,7 +22,7 @@ task<void> check_settings(loop& l, subject& what, checklist& checks) {
   const auto findings = co_await what.lock.preflight(l, what.load, l.now() + contact_timeout);
   for (const finding& f : findings) checks.push_back({"settings", status_of(f), f.sentence});
   if (findings.empty()) {
-    checks.push_back({"settings", check_status::ok, "no conflict with the job was found"});
+    checks.push_back({"settings", check_status::ok, "no server setting conflicts with the job"});
   }
 }
 

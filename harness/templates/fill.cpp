@@ -54,7 +54,7 @@ class values : public kainjow::mustache::context<std::string> {
     if (format == "some") return keep(some(rest));
     const lookup look = [this](const std::string& other) { return value_of(other); };
     auto text = of_.formatted == nullptr ? std::nullopt : of_.formatted(format, look(rest), look);
-    if (!text) throw std::logic_error(fmt::format("there is no format {}", format));
+    if (!text) throw std::logic_error(fmt::format("unknown template format {}", format));
     return keep(std::move(*text));
   }
 

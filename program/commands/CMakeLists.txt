@@ -3,7 +3,8 @@ lockmark_library(lm_cli
     command_list.cpp command_report.cpp command_run.cpp command_try.cpp command_up.cpp
     doctor_report.cpp explain.cpp capacity/capacity_runs.cpp capacity/command_capacity.cpp
     gate/command_gate.cpp gate/gate_run.cpp gate/gate_side.cpp help/command_completion.cpp
-    help/command_help.cpp help/command_line.cpp help/completion.cpp help/topics.cpp
+    help/command_help.cpp help/command_line.cpp help/completion.cpp help/help_page.cpp
+    help/topics.cpp
     table/command_table.cpp table/table_lines.cpp table/table_maker.cpp table/targets_file.cpp
     gate/gate_bench.cpp
   USES lm_runner lm_capacity lm_claims lm_doctor lm_gate lm_report_html)

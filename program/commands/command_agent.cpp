@@ -42,8 +42,8 @@ std::string invitation_text(const std::string& file) {
   const char* const word = std::getenv("LOCKMARK_INVITATION");
   if (word != nullptr) return word;
   throw usage_error(
-      "--invitation: an agent needs the invitation of its coordinator: a file, - for standard "
-      "input, or the variable LOCKMARK_INVITATION");
+      "--invitation: the coordinator's invitation is required; give a file, use - for standard "
+      "input, or set LOCKMARK_INVITATION");
 }
 
 std::string default_name() {
@@ -56,14 +56,15 @@ int run(const context& c, const agent_command_options& g) {
   interrupts();
   if (g.join.empty()) {
     throw usage_error(
-        "--join: expected the ADDRESS:PORT of a coordinator, as lockmark run --agents prints it");
+        "--join: the coordinator's ADDRESS:PORT is required; lockmark run --agents prints it");
   }
   const auto within = config::parse_duration(g.within);
   if (!within) throw usage_error("--within: {}", within.error().sentence);
   const auto buffer = config::parse_number(g.buffer);
   if (!buffer) throw usage_error("--buffer: {}", buffer.error().sentence);
   if (*buffer <= 0 || *buffer > 1 << 20) {
-    throw usage_error("--buffer: expected MiB above 0 and up to 1048576, not '{}'", g.buffer);
+    throw usage_error("--buffer: expected a size in MiB above 0 and at most 1048576, not '{}'",
+                      g.buffer);
   }
   agents::agent_setup s;
   s.buffer_bytes = static_cast<std::size_t>(*buffer * (1 << 20));
@@ -90,22 +91,25 @@ int run(const context& c, const agent_command_options& g) {
 command_action agent_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<agent_command_options>();
   app.add_option("--join", g->join,
-                 "ADDRESS:PORT of the coordinator, a lockmark run on another machine")
+                 "address of the coordinator, the lockmark process that leads the run")
       ->type_name("ADDRESS:PORT")
       ->envname("LOCKMARK_JOIN");
   declare(app, "--invitation", g->invitation, "FILE",
-          "the coordinator's invitation; - for standard input; else LOCKMARK_INVITATION has it");
-  declare(app, "--name", g->name, "NAME", "unique among the agents; HOST-PID if not given");
+          "file that contains the coordinator's invitation, or - for standard input (default: the "
+          "value of LOCKMARK_INVITATION)");
+  declare(app, "--name", g->name, "NAME", "unique name for this agent (default: HOST-PID)");
   declare(app, "--keep", g->keep, "DIR",
-          "its part of a run is kept in here until the coordinator has all of it");
+          "folder in which the agent saves its results until the coordinator has received them");
   declare(app, "--buffer", g->buffer, "MIB",
-          "reports that may wait for a slow coordinator; with more, its load ends");
+          "buffer size in MiB for results not yet sent to the coordinator; the agent stops its "
+          "load if the buffer fills");
   declare(app, "--within", g->within, "TIME", "how long to try to reach the coordinator");
   app.footer(
-      "An agent starts its share of the participants of each run on this machine, and ends with "
-      "its\n"
-      "coordinator. Exit status: 0 it was dismissed; 2 it was refused, or its coordinator is "
-      "gone.\n"
+      "An agent generates its share of the load for each run and exits when the coordinator "
+      "finishes.\n\n"
+      "Exit status:\n"
+      "  0  the coordinator finished normally\n"
+      "  2  usage error, or the coordinator rejected the agent or was unreachable\n\n"
       "Example:\n"
       "  lockmark agent --join 10.0.0.5:7070 --invitation invitation.txt");
   return [c, g] { return run(c, *g); };

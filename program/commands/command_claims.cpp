@@ -12,6 +12,7 @@
 #include "program/console/declare.hpp"
 #include "program/console/output_file.hpp"
 #include "program/console/terminal.hpp"
+#include "program/console/wrap.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/execute.hpp"
 #include "program/runner/next_step.hpp"
@@ -59,7 +60,8 @@ std::vector<claims::claim> chosen(const claims_options& g) {
   for (const auto& c : all) ids.push_back(c.id);
   std::erase_if(all, [&](const claims::claim& c) { return !wanted(g, c); });
   if (all.empty()) {
-    throw usage_error("no claim \"{}\"; known are {}", fmt::join(g.ids, " "), fmt::join(ids, ", "));
+    throw usage_error("unknown claim \"{}\"; choose from {}", fmt::join(g.ids, " "),
+                      fmt::join(ids, ", "));
   }
   return all;
 }
@@ -127,7 +129,7 @@ int put_to_the_test(const context& c, const claims_options& g) {
 
 int print_list(const claims_options& g) {
   for (const claims::claim& c : chosen(g)) {
-    fmt::print("{:4} {}\n     predicted: {}\n", c.id, c.says, c.predicts);
+    print_columns(fmt::format("{:3}  {}\n     predicted: {}\n", c.id, c.says, c.predicts));
   }
   return 0;
 }
@@ -136,17 +138,25 @@ int print_list(const claims_options& g) {
 
 command_action claims_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<claims_options>();
-  app.add_option("claims", g->ids, "numbers such as 3, 7c; none: all")->type_name("CLAIM");
-  auto* const quick = app.add_flag("--quick", g->quick, "three runs a side (the default)");
-  app.add_flag("--full", g->full, "five runs a side, twenty of each fault; some five hours")
+  app.add_option("claims", g->ids, "claims to test, such as 3 or 7c (default: all)")
+      ->type_name("CLAIM");
+  auto* const quick =
+      app.add_flag("--quick", g->quick,
+                   "run each benchmark three times and each fault scenario once (the default)");
+  app.add_flag("--full", g->full,
+               "run each benchmark five times and each fault scenario 20 times; testing all claims "
+               "takes about five hours")
       ->excludes(quick);
-  app.add_flag("--list", g->list, "only say what is claimed and predicted");
+  app.add_flag("--list", g->list,
+               "list the claims and their predicted results without running anything");
   declare_page_format(app, g->format);
-  declare(app, "--out", g->out, "DIR", "claims.md, claims.json and the run folders appear in here");
-  app.add_flag("--quiet", g->quiet, "no progress");
+  declare(app, "--out", g->out, "DIR", "folder for claims.md, claims.json and the run folders");
+  app.add_flag("--quiet", g->quiet, "suppress progress messages");
   app.footer(
-      "Exit status: 0 the experiments were made, whatever came out; 2 wrong usage, or some could\n"
-      "not be made; 3 interrupted.\n"
+      "Exit status:\n"
+      "  0  all experiments ran, regardless of their results\n"
+      "  2  usage error, or an experiment could not run\n"
+      "  3  interrupted\n\n"
       "Examples:\n"
       "  lockmark claims --list\n"
       "  lockmark claims 3a 7d");

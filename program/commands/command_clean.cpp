@@ -125,16 +125,20 @@ int clean_target(clean_options g) {
 
 command_action clean_command(CLI::App& app, const context& /*unused*/) {
   const auto g = std::make_shared<clean_options>();
-  app.add_option("target", g->target, "the URL that the runs used")
+  app.add_option("target", g->target, "URL of the servers that the runs used")
       ->type_name("TARGET")
       ->required();
-  declare(app, "--prefix", g->prefix, "PREFIX", "the prefix that the runs used");
-  declare_set(app, g->set, "as for run: --set prefix=app: is the same as --prefix app:");
-  declare_each(app, "--run", g->runs, "ID", "only this run; may be given more than once");
+  declare(app, "--prefix", g->prefix, "PREFIX", "key prefix that the runs used");
+  declare_set(app, g->set, "set a job key; --set prefix=app: is the same as --prefix app:");
+  declare_each(app, "--run", g->runs, "ID", "remove only the run with this id (repeatable)");
   app.add_flag("--yes", g->yes, "remove abandoned runs without asking");
   app.footer(
-      "Runs in progress are never removed. Without a terminal or --yes, clean only lists.\n"
-      "Exit status: 0 done; 1 a run could not be removed; 2 wrong usage or no server.\n"
+      "Runs in progress are never removed. If standard input is not a terminal, nothing is removed "
+      "unless you pass --yes.\n\n"
+      "Exit status:\n"
+      "  0  success\n"
+      "  1  a run could not be removed\n"
+      "  2  usage error, or the server was unreachable\n\n"
       "Example:\n"
       "  lockmark clean zookeeper://zk1,zk2,zk3/app --yes");
   return [g] { return clean_target(*g); };

@@ -68,15 +68,20 @@ int examine(const context& c, const doctor_options& g) {
 
 command_action doctor_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<doctor_options>();
-  app.add_option("target", g->target, "a URL, local:NAME or memory:")
+  app.add_option("target", g->target, "servers to check: a URL, local:NAME or memory:")
       ->type_name("TARGET")
       ->required();
-  declare(app, "--job", g->job, "JOB", "the job whose load and lock are checked");
+  declare(app, "--job", g->job, "JOB", "check that the servers can run this job");
   declare_short(app, g->given);
-  declare_set(app, g->set, "overrides the job, such as prefix=app: or load.clients=500");
-  declare_format(app, g->format, "text or json", {"text", "json"});
+  declare_set(app, g->set,
+              "override a job key, such as prefix=app: or load.clients=500 (repeatable)");
+  declare_format(app, g->format, "output format", {"text", "json"});
   app.footer(
-      "Exit status: 0 no check failed; 1 a check failed; 2 wrong usage or no server.\n"
+      "The checks include acquiring and releasing the lock with two clients.\n\n"
+      "Exit status:\n"
+      "  0  no check failed\n"
+      "  1  a check failed\n"
+      "  2  usage error, or the server was unreachable\n\n"
       "Example:\n"
       "  lockmark doctor redis://10.0.0.1:6379 --lock redis/redisson --set prefix=app:");
   return [c, g] { return examine(c, *g); };

@@ -48,7 +48,7 @@ void check_names(const faults_options& g) {
   for (const std::string& name : g.scenarios) {
     const auto is_one = [&](std::string_view one) { return matches_any(name, one); };
     if (name == "all" || std::ranges::any_of(known, is_one)) continue;
-    throw usage_error("no scenario \"{}\"; known are {}", name, joined(known));
+    throw usage_error("unknown scenario \"{}\"; choose from {}", name, joined(known));
   }
 }
 
@@ -106,8 +106,8 @@ std::vector<trial> plan(const catalogue& known, const faults_options& g) {
         if (lacks_program(lock, g)) {
           if (g.locks == "*") continue;
           throw usage_error(
-              "lock {} needs a program: --set 'options.command=python3 my_lock.py'; --topologies "
-              "says which servers it is for",
+              "lock {} needs a client program; add --set 'options.command=python3 my_lock.py' and "
+              "select its servers with --topologies",
               lock.name);
         }
         for (std::uint64_t i = 0; i < g.repeat; ++i) {
@@ -145,7 +145,7 @@ int matrix_maker::make() {
   const auto trials = plan(context_.known, given_);
   if (trials.empty()) {
     throw usage_error(
-        "no lock and topology of these scenarios match --locks \"{}\" and --topologies \"{}\"",
+        "these scenarios have no runs that match --locks \"{}\" and --topologies \"{}\"",
         given_.locks, given_.topologies);
   }
   for (const trial& t : trials) {
@@ -190,24 +190,32 @@ void matrix_maker::save() {
 
 command_action faults_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<faults_options>();
-  app.add_option("scenarios", g->scenarios, "names or globs, or all; without one, what there is")
+  app.add_option("scenarios", g->scenarios,
+                 "scenarios to run, given as names, glob patterns or all; omit this argument to "
+                 "list the scenarios")
       ->type_name("SCENARIO");
-  app.add_option("--locks", g->locks, "only locks that match")
+  app.add_option("--locks", g->locks, "test only the locks that match this glob pattern")
       ->type_name("LOCK")
       ->capture_default_str();
-  app.add_option("--topologies", g->topologies, "only topologies that match")
+  app.add_option("--topologies", g->topologies,
+                 "use only the topologies that match this glob pattern")
       ->type_name("TOPOLOGY")
       ->capture_default_str();
-  app.add_option("--repeat", g->repeat, "how often each is tried")
+  app.add_option("--repeat", g->repeat,
+                 "number of runs for each combination of scenario, lock and topology")
+      ->type_name("N")
       ->check(CLI::Range(1, 1000))
       ->capture_default_str();
-  declare_set(app, g->set, "overrides every job");
+  declare_set(app, g->set, "override a job key in every scenario (repeatable)");
   declare_page_format(app, g->format);
-  declare(app, "--out", g->out, "DIR", "faults.md, faults.json and the run folders appear in here");
-  app.add_flag("--quiet", g->quiet, "no progress");
+  declare(app, "--out", g->out, "DIR", "folder for faults.md, faults.json and the run folders");
+  app.add_flag("--quiet", g->quiet, "suppress progress messages");
   app.footer(
-      "Exit status: 0 no violation; 1 a violation (even an expected one) or a STUCK lock;\n"
-      "2 wrong usage, or a run could not start; 3 interrupted, or a run could not finish.\n"
+      "Exit status:\n"
+      "  0  no safety violation was observed\n"
+      "  1  a lock had a safety violation (even an expected one) or was STUCK\n"
+      "  2  usage error, or a run could not start\n"
+      "  3  interrupted, or a run could not finish\n\n"
       "Examples:\n"
       "  lockmark faults holder_paused --locks redis/lua\n"
       "  lockmark faults 'redlock_*' --repeat 5\n"

@@ -20,16 +20,17 @@ int make_invitation(const fs::path& folder) {
   const fs::path secret = folder / "identity", shared = folder / "invitation";
   for (const fs::path& file : {secret, shared}) {
     if (!fs::exists(file)) continue;
-    throw usage_error("{}: there is one already, which may be in use; remove it to make another",
-                      file.string());
+    throw usage_error(
+        "{} already exists and may be in use; remove it or choose another folder with --out",
+        file.string());
   }
   create_private_folders(folder);
   const agents::identity who = agents::make_identity();
   write_whole_file(secret, agents::to_text(who));
   write_whole_file(shared, agents::to_text(who.guests) + "\n");
   fmt::print(
-      "{}: for the coordinator, lockmark run --identity\n{}: for its agents, lockmark agent "
-      "--invitation\n",
+      "{}: pass this file to the coordinator with lockmark run --identity\n"
+      "{}: pass this file to each agent with lockmark agent --invitation\n",
       secret.string(), shared.string());
   return 0;
 }
@@ -38,10 +39,11 @@ int make_invitation(const fs::path& folder) {
 
 command_action invitation_command(CLI::App& app, const context&) {
   const auto folder = std::make_shared<std::string>(".");
-  declare(app, "--out", *folder, "DIR", "the files identity and invitation appear in this folder");
+  declare(app, "--out", *folder, "DIR",
+          "folder in which to write the identity and invitation files");
   app.footer(
-      "Whoever has the invitation may join the coordinator that has the identity. Both are valid\n"
-      "for a month; only their owner can read them.\n"
+      "Anyone who has the invitation can join a coordinator that uses the matching identity. Both "
+      "files are valid for a month and are readable only by their owner.\n\n"
       "Example:\n"
       "  lockmark invitation --out secret");
   return [folder] { return make_invitation(*folder); };

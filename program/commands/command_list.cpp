@@ -6,6 +6,7 @@
 
 #include "harness/base/glob.hpp"
 #include "program/console/declare.hpp"
+#include "program/console/wrap.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/resolved_target.hpp"
 
@@ -35,8 +36,9 @@ std::vector<const lock_kind*> wanted(const catalogue& known, const list_options&
     if (form.empty() || runs_on(lock, form)) all.push_back(&lock);
   }
   if (!all.empty()) return all;
-  throw usage_error("--on: no such lock runs on \"{}\"; lockmark list shows what each runs on",
-                    g.on);
+  throw usage_error(
+      "--on: no matching lock runs on \"{}\"; lockmark list shows the topologies of each lock",
+      g.on);
 }
 
 std::string_view waiting_of(const lock_kind& lock) {
@@ -77,11 +79,10 @@ void print_json(const std::vector<const lock_kind*>& locks) {
   fmt::print("{}\n", all.dump(2));
 }
 
-// docs/choose-a-lock.md has it.
 void print_markdown(const std::vector<const lock_kind*>& locks) {
   fmt::print(
       "| lock | waiting | safety | lease | session-bound | fencing token | fair | reentrant | "
-      "shared | commands (round trips) | speaks the protocol of |\n"
+      "shared | commands (round trips) | based on |\n"
       "|---|---|---|---|---|---|---|---|---|---|---|\n");
   for (const lock_kind* lock : locks) {
     const auto mark = [&](feature f) { return lock->has.has(f) ? "x" : ""; };
@@ -100,16 +101,17 @@ void print_markdown(const std::vector<const lock_kind*>& locks) {
 
 void print_text(const std::vector<const lock_kind*>& locks) {
   for (const lock_kind* lock : locks) {
-    fmt::print("{:<26} {}\n", lock->name, lock->summary);
-    fmt::print("{:<26}   runs on: {}; safety: {}; features: {}\n", "", lock->topologies,
-               name_of(lock->promises), to_string(lock->has));
+    print_columns(fmt::format("{:<25}  {}\n", lock->name, lock->summary));
+    print_columns(fmt::format("{:<25}    runs on: {}; safety: {}; features: {}\n", "",
+                              lock->topologies, name_of(lock->promises), to_string(lock->has)));
     if (lock->cost.commands > 0) {
-      fmt::print("{:<26}   costs {} commands in {} round trips\n", "", lock->cost.commands,
-                 lock->cost.round_trips);
+      print_columns(
+          fmt::format("{:<25}    acquire and release take {} commands in {} round trips\n", "",
+                      lock->cost.commands, lock->cost.round_trips));
     }
     for (const lock_option& o : lock->options) {
-      fmt::print("{:<26}   options.{}: {} ({}; default {})\n", "", o.name, o.help, o.values,
-                 o.preset);
+      print_columns(fmt::format("{:<25}    options.{}: {} ({}; default {})\n", "", o.name, o.help,
+                                o.values, o.preset));
     }
   }
 }
@@ -118,10 +120,11 @@ void print_text(const std::vector<const lock_kind*>& locks) {
 
 command_action list_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<list_options>();
-  app.add_option("locks", g->locks, "only these, as 'redis/*'; default: all");
+  app.add_option("locks", g->locks,
+                 "list only the locks that match these glob patterns, such as 'redis/*'");
   declare(app, "--on", g->on, "TARGET",
-          "only those that run there: a topology, as redis-cluster, or a target");
-  declare_format(app, g->format, "text, json or md", {"text", "json", "md"});
+          "list only the locks that run on this target or topology, such as redis-cluster");
+  declare_format(app, g->format, "output format", {"text", "json", "md"});
   return [&known = c.known, g] {
     const auto locks = wanted(known, *g);
     if (g->format == "json") {
@@ -132,7 +135,8 @@ command_action list_command(CLI::App& app, const context& c) {
       print_text(locks);
       if (locks.size() < known.locks().size()) return 0;
       fmt::print("\nWorkloads:\n");
-      for (const workload_kind& w : known.workloads()) fmt::print("{:<26} {}\n", w.name, w.summary);
+      for (const workload_kind& w : known.workloads())
+        print_columns(fmt::format("{:<25}  {}\n", w.name, w.summary));
     }
     return 0;
   };

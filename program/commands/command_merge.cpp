@@ -50,14 +50,17 @@ int merge(const context& c, const merge_options& g) {
 
 command_action merge_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<merge_options>();
-  app.add_option("folders", g->folders, "what agents said that they kept, one folder of each")
+  app.add_option("folders", g->folders, "folders of partial results, one from each agent")
       ->type_name("DIR")
       ->required();
-  declare(app, "--out", g->out, "DIR", "the run folder appears in this folder");
+  declare(app, "--out", g->out, "DIR", "folder in which to create the merged run folder");
   app.footer(
-      "The measurement ends with the last half second that all of them have. Exit status: 1 the "
-      "lock\n"
-      "failed; 2 wrong usage; 3 otherwise, because a run that lost its coordinator is incomplete.\n"
+      "Use this command if the coordinator was lost during a run. The merged measurement ends at "
+      "the last half-second interval that every agent recorded.\n\n"
+      "Exit status:\n"
+      "  1  the lock had a safety violation\n"
+      "  2  usage error\n"
+      "  3  the results were merged (a merged run always counts as incomplete)\n\n"
       "Example:\n"
       "  lockmark merge runs/part-*");
   return [c, g] { return merge(c, *g); };

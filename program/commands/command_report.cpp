@@ -27,7 +27,7 @@ struct report_options {
 
 int print_timeline(const report_options& g) {
   if (g.format != "csv" || g.runs.size() != 1) {
-    throw usage_error("--timeline: is for one run and --format csv");
+    throw usage_error("--timeline requires --format csv and exactly one run");
   }
   fmt::print("{}", report::timeline_csv(g.runs[0]));
   return 0;
@@ -89,18 +89,23 @@ int print_report(const report_options& g) {
 
 command_action report_command(CLI::App& app, const context&) {
   const auto g = std::make_shared<report_options>();
-  app.add_option("runs", g->runs, "run folders: one for a report, several for a table")
+  app.add_option("runs", g->runs,
+                 "run folders to read; one folder produces a report, and several produce a "
+                 "comparison table")
       ->type_name("RUN")
       ->required();
   declare_format(app, g->format,
-                 "text, md (for a pull request), json, csv, junit, html, or faults: the matrix of "
-                 "scenarios by locks",
+                 "output format; faults prints a matrix of fault scenarios and locks",
                  {"text", "md", "json", "csv", "junit", "html", "faults"});
-  app.add_flag("--timeline", g->timeline, "with --format csv: the course of one run");
-  declare(app, "--out", g->out, "FILE", "file for the HTML report; without it, stdout");
+  app.add_flag("--timeline", g->timeline,
+               "print the metrics of one run over time (requires --format csv)");
+  declare(app, "--out", g->out, "FILE",
+          "write the HTML report to this file instead of standard output");
   return [g] {
     if (g->format == "html") return write_html(*g);
-    if (!g->out.empty()) throw usage_error("--out: is for --format html; others go to stdout");
+    if (!g->out.empty())
+      throw usage_error(
+          "--out requires --format html; other formats are written to standard output");
     return print_report(*g);
   };
 }

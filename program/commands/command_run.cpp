@@ -13,6 +13,7 @@
 #include "program/console/output_file.hpp"
 #include "program/console/progress.hpp"
 #include "program/console/terminal.hpp"
+#include "program/console/wrap.hpp"
 #include "program/runner/agents.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/execute.hpp"
@@ -69,7 +70,7 @@ executed measure(const context& c, const run_options& g, const named_job& job,
   e.on_finding = [&display, &g](const std::string& sentence) {
     if (g.quiet) return;
     display.clear();
-    fmt::print(stderr, "lockmark: before the run: {}\n", sentence);
+    fmt::print(stderr, "lockmark: pre-run check: {}\n", sentence);
   };
   e.on_progress = [&display](const run::progress& p) { display.show(p); };
   return execute(c.known, where, std::move(e));
@@ -93,7 +94,8 @@ bool breaks_limits(const std::vector<gate::threshold>& limits, const executed& d
   if (done.result.how != run::ending::complete || !measured) return false;
   const auto broken = broken_limits(limits, done.written);
   if (broken.empty()) return false;
-  const std::string early = done.ended_early ? "; ended early, for that was beyond doubt" : "";
+  const std::string early =
+      done.ended_early ? "; the run ended early because it could no longer meet the limit" : "";
   const std::string message = fmt::format("{}{}", fmt::join(broken, "; "), early);
   fmt::print(is_data ? stderr : stdout, "FAILED: {}\n", message);
   if (c.how != report::test_case::outcome::failed) {
@@ -108,13 +110,13 @@ int run(const context& c, const run_options& g) {
   interrupts();
   const named_job job = find_job(g.job, g.given, g.set);
   if (g.explain) {
-    print_result(explained(job, idea_of(find_job_text(g.job).yaml)));
+    print_columns(explained(job, idea_of(find_job_text(g.job).yaml)));
     return 0;
   }
   if (g.target.empty() && job.job.lock.empty()) {
     throw usage_error(
-        "--on: say where to run: a URL such as redis://host:port, local:redis, local:zookeeper, "
-        "local:mysql, or memory:");
+        "--on: a target is required, such as redis://host:port, local:redis, local:zookeeper, "
+        "local:mysql or memory:");
   }
   const auto exporter = start_watching(g.watched);
   const auto limits = read_limits(g.limits);
@@ -150,35 +152,40 @@ int run(const context& c, const run_options& g) {
 
 command_action run_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<run_options>();
-  app.add_option("job", g->job, "a job file, or the name of a shipped job: " + shipped_job_names())
+  app.add_option("job", g->job,
+                 "job file or name of a built-in job; the built-in jobs are " + shipped_job_names())
       ->type_name("JOB")
       ->required();
-  app.add_option("--on", g->target, "target: a URL, local:NAME or memory:")
+  app.add_option("--on", g->target, "servers to test: a URL, local:NAME or memory:")
       ->type_name("TARGET")
       ->envname("LOCKMARK_TARGET");
   declare_short(app, g->given);
-  declare_set(app, g->set, "overrides the job, and what is above; may be given more than once");
+  declare_set(app, g->set,
+              "override a job key (repeatable); takes precedence over options such as --hold");
   app.add_flag("--explain", g->explain,
-               "only says what the job does and how long it takes; runs nothing");
-  declare(app, "--out", g->out, "DIR", "the run folder appears in this folder");
-  declare_format(app, g->format, "text, or json: what run.json holds", {"text", "json"});
-  declare(app, "--junit", g->junit, "FILE", "also writes the verdict as JUnit XML");
+               "describe what the job does and how long it takes, without running it");
+  declare(app, "--out", g->out, "DIR", "folder in which to create the run folder");
+  declare_format(app, g->format, "output format; json prints the contents of run.json",
+                 {"text", "json"});
+  declare(app, "--junit", g->junit, "FILE", "also write the verdict to this file as JUnit XML");
   declare_limits(app, g->limits);
   app.add_flag("--history", g->history,
-               "also writes history.edn for Jepsen's checkers: 400 bytes for each acquire and "
-               "release, in memory for a moment and then on the disk");
-  app.add_flag("--quiet", g->quiet, "nothing on stderr but errors");
+               "also write history.edn for Jepsen's checkers; each acquire and release takes about "
+               "400 bytes on disk");
+  app.add_flag("--quiet", g->quiet, "suppress progress messages");
   declare_watching(app, g->watched);
   declare_agents(app, g->agents);
   app.footer(
-      "Exit status: 0 held, or not tested; 1 the lock or a limit failed; 2 wrong usage or no "
-      "server;\n"
-      "3 inconclusive or INVALID.\n"
+      "Exit status:\n"
+      "  0  mutual exclusion held or was not tested\n"
+      "  1  safety violation, STUCK lock, or a failed --fail or --require check\n"
+      "  2  usage error, or the server was unreachable\n"
+      "  3  the run was interrupted or INVALID\n\n"
       "Examples:\n"
       "  lockmark run contended --on local:redis --duration 10s\n"
-      "  lockmark run open_rate --on redis://10.0.0.1:6379 --rate 100/s --require 'p99<20ms'\n"
-      "  lockmark run my.yaml --on zookeeper://zk1,zk2,zk3 --lock zookeeper/sequential\n"
-      "Keys of a job:\n" +
+      "  lockmark run open_rate --on redis://10.0.0.1 --rate 100/s --require 'p99<20ms'\n"
+      "  lockmark run my.yaml --on zookeeper://zk1,zk2,zk3 --lock zookeeper/sequential\n\nJob "
+      "keys:\n" +
       config::help_text());
   return [c, g] { return run(c, *g); };
 }

@@ -34,29 +34,31 @@ struct scene {
 
 std::vector<scene> scenes() {
   return {
-      {"1. SET NX PX, and DEL to release",
-       "Four processes want one key, each for 1.5 s, on a lease of 2 s. The first is stopped for "
-       "3 s, as by a garbage collection or a move to another host. Then it goes on, and deletes "
-       "the key, whoever has it by now.",
+      {"1. Acquire with SET NX PX, release with DEL",
+       "Four processes compete for one key. Each holds it for 1.5 s with a lease of 2 s. The first "
+       "holder is paused for 3 s, as it might be by garbage collection or a VM migration. When it "
+       "resumes, it deletes the key without checking who owns it.",
        "faults/stale_release",
        {"lock=redis/set_nx_px", "options.release=del"},
-       "Its lease ended while it was stopped, so the next one came in; and what it deleted was no "
-       "longer its own, so a third came in, too.",
-       "Two did not meet this time."},
-      {"2. The same, with a release that looks whose key it is",
-       "DEL only if the value is still one's own, by a script.",
+       "The lease expired during the pause, so a second client acquired the lock. The first client "
+       "then deleted the second client's key, which let a third client acquire the lock as well.",
+       "No two clients held the lock at once in this run."},
+      {"2. Check the owner before releasing",
+       "The scenario is the same, but a Lua script now deletes the key only if the client still "
+       "owns it.",
        "faults/stale_release",
        {"lock=redis/lua"},
-       "Nobody deletes another's key any more. But who was stopped for longer than its lease still "
-       "works on as if it had the lock.",
-       "Two did not meet this time."},
-      {"3. The same, with holders that look at their lease before they go on",
-       "A client knows when its lease ends, and leaves the resource alone from then on.",
+       "Clients no longer delete each other's keys. However, a client that is paused for longer "
+       "than its lease still continues to work as if it held the lock.",
+       "No two clients held the lock at once in this run."},
+      {"3. Also check the lease before using the resource",
+       "Each client now tracks when its lease expires and stops using the protected resource at "
+       "that time.",
        "faults/stale_release",
        {"lock=redis/lua", "holder=careful"},
-       "That was not to be expected: please tell the developers.",
-       "One at a time. What is left is a request that is still under way when the lease ends: a "
-       "fencing token lets the resource refuse it."},
+       "This violation is unexpected. Please report it as a lockmark bug.",
+       "Only one client held the lock at a time. One risk remains: a request can still be in "
+       "flight when the lease expires. A fencing token lets the resource reject such a request."},
   };
 }
 
@@ -81,7 +83,7 @@ report::recorded_run play(const context& c, const try_options& g, const scene& s
   report::recorded_run run = run_trial(c, t, g.out, g.quiet);
   const auto& examples = run.content.at("safety").at("examples");
   fmt::print("\n{}", report::hold_bars(examples, text_width()));
-  if (!examples.empty()) fmt::print("(X: two at once)\n");
+  if (!examples.empty()) fmt::print("(X: two clients held the lock at once)\n");
   print_wrapped(report::verdict_sentence(run));
   print_wrapped(examples.empty() ? s.not_seen : s.seen);
   std::fflush(stdout);
@@ -91,8 +93,8 @@ report::recorded_run play(const context& c, const try_options& g, const scene& s
 int tour(const context& c, const try_options& g) {
   interrupts();
   print_wrapped(
-      "A lock is to let one client in at a time. This breaks one, on a Redis that is started for "
-      "it, and shows who held the key when. It takes about half a minute.");
+      "A lock should have only one holder at a time. This demo starts a temporary Redis server and "
+      "shows how a common lock recipe fails. It takes about half a minute.");
   std::vector<std::filesystem::path> folders;
   for (const scene& s : scenes()) {
     if (interrupts() > 0) return 3;
@@ -101,8 +103,9 @@ int tour(const context& c, const try_options& g) {
   const std::filesystem::path page = std::filesystem::path(g.out) / "report.html";
   if (!save(page, report::html::page(folders, report::html::order::as_given))) return 2;
   fmt::print(
-      "\nThe whole report: {}\n"
-      "Next, the lock's cost on a server of yours, and the same accident to every Redis lock:\n"
+      "\n"
+      "Full report: {}\n"
+      "Next, load-test your own server, or test every Redis lock with a paused holder:\n"
       "  {name} run contended --on redis://YOUR-HOST:6379\n"
       "  {name} faults holder_paused --locks 'redis/*'\n",
       page.string(), fmt::arg("name", own_name(c)));
@@ -113,9 +116,13 @@ int tour(const context& c, const try_options& g) {
 
 command_action try_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<try_options>();
-  declare(app, "--out", g->out, "DIR", "report.html and the run folders appear in here");
-  app.add_flag("--quiet", g->quiet, "no progress");
-  app.footer("Exit status: 0 it was shown; 2 no Redis could be started; 3 interrupted.");
+  declare(app, "--out", g->out, "DIR", "folder for report.html and the run folders");
+  app.add_flag("--quiet", g->quiet, "suppress progress messages");
+  app.footer(
+      "Exit status:\n"
+      "  0  the demo completed\n"
+      "  2  Redis could not be started\n"
+      "  3  interrupted");
   return [c, g] { return tour(c, *g); };
 }
 

@@ -18,17 +18,20 @@ void print(const local::cluster_info& cluster) {
     fmt::print("{:<12}   {} on port {}, {}, log {}\n", "", s.name, s.port, pid, s.log);
   }
   if (cluster.in_memory) {
-    fmt::print("{:<12}   its data lie in memory: durable writes are faster than on a disk\n", "");
+    fmt::print("{:<12}   data is stored in memory, so durable writes are faster than on a disk\n",
+               "");
   }
 }
 
 std::string known_topologies() {
+  std::string text = "Topologies:\n";
+  for (const local::topology& t : local::topologies()) {
+    text += fmt::format("  {:<22}  {}\n", t.name, t.summary);
+  }
   return fmt::format(
-      "{}; or of another version, such as redis-cluster@8.0, once deploy/servers has fetched it: "
-      "{}",
-      joined(local::topologies(),
-             [](const local::topology& t) { return fmt::format("{} ({})", t.name, t.summary); }),
-      joined(local::known_versions(), &local::server_version::name));
+      "{}\nTo use another server version, download it with deploy/servers and append @VERSION, as "
+      "in redis-cluster@8.0. The available versions are {}.",
+      text, joined(local::known_versions(), &local::server_version::name));
 }
 
 }  // namespace
@@ -39,8 +42,14 @@ command_action up_command(CLI::App& app, const context&) {
     int port = 0;
   };
   const auto g = std::make_shared<up_options>();
-  app.add_option("topology", g->topology, known_topologies())->type_name("SERVERS")->required();
-  app.add_option("--port", g->port, "of the first server; the next ones follow it")
+  app.add_option("topology", g->topology,
+                 "topology to start, such as redis or zookeeper-3, optionally followed by @VERSION")
+      ->type_name("SERVERS")
+      ->required();
+  app.footer(known_topologies());
+  app.add_option("--port", g->port,
+                 "port of the first server; further servers use the following ports")
+      ->type_name("PORT")
       ->check(CLI::Range(1, 65535));
   return [g] {
     local::options with;
@@ -52,11 +61,11 @@ command_action up_command(CLI::App& app, const context&) {
 
 command_action down_command(CLI::App& app, const context&) {
   const auto topology = std::make_shared<std::string>();
-  app.add_option("topology", *topology, "which one; all without it")->type_name("SERVERS");
+  app.add_option("topology", *topology, "topology to stop (default: all)")->type_name("SERVERS");
   return [topology] {
     const auto stopped = local::registry().down(*topology);
     for (const local::cluster_info& c : stopped) fmt::print("{} stopped\n", c.topology);
-    if (stopped.empty()) fmt::print("nothing was up\n");
+    if (stopped.empty()) fmt::print("no local servers were running\n");
     return 0;
   };
 }
@@ -65,7 +74,7 @@ command_action status_command(CLI::App&, const context&) {
   return [] {
     const auto up = local::registry().status();
     for (const local::cluster_info& c : up) print(c);
-    if (up.empty()) fmt::print("nothing is up\n");
+    if (up.empty()) fmt::print("no local servers are running\n");
     return 0;
   };
 }

@@ -68,8 +68,10 @@ std::string doctor_text(const doctor_report& r, std::size_t width, const report:
     text += fmt::format("  {:<32} {}\n", name, value);
   text += "\n" + checklist_text(r.found.checks, width, style);
   if (!r.permissions.empty()) {
-    text +=
-        fmt::format("\nLeast privileges for {}:\n  {}\n", r.lock, fmt::join(r.permissions, "\n  "));
+    text += fmt::format(
+        "\n"
+        "Minimum privileges for {}:\n  {}\n",
+        r.lock, fmt::join(r.permissions, "\n  "));
   }
   return fmt::format("{}\n{}\n", text, doctor_conclusion(r.found.checks));
 }

@@ -16,14 +16,14 @@ using config::print_duration;
 std::string clients_of(const job& j) {
   if (j.clients_in_all() == 1) return "1 client";
   std::string text = fmt::format("{} clients", j.clients_in_all());
-  if (j.instances > 1) text += fmt::format(" ({} instances of {})", j.instances, j.clients);
-  if (j.participants > 0) text += fmt::format(" in {} processes of their own", j.participants);
+  if (j.instances > 1) text += fmt::format(" ({} instances with {} each)", j.instances, j.clients);
+  if (j.participants > 0) text += fmt::format(" in {} separate processes", j.participants);
   return text;
 }
 
 std::string pause_of(const job& j) {
-  if (j.think.always_zero()) return "at once";
-  return fmt::format("{} later", config::print_distribution(j.think));
+  if (j.think.always_zero()) return "immediately";
+  return fmt::format("after a think time of {}", config::print_distribution(j.think));
 }
 
 std::string load_of(const job& j) {
@@ -31,22 +31,23 @@ std::string load_of(const job& j) {
   const std::string clients = clients_of(j);
   switch (j.loop) {
     case loop_kind::closed:
-      return fmt::format("closed loop: {}, and when an attempt has ended the next begins, {}",
-                         clients, pause_of(j));
+      return fmt::format(
+          "Closed loop with {}. When an attempt ends, the client starts the next one {}.", clients,
+          pause_of(j));
     case loop_kind::open:
       return fmt::format(
-          "open loop: an attempt is due at a constant rate of {}, whether or not "
-          "earlier ones have ended; {} to make them",
+          "Open loop at a constant rate of {}, with {}. Attempts arrive whether or not earlier "
+          "attempts have ended.",
           rate, clients);
     case loop_kind::poisson:
       return fmt::format(
-          "open loop: attempts are due at random, {} on average, whether or not "
-          "earlier ones have ended; {} to make them",
+          "Open loop with random arrivals at an average of {}, with {}. Attempts arrive whether or "
+          "not earlier attempts have ended.",
           rate, clients);
     case loop_kind::partly_open:
       return fmt::format(
-          "partly open: sessions begin at random, {} on average, with {} attempts "
-          "each, the next one {}; {} to make them",
+          "Partly open loop with {3}. Sessions arrive at random, {0} on average, and make {1} "
+          "attempts each. Within a session, the next attempt starts {2}.",
           rate, j.cycles, pause_of(j), clients);
   }
   return "";
@@ -54,20 +55,20 @@ std::string load_of(const job& j) {
 
 std::string keys_of(const job& j) {
   const std::string keys = config::print_key_choice(j.keys);
-  if (keys == "one") return "all clients want the same key";
-  if (keys == "own") return "each client has a key of its own";
-  return fmt::format("each attempt wants a key by {}", keys);
+  if (keys == "one") return "All clients compete for the same key.";
+  if (keys == "own") return "Each client uses a different key.";
+  return fmt::format("Each attempt draws its key from {}.", keys);
 }
 
 std::string attempt_of(const job& j) {
   const std::string hold = config::print_distribution(j.hold);
-  std::string text = j.hold.always_zero() ? "released as soon as it is granted"
-                                          : fmt::format("held for {} and released", hold);
+  std::string text = j.hold.always_zero() ? "A client releases the lock as soon as it is granted"
+                                          : fmt::format("A client holds the lock for {}", hold);
   text += fmt::format(
-      "; failed if it is not granted within {}. Leases, where a lock has them, are "
-      "of {}{}",
-      print_duration(j.wait), print_duration(j.lease), j.renew ? ", and renewed" : "");
-  if (j.read_share > 0) text += fmt::format(". {:g} % of attempts only read", 100 * j.read_share);
+      ". An attempt times out after {}. If the lock uses a lease, the lease lasts {}{}",
+      print_duration(j.wait), print_duration(j.lease), j.renew ? " and is renewed" : "");
+  if (j.read_share > 0)
+    text += fmt::format(". {:g} % of attempts take the read lock", 100 * j.read_share);
   return text;
 }
 
@@ -98,17 +99,16 @@ std::string measurement_of(const job& j) {
     until.push_back(fmt::format("{} owner changes", j.stop_owner_changes));
   }
   const std::string time = print_duration(j.stop_duration);
-  if (until.empty()) return fmt::format("a measurement of {}", time);
+  if (until.empty()) return fmt::format("{} of measurement", time);
   if (j.stop_duration.count() > 0) until.push_back(time);
-  return fmt::format("a measurement until there are {}, of {} at most", fmt::join(until, " and "),
+  return fmt::format("measurement until the run reaches {} (at most {})", fmt::join(until, " and "),
                      print_duration(j.stop_at_most));
 }
 
 std::string time_of(const job& j) {
   std::vector<std::string> parts;
   if (j.floor.count() > 0) {
-    parts.push_back(
-        fmt::format("{} without a lock, to see the harness alone", print_duration(j.floor)));
+    parts.push_back(fmt::format("{} to measure lockmark's own overhead", print_duration(j.floor)));
   }
   if (j.warmup.count() > 0) {
     parts.push_back(fmt::format("{} of warm-up", print_duration(j.warmup)));
@@ -121,8 +121,9 @@ std::string time_of(const job& j) {
   const std::string in_all =
       least == most ? print_duration(least)
                     : fmt::format("{} to {}", print_duration(least), print_duration(most));
-  return fmt::format("{}. In all {}, besides the start of servers and what is under way at the end",
-                     fmt::join(parts, ", then "), in_all);
+  return fmt::format(
+      "{}. The total is {}, plus the time to start servers and finish pending attempts.",
+      fmt::join(parts, ", then "), in_all);
 }
 
 }  // namespace
@@ -133,7 +134,7 @@ std::string explained(const named_job& named, const std::string& idea) {
   if (!j.lock.empty()) text += fmt::format("lock     {}\n", j.lock);
   text += fmt::format("load     {}\n", load_of(j));
   text += fmt::format("keys     {}\n", keys_of(j));
-  text += fmt::format("attempt  {}\n", attempt_of(j));
+  text += fmt::format("attempt  {}.\n", attempt_of(j));
   for (const std::string& fault : faults_of(j)) text += fmt::format("fault    {}\n", fault);
   return text + fmt::format("time     {}\n", time_of(j));
 }

@@ -26,9 +26,10 @@ std::string about() {
       "lockmark {}\n"
       "revision  {}{}\n"
       "compiler  {}, {}{}{}\n"
-      "licence   Apache-2.0\n\n",
-      build.version, build.git_revision, build.git_dirty ? ", with changes" : "", build.compiler,
-      build.build_type, build.sanitizers.empty() ? "" : ", sanitizers: ", build.sanitizers);
+      "license   Apache-2.0\n\n",
+      build.version, build.git_revision, build.git_dirty ? ", with uncommitted changes" : "",
+      build.compiler, build.build_type,
+      build.sanitizers.empty() ? "" : ", sanitizers: ", build.sanitizers);
   std::size_t name = 0, version = 0;
   for (const library& each : all) {
     name = std::max(name, std::string_view(each.name).size());
@@ -38,7 +39,7 @@ std::string about() {
     text += fmt::format("{:{}}  {:{}}  {:11}  {}\n", each.name, name, each.version, version,
                         each.linked, each.licence);
   };
-  row({"library", "version", "linked", "licence"});
+  row({"library", "version", "linked", "license"});
   for (const library& each : all) row(each);
   text.pop_back();
   return text;

@@ -34,8 +34,7 @@ inline void declare_format(CLI::App& app, std::string& to, const std::string& he
 
 // --format of a page that is read on a terminal and kept in files.
 inline void declare_page_format(CLI::App& app, std::string& to) {
-  app.add_option("--format", to,
-                 "text (the default on a terminal), md (the default elsewhere) or json")
+  app.add_option("--format", to, "output format (default: text on a terminal, otherwise md)")
       ->check(CLI::IsMember({"text", "md", "json"}));
 }
 

@@ -134,7 +134,7 @@ void add_alarms(line& l, const run::progress& p) {
         {fmt::format("{} VIOLATION{}", p.violations, p.violations > 1 ? "S" : ""), tone::bad});
   }
   if (p.server_silent_s >= silent_after_s) {
-    l.push_back({fmt::format("no answer for {:.1f} s", p.server_silent_s), tone::bad});
+    l.push_back({fmt::format("no reply for {:.1f} s", p.server_silent_s), tone::bad});
   }
 }
 

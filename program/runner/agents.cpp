@@ -130,17 +130,19 @@ class gathered final : public agent_group {
       write_whole_file(asked_.invitation, word + "\n");
     }
     if (quiet_ || !launched_.empty()) return;
-    fmt::print(stderr,
-               "lockmark: waiting {} for {} agent{}; on each machine that is to carry load:\n"
-               "  lockmark agent --join {} --invitation {}\n",
-               asked_.within, asked_.agents, asked_.agents == 1 ? "" : "s", coordinator_->address(),
-               asked_.invitation.empty() ? "FILE" : asked_.invitation);
+    fmt::print(
+        stderr,
+        "lockmark: waiting {} for {} agent{}; run this on each machine that should generate load:\n"
+        "  lockmark agent --join {} --invitation {}\n",
+        asked_.within, asked_.agents, asked_.agents == 1 ? "" : "s", coordinator_->address(),
+        asked_.invitation.empty() ? "FILE" : asked_.invitation);
     if (!asked_.invitation.empty()) return;
     // A word that was made ahead is kept somewhere, and what is printed may be, too.
     if (!asked_.identity.empty()) {
-      fmt::print(stderr, "where FILE is the invitation that was made with the identity\n");
+      fmt::print(stderr,
+                 "where FILE is the invitation that was created together with --identity\n");
     } else {
-      fmt::print(stderr, "where FILE has this word:\n  {}\n", word);
+      fmt::print(stderr, "where FILE contains this invitation:\n  {}\n", word);
     }
   }
 
@@ -148,8 +150,8 @@ class gathered final : public agent_group {
     for (const auto& one : launched_) {
       if (!asked_.hosts.empty() && !asked_.send_binary && one->found_no_program()) {
         return fmt::format(
-            "a host has no {} on its PATH; --remote-program says where it is, --send-binary brings "
-            "it along",
+            "{} was not found on one of the hosts; give its path with --remote-program, or copy it "
+            "there with --send-binary",
             asked_.remote_program);
       }
       if (const auto how = one->failed()) return *how;
@@ -171,50 +173,57 @@ bool asks_for_agents(const agent_options& asked) {
 
 void check(agent_options& asked) {
   const auto hosts = static_cast<std::uint32_t>(split(asked.hosts).size());
-  if (hosts > 0 && !asked.launch.empty()) throw usage_error("--hosts and --launch: one of them");
+  if (hosts > 0 && !asked.launch.empty())
+    throw usage_error("--hosts and --launch cannot be used together");
   if (hosts > 0 && asked.agents != 0 && asked.agents != hosts) {
-    throw usage_error("--agents {}: there are {} in --hosts", asked.agents, hosts);
+    throw usage_error("--agents {} does not match the number of hosts in --hosts ({})",
+                      asked.agents, hosts);
   }
   if (hosts > 0) asked.agents = hosts;
-  if (asked.send_binary && hosts == 0) throw usage_error("--send-binary: to what --hosts?");
+  if (asked.send_binary && hosts == 0) throw usage_error("--send-binary requires --hosts");
   if (asked.agents == 0) {
     throw usage_error(
-        "--launch, --listen and --identity need --agents N: how many agents to wait for");
+        "--launch, --listen and --identity require --agents N, the number of agents to wait for");
   }
   if (!asked.listen.empty() && asked.listen.rfind(':') == std::string::npos) {
-    throw usage_error("--listen: expected ADDRESS:PORT, as 10.0.0.5:7070 or 10.0.0.5:0, not '{}'",
-                      asked.listen);
+    throw usage_error(
+        "--listen: expected ADDRESS:PORT, such as 10.0.0.5:7070 or 10.0.0.5:0, not '{}'",
+        asked.listen);
   }
   const bool all_here = std::ranges::all_of(split(asked.hosts), is_loopback);
   if (hosts > 0 && !all_here && asked.listen.empty()) {
     throw usage_error(
-        "--hosts: agents on other machines need an address of this one that they reach; give it by "
-        "--listen ADDRESS:0");
+        "--hosts: remote agents need an address at which they can reach this machine; add --listen "
+        "ADDRESS:0");
   }
 }
 
 }  // namespace
 
 void declare_agents(CLI::App& app, agent_options& to) {
-  app.add_option("--agents", to.agents, "the load comes from so many agents, on other machines")
+  app.add_option("--agents", to.agents,
+                 "number of agents that generate the load from other machines")
       ->type_name("N")
       ->check(CLI::Range(1, 1'000));
   declare(app, "--hosts", to.hosts, "HOST,...",
-          "starts an agent on each of these by ssh, with your own settings and without a prompt");
+          "start an agent on each host over ssh; the login must work without a prompt");
   declare(app, "--launch", to.launch, "COMMAND",
-          "starts agents by this, as 'mpirun -n 3 lockmark agent', with LOCKMARK_JOIN and "
-          "LOCKMARK_INVITATION in its environment");
+          "shell command that starts the agents, such as 'mpirun -n 3 lockmark agent'; it receives "
+          "LOCKMARK_JOIN and LOCKMARK_INVITATION in its environment");
   declare(app, "--listen", to.listen, "ADDRESS:PORT",
-          "where agents join; 127.0.0.1:0 if not given, which only agents on this machine reach");
-  declare(app, "--agents-within", to.within, "TIME", "how long to wait for all of them");
+          "address on which to accept agents (default: 127.0.0.1:0, which only local agents can "
+          "reach)");
+  declare(app, "--agents-within", to.within, "TIME", "how long to wait for all agents to join");
   declare(app, "--invitation", to.invitation, "FILE",
-          "also writes the invitation, which lets agents in, to this file");
+          "write the invitation (the credential that agents need to join) to this file");
   declare(app, "--identity", to.identity, "FILE",
-          "what lockmark invitation made for the coordinator; if not given, made for this command");
-  declare(app, "--remote-program", to.remote_program, "PROGRAM", "lockmark on those hosts");
+          "coordinator identity file created by lockmark invitation (default: generate a temporary "
+          "identity)");
+  declare(app, "--remote-program", to.remote_program, "PROGRAM",
+          "name or path of the lockmark executable on the machines in --hosts");
   app.add_flag("--send-binary", to.send_binary,
-               "sends this lockmark to --hosts, for as long as the command takes; they need the "
-               "libraries that it needs");
+               "copy this executable temporarily to the machines in --hosts, which must already "
+               "have its shared libraries");
 }
 
 std::vector<std::string> agent_arguments(const agent_options& asked) {
@@ -223,11 +232,13 @@ std::vector<std::string> agent_arguments(const agent_options& asked) {
   check(checked);
   if (checked.hosts.empty() && checked.launch.empty()) {
     throw usage_error(
-        "--agents: each run of this command needs agents anew; say how to start them by --hosts or "
+        "--agents: this command starts new agents for each run, so it requires --hosts or "
         "--launch");
   }
   if (!checked.invitation.empty()) {
-    throw usage_error("--invitation: each run of this command has one of its own");
+    throw usage_error(
+        "--invitation cannot be used with this command, because each run creates its own "
+        "invitation");
   }
   std::vector<std::string> all{"--agents-within", checked.within, "--remote-program",
                                checked.remote_program};

@@ -10,7 +10,8 @@ namespace {
 command_action absent(CLI::App& app) {
   app.allow_extras();
   return []() -> int {
-    throw usage_error("this lockmark has no agents: it was built without LOCKMARK_AGENTS");
+    throw usage_error(
+        "this build of lockmark does not support agents; rebuild it with -DLOCKMARK_AGENTS=ON");
   };
 }
 

@@ -33,10 +33,10 @@ const auto& find(const Kinds& kinds, std::string_view what, std::string_view nam
   for (const auto& k : kinds) known.push_back(k.name);
   constexpr std::size_t few = 5;
   if (known.size() <= few) {
-    throw usage_error("{} \"{}\" is not known; known are {}", what, name, fmt::join(known, ", "));
+    throw usage_error("unknown {} \"{}\"; choose from {}", what, name, fmt::join(known, ", "));
   }
-  throw usage_error("{} \"{}\" is not known; did you mean {}? All are shown by lockmark list", what,
-                    name, config::nearest_name(name, {known.begin(), known.end()}));
+  throw usage_error("unknown {} \"{}\"; did you mean {}? See lockmark list", what, name,
+                    config::nearest_name(name, {known.begin(), known.end()}));
 }
 
 // A driver knows one spelling of each value. Returns that spelling of a boolean, duration or count,
@@ -116,8 +116,8 @@ const lock_kind& catalogue::lock_for(const config::job& job) const {
   for (const lock_kind& kind : locks_) {
     if (!kind.readers.empty()) known.push_back(kind.name);
   }
-  throw usage_error("read_share: lock {} has no readers beside it; known with readers are {}",
-                    named.name, fmt::join(known, ", "));
+  throw usage_error("read_share: {} has no matching read lock; choose from {}", named.name,
+                    fmt::join(known, ", "));
 }
 
 const workload_kind& catalogue::workload(std::string_view name) const {
@@ -153,11 +153,10 @@ std::string_view catalogue::usual_lock(std::string_view form, const config::job&
     if (job.read_share > 0 && known->readers.empty()) continue;
     if (wanted.without(known->has).empty()) return known->name;
   }
-  const std::string asked =
-      job.read_share > 0 ? "readers beside it: read_share" : to_string(wanted);
+  const std::string asked = job.read_share > 0 ? "a read lock for read_share" : to_string(wanted);
   throw usage_error(
-      "no usual lock on {} does what the job asks for ({}); name one "
-      "with --set lock=...",
+      "no default lock on {} has the features that the job needs ({}); choose a lock with --set "
+      "lock=...",
       form, asked);
 }
 
@@ -181,13 +180,14 @@ std::map<std::string, std::string, std::less<>> lock_options(const lock_kind& lo
     const auto option = std::find_if(lock.options.begin(), lock.options.end(),
                                      [&](const lock_option& o) { return o.name == name; });
     if (option == lock.options.end()) {
-      throw usage_error("options.{}: lock {} has no such option; it has {}", name, lock.name,
+      throw usage_error("options.{}: lock {} has no such option (available options: {})", name,
+                        lock.name,
                         known.empty() ? "none" : fmt::format("{}", fmt::join(known, ", ")));
     }
     const auto spelling = accepted_spelling(*option, value);
     if (!spelling) {
-      throw usage_error("options.{}: \"{}\" is not allowed for lock {}; allowed are {}", name,
-                        value, lock.name, option->values);
+      throw usage_error("options.{}: \"{}\" is not valid for lock {}; expected {}", name, value,
+                        lock.name, option->values);
     }
     all[name] = *spelling;
   }

@@ -79,15 +79,15 @@ void check_network(const resolved_target& where, const config::job& job) {
   if (job.rtt == 0s) return;
   const auto target = config::parse_target(where.url);
   if (target->hosts.empty()) {
-    throw usage_error("rtt: {} has no network between clients and servers", where.redacted);
+    throw usage_error("rtt: cannot add network delay, because the target {} has no server address",
+                      where.redacted);
   }
   const bool others_are_named =
       target->scheme.ends_with("+sentinel") || target->scheme.ends_with("+clusters");
   if (where.own || !others_are_named || !target->nat.empty()) return;
   throw usage_error(
-      "rtt: lockmark can only delay servers that the target names; name the masters and replicas "
-      "of "
-      "{} by ?nat=HOST:PORT>HOST:PORT,...",
+      "rtt: lockmark can delay traffic only to servers listed in the target; list the primaries "
+      "and replicas of {} with ?nat=HOST:PORT>HOST:PORT,...",
       where.redacted);
 }
 
@@ -131,14 +131,21 @@ void show(const run_request& e, run::setup& s, std::atomic<bool>& seen_enough) {
 // What agents cannot do, and the participants of a job that does not say how many.
 void prepare_for_agents(const resolved_target& where, const agent_group& from, config::job& job) {
   if (where.form == "memory") {
-    throw usage_error("--agents: machines need a server between them, and {} has none",
-                      where.redacted);
+    throw usage_error(
+        "--agents: the target {} exists inside one process only; use a server that all agents can "
+        "reach",
+        where.redacted);
   }
-  if (job.rtt > 0s) throw usage_error("rtt: lockmark's proxies are not on the way of agents");
+  if (job.rtt > 0s)
+    throw usage_error(
+        "rtt: cannot be used with agents, because their traffic does not pass through lockmark's "
+        "proxies");
   for (const faults::fault_plan& plan : faults::read_faults(job.faults)) {
     if (!faults::hits_participants(plan)) continue;
-    throw usage_error("faults: {} is for participants on this machine, not for agents'",
-                      faults::name_of(plan));
+    throw usage_error(
+        "faults: {} cannot be used with agents, because it affects only participants on this "
+        "machine",
+        faults::name_of(plan));
   }
   if (job.participants == 0) job.participants = from.participants_for(job);
 }
@@ -163,18 +170,21 @@ struct workers_apart {
 void refuse_hidden(const config::job& job) {
   const std::string key = config::hidden_command(job);
   if (key.empty()) return;
-  throw usage_error("{}: the command was hidden when the job was stored; give it by --set {}=...",
-                    key, key);
+  throw usage_error(
+      "{}: the command was redacted when the job was saved; supply it with --set {}=...", key, key);
 }
 
 void check_history(const lock_kind& lock, const config::job& job) {
   if (job.read_share > 0) {
     throw usage_error(
-        "--history: a history is of a mutex, and read_share lets readers in together");
+        "--history cannot be used with read_share, because the history format supports only "
+        "exclusive locks");
   }
   if (!lock.has.has(feature::optimistic)) return;
-  throw usage_error("--history: lock {} excludes nobody; a history is of acquire and release",
-                    lock.name);
+  throw usage_error(
+      "--history cannot be used with {}, because an optimistic lock has no acquire and release "
+      "operations to record",
+      lock.name);
 }
 
 // How many may hold a key, of a job that fits lock and workload.
@@ -232,7 +242,7 @@ nlohmann::ordered_json write_down(run::run_folder& folder, run::result& measured
     std::filesystem::remove_all(folder.path(), ignored);
   }
   fmt::print(stderr, "\nlockmark: {}\n", sentence);
-  if (begun) fmt::print(stderr, "What was measured until then: {}\n", folder.path().string());
+  if (begun) fmt::print(stderr, "Partial results were saved in {}\n", folder.path().string());
   std::_Exit(2);
 }
 
@@ -252,7 +262,7 @@ const lock_kind& lock_for(const catalogue& known, const resolved_target& where, 
   if (job.lock.empty()) job.lock = known.usual_lock(where.form, job);
   const lock_kind& lock = known.lock_for(job);
   if (!runs_on(lock, where.form)) {
-    throw usage_error("lock {} runs on {}, and {} is a target of the form {}", lock.name,
+    throw usage_error("lock {} runs on {}, but the target {} has the topology {}", lock.name,
                       lock.topologies, where.redacted, where.form);
   }
   return lock;

@@ -26,7 +26,7 @@ job_text find_job_text(const std::string& path_or_name) {
   const std::string name = is_former_file ? path.stem().string() : path_or_name;
   const auto shipped = workloads::shipped_jobs().find(is_former_file ? "faults/" + name : name);
   if (shipped == workloads::shipped_jobs().end()) {
-    throw usage_error("job \"{}\" is neither a file nor a shipped job; shipped are {}",
+    throw usage_error("job \"{}\" is neither a file nor a built-in job; the built-in jobs are {}",
                       path_or_name, shipped_job_names());
   }
   return {name, name + ".yaml", std::string(shipped->second)};
@@ -49,7 +49,7 @@ std::string shipped_job_names() {
     if (name.find('/') != std::string::npos) continue;  // the jobs of `lockmark faults`
     all += (all.empty() ? "" : ", ") + name;
   }
-  return fmt::format("{}; and the scenarios of `lockmark faults`, as faults/NAME", all);
+  return fmt::format("{}, and faults/NAME for each scenario of lockmark faults", all);
 }
 
 }  // namespace lockmark::cli

@@ -60,7 +60,8 @@ unique_fd memory_file(const std::string& text) {
     written += static_cast<std::size_t>(n);
   }
   if (file.get() < 0 || written < text.size() || lseek(file.get(), 0, SEEK_SET) != 0) {
-    throw std::system_error(errno, std::generic_category(), "no memory for what agents are sent");
+    throw std::system_error(errno, std::generic_category(),
+                            "cannot allocate memory for the data to send to agents");
   }
   return file;
 }
@@ -76,7 +77,8 @@ launched::launched(std::string name, std::vector<std::string> words,
   const pid_t parent = getpid();
   pid_ = fork();
   if (pid_ < 0) {
-    throw std::system_error(errno, std::generic_category(), "no process to launch agents");
+    throw std::system_error(errno, std::generic_category(),
+                            "cannot start the process that launches agents");
   }
   if (pid_ > 0) return;
   setpgid(0, 0);

@@ -10,12 +10,13 @@
 namespace lockmark::cli {
 
 void declare_limits(CLI::App& app, limit_texts& texts) {
-  declare_each(app, "--fail", texts.fail, "LIMIT",
-               "what must not be: FIGURE, one of > >= < <=, and a value, such as 'p99>20ms', "
-               "'success_rate<99.9%' or 'tps<500/s'; where it is, the exit status is 1. May be "
-               "given more than once");
+  declare_each(
+      app, "--fail", texts.fail, "LIMIT",
+      "exit with status 1 if this condition is true, such as 'p99>20ms', 'success_rate<99.9%' or "
+      "'tps<500/s'; the operators are >, >=, < and <= (repeatable)");
   declare_each(app, "--require", texts.require, "LIMIT",
-               "the opposite, what must be: 'p99<20ms', 'tps>=500/s'");
+               "exit with status 1 unless this condition is true, such as 'p99<20ms' or "
+               "'tps>=500/s' (repeatable)");
 }
 
 std::vector<gate::threshold> read_limits(const limit_texts& texts) {

@@ -31,8 +31,8 @@ std::unique_ptr<run::process_worker_pool> make_participants(const resolved_targe
   if (who.job.participants == 0) return nullptr;
   if (where.form == "memory") {
     throw usage_error(
-        "participants: {} processes need a server between them, and {} is a lock in "
-        "the memory of one",
+        "participants: {} processes cannot share the in-memory lock {}; use a server or set "
+        "participants=0",
         who.job.participants, who.lock.name);
   }
   return std::make_unique<run::process_worker_pool>(clock, who);

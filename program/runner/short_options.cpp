@@ -16,7 +16,8 @@ namespace {
 std::vector<std::string> spread(const std::string& clients, const config::job& job) {
   const auto count = config::parse_count(clients);
   if (!count || *count == 0) {
-    throw usage_error("--clients: {}", config::expected("a whole number from 1", clients).sentence);
+    throw usage_error("--clients: {}",
+                      config::expected("a positive whole number", clients).sentence);
   }
   const std::uint64_t all = *count;
   if (all > config::max_clients) {
@@ -77,23 +78,25 @@ std::vector<std::string> settings_of(const short_options& given, const config::j
 }  // namespace
 
 void declare_short(CLI::App& app, short_options& to) {
-  declare(app, "--lock", to.lock, "LOCK", "which lock: --set lock=LOCK");
+  declare(app, "--lock", to.lock, "LOCK",
+          "lock to test, such as redis/lua (same as --set lock=LOCK)");
   declare_load(app, to);
   declare(app, "--rate", to.rate, "RATE",
-          "attempts per time, as 500/s or 500, whatever the lock can do: load.rate, and "
-          "load.loop=open if "
-          "the job's is closed");
+          "start attempts at this rate, such as 500/s or 500, even if the lock cannot keep up; "
+          "this turns a closed loop into an open loop");
 }
 
 void declare_load(CLI::App& app, short_options& to) {
   declare(app, "--duration", to.duration, "TIME",
-          "the measurement takes exactly so long after the warm-up: stop.duration and "
-          "stop.at_most, without stop.samples and stop.owner_changes; a bare number is seconds");
+          "measure for exactly this long after the warm-up, ignoring the job's stop conditions; a "
+          "number without a unit means seconds");
   declare(app, "--clients", to.clients, "N",
-          "simulated threads in all, spread evenly over the job's load.instances");
-  declare(app, "--hold", to.hold, "TIME", "time from grant to release: --set hold=TIME");
-  declare(app, "--keys", to.keys, "KEYS", "one, own, uniform(20), ...: --set keys=KEYS");
-  declare(app, "--wait", to.wait, "TIME", "acquire timeout: --set wait=TIME");
+          "total number of clients, spread evenly over the job's instances");
+  declare(app, "--hold", to.hold, "TIME",
+          "time that a client holds the lock (same as --set hold=TIME)");
+  declare(app, "--keys", to.keys, "KEYS",
+          "key distribution, such as one, own or 'uniform(20)' (same as --set keys=KEYS)");
+  declare(app, "--wait", to.wait, "TIME", "acquire timeout (same as --set wait=TIME)");
 }
 
 std::vector<std::string> settings_for(const std::string& path_or_name, const short_options& given) {

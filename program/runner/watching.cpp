@@ -20,13 +20,17 @@ void say(const std::string& sentence) {
 
 void declare_watching(CLI::App& app, watching& w) {
   app.add_option("--metrics", w.metrics,
-                 "ADDRESS:PORT: Prometheus may scrape http://ADDRESS:PORT/metrics meanwhile; "
-                 ":9464 is every address, port 0 any free one (dashboards/METRICS.md)");
+                 "serve Prometheus metrics at http://ADDRESS:PORT/metrics; omit ADDRESS to listen "
+                 "on all interfaces, or use port 0 to pick a free port")
+      ->type_name("ADDRESS:PORT");
   app.add_option("--push", w.push,
-                 "URL of a Pushgateway, http://[user:pass@]host:port: pushed to once a second");
+                 "push metrics once per second to the Pushgateway at this URL "
+                 "(http://[user:pass@]host:port)")
+      ->type_name("URL");
   app.add_option("--metrics-linger", w.linger,
-                 "how long the endpoint stays at the end, until it is scraped once more; only "
-                 "if it was scraped before")
+                 "how long to wait for a final scrape after the last run; applies only if the "
+                 "endpoint has been scraped before")
+      ->type_name("TIME")
       ->capture_default_str();
 }
 

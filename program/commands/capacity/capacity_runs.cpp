@@ -75,9 +75,10 @@ capacity::observation capacity_runs::make(const config::job& job, const std::str
   if (interrupts() > 0) throw study_ended("interrupted", 3);
   const std::string& name = done.written.name;
   if (done.result.violations() > 0) {
-    throw study_ended(fmt::format("run {}: the lock failed {} times to be one; it has no capacity",
-                                  name, done.result.violations()),
-                      1);
+    throw study_ended(
+        fmt::format("run {}: capacity cannot be measured because the lock had {} safety violations",
+                    name, done.result.violations()),
+        1);
   }
   if (done.result.progress.stuck()) {
     throw study_ended(

@@ -51,10 +51,7 @@ T value_of(const char* option, const config::parsed<T>& value) {
 duration time_of(const char* option, const std::string& text) {
   const duration d = value_of(option, config::parse_duration(text));
   if (d >= std::chrono::seconds{4}) return d;
-  throw usage_error(
-      "{}: {} is shorter than 4s, in which nothing can be told from "
-      "chance",
-      option, text);
+  throw usage_error("{}: must be at least 4s, not {}", option, text);
 }
 
 capacity::settings settings_of(const capacity_options& g) {
@@ -65,7 +62,7 @@ capacity::settings settings_of(const capacity_options& g) {
   s.probe = time_of("--probe", g.probe);
   s.probe_at_most = time_of("--probe-at-most", g.probe_at_most);
   if (s.probe_at_most < s.probe) {
-    throw usage_error("--probe-at-most: {} is shorter than --probe, {}", g.probe_at_most, g.probe);
+    throw usage_error("--probe-at-most: {} is shorter than --probe ({})", g.probe_at_most, g.probe);
   }
   s.cell = time_of("--cell", g.cell);
   if (!g.want.empty()) s.wanted_per_s = value_of("--want", config::parse_rate(g.want)).per_second();
@@ -85,7 +82,8 @@ capacity::subject subject_of(const catalogue& known, const resolved_target& wher
                              const named_job& job) {
   if (job.job.read_share > 0) {
     throw usage_error(
-        "read_share: capacity has a model only of locks that one client holds at a time");
+        "read_share: lockmark capacity supports only exclusive locks; remove read_share from the "
+        "job");
   }
   const lock_kind& lock = known.lock(job.job.lock);
   capacity::subject what;
@@ -105,12 +103,13 @@ capacity::subject subject_of(const catalogue& known, const resolved_target& wher
 void add_notes(capacity::findings& f) {
   if (f.what.in_memory) {
     f.notes.push_back(
-        "A memory target has no server: these figures measure the harness, not a lock service.");
+        "A memory target has no server, so these results measure the load generator, not a lock "
+        "service.");
   }
   if (f.what.optimistic) {
     f.notes.push_back(
-        "An optimistic lock excludes nobody: there is no hand-off, no bound and no queue to "
-        "predict, and a conflict counts as a try that failed.");
+        "An optimistic lock does not make clients wait, so the hand-off time, throughput limit and "
+        "queue model do not apply. A conflict counts as a failed try.");
   }
 }
 
@@ -136,8 +135,8 @@ int study(const context& c, const capacity_options& g) {
   capacity::check_study(job.job, job.name, s);
   if (g.target.empty()) {
     throw usage_error(
-        "--on: say where: a URL such as redis://host:port, local:redis, local:zookeeper, "
-        "local:mysql, or memory:");
+        "--on: a target is required, such as redis://host:port, local:redis, local:zookeeper, "
+        "local:mysql or memory:");
   }
   const auto from = gather_agents(g.agents, g.quiet);
   std::optional<resolved_target> where;
@@ -170,12 +169,13 @@ int study(const context& c, const capacity_options& g) {
 }
 
 void declare_sweep(CLI::App& app, capacity_options& g) {
-  app.add_flag(
-      "--sweep", g.sweep,
-      "also the contention sweep, some minutes more; --clients, --keys and --holds imply it");
-  app.add_flag("--no-sweep", g.no_sweep, "skip the sweep even if other options imply it")
+  app.add_flag("--sweep", g.sweep,
+               "also run a contention sweep, which varies the clients, keys and hold time and "
+               "takes several minutes (implied by --clients, --keys and --holds)");
+  app.add_flag("--no-sweep", g.no_sweep, "skip the contention sweep even if other options imply it")
       ->excludes("--sweep");
-  app.add_option("--clients", g.clients, "numbers of clients of the sweep; preset: 1,4,16,64")
+  app.add_option("--clients", g.clients,
+                 "comma-separated client counts for the contention sweep (default: 1,4,16,64)")
       ->type_name("NUMBER")
       ->delimiter(',')
       ->transform([](const std::string& text) {
@@ -184,14 +184,18 @@ void declare_sweep(CLI::App& app, capacity_options& g) {
       })
       ->check(CLI::Range(1, 100'000));
   declare_each(app, "--keys", g.keys, "KEYS",
-               "keys of the sweep, such as one, 'uniform(16)' or own; none: the job's");
-  declare_each(app, "--holds", g.holds, "HOLD", "holds of the sweep, such as 1ms; none: the job's");
-  app.add_option("--repeat", g.repeats, "runs of each combination of the sweep")
+               "key distribution to use in the contention sweep instead of the job's, such as one, "
+               "own or 'uniform(16)' (repeatable)");
+  declare_each(
+      app, "--holds", g.holds, "HOLD",
+      "hold time to use in the contention sweep instead of the job's, such as 1ms (repeatable)");
+  app.add_option("--repeat", g.repeats,
+                 "number of runs for each combination in the contention sweep")
       ->type_name("NUMBER")
       ->check(CLI::Range(1, 100))
       ->capture_default_str();
   declare(app, "--cell", g.cell, "TIME",
-          "length of each run of the sweep, and of those before the search");
+          "length of each sweep run and of the calibration runs that precede the rate search");
 }
 
 }  // namespace
@@ -199,29 +203,31 @@ void declare_sweep(CLI::App& app, capacity_options& g) {
 command_action capacity_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<capacity_options>();
   app.add_option("job", g->job,
-                 "a job whose loop is open or poisson: a file, or a shipped one's "
-                 "name such as hot_lock")
+                 "job file or built-in job, such as hot_lock; it must use an open or poisson loop")
       ->type_name("JOB")
       ->required();
-  declare(app, "--on", g->target, "TARGET", "target: a URL, local:NAME or memory:");
+  declare(app, "--on", g->target, "TARGET", "servers to test: a URL, local:NAME or memory:");
   declare_each(app, "--slo", g->slos, "OBJECTIVE",
-               "what must hold, such as 'p99<20ms'; all that are given must");
+               "latency objective that the lock must meet, such as 'p99<20ms' (repeatable)");
   declare(app, "--want", g->want, "RATE",
-          "the rate to plan for, such as 2000/s; none: 80 % of the found");
+          "rate to plan for, such as 2000/s (default: 80 % of the highest sustainable rate)");
   declare(app, "--probe", g->probe, "TIME",
-          "length of a probe; confirmations last 2 to 32 times as long");
+          "length of each trial run in the rate search; runs that confirm the result last 2 to 32 "
+          "times as long");
   declare(app, "--probe-at-most", g->probe_at_most, "TIME",
-          "how much longer a probe may be for want of attempts");
+          "maximum length of a trial run that is extended to collect enough samples");
   declare_sweep(app, *g);
-  declare_set(app, g->set, "overrides the job; may be given more than once");
-  declare_format(app, g->format, "md or json", {"md", "json"});
-  declare(app, "--out", g->out, "DIR",
-          "capacity.md, capacity.json and the run folders appear in here");
-  app.add_flag("--quiet", g->quiet, "nothing on stderr but errors");
+  declare_set(app, g->set, "override a job key (repeatable)");
+  declare_format(app, g->format, "output format", {"md", "json"});
+  declare(app, "--out", g->out, "DIR", "folder for capacity.md, capacity.json and the run folders");
+  app.add_flag("--quiet", g->quiet, "suppress progress messages");
   declare_agents(app, g->agents);
   app.footer(
-      "Exit status: 0 a rate was found; 1 a lock failed; 2 wrong usage or no server; 3 "
-      "inconclusive.\n"
+      "Exit status:\n"
+      "  0  the search completed\n"
+      "  1  the lock had a safety violation or was STUCK\n"
+      "  2  usage error, or the server was unreachable\n"
+      "  3  the search was inconclusive or interrupted\n\n"
       "Example:\n"
       "  lockmark capacity hot_lock --on local:redis --slo 'p99<50ms' --want 1000/s");
   return [c, g] { return study(c, *g); };

@@ -77,7 +77,7 @@ std::vector<std::string> depth_of(const gate_options& g) {
 void check_metric(const char* option, const std::string& name) {
   const auto known = gate::known_metrics(true);
   if (std::ranges::find(known, name, &gate::metric::name) != known.end()) return;
-  throw usage_error("{}: there is no metric {}; known are {}", option, config::in_quotes(name),
+  throw usage_error("{}: unknown metric {}; choose from {}", option, config::in_quotes(name),
                     gate::known_metric_names());
 }
 
@@ -103,11 +103,11 @@ std::map<std::string, double> tolerances(const std::vector<std::string>& texts) 
 gate_plan plan_of(const gate_options& g) {
   if (g.against.empty() && g.baseline.empty() && g.candidate.empty()) {
     throw usage_error(
-        "--baseline, --candidate: say what differs between the two, such as --baseline "
-        "on=redis://old --candidate on=redis://new; or give stored runs by --against");
+        "nothing to compare; describe the two sides, as in --baseline on=redis://old --candidate "
+        "on=redis://new, or give stored runs with --against");
   }
   if (!g.against.empty() && !g.baseline.empty()) {
-    throw usage_error("--against: is in place of --baseline; give one of them");
+    throw usage_error("--against and --baseline cannot be used together");
   }
   gate_plan plan;
   gate_side common;
@@ -150,7 +150,7 @@ void append(const std::string& file, const std::string& line) {
 
 int run(const gate_options& g) {
   if (!g.otava.empty() && g.history.empty()) {
-    throw usage_error("--otava: exports the file of --history; give that as well");
+    throw usage_error("--otava requires --history, because it exports the history file");
   }
   const output_file junit("--junit", g.junit);
   const output_file otava("--otava", g.otava);
@@ -179,49 +179,60 @@ int run(const gate_options& g) {
 }
 
 void declare_sides(CLI::App& app, gate_options& g) {
-  app.add_option("job", g.job, "a job file, or the name of a shipped job: " + shipped_job_names())
+  app.add_option("job", g.job,
+                 "job file or name of a built-in job; the built-in jobs are " + shipped_job_names())
       ->type_name("JOB")
       ->required();
-  declare(app, "--on", g.target, "TARGET", "target of both sides: a URL, local:NAME or memory:");
-  declare_set(app, g.set, "overrides the job of both sides; may be given more than once");
-  declare_each(
-      app, "--baseline", g.baseline, "SIDE",
-      "what is the baseline's alone: 'on=TARGET lock=LOCK KEY=VALUE with=LOCKMARK', any of these; "
-      "with= runs another lockmark");
-  declare_each(app, "--candidate", g.candidate, "SIDE", "what is the candidate's alone, likewise");
-  declare(app, "--against", g.against, "RUN",
-          "stored runs, or the folder of a gate, in place of a baseline; fewer than ten of them, "
-          "or those of another machine, only warn");
+  declare(app, "--on", g.target, "TARGET",
+          "servers for both the baseline and the candidate: a URL, local:NAME or memory:");
+  declare_set(app, g.set,
+              "override a job key for both the baseline and the candidate (repeatable)");
+  declare_each(app, "--baseline", g.baseline, "SIDE",
+               "settings for the baseline only: any of on=TARGET, lock=LOCK, a job's KEY=VALUE, "
+               "and with=PATH to run another lockmark executable");
+  declare_each(app, "--candidate", g.candidate, "SIDE",
+               "settings for the candidate only, in the same form as --baseline");
+  declare(
+      app, "--against", g.against, "RUN",
+      "use stored runs or the folder of an earlier gate session as the baseline; slower timings "
+      "only produce a warning if there are fewer than ten runs or they come from another machine");
 }
 
 void declare_depth(CLI::App& app, gate_options& g) {
   auto* const quick =
-      app.add_flag("--quick", g.quick, "runs of 1 s, without acquire_p99: one minute, or three");
-  app.add_flag("--full", g.full, "runs of 6 s: ten minutes at most (the default)")->excludes(quick);
-  declare(app, "--block", g.block, "DURATION", "how long each run is measured, such as 20s");
-  app.add_option("--metrics", g.metrics,
-                 fmt::format("only these, of {}; without it, all that the runs have",
-                             gate::known_metric_names()))
+      app.add_flag("--quick", g.quick,
+                   "measure each run for 1 s and skip acquire_p99; takes one to three minutes");
+  app.add_flag("--full", g.full, "measure each run for 6 s; takes up to ten minutes (the default)")
+      ->excludes(quick);
+  declare(app, "--block", g.block, "DURATION", "how long to measure each run, such as 20s");
+  app.add_option(
+         "--metrics", g.metrics,
+         fmt::format(
+             "comma-separated metrics to compare, chosen from {} (default: all that were measured)",
+             gate::known_metric_names()))
       ->type_name("METRIC")
       ->delimiter(',');
-  declare_each(app, "--tolerate", g.tolerated, "METRIC=SHARE",
-               "regression to tolerate, such as acquire_p99=20%; may be given more than "
-               "once");
+  declare_each(
+      app, "--tolerate", g.tolerated, "METRIC=SHARE",
+      "size of the regression to tolerate in a metric, such as acquire_p99=20% (repeatable)");
   declare_limits(app, g.limits);
   app.add_option("--seed", g.seed,
-                 "repeats the order of the sides and the load of a session that had this seed; "
-                 "without it, a new one is drawn and told")
+                 "random seed for the run order and the load, used to reproduce an earlier session "
+                 "(default: choose and print a new seed)")
       ->type_name("N");
 }
 
 void declare_outputs(CLI::App& app, gate_options& g) {
-  declare_format(app, g.format, "text, md (for a pull request) or json", {"text", "md", "json"});
+  declare_format(app, g.format, "output format; md is suitable for a pull request comment",
+                 {"text", "md", "json"});
   declare(app, "--out", g.out, "DIR",
-          "a folder of this session, with its run folders, appears in here");
-  declare(app, "--junit", g.junit, "FILE", "also writes the verdicts as JUnit XML");
-  declare(app, "--history", g.history, "FILE", "appends one line of JSON to this file");
-  declare(app, "--otava", g.otava, "FILE", "writes the history as CSV for Apache Otava");
-  app.add_flag("--quiet", g.quiet, "nothing on stderr but errors");
+          "folder in which to create the session folder and its run folders");
+  declare(app, "--junit", g.junit, "FILE", "also write the verdicts to this file as JUnit XML");
+  declare(app, "--history", g.history, "FILE",
+          "append the result to this file as one line of JSON");
+  declare(app, "--otava", g.otava, "FILE",
+          "export the --history file to this file as CSV for Apache Otava");
+  app.add_flag("--quiet", g.quiet, "suppress progress messages");
 }
 
 }  // namespace
@@ -233,13 +244,15 @@ command_action gate_command(CLI::App& app, const context&) {
   declare_outputs(app, *g);
   declare_agents(app, g->agents);
   app.footer(
-      "Exit status: 0 PASS; 1 REGRESSION; 2 wrong usage or no server; 3 INCONCLUSIVE.\n"
+      "Exit status:\n"
+      "  0  PASS or WARNING\n"
+      "  1  REGRESSION\n"
+      "  2  usage error, or the server was unreachable\n"
+      "  3  INCONCLUSIVE\n\n"
       "Examples:\n"
-      "  lockmark gate contended --set lock=redis/lua --baseline on=redis://old "
-      "--candidate on=redis://new\n"
-      "  lockmark gate uncontended --on local:redis --baseline lock=redis/lua "
-      "--candidate lock=redis/redisson\n"
-      "  lockmark gate contended --on local:redis --baseline with=../main/lockmark\n");
+      "  lockmark gate contended --baseline on=redis://old --candidate on=redis://new\n"
+      "  lockmark gate uncontended --on local:redis --candidate lock=redis/redisson\n"
+      "  lockmark gate contended --on local:redis --baseline with=../main/lockmark");
   return [g] { return run(*g); };
 }
 

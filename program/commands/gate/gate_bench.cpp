@@ -30,7 +30,7 @@ std::vector<std::filesystem::path> runs_at(const std::filesystem::path& path) {
     }
   }
   if (all.empty()) {
-    throw usage_error("--against: {} names no runs of a candidate", session.string());
+    throw usage_error("--against: {} lists no candidate runs", session.string());
   }
   return all;
 }
@@ -73,8 +73,8 @@ gate_bench::used_side gate_bench::settle(const gate_side& side) {
   used_side used{side, find_job(plan_.job, side.set), nullptr};
   if (side.target.empty()) {
     throw usage_error(
-        "--on: say where the {} runs: a URL such as redis://host:port, local:redis, or memory:; "
-        "for this side alone: --{} on=TARGET",
+        "the {} has no target; give --on TARGET for both sides or --{} on=TARGET for this side, "
+        "with a target such as redis://host:port or local:redis",
         side.name, side.name);
   }
   auto at = targets_.find(side.target);
@@ -91,8 +91,8 @@ void gate_bench::read_stored() {
     for (const auto& path : runs_at(given)) stored_.push_back(report::read_run(path));
   }
   if (stored_.size() > gate::most_ranked) {
-    throw usage_error("--against: at most {} stored runs, and these are {}", gate::most_ranked,
-                      stored_.size());
+    throw usage_error("--against: at most {} stored runs are allowed, but {} were given",
+                      gate::most_ranked, stored_.size());
   }
 }
 
@@ -108,11 +108,10 @@ void gate_bench::check_stored() const {
       }
       const std::string difference = gate::other_job(run, candidate_.job.job);
       if (!difference.empty()) {
-        throw usage_error("--against: run {} is of another job: {}", run.name, difference);
+        throw usage_error("--against: run {} used a different job: {}", run.name, difference);
       }
     } catch (const nlohmann::json::exception& e) {
-      throw usage_error("--against: run {}: its run.json is not as lockmark writes it: {}",
-                        run.name, e.what());
+      throw usage_error("--against: run {} has a malformed run.json: {}", run.name, e.what());
     }
   }
 }
@@ -219,7 +218,7 @@ std::optional<report::recorded_run> gate_bench::valid_run(const used_side& side)
     report::recorded_run done = run(side);
     const bool cut_short = done.content.at("run").at("status") == "interrupted";
     if (interrupts() > 0 || cut_short) {
-      spoiled_ = "interrupted before it could decide";
+      spoiled_ = "the gate was interrupted before it reached a verdict";
       return std::nullopt;
     }
     if (report::row_of(done).stuck()) {
@@ -237,7 +236,7 @@ std::optional<report::recorded_run> gate_bench::valid_run(const used_side& side)
   if (usable) return usable;
   if (!session_ && !flaw.starts_with("INVALID")) throw usage_error(flaw);
   candidate_failed_ = &side == &candidate_ && with_many_errors == 2;
-  spoiled_ = fmt::format("two runs of the {} in a row were of no use: {}", side.what.name, flaw);
+  spoiled_ = fmt::format("two consecutive runs of the {} were unusable: {}", side.what.name, flaw);
   return std::nullopt;
 }
 
@@ -289,7 +288,8 @@ bool gate_bench::is_to_repeat(const gate::session& next) {
   const bool decides = next.planned() == 1 || next.conclude().how == gate::decision::regression;
   if (decides || repeated_ > session_->pairs() + 1) return false;
   ++repeated_;
-  if (!plan_.quiet) fmt::print(stderr, "{}: only a bound, once more\n", place_text(next.pairs()));
+  if (!plan_.quiet)
+    fmt::print(stderr, "{}: limited by the load generator, repeating\n", place_text(next.pairs()));
   return true;
 }
 
@@ -301,9 +301,9 @@ void gate_bench::judge_limits(const report::recorded_run& candidate) {
     if (!said) continue;
     limits_said_[i] = *said;
     if (++limits_broken_[i] * 2 > gate::first_pairs) {
-      session_->fail(fmt::format("--fail {}: broken in {} of {} runs of the candidate; at last {}",
-                                 plan_.limits[i].text, limits_broken_[i], session_->pairs(),
-                                 limits_said_[i]));
+      session_->fail(
+          fmt::format("--fail {}: {} of {} candidate runs failed this check; in the last run, {}",
+                      plan_.limits[i].text, limits_broken_[i], session_->pairs(), limits_said_[i]));
     }
   }
 }
@@ -349,20 +349,19 @@ gate::outcome gate_bench::conclude(double took_s) const {
   o.only_warns = elsewhere_ && !candidate_failed_;
   if (o.only_warns) {
     o.found.notes.push_back(
-        "the stored baseline is from another machine, so it can warn, but not fail");
+        "the stored baseline is from another machine, so a regression only produces a warning");
   }
   if (repeated_ > 0) {
-    o.found.notes.push_back(
-        fmt::format("lockmark or the machine slowed {} {}{} down, which {} made "
-                    "again",
-                    repeated_, stored_.empty() ? "pair" : "run", repeated_ == 1 ? "" : "s",
-                    repeated_ == 1 ? "was" : "were"));
+    o.found.notes.push_back(fmt::format(
+        "{} {}{} {} repeated because the load generator or its machine was the bottleneck",
+        repeated_, stored_.empty() ? "pair" : "run", repeated_ == 1 ? "" : "s",
+        repeated_ == 1 ? "was" : "were"));
   }
   if (!stored_.empty() && stored_.size() < gate::least_stored) {
-    o.found.notes.push_back(fmt::format(
-        "fewer than {} stored runs can warn of a timing, but not fail it; the folder of "
-        "a gate has that many",
-        gate::least_stored));
+    o.found.notes.push_back(
+        fmt::format("with fewer than {} stored runs, slower timings only produce a warning; give "
+                    "--against the folder of a gate session, which has enough runs",
+                    gate::least_stored));
   }
   return o;
 }

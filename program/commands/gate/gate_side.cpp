@@ -27,7 +27,9 @@ std::string program_at(const std::string& name, const std::string& path) {
       !failed && std::filesystem::is_regular_file(file) &&
       (std::filesystem::status(file).permissions() & all) != std::filesystem::perms::none;
   if (!runs) {
-    throw usage_error("--{}: with={} is no program; expected the path of a lockmark", name, path);
+    throw usage_error(
+        "--{}: with={} is not an executable file; give the path of a lockmark executable", name,
+        path);
   }
   return file.string();
 }
@@ -89,8 +91,8 @@ gate_side read_side(gate_side common, const std::string& name,
       if (!has_key) {
         // It may be a target without its "on=", and so contain a password.
         throw usage_error(
-            "--{}: expected on=TARGET, with=LOCKMARK, or a KEY=VALUE of the job "
-            "(lock=redis/lua), not {}",
+            "--{}: expected on=TARGET, with=PATH or a job's KEY=VALUE (such as lock=redis/lua), "
+            "not {}",
             name, config::in_quotes(config::redacted_argument(word)));
       }
       may_continue = find_secret_value(word) != word.npos;
@@ -115,7 +117,7 @@ gate_side read_side(gate_side common, const std::string& name,
 }
 
 std::string side_text(const gate_side& side, const named_job& job, const resolved_target& where) {
-  const std::string lock = job.job.lock.empty() ? "usual lock" : job.job.lock;
+  const std::string lock = job.job.lock.empty() ? "default lock" : job.job.lock;
   std::string rest;
   for (const std::string& word : words_of(side.own)) {
     if (!word.starts_with("lock=")) rest += fmt::format(", {}", word);

@@ -10,7 +10,7 @@ namespace lockmark::cli {
 
 command_action completion_command(CLI::App& app, const context& c) {
   const auto shell = std::make_shared<std::string>();
-  app.add_option("shell", *shell, "bash, zsh or fish")
+  app.add_option("shell", *shell, "shell to print the script for")
       ->check(CLI::IsMember({"bash", "zsh", "fish"}))
       ->required();
   return [&app, &known = c.known, shell] {

@@ -15,11 +15,14 @@ namespace lockmark::cli {
 
 command_action help_command(CLI::App& app, const context&) {
   const auto words = std::make_shared<std::vector<std::string>>();
-  app.add_option("topic", *words, "a command, or a concept: closed-loop, hand-off, ...")
-      ->type_name("TOPIC");
+  app.add_option("topic", *words, "name of a command or concept")->type_name("TOPIC");
   std::string footer = "Concepts:\n";
-  for (const topic& t : topics()) footer += fmt::format("  {:<12} {}\n", t.name, t.title);
-  app.footer(footer + "Exit status: 0; 2 there is no such topic.");
+  for (const topic& t : topics()) footer += fmt::format("  {:<11}  {}\n", t.name, t.title);
+  app.footer(footer +
+             "\n"
+             "Exit status:\n"
+             "  0  success\n"
+             "  2  unknown topic");
   return [words, &app] {
     const std::string name = fmt::format("{}", fmt::join(*words, " "));
     if (const topic* const found = find_topic(name)) {
@@ -31,10 +34,8 @@ command_action help_command(CLI::App& app, const context&) {
     for (const CLI::App* sub : app.get_parent()->get_subcommands(nullptr)) {
       known.push_back(sub->get_name());
     }
-    throw usage_error(
-        "no command and no topic is called '{}'; did you mean {}? See lockmark help "
-        "--help",
-        name, config::nearest_name(name, known));
+    throw usage_error("unknown command or topic '{}'; did you mean {}? See lockmark help --help",
+                      name, config::nearest_name(name, known));
   };
 }
 

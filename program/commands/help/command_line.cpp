@@ -237,7 +237,10 @@ json describe(const CLI::App& app, const catalogue& known) {
            {"options", options_of(app, vocabulary)}};
   json& commands = all["commands"] = json::array();
   for (const CLI::App* sub : app.get_subcommands(nullptr)) {
+    const bool opens_group = commands.empty() || commands.back()["group"] != sub->get_group();
     commands.push_back({{"name", sub->get_name()},
+                        {"group", sub->get_group()},
+                        {"opens_group", opens_group},
                         {"help", sub->get_description()},
                         {"options", options_of(*sub, vocabulary)},
                         {"first", commands.empty()}});

@@ -5,7 +5,7 @@
 //
 //   program, summary, footer, version
 //   options                             of the program itself
-//   commands      name, help, options
+//   commands      name, help, options, group, opens_group (the first command of its group)
 //   keys          of a job, for --set KEY=VALUE: name, preset, allowed ("closed or open"), help,
 //                 and as `values` the words among what is allowed
 //   vocabulary    words that are known of a kind of value: value ("LOCK"), function, words, job

@@ -6,88 +6,97 @@
 #include <array>
 #include <cctype>
 
-#include "harness/report/text.hpp"
+#include "program/console/wrap.hpp"
 
 namespace lockmark::cli {
 namespace {
 
 constexpr std::array all_topics{
-    topic{"closed-loop", "Closed loop and open loop: when the next attempt begins",
+    topic{"closed-loop", "Closed and open loops: when the next attempt starts",
           R"(
-closed: a client makes its next attempt when its last one has ended, like the threads of a
-program. A slow lock slows its own load down, so the throughput is what the lock can do with so
-many clients.
+In a closed loop, each client starts its next attempt after the previous attempt ends, like a
+thread in an application. A slow lock therefore receives less load. The measured throughput is the
+rate that the lock achieves with that number of clients.
 
-open, poisson: attempts are due at a rate (--rate), whether or not earlier ones have ended, like
-the requests of users who know nothing of each other. Where the lock cannot keep up, waits grow
-for as long as the run lasts. partly_open: sessions begin at a rate, and each makes load.cycles
-attempts.
+In an open or poisson loop, attempts arrive at a set rate (--rate), like requests from independent
+users. They arrive whether or not earlier attempts have ended. If the lock cannot keep up, wait
+times grow throughout the run.
 
-Take a closed loop to learn how much a lock can do, and an open one to learn how long its users
-wait at a given rate. Response counts from when an attempt was due, service from when it was sent;
-in a closed loop the two are almost the same.
+In a partly_open loop, sessions arrive at a set rate, and each session makes load.cycles attempts.
+
+Use a closed loop to measure maximum throughput. Use an open loop to measure latency at a given
+rate.
+
+Response time is measured from when an attempt was scheduled to start. Service time is measured
+from when the request was sent. In a closed loop, the two are almost equal.
 
   lockmark run contended --on local:redis
   lockmark run open_rate --on local:redis --rate 100/s)"},
     topic{"hand-off", "Hand-off: how long a released key stays free",
           R"(
-The time from the start of a release to the next grant of that key: a transfer if another client
-gets it, a self-reacquire if the same one does. Tables show the p50 of transfers.
+Hand-off time runs from the start of a release to the next grant of the same key. A hand-off to
+another client is called a transfer. A hand-off to the same client is called a self-reacquire.
+Tables show the median transfer time.
 
-On a key that is always wanted, hold and hand-off are all there is: grants/s = 1 / (hold +
-hand-off). Holds of 5 ms and hand-offs of 1 ms cannot give more than 167 grants/s, however many
-clients there are and however fast the server is.
+If clients are always waiting for a key, its throughput is 1 / (hold time + hand-off time). For
+example, a 5 ms hold and a 1 ms hand-off allow at most 167 grants/s, regardless of the number of
+clients.
 
-A lock that polls hands off when the next client happens to ask; one that notifies takes a round
-trip or two. A queue is fair but always hands off to another client; without one, the client that
-released often comes first again, which is fast and starves the others. See the column fairness.)"},
-    topic{"bounds", "Bounds: >= and <= instead of a figure",
+With a polling lock, the key stays free until the next client retries. A lock that notifies its
+waiters needs one or two round trips. A lock with a queue serves waiters in order, which is fair.
+Without a queue, the client that just released the lock often acquires it again. That is fast, but
+it can starve the other clients. The fairness column shows this effect.)"},
+    topic{"bounds", "Results marked >= or <=: limited by the load generator",
           R"(
-A figure is a bound where the harness or the machine was in the way and not the lock: actual
-performance is at least this good. Throughput then reads >= 12000, times read <= 1.2 ms. The
-reasons stand below the table: a load thread was busy, the cores were short, the host stalled.
+If the load generator or its machine was the bottleneck, the lock's real performance is at least
+as good as the measurement. Throughput is then printed as >= 12000, and a time as <= 1.2 ms. A note
+below the table gives the reason, such as a busy load thread, too few cores or a host stall.
 
-Do not rank a bound below a measured row: it may be better. Give the harness more cores, or a
-machine of its own, or compare under contention, where the lock is the limit.
+A lock with such a result may be faster than the locks listed above it. To get an exact result,
+give lockmark more cores or a dedicated machine. You can also use a contended job, in which the
+lock is the bottleneck.
 
-> T is something else: so many attempts were not granted that the quantile lies beyond T, which is
-the wait timeout or the latest grant. INVALID means that the figures are wrong. Whether the lock
-held is another question, which has its own answer in each of these cases.)"},
-    topic{"safety", "Safety classes: what a lock promises at best",
+A percentile printed as > T has a different meaning. So many attempts failed that the percentile is
+only known to exceed T. T is the acquire timeout or the longest successful wait.
+
+INVALID means that the measurements are unreliable and should not be used. In all of these cases,
+lockmark still reports whether mutual exclusion held.)"},
+    topic{"safety", "Safety classes: the guarantees of each lock design",
           R"(
-The class is what the lock's design promises, not what was measured. The verdict (held, NOT HELD,
-not tested) is of one run and of what was broken in it.
+A safety class describes what a lock's design guarantees. In contrast, a verdict (held, NOT HELD or
+not tested) describes what was observed in one run.
 
-none: no exclusion is promised. A lock as it is often written and is wrong, or an optimistic one,
-which excludes nobody and refuses the later commit.
+none: The lock does not guarantee mutual exclusion. It is either a common but flawed recipe, or an
+optimistic lock, which lets clients work concurrently and rejects conflicting commits.
 
-best-effort: a lease, and nothing that the resource could check. Two hold it when a holder is
-paused for longer than its lease, a clock jumps, or a failover loses the lock.
+best-effort: The lock has a lease but no fencing token. Two clients can hold it at once if a holder
+pauses for longer than its lease, a clock jumps, or a failover loses the lock.
 
-lease+token: the same, but each grant has a higher number, a fencing token. A resource that
-refuses lower numbers is safe; one that does not is no better off.
+lease+token: The lock has a lease, and each grant carries an increasing number called a fencing
+token. The protected resource is safe only if it rejects requests with an outdated token.
 
-session: the server ends the hold with the client's session or connection. Two hold it when a
-holder goes on working after its session was lost.
+session: The server releases the lock when the client's session or connection ends. Two clients can
+hold it at once if a holder keeps working after it loses its session.
 
-transaction: the lock is a part of the transaction that changes the data, which fails if the lock
-was lost. Safe for what is written in that transaction.
+transaction: The lock belongs to the database transaction that changes the data. The transaction
+fails if the lock is lost, so its writes are safe.
 
-lockmark list shows the class of each lock, lockmark faults what breaks it.)"},
-    topic{"exit-status", "Exit status, for scripts and CI",
+Run lockmark list to see the class of each lock, and lockmark faults to test locks under faults.)"},
+    topic{"exit-status", "Exit statuses for scripts and CI",
           R"(
-run:       0 held, or not tested; 1 NOT HELD, STUCK, or a --fail limit was exceeded
-table:     that of its gravest row, in the order 1, 2, 3, 0
-capacity:  0 a rate was found; 1 a lock failed
-gate:      0 PASS; 1 REGRESSION; 3 INCONCLUSIVE
-faults:    0 no violation; 1 a violation (even an expected one) or STUCK; 3 a run did not finish
-claims:    0 the experiments were made, whatever came out
-doctor:    0 no check failed; 1 a check failed
-clean:     0 done; 1 a run could not be removed
-try:       0 it was shown
+Status 2 means a usage error or an unreachable server. Status 3 means that the command was
+interrupted, or that its result was inconclusive or INVALID. In that case, measure again,
+preferably on a quieter machine. The other statuses depend on the command:
 
-For all of them, 2 is wrong usage, or no server; 3 is interrupted, inconclusive or INVALID: the
-run says nothing, so measure again, or on a quieter machine.)"},
+run:       0 if mutual exclusion held or was not tested, 1 for NOT HELD, STUCK or a failed limit
+table:     the most severe status of any row, in the order 1, 2, 3, 0
+capacity:  0 if the search completed, 1 for a safety violation or a STUCK lock
+gate:      0 for PASS or WARNING, 1 for REGRESSION, 3 for INCONCLUSIVE
+faults:    1 for a violation (even an expected one) or a STUCK lock, 3 if a run did not finish
+claims:    0 if all experiments ran, regardless of their results
+doctor:    0 if no check failed, otherwise 1
+clean:     0 on success, 1 if a run could not be removed
+try:       0 if the demo completed)"},
 };
 
 }  // namespace
@@ -127,15 +136,9 @@ std::vector<std::string> paragraphs_of(const topic& t) {
 std::string topic_text(const topic& t, std::size_t width) {
   std::string text = fmt::format("{}\n\n", t.title);
   for (const std::string& paragraph : paragraphs_of(t)) {
-    if (paragraph.empty() || paragraph.size() <= width) {
-      text += fmt::format("{}\n", paragraph);
-      continue;
-    }
-    for (const std::string& line : report::wrapped(paragraph, width)) {
-      text += fmt::format("{}\n", line);
-    }
+    text += fmt::format("{}\n", paragraph);
   }
-  return text;
+  return wrap_columns(text, width);
 }
 
 }  // namespace lockmark::cli

@@ -6,59 +6,70 @@
 #include "program/runner/agents.hpp"
 
 namespace lockmark::cli {
+namespace {
+
+void declare_table_outputs(CLI::App& app, table_options& g) {
+  declare_format(app, g.format, "output format", {"text", "md", "json", "csv"});
+  app.add_option("--lang", g.language, "language of headings and notes, English or Chinese")
+      ->check(CLI::IsMember({"en", "zh"}))
+      ->capture_default_str();
+  app.add_option("--order", g.order,
+                 "row order: speed puts the fastest lock first, and article groups locks by "
+                 "backend (default: speed, or article with --full)")
+      ->check(CLI::IsMember({"speed", "article"}));
+  declare(app, "--out", g.out, "DIR",
+          "folder for the table files (Markdown, CSV and JSON), report.html and the run folders");
+  declare(app, "--resume", g.resume, "DIR", "resume the interrupted table in this folder");
+  app.add_flag("--again", g.again,
+               "with --resume, also repeat the runs in which the hypervisor took too much CPU time")
+      ->needs(app.get_option("--resume"));
+  declare(app, "--junit", g.junit, "FILE", "also write the verdicts to this file as JUnit XML");
+  app.add_flag("--wide", g.wide, "print all columns, even if they do not fit the terminal");
+  app.add_flag("--quiet", g.quiet, "suppress progress messages");
+}
+
+}  // namespace
 
 command_action table_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<table_options>();
-  auto* const quick = app.add_flag("--quick", g->quick,
-                                   "the usual locks, five short runs each: three minutes (the "
-                                   "default)");
-  app.add_flag("--full", g->full,
-               "every lock on every topology, three short runs each: about three hours")
+  auto* const quick = app.add_flag(
+      "--quick", g->quick,
+      "test eight common locks with five short runs each; takes about three minutes (the default)");
+  app.add_flag(
+         "--full", g->full,
+         "test every lock on every topology with three short runs each; takes about three hours")
       ->excludes(quick);
-  app.add_option("--repeats", g->repeats, "runs of each row; preset: 5, with --full 3")
+  app.add_option("--repeats", g->repeats, "number of runs per row (default: 5, or 3 with --full)")
       ->type_name("N")
       ->check(CLI::Range(1, 1000));
-  declare(app, "--locks", g->locks, "LOCK", "only locks that match, such as 'redis/*'");
-  declare(app, "--topologies", g->topologies, "TOPOLOGY", "only topologies that match");
+  declare(app, "--locks", g->locks, "LOCK",
+          "test only the locks that match these glob patterns, such as 'redis/*'");
+  declare(app, "--topologies", g->topologies, "TOPOLOGY",
+          "use only the topologies that match these glob patterns");
   app.add_option("--scenarios", g->scenarios,
-                 "jobs: shipped names or files; preset: contended,one_client and, with --full, "
-                 "uncontended,faults/holder_killed")
+                 "comma-separated job files or built-in jobs to run (default: contended and "
+                 "one_client; --full adds uncontended and faults/holder_killed)")
       ->type_name("JOB")
       ->delimiter(',');
   declare_load(app, g->load);
-  declare_set(app, g->set, "overrides every job");
+  declare_set(app, g->set, "override a job key in every run (repeatable)");
   declare_each(app, "--on", g->targets, "TARGET",
-               "instead of servers started here: a URL, local:NAME or memory:; may be given more "
-               "than once");
+               "test this target (a URL, local:NAME or memory:) instead of the default local "
+               "servers (repeatable)");
   declare(app, "--targets", g->targets_file, "FILE",
-          "YAML file of your own clusters: a line `name: URL` for each");
-  declare_format(app, g->format, "text, md, json or csv", {"text", "md", "json", "csv"});
-  app.add_option("--lang", g->language, "language of headings and notes: en or zh")
-      ->check(CLI::IsMember({"en", "zh"}))
-      ->capture_default_str();
-  app.add_option("--order", g->order,
-                 "speed (the default of --quick), or article: by lock, as in the articles' tables "
-                 "(the default of --full)")
-      ->check(CLI::IsMember({"speed", "article"}));
-  declare(app, "--out", g->out, "DIR",
-          "table.md, table.zh.md, .csv, .json, report.html and the run folders appear in here");
-  declare(app, "--resume", g->resume, "DIR",
-          "goes on with the table in this folder, where it was interrupted");
-  app.add_flag("--again", g->again,
-               "with --resume: also makes those runs anew in which the hypervisor took too much of "
-               "the machine")
-      ->needs(app.get_option("--resume"));
-  declare(app, "--junit", g->junit, "FILE", "also writes the verdicts as JUnit XML");
-  app.add_flag("--wide", g->wide, "all columns, however wide the terminal");
-  app.add_flag("--quiet", g->quiet, "nothing on stderr but errors");
+          "YAML file that lists the clusters to test, one 'name: URL' per line");
+  declare_table_outputs(app, *g);
   declare_watching(app, g->watched);
   declare_agents(app, g->agents);
   app.footer(
-      "Exit status: that of the gravest row, in the order 1 (a lock failed), 2 (no server, wrong\n"
-      "usage), 3 (inconclusive or INVALID), 0.\n"
+      "Exit status (the first that applies to any row):\n"
+      "  1  a lock had a safety violation or was STUCK\n"
+      "  2  usage error, or a server was unreachable\n"
+      "  3  a run was interrupted or INVALID\n"
+      "  0  success\n\n"
       "Examples:\n"
       "  lockmark table\n"
-      "  lockmark table --on redis://10.0.0.1:6379 --locks 'redis/*' --scenarios contended");
+      "  lockmark table --on redis://10.0.0.1 --locks 'redis/*' --scenarios contended");
   return [c, g] {
     interrupts();
     if (!g->resume.empty()) g->out = g->resume;

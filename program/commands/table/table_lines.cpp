@@ -136,7 +136,7 @@ named_target named_by_itself(const std::string& text) {
 std::vector<named_target> read_targets(const table_options& g) {
   std::vector<named_target> all;
   if (!g.targets.empty() && !g.targets_file.empty()) {
-    throw usage_error("--on and --targets: give one of them");
+    throw usage_error("--on and --targets cannot be used together");
   }
   if (!g.targets.empty()) {
     for (const std::string& text : g.targets) all.push_back(named_by_itself(text));

@@ -189,7 +189,10 @@ void table_maker::measure(table_place& at, table_row& row, std::uint64_t repetit
   std::vector<std::string> set{fmt::format("lock={}", row.of.lock->name), seed_of(repetition)};
   if (!row.of.option.empty()) set.push_back(fmt::format("options.{}", row.of.option));
   const std::optional<double> per_s = row.of.load > 0 ? capacity_of(row) : 0;
-  if (!per_s) return fail(row, "what it can do at most is not known");
+  if (!per_s)
+    return fail(row,
+                "cannot choose a rate for this row, because the lock's maximum throughput was not "
+                "measured");
   const auto phase = phase_of(row.of.scenario, repetition);
   set.insert(set.end(), phase.begin(), phase.end());
   const auto more = settings_of(given_, row.of, at.where.form, *per_s);
@@ -276,12 +279,14 @@ void table_maker::resume() {
       std::filesystem::exists(file) ? read_input_file(file, max_result_bytes) : "";
   index_ = nlohmann::json::parse(text, nullptr, false);
   if (!is_index(index_)) {
-    throw usage_error("--resume: {} has no {} of a table that was interrupted", given_.resume,
-                      index_name);
+    throw usage_error(
+        "--resume: {} does not contain a valid {}; give the folder of an interrupted table",
+        given_.resume, index_name);
   }
   if (index_["full"] != fresh["full"] || index_["set"] != fresh["set"]) {
     throw usage_error(
-        "--resume: the table in {} was begun with other settings (--full, --set or load)",
+        "--resume: the table in {} was started with different settings; use the same --full, --set "
+        "and load options",
         given_.resume);
   }
 }

@@ -71,8 +71,7 @@ std::vector<named_target> read_targets_file(const std::string& file) {
     all.push_back({s.key, target->url.starts_with("local:") ? target->url : s.text});
   }
   if (all.empty()) {
-    throw usage_error("--targets: {} is empty: it lists no targets; add a line such as '{}'", file,
-                      example_target);
+    throw usage_error("--targets: {} is empty; add a line such as '{}'", file, example_target);
   }
   return all;
 }
