@@ -199,7 +199,7 @@ TEST_P(watched_runs, count_what_run_json_counts) {
               told.at("longest_gap").at("length_ns").get<double>() / 1e9, 1e-6);
 }
 
-// The bucket of METRICS.md that contains a duration: 1, 2, 3, 5 times powers of ten.
+// The bucket of metrics.md that contains a duration: 1, 2, 3, 5 times powers of ten.
 struct bucket {
   double above_s = 0;
   double up_to_s = 60;

@@ -110,7 +110,7 @@ TEST(dashboards, show_every_metric) {
 
 TEST(lint, finds_names_that_do_not_exist) {
   EXPECT_THAT(about_query("sum(lockmark_grant_total)"),
-              ElementsAre("q: lockmark_grant_total is not in METRICS.md, nor recorded by a rule"));
+              ElementsAre("q: lockmark_grant_total is not in metrics.md, nor recorded by a rule"));
   EXPECT_THAT(about_query(R"(lockmark_grants_total{key="1"})"),
               ElementsAre("q: lockmark_grants_total has no label key"));
   EXPECT_THAT(about_query(R"(lockmark_attempts_total{lock="a", outcome="refused"})"),
@@ -120,7 +120,7 @@ TEST(lint, finds_names_that_do_not_exist) {
   EXPECT_THAT(about_query("sum by (client) (rate(lockmark_grants_total[1m]))"),
               ElementsAre("q: no metric here has a label client"));
   EXPECT_THAT(about_query("run:lockmark_grants:rate9s > 0"),
-              ElementsAre("q: run:lockmark_grants:rate9s is not in METRICS.md, nor recorded by a "
+              ElementsAre("q: run:lockmark_grants:rate9s is not in metrics.md, nor recorded by a "
                           "rule"));
   EXPECT_THAT(about_query("lockmark_grants_total_sum"), testing::SizeIs(1));
   // A correct query, with everything that could be mistaken for a name.
@@ -154,7 +154,7 @@ TEST(lint, finds_what_is_missing_from_a_dashboard) {
                          "histogram_quantile(1, sum(lockmark_loop_lag_seconds_bucket))"),
               Contains(HasSubstr("without le")));
   EXPECT_THAT(about_live(at("/templating/list/1/query/query"), "label_values(lockmark_runs, lock)"),
-              Contains(HasSubstr("lockmark_runs is not in METRICS.md")));
+              Contains(HasSubstr("lockmark_runs is not in metrics.md")));
   EXPECT_THAT(complaints_about_uids({dashboard("live.json"), dashboard("live.json")}),
               ElementsAre("2 dashboards have the uid lockmark-live"));
 }

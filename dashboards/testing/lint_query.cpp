@@ -70,7 +70,7 @@ class reader {
     if (known_.recorded.contains(w)) {
       uses_recorded_ = true;
     } else if (of = find_metric(known_.metrics, w); of == nullptr) {
-      complain(fmt::format("{} is not in METRICS.md, nor recorded by a rule", w));
+      complain(fmt::format("{} is not in metrics.md, nor recorded by a rule", w));
     }
     if (of != nullptr) {
       for (const auto& [label, values] : of->labels) labels_.insert(label);

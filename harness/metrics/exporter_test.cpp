@@ -154,7 +154,7 @@ TEST(exporter, waits_for_the_last_scrape) {
   });
   e.linger(interrupts);
   scraper.join();
-  EXPECT_THAT(said.all(), ElementsAre(HasSubstr("last scrape, for 1h at most")));
+  EXPECT_THAT(said.all(), ElementsAre(HasSubstr("waiting up to 1h for a final scrape")));
 
   e.end(sample.r);
   std::thread user([&] {
@@ -178,7 +178,7 @@ TEST(exporter, tells_of_a_dead_gateway_once) {
     e.end(sample.r);
   }
   EXPECT_THAT(said.all(), ElementsAre(AllOf(HasSubstr(fmt::format("127.0.0.1:{}", port.number())),
-                                            HasSubstr("the run goes on"), Not(HasSubstr("me:")),
+                                            HasSubstr("the run continues"), Not(HasSubstr("me:")),
                                             Not(HasSubstr("s3cret")))));
 }
 

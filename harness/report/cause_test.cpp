@@ -27,23 +27,23 @@ std::string said(const std::vector<json>& examples, const std::vector<json>& fau
 
 TEST(fault_at_violation, is_the_one_that_was_on) {
   EXPECT_EQ(said({overlap(2, 3)}, {fault(0.1, 0.2, "kill_server"), fault(0.5, 8)}),
-            "The first one, at 2.00 s, came while a fault was on (pause_holder): the holder was "
+            "The first violation occurred at 2.00 s, during a fault (pause_holder): the holder was "
             "paused");
 }
 
 // Examples may be in any order.
 TEST(fault_at_violation, is_of_the_earliest_violation) {
   EXPECT_EQ(said({overlap(5, 6), overlap(2, 3)}, {fault(1.5, 2, "kill_server"), fault(5, 2)}),
-            "The first one, at 2.00 s, came while a fault was on (kill_server): the holder was "
+            "The first violation occurred at 2.00 s, during a fault (kill_server): the holder was "
             "paused");
 }
 
 TEST(fault_at_violation, may_be_over) {
   EXPECT_EQ(said({overlap(2, 3)}, {fault(0.5, 0), fault(4, 1)}),
-            "The last fault before the first one, 1.50 s earlier (pause_holder): the holder was "
+            "The first violation occurred 1.50 s after the start of the last fault (pause_holder): the holder was "
             "paused");
   EXPECT_EQ(said({overlap(2, 3)}, {fault(4, 1)}),
-            "No fault had been injected before the first one");
+            "No fault was injected before the first violation");
 }
 
 TEST(fault_at_violation, of_a_run_without_faults_or_without_violations) {

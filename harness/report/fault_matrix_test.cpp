@@ -85,9 +85,9 @@ TEST(fault_matrix, calls_no_run_safe_that_was_cut_short_or_tested_nothing) {
   for (const std::size_t idle : {1, 2}) runs[idle].content["verdict"]["held"] = nullptr;
   const auto cells = fault_cells(runs);
   EXPECT_EQ(verdict_text(cells[0]),
-            "not tested to the end; next grant at most 1.5 s after the fault; 2 runs incomplete");
+            "not fully tested; next grant at most 1.5 s after the fault; 2 runs incomplete");
   EXPECT_THAT(fault_matrix_markdown(cells),
-              HasSubstr("| not tested to the end, 1.5 s, 2 incomplete |"));
+              HasSubstr("| not fully tested, 1.5 s, 2 incomplete |"));
 }
 
 TEST(fault_matrix, says_never_where_one_run_never_recovered) {

@@ -170,13 +170,13 @@ TEST_F(read_test, refusals) {
   fs::create_directories(path_);
   EXPECT_THAT(refusal(), AllOf(HasSubstr("run.json"), HasSubstr("cannot be read")));
   write_text("{\"schema_version\":");
-  EXPECT_THAT(refusal(), HasSubstr("is not JSON"));
+  EXPECT_THAT(refusal(), HasSubstr("invalid JSON"));
   write_text("{\"schema_version\": 7777E7776}");
-  EXPECT_THAT(refusal(), HasSubstr("holds a number that is too large"));
+  EXPECT_THAT(refusal(), HasSubstr("contains a number that is too large"));
   write_text("[1]");
   EXPECT_THAT(refusal(), HasSubstr("has no schema_version"));
   write_text("{\"schema_version\": \"2.0\"}");
-  EXPECT_THAT(refusal(), HasSubstr("has schema_version 2.0; this lockmark reads 1.x"));
+  EXPECT_THAT(refusal(), HasSubstr("has schema_version 2.0, but this version of lockmark reads only 1.x"));
   write_text("{\"schema_version\": \"1.7\"}");
   EXPECT_THAT(refusal(), HasSubstr("is not as lockmark writes it"));
 }

@@ -28,11 +28,10 @@ TEST(run_text, complete_run) {
   const std::string text = summary(run::sample_run{}.r);
   for (const char* part :
        {"redis/lua, contended on redis://user:***@localhost:6379/0\n",
-        "verdict    held: no violation in 5000 requests that met a hold (so, with 95 % confidence, "
-        "fewer than 1 in 1666)",
-        "figures    valid\n", "95.0 % of 5020 attempts; 251 refused_deadline",
+        "verdict    held: no violation in 5000 contended requests (violation rate below 1 in 1666, with 95 % confidence)",
+        "results    valid\n", "95.0 % of 5020 attempts; 251 timed out",
         "rate       980 grants/s over 5.00 s", "p90 18.0 ms", "p99 > 1.0 s", "transfer p50 800 us",
-        "(4000)", "Jain 1.00 in short windows", "2.00 commands, 2.00 round",
+        "(4000)", "Jain's index 1.00 over short windows", "2.00 commands, 2.00 round",
         "timer lag p99 30.0 us", "without a lock 2000000 cycles/s"}) {
     EXPECT_THAT(text, HasSubstr(part));
   }
@@ -48,7 +47,7 @@ TEST(run_text, ends_with_the_verdict) {
   s.r.found.violations.assign(1, run::sample_violation(s.r));
   const std::string text = summary(s.r, 1000);
   EXPECT_THAT(text, testing::ContainsRegex("\nverdict    NOT HELD: 1 violation\n$"));
-  EXPECT_THAT(text, HasSubstr("(times since the measurement began)"));
+  EXPECT_THAT(text, HasSubstr("(times are relative to the start of the measurement)"));
 }
 
 // A time before the measurement needs a word.
@@ -57,7 +56,7 @@ TEST(run_text, says_what_was_in_the_warm_up) {
   s.r.found.certain_violations = 1;
   s.r.found.violations.assign(1, run::sample_violation(s.r));
   s.r.found.violations[0].second.granted_ns = -1'000'000'000'000;
-  EXPECT_THAT(summary(s.r, 1000), HasSubstr("negative ones are in the warm-up)"));
+  EXPECT_THAT(summary(s.r, 1000), HasSubstr("negative times are in the warm-up)"));
 }
 
 // "Fewer than 1 in 1" would say nothing.
@@ -65,10 +64,9 @@ TEST(run_text, says_nothing_of_how_rare_a_violation_is_after_a_few_chances) {
   run::sample_run s;
   s.r.found.chances = 5;
   EXPECT_THAT(summary(s.r),
-              HasSubstr("verdict    held: no violation in 5 requests that met a hold, too few to "
-                        "say how rare one is\n"));
+              HasSubstr("verdict    held: no violation in 5 contended requests (too few to estimate a violation rate)\n"));
   s.r.found.chances = 6;
-  EXPECT_THAT(summary(s.r), HasSubstr("fewer than 1 in 2)"));
+  EXPECT_THAT(summary(s.r), HasSubstr("below 1 in 2,"));
 }
 
 // No client was granted or refused the lock.
@@ -82,8 +80,8 @@ TEST(run_text, without_an_answer_of_the_lock_has_no_verdict) {
   s.r.verdict.reasons = {"nothing was measured"};
   const std::string text = summary(s.r);
   EXPECT_THAT(text,
-              HasSubstr("verdict    not tested: nothing was measured: not one of 12 attempts"));
-  EXPECT_THAT(text, HasSubstr("figures    INVALID"));
+              HasSubstr("verdict    not tested: nothing was measured: none of the 12 attempts"));
+  EXPECT_THAT(text, HasSubstr("results    INVALID"));
 }
 
 // Never "held", no bound, and no reason against the figures.
@@ -93,21 +91,21 @@ TEST(run_text, without_a_chance_to_see_a_violation_has_no_verdict) {
   const std::string text = summary(s.r);
   EXPECT_THAT(text, HasSubstr("verdict    not tested: every hold was over before another client's "
                               "answer could be read (hold: 0s)\n"));
-  EXPECT_THAT(text, HasSubstr("figures    valid\nsafety"));
-  EXPECT_THAT(text, Not(HasSubstr("fewer than 1 in")));
+  EXPECT_THAT(text, HasSubstr("results    valid\nsafety"));
+  EXPECT_THAT(text, Not(HasSubstr("below 1 in")));
 }
 
 // Beside the figures that look good, without a doubt about them.
 TEST(run_text, names_starving_clients) {
   run::sample_run s;
   EXPECT_THAT(summary(s.r),
-              HasSubstr("worst client 90.0 % granted, highest p99 of a client > 1.0 s"));
+              HasSubstr("lowest client success rate 90.0 %, highest client p99 > 1.0 s"));
   s.r.found.clients.never_granted = 3;
   const std::string text = summary(s.r);
   EXPECT_THAT(
       text,
       HasSubstr(
-          "figures    valid\n"
+          "results    valid\n"
           "           - starvation: of 16 clients, 3 never got the lock during the measurement\n"));
   const recorded_run run{"first", run::to_json(s.r)};
   EXPECT_THAT(run_markdown(run), HasSubstr("of 16 clients, 3 never got the lock"));
@@ -132,8 +130,7 @@ TEST(run_text, violation) {
   EXPECT_THAT(text, HasSubstr("NOT HELD: 7 violations"));
   EXPECT_THAT(text,
               HasSubstr("key 0: instance 0 client 1 held it from 100.000 to 140.000 ms, "
-                        "instance 1 client 2 held it from 120.000 to 155.000 ms: 20.000 ms at "
-                        "the same time\n"));
+                        "instance 1 client 2 held it from 120.000 to 155.000 ms (20.000 ms of overlap)\n"));
   EXPECT_THAT(text, HasSubstr("7 certain violations"));
 }
 
@@ -143,7 +140,7 @@ TEST(run_text, invalid_run) {
   s.r.verdict.valid = false;
   s.r.verdict.reasons = {"debug build"};
   const std::string text = summary(s.r);
-  EXPECT_THAT(text, HasSubstr("figures    INVALID"));
+  EXPECT_THAT(text, HasSubstr("results    INVALID"));
   EXPECT_LT(text.find("- debug build"), text.find("980"));
 }
 
@@ -172,7 +169,7 @@ TEST(run_text, optimistic_lock) {
   s.r.found.lost_updates = 2;
   const std::string text = summary(s.r);
   EXPECT_THAT(text, AllOf(HasSubstr("NOT HELD: 2 violations\n"), HasSubstr("2 lost updates"),
-                          HasSubstr("is not handed over")));
+                          HasSubstr("is never held")));
 }
 
 // Markdown: the verdict first, quantiles with intervals, provenance folded away, short.

@@ -44,11 +44,11 @@ TEST(verdict_outputs, a_stale_token_is_not_called_an_overlap) {
   for (const std::string& text : {fault_matrix_text(fault_cells({one}), 200),
                                   runs_markdown({row_of(one)}), run_summary_terminal(one)}) {
     EXPECT_THAT(text, HasSubstr("fencing token"));
-    EXPECT_THAT(text, Not(HasSubstr("at once")));
+    EXPECT_THAT(text, Not(HasSubstr("overlapped")));
   }
   s.r.found.certain_violations = 2;
   EXPECT_THAT(fault_matrix_text(fault_cells({{"two", run::to_json(s.r)}}), 200),
-              HasSubstr("2 holds of the key by two clients at once"));
+              HasSubstr("2 holds overlapped with another client's hold"));
 }
 
 }  // namespace

@@ -197,7 +197,7 @@ TEST_F(opening, says_how_many_were_connected) {
   door.silent_to = 100;
   const std::string sentence = run(2000, 1);
   EXPECT_THAT(sentence, HasSubstr("the server did not answer in time; "));
-  EXPECT_THAT(sentence, HasSubstr(" of 2000 clients were connected after 5."));
+  EXPECT_THAT(sentence, HasSubstr(" of 2000 clients had connected after 5."));
   EXPECT_EQ(door.opened, 0);
   EXPECT_LT(clock.now() - started, 12s);
 }

@@ -189,7 +189,7 @@ TEST_F(watched, waits_for_a_last_scrape_only_where_it_is_of_use) {
   program p(lockmark(on("memory:", patient, "1s")), dir_.path());
   const int port = port_of(p);
   EXPECT_TRUE(local::eventually([&] { return !http_get(port, "/metrics").empty(); }));
-  ASSERT_TRUE(p.says("the metrics stay for a last scrape")) << p.err();
+  ASSERT_TRUE(p.says("for a final scrape of the metrics")) << p.err();
   EXPECT_THAT(p.out(), HasSubstr("run folder: "));
   p.signal(SIGINT);
   EXPECT_THAT(p.wait(10s).status, AnyOf(0, 3));
@@ -247,10 +247,10 @@ TEST_F(watched, goes_on_until_its_gateway_is_back) {
   const int port = free_port();
   const std::string url = fmt::format("http://me:hunter2@127.0.0.1:{}", port);
   program p(lockmark(on("memory:", {"--push", url}, "20s")), dir_.path());
-  EXPECT_TRUE(p.says("does not take the metrics")) << p.err();
+  EXPECT_TRUE(p.says("cannot push metrics")) << p.err();
   const gateway g(port, dir_.path());
   ASSERT_TRUE(g.answers());
-  EXPECT_TRUE(p.says("takes the metrics again")) << p.err();
+  EXPECT_TRUE(p.says("is accepting metrics again")) << p.err();
   p.signal(SIGINT);
   const ended e = p.wait(20s);
   EXPECT_EQ(e.status, 3) << e.err;
@@ -267,7 +267,7 @@ TEST_F(watched, does_not_wait_for_a_silent_gateway) {
   const std::string url = fmt::format("http://127.0.0.1:{}", silent.number());
   const ended e = run(dir_.path(), on("memory:", {"--push", url}, "3s"), 20s);
   EXPECT_THAT(e.status, AnyOf(0, 3)) << e.err;
-  EXPECT_EQ(count_of(e.err, "does not take the metrics"), 1) << e.err;
+  EXPECT_EQ(count_of(e.err, "cannot push metrics"), 1) << e.err;
   EXPECT_LT(read_json(only_folder(out()) / "run.json")["run"]["window_s"], 4.5);
 }
 

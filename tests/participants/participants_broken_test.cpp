@@ -70,7 +70,7 @@ using that_never_returns = a_call_in_a_participant;
 TEST_P(that_never_returns, is_ended_with_its_process) {
   const run::result r = run_apart(with(GetParam()));
   EXPECT_EQ(r.how, run::ending::failed);
-  EXPECT_THAT(r.why, testing::AnyOf(HasSubstr("a client's call of faulty/lock did not end"),
+  EXPECT_THAT(r.why, testing::AnyOf(HasSubstr("the faulty/lock driver did not finish \"lock operation\""),
                                     HasSubstr("did not close its sessions in time")));
   EXPECT_EQ(r.violations(), 0u);
 }

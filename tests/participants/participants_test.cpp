@@ -319,7 +319,7 @@ TEST_F(refusals, of_pausing_what_only_stands_before_the_client) {
 TEST_F(refusals, of_a_guard) {
   EXPECT_THAT(refusal_of({"guard=register", "lock=memory/optimistic"}),
               HasSubstr("nobody holds memory/optimistic"));
-  EXPECT_THAT(refusal_of({"guard=register", "lock=memory/semaphore"}), HasSubstr("admits"));
+  EXPECT_THAT(refusal_of({"guard=register", "lock=memory/semaphore"}), HasSubstr("allows"));
   EXPECT_THAT(refusal_of({"guard=mutex"}), HasSubstr("none or register"));
 }
 

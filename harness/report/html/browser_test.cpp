@@ -116,7 +116,7 @@ TEST_F(browser, sees_what_is_broken) {
   };
   const json found = seen_by_chromium(broken, "--views wide-light");
   const auto in = [&](const char* name) { return faults_of(found[name]["wide-light"]); };
-  EXPECT_THAT(in("lost.html"), AllOf(Contains("chart r0-rates: its data are missing"),
+  EXPECT_THAT(in("lost.html"), AllOf(Contains("chart r0-rates: its data is missing"),
                                      Contains("r0-rates is not drawn")));
   EXPECT_THAT(in("empty.html"), Contains(HasSubstr("r0-heat")));
   EXPECT_THAT(in("blank.html"), Contains("r0-heat is blank"));

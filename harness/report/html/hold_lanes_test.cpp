@@ -62,7 +62,7 @@ TEST(hold_lanes, marks_what_two_held_at_once) {
     EXPECT_EQ(lane["shared"][0]["left"], "25.000");
     EXPECT_EQ(lane["shared"][0]["width"], "25.000");
   }
-  EXPECT_THAT(filled("hold_lanes", all[0]), HasSubstr("two held it at once (overlaps: 1)"));
+  EXPECT_THAT(filled("hold_lanes", all[0]), HasSubstr("two clients held the key at once (overlaps: 1)"));
 }
 
 TEST(hold_lanes, beside_other_runs_are_of_violations_only) {

@@ -100,15 +100,14 @@ TEST_F(pages, of_one_run_have_every_section_and_the_verdict_first) {
   expect_sound(text);
   const std::string visible = visible_part(text);
   EXPECT_THAT(between(visible, "<h2>", "</h2>"),
-              ElementsAre("Figures", "Latency", "Over time", "Outcomes", "Hand-off", "Fairness",
-                          "Cost", "Safety", "The harness itself", "Provenance"));
+              ElementsAre("Results", "Latency", "Over time", "Outcomes", "Hand-off", "Fairness",
+                          "Cost", "Safety", "Load generator", "Provenance"));
   EXPECT_THAT(between(visible, "<h3>", "</h3>"),
-              ElementsAre("Latency by percentile", "Faults and other marks", "Latency over time",
-                          "Throughput over time", "How the attempts ended", "Share of each client",
+              ElementsAre("Latency by percentile", "Faults and other events", "Latency over time",
+                          "Throughput over time", "Attempts by outcome", "Share of each client",
                           "Cost per acquire"));
   EXPECT_LT(visible.find("The lock held"), visible.find("<h2>"));
-  EXPECT_THAT(visible, AllOf(HasSubstr("No violation in 5000 requests that met a hold: with 95 % "
-                                       "confidence, fewer than 1 in 1666"),
+  EXPECT_THAT(visible, AllOf(HasSubstr("No violation in 5000 contended requests. The violation rate is below 1 in 1666, with 95 % confidence"),
                              HasSubstr("980/s"), HasSubstr("95.0 %"), HasSubstr("&gt; 1.0 s"),
                              HasSubstr("The master was killed."), HasSubstr("20260131t090507a1"),
                              HasSubstr("server.appendfsync"), HasSubstr("redis://user:***@")));
@@ -118,7 +117,7 @@ TEST_F(pages, show_two_holders_before_anything_else) {
   const std::string text = visible_part(of(folders_.whole("first", violated_run())));
   EXPECT_LT(text.find("THE LOCK DID NOT HOLD"), text.find("<h2>"));
   EXPECT_THAT(text, Not(HasSubstr("The lock held")));
-  EXPECT_THAT(text, AllOf(HasSubstr("Who held key 0 when"), HasSubstr("(overlaps: 1)")));
+  EXPECT_THAT(text, AllOf(HasSubstr("Holders of key 0 over time"), HasSubstr("(overlaps: 1)")));
   EXPECT_THAT(text, AllOf(HasSubstr("Violations: 7"), HasSubstr("two holders for 20.000 ms"),
                           HasSubstr("instance 0 client 1: 100.000 to 140.000 ms, token 41"),
                           HasSubstr("instance 1 client 2: 120.000 to 155.000 ms, token 42"),
@@ -136,7 +135,7 @@ TEST_F(pages, name_the_fault_at_the_violation_in_the_banner) {
   s.r.faults = {pause};
   const std::string text = visible_part(of(folders_.whole("first", s)));
   const auto said =
-      text.find("at 0.12 s, came while a fault was on (pause_holder): the holder was");
+      text.find("at 0.12 s, during a fault (pause_holder): the holder was");
   EXPECT_LT(text.find("THE LOCK DID NOT HOLD"), said);
   EXPECT_LT(said, text.find("<h2>"));
 }
@@ -155,13 +154,13 @@ TEST_F(pages, explain_figures_that_are_not_simply_valid) {
   s.r.verdict.bound = true;
   s.r.verdict.reasons = {"a load thread used 97 % of its core (limit 80 %)"};
   const std::string bound = visible_part(of(folders_.whole("bound", s)));
-  EXPECT_THAT(bound, AllOf(HasSubstr("Figures: bound."), HasSubstr("&gt;= 980"),
+  EXPECT_THAT(bound, AllOf(HasSubstr("Results: limited by the load generator."), HasSubstr("&gt;= 980"),
                            HasSubstr("<li>a load thread used 97 % of its core")));
   s.r.verdict = {};
   s.r.verdict.valid = false;
   s.r.verdict.reasons = {"debug build"};
   EXPECT_THAT(visible_part(of(folders_.whole("invalid", s))),
-              AllOf(HasSubstr("Figures: INVALID."), HasSubstr("do not use them"),
+              AllOf(HasSubstr("Results: INVALID."), HasSubstr("do not use them"),
                     HasSubstr("<li>debug build</li>")));
 }
 
@@ -170,7 +169,7 @@ TEST_F(pages, of_a_killed_run_show_what_was_measured) {
   const std::string text = of(folders_.killed("first", run::sample_run{}));
   expect_sound(text);
   EXPECT_THAT(visible_part(text),
-              AllOf(HasSubstr("Not known whether the lock held"), HasSubstr("Figures: incomplete."),
+              AllOf(HasSubstr("Not known whether the lock held"), HasSubstr("Results: incomplete."),
                     HasSubstr("<td class=n>950</td>")));
   EXPECT_TRUE(data_of(text).contains("r0-heat"));
   EXPECT_TRUE(data_of(text).contains("r0-percentiles"));
@@ -226,7 +225,7 @@ TEST_F(pages, of_several_runs_compare_them) {
   ASSERT_GE(titles.size(), 5U);
   EXPECT_THAT(std::vector(titles.begin(), titles.begin() + 5),
               ElementsAre("Side by side", "Charts: contended", "Charts: uncontended", "Each run",
-                          "Figures"));
+                          "Results"));
   EXPECT_EQ(times(visible, "<details class=run"), 12U);
   const json data = data_of(text);
   EXPECT_EQ(data["s0-percentiles"]["series"].size(), 6U + 1);
@@ -287,7 +286,7 @@ TEST_F(pages, of_older_runs_leave_out_what_they_lack) {
   const std::string text = of(folder);
   expect_sound(text);
   EXPECT_FALSE(data_of(text).contains("r0-shares"));
-  EXPECT_THAT(visible_part(text), AllOf(Not(HasSubstr("Faults and other marks")),
+  EXPECT_THAT(visible_part(text), AllOf(Not(HasSubstr("Faults and other events")),
                                         Not(HasSubstr("Longest gap")), HasSubstr("300 to 315")));
 }
 

@@ -23,9 +23,9 @@ using testing::StartsWith;
 TEST(pull_request, good_runs_are_said_to_be_good) {
   const std::string text = runs_markdown({measured_row(), measured_row(), bound_row()});
   EXPECT_THAT(text, StartsWith("### lockmark: 3 runs, all held\n"));
-  EXPECT_THAT(text, AllOf(HasSubstr("- **2** valid\n"), HasSubstr("- **1** valid as bounds only"),
-                          Not(HasSubstr("What needs a look")),
-                          HasSubstr("<details><summary>The table: 3 runs</summary>\n\n| lock |"),
+  EXPECT_THAT(text, AllOf(HasSubstr("- **2** valid\n"), HasSubstr("- **1** limited by the load generator"),
+                          Not(HasSubstr("Runs that need attention")),
+                          HasSubstr("<details><summary>Full table: 3 runs</summary>\n\n| lock |"),
                           EndsWith("</details>\n")));
 }
 
@@ -33,7 +33,7 @@ TEST(pull_request, good_runs_are_said_to_be_good) {
 TEST(pull_request, what_needs_a_look_is_not_folded) {
   const std::string text = runs_markdown({killed_row(), measured_row(), invalid_row()});
   EXPECT_THAT(text, StartsWith("### lockmark: 1 of 3 runs NOT HELD\n"));
-  const auto look = text.find("### What needs a look");
+  const auto look = text.find("### Runs that need attention");
   const auto folded = text.find("<details>");
   ASSERT_LT(look, folded);
   const std::string open = text.substr(look, folded - look);
@@ -68,7 +68,7 @@ TEST(pull_request, of_500_rows_says_how_many_it_leaves_out) {
   EXPECT_GT(text.size(), 58'000U);
   const std::size_t shown = lines_with(text, "| redis/lock_");
   EXPECT_GT(shown, 200U);
-  EXPECT_THAT(text, HasSubstr(fmt::format("{} of 500 rows are left out here", 500 - shown)));
+  EXPECT_THAT(text, HasSubstr(fmt::format("{} of 500 rows are omitted", 500 - shown)));
   EXPECT_THAT(text, EndsWith("</details>\n"));
 }
 
@@ -77,7 +77,7 @@ TEST(pull_request, of_500_failures_says_how_many_it_leaves_out) {
   const std::string text = runs_markdown(many(500, invalid_row()));
   EXPECT_LT(text.size(), 60'001U);
   EXPECT_THAT(text, StartsWith("### lockmark: 500 of 500 runs NOT HELD"));
-  EXPECT_THAT(text, AllOf(HasSubstr("rows are left out here"), EndsWith("</details>\n")));
+  EXPECT_THAT(text, AllOf(HasSubstr("rows are omitted"), EndsWith("</details>\n")));
 }
 
 // Long reasons do not make it longer.
@@ -97,17 +97,17 @@ TEST(pull_request, shows_names_as_they_are) {
   EXPECT_EQ(lines_with(text, "</details>"), 1U);
 }
 
-// A single run: a long provenance is left out, a longer report is cut, and both are mentioned.
+// A single run: a long provenance is too long, a longer report is cut, and both are mentioned.
 TEST(pull_request, a_single_run_is_short_as_well) {
   run::sample_run s;
   s.r.server_is.emplace_back("server.long", std::string(70'000, 'y'));
   const std::string without = run_markdown({"first", run::to_json(s.r)});
   EXPECT_LT(without.size(), 60'001U);
-  EXPECT_THAT(without, AllOf(HasSubstr("provenance is left out"), Not(HasSubstr("yyyy"))));
+  EXPECT_THAT(without, AllOf(HasSubstr("provenance is too long"), Not(HasSubstr("yyyy"))));
   s.r.preflight.assign(1'000, std::string(100, 'z'));
   const std::string cut = run_markdown({"first", run::to_json(s.r)});
   EXPECT_LT(cut.size(), 60'001U);
-  EXPECT_THAT(cut, AllOf(StartsWith("### redis/lua"), EndsWith("left out here for its length.\n")));
+  EXPECT_THAT(cut, AllOf(StartsWith("### redis/lua"), EndsWith("truncated because it is too long.\n")));
 }
 
 // The content cannot end a code block, and a cut falls between characters.

@@ -179,7 +179,7 @@ TEST(table, recovery) {
   EXPECT_EQ(rows[2].lock, "zookeeper/sequential");
   const auto text = table_markdown(rows);
   EXPECT_THAT(text, AllOf(HasSubstr("| server commands | next grant |"), HasSubstr("| 1.5 s |"),
-                          HasSubstr("| > 9.5 s |"), HasSubstr("Next grant: from the death")));
+                          HasSubstr("| > 9.5 s |"), HasSubstr("Next grant is the time from the fault")));
   EXPECT_THAT(table_markdown(rows, language::chinese), HasSubstr("下次获取："));
   EXPECT_EQ(json::parse(table_json(rows))[2]["recovery_ns"], "> 9500000000");
 }
@@ -188,7 +188,7 @@ TEST(table, recovery) {
 TEST(table, all_columns_of_a_narrow_terminal) {
   const auto text = table_terminal(all_kinds(), 80, language::english, {}, true);
   EXPECT_THAT(text, AllOf(HasSubstr("implementation"), HasSubstr("durability"),
-                          Not(HasSubstr("Not shown"))));
+                          Not(HasSubstr("Use --wide"))));
 }
 
 // At 200 columns nothing is left out; columns line up.
@@ -196,7 +196,7 @@ TEST(table, wide_terminal) {
   const std::string text = table_terminal(all_kinds(), 200);
   const auto lines = lines_of(text);
   EXPECT_EQ(lines[0], "contended");
-  EXPECT_THAT(text, Not(HasSubstr("Not shown")));
+  EXPECT_THAT(text, Not(HasSubstr("Use --wide")));
   for (const char* cell : {"two scripts", "12.3 ms", ">= 1234", "<= 1.2 ms", "INVALID [2]"}) {
     EXPECT_THAT(text, HasSubstr(cell));
   }
@@ -212,9 +212,9 @@ TEST(table, narrow_terminal) {
     for (const std::string& line : lines_of(text)) EXPECT_LE(line.size(), width) << line;
     for (const char* kept :
          {"lock", "TPS", "p99", "fair", "safety", "viol.", "valid", "INVALID", "incomplete"}) {
-      EXPECT_THAT(text.substr(0, text.find("Acquire times")), HasSubstr(kept)) << width;
+      EXPECT_THAT(text.substr(0, text.find("Percentiles are")), HasSubstr(kept)) << width;
     }
-    EXPECT_THAT(text, HasSubstr("Not shown for lack of width, but with --wide: implementation"))
+    EXPECT_THAT(text, HasSubstr("Use --wide to see the columns that did not fit: implementation"))
         << width;
   }
 }
@@ -229,7 +229,7 @@ TEST(table, narrow_terminal_keeps_what_differs) {
   const std::string text = table_terminal({measured_row(), other}, 80);
   EXPECT_THAT(lines_of(text)[1], AllOf(HasSubstr("  fair  "), HasSubstr("  safety  "),
                                        Not(HasSubstr("implementation"))));
-  EXPECT_THAT(text, HasSubstr("The same in every row: cluster mode redis, implementation"));
+  EXPECT_THAT(text, HasSubstr("Columns with the same value in every row: cluster mode = redis, implementation"));
   EXPECT_THAT(lines_of(table_terminal({measured_row(), other}, 70))[1],
               AllOf(HasSubstr("  safety  "), Not(HasSubstr("viol."))));
   row broken = other;
@@ -340,9 +340,9 @@ TEST(ranking, on_a_narrow_terminal_stands_for_the_intervals) {
   rows[0]["fairness"] = {0.97};
   rows[0].lock = "mysql/optimistic_version";
   const std::string wide = table_terminal(rows, 200), narrow = table_terminal(rows, 80);
-  EXPECT_THAT(wide, AllOf(HasSubstr("19000 (18000–19100)"), HasSubstr("with the lowest and")));
+  EXPECT_THAT(wide, AllOf(HasSubstr("19000 (18000–19100)"), HasSubstr("with the range")));
   EXPECT_THAT(narrow, AllOf(HasSubstr("  19000  "), HasSubstr(" fair "), Not(HasSubstr("18000")),
-                            Not(HasSubstr("with the lowest and"))));
+                            Not(HasSubstr("with the range"))));
 }
 
 // At a given rate all grant the same, and the waits tell who is faster.
