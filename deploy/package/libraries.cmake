@@ -3,8 +3,7 @@
 #
 # name | Debian package | how it gets in | licence (SPDX) | copyright
 #   source  compiled in, from headers, or embedded, as Chart.js is
-#   own     nothing but lockmark's own code uses it; linked in by LOCKMARK_STATIC
-#   shared  other libraries use it as well, or Debian has no archive of it: always a shared library
+#   shared  a shared library, which the portable packages bundle
 set(lm_mysql_client
   "MariaDB Connector/C|libmariadb-dev|shared|LGPL-2.1-or-later|2012-2023 MariaDB Corporation AB")
 if(LOCKMARK_MYSQL_CLIENT STREQUAL mysql)
@@ -17,8 +16,8 @@ set(lm_libraries
   "JSON for Modern C++|nlohmann-json3-dev|source|MIT|2013-2022 Niels Lohmann"
   "Mustache|libkainjow-mustache-dev|source|BSL-1.0|2015-2020 Kevin Wojniak"
   "Chart.js|libjs-chart.js|source|MIT|2014-2022 Chart.js Contributors"
-  "yaml-cpp|libyaml-cpp-dev|own|MIT|2008-2015 Jesse Beder"
-  "ZooKeeper C client|libzookeeper-st-dev|own|Apache-2.0|2009-2022 The Apache Software Foundation"
+  "yaml-cpp|libyaml-cpp-dev|shared|MIT|2008-2015 Jesse Beder"
+  "ZooKeeper C client|libzookeeper-st-dev|shared|Apache-2.0|2009-2022 Apache Software Foundation"
   "fmt|libfmt-dev|shared|MIT|2012-2022 Victor Zverovich"
   "prometheus-cpp|prometheus-cpp-dev|shared|MIT|2016-2022 Jupp Mueller and Gregor Jasny"
   "Protocol Buffers|libprotobuf-dev|shared|BSD-3-Clause|2008-2022 Google Inc."
@@ -61,7 +60,7 @@ function(write_libraries file)
     list(GET row 3 licence)
     library_version(${package} version)
     set(linked shared)
-    if(way STREQUAL source OR (way STREQUAL own AND LOCKMARK_STATIC))
+    if(way STREQUAL source)
       set(linked "compiled in")
     endif()
     string(APPEND rows "{\"${name}\", \"${version}\", \"${linked}\", \"${licence}\"},\n")

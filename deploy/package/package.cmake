@@ -1,5 +1,7 @@
-# What is installed, and the packages that CPack makes of it: a .deb of a usual build, a tarball and
-# an .rpm of one with LOCKMARK_STATIC. deploy/package/build runs it.
+# Install rules and CPack settings. One build provides two alternative components:
+#   system    uses the system's libraries: the .deb, and installs from source
+#   portable  bundles its libraries: the tarball, the wheel and the .rpm
+# Without --component, `cmake --install` installs `system`, or `portable` if LOCKMARK_STATIC is on.
 set(lm_made ${CMAKE_BINARY_DIR}/installed)
 set(lm_package ${PROJECT_SOURCE_DIR}/deploy/package)
 # Of whoever builds the package, by the variables that Debian's own tools know.
@@ -8,76 +10,71 @@ if("$ENV{DEBFULLNAME}" STREQUAL "" OR "$ENV{DEBEMAIL}" STREQUAL "")
   set(LOCKMARK_MAINTAINER "lockmark maintainers <lockmark@packages.invalid>")
 endif()
 
-# Programs. Servers preload the small libraries; lockmark finds them by its own place.
-if(LOCKMARK_STATIC)
-  # An RPATH, unlike a RUNPATH, also leads the libraries there to each other.
-  target_link_options(lockmark PRIVATE -Wl,--disable-new-dtags)
-  set_target_properties(lockmark PROPERTIES INSTALL_RPATH "\$ORIGIN/../lib/lockmark")
-  install(TARGETS lockmark RUNTIME_DEPENDENCY_SET lm_needed RUNTIME DESTINATION bin)
-  # glibc has to be the system's: its parts load each other by name, and the kernel its loader.
-  install(RUNTIME_DEPENDENCY_SET lm_needed
-    PRE_EXCLUDE_REGEXES "^ld-linux" "^lib(c|m|dl|rt|pthread|resolv|util|anl)\\.so"
-    LIBRARY DESTINATION lib/lockmark)
-  # MariaDB's library loads those by name, where a server asks for such a login.
-  find_program(LOCKMARK_MARIADB_CONFIG mariadb_config REQUIRED)
-  execute_process(COMMAND ${LOCKMARK_MARIADB_CONFIG} --plugindir OUTPUT_VARIABLE lm_plugins
-    OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
-  foreach(plugin IN ITEMS caching_sha2_password client_ed25519 sha256_password)
-    install(FILES ${lm_plugins}/${plugin}.so DESTINATION lib/lockmark/mariadb_plugins)
-  endforeach()
-else()
-  install(TARGETS lockmark RUNTIME DESTINATION bin)
-endif()
-set(lm_lib lib/lockmark)
-if(NOT LOCKMARK_STATIC AND CMAKE_LIBRARY_ARCHITECTURE)
-  # Debian's own place. Of lib/lockmark CPack believes that ldconfig has to know it.
-  set(lm_lib lib/${CMAKE_LIBRARY_ARCHITECTURE}/lockmark)
-endif()
-install(TARGETS lockmark_clock lockmark_links lockmark_session LIBRARY DESTINATION ${lm_lib})
-
-# What lockmark says of itself is written when it is installed, by the lockmark that is installed.
-install(CODE "set(lockmark \"$<TARGET_FILE:lockmark>\")
-  set(made \"${lm_made}\")
-  set(source \"${PROJECT_SOURCE_DIR}\")")
-install(SCRIPT ${lm_package}/documents.cmake)
-install(FILES ${lm_made}/lockmark.1.gz DESTINATION share/man/man1)
-if(LOCKMARK_STATIC)
-  set(lm_zsh share/zsh/site-functions)
-else()
-  set(lm_zsh share/zsh/vendor-completions)  # Debian's
-endif()
-install(FILES ${lm_made}/completion.bash DESTINATION share/bash-completion/completions
-  RENAME lockmark)
-install(FILES ${lm_made}/completion.zsh DESTINATION ${lm_zsh} RENAME _lockmark)
-install(FILES ${lm_made}/completion.fish DESTINATION share/fish/vendor_completions.d
-  RENAME lockmark.fish)
-
-# Documents, and what Prometheus and Grafana read.
-set(lm_doc share/doc/lockmark)
-install(FILES README.md README.zh.md ${lm_made}/changelog.gz DESTINATION ${lm_doc})
-install(DIRECTORY docs DESTINATION ${lm_doc} FILES_MATCHING PATTERN *.md PATTERN *.png)
-install(DIRECTORY dashboards/ DESTINATION share/lockmark/dashboards FILES_MATCHING
-  PATTERN *.json PATTERN METRICS.md PATTERN source EXCLUDE)
-install(DIRECTORY deploy/prometheus DESTINATION share/lockmark
-  FILES_MATCHING PATTERN *.yml PATTERN rules_test.yml EXCLUDE)
-install(DIRECTORY deploy/grafana DESTINATION share/lockmark)
+enable_language(C)
+add_subdirectory(${lm_package}/portable)
 include(${lm_package}/copyright.cmake)
-write_copyright(${lm_made}/copyright)
-install(FILES ${lm_made}/copyright DESTINATION ${lm_doc})
+set(lm_doc share/doc/lockmark)
+set(lm_in_system COMPONENT system)
+set(lm_in_portable COMPONENT portable)
 if(LOCKMARK_STATIC)
-  # Debian has its text; others may not.
-  install(FILES LICENSE DESTINATION ${lm_doc})
-  install(CODE "set(packages \"${lm_compiled_in}\")
-  set(architecture ${CMAKE_LIBRARY_ARCHITECTURE})")
-  install(SCRIPT ${lm_package}/licences.cmake)
+  list(APPEND lm_in_system EXCLUDE_FROM_ALL)
 else()
-  # Each release of Debian needs its own .deb, and its upgrade the next one's.
-  cmake_host_system_information(RESULT lm_release QUERY DISTRIB_VERSION_ID)
-  set(lm_debian_revision 1+deb${lm_release})
-  string(TIMESTAMP lm_date "%a, %d %b %Y %H:%M:%S +0000" UTC)
-  configure_file(${lm_package}/changelog.Debian.in ${lm_made}/changelog.Debian @ONLY)
-  install(FILES ${lm_made}/changelog.Debian.gz DESTINATION ${lm_doc})
+  list(APPEND lm_in_portable EXCLUDE_FROM_ALL)
 endif()
+
+# install_component(NAME PROGRAM SHIM_FOLDER ZSH_FOLDER): the files that both components have.
+function(install_component name program shims zsh)
+  set(in ${lm_in_${name}})
+  install(TARGETS ${program} RUNTIME DESTINATION bin ${in})
+  # Local servers preload these libraries. lockmark finds them relative to its own path.
+  install(TARGETS lockmark_clock lockmark_links lockmark_session LIBRARY DESTINATION ${shims} ${in})
+
+  install(CODE "set(lockmark \"$<TARGET_FILE:lockmark>\")
+    set(made \"${lm_made}\")
+    set(manual \"${lm_made}/manual\")
+    set(source \"${PROJECT_SOURCE_DIR}\")" ${in})
+  install(SCRIPT ${lm_package}/documents.cmake ${in})
+  install(FILES ${lm_made}/lockmark.1.gz DESTINATION share/man/man1 ${in})
+  install(FILES ${lm_made}/completion.bash DESTINATION share/bash-completion/completions
+    RENAME lockmark ${in})
+  install(FILES ${lm_made}/completion.zsh DESTINATION ${zsh} RENAME _lockmark ${in})
+  install(FILES ${lm_made}/completion.fish DESTINATION share/fish/vendor_completions.d
+    RENAME lockmark.fish ${in})
+
+  install(SCRIPT ${lm_package}/manual.cmake ${in})
+  install(DIRECTORY ${lm_made}/manual/ DESTINATION ${lm_doc} ${in})
+  # After `sudo cmake --install`, the owner of the build folder could not remove this copy.
+  install(CODE "file(REMOVE_RECURSE \"${lm_made}/manual\")" ${in})
+  install(FILES ${lm_made}/changelog.gz ${lm_made}/${name}/copyright DESTINATION ${lm_doc} ${in})
+  install(DIRECTORY dashboards/ DESTINATION share/lockmark/dashboards ${in}
+    FILES_MATCHING PATTERN *.json PATTERN source EXCLUDE PATTERN testing EXCLUDE)
+  install(DIRECTORY deploy/prometheus DESTINATION share/lockmark ${in}
+    FILES_MATCHING PATTERN *.yml PATTERN rules_test.yml EXCLUDE)
+  install(DIRECTORY deploy/grafana DESTINATION share/lockmark ${in})
+endfunction()
+
+# Debian's multiarch folder. With lib/lockmark, CPack would add a call of ldconfig to the .deb.
+cmake_path(SET lm_lib NORMALIZE lib/${CMAKE_LIBRARY_ARCHITECTURE}/lockmark)
+write_copyright(${lm_made}/system/copyright FALSE)
+install_component(system lockmark ${lm_lib} share/zsh/vendor-completions)
+# Each release of Debian needs its own .deb, and its upgrade the next one's.
+cmake_host_system_information(RESULT lm_release QUERY DISTRIB_VERSION_ID)
+set(lm_debian_revision 1+deb${lm_release})
+string(TIMESTAMP lm_date "%a, %d %b %Y %H:%M:%S +0000" UTC)
+configure_file(${lm_package}/changelog.Debian.in ${lm_made}/changelog.Debian @ONLY)
+install(FILES ${lm_made}/changelog.Debian.gz DESTINATION ${lm_doc} ${lm_in_system})
+
+write_copyright(${lm_made}/portable/copyright TRUE)
+install_component(portable lockmark_portable lib/lockmark share/zsh/site-functions)
+install(FILES LICENSE DESTINATION ${lm_doc} ${lm_in_portable})
+install(CODE "get_filename_component(root \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}\" ABSOLUTE)
+  execute_process(COMMAND \"${lm_package}/portable/bundle\" \${root} \"${CMAKE_C_COMPILER}\"
+    COMMAND_ERROR_IS_FATAL ANY)
+  execute_process(COMMAND \"${lm_package}/portable/check-symbols\" ${LOCKMARK_GLIBC}
+    \${root}/bin/lockmark \${root}/lib/lockmark COMMAND_ERROR_IS_FATAL ANY)
+  set(packages \"${lm_compiled_in}\")
+  set(architecture ${CMAKE_LIBRARY_ARCHITECTURE})" ${lm_in_portable})
+install(SCRIPT ${lm_package}/licences.cmake ${lm_in_portable})
 
 set(CPACK_PACKAGE_NAME lockmark)
 set(CPACK_PACKAGE_VENDOR lockmark)
@@ -112,9 +109,7 @@ set(CPACK_RPM_PACKAGE_GROUP Applications/Databases)
 set(CPACK_RPM_PACKAGE_LICENSE "${lm_licences}")
 # Its libraries are its own: nobody else may be given them, and it needs nobody else's.
 set(CPACK_RPM_PACKAGE_AUTOREQPROV OFF)
-execute_process(COMMAND getconf GNU_LIBC_VERSION OUTPUT_VARIABLE lm_glibc
-  OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
-string(REPLACE " " " >= " CPACK_RPM_PACKAGE_REQUIRES "${lm_glibc}")
+set(CPACK_RPM_PACKAGE_REQUIRES "glibc >= ${LOCKMARK_GLIBC}, libgcc_s.so.1()(64bit)")
 set(CPACK_RPM_SPEC_MORE_DEFINE "%define packager ${LOCKMARK_MAINTAINER}
 %define _build_id_links none")
 # Folders of others, in which it has a file.
