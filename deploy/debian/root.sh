@@ -6,9 +6,9 @@
 # check_root_needs PROGRAM...: what making and entering one takes, and these programs.
 check_root_needs() {
   local program
-  [ "$(id -u)" -eq 0 ] || die "only root can make a root"
+  [ "$(id -u)" -eq 0 ] || die "creating a chroot requires root; run this script with sudo"
   for program in debootstrap unshare "$@"; do
-    command -v "$program" >/dev/null || die "needs $program"
+    command -v "$program" >/dev/null || die "$program is required but was not found in PATH"
   done
 }
 
@@ -24,7 +24,7 @@ mirror_of_apt() {
   local mirror
   # shellcheck disable=SC2016  # for apt
   mirror=$(apt-get indextargets --format '$(SITE)' 'Created-By: Packages' | head -n 1)
-  [ -n "$mirror" ] || die "apt has no mirror"
+  [ -n "$mirror" ] || die "cannot find an apt mirror; run 'apt-get update' first"
   echo "$mirror"
 }
 
@@ -34,15 +34,15 @@ make_root() {
   local release=$1 root=$2 mirror path settings
   mirror=$(mirror_of_apt)
   [ -e "/usr/share/debootstrap/scripts/$release" ] ||
-    die "debootstrap knows no release '$release'"
+    die "debootstrap does not support the release '$release'"
 
   # Mounts live and die in the namespace of what runs in the root, so nothing else is mounted here.
   rm -rf --one-file-system "$root"
   mkdir -p "$root" build/logs
-  echo "== making a bare $release"
+  echo "== creating a minimal Debian $release chroot"
   debootstrap --variant=minbase --include=ca-certificates "$release" "$root" "$mirror" \
     >"build/logs/debootstrap-$release" 2>&1 ||
-    die "failed; see build/logs/debootstrap-$release"
+    die "debootstrap failed; see build/logs/debootstrap-$release"
 
   for path in /usr/local/share/ca-certificates /etc/resolv.conf /etc/hosts /etc/npmrc \
     /usr/etc/npmrc /etc/pip.conf /root/.npmrc /root/.config/go /root/.m2/settings.xml; do

@@ -1,12 +1,12 @@
-# lockmark in a container, from a clone:
+# Build and run a lockmark image from a clone:
 #
 #   docker build -f deploy/package/Dockerfile -t lockmark .
 #   docker run --rm lockmark run contended --on local:redis
 #   docker run --rm --network host --user "$(id -u)" -v "$PWD/runs:/home/lockmark/runs" lockmark \
 #     table --on redis://127.0.0.1:6379
 #
-# Servers for local: come by --build-arg SERVERS="redis-server etcd-server ...", Debian packages as
-# in the table of deploy/README.md.
+# The image includes Redis. For other local servers, pass their Debian package names, for example
+# --build-arg SERVERS="redis-server etcd-server". docs/local-servers.md lists the packages.
 FROM debian:12 AS build
 WORKDIR /lockmark
 COPY . .

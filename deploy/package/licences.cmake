@@ -1,11 +1,17 @@
 # Installs the licenses of the portable component's libraries, one file per Debian source package.
 # Reads `root`, `architecture` and `packages` (the packages that are compiled into the program).
 file(GLOB bundled RELATIVE ${root}/lib/lockmark ${root}/lib/lockmark/*.so.*)
-list(TRANSFORM bundled PREPEND */${architecture}/)
-execute_process(COMMAND dpkg-query -S ${bundled} COMMAND cut -d: -f1 OUTPUT_VARIABLE owners
+# One search for all libraries is much faster than a search for each.
+execute_process(COMMAND dpkg-query -S */${architecture}/lib*.so.* OUTPUT_VARIABLE index
   COMMAND_ERROR_IS_FATAL ANY)
-string(REPLACE "\n" ";" owners "${owners}")
-execute_process(COMMAND dpkg-query -W [[-f=${Package} ${source:Package}\n]] ${packages} ${owners}
+foreach(library IN LISTS bundled)
+  string(REGEX REPLACE "[.+]" "[\\0]" pattern "/${architecture}/${library}")
+  if(NOT "\n${index}" MATCHES "\n([a-z0-9.+-]+)[:,][^\n]*${pattern}\n")
+    message(FATAL_ERROR "Cannot find the license of ${library}: no Debian package owns the file")
+  endif()
+  list(APPEND packages ${CMAKE_MATCH_1})
+endforeach()
+execute_process(COMMAND dpkg-query -W [[-f=${Package} ${source:Package}\n]] ${packages}
   OUTPUT_VARIABLE rows OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
 string(REPLACE "\n" ";" rows "${rows}")
 set(to ${root}/share/doc/lockmark/licences)

@@ -11,7 +11,7 @@ class Lockmark < Formula
   depends_on :linux
 
   def install
-    # Whole, since lockmark finds its libraries by its own place.
+    # Keep the tree together: lockmark finds its libraries relative to its own path.
     libexec.install Dir["*"]
     bin.install_symlink libexec/"bin/lockmark"
     man1.install_symlink libexec/"share/man/man1/lockmark.1.gz"

@@ -137,7 +137,7 @@ TEST_F(fetching_servers, keeps_what_is_there) {
   EXPECT_EQ(fetch({"--list"}).out,
             "hamster@2.0    newer   2.0.7-1\nhamster@3.1    newest  not fetched\n");
   fs::remove(bin_ / "calls");
-  EXPECT_EQ(fetch({"hamster@2.0"}).out, "== hamster@2.0: 2.0.7-1, as fetched before\n");
+  EXPECT_EQ(fetch({"hamster@2.0"}).out, "== hamster@2.0: 2.0.7-1 (already fetched)\n");
   EXPECT_FALSE(fs::exists(bin_ / "calls"));
 
   const fs::path elsewhere = dir_ / "elsewhere";
@@ -153,19 +153,23 @@ TEST_F(fetching_servers, say_what_is_wrong_in_one_sentence) {
     return e.err;
   };
   for (const char* unknown : {"hamster@2", "hamster", "--quick"}) {
-    EXPECT_EQ(complaint(unknown),
-              fmt::format("deploy/servers: there is no '{}'; known are hamster@2.0, hamster@3.1\n",
-                          unknown));
+    EXPECT_EQ(
+        complaint(unknown),
+        fmt::format(
+            "deploy/servers: unknown server version '{}'; choose from: hamster@2.0, hamster@3.1\n",
+            unknown));
   }
   EXPECT_EQ(complaint("hamster@3.1"),
-            "deploy/servers: newest has hamster-server 2.0.7-1 now, not 3.1; "
-            "deploy/local/versions.mustache says where versions are\n");
+            "deploy/servers: Debian newest now has hamster-server 2.0.7-1 instead of 3.1; "
+            "update deploy/local/versions.mustache\n");
   pack("2.01-1");
-  EXPECT_THAT(complaint("hamster@2.0"), HasSubstr("newer has hamster-server 2.01-1 now, not 2.0;"));
+  EXPECT_THAT(complaint("hamster@2.0"),
+              HasSubstr("newer now has hamster-server 2.01-1 instead of 2.0;"));
   EXPECT_FALSE(fs::exists(servers_ / "hamster@2.0"));
   fs::remove(bin_ / "hamster-server_1.deb");
-  EXPECT_THAT(complaint("hamster@2.0"), AllOf(HasSubstr("newer does not give hamster-server"),
-                                              HasSubstr("see build/logs/servers-hamster@2.0")));
+  EXPECT_THAT(complaint("hamster@2.0"),
+              AllOf(HasSubstr("cannot download hamster-server hamster-tools from Debian newer"),
+                    HasSubstr("see build/logs/servers-hamster@2.0")));
   EXPECT_THAT(fetch({}).err, HasSubstr("Usage: deploy/servers NAME@VERSION..."));
 }
 

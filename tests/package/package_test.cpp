@@ -6,12 +6,12 @@
 
 #include <sstream>
 
+#include "tests/package/installation.hpp"
 #include "tests/support/test_program.hpp"
 
 namespace lockmark::cli {
 namespace {
 
-using namespace std::chrono_literals;
 namespace fs = std::filesystem;
 using testing::AllOf;
 using testing::HasSubstr;
@@ -31,11 +31,6 @@ class installed : public testing::Test {
     }
     EXPECT_THAT(found, SizeIs(1)) << name;
     return found.empty() ? fs::path{} : found.front();
-  }
-
-  ended run_installed(std::vector<std::string> words) const {
-    words.insert(words.begin(), (root_ / "bin" / "lockmark").string());
-    return program(words, dir_.path()).wait(60s);
   }
 
   scratch dir_;
@@ -58,9 +53,9 @@ TEST_F(installed, describes_itself_as_it_is) {
 TEST_F(installed, has_documents_dashboards_and_rules) {
   EXPECT_EQ(output_of({"zcat", file("changelog.gz").string()}, dir_.path()),
             read_text("CHANGELOG.md"));
-  EXPECT_EQ(read_text(file("README.md")), read_text("README.md"));
-  for (const char* name : {"limits.md", "live.json", "METRICS.md", "alerts.yml", "rules.yml"}) {
-    EXPECT_FALSE(read_text(file(name)).empty()) << name;
+  for (const char* name :
+       {"dashboards/live.json", "prometheus/alerts.yml", "prometheus/rules.yml"}) {
+    EXPECT_FALSE(read_text(root_ / "share/lockmark" / name).empty()) << name;
   }
   for (const char* name : {"Apache-2.0", "BSL-1.0", "BSD-3-Clause", "MIT"}) {
     EXPECT_THAT(read_text(file("copyright")), HasSubstr(fmt::format("\nLicense: {}\n ", name)));
@@ -76,9 +71,7 @@ TEST(libraries, are_all_in_the_table) {
   int count = 0;
   for (std::string word; words >> word;) {
     const bool is_library = word.starts_with("lib") || word.ends_with("-dev");
-    const bool is_of_tests =
-        word == "libgtest-dev" || word == "libgmock-dev" || word == "libbenchmark-dev";
-    if (!is_library || is_of_tests) continue;
+    if (!is_library) continue;
     EXPECT_THAT(table, HasSubstr(fmt::format("|{}|", word)));
     ++count;
   }
@@ -87,25 +80,12 @@ TEST(libraries, are_all_in_the_table) {
 
 // The libraries that servers preload come along, and are named where they do not.
 TEST_F(installed, finds_what_servers_preload) {
-  const std::vector<std::string> jump{"run",        "contended",
-                                      "--on",       "local:redis-independent",
-                                      "--lock",     "redis/redlock",
-                                      "--set",      "faults.1.do=jump_clock",
-                                      "--set",      "faults.1.at=200ms",
-                                      "--set",      "faults.1.who=server 3",
-                                      "--set",      "faults.1.by=60s",
-                                      "--set",      "warmup=0s",
-                                      "--set",      "floor=0s",
-                                      "--set",      "stop.samples=0",
-                                      "--out",      (dir_ / "runs").string(),
-                                      "--duration", "500ms"};
-  const ended e = run_installed(jump);
-  EXPECT_THAT(e.status, testing::AnyOf(0, 3)) << e.err;
-  EXPECT_THAT(e.out, HasSubstr("the clock of server 3 jumped"));
+  expect_clock_fault_works(root_, dir_.path());
   fs::remove(file("liblockmark_clock.so"));
-  const ended without = run_installed(jump);
+  const ended without = run_clock_fault(root_, dir_.path());
   EXPECT_EQ(without.status, 2);
-  EXPECT_THAT(without.err, AllOf(HasSubstr("liblockmark_clock.so"), HasSubstr("beside lockmark")));
+  EXPECT_THAT(without.err, AllOf(HasSubstr("liblockmark_clock.so"),
+                                 HasSubstr("next to the lockmark executable")));
 }
 
 }  // namespace

@@ -20,14 +20,34 @@ using testing::Not;
 class quickstart : public testing::Test {
  protected:
   quickstart() {
-    for (const char* file : {"quickstart", "CMakeLists.txt", "deploy/shell.sh"}) {
+    for (const char* file :
+         {"quickstart", "CMakeLists.txt", "deploy/shell.sh", "deploy/package/prerequisites",
+          "deploy/package/dependencies.txt", "deploy/package/dependencies.cmake"}) {
       fs::create_directories((clone_ / file).parent_path());
       fs::copy(file, clone_ / file);
     }
     stand_in(bin_ / "dpkg-query", R"([ "${@: -1}" = "$ABSENT" ] || echo -n installed)");
     stand_in(bin_ / "apt-get", R"(echo "'http://mirror/a.deb' a.deb 12300000 MD5Sum:0")");
-    stand_in(bin_ / "cmake", R"(echo "$*" >>"$CALLS")");
+    stand_in(bin_ / "cmake", R"(case "$*" in
+      --version | *" -P "*) exec )" LOCKMARK_CMAKE R"( "$@" ;;
+      *) echo "$*" >>"$CALLS" ;;
+    esac)");
+    set_system("debian", "12");
     stand_in(clone_ / "build/release/bin/lockmark", lockmark_of("9.9.9"));
+  }
+
+  void set_system(const char* id, const char* release) const {
+    std::ofstream(dir_ / "os-release") << fmt::format("ID={}\nVERSION_ID={}\n", id, release);
+  }
+
+  // Leaves only the stand-ins and basic tools in PATH: no compiler, no Redis and no apt.
+  void hide_system_programs() {
+    for (const char* tool : {"bash", "cat", "dirname", "grep", "readlink", "sed", "sort"}) {
+      fs::create_symlink(fs::path("/bin") / tool, bin_ / tool);
+    }
+    fs::remove(bin_ / "apt-get");
+    fs::remove(bin_ / "dpkg-query");
+    path_ = bin_;
   }
 
   static void stand_in(const fs::path& file, const std::string& script) {
@@ -50,10 +70,11 @@ class quickstart : public testing::Test {
   }
 
   ended start(std::vector<std::string> words = {}, const std::string& absent = "") const {
-    words.insert(words.begin(),
-                 {"/usr/bin/env", fmt::format("PATH={}:/usr/bin:/bin", bin_.string()),
-                  fmt::format("CALLS={}", calls_.string()), fmt::format("ABSENT={}", absent),
-                  "/bin/bash", (clone_ / "quickstart").string()});
+    words.insert(
+        words.begin(),
+        {"/usr/bin/env", "PATH=" + path_, "LOCKMARK_OS_RELEASE=" + (dir_ / "os-release").string(),
+         fmt::format("CALLS={}", calls_.string()), fmt::format("ABSENT={}", absent), "/bin/bash",
+         (clone_ / "quickstart").string()});
     return program(words, dir_.path()).wait(60s);
   }
 
@@ -64,6 +85,7 @@ class quickstart : public testing::Test {
   const fs::path clone_ = dir_ / "clone";
   const fs::path bin_ = dir_ / "bin";
   const fs::path calls_ = dir_ / "calls";
+  std::string path_ = bin_.string() + ":/usr/bin:/bin";
 };
 
 constexpr const char* measures = "lockmark table --quick --out runs/quickstart\n";
@@ -71,12 +93,13 @@ constexpr const char* measures = "lockmark table --quick --out runs/quickstart\n
 TEST_F(quickstart, builds_where_nothing_is_installed) {
   const ended e = start();
   EXPECT_EQ(e.status, 0) << e.err;
-  EXPECT_THAT(e.out, AllOf(HasSubstr("* build lockmark, which takes two to "),
-                           HasSubstr("in about 3 minutes, into runs/quickstart"),
+  EXPECT_THAT(e.out, AllOf(HasSubstr("* build lockmark, which takes several minutes"),
+                           HasSubstr("about 3 minutes\n* save the results in runs/quickstart"),
                            Not(HasSubstr("install Debian packages")),
                            HasSubstr(fmt::format("build/release/bin/{}", measures)),
                            HasSubstr("\n  build/release/bin/lockmark try\n")));
   EXPECT_THAT(builds(), HasSubstr("--build --preset release"));
+  EXPECT_THAT(builds(), HasSubstr("-DLOCKMARK_BUILD_TESTS=OFF -DLOCKMARK_WERROR=OFF"));
 }
 
 TEST_F(quickstart, takes_the_installed_one_of_the_same_version) {
@@ -84,7 +107,7 @@ TEST_F(quickstart, takes_the_installed_one_of_the_same_version) {
   const ended e = start();
   EXPECT_EQ(e.status, 0) << e.err;
   const std::string path = (bin_ / "lockmark").string();
-  EXPECT_THAT(e.out, AllOf(HasSubstr(fmt::format("* use {}, which has this version", path)),
+  EXPECT_THAT(e.out, AllOf(HasSubstr(fmt::format("* use {}, version {}", path, version())),
                            Not(HasSubstr("* build lockmark")),
                            HasSubstr(fmt::format("{}/{}", bin_.string(), measures)),
                            HasSubstr("\n  lockmark try\n")));
@@ -108,7 +131,7 @@ TEST_F(quickstart, builds_its_own_again) {
 TEST_F(quickstart, installs_nothing_without_an_answer) {
   const ended e = start({}, "redis-server");
   EXPECT_EQ(e.status, 2);
-  EXPECT_THAT(e.out, HasSubstr("of which 13 MB are downloaded: redis-server\n"));
+  EXPECT_THAT(e.out, HasSubstr("(13 MB to download): redis-server\n"));
   EXPECT_THAT(e.err, HasSubstr("Nothing was installed."));
   EXPECT_EQ(builds(), "");
 }
@@ -117,6 +140,45 @@ TEST_F(quickstart, needs_no_compiler_beside_an_installed_one) {
   EXPECT_EQ(start({}, "g++").status, 2);
   stand_in(bin_ / "lockmark", lockmark_of(version()));
   EXPECT_EQ(start({}, "g++").status, 0);
+}
+
+TEST_F(quickstart, lists_only_the_missing_software_on_an_unknown_system) {
+  set_system("rhel", "9.4");
+  hide_system_programs();
+  const ended e = start({"--yes"});
+  EXPECT_EQ(e.status, 2);
+  EXPECT_THAT(e.err,
+              AllOf(HasSubstr("only on Debian 12 and 13"), HasSubstr("Redis: redis-server"),
+                    HasSubstr("Ninja: ninja"), HasSubstr("Protocol Buffers compiler (protoc)"),
+                    Not(HasSubstr("yaml-cpp")), Not(HasSubstr("command not found"))));
+  EXPECT_EQ(builds(), "");
+}
+
+TEST_F(quickstart, lists_every_library_if_cmake_is_too_old_to_check_them) {
+  set_system("ubuntu", "22.04");
+  stand_in(bin_ / "cmake", "echo cmake version 3.22.1");
+  const ended e = start();
+  EXPECT_EQ(e.status, 2);
+  EXPECT_THAT(e.err, AllOf(HasSubstr("CMake 3.25 or later"), HasSubstr("yaml-cpp/yaml.h"),
+                           Not(HasSubstr("GoogleTest"))));
+}
+
+TEST_F(quickstart, asks_only_for_servers_on_an_unknown_system_with_lockmark_installed) {
+  fs::remove(dir_ / "os-release");
+  hide_system_programs();
+  stand_in(bin_ / "lockmark", lockmark_of(version()));
+  const ended e = start();
+  EXPECT_EQ(e.status, 2);
+  EXPECT_THAT(e.err, AllOf(HasSubstr("Redis: redis-server"), Not(HasSubstr("Ninja"))));
+}
+
+TEST_F(quickstart, continues_on_an_unknown_system_that_has_everything) {
+  set_system("rhel", "9.4");
+  stand_in(bin_ / "dpkg-query", "exit 127");
+  const ended e = start();
+  EXPECT_EQ(e.status, 0) << e.err;
+  EXPECT_THAT(e.out, HasSubstr(measures));
+  EXPECT_THAT(builds(), HasSubstr("--build --preset release"));
 }
 
 }  // namespace

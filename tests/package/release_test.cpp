@@ -68,7 +68,7 @@ TEST_F(releasing, dry_says_each_step_and_changes_nothing) {
   const ended e = release({"--dry-run", "7.8.9"});
   EXPECT_EQ(e.status, 0) << e.err;
   for (const char* step :
-       {"1. CHANGELOG.md: 'Unreleased' becomes '7.8.9 (20", "2. CMakeLists.txt,",
+       {"1. CHANGELOG.md: move the Unreleased entries to '7.8.9 (20", "2. CMakeLists.txt,",
         "3. git commit: 'Release 7.8.9'", "4. ./check", "5. deploy/package/build, lintian,",
         "6. git tag v7.8.9", "git push origin HEAD v7.8.9"}) {
     EXPECT_THAT(e.out, HasSubstr(step));
@@ -84,7 +84,8 @@ TEST_F(releasing, edits_the_changelog_and_each_place_that_names_the_version) {
   const std::string below = changes.substr(changes.find(heading) + heading.size());
   ASSERT_EQ(release({"--edit", "7.8.9"}).status, 0);
   const std::string edited = text("CHANGELOG.md");
-  EXPECT_THAT(edited, StartsWith("# Changes\n\n## Unreleased\n\n## 7.8.9 (20"));
+  EXPECT_THAT(edited,
+              StartsWith(changes.substr(0, changes.find(heading)) + heading + "\n## 7.8.9 (20"));
   EXPECT_THAT(edited, testing::EndsWith(")\n" + below));
   EXPECT_THAT(text("CMakeLists.txt"), HasSubstr("\nproject(lockmark VERSION 7.8.9 LANGUAGES"));
   EXPECT_THAT(text("docs/install.md"),
@@ -97,13 +98,15 @@ TEST_F(releasing, edits_the_changelog_and_each_place_that_names_the_version) {
 TEST_F(releasing, again_needs_something_new) {
   ASSERT_EQ(release({"--edit", "7.8.9"}).status, 0);
   commit();
-  EXPECT_THAT(release({"--dry-run", "7.8.9"}).err, HasSubstr("CHANGELOG.md has 7.8.9 already"));
+  EXPECT_THAT(release({"--dry-run", "7.8.9"}).err,
+              HasSubstr("CHANGELOG.md already has a section for 7.8.9"));
   const ended nothing = release({"--dry-run", "7.9.0"});
   EXPECT_EQ(nothing.status, 2);
-  EXPECT_THAT(nothing.err, HasSubstr("CHANGELOG.md has nothing under Unreleased"));
+  EXPECT_THAT(nothing.err, HasSubstr("CHANGELOG.md has no entries under Unreleased"));
   replace("CHANGELOG.md", "## Unreleased\n", "## Unreleased\n\n* **New**: something.\n");
   commit();
-  EXPECT_THAT(release({"--dry-run", "7.9.0"}).out, StartsWith("lockmark 7.9.0, after 7.8.9"));
+  EXPECT_THAT(release({"--dry-run", "7.9.0"}).out,
+              StartsWith("Dry run for lockmark 7.9.0 (currently 7.8.9)"));
 }
 
 TEST_F(releasing, is_refused_where_it_would_be_wrong) {
@@ -113,13 +116,13 @@ TEST_F(releasing, is_refused_where_it_would_be_wrong) {
     EXPECT_THAT(e.out, IsEmpty());
     return e.err;
   };
-  EXPECT_THAT(refusal({}), HasSubstr("which version?"));
+  EXPECT_THAT(refusal({}), HasSubstr("no version given."));
   EXPECT_THAT(refusal({"1.2"}), HasSubstr("expected a version such as 1.2.0, not '1.2'"));
   EXPECT_THAT(refusal({"--dry", "1.2.0"}), HasSubstr("unknown option '--dry'"));
   EXPECT_THAT(refusal({"--dry-run", "0.0.1"}), HasSubstr("0.0.1 is older than "));
   git({"tag", "v7.8.9"});
-  EXPECT_THAT(refusal({"--dry-run", "7.8.9"}), HasSubstr("v7.8.9 is tagged already"));
-  replace("CHANGELOG.md", "# Changes", "# All changes");
+  EXPECT_THAT(refusal({"--dry-run", "7.8.9"}), HasSubstr("v7.8.9 already exists as a tag"));
+  replace("CHANGELOG.md", "# Change", "# Edited change");
   EXPECT_THAT(refusal({"7.9.0"}), HasSubstr("there are uncommitted changes:  M CHANGELOG.md"));
 }
 

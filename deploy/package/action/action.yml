@@ -1,5 +1,5 @@
-# A step that gates a pipeline with a released lockmark: it installs the package, runs `lockmark
-# gate`, shows its summary on the page of the run, and as a comment on a pull request.
+# Installs a lockmark package and runs `lockmark gate`. The summary appears on the workflow run's
+# page and as a comment on the pull request.
 #
 #   - uses: OWNER/lockmark/deploy/package/action@v0.1.0
 #     with:
@@ -11,37 +11,37 @@
 #         --baseline=lock=redis/lua
 #         --candidate=lock=redis/redisson
 name: lockmark gate
-description: Fail when a distributed lock has become slower, sends more, or lets two in
+description: Fail the job if a distributed lock has a performance regression or a safety violation
 inputs:
   package:
     description: >-
-      A release's .deb, where the job runs in a container of that Debian; elsewhere its .tar.gz.
-      A URL, or a file of the job.
+      HTTPS URL or local path of a lockmark .tar.gz or .deb. Use the .deb only if the job runs in a
+      container of the matching Debian release.
     required: true
   sha256:
-    description: The package's SHA-256; another file is refused
+    description: Expected SHA-256 checksum of the package. The step fails if it does not match.
     default: ""
   servers:
-    description: Debian packages of the servers that lockmark starts, with spaces between
+    description: Space-separated list of apt packages to install for local servers
     default: redis-server
   arguments:
-    description: What follows `lockmark gate`, an argument on each line
+    description: Arguments for `lockmark gate`, one per line
     required: true
   comment:
-    description: Whether to comment on the pull request; the job then needs `pull-requests:write`
+    description: Whether to comment on the pull request (requires write access to pull requests)
     default: "true"
   inconclusive:
-    description: "`warn` or `fail`: what an inconclusive gate does"
+    description: How to treat an inconclusive result, either `warn` or `fail`
     default: warn
   token:
-    description: Who comments
+    description: GitHub token used to post the comment
     default: ${{ github.token }}
 outputs:
   status:
-    description: "0: PASS, 1: REGRESSION, 2: it could not be measured, 3: INCONCLUSIVE"
+    description: "Exit status of `lockmark gate`: 0 PASS, 1 REGRESSION, 2 error, 3 INCONCLUSIVE"
     value: ${{ steps.gate.outputs.status }}
   summary:
-    description: The path of the summary, in Markdown
+    description: Path of the Markdown summary
     value: ${{ steps.gate.outputs.summary }}
 runs:
   using: composite
