@@ -25,7 +25,7 @@ struct job_options {
 std::string list_of_jobs() {
   std::string text;
   for (const auto& [name, yaml] : workloads::shipped_jobs()) {
-    text += fmt::format("{:<33}  {}\n", name, idea_of(std::string(yaml)));
+    text += fmt::format("{:<34}  {}\n", name, idea_of(std::string(yaml)));
   }
   return text;
 }

@@ -88,7 +88,7 @@ json option_names(const CLI::Option& from) {
 // CLI11 writes a type and its checks as "TEXT:{text,json}".
 json option_of(const CLI::Option& from, const std::map<std::string, word_list>& vocabulary) {
   const std::string type = from.get_expected_max() > 0 ? from.get_type_name() : "";
-  const std::string value = type.substr(0, type.find(':'));
+  const std::string value = value_name(type);
   const std::string check = type.substr(std::min(value.size() + 1, type.size()));
   const bool choice = check.starts_with("{") && check.ends_with("}");
   const auto known = vocabulary.find(value);
@@ -217,6 +217,11 @@ void add_names(json& all, const catalogue& known) {
 }
 
 }  // namespace
+
+std::string value_name(const std::string& type) {
+  const bool has_check = type.ends_with('}') || type.ends_with(']');
+  return has_check ? type.substr(0, type.find(':')) : type;
+}
 
 word_list listed(std::string_view text) {
   std::string commas(text);

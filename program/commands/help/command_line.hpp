@@ -42,6 +42,9 @@ using templates::json;
 
 json describe(const CLI::App& app, const catalogue& known);
 
+// The name of a value without the choices or range that CLI11 appends: "N" for "N:INT in [1 - 9]".
+std::string value_name(const std::string& type);
+
 // The items of "closed, open or poisson"; none unless all of them are single words.
 std::vector<std::string> listed(std::string_view text);
 

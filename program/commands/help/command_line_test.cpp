@@ -104,6 +104,12 @@ TEST_F(command_line_test, knows_names) {
                                           Contains("local:redis@8.0")));
 }
 
+TEST(value_name, drops_a_check_but_keeps_a_colon_in_the_name) {
+  EXPECT_EQ(value_name("N:INT in [1 - 9]"), "N");
+  EXPECT_EQ(value_name("TEXT:{text,json}"), "TEXT");
+  EXPECT_EQ(value_name("ADDRESS:PORT"), "ADDRESS:PORT");
+}
+
 // Only lists of single words are parsed as lists.
 TEST(listed, takes_lists_of_words_only) {
   EXPECT_THAT(listed("one, two or three"), ElementsAre("one", "two", "three"));

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "program/commands/help/command_line.hpp"
 #include "program/console/terminal.hpp"
 #include "program/console/wrap.hpp"
 
@@ -25,7 +26,7 @@ std::string help_entry(const std::string& name, const std::string& help, std::si
 std::string placeholder_for(const CLI::Option& option) {
   const std::string type = option.get_type_name();
   if (type.ends_with('}')) return type.substr(type.find('{'));
-  if (!option.get_positional()) return type.substr(0, type.find(':'));
+  if (!option.get_positional()) return value_name(type);
   std::string name = option.get_name(true);
   for (char& c : name) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
   return name;
