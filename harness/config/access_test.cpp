@@ -71,22 +71,24 @@ TEST(access, addresses_are_translated) {
 TEST(access, says_what_is_wrong) {
   const std::pair<const char*, const char*> cases[] = {
       {"redis://h?pool=3",
-       "has an unknown name in its query; the known ones are password-env, password-file, "
+       "has an unknown query parameter; valid parameters are password-env, password-file, "
        "sentinel-user, sentinel-password-env, sentinel-password-file, tls, sslmode, ca, cert, key, "
        "verify, server-name, nat, writers"},
-      {"redis://h?tls=1", "has a query tls that is neither yes nor no"},
-      {"redis://h?ca=/x", "has TLS options in its query, but neither a rediss scheme nor tls=yes"},
+      {"redis://h?tls=1", "has an invalid value for the parameter tls; use yes or no"},
+      {"redis://h?ca=/x",
+       "has TLS parameters but does not enable TLS; add tls=yes or use a rediss scheme"},
       {"rediss://h?cert=/x",
-       "has only one of cert and key in its query; a client certificate needs both"},
+       "sets only one of the parameters cert and key; a client certificate needs both"},
       {"redis://h?nat=a>b", "has a nat entry 'a>b' that is not HOST:PORT>HOST:PORT"},
-      {"mysql+galera://h?writers=2", "has a query writers that is neither one nor all"},
+      {"mysql+galera://h?writers=2",
+       "has an invalid value for the parameter writers; use one or all"},
       {"redis://h?password-env=LOCKMARK_UNSET",
-       "wants its password from the variable LOCKMARK_UNSET, which is not set"},
+       "takes its password from the environment variable LOCKMARK_UNSET, which is not set"},
       {"redis://h?password-file=/nowhere/at/all",
-       "wants its password from /nowhere/at/all, which cannot be read"},
-      {"redis://h?password-file=/", "wants its password from /, which cannot be read"},
+       "takes its password from /nowhere/at/all, which cannot be read"},
+      {"redis://h?password-file=/", "takes its password from /, which cannot be read"},
       {"redis://h?password-file=/dev/zero",
-       "wants its password from /dev/zero, which has more than 65536 bytes"},
+       "takes its password from /dev/zero, which is larger than 65536 bytes"},
   };
   for (const auto& [text, sentence] : cases) {
     const auto read = parse_target(text);

@@ -51,7 +51,7 @@ TEST(distribution, says_what_it_expected) {
       {"5", a_duration + "'5', which has no unit"},
       {"exponential(5)", a_duration + "'5', which has no unit"},
       {"uniform(3ms, 1ms)",
-       "expected uniform(LEAST, GREATEST), not 'uniform(3ms, 1ms)', which is the wrong way round"},
+       "expected uniform(MIN, MAX), not 'uniform(3ms, 1ms)', which has the larger value first"},
       {"lognormal(5ms, 0)", "expected a sigma above 0 and at most 5, not 'lognormal(5ms, 0)'"},
       {"lognormal(5ms, x)", "expected a number such as 0.5, not 'x'"},
   };

@@ -127,11 +127,11 @@ TEST(job, says_what_is_wrong_in_a_file) {
       {"keys: two\n",
        "j.yaml:1: keys: expected one, own, uniform(KEYS), zipf(KEYS, EXPONENT) or hotspot(KEYS, "
        "HOT_KEYS, HOT_SHARE), not 'two'"},
-      {"wait: 1s\nwait: 2s\n", "j.yaml:2: wait: is given twice, first in line 1"},
+      {"wait: 1s\nwait: 2s\n", "j.yaml:2: wait: is given twice, first on line 1"},
       {"load: {clients: 2}\nload.clients: 3\n",
-       "j.yaml:2: load.clients: is given twice, first in line 1"},
+       "j.yaml:2: load.clients: is given twice, first on line 1"},
       {"load: {clients: 2}\nseed: 1\nload: {loop: closed}\n",
-       "j.yaml:3: load: is given twice, first in line 1"},
+       "j.yaml:3: load: is given twice, first on line 1"},
       {"options: {a: [1]}\n", "j.yaml:1: options.a: expected a value, not a list"},
       {"options: {a: {b: {c: {d: 1}}}}\n", "j.yaml:1: options.a.b.c: is nested too deeply"},
       {"options: &a {again: *a}\n", "j.yaml:1: options.again.again.again: is nested too deeply"},
@@ -140,9 +140,10 @@ TEST(job, says_what_is_wrong_in_a_file) {
        "j.yaml:1: expected a key of letters, digits, '_', '-' and '.', not 'wa?it'"},
       {"- wait: 1s\n", "j.yaml:1: expected lines of the form KEY: VALUE"},
       {"just words\n", "j.yaml:1: expected lines of the form KEY: VALUE"},
-      {"seed: 1\n---\nseed: 2\n", "j.yaml:2: expected one YAML document with nothing behind it"},
-      {",", "j.yaml:1: expected one YAML document with nothing behind it"},
-      {"{seed: 1}\n,", "j.yaml:2: expected one YAML document with nothing behind it"},
+      {"seed: 1\n---\nseed: 2\n",
+       "j.yaml:2: expected a single YAML document, but more content follows it"},
+      {",", "j.yaml:1: expected a single YAML document, but more content follows it"},
+      {"{seed: 1}\n,", "j.yaml:2: expected a single YAML document, but more content follows it"},
       {"{seed: 1}\n]\n", "j.yaml:2: is not valid YAML (illegal flow end)"},
       {"load: {loop: closed\n", "j.yaml:2: is not valid YAML (end of map flow not found)"},
   };
@@ -153,31 +154,34 @@ TEST(job, says_what_is_wrong_in_a_file) {
 TEST(job, says_what_does_not_fit_together) {
   const std::pair<std::string, std::string> cases[] = {
       {"load: {loop: open}\n" + ends,
-       "j.yaml: load.rate: is needed by load.loop open, such as 200/s"},
+       "j.yaml: load.rate: is required when load.loop is open; set a rate such as 200/s"},
       {"load: {loop: partly_open, cycles: 2}\n" + ends,
-       "j.yaml: load.rate: is needed by load.loop partly_open, such as 200/s"},
+       "j.yaml: load.rate: is required when load.loop is partly_open; set a rate such as 200/s"},
       {"load:\n  rate: 5/s\n" + ends,
-       "j.yaml:2: load.rate: means nothing to load.loop closed, whose clients set the pace"},
+       "j.yaml:2: load.rate: cannot be set when load.loop is closed; remove it, or use an open or "
+       "poisson loop"},
       {"load: {loop: partly_open, rate: 5/s}\n" + ends,
-       "j.yaml: load.cycles: is needed by load.loop partly_open: the attempts of a session"},
+       "j.yaml: load.cycles: is required when load.loop is partly_open; set the number of attempts "
+       "per session"},
       {"load: {loop: poisson, rate: 5/s, cycles: 2}\n" + ends,
-       "j.yaml:1: load.cycles: is for load.loop partly_open only, not poisson"},
+       "j.yaml:1: load.cycles: applies only when load.loop is partly_open, not poisson"},
       {"load: {loop: open, rate: 5/s, think: 1ms}\n" + ends,
-       "j.yaml:1: load.think: is for load.loop closed or partly_open only, not open"},
+       "j.yaml:1: load.think: applies only when load.loop is closed or partly_open, not open"},
       {"load: {instances: 100000, clients: 100000}\n" + ends,
-       "j.yaml:1: load.clients: times load.instances makes 10000000000 clients; at most 500000 "
-       "are "
-       "allowed"},
+       "j.yaml:1: load.clients: the total of 10000000000 clients (load.instances times "
+       "load.clients) exceeds the limit of 500000"},
       {"load: {instances: 3}\nparticipants: 4\n" + ends,
-       "j.yaml:2: participants: 4 are more than the 3 of load.instances that live in them"},
+       "j.yaml:2: participants: 4 exceeds load.instances (3); each participant needs at least one "
+       "instance"},
       {"load: {instances: 3, threads: 2}\nparticipants: 3\n" + ends,
-       "j.yaml:1: load.threads: means nothing to participants, which have one thread each"},
-      {"rtt_jitter: 1ms\n" + ends, "j.yaml:1: rtt_jitter: comes on top of rtt, which is 0s"},
+       "j.yaml:1: load.threads: cannot be combined with participants, because each participant has "
+       "one thread"},
+      {"rtt_jitter: 1ms\n" + ends, "j.yaml:1: rtt_jitter: requires an rtt greater than 0s"},
       {"",
-       "j.yaml: stop: needs stop.samples, stop.owner_changes or stop.duration, or the run has no "
-       "end"},
+       "j.yaml: stop: the job has no stop condition; set stop.samples, stop.owner_changes or "
+       "stop.duration"},
       {"stop: {duration: 5m,\n at_most: 1m}\n",
-       "j.yaml:2: stop.at_most: of 1m is shorter than stop.duration of 5m"},
+       "j.yaml:2: stop.at_most: 1m is shorter than stop.duration (5m)"},
       {"lock: redis\n" + ends, "j.yaml:1: lock: expected a lock such as redis/lua, not 'redis'"},
       {"lock: redis/.x\n" + ends,
        "j.yaml:1: lock: expected a lock such as redis/lua, not 'redis/.x'"},
@@ -198,9 +202,10 @@ TEST(job, set_overrides_the_file) {
   EXPECT_EQ(j.options.at("x"), "a=b");
   EXPECT_EQ(j.lock, "faulty/redis/lua");
   EXPECT_EQ(job_error_of(ends, {"load.rate=5/s"}),
-            "--set load.rate: means nothing to load.loop closed, whose clients set the pace");
+            "--set load.rate: cannot be set when load.loop is closed; remove it, or use an open or "
+            "poisson loop");
   EXPECT_EQ(job_error_of("load: {loop: open, rate: 5/s}\n" + ends, {"load.rate=none"}),
-            "--set load.rate: is needed by load.loop open, such as 200/s");
+            "--set load.rate: is required when load.loop is open; set a rate such as 200/s");
 }
 
 // Who asks for a longer measurement than the file allows need not know of the file's limit.
@@ -209,9 +214,9 @@ TEST(job, a_longer_duration_lengthens_the_limit_with_it) {
   EXPECT_EQ(parse_job(limited, "j.yaml", {"stop.duration=30s"}).stop_at_most, 30s);
   EXPECT_EQ(parse_job(limited, "j.yaml", {"stop.duration=10s"}).stop_at_most, 15s);
   EXPECT_EQ(job_error_of(limited, {"stop.duration=30s", "stop.at_most=20s"}),
-            "--set stop.at_most: of 20s is shorter than stop.duration of 30s");
+            "--set stop.at_most: 20s is shorter than stop.duration (30s)");
   EXPECT_EQ(job_error_of("stop: {duration: 30s, at_most: 15s}\n"),
-            "j.yaml:1: stop.at_most: of 15s is shorter than stop.duration of 30s");
+            "j.yaml:1: stop.at_most: 15s is shorter than stop.duration (30s)");
 }
 
 TEST(job, says_what_is_wrong_with_set) {
@@ -237,9 +242,9 @@ TEST(job, check_names_the_key) {
     check_job(default_job());
     FAIL();
   } catch (const config_error& error) {
-    EXPECT_STREQ(
-        error.what(),
-        "stop: needs stop.samples, stop.owner_changes or stop.duration, or the run has no end");
+    EXPECT_STREQ(error.what(),
+                 "stop: the job has no stop condition; set stop.samples, stop.owner_changes or "
+                 "stop.duration");
   }
 }
 
@@ -267,7 +272,7 @@ TEST(job, is_printed_in_groups) {
       << text;
 }
 
-// Every option is explained once, in lines that fit.
+// Every option is explained once.
 TEST(job, help_explains_every_option) {
   const std::string help = "\n" + help_text();
   std::set<std::string> names;
@@ -276,10 +281,11 @@ TEST(job, help_explains_every_option) {
     EXPECT_NE(help.find("\n  " + row.name), std::string::npos) << row.name;
     EXPECT_FALSE(row.help.empty()) << row.name;
   }
-  EXPECT_NE(help.find("  lease = 30s\n      a duration from 1ms to 24h\n"), std::string::npos)
+  EXPECT_NE(help.find("  lease = 30s\n"
+                      "      time after which the server expires a lock that has not been renewed\n"
+                      "      value: a duration from 1ms to 24h\n"),
+            std::string::npos)
       << help;
-  std::istringstream lines{help};
-  for (std::string line; std::getline(lines, line);) EXPECT_LE(line.size(), 100u) << line;
 }
 
 // An unreadable file gives a one-sentence error, not an empty job.

@@ -20,8 +20,7 @@ TEST(retry_policy, survives_the_round_trip) {
 
 TEST(retry_policy, says_what_it_expected) {
   const std::string known =
-      "expected none, spin, fixed(PAUSE), jittered(LEAST, GREATEST) or "
-      "exponential(FIRST, GREATEST), not ";
+      "expected none, spin, fixed(PAUSE), jittered(MIN, MAX) or exponential(FIRST, MAX), not ";
   const std::pair<const char*, std::string> cases[] = {
       {"always", known + "'always'"},
       {"fixed", known + "'fixed'"},
@@ -31,8 +30,8 @@ TEST(retry_policy, says_what_it_expected) {
        "expected a duration such as 250ms, 1.5s or 2m (units ns, us, ms, s, m, h), not '10', which "
        "has no unit"},
       {"jittered(20ms, 1ms)",
-       "expected the shorter pause before the longer, not 'jittered(20ms, 1ms)', which is the "
-       "wrong way round"},
+       "expected the shorter pause first, not 'jittered(20ms, 1ms)', which starts with the longer "
+       "pause"},
       {"exponential(0ms, 1ms)",
        "expected a first pause above zero, not 'exponential(0ms, 1ms)', which would stay at zero "
        "when doubled"},

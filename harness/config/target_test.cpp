@@ -66,50 +66,53 @@ TEST(target, says_what_is_wrong) {
       "mysql, mysql+galera, postgres, postgresql, memory, local, exec; with TLS: rediss, "
       "rediss+sentinel, rediss+cluster, rediss+clusters, rediss+independent";
   const std::string no_target =
-      "is no target: expected SCHEME://HOST, memory: or local:NAME with one of the schemes " +
+      "is not a valid URL: expected memory:, local:NAME or SCHEME://HOST with one of the schemes " +
       schemes;
   const std::string redis_form = "expected redis://[user:pass@]host[:port][/db]";
   const std::pair<const char*, std::string> cases[] = {
       {"", no_target},
       {"redis", no_target},
       {"://h", no_target},
-      {"consul://h", "has an unknown scheme; the known ones are " + schemes},
-      {"redis:h", "has no '//' after redis:; " + redis_form},
+      {"consul://h", "has an unknown scheme; valid schemes are " + schemes},
+      {"redis:h", "is missing '//' after 'redis:'; " + redis_form},
       {"redis://", "has no name for host 1; " + redis_form},
       {"redis://:6379", "has no name for host 1; " + redis_form},
       {"redis://a,b", "has several hosts; " + redis_form},
-      {"redis://h/x", "has a wrong path; " + redis_form},
-      {"redis://h/123456", "has a wrong path; " + redis_form},
-      {"redis://h o", "has a blank, a '#' or a control character; write it as %XX"},
-      {"redis://h/1#x", "has a blank, a '#' or a control character; write it as %XX"},
-      {"redis://h!", "has a character in host 1 that no host name has"},
+      {"redis://h/x", "has an invalid path; " + redis_form},
+      {"redis://h/123456", "has an invalid path; " + redis_form},
+      {"redis://h o", "contains a space, a '#' or a control character; percent-encode it as %XX"},
+      {"redis://h/1#x", "contains a space, a '#' or a control character; percent-encode it as %XX"},
+      {"redis://h!", "has an invalid character in the name of host 1"},
       {"redis://[::1", "has no ']' after the address of host 1"},
       {"redis://[a%b]", "has no IPv6 address in the brackets of host 1"},
-      {"redis://[::1]6379", "has no port from 1 to 65535 after the ':' of host 1"},
+      {"redis://[::1]6379", "has an invalid port for host 1; use a number from 1 to 65535"},
       {"redis://::1", "has no name for host 1; expected redis://[user:pass@]host[:port][/db]"},
       {"redis://fe80::1",
-       "has no port from 1 to 65535 after the ':' of host 1 (an IPv6 address stands in brackets)"},
+       "has an invalid port for host 1; use a number from 1 to 65535 (put an IPv6 address in "
+       "brackets)"},
       {"zookeeper://a,b:0",
-       "has no port from 1 to 65535 after the ':' of host 2 (an IPv6 address stands in brackets)"},
+       "has an invalid port for host 2; use a number from 1 to 65535 (put an IPv6 address in "
+       "brackets)"},
       {"zookeeper://a,b:65536",
-       "has no port from 1 to 65535 after the ':' of host 2 (an IPv6 address stands in brackets)"},
+       "has an invalid port for host 2; use a number from 1 to 65535 (put an IPv6 address in "
+       "brackets)"},
       {"zookeeper://a,,b", "has no name for host 2; expected zookeeper://h1,h2,h3[/chroot]"},
-      {"zookeeper://a//x", "has a wrong path; expected zookeeper://h1,h2,h3[/chroot]"},
-      {"zookeeper://a/x/", "has a wrong path; expected zookeeper://h1,h2,h3[/chroot]"},
-      {"redis+sentinel://a", "has a wrong path; expected redis+sentinel://h1,h2,h3/NAME"},
-      {"redis+cluster://a/1", "has a wrong path; expected redis+cluster://h1,h2"},
-      {"mysql://h/a/b", "has a wrong path; expected mysql://[user:pass@]host[:port][/db]"},
+      {"zookeeper://a//x", "has an invalid path; expected zookeeper://h1,h2,h3[/chroot]"},
+      {"zookeeper://a/x/", "has an invalid path; expected zookeeper://h1,h2,h3[/chroot]"},
+      {"redis+sentinel://a", "has an invalid path; expected redis+sentinel://h1,h2,h3/NAME"},
+      {"redis+cluster://a/1", "has an invalid path; expected redis+cluster://h1,h2"},
+      {"mysql://h/a/b", "has an invalid path; expected mysql://[user:pass@]host[:port][/db]"},
       {"mysql://h/%zz", "has a '%' in its path that is not followed by two hexadecimal digits"},
       {"mysql://h/%0", "has a '%' in its path that is not followed by two hexadecimal digits"},
-      {"mysql://h/?x", "has a query that is not ?name=value&name=value"},
-      {"mysql://h/?x=1&x=2", "has the same name twice in its query"},
-      {"memory://h", "has something after memory:; expected memory:"},
+      {"mysql://h/?x", "has a malformed query; expected ?name=value&name=value"},
+      {"mysql://h/?x=1&x=2", "has a duplicate query parameter"},
+      {"memory://h", "has unexpected text after 'memory:'; use 'memory:' alone"},
       {"local:",
-       "has no name of letters, digits, '-' and '_', with or without @VERSION; expected "
-       "local:NAME"},
+       "has a missing or invalid topology name; expected local:NAME, optionally followed by "
+       "@VERSION"},
       {"local:a/b",
-       "has no name of letters, digits, '-' and '_', with or without @VERSION; expected "
-       "local:NAME"},
+       "has a missing or invalid topology name; expected local:NAME, optionally followed by "
+       "@VERSION"},
   };
   for (const auto& [text, sentence] : cases) {
     const auto read = parse_target(text);

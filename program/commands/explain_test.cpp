@@ -19,17 +19,16 @@ std::string explanation_of(const std::string& name, const std::vector<std::strin
 }
 
 TEST(explained_job, says_load_keys_attempt_and_time) {
-  EXPECT_EQ(
-      explanation_of("contended"),
-      "contended: What does a lock cost when everybody wants it?\n"
-      "load     closed loop: 16 clients (4 instances of 4), and when an attempt has ended the "
-      "next begins, exponential(20ms) later\n"
-      "keys     all clients want the same key\n"
-      "attempt  held for 5ms and released; failed if it is not granted within 1s. Leases, "
-      "where a lock has them, are of 30s\n"
-      "time     500ms without a lock, to see the harness alone, then 1s of warm-up, then a "
-      "measurement until there are 1000 samples and 5s, of 15s at most. In all 6.5s to "
-      "16.5s, besides the start of servers and what is under way at the end\n");
+  EXPECT_EQ(explanation_of("contended"),
+            "contended: How does the lock perform under contention?\n"
+            "load     Closed loop with 16 clients (4 instances with 4 each). When an attempt ends, "
+            "the client starts the next one after a think time of exponential(20ms).\n"
+            "keys     All clients compete for the same key.\n"
+            "attempt  A client holds the lock for 5ms. An attempt times out after 1s. If the lock "
+            "uses a lease, the lease lasts 30s.\n"
+            "time     500ms to measure lockmark's own overhead, then 1s of warm-up, then "
+            "measurement until the run reaches 1000 samples and 5s (at most 15s). The total is "
+            "6.5s to 16.5s, plus the time to start servers and finish pending attempts.\n");
 }
 
 TEST(explained_job, says_what_is_set) {
@@ -38,9 +37,11 @@ TEST(explained_job, says_what_is_set) {
                                    "load.rate=100/s", "keys=own", "hold=0s", "renew=true",
                                    "floor=0s", "warmup=0s", "stop.samples=0", "stop.duration=2s"}),
       AllOf(HasSubstr("\nlock     redis/lua\n"), HasSubstr("at a constant rate of 100/s"),
-            HasSubstr("a key of its own"), HasSubstr("released as soon as it is granted"),
-            HasSubstr("of 30s, and renewed\n"),
-            HasSubstr("\ntime     a measurement of 2s. In all 2s,")));
+            HasSubstr("uses a different key"),
+            HasSubstr("releases the lock as soon as it is granted"),
+            HasSubstr("lasts 30s and is renewed.\n"),
+            HasSubstr("\n"
+                      "time     2s of measurement. The total is 2s,")));
 }
 
 TEST(explained_job, says_the_faults) {
@@ -53,7 +54,7 @@ TEST(explained_job, says_the_faults) {
 TEST(explained_job, is_any_that_is_shipped) {
   for (const auto& [name, yaml] : workloads::shipped_jobs()) {
     const std::string text = explanation_of(name, {"stop.at_most=1h"});
-    EXPECT_THAT(text, AllOf(HasSubstr("\nload     "), HasSubstr(". In all "))) << name;
+    EXPECT_THAT(text, AllOf(HasSubstr("\nload     "), HasSubstr(". The total is "))) << name;
     EXPECT_FALSE(idea_of(std::string(yaml)).empty()) << name;
   }
 }

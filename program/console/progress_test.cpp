@@ -137,12 +137,12 @@ TEST(progress_line, shows_violations) {
 TEST(progress_line, shows_a_silent_server) {
   run::progress p = half_way();
   p.server_silent_s = 0.4;
-  EXPECT_THAT(progress_line("contended", p, 79), Not(HasSubstr("no answer")));
+  EXPECT_THAT(progress_line("contended", p, 79), Not(HasSubstr("no reply")));
   p.server_silent_s = 2.1;
-  EXPECT_THAT(progress_line("contended", p, 79), EndsWith("no answer for 2.1 s"));
-  EXPECT_THAT(progress_line("contended", p, 39), EndsWith("no answer for 2.1 s"));
+  EXPECT_THAT(progress_line("contended", p, 79), EndsWith("no reply for 2.1 s"));
+  EXPECT_THAT(progress_line("contended", p, 39), EndsWith("no reply for 2.1 s"));
   p.now = run::phase::draining;
-  EXPECT_THAT(progress_line("contended", p, 79), EndsWith("no answer for 2.1 s"));
+  EXPECT_THAT(progress_line("contended", p, 79), EndsWith("no reply for 2.1 s"));
 }
 
 // For a table, also the estimated time for all of it.
@@ -168,7 +168,7 @@ TEST(progress_log_line, says_everything_plainly) {
             "contended measuring   50 %  12 s left  4568/s  99.80 % ok  p50 1.2 ms p99 12.3 ms  "
             "16 in flight");
   p.server_silent_s = 2.1;
-  EXPECT_THAT(progress_log_line("contended", p), EndsWith("  no answer for 2.1 s"));
+  EXPECT_THAT(progress_log_line("contended", p), EndsWith("  no reply for 2.1 s"));
   p.now = run::phase::warming_up;
   p.elapsed_s = 2;
   EXPECT_THAT(progress_log_line("contended", p), StartsWith("contended warming up  2 s  4568/s"));

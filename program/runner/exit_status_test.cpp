@@ -109,7 +109,7 @@ TEST(locks_of_the_catalogue, have_versions_that_jobs_ask_for) {
     FAIL() << "it has no readers";
   } catch (const usage_error& e) {
     EXPECT_STREQ(e.what(),
-                 "read_share: lock redis/lua has no readers beside it; known with readers are "
+                 "read_share: redis/lua has no matching read lock; choose from "
                  "redis/redisson_write, zookeeper/write, etcd/rw, postgres/advisory, memory/write");
   }
 }

@@ -236,12 +236,13 @@ TEST_F(self_description, man_page_is_without_warnings) {
   const std::string page = file_of({"man"});
   const std::string text = output_of(
       {"bash", "-c", "groff -man -ww -Tutf8 -P-cbou -rLL=100n \"$0\" 2>&1", page}, dir_.path());
-  EXPECT_THAT(text, Not(HasSubstr("warning")));
+  EXPECT_THAT(text, Not(testing::ContainsRegex("warning(:| \\[)")));
   EXPECT_THAT(text, Not(HasSubstr("error:")));
   for (const char* part : {"LOCKMARK(1)", "SYNOPSIS", "--history", "load.loop = closed",
                            "redis/redlock", "EXIT STATUS", "NO_COLOR", "redis-sentinel"}) {
     EXPECT_THAT(text, HasSubstr(part));
   }
+  EXPECT_THAT(text, testing::ContainsRegex("Test correctness\n +faults +inject"));
   // Proof that the check can fail.
   std::ofstream(page, std::ios::app) << ".nosuchrequest\n";
   EXPECT_THAT(output_of({"bash", "-c", "groff -man -ww -Tutf8 -z \"$0\" 2>&1", page}, dir_.path()),

@@ -97,7 +97,7 @@ TEST_P(failovers, are_survived_and_measured) {
   const ended e = p.wait(30s);
   // A grant lost with the master may be granted again: a violation, and allowed here.
   EXPECT_THAT(e.status, AnyOf(1, 3)) << e.out << e.err;
-  EXPECT_THAT(e.out, HasSubstr("without a grant at the longest"));
+  EXPECT_THAT(e.out, HasSubstr("longest time without a grant"));
   const auto told = read_json(folder / "run.json");
   EXPECT_EQ(told["run"]["status"], "interrupted") << e.err;
   const auto& counts = told["counts"];

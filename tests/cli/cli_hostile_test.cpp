@@ -93,13 +93,13 @@ TEST_P(hostile_redis_in_a_run, is_refused) {
 }
 
 const hostile too_much[] = {
-    {"nests_arrays", nested_arrays(), ":1\r\n", 0, "answers with more than a lock can need"},
+    {"nests_arrays", nested_arrays(), ":1\r\n", 0, "sent a reply that exceeds the limit"},
     {"announces_much", "$2000000000\r\n", std::string(65536, 'x'), 0,
-     "answers with more than a lock can need"},
+     "sent a reply that exceeds the limit"},
     {"sends_a_line_without_end", "+", std::string(65536, 'x'), 0,
-     "answers with more than a lock can need"},
+     "sent a reply that exceeds the limit"},
 };
-const hostile too_slow{"trickles", "$2000\r\n", "x", 1000, "did not answer in time"};
+const hostile too_slow{"trickles", "$2000\r\n", "x", 1000, "did not reply in time"};
 
 std::string name_of_hostile(const testing::TestParamInfo<hostile>& with) {
   return with.param.name;

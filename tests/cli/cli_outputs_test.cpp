@@ -142,7 +142,7 @@ TEST_F(outputs, reports_of_run_folders) {
   EXPECT_EQ(xml(file("two.xml"), "/testsuites/@tests"), "2");
   EXPECT_THAT(report("md", 1).out, AllOf(StartsWith("### memory/"), HasSubstr("<details>")));
   EXPECT_THAT(report("md", 2).out, AllOf(StartsWith("### lockmark: 2 runs"),
-                                         HasSubstr("<details><summary>The table: 2 runs")));
+                                         HasSubstr("<details><summary>Full table: 2 runs")));
   EXPECT_THAT(report("csv", 1, true).out, StartsWith("at_s,length_s,attempts,granted,"));
   const ended wrong = report("csv", 2, true);
   EXPECT_EQ(wrong.status, 2);

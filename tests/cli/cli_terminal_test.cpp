@@ -151,10 +151,10 @@ TEST_F(progress, names_a_silent_server) {
                   LOCKMARK_BINARY, servers.target()));
   ASSERT_TRUE(t.shows(HasSubstr("% ok"))) << t.screen();
   servers.kill("redis", SIGSTOP);
-  EXPECT_TRUE(t.shows(HasSubstr("no answer for "))) << t.screen();
-  EXPECT_THAT(t.screen(true), HasSubstr("\033[31mno answer for "));
+  EXPECT_TRUE(t.shows(HasSubstr("no reply for "))) << t.screen();
+  EXPECT_THAT(t.screen(true), HasSubstr("\033[31mno reply for "));
   servers.kill("redis", SIGCONT);
-  EXPECT_TRUE(t.shows(Not(HasSubstr("no answer")))) << t.screen();
+  EXPECT_TRUE(t.shows(Not(HasSubstr("no reply")))) << t.screen();
 }
 
 // NO_COLOR applies to the line and to the verdict, which a long summary scrolls away.

@@ -240,7 +240,7 @@ TEST_P(server_runs, of_every_shipped_job_work) {
     };
     ended e = play();
     // A busy machine may not log in all clients in time, which is not what is tested here.
-    for (int left = 2; left > 0 && e.err.find("within the time allowed") != e.err.npos; --left) {
+    for (int left = 2; left > 0 && e.err.find("timed out") != e.err.npos; --left) {
       e = play();
     }
     // What no lock on these servers has.
@@ -249,7 +249,7 @@ TEST_P(server_runs, of_every_shipped_job_work) {
     const bool not_reentrant = topology == "etcd" && job.find("reentrant") != job.npos;
     if (no_readers || not_reentrant) {
       EXPECT_EQ(e.status, 2);
-      EXPECT_THAT(e.err, HasSubstr(no_readers ? "readers beside it: read_share" : "(reentrant)"));
+      EXPECT_THAT(e.err, HasSubstr(no_readers ? "a read lock for read_share" : "(reentrant)"));
       continue;
     }
     EXPECT_THAT(e.status, AnyOf(0, 3)) << job << ": " << e.out << e.err;

@@ -6,7 +6,9 @@
 
 #include <fstream>
 #include <map>
+#include <regex>
 #include <set>
+#include <sstream>
 
 #include "deploy/local/cluster.hpp"
 #include "harness/config/job.hpp"
@@ -126,9 +128,39 @@ TEST_F(usage, helps) {
   for (const std::vector<std::string>& words : {std::vector<std::string>{}, {"help"}, {"--help"}}) {
     const ended e = run(words);
     EXPECT_EQ(e.status, 0) << e.err;
-    EXPECT_THAT(e.out, AllOf(HasSubstr("table"), HasSubstr("Exit status")));
+    EXPECT_THAT(e.out, AllOf(HasSubstr("table"), HasSubstr("exit statuses")));
   }
   EXPECT_THAT(run({"help", "run"}).out, AllOf(HasSubstr("--duration"), HasSubstr("--on")));
+}
+
+TEST_F(usage, groups_the_commands_under_headings) {
+  const std::string help = run({"--help"}).out;
+  const std::regex entry("\n(?:([A-Z][a-z ]+:)|  ([a-z]+)  )");
+  std::string outline;
+  for (std::sregex_iterator it(help.begin(), help.end(), entry), end; it != end; ++it) {
+    outline += fmt::format("{}{} ", it->str(1), it->str(2));
+  }
+  EXPECT_EQ(outline,
+            "Usage: Get started: try list job "
+            "Measure performance: run table capacity gate report "
+            "Test correctness: faults claims "
+            "Manage servers: doctor clean up down status "
+            "Generate load from several machines: agent invitation merge "
+            "Get help: help man completion Options: ");
+}
+
+TEST_F(usage, help_fits_80_columns) {
+  const std::string help = run({"--help"}).out;
+  const std::regex command("\n  ([a-z]+)  ");
+  std::string all = help;
+  for (std::sregex_iterator it(help.begin(), help.end(), command), end; it != end; ++it) {
+    all += run({it->str(1), "--help"}).out;
+  }
+  EXPECT_THAT(
+      all, AllOf(HasSubstr("Usage: lockmark run JOB [OPTIONS]\n"), HasSubstr("\n  lease = 30s\n"),
+                 HasSubstr("--format {text,json}    output format (default: text)\n")));
+  std::istringstream lines(all);
+  for (std::string line; std::getline(lines, line);) EXPECT_LE(line.size(), 80U) << line;
 }
 
 // Concepts are explained, under whatever spelling; of a mistyped one the nearest is said.
@@ -138,7 +170,9 @@ TEST_F(usage, explains_concepts) {
                                                 {"help", "exit_status"}}) {
     const ended e = run(words);
     EXPECT_EQ(e.status, 0) << e.err;
-    EXPECT_THAT(e.out, AllOf(HasSubstr("\ngate:      0 PASS;"), HasSubstr("2 is wrong usage")));
+    EXPECT_THAT(e.out, AllOf(HasSubstr("\n"
+                                       "gate:      0 for PASS"),
+                             HasSubstr("2 means a usage error")));
   }
   for (const char* name : {"closed-loop", "hand-off", "bounds", "safety"}) {
     EXPECT_THAT(run({"--help"}).out, HasSubstr(name));
@@ -152,15 +186,16 @@ TEST_F(usage, explains_concepts) {
 TEST_F(usage, shows_and_explains_jobs) {
   EXPECT_THAT(run({"job", "list"}).out, HasSubstr("\nherd  "));
   const std::string shown = run({"job", "show", "contended"}).out;
-  EXPECT_THAT(shown, testing::StartsWith("# What does a lock cost"));
+  EXPECT_THAT(shown, testing::StartsWith("# How does the lock perform"));
   const std::string file = (dir_ / "my.yaml").string();
   std::ofstream(file) << shown;
   EXPECT_THAT(run({"job", "show", file, "--hold", "7ms"}).out,
               AllOf(HasSubstr("hold: 7ms\n"), HasSubstr("warmup: 1s\n")));
   const ended e = run({"job", "explain", "contended", "--clients", "8"});
-  EXPECT_THAT(e.out, HasSubstr("8 clients (4 instances of 2)"));
+  EXPECT_THAT(e.out, HasSubstr("8 clients (4 instances with 2 each)"));
   EXPECT_EQ(run({"run", "contended", "--clients", "8", "--explain"}).out, e.out);
-  expect_error(run({"job", "show"}), HasSubstr("which job? See lockmark job list"));
+  expect_error(run({"job", "show"}),
+               HasSubstr("a job name or file is required; see lockmark job list"));
 }
 
 // For whoever has to know what they run: the build, and every library with its licence.
@@ -199,7 +234,7 @@ TEST_F(usage, has_short_options_for_what_everybody_sets) {
   EXPECT_EQ(ran.clients, 2U);
   EXPECT_EQ(ran.stop_samples, 0U);
   expect_error(run({"run", "contended", "--on", "memory:", "--clients", "0"}),
-               HasSubstr("--clients: expected a whole number from 1, not '0'"));
+               HasSubstr("--clients: expected a positive whole number, not '0'"));
   expect_error(run({"run", "contended", "--on", "memory:", "--hold", "5"}),
                AllOf(HasSubstr("lockmark: --hold: "), HasSubstr("'5'"), Not(HasSubstr("--set"))));
 }
@@ -279,7 +314,7 @@ TEST_F(usage, names_the_port_that_is_taken) {
   const taken_port taken(true);
   const std::string port = std::to_string(taken.number());
   expect_error(run({"up", "redis", "--port", port}), HasSubstr(port));
-  EXPECT_THAT(run({"status"}).out, HasSubstr("nothing is up"));
+  EXPECT_THAT(run({"status"}).out, HasSubstr("no local servers are running"));
 }
 
 // The list as JSON has every lock, with the same contents as the text form.
@@ -318,7 +353,7 @@ TEST_F(usage, lists_only_what_is_asked_for) {
   EXPECT_EQ(names({"--on", "redis://127.0.0.1:1"}), names({"--on", "redis"}));
   expect_error(run({"list", "redis/lua", "redis/luaa"}), HasSubstr("did you mean redis/lua?"));
   expect_error(run({"list", "redis/*", "--on", "zookeeper"}),
-               HasSubstr("no such lock runs on \"zookeeper\""));
+               HasSubstr("no matching lock runs on \"zookeeper\""));
 }
 
 // Every required lock is listed, with the topologies it runs on.

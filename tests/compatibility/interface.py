@@ -63,8 +63,7 @@ class Lockmark:
 def names(lockmark):
     """Flags with their choices, locks with their topologies, and other names that users type."""
     found = {}
-    commands = lockmark.output("--help").split("Subcommands:\n")[1].split("\n\n")[0]
-    for command in re.findall(r"^  (\w+)", commands, re.M):
+    for command in re.findall(r"^  (\w+)  ", lockmark.output("--help"), re.M):
         flags = found[f"flags of {command}"] = set()
         for flag, kind in re.findall(r"^  (-\S+) ?(\S*)", lockmark.output(command, "--help"), re.M):
             flags.update(flag.split(","))
@@ -73,8 +72,9 @@ def names(lockmark):
     for lock in json.loads(lockmark.output("list", "--format", "json")):
         found[f"topologies of {lock['lock']}"] = set(lock["topologies"])
     found["claims"] = set(re.findall(r"^\d\w*", lockmark.output("claims", "--list"), re.M))
+    # A description follows each name: in parentheses in older releases, otherwise in a column.
     found["local topologies"] = set(re.findall(
-        r"\b((?:redis|zookeeper|etcd|mysql|postgres)[-\w]*) \(", lockmark.output("up", "--help")))
+        r"\b((?:redis|zookeeper|etcd|mysql|postgres)[-\w]*) [( ]", lockmark.output("up", "--help")))
     return found
 
 

@@ -39,10 +39,10 @@ TEST(gate_side, has_what_both_have_and_what_it_says_itself) {
 
 TEST(gate_side, that_is_none_is_explained) {
   const std::pair<const char*, const char*> cases[] = {
-      {"redis/lua", "--candidate: expected on=TARGET, with=LOCKMARK, or a KEY=VALUE"},
+      {"redis/lua", "--candidate: expected on=TARGET, with=PATH or a job's KEY=VALUE"},
       {"=x", "--candidate: expected on=TARGET"},
-      {"with=/no/such/file", "--candidate: with=/no/such/file is no program"},
-      {"with=/tmp", "is no program"},
+      {"with=/no/such/file", "--candidate: with=/no/such/file is not an executable file"},
+      {"with=/tmp", "is not an executable file"},
       {"on=host=h password=a secret=b", "in quotes"},
       {"ho?ld=1ms", "--candidate: "},
       {"redis://u:secret@h", "not 'redis://u:***@h:6379'"},
