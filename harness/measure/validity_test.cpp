@@ -52,12 +52,12 @@ struct limit {
 const limit limits[] = {
     {[](self_measurement& m) { m.busiest_worker = 0.95; }, "a load thread used 95 %"},
     {[](self_measurement& m) { m.busy_proxies = 0.9; }, "lockmark's proxies used 90 % of a core"},
-    {[](self_measurement& m) { m.process_cpu = 0.9; }, "the harness used 90 %"},
-    {[](self_measurement& m) { m.timer_lag_p99_ns = 600'000; }, "began 0.60 ms late"},
+    {[](self_measurement& m) { m.process_cpu = 0.9; }, "the load generator used 90 %"},
+    {[](self_measurement& m) { m.timer_lag_p99_ns = 600'000; }, "started 0.60 ms late"},
     {[](self_measurement& m) { m.hiccup_p999_ns = 11'000'000; }, "host stalls (11.00 ms at p99.9)"},
-    {[](self_measurement& m) { m.pipe_unknown = true; }, "does not stamp its answers"},
+    {[](self_measurement& m) { m.pipe_unknown = true; }, "does not timestamp its replies"},
     {[](self_measurement& m) { m.steal = 0.05; }, "the hypervisor took 5.0 %"},
-    {[](self_measurement& m) { m.times_throttled = 3; }, "stopped the harness 3 times"},
+    {[](self_measurement& m) { m.times_throttled = 3; }, "throttled the load generator 3 times"},
 };
 
 // A closed loop slowed down by the harness is a bound; an open loop is INVALID.
@@ -98,11 +98,12 @@ TEST(validity, a_long_pipe_leaves_an_estimate) {
     m.pipe_p99_ns = 5'100'000;
     EXPECT_FALSE(judge(m).valid || judge(m).bound);
     EXPECT_THAT(texts_of(judge(m).reasons),
-                ElementsAre(HasSubstr("5.10 ms for the pipe at p99 (limit 5.00 ms) were taken out "
-                                      "of a response, then 10.00 ms: an estimate")));
+                ElementsAre(HasSubstr(
+                    "(5.10 ms at p99, limit 5.00 ms) and may include queueing in the external "
+                    "client, so the corrected response time of 10.00 ms is an estimate")));
     m.pipe_p50_ns = 2'100'000;
     EXPECT_THAT(texts_of(judge(m).reasons),
-                ElementsAre(HasSubstr("2.10 ms for the pipe at p50 (limit 2.00 ms)")));
+                ElementsAre(HasSubstr("(2.10 ms at p50, limit 2.00 ms)")));
     m.reported_p50_ns = 20'000;
     m.reported_p99_ns = 50'000;
     m.hiccup_p999_ns = m.hiccup_p99_of_time_ns = 0;
@@ -144,7 +145,8 @@ TEST(validity, a_missed_rate_is_invalid_unless_the_lock_was_saturated) {
   EXPECT_TRUE(judge(m).valid);
   EXPECT_TRUE(judge(m).saturated);
   m.dropped = 7;
-  EXPECT_THAT(texts_of(judge(m).reasons), ElementsAre(HasSubstr("7 due attempts were dropped")));
+  EXPECT_THAT(texts_of(judge(m).reasons),
+              ElementsAre(HasSubstr("7 scheduled attempts were dropped")));
 }
 
 // More than half of the harness's rate without a lock cannot be measured.
@@ -166,7 +168,7 @@ TEST(validity, names_a_shortage_of_cores_only_where_it_explains_something) {
     EXPECT_THAT(judge(m).reasons, ElementsAre(Field(&message::id, "steal")));
     m.hiccup_p999_ns = 11'000'000;
     EXPECT_THAT(texts_of(judge(m).reasons),
-                Contains("the cores were short: some task waited for one 95 % of the time"));
+                Contains("too few CPU cores: tasks waited for a core 95 % of the time"));
     m.cpu_waiting = 0.02;
     EXPECT_THAT(judge(m).reasons, Not(Contains(Field(&message::id, "cpu_waiting"))));
   }

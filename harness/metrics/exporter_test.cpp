@@ -118,7 +118,8 @@ TEST(exporter, refuses_a_port_that_is_taken) {
     const exporter second({place, "", 0s}, said.ear());
     FAIL() << "two on one port";
   } catch (const usage_error& e) {
-    EXPECT_THAT(e.what(), AllOf(HasSubstr("--metrics"), HasSubstr(place), HasSubstr("in use")));
+    EXPECT_THAT(e.what(),
+                AllOf(HasSubstr("--metrics"), HasSubstr(place), HasSubstr("the port is free")));
   }
 }
 

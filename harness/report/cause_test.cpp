@@ -40,7 +40,8 @@ TEST(fault_at_violation, is_of_the_earliest_violation) {
 
 TEST(fault_at_violation, may_be_over) {
   EXPECT_EQ(said({overlap(2, 3)}, {fault(0.5, 0), fault(4, 1)}),
-            "The first violation occurred 1.50 s after the start of the last fault (pause_holder): the holder was "
+            "The first violation occurred 1.50 s after the start of the last fault (pause_holder): "
+            "the holder was "
             "paused");
   EXPECT_EQ(said({overlap(2, 3)}, {fault(4, 1)}),
             "No fault was injected before the first violation");

@@ -66,14 +66,14 @@ TEST(fault_matrix, on_a_terminal) {
   EXPECT_EQ(fault_matrix_text(cells, 78),
             "holder_paused\n"
             "  redis/lua on redis: violated in 1 of 1 run; next grant 1.6 s after the fault\n"
-            "    3 holds of the key by two clients at once, 1 of them without the client\n"
-            "    that the fault hit; 3 writes to the resource came too late, which it\n"
-            "    cannot refuse, because this lock has no fencing token\n"
-            "    predicted next grant: 1.5 s: the rest of the lease of 2 s; 1 of 1 run\n"
-            "    agrees\n"
-            "  redis/setnx on redis: safe in 1 of 1 run; not granted again\n"
-            "    predicted next grant: 1.5 s: the rest of the lease of 2 s; 0 of 1 run\n"
-            "    agrees, 1 ended too early to tell\n");
+            "    3 holds overlapped with another client's hold (1 between clients that the\n"
+            "    fault did not target). The protected resource received 3 stale writes,\n"
+            "    which it cannot reject because this lock has no fencing token\n"
+            "    predicted recovery time: 1.5 s (1 of 1 run matches). Reason: the rest of\n"
+            "    the lease of 2 s\n"
+            "  redis/setnx on redis: safe in 1 of 1 run; no grant after the fault\n"
+            "    predicted recovery time: 1.5 s (0 of 1 run matches, 1 ended too early to\n"
+            "    check). Reason: the rest of the lease of 2 s\n");
   std::istringstream lines(fault_matrix_text(cells, 40));
   for (std::string line; std::getline(lines, line);) EXPECT_LE(line.size(), 40U) << line;
 }
@@ -86,14 +86,13 @@ TEST(fault_matrix, calls_no_run_safe_that_was_cut_short_or_tested_nothing) {
   const auto cells = fault_cells(runs);
   EXPECT_EQ(verdict_text(cells[0]),
             "not fully tested; next grant at most 1.5 s after the fault; 2 runs incomplete");
-  EXPECT_THAT(fault_matrix_markdown(cells),
-              HasSubstr("| not fully tested, 1.5 s, 2 incomplete |"));
+  EXPECT_THAT(fault_matrix_markdown(cells), HasSubstr("| not fully tested, 1.5 s, 2 incomplete |"));
 }
 
 TEST(fault_matrix, says_never_where_one_run_never_recovered) {
   const auto cells = fault_cells({run_of("redis/setnx", "holder_killed", 0, nullptr),
                                   run_of("redis/setnx", "holder_killed", 0, 1'000'000)});
-  EXPECT_EQ(verdict_text(cells[0]), "safe in 2 of 2 runs; not granted again");
+  EXPECT_EQ(verdict_text(cells[0]), "safe in 2 of 2 runs; no grant after the fault");
   EXPECT_THAT(fault_matrix_markdown(cells), HasSubstr("safe, never"));
 }
 

@@ -56,11 +56,12 @@ std::string overlaps_text(const fault_cell& c) {
 }
 
 std::string theory_text(const fault_cell& c) {
-  std::string text = fmt::format("predicted recovery time: {}; {} of {}", c.theory, c.agreeing,
-                                 counted(c.recoveries_ns.size(), "run"));
+  const auto colon = c.theory.find(": ");  // between the time and the reason
+  std::string text = fmt::format("predicted recovery time: {} ({} of {}", c.theory.substr(0, colon),
+                                 c.agreeing, counted(c.recoveries_ns.size(), "run"));
   text += c.recoveries_ns.size() == 1 ? " matches" : " match";
   if (c.not_observed > 0) text += fmt::format(", {} ended too early to check", c.not_observed);
-  return text;
+  return text + (colon == std::string::npos ? ")" : "). Reason" + c.theory.substr(colon));
 }
 
 }  // namespace

@@ -78,7 +78,7 @@ TEST(junit, a_lock_that_was_not_tested_is_skipped) {
   const test_case c = case_of(s.r);
   EXPECT_EQ(c.how, outcome::skipped);
   EXPECT_EQ(c.type, "untested");
-  EXPECT_THAT(c.message, HasSubstr("not tested: no client asked for a key while another one"));
+  EXPECT_THAT(c.message, HasSubstr("not tested: no client requested a key while another client"));
 }
 
 // INVALID figures, a lost server, a killed run: errors, each with its reason.

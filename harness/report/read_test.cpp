@@ -132,12 +132,12 @@ TEST_F(read_test, drifting_run) {
   s.r.steady = {true, true, {2'100'000, false}, {900'000, false}};
   write(s.r);
   EXPECT_THAT(texts_of(row_of(read_run(path_)).reasons),
-              ElementsAre("not stationary: p50 fell from 2.1 ms to 900 us over the run"));
+              ElementsAre("no steady state: p50 fell from 2.1 ms to 900 us over the run"));
   s.r.steady.last = {1'000'000'000, true};
   fs::remove_all(path_);
   write(s.r);
   EXPECT_THAT(texts_of(row_of(read_run(path_)).reasons),
-              ElementsAre("not stationary: p50 rose from 2.1 ms to > 1.0 s over the run"));
+              ElementsAre("no steady state: p50 rose from 2.1 ms to > 1.0 s over the run"));
 }
 
 // Older runs have a change per minute, which may be -584 %: no number to repeat.
@@ -146,7 +146,7 @@ TEST_F(read_test, drifting_run_of_an_older_version) {
   content["verdict"]["drifting"] = {
       {"known", true}, {"drifts", true}, {"change_per_minute", -5.843}};
   EXPECT_THAT(texts_of(row_of({"old", content}).reasons),
-              ElementsAre("not stationary: p50 changed over the run"));
+              ElementsAre("no steady state: p50 changed over the run"));
 }
 
 // The pipe to a client in a process of its own is told; one of 0 is not known.
@@ -157,11 +157,11 @@ TEST_F(read_test, run_with_a_pipe) {
   s.r.totals[run::series::pipe].reset();
   s.r.totals[run::series::pipe].record(80'000, 3);
   EXPECT_THAT(texts_of(row_of({"short", run::to_json(s.r)}).reasons),
-              ElementsAre("in a process of its own: 80.0 us a call for the pipe, taken out"));
+              ElementsAre("external client: 80.0 us of IPC overhead per call, subtracted"));
   s.r.totals[run::series::pipe].record(80'000, 5'000);
   EXPECT_THAT(
       texts_of(row_of({"long", run::to_json(s.r)}).reasons),
-      ElementsAre("in a process of its own: 80.0 us a call for the pipe (p99 80.1 us), taken out"));
+      ElementsAre("external client: 80.0 us of IPC overhead per call (p99 80.1 us), subtracted"));
 }
 
 // Missing file, not JSON, not a run, a future version, a missing key: one sentence each.
@@ -176,9 +176,10 @@ TEST_F(read_test, refusals) {
   write_text("[1]");
   EXPECT_THAT(refusal(), HasSubstr("has no schema_version"));
   write_text("{\"schema_version\": \"2.0\"}");
-  EXPECT_THAT(refusal(), HasSubstr("has schema_version 2.0, but this version of lockmark reads only 1.x"));
+  EXPECT_THAT(refusal(),
+              HasSubstr("has schema_version 2.0, but this version of lockmark reads only 1.x"));
   write_text("{\"schema_version\": \"1.7\"}");
-  EXPECT_THAT(refusal(), HasSubstr("is not as lockmark writes it"));
+  EXPECT_THAT(refusal(), HasSubstr("invalid run.json"));
 }
 
 // A later minor version has more keys; they are ignored.

@@ -28,11 +28,13 @@ TEST(run_text, complete_run) {
   const std::string text = summary(run::sample_run{}.r);
   for (const char* part :
        {"redis/lua, contended on redis://user:***@localhost:6379/0\n",
-        "verdict    held: no violation in 5000 contended requests (violation rate below 1 in 1666, with 95 % confidence)",
+        "verdict    held: no violation in 5000 contended requests (violation rate below 1 in 1666, "
+        "with 95 % confidence)",
         "results    valid\n", "95.0 % of 5020 attempts; 251 timed out",
-        "rate       980 grants/s over 5.00 s", "p90 18.0 ms", "p99 > 1.0 s", "transfer p50 800 us",
-        "(4000)", "Jain's index 1.00 over short windows", "2.00 commands, 2.00 round",
-        "timer lag p99 30.0 us", "without a lock 2000000 cycles/s"}) {
+        "rate       980 grants/s over 5.00 s", "p90 18.0 ms", "p99 > 1.0 s",
+        "to another client p50 800 us", "(n=4000)", "Jain's index 1.00 over short windows",
+        "2.00 commands, 2.00 round", "timer lag p99 30.0 us",
+        "2000000 cycles/s without a server"}) {
     EXPECT_THAT(text, HasSubstr(part));
   }
   EXPECT_THAT(text, Not(HasSubstr("p99.99")));
@@ -63,8 +65,8 @@ TEST(run_text, says_what_was_in_the_warm_up) {
 TEST(run_text, says_nothing_of_how_rare_a_violation_is_after_a_few_chances) {
   run::sample_run s;
   s.r.found.chances = 5;
-  EXPECT_THAT(summary(s.r),
-              HasSubstr("verdict    held: no violation in 5 contended requests (too few to estimate a violation rate)\n"));
+  EXPECT_THAT(summary(s.r), HasSubstr("verdict    held: no violation in 5 contended requests (too "
+                                      "few to estimate a violation rate)\n"));
   s.r.found.chances = 6;
   EXPECT_THAT(summary(s.r), HasSubstr("below 1 in 2,"));
 }
@@ -89,8 +91,8 @@ TEST(run_text, without_a_chance_to_see_a_violation_has_no_verdict) {
   run::sample_run s;
   s.r.found.chances = s.r.found.lasting_holds = 0;
   const std::string text = summary(s.r);
-  EXPECT_THAT(text, HasSubstr("verdict    not tested: every hold was over before another client's "
-                              "answer could be read (hold: 0s)\n"));
+  EXPECT_THAT(text, HasSubstr("verdict    not tested: the lock was held too briefly to observe an "
+                              "overlap (hold: 0s)\n"));
   EXPECT_THAT(text, HasSubstr("results    valid\nsafety"));
   EXPECT_THAT(text, Not(HasSubstr("below 1 in")));
 }
@@ -102,13 +104,11 @@ TEST(run_text, names_starving_clients) {
               HasSubstr("lowest client success rate 90.0 %, highest client p99 > 1.0 s"));
   s.r.found.clients.never_granted = 3;
   const std::string text = summary(s.r);
-  EXPECT_THAT(
-      text,
-      HasSubstr(
-          "results    valid\n"
-          "           - starvation: of 16 clients, 3 never got the lock during the measurement\n"));
+  EXPECT_THAT(text, HasSubstr("results    valid\n"
+                              "           - starvation: 16 clients competed and 3 never acquired "
+                              "the lock during the measurement\n"));
   const recorded_run run{"first", run::to_json(s.r)};
-  EXPECT_THAT(run_markdown(run), HasSubstr("of 16 clients, 3 never got the lock"));
+  EXPECT_THAT(run_markdown(run), HasSubstr("16 clients competed and 3 never acquired the lock"));
   const row r = row_of(run);
   EXPECT_TRUE(r.valid);
   EXPECT_EQ(text_of(r.reasons.at(0), language::chinese),
@@ -128,9 +128,10 @@ TEST(run_text, violation) {
   s.r.found.violations.assign(5, run::sample_violation(s.r));
   const std::string text = summary(s.r);
   EXPECT_THAT(text, HasSubstr("NOT HELD: 7 violations"));
-  EXPECT_THAT(text,
-              HasSubstr("key 0: instance 0 client 1 held it from 100.000 to 140.000 ms, "
-                        "instance 1 client 2 held it from 120.000 to 155.000 ms (20.000 ms of overlap)\n"));
+  EXPECT_THAT(
+      text,
+      HasSubstr("key 0: instance 0 client 1 held it from 100.000 to 140.000 ms, "
+                "instance 1 client 2 held it from 120.000 to 155.000 ms (20.000 ms of overlap)\n"));
   EXPECT_THAT(text, HasSubstr("7 certain violations"));
 }
 

@@ -45,10 +45,10 @@ TEST_F(recoveries, after_the_end_are_not_observed) {
 TEST_F(recoveries, know_who_held_a_key_of_its_own) {
   found_.grant_stamps = {{1500 * ms, 0}, {1800 * ms, 1}};
   const std::string pause = "{do: pause, who: holder, at: 2s, for: 3s}";
-  EXPECT_EQ(judge(pause, 3s, true).predicted->why, "it held nothing");
+  EXPECT_EQ(judge(pause, 3s, true).predicted->why, "the affected client held no lock");
   keys_ = "own";
   found_.grant_stamps[1].key = 1;
-  EXPECT_EQ(judge(pause, 3s, true).predicted->why, "the others hold keys of their own");
+  EXPECT_EQ(judge(pause, 3s, true).predicted->why, "the other clients use different keys");
 }
 
 // The old master grants until the new one leads.
@@ -62,7 +62,7 @@ TEST_F(recoveries, see_a_failover_to_its_end) {
 TEST_F(recoveries, know_what_was_given_back) {
   found_.grant_stamps = {{1500 * ms, 0, 0, 0, 1600 * ms}};
   const std::string pause = "{do: pause, who: holder, at: 2s, for: 3s}";
-  EXPECT_EQ(judge(pause, 3s, true).predicted->why, "it held nothing");
+  EXPECT_EQ(judge(pause, 3s, true).predicted->why, "the affected client held no lock");
 }
 
 // Others go on with keys of their own: that is no recovery of the key that the victim held.

@@ -242,9 +242,9 @@ TEST(starvation, is_said_in_words) {
   s.r.found.grants_by_client.assign(16, 0);
   std::fill_n(s.r.found.grants_by_client.begin(), 4, 1'000);
   s.r.found.clients.never_granted = 12;
-  const auto both =
-      ElementsAre("starvation: of 16 clients, 12 never got the lock during the measurement",
-                  "starvation: of 16 clients, the luckiest 4 had 100 % of the grants");
+  const auto both = ElementsAre(
+      "starvation: 16 clients competed and 12 never acquired the lock during the measurement",
+      "starvation: 16 clients competed and the top 4 received 100 % of the grants");
   EXPECT_THAT(starvation_of(s.r), both);
   EXPECT_EQ(to_json(s.r)["fairness"]["starvation"][0]["id"], "never_granted");
   judge_run(s.r, 2);

@@ -147,7 +147,7 @@ class a_call_before_the_load : public testing::TestWithParam<broken> {};
 TEST_P(a_call_before_the_load, that_throws_is_what_the_run_throws) {
   const broken_run e = run_on(GetParam());
   EXPECT_FALSE(e.got.has_value());
-  EXPECT_THAT(e.sentence, HasSubstr(GetParam().call + " fails on purpose"));
+  EXPECT_THAT(e.sentence, HasSubstr(GetParam().call + " call failed on purpose"));
   EXPECT_LT(e.lasted, 3s);
   expect_left_nothing(e);
 }
@@ -164,7 +164,7 @@ TEST_P(a_call_under_load, that_throws_ends_the_run) {
   const broken_run e = run_on(GetParam());
   ASSERT_TRUE(e.got.has_value()) << e.sentence;
   EXPECT_EQ(e.got->how, ending::failed);
-  EXPECT_THAT(e.sentence, HasSubstr(GetParam().call + " fails on purpose"));
+  EXPECT_THAT(e.sentence, HasSubstr(GetParam().call + " call failed on purpose"));
   EXPECT_LT(e.lasted, 3s);
   EXPECT_EQ(e.got->violations(), 0U);
   EXPECT_THAT(e.stuck, testing::IsEmpty());
@@ -194,7 +194,7 @@ TEST(a_call_after_the_load, that_throws_spoils_no_other) {
     const broken_run e = run_on(what);
     ASSERT_TRUE(e.got.has_value()) << e.sentence;
     EXPECT_EQ(e.got->how, ending::failed);
-    EXPECT_THAT(e.sentence, HasSubstr("close fails on purpose"));
+    EXPECT_THAT(e.sentence, HasSubstr("close call failed on purpose"));
     EXPECT_GT(e.got->window_s(), 59);
     expect_left_nothing(e);
   }
@@ -229,7 +229,8 @@ TEST_P(a_call_that_never_returns, is_left_behind_and_told_of) {
   const broken& what = GetParam();
   const broken_run e = run_on(what);
   ASSERT_EQ(e.stuck.size(), 1U);
-  EXPECT_THAT(e.stuck[0], HasSubstr("of faulty/lock did not end within 10000 ms"));
+  EXPECT_THAT(e.stuck[0],
+              testing::ContainsRegex("the faulty/lock driver did not finish .* within 10000 ms"));
   const bool at_the_end = what.call == "wipe" || what.call == "close" || what.from == "2";
   EXPECT_LT(e.lasted, at_the_end ? 100s : 40s);
   ASSERT_TRUE(e.got || !e.sentence.empty());

@@ -33,7 +33,7 @@ TEST(descriptors, suffice_for_proxies_or_not) {
   const auto few = judge_proxies(2017, 4096);
   ASSERT_TRUE(few);
   EXPECT_TRUE(few->fatal);
-  EXPECT_NE(few->sentence.find("4098 file descriptors, two for each of 2017 connections"),
+  EXPECT_NE(few->sentence.find("4098 file descriptors (two for each of 2017 connections)"),
             std::string::npos)
       << few->sentence;
 }

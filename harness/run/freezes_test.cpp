@@ -72,8 +72,8 @@ TEST(freeze, of_most_of_the_window_is_invalid_in_any_loop) {
     const result r = run_with_stop(loop, 20s);
     EXPECT_FALSE(r.verdict.valid) << loop;
     EXPECT_THAT(texts_of(r.verdict.reasons),
-                Contains(AllOf(HasSubstr("lockmark stood still for 20.0"), HasSubstr("of the 23."),
-                               HasSubstr("by no fault of the job"))));
+                Contains(AllOf(HasSubstr("lockmark stalled unexpectedly for 20.0"),
+                               HasSubstr("of the 23."), HasSubstr("longest stall"))));
     EXPECT_THAT(texts_of(r.verdict.reasons, language::chinese), Contains(HasSubstr("停顿 20.0")));
     ASSERT_THAT(r.marks, SizeIs(1));
     EXPECT_NEAR(r.marks[0].at_s, 2, 0.02);
@@ -95,7 +95,7 @@ TEST(freeze, of_a_tenth_of_a_second_changes_no_figure_and_is_told) {
         << loop << testing::PrintToString(texts_of(r.verdict.reasons));
     ASSERT_THAT(r.marks, SizeIs(1));
     EXPECT_EQ(r.marks[0].kind, "stood_still");
-    EXPECT_THAT(r.marks[0].text, HasSubstr("lockmark stood still for 0.1"));
+    EXPECT_THAT(r.marks[0].text, HasSubstr("lockmark stalled for 0.1"));
     EXPECT_THAT(run_with_stop(loop, 0s).marks, IsEmpty());
   }
 }
@@ -104,7 +104,8 @@ TEST(freeze, of_a_tenth_of_a_second_changes_no_figure_and_is_told) {
 TEST(freeze, of_a_part_of_the_window_bounds_a_closed_loop) {
   const result closed = run_with_stop(loops[0], 2s);
   EXPECT_TRUE(closed.verdict.valid && closed.verdict.bound);
-  EXPECT_THAT(texts_of(closed.verdict.reasons), Contains(HasSubstr("lockmark stood still")));
+  EXPECT_THAT(texts_of(closed.verdict.reasons),
+              Contains(HasSubstr("lockmark stalled unexpectedly")));
   EXPECT_FALSE(run_with_stop(loops[1], 2s).verdict.valid);
 }
 
@@ -161,8 +162,8 @@ TEST(freeze, of_one_participant_is_named) {
     const result r = run_of_four({{102 * one_s, 20 * one_s, 2}}, closed);
     EXPECT_FALSE(r.verdict.valid);
     EXPECT_THAT(texts_of(r.verdict.reasons),
-                Contains("participant 3 stood still for 20.00 s of the 23.00 s measured (longest: "
-                         "20.00 s, from 2.00 s on), by no fault of the job"));
+                Contains("participant 3 stalled unexpectedly for 20.00 s of the 23.00 s measured "
+                         "(longest stall: 20.00 s, starting at 2.00 s)"));
     EXPECT_EQ(r.found.longest_gap_ns, 0);
   }
 }
@@ -175,7 +176,7 @@ TEST(freeze, of_all_participants_at_once_is_said_of_all) {
                                true);
   EXPECT_TRUE(r.verdict.valid && r.verdict.bound);
   EXPECT_THAT(texts_of(r.verdict.reasons),
-              Contains(HasSubstr("every participant stood still, for 3.00 s")));
+              Contains(HasSubstr("every participant stalled unexpectedly for 3.00 s")));
   ASSERT_THAT(r.marks, SizeIs(1));
   EXPECT_EQ(r.found.longest_gap_ns, 2 * one_s) << "the lock's own: nobody stood still then";
 }
@@ -188,8 +189,9 @@ TEST(freeze, of_a_suspended_machine_is_invalid) {
                     std::vector<freeze>{{104 * one_s, 600 * one_s, 0}, {200 * one_s, one_s, 0}});
   judge_run(r, 4);
   EXPECT_FALSE(r.verdict.valid);
-  EXPECT_THAT(texts_of(r.verdict.reasons),
-              Contains("the machine was suspended for 600.00 s, 4.00 s into the measurement"));
+  EXPECT_THAT(
+      texts_of(r.verdict.reasons),
+      Contains("the machine was suspended for 600.00 s, starting 4.00 s into the measurement"));
 }
 
 // While its participants go on, a freeze of lockmark itself spoils no figure.
@@ -200,7 +202,7 @@ TEST(freeze, of_lockmark_apart_from_its_participants_is_told_only) {
   judge_run(r, 4);
   EXPECT_TRUE(r.verdict.valid && !r.verdict.bound);
   ASSERT_THAT(r.marks, SizeIs(1));
-  EXPECT_THAT(r.marks[0].text, HasSubstr("stood still for 5.00 s"));
+  EXPECT_THAT(r.marks[0].text, HasSubstr("stalled for 5.00 s"));
 }
 
 // Each missed beat counts once, in wakings the stall counts once.

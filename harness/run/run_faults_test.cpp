@@ -110,7 +110,8 @@ TEST_F(faulted_runs, know_what_was_held_since_before_the_window) {
     ASSERT_TRUE(r.faults[0].predicted);
     why.push_back(r.faults[0].predicted->why);
   }
-  EXPECT_THAT(why, testing::UnorderedElementsAre("it held nothing", HasSubstr("connection")));
+  EXPECT_THAT(why, testing::UnorderedElementsAre("the affected client held no lock",
+                                                 HasSubstr("connection")));
 }
 
 TEST_F(faulted_runs, tell_those_who_watch_what_is_on) {
@@ -166,7 +167,7 @@ TEST_F(faulted_runs, survive_those_they_pass_intervals_to) {
 
 TEST_F(faulted_runs, say_which_fault_never_came) {
   const result r = simulate("  - {do: kill, who: holder, on: SETNX}\n", &injector_);
-  EXPECT_THAT(r.preflight, ElementsAre(HasSubstr("holder never sent 'SETNX'")));
+  EXPECT_THAT(r.preflight, ElementsAre(HasSubstr("did not send 'SETNX'")));
   EXPECT_THAT(r.marks, IsEmpty());
 }
 

@@ -352,7 +352,7 @@ TEST(lost_runs, a_silent_server_ends_the_run) {
     const result r = simulate(kind_of(lock), "give_up_after: 200ms\n", 1,
                               [](odd_driver& d) { d.gone_from = time_point{} + 500ms; });
     EXPECT_EQ(r.how, ending::server_lost);
-    EXPECT_EQ(r.why, "no server at memory: answered for 200ms") << lock;
+    EXPECT_EQ(r.why, "no server at memory: replied for 200ms") << lock;
     EXPECT_LT(r.window_s(), 0.9);
     EXPECT_GT(r.grants_in_all, 100u);
     EXPECT_EQ(r.violations(), 0u);

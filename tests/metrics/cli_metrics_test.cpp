@@ -277,7 +277,7 @@ TEST_F(watched, shows_why_a_gateway_refuses) {
   ASSERT_TRUE(g.answers());
   const ended e = run(dir_.path(), on("memory:", {"--push", g.url() + "/elsewhere"}, "300ms"));
   EXPECT_THAT(e.status, AnyOf(0, 3)) << e.err;
-  EXPECT_THAT(e.err, ContainsRegex("does not take the metrics: HTTP status 404"));
+  EXPECT_THAT(e.err, ContainsRegex("cannot push metrics to .*: HTTP status 404"));
 }
 
 // Refused before anything is measured, in one sentence.

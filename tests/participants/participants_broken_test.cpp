@@ -55,7 +55,7 @@ using that_throws = a_call_in_a_participant;
 TEST_P(that_throws, ends_the_run_with_its_sentence) {
   const run::result r = run_apart(with(GetParam()));
   EXPECT_EQ(r.how, run::ending::failed);
-  EXPECT_THAT(r.why, HasSubstr(GetParam().call + " fails on purpose"));
+  EXPECT_THAT(r.why, HasSubstr(GetParam().call + " call failed on purpose"));
   EXPECT_LT(r.window_s(), 30);
   EXPECT_EQ(r.violations(), 0u);
 }
@@ -70,8 +70,9 @@ using that_never_returns = a_call_in_a_participant;
 TEST_P(that_never_returns, is_ended_with_its_process) {
   const run::result r = run_apart(with(GetParam()));
   EXPECT_EQ(r.how, run::ending::failed);
-  EXPECT_THAT(r.why, testing::AnyOf(HasSubstr("the faulty/lock driver did not finish \"lock operation\""),
-                                    HasSubstr("did not close its sessions in time")));
+  EXPECT_THAT(r.why,
+              testing::AnyOf(HasSubstr("the faulty/lock driver did not finish \"lock operation\""),
+                             HasSubstr("did not close its sessions in time")));
   EXPECT_EQ(r.violations(), 0u);
 }
 INSTANTIATE_TEST_SUITE_P(table, that_never_returns,
@@ -85,7 +86,7 @@ INSTANTIATE_TEST_SUITE_P(table, that_never_returns,
 TEST(a_participants_session, that_cannot_be_closed_is_told_of) {
   const run::result r = run_apart(with({"close", 1, "throws", "1", "1s"}));
   EXPECT_EQ(r.how, run::ending::failed);
-  EXPECT_THAT(r.why, HasSubstr("close fails on purpose"));
+  EXPECT_THAT(r.why, HasSubstr("close call failed on purpose"));
   EXPECT_GE(r.window_s(), 1.0);
 }
 
@@ -96,8 +97,9 @@ TEST(a_participants_session, that_cannot_be_opened_ends_the_run) {
       run_apart(with({"open", 1, how, "1"}));
       ADD_FAILURE() << how << ": the run did not throw";
     } catch (const std::exception& e) {
-      EXPECT_THAT(e.what(), testing::AnyOf(HasSubstr("open fails on purpose"),
-                                           HasSubstr("open of faulty/lock did not end")));
+      EXPECT_THAT(e.what(),
+                  testing::AnyOf(HasSubstr("open call failed on purpose"),
+                                 HasSubstr("the faulty/lock driver did not finish \"open\"")));
     }
     EXPECT_THAT(still_there(children_named("lm-participant", getpid()), 5s), IsEmpty());
   }

@@ -153,8 +153,9 @@ TEST(lockmark_itself, that_is_stopped_unasked_spoils_the_figures) {
     p.signal(SIGCONT);
     const ended e = p.wait(60s);
     EXPECT_EQ(e.status, 3) << e.err;
-    EXPECT_THAT(e.out, AllOf(HasSubstr("INVALID"), HasSubstr("lockmark stood still for 2."),
-                             HasSubstr("by no fault of the job"), HasSubstr("meanwhile")))
+    EXPECT_THAT(e.out,
+                AllOf(HasSubstr("INVALID"), HasSubstr("lockmark stalled unexpectedly for 2."),
+                      HasSubstr("not an injected fault"), HasSubstr("\nevents ")))
         << loop;
     const auto told = read_json(only_folder(dir / "runs") / "run.json");
     EXPECT_FALSE(told["verdict"]["valid"]);
@@ -200,8 +201,8 @@ TEST(participants, that_are_stopped_unasked_spoil_the_figures) {
     EXPECT_EQ(r.how, run::ending::complete) << r.why;
     EXPECT_FALSE(r.verdict.valid) << loop;
     EXPECT_THAT(texts_of(r.verdict.reasons),
-                Contains(AllOf(HasSubstr("participant 2 stood still for 1."),
-                               HasSubstr("by no fault of the job"))));
+                Contains(AllOf(HasSubstr("participant 2 stalled unexpectedly for 1."),
+                               HasSubstr("longest stall"))));
   }
 }
 
@@ -262,7 +263,7 @@ TEST(participants, do_not_lose_events_in_silence) {
                  .target = "memory:",
                  .each_glance = once([](run::process_worker_pool&) { poll(nullptr, 0, 4'000); })});
   EXPECT_EQ(r.how, run::ending::failed);
-  EXPECT_THAT(r.why, HasSubstr("participant 0 measured more than was read in time"));
+  EXPECT_THAT(r.why, HasSubstr("the measurement buffer of participant 0 overflowed"));
   EXPECT_LT(r.window_s(), 15);
   EXPECT_EQ(r.violations(), 0u);
 }
@@ -299,8 +300,8 @@ class refusals : public testing::Test {
 };
 
 TEST_F(refusals, of_participants) {
-  EXPECT_THAT(refusal_of({"participants=4"}), HasSubstr("need a server between them"));
-  EXPECT_THAT(refusal_of({"participants=5"}), HasSubstr("more than the 4 of load.instances"));
+  EXPECT_THAT(refusal_of({"participants=4"}), HasSubstr("cannot share the in-memory lock"));
+  EXPECT_THAT(refusal_of({"participants=5"}), HasSubstr("exceeds load.instances (4)"));
   EXPECT_THAT(refusal_of({"participants=2", "load.threads=2"}), HasSubstr("load.threads"));
 }
 
@@ -313,12 +314,12 @@ TEST_F(refusals, of_pausing_what_only_stands_before_the_client) {
                                     (dir_ / "runs").string()});
   EXPECT_EQ(e.status, 2);
   EXPECT_THAT(without_progress(e.err), is_one_sentence());
-  EXPECT_THAT(e.err, HasSubstr("not the program that is its lock client"));
+  EXPECT_THAT(e.err, HasSubstr("cannot pause an external client"));
 }
 
 TEST_F(refusals, of_a_guard) {
   EXPECT_THAT(refusal_of({"guard=register", "lock=memory/optimistic"}),
-              HasSubstr("nobody holds memory/optimistic"));
+              HasSubstr("cannot be used with memory/optimistic"));
   EXPECT_THAT(refusal_of({"guard=register", "lock=memory/semaphore"}), HasSubstr("allows"));
   EXPECT_THAT(refusal_of({"guard=mutex"}), HasSubstr("none or register"));
 }

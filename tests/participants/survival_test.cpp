@@ -163,8 +163,10 @@ TEST_F(survival, of_a_history_whose_writers_are_killed) {
   EXPECT_LE(cut, 8);
   for (const std::string& text : {e.out, report().out}) {
     EXPECT_THAT(text, HasSubstr("was killed by signal 9"));
-    EXPECT_THAT(text, HasSubstr("the run went on without it, and without what it had measured in "
-                                "its last half second"));
+    EXPECT_THAT(
+        text,
+        HasSubstr(
+            "the run continued without it, and its last half second of measurements was lost"));
   }
 }
 
@@ -180,12 +182,12 @@ TEST_F(survival, of_proxies_that_die) {
   kill(proxies, SIGKILL);
   const ended e = p.wait(40s);
   EXPECT_EQ(e.status, 2) << e.out << e.err;
-  EXPECT_THAT(e.err, HasSubstr("lockmark: the proxies that lockmark had put between the clients "
-                               "and the servers have died"));
+  EXPECT_THAT(e.err, HasSubstr("lockmark: lockmark's proxy process between the clients and the "
+                               "servers exited unexpectedly"));
   EXPECT_EQ(told()["run"]["status"], "failed");
   EXPECT_EQ(told()["verdict"]["violations"], 0);
   EXPECT_GT(told()["counts"]["granted"].get<int>(), 0);
-  EXPECT_THAT(report().out, HasSubstr("incomplete: the proxies"));
+  EXPECT_THAT(report().out, HasSubstr("incomplete: lockmark's proxy process"));
 }
 
 // From now on no file of this process grows beyond this size: a full disk for one process.

@@ -100,12 +100,12 @@ TEST_F(tables, are_not_gone_on_with_otherwise) {
   for (const auto& [name, value] : {std::pair{"--set", "hold=1ms"}, {"--hold", "1ms"}}) {
     const ended other = table({"--resume", out().string(), name, value});
     EXPECT_EQ(other.status, 2);
-    EXPECT_THAT(other.err, HasSubstr("was begun with other settings"));
+    EXPECT_THAT(other.err, HasSubstr("was started with different settings"));
   }
   std::ofstream(out() / "table_runs.json") << R"({"runs": [{"row": 1}]})";
   const ended broken = short_table("memory/lock", "1", "--resume");
   EXPECT_EQ(broken.status, 2);
-  EXPECT_THAT(broken.err, HasSubstr("has no table_runs.json of a table that was interrupted"));
+  EXPECT_THAT(broken.err, HasSubstr("does not contain a valid table_runs.json"));
 }
 
 // On request, and the row is then that of the later run.

@@ -47,7 +47,7 @@ TEST(hold_lanes, has_a_lane_for_each_client_in_order_of_their_first_holds) {
   EXPECT_EQ(lanes[0]["holds"][1]["left"], "50.000");
   EXPECT_EQ(lanes[0]["holds"][1]["width"], "25.000");
   EXPECT_THAT(lanes[0]["shared"], IsEmpty());
-  EXPECT_THAT(filled("hold_lanes", all[0]), HasSubstr("One at a time."));
+  EXPECT_THAT(filled("hold_lanes", all[0]), HasSubstr("No violation occurred in this period."));
 }
 
 // On the lanes of both, and only for the time that both held it.
@@ -62,7 +62,8 @@ TEST(hold_lanes, marks_what_two_held_at_once) {
     EXPECT_EQ(lane["shared"][0]["left"], "25.000");
     EXPECT_EQ(lane["shared"][0]["width"], "25.000");
   }
-  EXPECT_THAT(filled("hold_lanes", all[0]), HasSubstr("two clients held the key at once (overlaps: 1)"));
+  EXPECT_THAT(filled("hold_lanes", all[0]),
+              HasSubstr("two clients held the key at once (overlaps: 1)"));
 }
 
 TEST(hold_lanes, beside_other_runs_are_of_violations_only) {

@@ -107,7 +107,8 @@ TEST_F(pages, of_one_run_have_every_section_and_the_verdict_first) {
                           "Throughput over time", "Attempts by outcome", "Share of each client",
                           "Cost per acquire"));
   EXPECT_LT(visible.find("The lock held"), visible.find("<h2>"));
-  EXPECT_THAT(visible, AllOf(HasSubstr("No violation in 5000 contended requests. The violation rate is below 1 in 1666, with 95 % confidence"),
+  EXPECT_THAT(visible, AllOf(HasSubstr("No violation in 5000 contended requests. The violation "
+                                       "rate is below 1 in 1666, with 95 % confidence"),
                              HasSubstr("980/s"), HasSubstr("95.0 %"), HasSubstr("&gt; 1.0 s"),
                              HasSubstr("The master was killed."), HasSubstr("20260131t090507a1"),
                              HasSubstr("server.appendfsync"), HasSubstr("redis://user:***@")));
@@ -134,8 +135,7 @@ TEST_F(pages, name_the_fault_at_the_violation_in_the_banner) {
   pause.for_s = 8;
   s.r.faults = {pause};
   const std::string text = visible_part(of(folders_.whole("first", s)));
-  const auto said =
-      text.find("at 0.12 s, during a fault (pause_holder): the holder was");
+  const auto said = text.find("at 0.12 s, during a fault (pause_holder): the holder was");
   EXPECT_LT(text.find("THE LOCK DID NOT HOLD"), said);
   EXPECT_LT(said, text.find("<h2>"));
 }
@@ -144,8 +144,9 @@ TEST_F(pages, do_not_say_that_an_untested_lock_held) {
   run::sample_run s;
   s.r.found.chances = 0;
   const std::string text = visible_part(of(folders_.whole("first", s)));
-  EXPECT_THAT(text, AllOf(HasSubstr("Not known whether the lock held"),
-                          HasSubstr("It was not tested: no client asked for a key while")));
+  EXPECT_THAT(text,
+              AllOf(HasSubstr("Not known whether the lock held"),
+                    HasSubstr("Mutual exclusion was not tested: no client requested a key while")));
   EXPECT_THAT(text, Not(HasSubstr("The lock held")));
 }
 
@@ -154,8 +155,9 @@ TEST_F(pages, explain_figures_that_are_not_simply_valid) {
   s.r.verdict.bound = true;
   s.r.verdict.reasons = {"a load thread used 97 % of its core (limit 80 %)"};
   const std::string bound = visible_part(of(folders_.whole("bound", s)));
-  EXPECT_THAT(bound, AllOf(HasSubstr("Results: limited by the load generator."), HasSubstr("&gt;= 980"),
-                           HasSubstr("<li>a load thread used 97 % of its core")));
+  EXPECT_THAT(bound,
+              AllOf(HasSubstr("Results: limited by the load generator."), HasSubstr("&gt;= 980"),
+                    HasSubstr("<li>a load thread used 97 % of its core")));
   s.r.verdict = {};
   s.r.verdict.valid = false;
   s.r.verdict.reasons = {"debug build"};
@@ -212,7 +214,7 @@ TEST_F(pages, ask_nobody_for_anything) {
   }
   EXPECT_THAT(text, HasSubstr("content=\"default-src 'none'; style-src 'unsafe-inline'; "
                               "script-src 'unsafe-inline'; img-src data:\""));
-  EXPECT_THAT(text, testing::ContainsRegex("Chart.js [0-9]+[.][0-9]+[.][0-9]+, MIT licence"));
+  EXPECT_THAT(text, testing::ContainsRegex("Chart.js [0-9]+[.][0-9]+[.][0-9]+ [(]MIT license"));
 }
 
 // Twelve: the table, then the charts they share by scenario, then each run alone.

@@ -75,7 +75,7 @@ TEST(templates, format_values_and_say_what_is_unknown) {
   EXPECT_EQ(filled("row", {{"name", ""}, {"cells", {"1", "", "-"}}}),
             "<tr><th scope=row></th><td class=n>1</td><td class=n></td><td class=n>-</td></tr>");
   EXPECT_THAT(filled("about", {{"json", {{"run", {{"target", "x"}, {"keys", 3}}}}}}),
-              AllOf(HasSubstr("on x; unknown loop"), HasSubstr("keys: 3; begun unknown")));
+              AllOf(HasSubstr("on x; unknown loop"), HasSubstr("keys: 3; started unknown")));
 }
 
 // Still the same JSON, even with invalid UTF-8.

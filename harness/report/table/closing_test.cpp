@@ -68,8 +68,9 @@ TEST(closing, names_locks_by_rank) {
       with_rank(uneven_row("redis/lua"), 1), with_rank(even_row("mysql/get_lock"), 2),
       with_rank(even_row("zookeeper/sequential"), 3), with_rank(uneven_row("redis/set_nx_px"), 3)};
   EXPECT_EQ(closing_text(rows),
-            "Even waits: mysql/get_lock, zookeeper/sequential. Fast but uneven: redis/lua. "
-            "Uneven waits: redis/set_nx_px.");
+            "Even wait times: mysql/get_lock, zookeeper/sequential. Fast, but with uneven wait "
+            "times: redis/lua. "
+            "Uneven wait times: redis/set_nx_px.");
   EXPECT_EQ(closing_text(rows, language::chinese),
             "等待均匀：mysql/get_lock、zookeeper/sequential。快但不均匀：redis/lua。"
             "等待不均匀：redis/set_nx_px。");
@@ -88,9 +89,9 @@ TEST(closing, never_praises_what_is_not_sound) {
   wrong.safety_class = "none";
   const std::vector<row> rows{violated, invalid, untested, bound, wrong};
   EXPECT_EQ(closing_text(rows),
-            "No safety promised: redis/setnx. Bounds only, the harness was the limit: "
+            "No safety guarantee: redis/setnx. Limited by the load generator: "
             "mysql/get_lock. Not tested: etcd/rw. DID NOT HOLD: redis/getset. INVALID or "
-            "incomplete, not to be used: etcd/mutex.");
+            "incomplete (do not use these results): etcd/mutex.");
   EXPECT_THAT(closing_text(rows, language::chinese),
               AllOf(HasSubstr("未能互斥：redis/getset"), Not(HasSubstr("均匀"))));
   EXPECT_EQ(best_of(rows), nullptr);
@@ -99,7 +100,7 @@ TEST(closing, never_praises_what_is_not_sound) {
 TEST(closing, of_one_or_two_rows_gives_the_figures) {
   EXPECT_THAT(closing_text({}), IsEmpty());
   EXPECT_EQ(closing_text({even_row("mysql/get_lock")}),
-            "Even waits: mysql/get_lock (fairness 0.98, p99 1.5 times p50).");
+            "Even wait times: mysql/get_lock (fairness 0.98, p99 is 1.5 times p50).");
   row censored = uneven_row("redis/lua");
   censored["p99"] = {1000e6, true};
   EXPECT_EQ(closing_text({even_row("mysql/get_lock"), censored}, language::chinese),
@@ -113,8 +114,8 @@ TEST(closing, calls_none_fast_where_none_is) {
                               with_rank(even_row("etcd/mutex"), 1),
                               with_rank(even_row("postgres/advisory"), 1)};
   EXPECT_EQ(closing_text(rows),
-            "Even waits: mysql/get_lock, etcd/mutex, postgres/advisory. No lock is faster beyond "
-            "the runs' differences.");
+            "Even wait times: mysql/get_lock, etcd/mutex, postgres/advisory. The speed differences "
+            "between these locks are within run-to-run variation.");
 }
 
 TEST(closing, names_scenarios_and_topologies_where_there_are_several) {
@@ -128,8 +129,8 @@ TEST(closing, names_scenarios_and_topologies_where_there_are_several) {
   elsewhere["recovery"] = {900e6};
   elsewhere.topology = "redis-sentinel";
   EXPECT_THAT(closing_text({even_row("redis/lua"), with_rank(dead, 1), with_rank(elsewhere, 2)}),
-              AllOf(HasSubstr("contended: Even waits: redis/lua (redis)"),
-                    HasSubstr("holder_killed: Soonest next grant after a holder's death: redis/lua "
+              AllOf(HasSubstr("contended: Even wait times: redis/lua (redis)"),
+                    HasSubstr("holder_killed: Fastest recovery after a holder crashes: redis/lua "
                               "(redis).")));
 }
 

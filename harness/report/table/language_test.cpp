@@ -14,7 +14,7 @@ using testing::Not;
 TEST(language, numbers_keep_their_places) {
   const message throttled{"throttled", {"3"}};
   EXPECT_EQ(text_of(throttled, language::chinese), "CPU 配额使压测程序停顿 3 次");
-  EXPECT_EQ(text_of(throttled), "the CPU quota stopped the harness 3 times");
+  EXPECT_EQ(text_of(throttled), "the CPU quota throttled the load generator 3 times");
   EXPECT_EQ(text_of({"of_a_newer_lockmark", {"3", "4"}}, language::chinese), "3 4");
   EXPECT_EQ(text_of("a sentence with {}", language::chinese), "a sentence with {}");
   EXPECT_EQ(translated("yes", language::chinese), "是");

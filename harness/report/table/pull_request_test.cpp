@@ -23,10 +23,11 @@ using testing::StartsWith;
 TEST(pull_request, good_runs_are_said_to_be_good) {
   const std::string text = runs_markdown({measured_row(), measured_row(), bound_row()});
   EXPECT_THAT(text, StartsWith("### lockmark: 3 runs, all held\n"));
-  EXPECT_THAT(text, AllOf(HasSubstr("- **2** valid\n"), HasSubstr("- **1** limited by the load generator"),
-                          Not(HasSubstr("Runs that need attention")),
-                          HasSubstr("<details><summary>Full table: 3 runs</summary>\n\n| lock |"),
-                          EndsWith("</details>\n")));
+  EXPECT_THAT(
+      text, AllOf(HasSubstr("- **2** valid\n"), HasSubstr("- **1** limited by the load generator"),
+                  Not(HasSubstr("Runs that need attention")),
+                  HasSubstr("<details><summary>Full table: 3 runs</summary>\n\n| lock |"),
+                  EndsWith("</details>\n")));
 }
 
 // Failures come first and unfolded, the most serious on top.
@@ -107,7 +108,8 @@ TEST(pull_request, a_single_run_is_short_as_well) {
   s.r.preflight.assign(1'000, std::string(100, 'z'));
   const std::string cut = run_markdown({"first", run::to_json(s.r)});
   EXPECT_LT(cut.size(), 60'001U);
-  EXPECT_THAT(cut, AllOf(StartsWith("### redis/lua"), EndsWith("truncated because it is too long.\n")));
+  EXPECT_THAT(cut,
+              AllOf(StartsWith("### redis/lua"), EndsWith("truncated because it is too long.\n")));
 }
 
 // The content cannot end a code block, and a cut falls between characters.

@@ -178,9 +178,10 @@ TEST(table, recovery) {
   EXPECT_EQ(rows[0].lock, "mysql/for_update");
   EXPECT_EQ(rows[2].lock, "zookeeper/sequential");
   const auto text = table_markdown(rows);
-  EXPECT_THAT(text, AllOf(HasSubstr("| server commands | next grant |"), HasSubstr("| 1.5 s |"),
-                          HasSubstr("| > 9.5 s |"), HasSubstr("Next grant is the time from the fault")));
-  EXPECT_THAT(table_markdown(rows, language::chinese), HasSubstr("下次获取："));
+  EXPECT_THAT(text,
+              AllOf(HasSubstr("| server commands | next grant |"), HasSubstr("| 1.5 s |"),
+                    HasSubstr("| > 9.5 s |"), HasSubstr("Next grant is the time from the fault")));
+  EXPECT_THAT(table_markdown(rows, language::chinese), HasSubstr("下次获取是"));
   EXPECT_EQ(json::parse(table_json(rows))[2]["recovery_ns"], "> 9500000000");
 }
 
@@ -229,7 +230,9 @@ TEST(table, narrow_terminal_keeps_what_differs) {
   const std::string text = table_terminal({measured_row(), other}, 80);
   EXPECT_THAT(lines_of(text)[1], AllOf(HasSubstr("  fair  "), HasSubstr("  safety  "),
                                        Not(HasSubstr("implementation"))));
-  EXPECT_THAT(text, HasSubstr("Columns with the same value in every row: cluster mode = redis, implementation"));
+  EXPECT_THAT(
+      text,
+      HasSubstr("Columns with the same value in every row: cluster mode = redis, implementation"));
   EXPECT_THAT(lines_of(table_terminal({measured_row(), other}, 70))[1],
               AllOf(HasSubstr("  safety  "), Not(HasSubstr("viol."))));
   row broken = other;
@@ -307,7 +310,9 @@ TEST(repeats, leave_out_what_is_not_valid) {
   const row one = merged({with_speed(100), invalid_row(), with_speed(90)});
   EXPECT_TRUE(one.valid);
   EXPECT_EQ(one.interval_of(known_figure("tps")), (interval{90, 100}));
-  EXPECT_THAT(texts_of(one.reasons), Contains(HasSubstr("1 of 3 runs were INVALID or incomplete")));
+  EXPECT_THAT(
+      texts_of(one.reasons),
+      Contains(HasSubstr("1 of 3 runs were excluded because they were INVALID or incomplete")));
   EXPECT_FALSE(merged({invalid_row(), invalid_row()}).valid);
 }
 
