@@ -142,7 +142,7 @@ TEST(local_injector, kills_the_leader_of_an_ensemble) {
   s.end();
   EXPECT_TRUE(eventually([&] { return local::followers(s.servers().info()).size() == 2; }));
   EXPECT_THAT(s.refusal_of(plan_of({{"do", "fail_over"}, {"who", "master"}, {"at", "0s"}})),
-              HasSubstr("whose servers elect a leader themselves: kill the leader"));
+              HasSubstr("kill the leader instead to force an election"));
 }
 
 // An instantaneous fault without an end; the old master stays on as a replica.
@@ -151,7 +151,7 @@ TEST(local_injector, fails_over_to_a_replica) {
   ASSERT_EQ(redis(s.port(), "SET k v"), "OK");
   ASSERT_TRUE(replicas_have(s, "k"));
   const std::string whom = s.begin();
-  EXPECT_THAT(whom, testing::StartsWith("redis-1 by redis-"));
+  EXPECT_THAT(whom, testing::StartsWith("redis-1 replaced by redis-"));
   const auto now = local::leaders(s.servers().info());
   ASSERT_EQ(now.size(), 1U);
   EXPECT_TRUE(whom.ends_with(now[0])) << whom << ", and " << now[0] << " leads";
@@ -269,17 +269,19 @@ TEST_F(commands, that_fail_say_so_without_a_password) {
 // On servers started by others only links can be faulted, and nothing else.
 TEST_F(commands, are_what_is_left_for_servers_of_others) {
   const std::pair<std::map<std::string, std::string>, const char*> cases[] = {
-      {{{"do", "kill"}, {"who", "master"}, {"at", "0s"}}, "servers that lockmark starts itself"},
-      {{{"do", "jump_clock"}, {"who", "servers"}, {"at", "0s"}, {"by", "1s"}}, "starts itself"},
+      {{{"do", "kill"}, {"who", "master"}, {"at", "0s"}}, "needs local servers (--on local:NAME)"},
+      {{{"do", "jump_clock"}, {"who", "servers"}, {"at", "0s"}, {"by", "1s"}},
+       "needs local servers"},
       {{{"do", "cut"}, {"who", "master"}, {"at", "0s"}, {"for", "1s"}},
-       "who is master is known of local servers only; here are 127.0.0.1:1"},
+       "'who: master' works only with local servers; use 'who: server NAME' with one of "
+       "127.0.0.1:1"},
       {{{"do", "cut"}, {"who", "server 2"}, {"at", "0s"}, {"for", "1s"}},
-       "there is no server 2; there are 127.0.0.1:1"},
+       "unknown server 2; the servers are 127.0.0.1:1"},
       {{{"do", "pause"}, {"who", "holder"}, {"at", "0s"}, {"for", "1s"}},
-       "needs participants that are processes"},
+       "needs clients that run in separate processes"},
       {{{"do", "cut"}, {"who", "servers"}, {"with", "holder"}, {"at", "0s"}, {"for", "1s"}},
-       "needs participants that are processes"},
-      {{{"do", "cut"}, {"who", "link 1 2"}, {"at", "0s"}, {"for", "1s"}}, "starts itself"},
+       "needs clients that run in separate processes"},
+      {{{"do", "cut"}, {"who", "link 1 2"}, {"at", "0s"}, {"for", "1s"}}, "needs local servers"},
   };
   for (const auto& [keys, sentence] : cases) {
     EXPECT_THAT(refusal_of(plan_of(keys)), HasSubstr(sentence));
@@ -290,10 +292,10 @@ TEST_F(commands, are_what_is_left_for_servers_of_others) {
               HasSubstr("there is no participant 3"));
   EXPECT_THAT(refusal_of(plan_of({{"do", "kill"}, {"who", "holder"}, {"on", "SET"}}), 2,
                          "rediss://127.0.0.1:1"),
-              HasSubstr("behind TLS"));
+              HasSubstr("use a target without TLS"));
   EXPECT_THAT(refusal_of(plan_of({{"do", "cut"}, {"who", "servers"}, {"at", "0s"}, {"for", "1s"}}),
                          0, "memory:"),
-              HasSubstr("reached by network"));
+              HasSubstr("reached over the network"));
 }
 
 // Participants that only record calls. The second one holds a key when told to.

@@ -66,8 +66,9 @@ class failed_start : public testing::Test {
 // A dead server is reported with its status and the last 20 lines of its log.
 TEST_F(failed_start, shows_the_log_of_a_server_that_died) {
   const auto error = start(shell_topology("seq 1 30; echo no disk left; exit 3"));
-  EXPECT_THAT(error.what(), MatchesRegex("fake ended with exit status 3 before it answered on "
-                                         "127.0.0.1:[0-9]+"));
+  EXPECT_THAT(
+      error.what(),
+      MatchesRegex("fake ended with exit status 3 before it responded on 127.0.0.1:[0-9]+"));
   EXPECT_TRUE(error.log().starts_with("12\n")) << error.log();
   EXPECT_TRUE(error.log().ends_with("\n30\nno disk left")) << error.log();
 }
@@ -75,7 +76,7 @@ TEST_F(failed_start, shows_the_log_of_a_server_that_died) {
 // A server that runs but does not answer gets its time, and is then ended.
 TEST_F(failed_start, gives_a_silent_server_its_time) {
   const auto error = start(shell_topology(fmt::format("echo waiting; {}", sleeping)));
-  EXPECT_THAT(error.what(), MatchesRegex("fake did not answer on 127.0.0.1:[0-9]+ within 300 ms"));
+  EXPECT_THAT(error.what(), MatchesRegex("fake did not respond on 127.0.0.1:[0-9]+ within 300 ms"));
   EXPECT_EQ(error.log(), "waiting");
 }
 
@@ -85,7 +86,7 @@ TEST_F(failed_start, shows_what_a_preparing_command_said) {
   EXPECT_STREQ(failed.what(), "could not prepare fake: /bin/sh ended with exit status 1");
   EXPECT_EQ(failed.log(), "no space");
   const auto endless = start(shell_topology(sleeping, sleeping));
-  EXPECT_STREQ(endless.what(), "could not prepare fake: /bin/sh did not end within 500 ms");
+  EXPECT_STREQ(endless.what(), "could not prepare fake: /bin/sh did not finish within 500 ms");
 }
 
 // A command with several tries is repeated that often and no more, with its leftovers removed.
@@ -130,7 +131,7 @@ TEST_F(failed_start, ends_at_a_handled_signal) {
   action.sa_handler = note;
   sigaction(SIGUSR1, &action, &before);
   topology slow = shell_topology(fmt::format("kill -USR1 {}; {}", getpid(), sleeping));
-  EXPECT_STREQ(start(slow).what(), "the start of fake was interrupted by a signal");
+  EXPECT_STREQ(start(slow).what(), "starting fake was interrupted by a signal");
   sigaction(SIGUSR1, &before, nullptr);
 }
 
@@ -163,8 +164,8 @@ TEST_F(failed_start, leaves_nothing_when_its_owner_dies_meanwhile) {
 TEST_F(failed_start, names_the_package_of_a_missing_program) {
   setenv("PATH", own_.path().c_str(), 1);
   EXPECT_STREQ(start(find_topology("redis")).what(),
-               "the program redis-server was found neither in PATH nor in /usr/sbin; install the "
-               "Debian package redis-server");
+               "the program redis-server was not found in PATH or /usr/sbin; install the Debian "
+               "package redis-server");
 }
 
 // A port in use by another server is refused before anything is started.
@@ -173,7 +174,7 @@ TEST_F(failed_start, names_a_port_that_is_taken) {
   const int port = first.servers().at(0).port;
   for (const char* name : {"redis", "zookeeper", "etcd", "mysql", "postgres"}) {
     EXPECT_THAT(start(find_topology(name), {.port = port}).what(),
-                HasSubstr(fmt::format("port {} of 127.0.0.1 is already taken", port)));
+                HasSubstr(fmt::format("port {} on 127.0.0.1 is already in use", port)));
   }
 }
 

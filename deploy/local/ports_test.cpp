@@ -53,7 +53,7 @@ TEST(port_source, reserves_a_port_while_it_lives) {
   {
     port_source first{std::nullopt};
     port = first.take("redis");
-    EXPECT_THAT(complaint(port), testing::HasSubstr("is already taken"));
+    EXPECT_THAT(complaint(port), testing::HasSubstr("is already in use"));
   }
   EXPECT_EQ(complaint(port), "");
 }
@@ -71,8 +71,8 @@ TEST(port_source, names_a_port_that_is_taken) {
   ASSERT_EQ(getsockname(listener.get(), generic, &size), 0);
   const int port = ntohs(address.sin_port);
   EXPECT_EQ(complaint(port),
-            fmt::format("port {} of 127.0.0.1 is already taken, so redis cannot listen on it; name "
-                        "another port or let a free one be chosen",
+            fmt::format("port {} on 127.0.0.1 is already in use, so redis cannot listen on it; "
+                        "choose another port, or omit --port to use any free port",
                         port));
 }
 

@@ -38,8 +38,8 @@ TEST(find_program, names_the_package) {
     FAIL();
   } catch (const start_error& error) {
     EXPECT_STREQ(error.what(),
-                 "the program no-such-server was found neither in PATH nor in /usr/sbin; install "
-                 "the Debian package no-such-package");
+                 "the program no-such-server was not found in PATH or /usr/sbin; install the "
+                 "Debian package no-such-package");
   }
 }
 

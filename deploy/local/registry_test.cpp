@@ -57,13 +57,15 @@ TEST_F(by_hand, goes_up_and_down) {
   EXPECT_EQ(clusters.status()[0].target, redis.target);
   EXPECT_GT(clusters.status()[0].servers.at(0).pid, 0);
   EXPECT_TRUE(answers(redis_probe(), redis.servers.at(0).port, 1s));
-  EXPECT_EQ(complaint([&] { clusters.up("redis"); }),
-            fmt::format("redis is already up at {}; take it down first, or use it", redis.target));
+  EXPECT_EQ(
+      complaint([&] { clusters.up("redis"); }),
+      fmt::format("redis is already running at {}; use it, or stop it first with lockmark down",
+                  redis.target));
 
   EXPECT_THAT(clusters.down("redis"), SizeIs(1));
   EXPECT_TRUE(is_gone(redis));
   EXPECT_FALSE(fs::exists(file()));
-  EXPECT_EQ(complaint([&] { clusters.down("redis"); }), "redis is not up");
+  EXPECT_EQ(complaint([&] { clusters.down("redis"); }), "redis is not running");
   EXPECT_THAT(clusters.down(), IsEmpty());
 }
 
@@ -142,7 +144,7 @@ TEST_F(by_hand, keeps_its_records_to_itself) {
   EXPECT_EQ(fs::status(file()).permissions(), fs::perms::owner_read | fs::perms::owner_write);
   fs::permissions(own_, fs::perms::all);
   EXPECT_THAT(complaint([&] { registry{own_}; }),
-              HasSubstr("must be a directory that only its owner, this user, can open"));
+              HasSubstr("must be a directory that you own and that other users cannot access"));
 }
 
 // The default is the user's runtime directory, else one in /tmp with the user's number.

@@ -78,8 +78,8 @@ TEST(topologies, lists_the_known_names) {
   } catch (const start_error& error) {
     std::string known;
     for (const topology& t : topologies()) known += (known.empty() ? "" : ", ") + t.name;
-    EXPECT_THAT(error.what(), StartsWith("there is no local topology 'reddis'; known are " + known +
-                                         "; of other versions redis@8.0, "));
+    EXPECT_THAT(error.what(), StartsWith("unknown local topology 'reddis'; choose one of " + known +
+                                         " (other server versions: redis@8.0, "));
   }
 }
 
@@ -336,13 +336,12 @@ TEST(postgres_plan, commits_durably_and_hides_its_passwords) {
   const std::string password = made.target.substr(std::string("postgres://lockmark:").size(), 24);
   EXPECT_EQ(made.target,
             fmt::format("postgres://lockmark:{}@127.0.0.1:{}/lockmark", password, postgres.port));
-  std::string superuser;
+  std::string superuser, accounts;
   for (const text_file& f : postgres.files) {
     if (f.path.filename() == "password") superuser = f.text.substr(0, 24);
-    if (f.path.filename() == "accounts.sql") {
-      EXPECT_THAT(f.text, HasSubstr(fmt::format("PASSWORD '{}'", password)));
-    }
+    if (f.path.filename() == "accounts.sql") accounts = f.text;
   }
+  EXPECT_THAT(accounts, HasSubstr(fmt::format("PASSWORD '{}'", password)));
   EXPECT_NE(superuser, "");
   std::vector<command> all = postgres.prepare;
   all.insert(all.end(), made.after_start.begin(), made.after_start.end());

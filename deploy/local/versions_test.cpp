@@ -132,7 +132,7 @@ TEST_F(fetched_servers, of_zookeeper_are_jars_for_the_systems_java) {
   const std::string jars = "/usr/share/java/";
   fetch("zookeeper@3.9", {jars + "zookeeper.jar", jars + "slf4j-simple.jar"});
   EXPECT_THAT(complaint("zookeeper@3.9"),
-              HasSubstr("has no file /usr/share/java/zookeeper-jute.jar"));
+              HasSubstr("is missing the file /usr/share/java/zookeeper-jute.jar"));
   std::vector<std::string> needed;
   add_words(needed, "zookeeper_jars", json::object());
   for (const std::string& name : needed) {
@@ -155,8 +155,9 @@ TEST_F(fetched_servers, of_mysql_have_a_plan_of_their_own) {
   EXPECT_THAT(mysql.argv, Contains("--innodb-flush-log-at-trx-commit=1"));
   EXPECT_THAT(mysql.prepare.at(0).argv, Contains("--initialize-insecure"));
   EXPECT_THAT(made.target, HasSubstr("mysql://lockmark:"));
-  EXPECT_EQ(complaint("mysql-galera@9.7"),
-            "there is no local topology 'mysql-galera@9.7'; those of mysql@9.7 are mysql@9.7");
+  EXPECT_EQ(
+      complaint("mysql-galera@9.7"),
+      "unknown local topology 'mysql-galera@9.7'; the topologies for mysql@9.7 are mysql@9.7");
 }
 
 // What is wrong, what is known, and which command fetches it.
@@ -166,26 +167,26 @@ TEST_F(fetched_servers, say_what_is_missing) {
     known += (known.empty() ? "" : ", ") + each.name();
   }
   for (const char* wrong : {"redis@7.9", "valkey@", "reddis@8.0", "redis@8.0@8.0", "@8.0"}) {
-    EXPECT_EQ(complaint(wrong),
-              fmt::format("there is no version '{}' of a local topology; known are {}, which "
-                          "deploy/servers VERSION fetches",
-                          wrong, known));
+    EXPECT_EQ(complaint(wrong), fmt::format("unknown server version '{}'; choose one of {} and "
+                                            "download it with deploy/servers VERSION",
+                                            wrong, known));
   }
   EXPECT_EQ(
       complaint("redis-cluster@8.0"),
-      fmt::format("redis@8.0 is not in {}: deploy/servers redis@8.0 fetches it", own_.string()));
+      fmt::format("redis@8.0 is not installed in {}; run deploy/servers redis@8.0 to download it",
+                  own_.string()));
   fetch("redis@8.0", {});
   EXPECT_EQ(complaint("valkey-cloister@9.1"),
-            "there is no local topology 'valkey-cloister@9.1'; those of valkey@9.1 are valkey@9.1, "
-            "valkey-sentinel@9.1, valkey-cluster@9.1, valkey-clusters@9.1, "
+            "unknown local topology 'valkey-cloister@9.1'; the topologies for valkey@9.1 are "
+            "valkey@9.1, valkey-sentinel@9.1, valkey-cluster@9.1, valkey-clusters@9.1, "
             "valkey-independent@9.1, valkey-tls@9.1");
   EXPECT_EQ(complaint("redis@8.0"),
-            "redis@8.0 has no program redis-server; remove its folder, and let deploy/servers "
-            "redis@8.0 fetch it again");
+            "the installation of redis@8.0 is missing the program redis-server; remove its folder "
+            "and run deploy/servers redis@8.0 to download it again");
   fetch("zookeeper@3.9", {});
   EXPECT_EQ(complaint("zookeeper@3.9"),
-            "zookeeper@3.9 has no file /usr/share/java/zookeeper.jar; remove its folder, and let "
-            "deploy/servers zookeeper@3.9 fetch it again");
+            "the installation of zookeeper@3.9 is missing the file /usr/share/java/zookeeper.jar; "
+            "remove its folder and run deploy/servers zookeeper@3.9 to download it again");
 }
 
 }  // namespace

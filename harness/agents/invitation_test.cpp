@@ -54,13 +54,13 @@ TEST(identity, other_texts_are_refused_and_not_quoted) {
   for (const std::string& text :
        {std::string(), std::string("hunter2\nhunter2"), who.key, to_text(who.guests),
         to_text(who.guests) + "\nhunter2", to_text(halves)}) {
-    expect_refusal(text, "this is not the identity of a coordinator");
+    expect_refusal(text, "invalid coordinator identity");
   }
 }
 
 TEST(identity, ends_with_its_certificate) {
   const identity old = make_identity(-60);
-  expect_refusal(to_text(old), "it was valid until ");
+  expect_refusal(to_text(old), "the invitation expired on ");
   EXPECT_THROW(read_invitation(to_text(old.guests)), usage_error);
 }
 
@@ -74,7 +74,7 @@ TEST(invitation, other_texts_are_refused_and_not_quoted) {
       read_invitation(text);
       ADD_FAILURE() << text;
     } catch (const usage_error& e) {
-      EXPECT_THAT(e.what(), HasSubstr("not an invitation"));
+      EXPECT_THAT(e.what(), HasSubstr("invalid invitation"));
       EXPECT_THAT(e.what(), Not(HasSubstr("hunter2")));
     }
   }

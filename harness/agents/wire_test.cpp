@@ -40,7 +40,9 @@ TEST(wire, another_build_is_refused_with_a_sentence) {
     be_agent(clock, of(c, "old", "lockmark 1 (a)"));
     ADD_FAILURE();
   } catch (const usage_error& e) {
-    EXPECT_THAT(e.what(), HasSubstr("it is lockmark 1 (a), and this is lockmark 2 (b)"));
+    EXPECT_THAT(
+        e.what(),
+        HasSubstr("the agent runs lockmark 1 (a), but the coordinator runs lockmark 2 (b)"));
   }
 }
 

@@ -59,7 +59,8 @@ TEST_F(a_study, says_what_its_lease_loses) {
   EXPECT_GE(holds, 1000);
   EXPECT_DOUBLE_EQ(lease.data["losses_per_s_of_quantile"].get<double>(),
                    1000 * (1 - lease.data["hold_quantile"].get<double>()));
-  EXPECT_NE(lease.why.find("outlive it and lose the lock"), std::string::npos) << lease.why;
+  EXPECT_NE(lease.why.find("would outlast this lease and lose the lock"), std::string::npos)
+      << lease.why;
 }
 
 // A server does so many commands, not so many grants: who polls sends sixteen times as many.
@@ -144,8 +145,9 @@ TEST_F(a_study, is_written_for_people_and_for_programs) {
   all.sweep();
   const std::string text = to_markdown(all.found());
   EXPECT_THAT(text, AllOf(HasSubstr("# Capacity of memory/lock"), HasSubstr("## Plan"),
-                          HasSubstr("## Bounds"), HasSubstr("## Search"), HasSubstr("M/G/1"),
-                          HasSubstr("serves its waiters in order")));
+                          HasSubstr("| target rate |"), HasSubstr("| headroom |"),
+                          HasSubstr("## Basic measurements"), HasSubstr("## Search"),
+                          HasSubstr("M/G/1"), HasSubstr("serves its waiters in order")));
   const auto j = to_json(all.found());
   EXPECT_DOUBLE_EQ(j.at("highest_rate_per_s").at("value").get<double>(), all.found().rate->value);
   EXPECT_EQ(j.at("probes").size(), all.found().probes.size());
@@ -155,7 +157,7 @@ TEST_F(a_study, is_written_for_people_and_for_programs) {
 TEST_F(a_study, refuses_an_objective_that_a_lone_client_breaks) {
   simulation_.lone_s = 0.06;
   EXPECT_THAT(why_not(usual("p99<50ms")),
-              AllOf(HasSubstr("no rate can hold it"), HasSubstr("run-1")));
+              AllOf(HasSubstr("no rate can meet this objective"), HasSubstr("run-1")));
 }
 
 TEST_F(a_study, refuses_a_quantile_for_which_samples_are_too_few) {
@@ -179,7 +181,7 @@ TEST_F(a_study, refuses_what_cannot_be_studied) {
   config::job broken = open_job();
   broken.faults["1.do"] = "stall";
   EXPECT_THAT(why(broken, usual("p99<50ms")), HasSubstr("faults"));
-  EXPECT_THAT(why(open_job(), usual("p99<5s")), HasSubstr("give up after 5s"));
+  EXPECT_THAT(why(open_job(), usual("p99<5s")), HasSubstr("time out after 5s"));
   EXPECT_THAT(why(open_job(), settings{}), HasSubstr("--slo"));
 }
 
@@ -191,7 +193,7 @@ TEST_F(a_study, makes_spoiled_runs_again) {
       {}, open_job(), s,
       [&](const config::job& j, const std::string& title) {
         observation o = simulation_.run(j, s.objectives);
-        if (title.starts_with("probing") && !title.ends_with("once more")) {
+        if (title.starts_with("probing") && !title.ends_with("again")) {
           ++spoiled;
           o.valid = false;
           o.worth_repeating = true;

@@ -137,7 +137,7 @@ TEST(claims_judge, holds_the_explanation_against_the_runs) {
   const judgement j = judge(what, e);
   EXPECT_EQ(j.is, answer::confirmed);
   EXPECT_EQ(j.explained, answer::refuted);
-  EXPECT_EQ(j.explanation, "grants per second: b 20.0/s");
+  EXPECT_EQ(j.explanation, "grants per second: b = 20.0/s");
 }
 
 std::string refusal(std::string_view text) {
@@ -155,21 +155,23 @@ TEST(claims_file, is_refused_with_line_and_reason) {
       "  runs: {a: {job: j, lock: l, topology: t}}\n";
   EXPECT_EQ(refusal(head + "  true_if: [{two_hold: [a]}]\n"), "");
   EXPECT_EQ(refusal(head + "  true_if: [{two_hold: [b]}]\n"),
-            "claims.yaml:6: no run is called \"b\"");
+            "claims.yaml:6: the claim has no run labeled \"b\"");
   EXPECT_THAT(
       refusal(head + "  true_if: [{falls: [a], figure: speed}]\n"),
-      testing::StartsWith("claims.yaml:6: no figure \"speed\"; known are success_rate, tps, "));
+      testing::StartsWith(
+          "claims.yaml:6: unknown metric \"speed\"; valid metrics are success_rate, tps, "));
   EXPECT_THAT(refusal(head + "  true_if: [{odd: [a]}]\n"), testing::HasSubstr("one of falls"));
   EXPECT_EQ(refusal(head + "  true_if: [{one_holds: [a], limit: 3}]\n"),
-            "claims.yaml:6: no key \"limit\"; known are one_holds");
+            "claims.yaml:6: unknown key \"limit\"; valid keys are one_holds");
   EXPECT_EQ(refusal(head + "  true_if: [{falls: [a], figure: tps, limit: 3}]\n"),
-            "claims.yaml:6: no key \"limit\"; known are falls, figure");
+            "claims.yaml:6: unknown key \"limit\"; valid keys are falls, figure");
   EXPECT_EQ(refusal(head + "  true_if: [{above: [a], figure: tps, limit: 3q}]\n"),
             "claims.yaml:6: limit: expected a number or a duration, not \"3q\"");
-  EXPECT_THAT(refusal(head + "  true_if: [{one_holds: [a]}]\n  party: depends\n"),
-              testing::StartsWith("claims.yaml:7: no key \"party\"; known are claim, says, "));
+  EXPECT_THAT(
+      refusal(head + "  true_if: [{one_holds: [a]}]\n  party: depends\n"),
+      testing::StartsWith("claims.yaml:7: unknown key \"party\"; valid keys are claim, says, "));
   EXPECT_THAT(refusal(head), testing::HasSubstr("needs runs and true_if"));
-  EXPECT_THAT(refusal("- claim: 1\n"), testing::HasSubstr("a claim needs says"));
+  EXPECT_THAT(refusal("- claim: 1\n"), testing::HasSubstr("the claim is missing the key says"));
   EXPECT_THAT(refusal("- [\n"), testing::StartsWith("claims.yaml:2: "));
 }
 
@@ -195,8 +197,8 @@ TEST(claims_report, on_a_terminal) {
     const std::vector<tested> all{{c, evidence({}), judge(c, evidence({}))}};
     const std::string text = to_text(all, 80, "./lockmark");
     EXPECT_THAT(text, testing::Not(testing::HasSubstr("**")));
-    EXPECT_THAT(text, testing::EndsWith("Again: ./lockmark claims " + c.id + "\n"));
-    EXPECT_THAT(text, testing::HasSubstr("inconclusive by 0 runs of each experiment: "));
+    EXPECT_THAT(text, testing::EndsWith("To reproduce: ./lockmark claims " + c.id + "\n"));
+    EXPECT_THAT(text, testing::HasSubstr("inconclusive, based on 0 runs of each experiment."));
     std::istringstream lines(text);
     for (std::string line; std::getline(lines, line);) EXPECT_LE(line.size(), 80U) << line;
   }

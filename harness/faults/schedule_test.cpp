@@ -204,7 +204,8 @@ TEST_F(schedules, say_that_a_request_never_came) {
   play({plan});
   EXPECT_THAT(injector_.notes, ElementsAre("0 await holder", "10000 end_all"));
   EXPECT_THAT(schedule_->missed(),
-              ElementsAre("faults.1: holder never sent 'SETNX' 2 times, so that it was not hit"));
+              ElementsAre("faults.1: the fault was not triggered, because holder did not send "
+                          "'SETNX' often enough (nth: 2)"));
 }
 
 // A fault that cannot be inflicted is reported, and the rest goes on.
@@ -231,7 +232,7 @@ TEST_F(schedules, refuse_what_cannot_be_done_here) {
     schedule(loop_, {pause_of("master", 1s, 1s)}, nullptr);
     ADD_FAILURE() << "was not refused";
   } catch (const usage_error& e) {
-    EXPECT_THAT(e.what(), HasSubstr("faults: nothing here can inflict pause_master"));
+    EXPECT_THAT(e.what(), HasSubstr("faults: cannot inject pause_master on this target"));
   }
 }
 

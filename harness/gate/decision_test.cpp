@@ -102,8 +102,7 @@ TEST(gate_bounds, are_not_compared) {
   EXPECT_EQ(c.pairs, first_pairs);
   EXPECT_EQ(c.metrics[0].how, decision::pass);
   EXPECT_EQ(c.how, decision::inconclusive);
-  EXPECT_THAT(c.reasons, ElementsAre("acquire_p99, throughput: the baseline's run 4 has only > "
-                                     "1.0 s"));
+  EXPECT_THAT(c.reasons, ElementsAre("acquire_p99, throughput: baseline run 4 has only > 1.0 s"));
 }
 
 // Not even a candidate ten times as slow is blamed.

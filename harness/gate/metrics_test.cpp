@@ -45,7 +45,7 @@ TEST(gate_metrics, that_the_run_lacks_are_left_out_unless_asked_for) {
   const auto all = measured_by(known_metrics(true), false, run, "the baseline");
   EXPECT_EQ(all.size(), known_metrics(true).size() - 1);
   EXPECT_THAT(sentence_of([&] { measured_by(known_metrics(true), true, run, "the baseline"); }),
-              HasSubstr("--metrics: a run of the baseline has no handoff_p50"));
+              HasSubstr("--metrics: the baseline did not report handoff_p50"));
 }
 
 TEST(gate_metrics, need_enough_attempts) {
@@ -56,7 +56,7 @@ TEST(gate_metrics, need_enough_attempts) {
     entry["value_ns"] = nullptr;
   }
   EXPECT_THAT(sentence_of([&] { value_of("acquire_p99", run, "the candidate"); }),
-              HasSubstr("acquire_p99 needs 368 attempts a run, and the candidate had 120"));
+              HasSubstr("acquire_p99 needs 368 attempts per run, but the candidate had 120"));
 }
 
 // A p99 among timed-out attempts, and what a slow harness leaves: values in doubt.
@@ -74,7 +74,8 @@ TEST(gate_metrics, doubt_what_is_only_a_bound) {
 
   run.content["verdict"]["bound"] = ">=";
   run.content["verdict"]["reasons"] = {"idle threads waited", "a worker was busy"};
-  EXPECT_EQ(doubts()[0], "is only a bound: idle threads waited; a worker was busy");
+  EXPECT_EQ(doubts()[0],
+            "was limited by the load generator (idle threads waited; a worker was busy)");
   EXPECT_THAT(doubts()[3], Not(IsEmpty()));
   EXPECT_THAT(doubts()[5], IsEmpty());  // an exact count
   EXPECT_THAT(block_of(known_metrics(false), run, "x").doubts, Each(Not(IsEmpty())));
@@ -83,7 +84,7 @@ TEST(gate_metrics, doubt_what_is_only_a_bound) {
   p99("> 1000000000");
   EXPECT_EQ(value_of("acquire_p99", run, "x"), 1e9);
   EXPECT_THAT(doubts()[0], IsEmpty());
-  EXPECT_EQ(doubts()[1], "has only > 1.0 s: too many of its attempts timed out");
+  EXPECT_EQ(doubts()[1], "has only a lower bound (> 1.0 s), because too many attempts timed out");
 }
 
 TEST(gate_metrics, need_a_run_as_lockmark_writes_it) {

@@ -47,9 +47,11 @@ outcome made(double commands = 2) {
 TEST(gate_outcome, has_the_verdict_first) {
   EXPECT_THAT(outcome_text(made()), StartsWith("gate contended: PASS\n"));
   EXPECT_THAT(outcome_text(made(3)), StartsWith("gate contended: REGRESSION\n"));
-  EXPECT_THAT(outcome_text(made(3)),
-              AllOf(HasSubstr("1 pair in 75 s, seed 7; control +0.0 % (no bounds)"),
-                    HasSubstr("n/a (1 pair)"), Not(HasSubstr("?"))));
+  EXPECT_THAT(
+      outcome_text(made(3)),
+      AllOf(HasSubstr(
+                "1 pair in 75 s, seed 7; in-memory control lock +0.0 % (no confidence interval)"),
+            HasSubstr("n/a (1 pair)"), Not(HasSubstr("?"))));
   EXPECT_THAT(outcome_text(made()), AllOf(HasSubstr(" .. "), Not(HasSubstr("n/a"))));
   EXPECT_THAT(outcome_text(made()),
               AllOf(HasSubstr("110 us"), HasSubstr("15000/s"), HasSubstr("100 %")));

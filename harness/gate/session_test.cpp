@@ -45,7 +45,7 @@ TEST(gate_counters, end_the_session_at_once) {
   const conclusion c = s.run(random);
   EXPECT_EQ(c.how, decision::regression);
   EXPECT_EQ(c.pairs, 1U);
-  EXPECT_THAT(c.reasons, Contains(HasSubstr("commands_per_acquire: a count that does not vary")));
+  EXPECT_THAT(c.reasons, Contains(HasSubstr("commands_per_acquire: the count increased")));
 }
 
 TEST(gate_counters, alone_need_no_other_pair) {
@@ -121,9 +121,10 @@ TEST(gate_stored, neither_blames_nor_clears_by_one_run) {
     s.stored = 1;
     const conclusion c = s.run(random);
     EXPECT_EQ(c.how, decision::inconclusive);
-    EXPECT_THAT(c.reasons, Contains(HasSubstr(
-                               "acquire_p50, acquire_p99, throughput, success_rate, handoff_p50: 1 "
-                               "stored run cannot tell how much the baseline varies")));
+    EXPECT_THAT(
+        c.reasons,
+        Contains(HasSubstr("acquire_p50, acquire_p99, throughput, success_rate, handoff_p50: the "
+                           "baseline's variation cannot be estimated from 1 stored run")));
   }
 }
 

@@ -48,7 +48,7 @@ TEST(threshold, may_say_what_is_required) {
   EXPECT_EQ(required("tps>100/s").fails_if, comparison::at_most);
   EXPECT_EQ(required("tps>=100/s").fails_if, comparison::below);
   EXPECT_EQ(broken_by(required("p99<20ms"), with_p99(31'400'000)),
-            "p99 was 31.4 ms, and p99<20ms is required");
+            "p99 was 31.4 ms, which does not meet the requirement p99<20ms");
   EXPECT_FALSE(broken_by(required("p99<20ms"), with_p99(19'000'000)));
   EXPECT_TRUE(broken_by(required("p99<20ms"), with_p99("> 1000000000")));
   EXPECT_THAT(parse_threshold("p99", true).error().sentence, HasSubstr("such as p99<20ms"));
@@ -56,7 +56,7 @@ TEST(threshold, may_say_what_is_required) {
 
 TEST(threshold, that_is_none_is_explained) {
   const std::pair<const char*, const char*> cases[] = {
-      {"p99", "expected FIGURE, one of > >= < <=, and a value"},
+      {"p99", "expected a metric, an operator (>, >=, < or <=) and a value"},
       {"p98>20ms", "p50, p90, p95, p99, p99.9"},
       {"p99>20", "a duration"},
       {"tps<x", "a number"},
@@ -70,7 +70,8 @@ TEST(threshold, that_is_none_is_explained) {
 }
 
 TEST(threshold, is_broken_or_holds) {
-  EXPECT_EQ(broken_by(of("p99>20ms"), with_p99(31'400'000)), "p99 was 31.4 ms, and p99>20ms fails");
+  EXPECT_EQ(broken_by(of("p99>20ms"), with_p99(31'400'000)),
+            "p99 was 31.4 ms, which meets the failure condition p99>20ms");
   EXPECT_FALSE(broken_by(of("p99>20ms"), with_p99(20'000'000)));
   EXPECT_TRUE(broken_by(of("p99>=20ms"), with_p99(20'000'000)));
   EXPECT_TRUE(broken_by(of("p99>20ms"), with_p99("> 1000000000")));
@@ -83,7 +84,7 @@ TEST(threshold, needs_enough_attempts) {
     broken_by(of("p99>20ms"), with_p99(nullptr, false));
     FAIL();
   } catch (const usage_error& e) {
-    EXPECT_THAT(e.what(), HasSubstr("--fail p99>20ms: p99 needs 368 attempts, and the run had "));
+    EXPECT_THAT(e.what(), HasSubstr("--fail p99>20ms: p99 needs 368 attempts, but the run had "));
   }
 }
 
@@ -92,9 +93,9 @@ TEST(threshold, needs_enough_attempts) {
 TEST(threshold, may_be_of_the_worst_client) {
   report::recorded_run run{"first", run::to_json(run::sample_run{}.r)};
   EXPECT_EQ(broken_by(of("worst_p99>20ms"), run),
-            "worst_p99 was > 1.0 s, and worst_p99>20ms fails");
+            "worst_p99 was > 1.0 s, which meets the failure condition worst_p99>20ms");
   EXPECT_EQ(broken_by(of("worst_success<95%"), run),
-            "worst_success was 90.0 %, and worst_success<95% fails");
+            "worst_success was 90.0 %, which meets the failure condition worst_success<95%");
   auto& p99 = run.content["fairness"]["worst_response"]["quantiles"][0];
   p99["supported"] = false;
   p99["value_ns"] = nullptr;
@@ -102,7 +103,7 @@ TEST(threshold, may_be_of_the_worst_client) {
     broken_by(of("worst_p99>20ms"), run);
     FAIL();
   } catch (const usage_error& e) {
-    EXPECT_THAT(e.what(), HasSubstr("worst_p99 needs 368 attempts, and that client had 400"));
+    EXPECT_THAT(e.what(), HasSubstr("worst_p99 needs 368 attempts, but the worst client had 400"));
   }
 }
 

@@ -54,9 +54,11 @@ class on_hosts : public testing::Test {
 
 // The error that is stated covers the difference that is known here, on every host.
 void expect_clocks_within_their_error(const nlohmann::json& run) {
+  int checked = 0;
   for (std::size_t n = 0; n < 3; ++n) {
     for (const auto& h : run["hosts"]) {
       if (h["agent"] != fmt::format("host-{}", n + 1)) continue;
+      ++checked;
       const auto& clock = h["clock"];
       const auto off_ns = clock["offset_ns"].get<std::int64_t>() -
                           static_cast<std::int64_t>(n + 1) * 1'000'000'000'000;
@@ -65,6 +67,7 @@ void expect_clocks_within_their_error(const nlohmann::json& run) {
       EXPECT_GE(clock["exchanges"].get<int>(), 10);
     }
   }
+  EXPECT_EQ(checked, 3);
 }
 
 // A server, a lock, and what the server counts so often for each grant.
@@ -131,7 +134,7 @@ TEST_F(on_hosts, a_host_that_vanishes_is_noticed_and_given_up) {
   start_agents(c, servers);
   ASSERT_TRUE(c.says("measuring", 2)) << c.err() << what_agents_said();
   hosts_[1]->vanish();
-  ASSERT_TRUE(c.says("agent host-2 is silent"));
+  ASSERT_TRUE(c.says("agent host-2 is not responding"));
   ASSERT_TRUE(c.says("agent host-2 is lost"));
   const ended e = c.wait(run_limit);
   const auto r = result();

@@ -50,8 +50,9 @@ void lost_agents::expect_merged() {
   // Each counted attempt was granted; of those at its end, some are on one side of it only.
   EXPECT_NEAR(granted, r["samples"].get<double>(), 40);
   words.push_back(words.back());
-  EXPECT_THAT(run(dir_.path(), words).err, HasSubstr("which there is already"));
-  EXPECT_THAT(run(dir_.path(), {"merge", dir_.path().string()}).err, HasSubstr("there is no part"));
+  EXPECT_THAT(run(dir_.path(), words).err, HasSubstr("were given twice"));
+  EXPECT_THAT(run(dir_.path(), {"merge", dir_.path().string()}).err,
+              HasSubstr("not found; expected a folder of partial results"));
 }
 
 // Killed with all that it had started: the run goes on without it, and says so.
@@ -120,8 +121,8 @@ TEST_F(lost_agents, an_agent_that_stands_still_spoils_the_figures_and_goes_on) {
   poll(nullptr, 0, 5'000);
   for (const pid_t p : all) kill(p, SIGCONT);
   const ended e = c.wait(run_limit);
-  EXPECT_THAT(e.err, HasSubstr("agent two is silent"));
-  EXPECT_THAT(e.err, HasSubstr("agent two is heard again"));
+  EXPECT_THAT(e.err, HasSubstr("agent two is not responding"));
+  EXPECT_THAT(e.err, HasSubstr("agent two is responding again"));
   const auto r = result();
   EXPECT_EQ(r["run"]["status"], "complete") << e.err;
   EXPECT_EQ(r["verdict"]["violations"], 0) << e.out;
@@ -159,7 +160,7 @@ TEST_F(lost_agents, agents_end_by_themselves_when_their_coordinator_is_killed) {
   for (program* p : {&one, &two}) {
     const ended e = p->wait(20s);
     EXPECT_EQ(e.status, 2);
-    EXPECT_THAT(e.err, HasSubstr("is gone"));
+    EXPECT_THAT(e.err, HasSubstr("lost the connection to the coordinator"));
   }
   EXPECT_LT(real_clock{}.now() - killed, 15s);  // 5 on an idle machine
   expect_merged();
@@ -246,11 +247,11 @@ TEST_F(lost_agents, more_than_an_agent_may_keep_ends_the_run) {
   program two(small, dir_.path());
   c.says("measuring");
   way.set(faults::link_mode::stall);
-  EXPECT_TRUE(two.says("more than it may keep"));
+  EXPECT_TRUE(two.says("which exceeds --buffer"));
   way.set(faults::link_mode::pass);
   const ended e = c.wait(run_limit);
   EXPECT_EQ(e.status, 2) << e.out << e.err;
-  const std::string why = "agent two: it measured more than the coordinator took in time";
+  const std::string why = "agent two: the coordinator did not read results fast enough";
   EXPECT_THAT(e.err, HasSubstr(why));
   const auto r = result();
   EXPECT_EQ(r["run"]["status"], "failed");

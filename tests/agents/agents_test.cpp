@@ -137,7 +137,7 @@ TEST_F(agents, whoever_has_another_invitation_is_refused) {
   const ended stranger =
       run(dir_.path(), {"agent", "--join", join, "--invitation", to_other, "--within", "2s"});
   EXPECT_EQ(stranger.status, 2);
-  EXPECT_THAT(stranger.err, HasSubstr("it is not the one of the invitation"));
+  EXPECT_THAT(stranger.err, HasSubstr("check that the invitation came from that coordinator"));
   // The right certificate, and a token that was made up.
   std::string word = read_text(dir_ / "invitation");
   const auto digit = word.find('.') + 1;
@@ -147,7 +147,7 @@ TEST_F(agents, whoever_has_another_invitation_is_refused) {
                                          (dir_ / "forged").string(), "--name", "forger"});
   EXPECT_EQ(forger.status, 2);
   EXPECT_THAT(forger.err, is_one_sentence());
-  EXPECT_THAT(forger.err, HasSubstr("its token is not that of this run"));
+  EXPECT_THAT(forger.err, HasSubstr("invitation token does not match this run"));
   const ended e = c.wait(20s);
   EXPECT_EQ(e.status, 2);
   EXPECT_THAT(e.err, HasSubstr("0 of 1 agents joined"));
@@ -169,12 +169,14 @@ TEST_F(agents, another_version_is_refused) {
   } catch (const usage_error& e) {
     why = e.what();
   }
-  EXPECT_THAT(why, HasSubstr("it is lockmark 0.0.1 (0123456789ab), and this is lockmark "));
+  EXPECT_THAT(
+      why, HasSubstr(
+               "the agent runs lockmark 0.0.1 (0123456789ab), but the coordinator runs lockmark "));
   EXPECT_THAT(why, HasSubstr("all machines need the same build"));
   const ended e = c.wait(20s);
   EXPECT_EQ(e.status, 2);
   EXPECT_THAT(e.err, HasSubstr("0 of 1 agents joined"));
-  EXPECT_THAT(e.err, HasSubstr("old was refused: it is lockmark 0.0.1"));
+  EXPECT_THAT(e.err, HasSubstr("old was refused: the agent runs lockmark 0.0.1"));
 }
 
 // Whoever does not speak TLS is hung up on, and the others come in.
@@ -199,7 +201,8 @@ TEST_F(agents, one_name_joins_once) {
   program again = agent(c, "one");
   const ended refused = again.wait(20s);
   EXPECT_EQ(refused.status, 2);
-  EXPECT_THAT(refused.err, HasSubstr("there is an agent one already; --name tells them apart"));
+  EXPECT_THAT(refused.err,
+              HasSubstr("an agent named one has already joined; choose another name with --name"));
   program two = agent(c, "two");
   EXPECT_THAT(c.wait(run_limit).status, AnyOf(0, 3)) << c.err();
 }
@@ -216,7 +219,7 @@ TEST_F(agents, an_agent_says_what_it_lacks) {
   EXPECT_THAT(says({}), HasSubstr("--join"));
   EXPECT_THAT(says({"--join", "127.0.0.1:9"}), HasSubstr("--invitation"));
   const std::string wrong = says({"--join", "127.0.0.1:9", "--invitation", dir_ / "nonsense"});
-  EXPECT_THAT(wrong, HasSubstr("not an invitation"));
+  EXPECT_THAT(wrong, HasSubstr("invalid invitation"));
   EXPECT_THAT(wrong, Not(HasSubstr("hunter2")));
 }
 

@@ -61,9 +61,9 @@ TEST_F(invitations, are_asked_for_by_files_that_are_none) {
   std::ofstream(dir_ / "nonsense") << "hunter2\nhunter2\n";
   EXPECT_THAT(refusal_of(dir_ / "absent"), HasSubstr("absent: cannot be read (No such file"));
   const std::string wrong = refusal_of(dir_ / "nonsense");
-  EXPECT_THAT(wrong, HasSubstr("nonsense: this is not the identity of a coordinator"));
+  EXPECT_THAT(wrong, HasSubstr("nonsense: invalid coordinator identity"));
   EXPECT_THAT(wrong, Not(HasSubstr("hunter2")));
-  EXPECT_THAT(refusal_of(dir_ / "s/invitation"), HasSubstr("not the identity of a coordinator"));
+  EXPECT_THAT(refusal_of(dir_ / "s/invitation"), HasSubstr("invalid coordinator identity"));
   EXPECT_THAT(refusal({"--identity", (dir_ / "s/identity").string()}), HasSubstr("--agents N"));
 }
 

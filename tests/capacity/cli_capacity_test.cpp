@@ -27,11 +27,11 @@ struct wrong {
 TEST(capacity_usage, wrong_input_gets_one_sentence) {
   const scratch dir;
   const wrong all[] = {
-      {{"hot_lock", "--on", "memory:"}, "--slo: say what must hold"},
+      {{"hot_lock", "--on", "memory:"}, "--slo: an objective is required"},
       {{"hot_lock", "--slo", "p99<20ms"}, "--on: say where"},
       {{"hot_lock", "--on", "memory:", "--slo", "p99<20"}, "--slo: p99<20: expected a duration"},
       {{"hot_lock", "--on", "memory:", "--slo", "p99>20ms"}, "expected an objective"},
-      {{"hot_lock", "--on", "memory:", "--slo", "p99<2s"}, "attempts give up after 1s (wait)"},
+      {{"hot_lock", "--on", "memory:", "--slo", "p99<2s"}, "attempts time out after 1s"},
       {{"contended", "--on", "memory:", "--slo", "p99<20ms"}, "load.loop is closed"},
       {{"outage", "--on", "memory:", "--slo", "p99<20ms"}, "load.loop is closed"},
       {{"hot_lock", "--on", "memory:", "--slo", "p99<20ms", "--probe", "1s"}, "--probe: 1s"},
@@ -60,7 +60,7 @@ TEST(capacity_usage, what_cannot_be_held_or_shown_is_said_with_its_run) {
   };
   const ended never = study({"--slo", "p50<1ns"});
   EXPECT_EQ(never.status, 2);
-  EXPECT_THAT(never.err, HasSubstr("no rate can hold it"));
+  EXPECT_THAT(never.err, HasSubstr("no rate can meet this objective"));
   EXPECT_THAT(never.err, HasSubstr("measure the harness"));
   const ended few = study({"--slo", "p99.99<500ms", "--probe", "4s", "--probe-at-most", "5s"});
   EXPECT_EQ(few.status, 2);

@@ -34,7 +34,7 @@ TEST_F(catalogue_of_faults, is_told_to_who_names_none) {
   const ended e = faults({});
   EXPECT_EQ(e.status, 0) << e.err;
   EXPECT_THAT(e.out, AllOf(HasSubstr("holder_killed\n"), HasSubstr("redlock_clock_jump\n"),
-                           HasSubstr("Three of five believe")));
+                           HasSubstr("considers the lock free")));
   EXPECT_FALSE(std::filesystem::exists(dir_ / "out"));
 }
 
@@ -53,7 +53,8 @@ TEST_F(catalogue_of_faults, finds_a_leased_lock_safe_when_its_holder_dies) {
   EXPECT_THAT(e.out, HasSubstr("| redis/set_nx_px | redis | safe, "));
   ASSERT_EQ(cells().size(), 1U);
   EXPECT_EQ(cells()[0].at("violated"), 0);
-  EXPECT_THAT(cells()[0].at("theory").get<std::string>(), HasSubstr("the rest of the lease of 2s"));
+  EXPECT_THAT(cells()[0].at("theory").get<std::string>(),
+              HasSubstr("the time remaining on the lease of 2s"));
   EXPECT_GT(cells()[0].at("recoveries_ns")[0], 1'000'000'000);
 }
 
@@ -104,9 +105,9 @@ TEST(claims, go_on_where_servers_do_not_start) {
   setenv("PATH", programs.c_str(), 1);
   EXPECT_EQ(e.status, 2) << e.out;
   EXPECT_THAT(e.err, AllOf(HasSubstr("lockmark: claim 3a: "), HasSubstr("lockmark: claim 3b: "),
-                           HasSubstr("redis-server was found neither in PATH")));
+                           HasSubstr("redis-server was not found in PATH")));
   EXPECT_THAT(e.out, AllOf(HasSubstr("### 3a. "), HasSubstr("### 3b. "),
-                           HasSubstr("**inconclusive** by 0 runs of each experiment")));
+                           HasSubstr("**inconclusive**, based on 0 runs of each experiment")));
   EXPECT_EQ(read_text(dir / "out/claims.md"), e.out);
 }
 

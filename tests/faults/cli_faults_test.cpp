@@ -168,9 +168,9 @@ TEST_F(runs_with_faults, are_refused_with_a_sentence) {
   const auto servers = local::cluster::start("redis");
   const std::pair<const char*, const char*> cases[] = {
       {"{do: kil, who: master, at: 1s}", "broken.yaml:12: faults.1.do: expected pause"},
-      {"{do: kill, who: master, at: 1s}", "needs servers that lockmark starts itself"},
-      {"{do: kill, who: holder, at: 1s}", "needs participants that are processes of their own"},
-      {"{do: cut, who: server 7, at: 1s, for: 1s}", "there is no server 7"},
+      {"{do: kill, who: master, at: 1s}", "needs local servers (--on local:NAME)"},
+      {"{do: kill, who: holder, at: 1s}", "needs clients that run in separate processes"},
+      {"{do: cut, who: server 7, at: 1s, for: 1s}", "unknown server 7"},
   };
   for (const auto& [fault, sentence] : cases) {
     const ended e = run_job({fault}, servers.target());
@@ -184,7 +184,7 @@ TEST_F(runs_with_faults, are_refused_with_a_sentence) {
                                                    "1s}"}),
                                          "--on", "memory:", "--set", "lock=memory/lock"});
   EXPECT_EQ(memory.status, 2);
-  EXPECT_THAT(memory.err, HasSubstr("needs servers that are reached by network"));
+  EXPECT_THAT(memory.err, HasSubstr("needs a target that is reached over the network"));
 }
 
 // The proxies die during a run: it ends, blames neither lock nor server, and shows what was
@@ -200,7 +200,7 @@ TEST_F(runs_with_faults, survive_the_death_of_their_proxies) {
   kill(proxies, SIGKILL);
   const ended e = p.wait(20s);
   EXPECT_EQ(e.status, 2) << e.err;
-  EXPECT_THAT(e.err, HasSubstr("lockmark: the proxies that lockmark had put between"));
+  EXPECT_THAT(e.err, HasSubstr("lockmark: lockmark's proxy process between"));
   EXPECT_THAT(e.err, testing::Not(HasSubstr("answered for")));
   EXPECT_THAT(e.out, HasSubstr("INCOMPLETE"));
   EXPECT_EQ(result().at("run").at("status"), "failed");

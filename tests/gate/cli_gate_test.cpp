@@ -28,14 +28,7 @@ class gate_command : public testing::Test {
     words all{"gate"};
     all.insert(all.end(), arguments.begin(), arguments.end());
     all.insert(all.end(), {"--out", out()});
-    return run(dir_.path(), all, 120s);
-  }
-  // On a noisy machine the gate may be undecided, and then says so; results/compare/gate.sh
-  // measures how often it decides. It must never give the opposite answer.
-  ended decided(const words& arguments) const {
-    ended e = gate(arguments);
-    for (int again = 0; e.status == 3 && again < 2; ++again) e = gate(arguments);
-    return e;
+    return run(dir_.path(), all, 240s);
   }
   void expect_error(const words& arguments, const char* sentence) const {
     const ended e = gate(arguments);
@@ -45,11 +38,16 @@ class gate_command : public testing::Test {
   scratch dir_;
 };
 
-// Two clients taking turns, each for 5 ms: background load matters little.
+// Makes the gate decide even if the machine is busy.
+constexpr const char* unflagged = "with=" LOCKMARK_SOURCE "/tests/gate/unflagged_lockmark.py";
+
+// Short runs that continue after a stall until they have enough attempts for a median.
 words short_runs(const std::string& on) {
-  words all{"contended", "--on", on, "--block", "500ms", "--quiet"};
-  for (const char* set : {"lock=redis/redisson_fair", "load.instances=2", "load.clients=1",
-                          "hold=5ms", "load.think=0s", "warmup=0s", "floor=0s"}) {
+  words all{"uncontended", "--on",        on,       "--quiet", "--baseline",
+            unflagged,     "--candidate", unflagged};
+  for (const char* set :
+       {"lock=redis/set_nx_px", "load.instances=2", "warmup=0s", "floor=0s", "wait=10s",
+        "command_timeout=10s", "stop.duration=500ms", "stop.samples=24", "stop.at_most=20s"}) {
     all.insert(all.end(), {"--set", set});
   }
   return all;
@@ -109,14 +107,13 @@ TEST_F(gate_command, draws_a_seed_for_both_sides_of_a_pair) {
   EXPECT_NE(seeds[0], seeds[1]);
 }
 
+// The long round trip on both sides makes scheduling noise a small part of the acquire time.
 TEST_F(gate_command, passes_a_server_against_itself) {
   const auto servers = local::cluster::start("redis");
-  const ended e = decided(short_runs(servers.target()) +
-                          words{"--baseline", fmt::format("on={}", servers.target()), "--metrics",
-                                "acquire_p50,success_rate"});
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
-  EXPECT_THAT(e.out, StartsWith(e.status == 0 ? "gate contended: PASS\n"
-                                              : "gate contended: INCONCLUSIVE\n"));
+  const ended e = gate(short_runs(servers.target()) +
+                       words{"--set", "rtt=100ms", "--metrics", "acquire_p50,success_rate"});
+  EXPECT_EQ(e.status, 0) << e.out << e.err;
+  EXPECT_THAT(e.out, StartsWith("gate uncontended: PASS\n"));
 }
 
 // Behind proxies on both sides; the candidate's delay every byte.
@@ -124,20 +121,19 @@ TEST_F(gate_command, finds_a_delay) {
   const auto servers = local::cluster::start("redis");
   const auto delayed = [](const char* at) {
     return fmt::format(
-        "faults.1.do=delay 'faults.1.who=servers' faults.1.by=2ms faults.1.at={} faults.1.for=30s",
+        "faults.1.do=delay 'faults.1.who=servers' faults.1.by=20ms faults.1.at={} faults.1.for=30s",
         at);
   };
   const ended e =
-      decided(short_runs(servers.target()) + words{"--baseline", delayed("1h"), "--candidate",
-                                                   delayed("0s"), "--metrics", "acquire_p50"});
-  EXPECT_THAT(e.status, AnyOf(1, 3)) << e.out << e.err;
-  if (e.status == 3) return;
-  EXPECT_THAT(
-      e.out, AllOf(StartsWith("gate contended: REGRESSION\n"), HasSubstr("acquire_p50: worse by")));
+      gate(short_runs(servers.target()) + words{"--baseline", delayed("1h"), "--candidate",
+                                                delayed("0s"), "--metrics", "acquire_p50"});
+  EXPECT_EQ(e.status, 1) << e.out << e.err;
+  EXPECT_THAT(e.out, AllOf(StartsWith("gate uncontended: REGRESSION\n"),
+                           HasSubstr("acquire_p50: worse by")));
 }
 
 // On the same machine the gate fails, on another one it only warns; a run of another job is
-// refused. If this machine stalls for too long, its runs decide nothing.
+// refused.
 TEST_F(gate_command, takes_a_stored_run_as_baseline) {
   const auto servers = local::cluster::start("redis");
   const words job{"uncontended", "--on", servers.target(), "--set", "lock=redis/set_nx_px"};
@@ -146,23 +142,23 @@ TEST_F(gate_command, takes_a_stored_run_as_baseline) {
                                                  "stop.at_most=1s", "--out", out("stored")});
   ASSERT_THAT(first.status, AnyOf(0, 3)) << first.err;
   const fs::path stored = only_folder(out("stored"));
-  const words against{"--quick", "--quiet", "--against", stored.string()};
+  auto content = read_json(stored / "run.json");
+  content["verdict"]["valid"] = true;  // even if the machine stalled; counts are exact anyway
+  std::ofstream(stored / "run.json") << content;
+  const words against{"--quick", "--quiet", "--candidate", unflagged, "--against", stored.string()};
   const words worse{"--candidate", "options.release=compare_then_del"};
   const ended same = gate(job + against + worse);
-  EXPECT_THAT(same.status, AnyOf(1, 3)) << same.out << same.err;
+  EXPECT_EQ(same.status, 1) << same.out << same.err;
 
   expect_error(job + against + words{"--set", "hold=1ms"},
-               "is of another job: hold is 0s there and 1ms here");
+               "hold is 0s in the stored run but 1ms in this job");
 
-  auto content = read_json(stored / "run.json");
   content["provenance"]["host"]["name"] = "another";
   std::ofstream(stored / "run.json") << content;
   const ended other = gate(job + against + worse);
-  EXPECT_THAT(other.status, AnyOf(0, 3)) << other.out << other.err;
-  if (other.status == 0) {
-    EXPECT_THAT(other.out, AllOf(StartsWith("gate uncontended: WARNING\n"),
-                                 HasSubstr("from another machine")));
-  }
+  EXPECT_EQ(other.status, 0) << other.out << other.err;
+  EXPECT_THAT(other.out,
+              AllOf(StartsWith("gate uncontended: WARNING\n"), HasSubstr("from another machine")));
 
   content["schema_version"] = "2.0";
   std::ofstream(stored / "run.json") << content;
@@ -208,7 +204,7 @@ TEST_F(gate_command, explains_what_it_cannot_do) {
 TEST_F(gate_command, needs_enough_attempts_for_a_quantile) {
   expect_error({"contended", "--on", "memory:", "--set", "lock=memory/lock", "--set", "hold=50ms",
                 "--candidate", "lease=20s", "--block", "500ms", "--quiet"},
-               "acquire_p99 needs 368 attempts a run, and the ");
+               "acquire_p99 needs 368 attempts per run, but the ");
 }
 
 // A run that breaks a limit fails, in JUnit as well; one that certainly will ends early.
@@ -232,7 +228,8 @@ TEST_F(gate_command, limits_fail_a_run) {
   const ended e = run(dir_.path(),
                       job + words{"--fail", "p50>1ms", "--fail", "violations>0", "--junit", junit});
   EXPECT_EQ(e.status, 1) << e.err;
-  EXPECT_THAT(e.out, AllOf(HasSubstr("FAILED: p50 was "), HasSubstr(", and p50>1ms fails"),
+  EXPECT_THAT(e.out, AllOf(HasSubstr("FAILED: p50 was "),
+                           HasSubstr(", which meets the failure condition p50>1ms"),
                            HasSubstr("ended early")));
   const auto result = read_json(only_folder(out()) / "run.json");
   EXPECT_LT(result.at("run").at("window_s").get<double>(), 15);

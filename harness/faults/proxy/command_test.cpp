@@ -46,22 +46,22 @@ TEST(proxy_command, says_what_happens_on_links) {
 // Every error is reported, with the id of the command if it has one.
 TEST(proxy_command, says_what_is_wrong) {
   const std::pair<const char*, const char*> cases[] = {
-      {"", "this is no command"},
-      {"\xff", "this is no command"},
-      {"[1]", "this is no command"},
-      {R"({"id":7})", "there is no command ''"},
-      {R"({"id":7,"do":"jump"})", "there is no command 'jump'"},
-      {R"({"id":7,"do":3})", "'do' is no text"},
-      {R"({"id":7,"do":"open","host":"db"})", "there is no server to open a link to"},
+      {"", "a proxy command must be a JSON object"},
+      {"\xff", "a proxy command must be a JSON object"},
+      {"[1]", "a proxy command must be a JSON object"},
+      {R"({"id":7})", "unknown command ''"},
+      {R"({"id":7,"do":"jump"})", "unknown command 'jump'"},
+      {R"({"id":7,"do":3})", "'do' must be a string"},
+      {R"({"id":7,"do":"open","host":"db"})", "opening a link requires a host and a port"},
       {R"({"id":7,"do":"open","host":"db","port":65536})",
-       "'port' is no whole number from 0 to 65535"},
-      {R"({"id":7,"do":"go"})", "'links' is no list"},
+       "'port' must be a whole number from 0 to 65535"},
+      {R"({"id":7,"do":"go"})", "'links' must be a list"},
       {R"({"id":7,"do":"go","links":[-1]})",
-       "'links' is no whole number from 0 to 18446744073709551615"},
-      {R"({"id":7,"do":"set","links":[0],"mode":"burn"})", "there is no mode of a link 'burn'"},
+       "'links' must be a whole number from 0 to 18446744073709551615"},
+      {R"({"id":7,"do":"set","links":[0],"mode":"burn"})", "unknown link mode 'burn'"},
       {R"({"id":7,"do":"set","links":[0],"mode":"delay","by_ns":1e300})",
-       "'by_ns' is no whole number from 0 to 86400000000000"},
-      {R"({"id":7,"do":"await","links":[0],"word":""})", "there is no word to wait for"},
+       "'by_ns' must be a whole number from 0 to 86400000000000"},
+      {R"({"id":7,"do":"await","links":[0],"word":""})", "the text to wait for must not be empty"},
   };
   for (const auto& [line, sentence] : cases) {
     const command c = read_command(line);

@@ -245,7 +245,7 @@ TEST_F(awaited_answers, fail_when_the_proxies_die) {
   await("GET", 1);
   kill(process_.pid(), SIGKILL);
   waiting_.join();
-  EXPECT_THAT(error_, HasSubstr("the proxies have died"));
+  EXPECT_THAT(error_, HasSubstr("the proxy process exited unexpectedly"));
 }
 
 // Nothing hangs: clients and servers see a broken connection, the parent an error.
