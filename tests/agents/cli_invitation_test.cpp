@@ -52,7 +52,7 @@ TEST_F(invitations, do_not_replace_others) {
   const ended again = make();
   EXPECT_EQ(again.status, 2);
   EXPECT_THAT(again.err, is_one_sentence());
-  EXPECT_THAT(again.err, HasSubstr("s/identity: there is one already"));
+  EXPECT_THAT(again.err, HasSubstr("s/identity already exists"));
   EXPECT_EQ(read_text(dir_ / "s/identity"), before);
 }
 

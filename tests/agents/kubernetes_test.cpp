@@ -150,7 +150,7 @@ TEST_F(kubernetes, runs_commands_that_work) {
   // What it prints is kept in the cluster's logs.
   const std::string word = read_text(dir_ / "secret/invitation");
   EXPECT_THAT(e.out + e.err, Not(HasSubstr(word.substr(0, word.size() - 1))));
-  EXPECT_THAT(e.err, HasSubstr("the invitation that was made with the identity"));
+  EXPECT_THAT(e.err, HasSubstr("the invitation that was created together with --identity"));
 }
 
 TEST_F(kubernetes, has_as_many_agents_as_are_waited_for) {

@@ -140,8 +140,8 @@ TEST_F(launchers, ssh_brings_lockmark_along) {
 TEST_F(launchers, a_host_without_lockmark_is_told) {
   expect_refusal(
       "lockmark run contended --on URL --listen 10.0.0.5:0 --hosts h1 --remote-program no-lockmark",
-      "a host has no no-lockmark on its PATH; --remote-program says where it is, --send-binary "
-      "brings it along");
+      "no-lockmark was not found on one of the hosts; give its path with --remote-program, or copy "
+      "it there with --send-binary");
 }
 
 // Which itself reaches the hosts by ssh.

@@ -28,13 +28,14 @@ TEST(capacity_usage, wrong_input_gets_one_sentence) {
   const scratch dir;
   const wrong all[] = {
       {{"hot_lock", "--on", "memory:"}, "--slo: an objective is required"},
-      {{"hot_lock", "--slo", "p99<20ms"}, "--on: say where"},
+      {{"hot_lock", "--slo", "p99<20ms"}, "--on: a target is required"},
       {{"hot_lock", "--on", "memory:", "--slo", "p99<20"}, "--slo: p99<20: expected a duration"},
       {{"hot_lock", "--on", "memory:", "--slo", "p99>20ms"}, "expected an objective"},
       {{"hot_lock", "--on", "memory:", "--slo", "p99<2s"}, "attempts time out after 1s"},
       {{"contended", "--on", "memory:", "--slo", "p99<20ms"}, "load.loop is closed"},
       {{"outage", "--on", "memory:", "--slo", "p99<20ms"}, "load.loop is closed"},
-      {{"hot_lock", "--on", "memory:", "--slo", "p99<20ms", "--probe", "1s"}, "--probe: 1s"},
+      {{"hot_lock", "--on", "memory:", "--slo", "p99<20ms", "--probe", "1s"},
+       "--probe: must be at least 4s, not 1s"},
       {{"hot_lock", "--on", "memory:", "--slo", "p99<20ms", "--want", "x"}, "--want: expected"},
       {{"hot_lock", "--on", "memory:", "--slo", "p99<20ms", "--keys", "two"}, "--keys: expected"},
   };
@@ -61,7 +62,7 @@ TEST(capacity_usage, what_cannot_be_held_or_shown_is_said_with_its_run) {
   const ended never = study({"--slo", "p50<1ns"});
   EXPECT_EQ(never.status, 2);
   EXPECT_THAT(never.err, HasSubstr("no rate can meet this objective"));
-  EXPECT_THAT(never.err, HasSubstr("measure the harness"));
+  EXPECT_THAT(never.err, HasSubstr("measure the load generator"));
   const ended few = study({"--slo", "p99.99<500ms", "--probe", "4s", "--probe-at-most", "5s"});
   EXPECT_EQ(few.status, 2);
   EXPECT_THAT(few.err, HasSubstr("too few samples"));
@@ -89,7 +90,7 @@ TEST(capacity, finds_what_a_lock_on_redis_bears) {
   for (int attempt = 1; attempt <= 3; ++attempt) {
     out = dir / fmt::format("found-{}", attempt);
     e = study_of_redis(dir, out);
-    const bool stalled = e.status == 2 && e.err.find("did not answer in time") != e.err.npos;
+    const bool stalled = e.status == 2 && e.err.find("did not reply in time") != e.err.npos;
     if (!stalled) break;
   }
   ASSERT_THAT(e.status, AnyOf(Eq(0), Eq(3))) << e.err;

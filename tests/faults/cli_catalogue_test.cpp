@@ -44,7 +44,7 @@ TEST_F(catalogue_of_faults, refuses_what_it_does_not_have) {
   EXPECT_THAT(unknown.err, AllOf(HasSubstr("\"holder_kiled\""), HasSubstr("holder_killed")));
   const ended nowhere = faults({"redlock_even", "--locks", "redis/setnx"});
   EXPECT_EQ(nowhere.status, 2);
-  EXPECT_THAT(nowhere.err, HasSubstr("no lock and topology of these scenarios"));
+  EXPECT_THAT(nowhere.err, HasSubstr("these scenarios have no runs that match"));
 }
 
 TEST_F(catalogue_of_faults, finds_a_leased_lock_safe_when_its_holder_dies) {

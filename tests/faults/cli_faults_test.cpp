@@ -58,9 +58,12 @@ TEST_F(runs_with_faults, are_shown_on_a_tour) {
   EXPECT_EQ(e.status, 0) << e.err;
   const std::size_t second = e.out.find("\n2. "), third = e.out.find("\n3. ");
   ASSERT_NE(third, e.out.npos) << e.out;
-  EXPECT_THAT(e.out.substr(0, second), AllOf(HasSubstr("X: two at once"), HasSubstr("NOT HELD")));
-  EXPECT_THAT(e.out.substr(second, third - second), HasSubstr("X: two at once"));
-  EXPECT_THAT(e.out.substr(third), AllOf(HasSubstr("held: "), HasSubstr("One at a time.")));
+  EXPECT_THAT(e.out.substr(0, second),
+              AllOf(HasSubstr("X: two clients held the lock at once"), HasSubstr("NOT HELD")));
+  EXPECT_THAT(e.out.substr(second, third - second),
+              HasSubstr("X: two clients held the lock at once"));
+  EXPECT_THAT(e.out.substr(third),
+              AllOf(HasSubstr("held: "), HasSubstr("Only one client held the lock at a time.")));
   EXPECT_THAT(read_text(dir_ / "tour" / "report.html"), HasSubstr("redis/lua"));
 }
 
@@ -125,12 +128,14 @@ TEST_F(runs_with_faults, come_on_top_of_a_longer_round_trip) {
   }
   const ended memory = lone("memory:", "participants=0");
   EXPECT_EQ(memory.status, 2);
-  EXPECT_THAT(memory.err, HasSubstr("rtt: memory: has no network between clients and servers"));
+  EXPECT_THAT(memory.err,
+              HasSubstr("rtt: cannot add network delay, because the target memory: has no server"));
   for (const char* url :
        {"redis+sentinel://127.0.0.1:1/mymaster", "redis+clusters://127.0.0.1:1,127.0.0.1:2"}) {
     const ended e = lone(url, "participants=0");
     EXPECT_EQ(e.status, 2);
-    EXPECT_THAT(e.err, HasSubstr("rtt: lockmark can only delay servers that the target names"));
+    EXPECT_THAT(e.err,
+                HasSubstr("rtt: lockmark can delay traffic only to servers listed in the target"));
   }
 }
 
@@ -201,7 +206,7 @@ TEST_F(runs_with_faults, survive_the_death_of_their_proxies) {
   const ended e = p.wait(20s);
   EXPECT_EQ(e.status, 2) << e.err;
   EXPECT_THAT(e.err, HasSubstr("lockmark: lockmark's proxy process between"));
-  EXPECT_THAT(e.err, testing::Not(HasSubstr("answered for")));
+  EXPECT_THAT(e.err, testing::Not(HasSubstr("replied for")));
   EXPECT_THAT(e.out, HasSubstr("INCOMPLETE"));
   EXPECT_EQ(result().at("run").at("status"), "failed");
   EXPECT_GT(result().at("counts").at("granted").get<int>(), 0);

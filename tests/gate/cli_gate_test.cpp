@@ -162,7 +162,8 @@ TEST_F(gate_command, takes_a_stored_run_as_baseline) {
 
   content["schema_version"] = "2.0";
   std::ofstream(stored / "run.json") << content;
-  expect_error(job + against + worse, "has schema_version 2.0; this lockmark reads 1.x");
+  expect_error(job + against + worse,
+               "has schema_version 2.0, but this version of lockmark reads only 1.x");
 }
 
 // Each run is a process of its own; its password is on no command line and in no file.
@@ -183,13 +184,13 @@ TEST_F(gate_command, keeps_passwords_to_itself) {
 
 TEST_F(gate_command, explains_what_it_cannot_do) {
   const words memory{"contended", "--on", "memory:", "--set", "lock=memory/lock"};
-  expect_error(memory, "--baseline, --candidate: say what differs");
+  expect_error(memory, "nothing to compare; describe the two sides");
   expect_error(memory + words{"--baseline", "lock"}, "--baseline: expected on=TARGET");
   expect_error(memory + words{"--baseline", "hold=1ms", "--against", "x"},
-               "--against: is in place");
+               "--against and --baseline cannot be used together");
   expect_error(memory + words{"--candidate", "hold=x"}, "hold: expected");
   expect_error(memory + words{"--candidate", "hold=1ms", "--metrics", "p42"},
-               "--metrics: there is no metric 'p42'; known are acquire_p50,");
+               "--metrics: unknown metric 'p42'; choose from acquire_p50,");
   expect_error(memory + words{"--candidate", "hold=1ms", "--tolerate", "throughput=much"},
                "--tolerate: expected METRIC=SHARE");
   expect_error(memory + words{"--candidate", "hold=1ms", "--fail", "p99=20ms"}, "--fail: expected");
@@ -197,7 +198,7 @@ TEST_F(gate_command, explains_what_it_cannot_do) {
   expect_error(memory + words{"--candidate", "hold=1ms", "--against", out("none")},
                "cannot be read");
   expect_error({"contended", "--candidate", "on=memory: lock=memory/lock"},
-               "--on: say where the baseline runs");
+               "the baseline has no target; give --on");
 }
 
 // A block with too few attempts for its p99.
