@@ -91,7 +91,7 @@ TEST(gate_metrics, need_a_run_as_lockmark_writes_it) {
   auto run = sample();
   run.content.erase("quantiles");
   EXPECT_THAT(sentence_of([&] { value_of("acquire_p50", run, "x"); }),
-              HasSubstr("run first: its run.json is not as lockmark writes it"));
+              HasSubstr("run first: invalid run.json"));
 }
 
 TEST(gate_jobs, differ_by_what_they_do_and_not_by_how_long) {

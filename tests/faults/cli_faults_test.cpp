@@ -124,7 +124,7 @@ TEST_F(runs_with_faults, come_on_top_of_a_longer_round_trip) {
     EXPECT_EQ(r.at("run").at("rtt_jitter_ns"), 100'000);
     EXPECT_GE(r.at("quantiles").at("service").at("quantiles")[0].at("value_ns").get<double>(), 4e6);
     EXPECT_GT(r.at("harness").at("proxies_share").get<double>(), 0);
-    EXPECT_THAT(e.out, HasSubstr("4.0 ms longer, and up to 100 us more, by"));
+    EXPECT_THAT(e.out, HasSubstr("added 4.0 ms plus up to 100 us of jitter to each"));
   }
   const ended memory = lone("memory:", "participants=0");
   EXPECT_EQ(memory.status, 2);

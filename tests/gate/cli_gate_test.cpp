@@ -194,7 +194,8 @@ TEST_F(gate_command, explains_what_it_cannot_do) {
   expect_error(memory + words{"--candidate", "hold=1ms", "--tolerate", "throughput=much"},
                "--tolerate: expected METRIC=SHARE");
   expect_error(memory + words{"--candidate", "hold=1ms", "--fail", "p99=20ms"}, "--fail: expected");
-  expect_error(memory + words{"--candidate", "hold=1ms", "--otava", out("o.csv")}, "--otava:");
+  expect_error(memory + words{"--candidate", "hold=1ms", "--otava", out("o.csv")},
+               "--otava requires --history");
   expect_error(memory + words{"--candidate", "hold=1ms", "--against", out("none")},
                "cannot be read");
   expect_error({"contended", "--candidate", "on=memory: lock=memory/lock"},
