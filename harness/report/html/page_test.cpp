@@ -226,8 +226,8 @@ TEST_F(pages, of_several_runs_compare_them) {
   const auto titles = between(visible, "<h2>", "</h2>");
   ASSERT_GE(titles.size(), 5U);
   EXPECT_THAT(std::vector(titles.begin(), titles.begin() + 5),
-              ElementsAre("Side by side", "Charts: contended", "Charts: uncontended", "Each run",
-                          "Results"));
+              ElementsAre("Side by side", "Charts: contended", "Charts: uncontended",
+                          "Individual runs", "Results"));
   EXPECT_EQ(times(visible, "<details class=run"), 12U);
   const json data = data_of(text);
   EXPECT_EQ(data["s0-percentiles"]["series"].size(), 6U + 1);
