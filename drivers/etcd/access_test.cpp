@@ -51,7 +51,8 @@ TEST(login, is_needed) {
       AllOf(HasSubstr("refused the login"), HasSubstr("127.0.0.1"), Not(HasSubstr("wr0ng"))));
   EXPECT_THAT(complaint_about_url(url_as("nobody:s3cret@")),
               AllOf(HasSubstr("refused the login"), Not(HasSubstr("s3cret"))));
-  EXPECT_THAT(complaint_about_url(url_as("")), HasSubstr("name a user, as etcd://user:password@"));
+  EXPECT_THAT(complaint_about_url(url_as("")),
+              HasSubstr("add a user to the URL, as in etcd://user:"));
 }
 
 TEST(tls, is_needed) {

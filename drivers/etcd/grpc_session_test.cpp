@@ -196,7 +196,7 @@ TEST(grpc_session, believes_no_lies) {
        [](fake_peer& p, const fake_peer::call& c) { p.say(c.id, "\0\x7f\xff\xff\xff"s); },
        "a message of 2147483647 bytes"},
       {"a page", [](fake_peer& p, const fake_peer::call& c) { p.http(c.id, 200, "<html>"); },
-       "an answer that is no gRPC"},
+       "a content type other than gRPC"},
   };
   for (const lie& l : lies) {
     heard h(l.tell);

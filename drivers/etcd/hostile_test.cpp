@@ -96,10 +96,10 @@ TEST(an_honest_etcd, is_understood) {
 // memory.
 TEST(no_etcd, is_refused_in_a_sentence) {
   const std::pair<std::string, const char*> greetings[] = {
-      {"HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n", "said what no etcd server says"},
-      {"+OK\r\n+OK\r\n+OK\r\n", "said what no etcd server says"},
-      {std::string(65536, 'x'), "said what no etcd server says"},
-      {"\x15\3\1\0\2\2\x46"s + std::string(9, 'x'), "said what no etcd server says"},
+      {"HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\n\r\n", "sent an invalid etcd reply"},
+      {"+OK\r\n+OK\r\n+OK\r\n", "sent an invalid etcd reply"},
+      {std::string(65536, 'x'), "sent an invalid etcd reply"},
+      {"\x15\3\1\0\2\2\x46"s + std::string(9, 'x'), "sent an invalid etcd reply"},
   };
   for (const auto& [greeting, complaint] : greetings) {
     const fake_server server{{.answer = {}, .greeting = greeting, .endless = true}};
@@ -135,30 +135,29 @@ void talk_without_end(fake_peer& p, const fake_peer::call& c) {
 
 TEST(a_lying_etcd, is_not_believed) {
   const lie lies[] = {
-      {"rubbish", "Txn", talk_rubbish, "answered Txn with what no etcd server says"},
+      {"rubbish", "Txn", talk_rubbish, "invalid etcd reply to Txn"},
       {"nothing", "Txn", [](auto& p, const auto& c) { p.end(c.id, 0); },
-       "answered Txn with what no etcd server says"},
+       "invalid etcd reply to Txn"},
       {"two answers", "Txn",
        [](auto& p, const auto& c) {
          p.say(c.id, framed("a"));
          p.say(c.id, framed("b"));
        },
-       "a second answer to one call"},
-      {"much", "Txn", talk_without_end, "a second answer to one call"},
+       "two replies to one call"},
+      {"much", "Txn", talk_without_end, "two replies to one call"},
       {"too much at once", "Txn",
        [](auto& p, const auto& c) { p.say(c.id, "\0\x7f\xff\xff\xff"s); },
        "a message of 2147483647 bytes"},
       {"an error", "Txn", [](auto& p, const auto& c) { p.end(c.id, 13, "a bug"); },
-       "answered Txn with an error: code 13: a bug"},
+       "replied to Txn with an error: code 13: a bug"},
       {"no rights", "Txn",
        [](auto& p, const auto& c) { p.end(c.id, 7, "etcdserver: permission denied"); },
        "--set prefix="},
       {"no space", "Txn",
        [](auto& p, const auto& c) { p.end(c.id, 8, "etcdserver: mvcc: database space exceeded"); },
        "etcdctl alarm disarm"},
-      {"no lease", "LeaseGrant", talk_rubbish, "answered LeaseGrant with what no etcd server says"},
-      {"no number", "DeleteRange", talk_rubbish,
-       "answered DeleteRange with what no etcd server says"},
+      {"no lease", "LeaseGrant", talk_rubbish, "invalid etcd reply to LeaseGrant"},
+      {"no number", "DeleteRange", talk_rubbish, "invalid etcd reply to DeleteRange"},
   };
   for (const lie& l : lies) {
     const fake_server server{{.answer = [&l](fake_peer& p, const fake_peer::call& c) {
@@ -242,7 +241,7 @@ TEST(a_lying_etcd, is_heard_in_streams) {
     if (c.name() == "LeaseKeepAlive") return p.say(c.id, framed("\xff\xff"));
     if (c.name() != "Txn") answer_honestly(p, c);
   }}};
-  EXPECT_THAT(used(server).sentence, HasSubstr("a message that has no place in its stream"));
+  EXPECT_THAT(used(server).sentence, HasSubstr("an unexpected message in a stream"));
 }
 
 // The server grants what was not asked for: the lock service with a key of its own is believed, a
@@ -252,8 +251,7 @@ TEST(a_lying_etcd, cannot_grant_nothing) {
     if (c.name() != "Lock") return answer_honestly(p, c);
     p.answer(c.id, "");
   }}};
-  EXPECT_THAT(used(server, lock_service()).sentence,
-              HasSubstr("answered Lock with what no etcd server says"));
+  EXPECT_THAT(used(server, lock_service()).sentence, HasSubstr("invalid etcd reply to Lock"));
 }
 
 }  // namespace

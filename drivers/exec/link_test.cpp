@@ -159,7 +159,7 @@ TEST(Link, ADeadChildLeavesItsCallOpenAndItsLastWords) {
          EXPECT_FALSE(talk.alive());
          EXPECT_EQ(talk.sentence(),
                    "exec/test on nowhere: ended with exit status 3 after the request {}; "
-                   "it wrote: no heap for *** left");
+                   "stderr: no heap for *** left");
          bool thrown = false;
          try {
            std::string again = "{}\n";
@@ -179,8 +179,8 @@ TEST(Link, ALineThatIsNotOfTheProtocolIsTheEnd) {
          const auto first = co_await talk.ask(1, std::move(call), l.now() + patience);
          EXPECT_FALSE(first);
          EXPECT_EQ(talk.sentence(),
-                   "exec/test on nowhere: wrote a line that is not of the protocol: it is not "
-                   "JSON; the line: Hello, I am a log line; the request: {}");
+                   "exec/test on nowhere: wrote an invalid protocol line: the line is not valid "
+                   "JSON (line: Hello, I am a log line, request: {})");
        });
 }
 
@@ -191,7 +191,8 @@ TEST(Link, AChildThatDoesNotReadIsTheEnd) {
     std::uint64_t id = 0;
     while (!talk.dead() && id < 100) talk.tell(++id, std::string(100'000, 'x') + '\n');
     EXPECT_LT(id, 20U) << "1 MiB, and what the socket takes";
-    EXPECT_EQ(talk.sentence().find("exec/test on nowhere: does not read its requests: 1"), 0U)
+    EXPECT_EQ(talk.sentence().find("exec/test on nowhere: is not reading its standard input: 1"),
+              0U)
         << talk.sentence();
   });
 }
@@ -224,7 +225,8 @@ TEST(Link, ASilentChildIsASentenceInTime) {
     const time_point start = l.now();
     const std::string why = co_await refused_greeting(l, talk, 50ms);
     // What was left of the 50 ms when the child had been greeted.
-    EXPECT_EQ(why.find("exec/test on nowhere: did not answer hello within 0.0"), 0U) << why;
+    EXPECT_EQ(why.find("exec/test on nowhere: did not reply to the hello request within 0.0"), 0U)
+        << why;
     EXPECT_LT(l.now() - start, 5s);
   });
 }
@@ -233,8 +235,8 @@ TEST(Link, HalfALineAtHelloIsQuoted) {
   play("read hello; printf '{\"ready\":tr'; exec sleep 60", [](loop& l, link& talk) -> task<void> {
     const std::string why = co_await refused_greeting(l, talk, 500ms);
     EXPECT_EQ(why,
-              "exec/test on nowhere: did not answer hello within 0.5 s; it began a line: "
-              "{\"ready\":tr");
+              "exec/test on nowhere: did not reply to the hello request within 0.5 s; its output "
+              "so far has no newline: {\"ready\":tr");
   });
 }
 

@@ -107,17 +107,18 @@ TEST_P(at_hello, is_refused_with_a_sentence) {
 INSTANTIATE_TEST_SUITE_P(
     odd, at_hello,
     testing::Values(
-        oddity{"silent", "did not answer hello within 5 s"},
+        oddity{"silent", "did not reply to the hello request within 5 s"},
         oddity{"garbage_at_hello",
-               "wrote a line that is not of the protocol: it is not JSON; the line: "
-               "\\x1b[31mWelcome!; the request: hello"},
-        oddity{"not_ready", "is not ready; the line: {\"ready\":false}; the request: hello"},
+               "wrote an invalid protocol line: the line is not valid JSON (line: "
+               "\\x1b[31mWelcome!, request: hello)"},
+        oddity{"not_ready",
+               "reported that it is not ready (line: {\"ready\":false}, request: hello)"},
         oddity{"exits_at_hello",
-               "ended with exit status 4 after the request hello; it wrote: no license"},
+               "ended with exit status 4 after the request hello; stderr: no license"},
         oddity{"closes_stdout_at_hello", "closed its standard output after the request hello"},
         oddity{"wrong_version",
-               "wrote a line that is not of the protocol: its \"protocol\" is 2; expected 1; the "
-               "line: {\"protocol\":2,\"ready\":true}; the request: hello"},
+               "wrote an invalid protocol line: \"protocol\" is 2; expected 1; the "
+               "line: {\"protocol\":2,\"ready\":true}, request: hello)"},
         oddity{"failed", "no answer from 10.0.0.1:6379"}),
     name_of);
 
@@ -137,26 +138,27 @@ INSTANTIATE_TEST_SUITE_P(
         oddity{"exits", "ended with exit status 3 after the request"},
         oddity{"killed", "was killed by signal 9 after the request"},
         oddity{"closes_stdout", "closed its standard output after the request"},
-        oddity{"garbage", "it is not JSON; the line: INFO \\x1b[1mlocked\\x09k0; the request: "},
+        oddity{"garbage",
+               "the line is not valid JSON (line: INFO \\x1b[1mlocked\\x09k0, request: "},
         oddity{"unknown_outcome",
-               "its \"outcome\" is \"locked\"; expected granted, refused or doubt; the line: {"},
-        oddity{"unknown_reason", "its \"why\" is \"tired\"; expected busy, deadline, not_owner"},
-        oddity{"text_for_an_id", "its \"id\" is \"11\"; expected a whole number from 0"},
-        oddity{"answers_unasked", "answered a request that it was never sent; the line: {"},
-        oddity{"valid_for_ever", "its \"valid_ms\" is 9223372036854775807; expected whole milli"},
-        oddity{"wall_clock", "looks like a wall clock; expected nanoseconds of this host's CLOCK"},
-        oddity{"microseconds", "looks like microseconds; expected nanoseconds of this host's CLO"},
-        oddity{"stamps_out_of_order", "its stamp \"ended\" is "},
-        oddity{"no_began", "it has no \"began\"; expected nanoseconds of this host's CLOCK_MONOT"},
-        oddity{"ready_twice", "said twice that it is ready; the line: {\"ready\":true}"},
-        oddity{"fails_later", "failed; the line: {\"failed\":\"the pool is exhausted\"}"},
-        oddity{"endless_line", "wrote a line that is too long, of more than 1 MiB; the line: xxx"}),
+               "\"outcome\" is \"locked\"; expected granted, refused or doubt (line: {"},
+        oddity{"unknown_reason", "\"why\" is \"tired\"; expected busy, deadline, not_owner"},
+        oddity{"text_for_an_id", "\"id\" is \"11\"; expected a non-negative integer"},
+        oddity{"answers_unasked", "replied with an unknown request id (line: {"},
+        oddity{"valid_for_ever", "\"valid_ms\" is 9223372036854775807; expected an integer"},
+        oddity{"wall_clock", "looks like wall-clock time. Timestamps must be this host's CLOCK"},
+        oddity{"microseconds", "looks like microseconds. Timestamps must be this host's CLO"},
+        oddity{"stamps_out_of_order", "the timestamp \"ended\" is "},
+        oddity{"no_began", "\"began\" is missing; expected this host's CLOCK_MONOT"},
+        oddity{"ready_twice", "sent \"ready\" twice (line: {\"ready\":true}"},
+        oddity{"fails_later", "failed (line: {\"failed\":\"the pool is exhausted\"}"},
+        oddity{"endless_line", "wrote a line longer than the limit of 1 MiB (line: xxx"}),
     name_of);
 
 // A fault that shows later than at the sixth acquire.
 TEST(OddAdapter, AnsweringTwiceIsFound) {
   EXPECT_THAT(told_of("answers_twice").sentence,
-              AllOf(StartsWith(shown_program), HasSubstr("answered a request twice; the line: {")));
+              AllOf(StartsWith(shown_program), HasSubstr("replied to a request twice (line: {")));
 }
 
 TEST(OddAdapter, NotReadingIsFoundAtTheNextRequest) {
@@ -167,7 +169,7 @@ TEST(OddAdapter, NotReadingIsFoundAtTheNextRequest) {
 
 TEST(OddAdapter, CallsThatTakeNoTimeAreFound) {
   const told all = told_of("no_time");
-  EXPECT_THAT(all.sentence, HasSubstr("says of 20 calls in a row that they took no time"));
+  EXPECT_THAT(all.sentence, HasSubstr("reported a duration of zero for 20 calls in a row"));
   EXPECT_EQ(all.granted, 10);
 }
 

@@ -105,13 +105,13 @@ std::string why_not(std::string_view line) {
 // A refusal is a promise. An unknown ending must not be taken for one.
 TEST(Wire, WhatIsNoKnownEndingIsNoRefusal) {
   EXPECT_EQ(why_not(R"({"id":1,"outcome":"denied"})"),
-            "its \"outcome\" is \"denied\"; expected granted, refused or doubt");
+            "\"outcome\" is \"denied\"; expected granted, refused or doubt");
   EXPECT_EQ(why_not(R"({"id":1,"outcome":"refused","why":"tired"})"),
-            "its \"why\" is \"tired\"; expected busy, deadline, not_owner or unavailable");
+            "\"why\" is \"tired\"; expected busy, deadline, not_owner or unavailable");
   EXPECT_EQ(why_not(R"({"id":1,"outcome":"refused"})"),
-            "it has no \"why\"; expected busy, deadline, not_owner or unavailable");
+            "\"why\" is missing; expected busy, deadline, not_owner or unavailable");
   EXPECT_EQ(why_not(R"({"id":1,"outcome":"doubt","why":"fog"})"),
-            "its \"why\" is \"fog\"; expected lost or deadline");
+            "\"why\" is \"fog\"; expected lost or deadline");
 }
 
 TEST(Wire, OtherLines) {
@@ -125,7 +125,7 @@ TEST(Wire, OtherLines) {
   EXPECT_FALSE(read_line(R"({"alive":false})")->alive);
   EXPECT_FALSE(read_line(R"({"ready":false})")->is_ready);
   EXPECT_TRUE(read_line(R"({"ready":true,"protocol":1})")->is_ready);
-  EXPECT_EQ(why_not(R"({"ready":true,"protocol":2})"), "its \"protocol\" is 2; expected 1");
+  EXPECT_EQ(why_not(R"({"ready":true,"protocol":2})"), "\"protocol\" is 2; expected 1");
 }
 
 // Numbers are accepted exactly or not at all: neither truncated, nor wrapped, nor rounded.
@@ -136,29 +136,28 @@ TEST(Wire, NumbersThatDoNotFitAreSaidSo) {
   for (const char* ms : {"9223372036854775807", "18446744073709551615", "1e300", "\"1\"", "null",
                          "-9223372036854775808"}) {
     EXPECT_EQ(granted(fmt::format("\"valid_ms\":{}", ms)),
-              fmt::format("its \"valid_ms\" is {}; expected whole milliseconds, at most a hundred "
-                          "years",
+              fmt::format("\"valid_ms\" is {}; expected an integer number of milliseconds, at "
+                          "most 100 years",
                           std::string_view{ms} == "1e300" ? "1e+300" : ms));
   }
   for (const char* token : {"-1", "1.5", "\"7\"", "18446744073709551616"}) {
     EXPECT_THAT(granted(fmt::format("\"token\":{}", token)),
-                testing::HasSubstr("expected a whole number from 0"));
+                testing::HasSubstr("expected a non-negative integer"));
   }
-  EXPECT_THAT(why_not(R"({"id":-1,"outcome":"granted"})"), testing::HasSubstr("its \"id\" is -1"));
-  EXPECT_THAT(why_not(R"({"id":"7","outcome":"granted"})"),
-              testing::HasSubstr("its \"id\" is \"7\""));
-  EXPECT_THAT(granted("\"began\":1"), testing::HasSubstr("it has no \"received\""));
+  EXPECT_THAT(why_not(R"({"id":-1,"outcome":"granted"})"), testing::HasSubstr("\"id\" is -1"));
+  EXPECT_THAT(why_not(R"({"id":"7","outcome":"granted"})"), testing::HasSubstr("\"id\" is \"7\""));
+  EXPECT_THAT(granted("\"began\":1"), testing::HasSubstr("\"received\" is missing"));
   EXPECT_THAT(granted(R"("received":1,"began":1,"ended":1.5,"sent":2)"),
-              testing::HasSubstr("its \"ended\" is 1.5; expected nanoseconds"));
+              testing::HasSubstr("\"ended\" is 1.5; expected this host's"));
 }
 
 // A short line must not become a large value, nor one as deep as the stack.
 TEST(Wire, DepthIsBounded) {
   const std::string deep(longest_line, '[');
-  EXPECT_EQ(why_not(deep), "its values are too deep in one another");
-  EXPECT_EQ(why_not(R"({"id":)" + deep), "its values are too deep in one another");
+  EXPECT_EQ(why_not(deep), "the JSON is nested too deeply");
+  EXPECT_EQ(why_not(R"({"id":)" + deep), "the JSON is nested too deeply");
   EXPECT_EQ(why_not(R"({"id":[],"outcome":"granted"})"),
-            "its \"id\" is a list; expected a whole number from 0");
+            "\"id\" is an array; expected a non-negative integer");
 }
 
 call_stamps stamps(std::int64_t received, std::int64_t began, std::int64_t ended,
@@ -178,16 +177,16 @@ TEST(Wire, StampsLieInTheirOrderBetweenRequestAndAnswer) {
   EXPECT_EQ(wrong(an_hour, an_hour, an_hour + 1, an_hour + 10'000'000), "");
   EXPECT_EQ(wrong(an_hour - 500, an_hour, an_hour, an_hour), "") << "a double's rounding";
   EXPECT_EQ(wrong(an_hour - 5'000, an_hour, an_hour, an_hour),
-            "its stamp \"received\" is 3599999995000; expected nanoseconds of this host's "
-            "CLOCK_MONOTONIC, and received (at 3599999995000) not before the request was written "
-            "(at 3600000000000)");
+            "the timestamp \"received\" is 3599999995000. Timestamps must be this host's "
+            "CLOCK_MONOTONIC in nanoseconds, and received (3599999995000) must not be earlier than "
+            "the time lockmark sent the request (3600000000000)");
   EXPECT_THAT(wrong(an_hour + 9'000, an_hour, an_hour, an_hour),
               testing::HasSubstr("\"began\" is"));
   EXPECT_THAT(wrong(an_hour, an_hour + 9'000, an_hour, an_hour),
               testing::HasSubstr("\"ended\" is"));
   EXPECT_THAT(wrong(an_hour, an_hour, an_hour + 9'000, an_hour), testing::HasSubstr("\"sent\" is"));
   EXPECT_THAT(wrong(an_hour, an_hour, an_hour, an_hour + 20'000'000),
-              testing::HasSubstr("\"sent\" is 3600020000000; expected"));
+              testing::HasSubstr("\"sent\" is 3600020000000. Timestamps"));
 }
 
 // The client's own queue, from received to began, is no pipe; nor is what it does after the call.
@@ -207,7 +206,7 @@ TEST(Wire, StampsOfAnotherClockOrUnitAreRecognised) {
     return wrong_with(stamps(all, all, all, all), asked, asked + 10ms);
   };
   EXPECT_THAT(wrong(1'795'371'129'755'624'328),
-              testing::HasSubstr("which looks like a wall clock"));
+              testing::HasSubstr("which looks like wall-clock time"));
   EXPECT_THAT(wrong(an_hour / 1'000 + 3'000), testing::HasSubstr("looks like microseconds"));
   EXPECT_THAT(wrong(an_hour / 1'000'000 + 4), testing::HasSubstr("looks like milliseconds"));
   EXPECT_THAT(wrong(an_hour / 1'000'000'000), testing::HasSubstr("looks like seconds"));

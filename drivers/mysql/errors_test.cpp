@@ -17,8 +17,8 @@ TEST(errors, login_failures_have_sentences) {
   EXPECT_THAT(sentence(where, {1045, "Access denied"}),
               AllOf(HasSubstr("mysql://h:1/d"), HasSubstr("'lm'"), Not(HasSubstr("secret"))));
   EXPECT_THAT(sentence(where, {1049, "Unknown database 'd'"}), HasSubstr("does not exist"));
-  EXPECT_THAT(sentence(where, {1040, "Too many connections"}), HasSubstr("no more connections"));
-  EXPECT_THAT(sentence(where, {2002, "refused"}), HasSubstr("nothing accepts connections"));
+  EXPECT_THAT(sentence(where, {1040, "Too many connections"}), HasSubstr("connection limit"));
+  EXPECT_THAT(sentence(where, {2002, "refused"}), HasSubstr("cannot connect to the server"));
   EXPECT_THAT(sentence(where, {2059, "Authentication plugin 'x' cannot be loaded"}),
               AllOf(HasSubstr("does not know"), HasSubstr("'x'")));
   EXPECT_THAT(sentence(where, {connect_failure::timed_out, ""}), HasSubstr("time allowed"));

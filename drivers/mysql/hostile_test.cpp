@@ -108,7 +108,7 @@ TEST_F(hostile, answers_that_make_no_sense) {
     const fake::server peer{saying({bytes})};
     const end e = ask(peer);
     EXPECT_THAT(e.sentence, AllOf(HasSubstr("mysql://127.0.0.1:"), HasSubstr("'SELECT 1'"),
-                                  HasSubstr("no MySQL or MariaDB server says")))
+                                  HasSubstr("sent an invalid MySQL reply")))
         << name;
     EXPECT_EQ(std::ranges::count(e.sentence, '\n'), 0) << name;
   }
@@ -134,7 +134,7 @@ TEST_F(hostile, definitions_are_not_believed) {
     const fake::server peer{saying({fake::in_packets(
         {"\1", definition, fake::end_of_rows(), fake::row({"12"}), fake::end_of_rows()})})};
     const end e = ask(peer);
-    const bool refused = e.sentence.find("no MySQL or MariaDB server says") != std::string::npos;
+    const bool refused = e.sentence.find("sent an invalid MySQL reply") != std::string::npos;
     EXPECT_TRUE(refused || e.said.at(0, 1).number(0) == 12) << e.sentence;
   }
 }
@@ -235,7 +235,7 @@ TEST_F(hostile, trickling_does_not_put_off_deadlines) {
   s.first = {fake::greeting(), 1, 100ms};
   const fake::server slow_to_greet{s};
   const end greeted = ask(slow_to_greet, "SELECT 1", limit);
-  EXPECT_THAT(greeted.sentence, HasSubstr("no answer to the login within the time allowed"));
+  EXPECT_THAT(greeted.sentence, HasSubstr("the login timed out"));
   EXPECT_LT(greeted.took, late);
 
   s = {};

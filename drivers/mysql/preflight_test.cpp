@@ -106,7 +106,7 @@ TEST_F(preflight, refuses_a_replica) {
     said = e.what();
   }
   as_admin("SET GLOBAL read_only=0");
-  EXPECT_THAT(said, AllOf(HasSubstr("can only be read"), HasSubstr("127.0.0.1")));
+  EXPECT_THAT(said, AllOf(HasSubstr("is read-only"), HasSubstr("127.0.0.1")));
 }
 
 }  // namespace

@@ -22,16 +22,17 @@ TEST(errors, login_failures_have_sentences) {
               AllOf(HasSubstr("postgres://h:1/d"), HasSubstr("'lm'"), Not(HasSubstr("secret"))));
   EXPECT_THAT(refused("28000", "no pg_hba.conf entry"), HasSubstr("pg_hba.conf"));
   EXPECT_THAT(refused("3D000", "database \"d\" does not exist"), HasSubstr("does not exist"));
-  EXPECT_THAT(refused("53300", "too many"), HasSubstr("no more connections"));
+  EXPECT_THAT(refused("53300", "too many"), HasSubstr("connection limit"));
   EXPECT_THAT(refused("57P03", "starting up"), HasSubstr("just now"));
   EXPECT_THAT(refused("XX000", "what"), HasSubstr("error XX000: what"));
   EXPECT_THAT(sentence(where, {reason::unreachable, "", "Connection refused"}),
-              AllOf(HasSubstr("nothing accepts connections"), HasSubstr("refused")));
+              AllOf(HasSubstr("cannot connect to the server"), HasSubstr("refused")));
   EXPECT_THAT(sentence(where, {reason::timed_out, "", ""}), HasSubstr("time allowed"));
   EXPECT_THAT(sentence(where, {reason::tls, "", "certificate verify failed"}),
               HasSubstr("TLS failed"));
   EXPECT_THAT(sentence(where, {reason::plain_password, "", ""}), HasSubstr("sslmode=verify-full"));
-  EXPECT_THAT(sentence(where, {reason::nonsense, "", "what"}), HasSubstr("no PostgreSQL server"));
+  EXPECT_THAT(sentence(where, {reason::nonsense, "", "what"}),
+              HasSubstr("not a PostgreSQL server"));
 }
 
 // The sentence of a failed statement distinguishes silence, a broken connection and a refusal.

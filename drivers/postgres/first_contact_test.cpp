@@ -28,7 +28,7 @@ task<void> open_too_many(server& s) {
   } catch (const no_server& e) {
     said = e.what();
   }
-  EXPECT_THAT(said, HasSubstr("takes no more connections"));
+  EXPECT_THAT(said, HasSubstr("reached a connection limit"));
   co_await must(s.admin, "drop", "DROP ROLE few", s.in(enough));
 }
 
@@ -121,7 +121,7 @@ TEST_F(no_login, unknown_database) {
 TEST_F(no_login, closed_port) {
   endpoint e = where;
   e.port = 1;
-  EXPECT_THAT(attempt(e, "hush"), HasSubstr("nothing accepts connections"));
+  EXPECT_THAT(attempt(e, "hush"), HasSubstr("cannot connect to the server"));
 }
 
 // No such host.
@@ -144,8 +144,7 @@ TEST_F(no_login, silent_server) {
   ASSERT_EQ(getsockname(listener, generic, &size), 0);
   endpoint e = where;
   e.port = ntohs(address.sin_port);
-  EXPECT_THAT(attempt(e, "hush", 400ms),
-              HasSubstr("no answer to the login within the time allowed"));
+  EXPECT_THAT(attempt(e, "hush", 400ms), HasSubstr("the login timed out"));
   close(listener);
 }
 

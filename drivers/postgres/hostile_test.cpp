@@ -114,7 +114,7 @@ TEST_F(hostile, answers_that_make_no_sense) {
     const fake::server peer{saying({bytes})};
     const end e = ask(peer);
     EXPECT_THAT(e.sentence, AllOf(HasSubstr("postgres://127.0.0.1:"), HasSubstr("'SELECT 1'"),
-                                  HasSubstr("no PostgreSQL server says")))
+                                  HasSubstr("sent an invalid PostgreSQL reply")))
         << name;
     EXPECT_EQ(std::ranges::count(e.sentence, '\n'), 0) << name;
   }
@@ -252,7 +252,7 @@ TEST_F(hostile, trickling_does_not_put_off_deadlines) {
 
   const fake::server slow_to_greet{logging_in({fake::welcome(), 1, 100ms})};
   const end greeted = ask(slow_to_greet, "SELECT 1", limit);
-  EXPECT_THAT(greeted.sentence, HasSubstr("no answer to the login within the time allowed"));
+  EXPECT_THAT(greeted.sentence, HasSubstr("the login timed out"));
   EXPECT_LT(greeted.took, late);
 }
 
@@ -283,7 +283,7 @@ TEST_F(hostile, tls_is_not_given_up) {
 TEST_F(hostile, strangers_are_named) {
   for (const char* text : {"", "HTTP/1.1 400 Bad Request\r\n\r\n", "-ERR unknown command\r\n"}) {
     const fake::server peer{logging_in({text, 0, {}, false, true})};
-    EXPECT_THAT(ask(peer).sentence, HasSubstr("is no PostgreSQL server")) << text;
+    EXPECT_THAT(ask(peer).sentence, HasSubstr("not a PostgreSQL server")) << text;
   }
 }
 

@@ -80,7 +80,7 @@ task<void> inspect_all(pooled& t) {
       ADD_FAILURE() << kind.name << " has " << found.size() << " findings";
     } else {
       EXPECT_FALSE(found[0].fatal);
-      EXPECT_THAT(found[0].sentence, HasSubstr("stays with the pooler when its client goes on"));
+      EXPECT_THAT(found[0].sentence, HasSubstr("a session-level advisory lock can leak"));
       EXPECT_THAT(found[0].sentence, HasSubstr("postgres/advisory_xact"));
     }
     co_await locks->wipe(t.l, t.l.now() + 10s);

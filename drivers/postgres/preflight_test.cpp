@@ -101,7 +101,7 @@ TEST_F(preflight, refuses_a_server_that_can_only_be_read) {
   }
   as_admin("SET default_transaction_read_only = off");
   reset("default_transaction_read_only");
-  EXPECT_THAT(said, AllOf(HasSubstr("can only be read"), HasSubstr("127.0.0.1")));
+  EXPECT_THAT(said, AllOf(HasSubstr("is read-only"), HasSubstr("127.0.0.1")));
 }
 
 // A user who may not create the run's table is told so at once, in the server's words.

@@ -71,7 +71,7 @@ TEST(connection, names_the_command) {
 TEST(connection, has_a_sentence_for_what_broke) {
   const target t = parse_targets("redis://u:secret@h:1").front();
   EXPECT_EQ(sentence(t, std::make_error_code(std::errc::timed_out)),
-            "redis://h:1 did not answer in time");
+            "redis://h:1 did not reply in time");
   EXPECT_EQ(sentence(t, asio::error::eof), "redis://h:1 closed the connection");
   EXPECT_EQ(sentence(t, std::make_error_code(std::errc::connection_refused)),
             "redis://h:1 cannot be reached: Connection refused");

@@ -111,7 +111,7 @@ TEST(opening_a_session, ends_with_the_first_login_that_is_not_answered) {
   o.who.logins = 8;
   o.who.login_within = 50ms;
   run_to_end(l, open_and_close(l, server, o));
-  EXPECT_EQ(o.failure, server.url() + " did not answer in time");
+  EXPECT_EQ(o.failure, server.url() + " did not reply in time");
   EXPECT_EQ(o.told, 0U);
 }
 

@@ -22,8 +22,8 @@ TEST(redis_preflight, counts_connections) {
   ASSERT_TRUE(f);
   EXPECT_TRUE(f->fatal);
   EXPECT_EQ(f->sentence,
-            "redis://h:1 lets 100 connections in and has 10; the run needs 91 more: raise "
-            "maxclients or lower the number of clients");
+            "redis://h:1 allows 100 connections and has 10 open, but the run needs 91 more: raise "
+            "maxclients or use fewer clients");
 }
 
 // Sockets of this process, on all servers together.

@@ -100,30 +100,30 @@ std::vector<hostile> hostile_servers() {
          for (int i = 0; i < 8; ++i) nested += "*1048576\r\n";
          return pour(to, nested, ":1\r\n");
        },
-       "answers with more than a lock can need"},
+       "sent a reply that exceeds the limit"},
       {"announces_two_billion_bytes",
        [](const command&, const peer& to) { return pour(to, "$2000000000\r\n", block); },
-       "answers with more than a lock can need"},
+       "sent a reply that exceeds the limit"},
       {"sends_a_line_without_end",
        [](const command&, const peer& to) { return pour(to, "+", block); },
-       "answers with more than a lock can need"},
+       "sent a reply that exceeds the limit"},
       {"sends_a_byte_now_and_then",
        [](const command&, const peer& to) {
          bool there = to.send("$2000\r\n");
          while (there) there = to.pause(200) && to.send("x");
          return false;
        },
-       "did not answer in time"},
+       "did not reply in time"},
       {"pours_a_little_at_a_time",
        [](const command&, const peer& to) {
          bool there = to.send("*100000\r\n");
          while (there) there = to.pause(1) && to.send(":1\r\n");
          return false;
        },
-       "did not answer in time"},
+       "did not reply in time"},
       {"speaks_http",
        [](const command&, const peer& to) { return to.send("HTTP/1.1 400 Bad Request\r\n\r\n"); },
-       "does not speak Redis's protocol"},
+       "sent data that is not valid in the Redis protocol"},
   };
 }
 
@@ -144,7 +144,7 @@ TEST(hostile_servers, are_refused_in_time) {
 // During a run, as the answer to a lock's own command.
 TEST(hostile_servers, are_refused_in_the_middle_of_a_run) {
   for (const hostile& h : hostile_servers()) {
-    if (h.complaint == std::string_view{"did not answer in time"}) continue;  // an outcome
+    if (h.complaint == std::string_view{"did not reply in time"}) continue;  // an outcome
     const fake_server server([&](const command& c, const peer& to) {
       return c.at(0) == "SETNX" ? h.answer(c, to) : to.send(usual_answer(c));
     });
@@ -176,18 +176,17 @@ struct wrong {
 // Each of these was once mistaken for something else, or read beyond its end.
 TEST(wrong_answers, are_one_sentence) {
   for (const wrong& w : std::vector<wrong>{
-           {"redis/setnx", "SETNX", "+OK\r\n", "answered SETNX with the status 'OK'"},
-           {"redis/setnx", "DEL", "*0\r\n", "answered DEL with a list of 0"},
-           {"redis/set_nx_px", "SET", ":0\r\n", "answered SET with the number 0"},
-           {"redis/lua", "EVALSHA", "$1\r\n1\r\n", "answered EVALSHA with the text '1'"},
-           {"redis/lua", "EVALSHA", "-NOSCRIPT no\r\n", "answered EVAL with an error: NOSCRIPT no"},
-           {"redis/redisson", "EVALSHA", "*0\r\n",
-            "answered a script of the lock with a list of 0"},
-           {"redis/redisson_fenced", "EVALSHA", "*1\r\n:1\r\n", "with a list of 1"},
-           {"redis/redisson_fenced", "EVALSHA", ":1\r\n", "with the number 1"},
-           {"redis/redisson_fair", "TIME", "*1\r\n$1\r\n1\r\n", "does not tell its time"},
+           {"redis/setnx", "SETNX", "+OK\r\n", "reply to SETNX: the status 'OK'"},
+           {"redis/setnx", "DEL", "*0\r\n", "reply to DEL: an array of length 0"},
+           {"redis/set_nx_px", "SET", ":0\r\n", "reply to SET: the number 0"},
+           {"redis/lua", "EVALSHA", "$1\r\n1\r\n", "reply to EVALSHA: the string '1'"},
+           {"redis/lua", "EVALSHA", "-NOSCRIPT no\r\n", "to EVAL with an error: NOSCRIPT no"},
+           {"redis/redisson", "EVALSHA", "*0\r\n", "reply to a lock script: an array of length 0"},
+           {"redis/redisson_fenced", "EVALSHA", "*1\r\n:1\r\n", "an array of length 1"},
+           {"redis/redisson_fenced", "EVALSHA", ":1\r\n", "script: the number 1"},
+           {"redis/redisson_fair", "TIME", "*1\r\n$1\r\n1\r\n", "cannot read the clock"},
            {"redis/getset", "TIME", "*2\r\n$19\r\n9223372036854775807\r\n$1\r\n0\r\n",
-            "does not tell its time"}}) {
+            "cannot read the clock"}}) {
     const fake_server server([&](const command& c, const peer& to) {
       const bool is_it = c.at(0) == w.command || (c.at(0) == "EVAL" && w.answer[1] == 'N');
       return to.send(is_it ? w.answer : usual_answer(c));
@@ -221,7 +220,7 @@ TEST(wrong_answers, do_not_overflow) {
       if (c.at(0) != "SUBSCRIBE") return to.send(usual_answer(c));
       return to.send("*3\r\n" + as_text("subscribe") + as_text(c.at(1)) + ":1\r\n");
     });
-    EXPECT_THAT(complaint("redis/redisson", server.url()), HasSubstr("with the number")) << pttl;
+    EXPECT_THAT(complaint("redis/redisson", server.url()), HasSubstr(": the number")) << pttl;
   }
 }
 

@@ -188,7 +188,7 @@ TEST(release_by_command, is_the_one_that_the_server_has) {
 TEST(release_by_command, needs_a_server_that_has_one) {
   std::string complaint;
   asked_of("none", complaint);
-  EXPECT_THAT(complaint, testing::HasSubstr("has no command that compares and deletes"));
+  EXPECT_THAT(complaint, testing::HasSubstr("has no compare-and-delete command"));
 }
 
 }  // namespace

@@ -332,7 +332,7 @@ TEST_F(tls_server, asks_for_a_client_certificate) {
   EXPECT_EQ(outcome_at(with), "done");
   const std::string without = outcome_at(server->target());
   const bool says_why = without.find("certificate required") != without.npos ||
-                        without.find("may want a client certificate") != without.npos;
+                        without.find("may require a client certificate") != without.npos;
   EXPECT_TRUE(says_why) << without;
   configure("CONFIG SET tls-auth-clients optional");
 }

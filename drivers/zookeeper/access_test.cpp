@@ -37,8 +37,8 @@ TEST(digest, nodes_are_the_users_own) {
     scope trials{w.here};
     trials.spawn(prepare_into(*stranger, w.here, &sentence));
     co_await trials.join();
-    EXPECT_THAT(sentence, AllOf(HasSubstr("no right to create the keys"), HasSubstr("127.0.0.1"),
-                                Not(HasSubstr("0ther"))));
+    EXPECT_THAT(sentence, AllOf(HasSubstr("no permission to create the keys"),
+                                HasSubstr("127.0.0.1"), Not(HasSubstr("0ther"))));
 
     const auto anybody = w.driver_for(server_target());
     instance who{.id = "anybody", .number = 9, .clients = 1, .session_timeout = seconds(10)};
@@ -86,7 +86,7 @@ TEST(digest, missing_rights) {
     const auto stranger = w.driver_for(as_user("you:0ther", "/mine/inner"));
     std::string sentence;
     co_await prepare_into(*stranger, w.here, &sentence);
-    EXPECT_THAT(sentence, AllOf(HasSubstr("no right to create /mine/inner"),
+    EXPECT_THAT(sentence, AllOf(HasSubstr("no permission to create /mine/inner"),
                                 Not(HasSubstr("0ther")), Not(HasSubstr("s3cret"))));
   });
 }
@@ -107,8 +107,7 @@ TEST(preflight_of_a_server, clamped_session_timeout) {
     const auto found = co_await w.backend->preflight(w.here, load, w.in(seconds(5)));
     EXPECT_EQ(found.size(), 1U);
     EXPECT_FALSE(found.at(0).fatal);
-    EXPECT_THAT(found.at(0).sentence,
-                HasSubstr("100 ms was asked for, and the servers grant 1000"));
+    EXPECT_THAT(found.at(0).sentence, HasSubstr("timeout of 100 ms, but the servers grant 1000"));
   });
 }
 
@@ -132,7 +131,7 @@ TEST(preflight_of_a_server, missing_rights) {
     EXPECT_EQ(found.size(), 1U);
     EXPECT_TRUE(found.at(0).fatal);
     EXPECT_THAT(found.at(0).sentence,
-                AllOf(HasSubstr("no right to create nodes"), Not(HasSubstr("0ther"))));
+                AllOf(HasSubstr("no permission to create nodes"), Not(HasSubstr("0ther"))));
   });
 }
 

@@ -49,9 +49,10 @@ TEST(frames, of_servers_are_believed) {
 
 // Messages that would crash the C client in one way or another.
 TEST(frames, that_lie_are_not) {
-  EXPECT_THAT(wrong_in(frame(7, 0, ""), std::nullopt), HasSubstr("request 7, which nobody made"));
-  EXPECT_THAT(wrong_in(number(4) + number(7), body::stat), HasSubstr("a message cut short"));
-  EXPECT_THAT(wrong_in("", body::stat), HasSubstr("cut short"));
+  EXPECT_THAT(wrong_in(frame(7, 0, ""), std::nullopt),
+              HasSubstr("request 7, which was never sent"));
+  EXPECT_THAT(wrong_in(number(4) + number(7), body::stat), HasSubstr("a truncated message"));
+  EXPECT_THAT(wrong_in("", body::stat), HasSubstr("truncated"));
   const std::pair<body, std::string> lies[] = {
       {body::path, number(3) + "/a"},
       {body::path, number(-1)},
@@ -64,13 +65,13 @@ TEST(frames, that_lie_are_not) {
       {body::names, number(1) + number(-1)},
   };
   for (const auto& [what, rest] : lies) {
-    EXPECT_THAT(wrong_in(frame(7, 0, rest), what), HasSubstr("request 7 that is cut short"));
+    EXPECT_THAT(wrong_in(frame(7, 0, rest), what), HasSubstr("truncated reply to request 7"));
   }
   const auto notified = [](const std::string& rest) {
     return wrong_in(frame(-1, 0, rest), std::nullopt);
   };
-  EXPECT_THAT(notified(number(3) + number(3) + number(9)), HasSubstr("notification cut short"));
-  EXPECT_THAT(notified(number(-1) + number(3) + text("")), HasSubstr("of type -1"));
+  EXPECT_THAT(notified(number(3) + number(3) + number(9)), HasSubstr("truncated notification"));
+  EXPECT_THAT(notified(number(-1) + number(3) + text("")), HasSubstr("of unknown type -1"));
 }
 
 // A message cut off anywhere is noticed, and never read beyond its end.

@@ -226,7 +226,7 @@ TEST(a_lying_zookeeper, is_not_believed) {
     const std::size_t before = peak_memory();
     const end e = children_of(peer);
     EXPECT_THAT(e.sentence, AllOf(HasSubstr("zookeeper://127.0.0.1:"),
-                                  HasSubstr("said what no ZooKeeper server says")))
+                                  HasSubstr("sent an invalid ZooKeeper message")))
         << name;
     EXPECT_LT(e.took, 5s) << name;
     EXPECT_LT(peak_memory(), before + (std::size_t{32} << 20)) << name;
@@ -251,7 +251,7 @@ TEST(a_lying_zookeeper, cannot_end_sessions_before_they_began) {
   const fake_zookeeper peer{
       {.answer = [](const std::string&) { return std::string{}; }, .timeout_ms = 0}};
   const end e = children_of(peer);
-  EXPECT_THAT(e.sentence, HasSubstr("a session that ends at once"));
+  EXPECT_THAT(e.sentence, HasSubstr("a session timeout of zero or less"));
 }
 
 }  // namespace

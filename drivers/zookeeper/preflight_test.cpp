@@ -31,7 +31,7 @@ TEST(preflight, connections) {
   const auto too_many = judge_connections({60, 60, 60}, 181);
   ASSERT_TRUE(too_many);
   EXPECT_TRUE(too_many->fatal);
-  EXPECT_THAT(too_many->sentence, HasSubstr("181 sessions were asked for, and the servers take "
+  EXPECT_THAT(too_many->sentence, HasSubstr("181 sessions, but the servers accept only "
                                             "180 connections"));
   const auto secret = judge_connections({std::nullopt, 0}, 61);
   ASSERT_TRUE(secret);
@@ -45,7 +45,7 @@ TEST(preflight, descriptors) {
   const auto found = judge_descriptors(1024, 10, 492);
   ASSERT_TRUE(found);
   EXPECT_TRUE(found->fatal);
-  EXPECT_THAT(found->sentence, HasSubstr("this process may have 1024"));
+  EXPECT_THAT(found->sentence, HasSubstr("the limit is 1024"));
   EXPECT_GT(descriptor_limit(), 0U);
   EXPECT_GE(descriptors_in_use(), 3U);
 }

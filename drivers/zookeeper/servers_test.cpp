@@ -47,7 +47,7 @@ TEST(servers, mistakes) {
   EXPECT_THAT(complaint("redis://a"), HasSubstr("expected zookeeper://"));
   EXPECT_THAT(complaint("zookeeper://a:99999"), HasSubstr("port"));
   EXPECT_THAT(complaint("zookeeper://a,,b"), HasSubstr("no name for host 2"));
-  EXPECT_THAT(complaint("zookeeper://a/x//y"), HasSubstr("wrong path"));
+  EXPECT_THAT(complaint("zookeeper://a/x//y"), HasSubstr("invalid path"));
   EXPECT_THAT(complaint("zookeeper://user@a"), HasSubstr("user without a password"));
   EXPECT_THAT(complaint("zookeeper://:secret@a"), HasSubstr("password without a user"));
   EXPECT_THAT(complaint("zookeeper://u:secret@a:x"), Not(HasSubstr("secret")));

@@ -59,7 +59,7 @@ std::optional<duration> sweep_of(const config::job& job) {
   return age ? std::optional{*age} : std::nullopt;
 }
 
-// The sweeper runs four times per `age`, and at least once a second (drivers/mysql/sweeper.cpp).
+// The sweeper runs four times per `age`, and at least once a second (drivers/sql/sweeper.hpp).
 prediction swept(duration age, duration held) {
   const duration left = std::max(duration::zero(), age - held);
   return {left, left + std::min<duration>(age / 4, 1s),

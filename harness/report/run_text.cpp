@@ -188,7 +188,7 @@ std::vector<line> lines_of(const json& data, const row& r) {
     const auto tab = each.find('\t');
     line& l = lines.emplace_back(line{each.substr(0, tab), each.substr(tab + 1)});
     if (l.label == "verdict") l.shade = verdict_tone(data.at("verdict").at("held"));
-    if (l.label == "results" && !r.valid) l.shade = tone::doubtful;
+    if (l.label == "figures" && !r.valid) l.shade = tone::doubtful;
     if (l.label == "progress" || l.label == "errors") l.shade = tone::doubtful;
     if (l.label == "violation" || (l.label == "verdict" && r.stuck())) l.shade = tone::bad;
   }

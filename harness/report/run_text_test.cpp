@@ -30,7 +30,7 @@ TEST(run_text, complete_run) {
        {"redis/lua, contended on redis://user:***@localhost:6379/0\n",
         "verdict    held: no violation in 5000 contended requests (violation rate below 1 in 1666, "
         "with 95 % confidence)",
-        "results    valid\n", "95.0 % of 5020 attempts; 251 timed out",
+        "figures    valid\n", "95.0 % of 5020 attempts; 251 timed out",
         "rate       980 grants/s over 5.00 s", "p90 18.0 ms", "p99 > 1.0 s",
         "to another client p50 800 us", "(n=4000)", "Jain's index 1.00 over short windows",
         "2.00 commands, 2.00 round", "timer lag p99 30.0 us",
@@ -83,7 +83,7 @@ TEST(run_text, without_an_answer_of_the_lock_has_no_verdict) {
   const std::string text = summary(s.r);
   EXPECT_THAT(text,
               HasSubstr("verdict    not tested: nothing was measured: none of the 12 attempts"));
-  EXPECT_THAT(text, HasSubstr("results    INVALID"));
+  EXPECT_THAT(text, HasSubstr("figures    INVALID"));
 }
 
 // Never "held", no bound, and no reason against the figures.
@@ -93,7 +93,7 @@ TEST(run_text, without_a_chance_to_see_a_violation_has_no_verdict) {
   const std::string text = summary(s.r);
   EXPECT_THAT(text, HasSubstr("verdict    not tested: the lock was held too briefly to observe an "
                               "overlap (hold: 0s)\n"));
-  EXPECT_THAT(text, HasSubstr("results    valid\nsafety"));
+  EXPECT_THAT(text, HasSubstr("figures    valid\nsafety"));
   EXPECT_THAT(text, Not(HasSubstr("below 1 in")));
 }
 
@@ -104,7 +104,7 @@ TEST(run_text, names_starving_clients) {
               HasSubstr("lowest client success rate 90.0 %, highest client p99 > 1.0 s"));
   s.r.found.clients.never_granted = 3;
   const std::string text = summary(s.r);
-  EXPECT_THAT(text, HasSubstr("results    valid\n"
+  EXPECT_THAT(text, HasSubstr("figures    valid\n"
                               "           - starvation: 16 clients competed and 3 never acquired "
                               "the lock during the measurement\n"));
   const recorded_run run{"first", run::to_json(s.r)};
@@ -141,7 +141,7 @@ TEST(run_text, invalid_run) {
   s.r.verdict.valid = false;
   s.r.verdict.reasons = {"debug build"};
   const std::string text = summary(s.r);
-  EXPECT_THAT(text, HasSubstr("results    INVALID"));
+  EXPECT_THAT(text, HasSubstr("figures    INVALID"));
   EXPECT_LT(text.find("- debug build"), text.find("980"));
 }
 
@@ -152,6 +152,17 @@ TEST(run_text, bound_run) {
   const std::string text = summary(s.r);
   EXPECT_THAT(text, AllOf(HasSubstr(">= 980 grants/s"), HasSubstr("p90 <= 18.0 ms"),
                           HasSubstr("p99 > 1.0 s")));
+}
+
+// Scripts select lines by these labels.
+TEST(run_text, keeps_the_released_line_labels) {
+  run::sample_run s;
+  s.r.marks.push_back({.at_s = 1, .for_s = 0, .kind = "pause_client", .text = "a pause"});
+  const std::string text = summary(s.r);
+  for (const char* label : {"verdict", "figures", "meanwhile", "safety", "success", "rate",
+                            "response", "service", "hand-off", "fairness", "cost", "harness"}) {
+    EXPECT_THAT(text, HasSubstr("\n" + std::string(label) + " "));
+  }
 }
 
 // The text for a killed run says only that.

@@ -8,5 +8,5 @@ lockmark_test(run_test
     run_faults_test.cpp run_test.cpp safety_test.cpp
   USES lm_run lm_workloads lm_memory lm_faulty lm_combined LABELS unit LONG)
 lockmark_test(verdicts_test SOURCES verdicts_test.cpp
-  USES lm_run lm_workloads lm_memory LABELS unit)
+  USES lm_participants lm_workloads lm_memory LABELS unit)
 lockmark_benchmark(run_bench SOURCES run_bench.cpp USES lm_run lm_workloads lm_memory)

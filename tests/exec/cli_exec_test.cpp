@@ -55,12 +55,14 @@ struct odd_end {
 // Nothing was measured, so there is no run folder.
 TEST_F(odd_clients, at_hello_refuse_the_run) {
   for (const odd_end& e :
-       {odd_end{"silent", "did not answer hello within 5 s"},
-        odd_end{"garbage_at_hello", "it is not JSON; the line: \\x1b[31mWelcome!; the request: he"},
-        odd_end{"not_ready", "is not ready; the line: {\"ready\":false}; the request: hello"},
-        odd_end{"exits_at_hello", "ended with exit status 4 after the request hello; it wrote: no"},
+       {odd_end{"silent", "did not reply to the hello request within 5 s"},
+        odd_end{"garbage_at_hello",
+                "the line is not valid JSON (line: \\x1b[31mWelcome!, request: he"},
+        odd_end{"not_ready",
+                "reported that it is not ready (line: {\"ready\":false}, request: hello)"},
+        odd_end{"exits_at_hello", "ended with exit status 4 after the request hello; stderr: no"},
         odd_end{"closes_stdout_at_hello", "closed its standard output after the request hello"},
-        odd_end{"wrong_version", "its \"protocol\" is 2; expected 1"}}) {
+        odd_end{"wrong_version", "\"protocol\" is 2; expected 1"}}) {
     const ended all = run_with(e.mode, a_minute, 9s);  // one wait for hello, not two
     EXPECT_EQ(all.status, 2) << e.mode;
     EXPECT_THAT(all.err, AllOf(HasSubstr(shown_program), HasSubstr(e.says)));
@@ -72,20 +74,20 @@ TEST_F(odd_clients, at_hello_refuse_the_run) {
 constexpr odd_end in_mid_run[] = {
     {"exits", "ended with exit status 3 after the request {\"op\":\""},
     {"killed", "was killed by signal 9 after the request {\"op\":\""},
-    {"garbage", "it is not JSON; the line: INFO \\x1b[1mlocked\\x09k0; the request: {\"op\":\""},
-    {"unknown_outcome", "its \"outcome\" is \"locked\"; expected granted, refused or doubt"},
-    {"unknown_reason", "its \"why\" is \"tired\"; expected busy, deadline, not_owner or unav"},
-    {"text_for_an_id", "expected a whole number from 0"},
+    {"garbage",
+     "the line is not valid JSON (line: INFO \\x1b[1mlocked\\x09k0, request: {\"op\":\""},
+    {"unknown_outcome", "\"outcome\" is \"locked\"; expected granted, refused or doubt"},
+    {"unknown_reason", "\"why\" is \"tired\"; expected busy, deadline, not_owner or unav"},
+    {"text_for_an_id", "expected a non-negative integer"},
     {"closes_stdout", "closed its standard output after the request {\"op\":\""},
     {"closes_stdin", "closed its standard input after the request {\"op\":\""},
-    {"answers_twice", "answered a request twice; the line: {"},
-    {"answers_unasked", "answered a request that it was never sent; the line: {"},
-    {"wall_clock", "looks like a wall clock; expected nanoseconds of this host's CLOCK_MONOTONIC"},
-    {"microseconds",
-     "looks like microseconds; expected nanoseconds of this host's CLOCK_MONOTONIC"},
-    {"no_time", "says of 20 calls in a row that they took no time"},
-    {"valid_for_ever", "its \"valid_ms\" is 9223372036854775807; expected whole milliseconds"},
-    {"endless_line", "wrote a line that is too long, of more than 1 MiB; the line: xxx"},
+    {"answers_twice", "replied to a request twice (line: {"},
+    {"answers_unasked", "replied with an unknown request id (line: {"},
+    {"wall_clock", "looks like wall-clock time. Timestamps must be this host's CLOCK_MONOTONIC"},
+    {"microseconds", "looks like microseconds. Timestamps must be this host's CLOCK_MONOTONIC"},
+    {"no_time", "reported a duration of zero for 20 calls in a row"},
+    {"valid_for_ever", "\"valid_ms\" is 9223372036854775807; expected an integer number"},
+    {"endless_line", "wrote a line longer than the limit of 1 MiB (line: xxx"},
 };
 
 void expect_end(const ended& all, const odd_end& e) {
@@ -164,7 +166,7 @@ TEST_F(odd_clients, that_queue_inside_are_as_slow_as_they_are) {
   EXPECT_GT(response_p50_ms(result()), 16) << "eight times a call's work, which is what it said";
   EXPECT_LT(p50_ms(result()["durations"]["pipe"]), 8) << all.out;
   if (all.status == 0) {
-    EXPECT_THAT(all.out, Not(HasSubstr("of a response, then")));
+    EXPECT_THAT(all.out, Not(HasSubstr("IPC overhead is high")));
   }
 }
 
@@ -172,8 +174,8 @@ TEST_F(odd_clients, that_queue_inside_are_as_slow_as_they_are) {
 TEST_F(odd_clients, that_read_late_leave_an_estimate) {
   const ended all = run_with("one_by_one", a_crowd);
   EXPECT_EQ(all.status, 3) << all.out << all.err;
-  EXPECT_THAT(all.out, AllOf(HasSubstr("figures    INVALID"), HasSubstr(" ms for the pipe at p50 "),
-                             HasSubstr("an estimate, because requests that the client is late")));
+  EXPECT_THAT(all.out, AllOf(HasSubstr("figures    INVALID"), HasSubstr("IPC overhead is high"),
+                             HasSubstr("may include queueing in the external client")));
   EXPECT_GT(p50_ms(result()["durations"]["pipe"]), 16);
 }
 
@@ -183,8 +185,8 @@ TEST_F(odd_clients, that_stamp_nothing_give_bounds) {
   EXPECT_THAT(all.status, AnyOf(0, 3)) << all.out << all.err;  // 3: this machine stalled
   EXPECT_THAT(
       all.out,
-      AllOf(HasSubstr(all.status == 0 ? "figures    bounds" : "figures    INVALID"),
-            HasSubstr("the client does not stamp its answers"), Not(HasSubstr("taken out"))));
+      AllOf(HasSubstr(all.status == 0 ? "figures    limited by" : "figures    INVALID"),
+            HasSubstr("client does not timestamp its replies"), Not(HasSubstr("subtracted"))));
   EXPECT_EQ(result()["verdict"]["bound"], ">=");
   EXPECT_GT(response_p50_ms(result()), 16);
 }

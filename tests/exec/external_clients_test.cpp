@@ -64,7 +64,7 @@ TEST(external_clients, adapter_without_tls_refuses_pgsslmode) {
   command.insert(command.begin(), {"/usr/bin/env", "PGSSLMODE=require"});
   const ended e = program(command, dir.path()).wait(60s);
   EXPECT_EQ(e.status, 2);
-  EXPECT_THAT(e.err, HasSubstr("has no TLS"));
+  EXPECT_THAT(e.err, HasSubstr("does not support TLS"));
 }
 
 }  // namespace

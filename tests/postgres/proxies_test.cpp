@@ -48,7 +48,7 @@ TEST_F(postgres_environment, leaked_session_locks_are_limited_and_removed) {
   EXPECT_THAT(refused.err, HasSubstr("max_locks_per_transaction"));
   const ended result = run_lock(url(pooler), "advisory",
                                 {"keys=uniform(100)", "load.think=1ms", "hold=1ms", "wait=50ms"});
-  EXPECT_THAT(result.out, HasSubstr("so it leaks"));
+  EXPECT_THAT(result.out, HasSubstr("advisory lock can leak"));
   EXPECT_EQ(leftovers(), "0");
 }
 

@@ -31,7 +31,7 @@ TEST_F(postgres_environment, idle_session_timeout_is_disabled_except_behind_a_po
   EXPECT_THAT(result.out, HasSubstr("idle_session_timeout is 1000 ms"));
   const auto pooler = start_pgbouncer("session", 10);
   EXPECT_THAT(doctor(url(pooler), "advisory", job).out,
-              AllOf(HasSubstr("idle_session_timeout"), HasSubstr("the server will end sessions")));
+              AllOf(HasSubstr("idle_session_timeout"), HasSubstr("The server will end sessions")));
 }
 
 }  // namespace

@@ -63,7 +63,7 @@ TEST(connection, tls_is_refused_and_works_through_a_tunnel) {
 
 TEST(connection, sasl_is_refused_with_the_alternative) {
   const test_server server("", require_sasl);
-  expect_refusal(run_briefly(server.url()), "for SASL, use --lock exec/curator");
+  expect_refusal(run_briefly(server.url()), "For SASL, use --lock exec/curator");
 }
 
 TEST(connection, read_only_mode_is_named) {
@@ -103,7 +103,7 @@ TEST(connection, a_proxy_may_reject_or_ignore_four_letter_words) {
 }
 
 task<void> expect_no_room(std::string url) {
-  expect_refusal(run_briefly(url, {"load.instances=8"}), "of other clients at this address");
+  expect_refusal(run_briefly(url, {"load.instances=8"}), "other connections from this address");
   co_return;
 }
 

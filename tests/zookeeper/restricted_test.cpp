@@ -28,8 +28,8 @@ TEST(restricted, a_writable_chroot_or_prefix_is_enough) {
   const std::string url = restricted_server().url();
   expect_success(run_briefly(url + "/app"));
   expect_success(run_briefly(url, {"prefix=/app"}));
-  expect_refusal(run_briefly(url), "no right to create /lockmark:");
-  expect_refusal(run_briefly(url + "/ap"), "no right to create /ap:");
+  expect_refusal(run_briefly(url), "no permission to create /lockmark:");
+  expect_refusal(run_briefly(url + "/ap"), "no permission to create /ap:");
   EXPECT_EQ(restricted_server().node_count(), before);
 }
 
@@ -37,7 +37,7 @@ TEST(restricted, denied_words_are_unchecked_and_clamped_timeouts_are_still_found
   const std::string url = restricted_server().url() + "/app";
   const command_result doctor = run_doctor(url, {"session_timeout=2s"});
   EXPECT_EQ(checks_with(doctor, "failed"), "");
-  EXPECT_THAT(checks_with(doctor, "unchecked"), HasSubstr("conf in 4lw.commands.whitelist"));
+  EXPECT_THAT(checks_with(doctor, "unchecked"), HasSubstr("conf to 4lw.commands.whitelist"));
   EXPECT_THAT(checks_with(doctor, "warning"), HasSubstr("the servers grant 6000 ms"));
   const nlohmann::json run = run_briefly(url).json;
   EXPECT_TRUE(run.at("cost_per_acquire").at("server_commands_per_grant").is_null());
@@ -47,7 +47,7 @@ TEST(restricted, denied_words_are_unchecked_and_clamped_timeouts_are_still_found
 
 TEST(restricted, every_lock_runs_with_the_permissions_that_doctor_prints) {
   const command_result denied = run_doctor(user_url(), {"prefix=least:"});
-  EXPECT_THAT(checks_with(denied, "failed"), HasSubstr("no right to create /least:lockmark"));
+  EXPECT_THAT(checks_with(denied, "failed"), HasSubstr("no permission to create /least:lockmark"));
   auto lines = denied.json.at("permissions").get<arguments>();
   lines.insert(lines.begin(), admin_login);
   restricted_server().execute(lines);
@@ -62,7 +62,8 @@ TEST(restricted, every_lock_runs_with_the_permissions_that_doctor_prints) {
     EXPECT_EQ(restricted_server().node_count(), before);
   }
   EXPECT_EQ(run_clean(user_url(), {"--prefix", "least:"}).status, 0);
-  expect_refusal(run_briefly(restricted_server().url(), {"prefix=least:"}), "no right to create");
+  expect_refusal(run_briefly(restricted_server().url(), {"prefix=least:"}),
+                 "no permission to create");
 }
 
 TEST(restricted, each_printed_permission_is_needed) {
@@ -70,10 +71,10 @@ TEST(restricted, each_printed_permission_is_needed) {
   for (const char* rights : {"dr", "cr", "cd"})
     lines.push_back(fmt::format(R"(create /{0}:lockmark "" auth::{0})", rights));
   restricted_server().execute(lines);
-  expect_refusal(run_briefly(user_url(), {"prefix=dr:"}), "no right to create");
+  expect_refusal(run_briefly(user_url(), {"prefix=dr:"}), "no permission to create");
   EXPECT_THAT(checks_with(run_doctor(user_url(), {"prefix=cr:"}), "failed"),
-              HasSubstr("no right to remove"));
-  EXPECT_THAT(run_clean(user_url(), {"--prefix", "cd:"}).err, HasSubstr("no right to list"));
+              HasSubstr("no permission to remove"));
+  EXPECT_THAT(run_clean(user_url(), {"--prefix", "cd:"}).err, HasSubstr("no permission to list"));
 }
 
 }  // namespace
