@@ -80,6 +80,15 @@ TEST_F(lint, checks_a_header_whether_or_not_new_code_includes_it) {
   expect_failure_of("clang-tidy");
 }
 
+TEST_F(lint, checks_headers_that_include_each_other) {
+  write("code.cpp", "");
+  write("inner.hpp", "#pragma once\ninline int* pointer = nullptr;\n");
+  write("outer.hpp", "#pragma once\n#include \"inner.hpp\"\n");
+  expect_clean();
+  write("inner.hpp", "#pragma once\ninline int* pointer = 0;\n");
+  expect_failure_of("clang-tidy");
+}
+
 TEST_F(lint, tests_are_linted_but_need_no_types) {
   write("code_test.py", "import os\ndef same(x):\n    return x\n");
   write("code.test.js", "const same = (x) => x;\n");

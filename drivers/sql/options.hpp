@@ -28,9 +28,8 @@ bool is_one_of(std::string_view value) {
 // "250ms" or "30s": above zero, at most a day.
 inline std::optional<duration> read_duration(std::string_view text) {
   std::int64_t number = 0;
-  const char* const end = text.data() + text.size();
-  const auto [stopped, error] = std::from_chars(text.data(), end, number);
-  const std::string_view unit{stopped, static_cast<std::size_t>(end - stopped)};
+  const auto [stopped, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  const std::string_view unit = text.substr(static_cast<std::size_t>(stopped - text.data()));
   if (error != std::errc{} || number <= 0 || (unit != "ms" && unit != "s")) return std::nullopt;
   constexpr std::chrono::milliseconds longest = std::chrono::hours{24};
   const std::int64_t unit_ms = unit == "s" ? 1000 : 1;

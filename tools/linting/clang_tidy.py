@@ -42,13 +42,16 @@ def _with_includes(files: list[Path]) -> set[Path]:
 
 
 def _batches(files: list[Path], commands: dict[Path, str]) -> list[list[Path]]:
-    """Group sources by CMake target, and headers that no such source includes by folder."""
+    """Group sources by CMake target, and headers that no listed file includes by folder."""
     groups: dict[str | Path, list[Path]] = defaultdict(list)
     sources = [file for file in files if file.suffix in (".c", ".cpp")]
     for source in sources:
         target = re.search(r"CMakeFiles/([^/]+)\.dir/", commands.get(source, ""))
         groups[target[1] if target else source].append(source)
-    for header in sorted(set(files) - _with_includes(sources)):
+    headers = set(files) - _with_includes(sources)
+    # `#pragma once` does not protect the main file, so no header of a batch may include another.
+    included = set().union(*(_with_includes([header]) - {header} for header in headers))
+    for header in sorted(headers - included):
         groups[header.parent].append(header)
     return sorted(groups.values(), key=len, reverse=True)
 
