@@ -45,7 +45,7 @@ TEST(message_splitter, refuses_what_is_too_large) {
   EXPECT_EQ(messages_of(s, framed(std::string(largest_message, 'x')), 4096).size(), 1U);
   s.feed(framed(std::string(largest_message + 1, 'x')).substr(0, 5));
   EXPECT_FALSE(s.next());
-  EXPECT_THAT(s.wrong(), HasSubstr("a message of 65537 bytes, more than 65536"));
+  EXPECT_THAT(s.wrong(), HasSubstr("a message of 65537 bytes (the limit is 65536)"));
   s.feed(framed("more"));
   EXPECT_FALSE(s.next()) << "nothing comes after what was wrong";
 }

@@ -34,7 +34,7 @@ TEST(judge_members, notes_a_silent_one) {
   const auto found = judge_members("etcd://a:1,b:1", {healthy("a:1"), silent});
   ASSERT_THAT(found, SizeIs(1));
   EXPECT_FALSE(found[0].fatal);
-  EXPECT_EQ(found[0].sentence, "1 of 2 servers do not answer: b:1");
+  EXPECT_EQ(found[0].sentence, "1 of 2 servers did not reply: b:1");
 }
 
 void expect_fatal(const member_report& m, const char* part) {
@@ -102,7 +102,7 @@ TEST(judge_members, notes_clocks_that_differ) {
 TEST(judge_ttl, notes_what_was_rounded) {
   EXPECT_FALSE(judge_ttl(4s, 4s));
   EXPECT_THAT(judge_ttl(1500ms, 2s)->sentence,
-              HasSubstr("1500 ms was asked for, and the servers grant leases of 2000 ms"));
+              HasSubstr("1500 ms, but the servers grant leases of 2000 ms"));
 }
 
 TEST(judge_descriptors, counts_what_is_open) {

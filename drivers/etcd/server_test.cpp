@@ -319,7 +319,7 @@ TEST(driver, looks_before_a_run) {
     load.session_timeout = milliseconds(500);
     found_here = co_await w.backend->preflight(w.here, load, w.in(seconds(20)));
     EXPECT_THAT(found_here, SizeIs(1));
-    EXPECT_THAT(found_here.at(0).sentence, HasSubstr("500 ms was asked for"));
+    EXPECT_THAT(found_here.at(0).sentence, HasSubstr("timeout of 500 ms"));
     load.instances = 100'000'000;
     found_here = co_await w.backend->preflight(w.here, load, w.in(seconds(20)));
     EXPECT_TRUE(found_here.at(0).fatal);

@@ -54,13 +54,13 @@ TEST(complaint_about, is_for_people) {
     return complaint_about(judge_status(code, words), "Txn", code, words);
   };
   EXPECT_EQ(complaint(7, "etcdserver: permission denied"),
-            "answered Txn with an error: permission denied: grant the role that lockmark doctor "
+            "replied to Txn with an error: permission denied; grant the role that lockmark doctor "
             "prints, or choose a permitted key prefix with --set prefix=PREFIX");
   EXPECT_THAT(complaint(3, "etcdserver: user name is empty"), HasSubstr("etcd://user:password@"));
   EXPECT_THAT(complaint(8, "etcdserver: mvcc: database space exceeded"), HasSubstr("defragment"));
   EXPECT_EQ(complaint(12, "unknown service"),
-            "answered Txn with an error: code 12: unknown service");
-  EXPECT_EQ(complaint(13, ""), "answered Txn with an error: code 13");
+            "replied to Txn with an error: code 12: unknown service");
+  EXPECT_EQ(complaint(13, ""), "replied to Txn with an error: code 13");
   EXPECT_THAT(complaint(3, "authentication failed"), HasSubstr("refused the login"));
   const std::string odd = "\x1b[2J\n" + std::string(5000, 'x');
   EXPECT_THAT(complaint(12, odd), AllOf(HasSubstr("?[2J?"), Not(HasSubstr("\n"))));

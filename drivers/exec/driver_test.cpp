@@ -28,7 +28,8 @@ TEST(Driver, RefusesTargetsThatTheClientDoesNotUnderstand) {
     make_driver(setup, {"exec/x", {"true"}, {"redis", "rediss"}, {}});
     FAIL();
   } catch (const usage_error& e) {
-    EXPECT_STREQ(e.what(), "exec/x does not run on mysql: targets; it does on redis, rediss");
+    EXPECT_STREQ(e.what(),
+                 "exec/x does not support mysql targets; the supported schemes are redis, rediss");
   }
 }
 

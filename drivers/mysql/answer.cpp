@@ -56,7 +56,7 @@ row answer::at(std::size_t index) const {
 row answer::at(std::size_t index, std::size_t columns) const {
   const row found = at(index);
   if (columns_ != columns) {
-    refuse(fmt::format("{} columns", columns_), fmt::format("{}", columns));
+    refuse(fmt::format("a column count of {}", columns_), fmt::format("{}", columns));
   }
   return found;
 }

@@ -20,17 +20,17 @@ TEST(errors, login_failures_have_sentences) {
   EXPECT_THAT(sentence(where, {1040, "Too many connections"}), HasSubstr("connection limit"));
   EXPECT_THAT(sentence(where, {2002, "refused"}), HasSubstr("cannot connect to the server"));
   EXPECT_THAT(sentence(where, {2059, "Authentication plugin 'x' cannot be loaded"}),
-              AllOf(HasSubstr("does not know"), HasSubstr("'x'")));
-  EXPECT_THAT(sentence(where, {connect_failure::timed_out, ""}), HasSubstr("time allowed"));
+              AllOf(HasSubstr("is unavailable"), HasSubstr("'x'")));
+  EXPECT_THAT(sentence(where, {connect_failure::timed_out, ""}), HasSubstr("timed out"));
 }
 
 // The sentence of a failed statement distinguishes silence, a broken connection and a refusal.
 TEST(errors, statement_failures_have_sentences) {
   answer a;
   a.unknown = doubt::deadline;
-  EXPECT_THAT(sentence(where, "drop it", a), HasSubstr("cannot drop it: no answer"));
+  EXPECT_THAT(sentence(where, "drop it", a), HasSubstr("cannot drop it: timed out"));
   a.unknown = doubt::connection_lost;
-  EXPECT_THAT(sentence(where, "drop it", a), HasSubstr("broke"));
+  EXPECT_THAT(sentence(where, "drop it", a), HasSubstr("was lost"));
   a.unknown.reset();
   a.error = 1142;
   a.text = "DROP command denied";

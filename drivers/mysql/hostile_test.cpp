@@ -152,11 +152,11 @@ TEST_F(hostile, rows_of_another_shape) {
     return "";
   };
   const answer& a = e.said;
-  EXPECT_THAT(said([&] { a.at(3, 1); }), HasSubstr("answered 'SELECT 1' with 3 rows"));
-  EXPECT_THAT(said([&] { a.at(0, 2); }), HasSubstr("rows of 1 columns, where a row of 2"));
-  EXPECT_THAT(said([&] { a.at(0, 1).number(0); }), HasSubstr("'1 ' in column 1, where a whole"));
-  EXPECT_THAT(said([&] { a.at(1, 1).number(0); }), HasSubstr("NULL in column 1, where a whole"));
-  EXPECT_THAT(said([&] { a.at(1, 1).text(0); }), HasSubstr("NULL in column 1, where a text"));
+  EXPECT_THAT(said([&] { a.at(3, 1); }), HasSubstr("replied to 'SELECT 1' with 3 rows"));
+  EXPECT_THAT(said([&] { a.at(0, 2); }), HasSubstr("column count of 1; expected 2"));
+  EXPECT_THAT(said([&] { a.at(0, 1).number(0); }), HasSubstr("'1 ' in column 1; expected a whole"));
+  EXPECT_THAT(said([&] { a.at(1, 1).number(0); }), HasSubstr("NULL in column 1; expected a whole"));
+  EXPECT_THAT(said([&] { a.at(1, 1).text(0); }), HasSubstr("NULL in column 1; expected a string"));
   EXPECT_THAT(said([&] { a.at(2, 1).number(0); }), HasSubstr("'a.b.'"));
   EXPECT_FALSE(whole_number("18446744073709551616"));
   EXPECT_FALSE(whole_number("-1"));

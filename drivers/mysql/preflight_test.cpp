@@ -50,7 +50,7 @@ TEST_F(preflight, is_silent_when_all_is_well) {
 // More clients than any of the server's limits allows.
 TEST_F(preflight, counts_connections) {
   EXPECT_THAT(told(of(*locks, load_of(30, 100)), true),
-              AllOf(HasSubstr("wants 3030 connections"), HasSubstr("max_connections=2000")));
+              AllOf(HasSubstr("needs 3030 connections"), HasSubstr("max_connections=2000")));
 }
 
 // More descriptors than this process may have.
@@ -62,7 +62,7 @@ TEST_F(preflight, counts_descriptors) {
   setrlimit(RLIMIT_NOFILE, &low);
   const auto found = of(*locks, load_of(4, 100));
   setrlimit(RLIMIT_NOFILE, &before);
-  EXPECT_THAT(told(found, true), HasSubstr("may open 256 files"));
+  EXPECT_THAT(told(found, true), HasSubstr("can open only 256 files"));
 }
 
 // Another isolation level is remarked on only for locks that rest on row locks.

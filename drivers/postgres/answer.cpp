@@ -55,7 +55,7 @@ row answer::at(std::size_t index, std::size_t columns) const {
     refuse(fmt::format("{} rows", rows()), fmt::format("at least {}", index + 1));
   const auto got = static_cast<std::size_t>(PQnfields(result_.get()));
   if (got != columns) {
-    refuse(fmt::format("{} columns", got), fmt::format("{}", columns));
+    refuse(fmt::format("a column count of {}", got), fmt::format("{}", columns));
   }
   return {*this, index};
 }

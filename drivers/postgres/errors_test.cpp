@@ -23,11 +23,11 @@ TEST(errors, login_failures_have_sentences) {
   EXPECT_THAT(refused("28000", "no pg_hba.conf entry"), HasSubstr("pg_hba.conf"));
   EXPECT_THAT(refused("3D000", "database \"d\" does not exist"), HasSubstr("does not exist"));
   EXPECT_THAT(refused("53300", "too many"), HasSubstr("connection limit"));
-  EXPECT_THAT(refused("57P03", "starting up"), HasSubstr("just now"));
+  EXPECT_THAT(refused("57P03", "starting up"), HasSubstr("right now"));
   EXPECT_THAT(refused("XX000", "what"), HasSubstr("error XX000: what"));
   EXPECT_THAT(sentence(where, {reason::unreachable, "", "Connection refused"}),
               AllOf(HasSubstr("cannot connect to the server"), HasSubstr("refused")));
-  EXPECT_THAT(sentence(where, {reason::timed_out, "", ""}), HasSubstr("time allowed"));
+  EXPECT_THAT(sentence(where, {reason::timed_out, "", ""}), HasSubstr("timed out"));
   EXPECT_THAT(sentence(where, {reason::tls, "", "certificate verify failed"}),
               HasSubstr("TLS failed"));
   EXPECT_THAT(sentence(where, {reason::plain_password, "", ""}), HasSubstr("sslmode=verify-full"));
@@ -39,9 +39,9 @@ TEST(errors, login_failures_have_sentences) {
 TEST(errors, statement_failures_have_sentences) {
   answer a;
   a.unknown = doubt::deadline;
-  EXPECT_THAT(sentence(where, "drop it", a), HasSubstr("cannot drop it: no answer"));
+  EXPECT_THAT(sentence(where, "drop it", a), HasSubstr("cannot drop it: timed out"));
   a.unknown = doubt::connection_lost;
-  EXPECT_THAT(sentence(where, "drop it", a), HasSubstr("broke"));
+  EXPECT_THAT(sentence(where, "drop it", a), HasSubstr("was lost"));
   a.sqlstate = "57P01";
   a.text = "terminating connection";
   EXPECT_THAT(sentence(where, "drop it", a), HasSubstr("error 57P01: terminating connection"));

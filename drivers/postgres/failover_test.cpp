@@ -260,7 +260,7 @@ TEST(failover, standbys_are_not_enough) {
   const auto servers = local::cluster::start("postgres-replicated");
   std::string why;
   run_to_end(l, ask_all(l, servers.target(), why));
-  EXPECT_NE(why.find("can only be read (a standby); postgres://"), std::string::npos) << why;
+  EXPECT_NE(why.find("is read-only (it is a standby); postgres://"), std::string::npos) << why;
 }
 
 }  // namespace

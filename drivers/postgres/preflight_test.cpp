@@ -57,11 +57,11 @@ TEST_F(preflight, is_silent_when_all_is_well) {
 // More clients than any of the server's limits allows.
 TEST_F(preflight, counts_connections) {
   EXPECT_THAT(told(of(*locks, load_of(30, 100)), true),
-              AllOf(HasSubstr("wants 3000 connections"), HasSubstr("max_connections=2000")));
+              AllOf(HasSubstr("needs 3000 connections"), HasSubstr("max_connections=2000")));
   as_admin("ALTER DATABASE lockmark CONNECTION LIMIT 50");
   const auto found = of(*locks, load_of(3, 20));
   as_admin("ALTER DATABASE lockmark CONNECTION LIMIT -1");
-  EXPECT_THAT(told(found, true), HasSubstr("its database may have 50"));
+  EXPECT_THAT(told(found, true), HasSubstr("database is limited to 50"));
 }
 
 // More descriptors than this process may have.
@@ -73,7 +73,7 @@ TEST_F(preflight, counts_descriptors) {
   setrlimit(RLIMIT_NOFILE, &low);
   const auto found = of(*locks, load_of(4, 100));
   setrlimit(RLIMIT_NOFILE, &before);
-  EXPECT_THAT(told(found, true), HasSubstr("may open 256 files"));
+  EXPECT_THAT(told(found, true), HasSubstr("can open only 256 files"));
 }
 
 // Settings that change what a lock of a transaction does are remarked on, for those alone.

@@ -54,8 +54,8 @@ TEST(answers, of_scripts_are_numbers) {
 TEST(answers, are_shown_in_a_few_words) {
   EXPECT_EQ(describe(answer(":-7\r\n")), "the number -7");
   EXPECT_EQ(describe(answer("+OK\r\n")), "the status 'OK'");
-  EXPECT_EQ(describe(answer("$3\r\na\nb\r\n")), "the text 'a b'");
-  EXPECT_EQ(describe(answer("*2\r\n:1\r\n:2\r\n")), "a list of 2");
+  EXPECT_EQ(describe(answer("$3\r\na\nb\r\n")), "the string 'a b'");
+  EXPECT_EQ(describe(answer("*2\r\n:1\r\n:2\r\n")), "an array of length 2");
   EXPECT_EQ(describe(answer("$-1\r\n")), "nil");
   EXPECT_EQ(excerpt(std::string(200, 'x')), std::string(200, 'x'));
   EXPECT_EQ(excerpt(std::string(201, 'x')), std::string(200, 'x') + "...");

@@ -64,7 +64,7 @@ TEST(redis_preflight, names_what_is_refused) {
   const auto f = judge_permission("s", "EVAL", error_reply("NOPERM this user has no permissions"));
   ASSERT_TRUE(f);
   EXPECT_TRUE(f->fatal);
-  EXPECT_NE(f->sentence.find("refuses EVAL"), std::string::npos);
+  EXPECT_NE(f->sentence.find("to run EVAL"), std::string::npos);
 }
 
 TEST(redis_preflight, knows_what_survives) {

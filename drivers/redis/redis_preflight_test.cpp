@@ -44,7 +44,7 @@ TEST_F(redis_preflight_server, counts_the_connections_of_the_run) {
   EXPECT_TRUE(enough.empty());
   ASSERT_EQ(many.size(), 1U);
   EXPECT_TRUE(many[0].fatal);
-  EXPECT_NE(many[0].sentence.find("lets 30 connections in"), std::string::npos);
+  EXPECT_NE(many[0].sentence.find("allows 30 connections"), std::string::npos);
   EXPECT_NE(many[0].sentence.find("needs 30 more"), std::string::npos);
 }
 
@@ -67,7 +67,7 @@ TEST_F(redis_preflight_server, names_the_missing_right) {
   redis_cli(url(), "ACL DELUSER u");
   ASSERT_EQ(lacking.size(), 1U);
   EXPECT_TRUE(lacking[0].fatal);
-  EXPECT_NE(lacking[0].sentence.find("refuses EVAL"), std::string::npos) << lacking[0].sentence;
+  EXPECT_NE(lacking[0].sentence.find("to run EVAL"), std::string::npos) << lacking[0].sentence;
   EXPECT_EQ(lacking[0].sentence.find("topsecret"), std::string::npos);
   EXPECT_TRUE(content.empty());
 }
@@ -79,7 +79,7 @@ TEST_F(redis_preflight_server, names_keys_that_are_out_of_reach) {
   redis_cli(url(), "ACL DELUSER u");
   ASSERT_EQ(found.size(), 1U);
   EXPECT_TRUE(found[0].fatal);
-  EXPECT_NE(found[0].sentence.find("refuses SET"), std::string::npos) << found[0].sentence;
+  EXPECT_NE(found[0].sentence.find("to run SET"), std::string::npos) << found[0].sentence;
 }
 
 task<void> cycle(loop& l, driver& d) {

@@ -16,7 +16,7 @@ TEST(preflight, session_timeout) {
   const auto found = judge_session_timeout(seconds(1), seconds(4));
   ASSERT_TRUE(found);
   EXPECT_FALSE(found->fatal);
-  EXPECT_THAT(found->sentence, HasSubstr("1000 ms was asked for, and the servers grant 4000 ms"));
+  EXPECT_THAT(found->sentence, HasSubstr("1000 ms, but the servers grant 4000 ms"));
 }
 
 // No limit admits all; a limit applies per server, and an unknown one may be 60.
@@ -53,7 +53,7 @@ TEST(preflight, descriptors) {
 // Servers that are down are named.
 TEST(preflight, silence) {
   EXPECT_FALSE(judge_silence({}, 3));
-  EXPECT_THAT(judge_silence({"b:2"}, 3)->sentence, HasSubstr("1 of 3 servers do not answer: b:2"));
+  EXPECT_THAT(judge_silence({"b:2"}, 3)->sentence, HasSubstr("1 of 3 servers did not reply: b:2"));
 }
 
 }  // namespace

@@ -162,7 +162,8 @@ TEST_F(tls_test, names_the_file_that_cannot_be_read) {
     return "none";
   };
   EXPECT_EQ(complaint(trusting("ca.pem")), "none");
-  EXPECT_EQ(complaint(trusting("absent")), "the certificates of " + certificates->file("absent") +
+  EXPECT_EQ(complaint(trusting("absent")), "the CA certificates in " +
+                                               certificates->file("absent") +
                                                " cannot be read: No such file or directory");
   tls_settings swapped = with_certificate();
   swapped.key = certificates->file("server.key");

@@ -66,7 +66,7 @@ void check_fit(const config::job& job, const lock_kind& lock, const workload_kin
                       lock.name, to_string(common));
   }
   if (job.reentrancy > 1 && !lock.has.has(feature::reentrant)) {
-    throw usage_error("reentrancy: {} needs a reentrant lock, but {} is not reentrant",
+    throw usage_error("reentrancy: a value of {} needs a reentrant lock, but {} is not reentrant",
                       job.reentrancy, lock.name);
   }
   if (job.renew && lock.has.has(feature::lease) && !lock.has.has(feature::renewable)) {

@@ -116,7 +116,7 @@ int run(const context& c, const run_options& g) {
   if (g.target.empty() && job.job.lock.empty()) {
     throw usage_error(
         "--on: a target is required, such as redis://host:port, local:redis, local:zookeeper, "
-        "local:mysql or memory:");
+        "local:mysql or 'memory:'");
   }
   const auto exporter = start_watching(g.watched);
   const auto limits = read_limits(g.limits);

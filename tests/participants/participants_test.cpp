@@ -155,7 +155,7 @@ TEST(lockmark_itself, that_is_stopped_unasked_spoils_the_figures) {
     EXPECT_EQ(e.status, 3) << e.err;
     EXPECT_THAT(e.out,
                 AllOf(HasSubstr("INVALID"), HasSubstr("lockmark stalled unexpectedly for 2."),
-                      HasSubstr("not an injected fault"), HasSubstr("\nevents ")))
+                      HasSubstr("not an injected fault"), HasSubstr("\nmeanwhile ")))
         << loop;
     const auto told = read_json(only_folder(dir / "runs") / "run.json");
     EXPECT_FALSE(told["verdict"]["valid"]);

@@ -136,7 +136,7 @@ int study(const context& c, const capacity_options& g) {
   if (g.target.empty()) {
     throw usage_error(
         "--on: a target is required, such as redis://host:port, local:redis, local:zookeeper, "
-        "local:mysql or memory:");
+        "local:mysql or 'memory:'");
   }
   const auto from = gather_agents(g.agents, g.quiet);
   std::optional<resolved_target> where;
