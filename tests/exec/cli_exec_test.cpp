@@ -120,7 +120,7 @@ TEST_F(odd_clients, that_never_answer_prove_nothing) {
     const ended all = run_with("answers_nothing", std::string(a_moment) + apart);
     EXPECT_EQ(all.status, 3) << all.out << all.err;
     EXPECT_THAT(all.out,
-                AllOf(HasSubstr("verdict    not tested: nothing was measured: not one of "),
+                AllOf(HasSubstr("verdict    not tested: nothing was measured: none of the "),
                       HasSubstr("figures    INVALID"), Not(HasSubstr("verdict    held"))));
     EXPECT_TRUE(result()["verdict"]["held"].is_null());
     EXPECT_EQ(result()["verdict"]["valid"], false);
@@ -142,7 +142,7 @@ TEST_F(odd_clients, that_fall_silent_lose_their_server) {
 TEST_F(odd_clients, that_are_not_odd_hold) {
   const ended all = run_with("growing_tokens", std::string(a_moment) + "renew: true\n");
   EXPECT_THAT(all.status, AnyOf(0, 3)) << all.out << all.err;  // 3: this machine stalled
-  EXPECT_THAT(all.out, HasSubstr("verdict    not tested: each client had a key of its own"));
+  EXPECT_THAT(all.out, HasSubstr("verdict    not tested: each client used a different key"));
   EXPECT_EQ(result()["verdict"]["violations"], 0);
   EXPECT_GT(result()["counts"]["granted"], 100);
 }

@@ -38,7 +38,7 @@ TEST_F(postgres_environment, a_run_stays_below_connection_limits) {
   sql("ALTER ROLE " + name + " CONNECTION LIMIT 9");
   const ended refused = run_lock(url(), "for_update", {"load.clients=4"});
   EXPECT_EQ(refused.status, 2);
-  EXPECT_THAT(refused.err, HasSubstr("its user may have 9"));
+  EXPECT_THAT(refused.err, HasSubstr("user is limited to 9"));
   expect_success(run_lock(url(), "for_update"));
   EXPECT_EQ(leftovers(), "0");
 }

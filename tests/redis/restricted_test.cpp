@@ -67,7 +67,7 @@ TEST_F(restricted_redis, doctor_reads_limits_from_info_without_config) {
   const int port = start_redis(
       "rename-command CONFIG ''\nmaxmemory 100mb\nmaxmemory-policy volatile-lru\nmaxclients 40");
   const std::string report = doctor(url(port), "lua").out;
-  EXPECT_THAT(report, HasSubstr("evicts keys (volatile-lru)"));
+  EXPECT_THAT(report, HasSubstr("can evict locks (policy volatile-lru)"));
   EXPECT_THAT(report, HasSubstr("maxclients 40"));
   EXPECT_THAT(refusal(url(port), "lua", "load.clients=19"), HasSubstr("raise maxclients"));
   EXPECT_THAT(redis(port, "INFO stats"), HasSubstr("rejected_connections:0"));

@@ -28,7 +28,7 @@ TEST_F(shared_redis, idle_connections_are_replaced) {
       dir_.path());
   const json result = expect_success(url(port), "set_nx_px", "load.think=2500ms stop.samples=8");
   EXPECT_GT(result.at("cost_per_acquire").at("reconnects"), 0);
-  EXPECT_THAT(result.dump(), HasSubstr("idle for 1 s (timeout)"));
+  EXPECT_THAT(result.dump(), HasSubstr("connections that are idle for 1 s"));
   const json renewed = result_of(watched.wait(time_limit));
   EXPECT_EQ(renewed.at("counts").at("release_doubt"), 0);
   EXPECT_THAT(renewed.dump(), Not(HasSubstr("closed the connection")));

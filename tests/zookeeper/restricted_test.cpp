@@ -28,8 +28,8 @@ TEST(restricted, a_writable_chroot_or_prefix_is_enough) {
   const std::string url = restricted_server().url();
   expect_success(run_briefly(url + "/app"));
   expect_success(run_briefly(url, {"prefix=/app"}));
-  expect_refusal(run_briefly(url), "no permission to create /lockmark:");
-  expect_refusal(run_briefly(url + "/ap"), "no permission to create /ap:");
+  expect_refusal(run_briefly(url), "no permission to create /lockmark.");
+  expect_refusal(run_briefly(url + "/ap"), "no permission to create /ap.");
   EXPECT_EQ(restricted_server().node_count(), before);
 }
 
