@@ -35,8 +35,10 @@ class lint : public testing::Test {
     std::ofstream{root_ / name} << text;
   }
 
+  // Programs inherit the test's working directory, which is the real source tree.
   ended shell(const std::string& command) const {
-    return program({"/bin/sh", "-c", command}, root_.path()).wait(std::chrono::minutes{10});
+    return program({"/usr/bin/env", "-C", root_.path(), "/bin/sh", "-c", command}, root_.path())
+        .wait(std::chrono::minutes{10});
   }
 
   void expect_clean() const {

@@ -57,6 +57,7 @@ TEST(capacity_usage, what_cannot_be_held_or_shown_is_said_with_its_run) {
     std::vector<std::string> words{"capacity", "hot_lock", "--on",      "memory:", "--cell",
                                    "4s",       "--set",    "warmup=0s", "--set",   "floor=0s"};
     words.insert(words.end(), more.begin(), more.end());
+    words.insert(words.end(), {"--out", dir / "runs"});
     return run(dir.path(), words, 60s);
   };
   const ended never = study({"--slo", "p50<1ns"});

@@ -31,9 +31,9 @@ TEST(soak, of_every_correct_lock_finds_no_violation) {
 
 TEST(soak, of_a_broken_lock_fails) {
   const scratch dir;
-  const ended e =
-      run(dir.path(), {"run", "soak", "--on", "memory:", "--set", "lock=faulty/lock", "--set",
-                       "options.two_holders=20", "--set", "stop.owner_changes=1000", "--quiet"});
+  const ended e = run(dir.path(), {"run", "soak", "--on", "memory:", "--set", "lock=faulty/lock",
+                                   "--set", "options.two_holders=20", "--set",
+                                   "stop.owner_changes=1000", "--quiet", "--out", dir / "runs"});
   EXPECT_EQ(e.status, 1) << e.out << e.err;
   EXPECT_THAT(e.out, testing::HasSubstr("NOT HELD"));
 }
