@@ -100,7 +100,7 @@ server_counters counters_in(std::string_view page) {
     const auto value = value_in(line.substr(end + 2));
     if (!is_etcds || !value || *value > 1e18) continue;
     const auto count = static_cast<std::uint64_t>(*value);
-    if (service != "etcdserverpb.Maintenance") all["commands"] += count;
+    all["commands"] += service == "etcdserverpb.Maintenance" ? 0 : count;
     all[fmt::format("cmd.{}", label_in(labels, "grpc_method"))] += count;
   }
   return all;

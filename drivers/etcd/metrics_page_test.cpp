@@ -29,6 +29,13 @@ TEST(metrics_page, counts_messages) {
   EXPECT_TRUE(counters_in("grpc_server_msg_received_total{grpc_method=\"").empty());
 }
 
+TEST(metrics_page, leaves_maintenance_calls_out_of_the_total) {
+  const server_counters all = counters_in(
+      "grpc_server_msg_received_total{grpc_method=\"Status\","
+      "grpc_service=\"etcdserverpb.Maintenance\"} 5\n");
+  EXPECT_EQ(all, (server_counters{{"cmd.Status", 5}, {"commands", 0}}));
+}
+
 TEST(metrics_page, has_gauges) {
   EXPECT_EQ(gauge_in(page, "etcd_server_quota_backend_bytes"), 2147483648.0);
   EXPECT_FALSE(gauge_in(page, "etcd_server"));
