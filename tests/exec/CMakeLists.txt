@@ -6,5 +6,9 @@ end_to_end_test(exec_cli_test SOURCES cli_exec_readme_test.cpp cli_exec_test.cpp
   USES lm_exec_readme LABELS extended
   RUNS odd_adapter DEFINES LOCKMARK_ODD_ADAPTER="$<TARGET_FILE:odd_adapter>")
 # Compares throughput, so it runs alone.
-end_to_end_test(likeness_test SOURCES likeness_test.cpp USES lm_conformance LABELS contention LONG)
-set_tests_properties(likeness_test PROPERTIES RUN_SERIAL TRUE)
+end_to_end_test(likeness_test SOURCES likeness_test.cpp
+  USES lm_conformance DEFINES REDISSON_ONLY=false LABELS contention LONG)
+# Redisson's success rate drops by several points if other comparisons compete for the CPU.
+end_to_end_test(redisson_likeness_test SOURCES likeness_test.cpp
+  USES lm_conformance DEFINES REDISSON_ONLY=true LABELS contention LONG)
+set_tests_properties(likeness_test redisson_likeness_test PROPERTIES RUN_SERIAL TRUE)

@@ -139,10 +139,11 @@ int main(int argc, char** argv) {
   const auto add_all = [] {
     for (const cli::likeness& each : cli::pairs) {
       std::string name(each.ours);
+      if ((name == "redis/redisson") != REDISSON_ONLY) continue;
       name[name.find('/')] = '_';
       testing::RegisterTest("likeness", name.c_str(), nullptr, nullptr, __FILE__, __LINE__,
                             [&each]() -> testing::Test* { return new cli::likeness_case(each); });
     }
   };
-  return conformance::run_tests(argc, argv, add_all, 4);
+  return conformance::run_tests(argc, argv, add_all, REDISSON_ONLY ? 1 : 4);
 }
