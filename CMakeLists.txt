@@ -110,7 +110,8 @@ include(deploy/package/static.cmake)
 
 foreach(folder IN ITEMS
     harness/base harness/templates
-    harness/time harness/stats harness/check harness/config harness/pace harness/async
+    harness/time harness/stats harness/check harness/config harness/trace harness/pace
+    harness/async
     harness/housekeeping harness/doctor
     harness/faults harness/measure harness/load harness/result harness/run harness/participants
     harness/agents harness/gate harness/capacity harness/report harness/claims harness/metrics

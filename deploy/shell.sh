@@ -9,7 +9,7 @@ build_packages=(
   libfmt-dev libyaml-cpp-dev nlohmann-json3-dev libcli11-dev zlib1g-dev
   prometheus-cpp-dev libcurl4-openssl-dev
   libnghttp2-dev libprotobuf-dev protobuf-compiler libgrpc++-dev protobuf-compiler-grpc
-  libjs-chart.js libkainjow-mustache-dev
+  libjs-chart.js libkainjow-mustache-dev libcsv-dev
 )
 # MariaDB's core packages are its programs without its system service. mariadb-install-db needs
 # my_print_defaults, which is in mariadb-client-core. PostgreSQL has no such package: its own makes

@@ -33,7 +33,9 @@
 #include <vector>
 
 #include "harness/async/loop.hpp"
+#include "harness/base/connection_mode.hpp"
 #include "harness/base/errors.hpp"
+#include "harness/base/key_space.hpp"
 #include "harness/features.hpp"
 #include "harness/outcome.hpp"
 
@@ -57,7 +59,7 @@ inline constexpr duration creating_within = std::chrono::seconds{20};
 // "/lockmark/<run>/<key>" in ZooKeeper, rows of tables "lockmark_<run>_..." in MySQL.
 struct names {
   std::string run;                // [a-z0-9]+, unique among runs
-  std::vector<std::string> keys;  // request::key is an index into this
+  key_space keys;                 // request::key is an index into this
   // The job's `prefix`, placed before "lockmark" in every name: "app:lockmark:<run>:<key>".
   // Printable ASCII without spaces; a driver quotes it, or refuses what its server cannot store.
   std::string prefix{};
@@ -175,6 +177,11 @@ struct instance {
   // doubt, and of each lost session: the server's error or the socket's. The harness counts equal
   // texts, so they contain no key, owner or other value that varies by call, and no password.
   std::function<void(std::string_view text)> on_error = [](std::string_view) {};
+
+  std::uint32_t instances = 1;  // in the whole run
+  connection_mode connections{};
+  // Called on the session's loop with the time that each request waited for a pooled connection.
+  std::function<void(duration waited)> on_pool_wait = [](duration) {};
 };
 
 // The load that a run will put on the servers.
@@ -191,6 +198,7 @@ struct demand {
   // For comparison with the server's quotas: roughly the most grants that the job can produce,
   // warm-up included. 0: only the server's speed limits them.
   std::uint64_t max_grants = 0;
+  connection_mode connections{};
 
   std::uint64_t clients_in_all() const { return std::uint64_t{instances} * clients; }
 };
@@ -212,6 +220,9 @@ struct finding {
 using description = std::vector<std::pair<std::string, std::string>>;
 
 // Server-side counters, totals since the server started: ("commands", 1234), ("cmd.evalsha", 12).
+// Two groups of counters measure how busy each server is, in microseconds: "cpu_us.SERVER" for a
+// server that runs commands on one thread, and "fsync_us.SERVER" for the time spent syncing its
+// log.
 using server_counters = std::map<std::string, std::uint64_t>;
 
 class driver {
@@ -223,6 +234,13 @@ class driver {
   // creating_within more for what it is to create. Throws no_server, unanswered_change or
   // usage_error.
   virtual task<description> prepare(loop& l, time_point deadline) = 0;
+
+  // Inserts the rows of the keys from `from` up to `until`. Called after prepare(), in batches, if
+  // the lock needs rows and the key space is large. Throws no_server.
+  virtual task<void> load_rows(loop& /*l*/, std::uint32_t /*from*/, std::uint32_t /*until*/,
+                               time_point /*deadline*/) {
+    co_return;
+  }
 
   // Looks for problems that would spoil a run with this load. Called between prepare() and the
   // first open(). Throws no_server.
@@ -255,7 +273,8 @@ class driver {
   virtual task<server_counters> counters(loop& l, time_point deadline) = 0;
 
   // The server's count of commits of each key, by request::key, for the lost-update check. Only
-  // called for locks with feature::optimistic. Throws no_server.
+  // called for locks with feature::optimistic. For a large key space, returns only the total.
+  // Throws no_server.
   virtual task<std::vector<std::uint64_t>> commits(loop&, time_point) {
     throw std::logic_error("commits() was called on a lock that is not optimistic");
     co_return std::vector<std::uint64_t>{};
@@ -316,6 +335,21 @@ struct lock_kind {
   std::uint32_t (*holders)(const option_values&) = nullptr;
   // The lock that readers of the same keys take, while this one excludes them; empty: none.
   std::string_view readers{};
+
+  // Whether each key needs an existing row, with these options. Null means no.
+  bool (*needs_rows)(const option_values&) = nullptr;
+  // Whether a key can leave data behind even after a confirmed release. If so, every key that was
+  // used is added to key_space::dirty().
+  bool leaves_data = false;
+  connection_support connections =
+      connection_support::none("it runs inside lockmark and has no connections");
 };
+
+// The locks of one backend, all with the same connection modes.
+inline std::vector<lock_kind> with_connections(connection_support modes,
+                                               std::vector<lock_kind> locks) {
+  for (lock_kind& lock : locks) lock.connections = modes;
+  return locks;
+}
 
 }  // namespace lockmark

@@ -23,6 +23,7 @@
 #include "program/commands/help/help_page.hpp"
 #include "program/console/about.hpp"
 #include "program/runner/commands.hpp"
+#include "program/runner/execute.hpp"
 #include "program/runner/participants.hpp"
 
 namespace lockmark::cli {
@@ -216,6 +217,9 @@ int run_program(int argc, char** argv) {
   } catch (const local::start_error& e) {
     if (!e.log().empty()) fmt::print(stderr, "{}\n", e.log());
     return fail(e.what());
+  } catch (const interrupted_error& e) {
+    fail(e.what());
+    return 3;
   } catch (const std::bad_alloc&) {
     return fail("out of memory; use fewer keys or clients, or raise the memory limit");
   } catch (const std::exception& e) {

@@ -243,14 +243,14 @@ task<void> tokens_grow(stage& s) {
 // Eight clients contend for one key; there are never more holders than allowed.
 task<void> hammered(stage& s) {
   const hammering how{.holders = s.holders()};
-  judge(s, how, [&] { return hammer(s.direct(), s.about().kind, how); });
+  judge(s, how, [&] { return hammer(s.direct(), s.about().kind, s.connected(how)); });
   co_return;
 }
 
 // The same from two threads, each with its own loop, on two keys.
 task<void> hammered_by_two_threads(stage& s) {
   const hammering how{.threads = 2, .sessions = 1, .keys = 2, .holders = s.holders()};
-  judge(s, how, [&] { return hammer(s.direct(), s.about().kind, how); });
+  judge(s, how, [&] { return hammer(s.direct(), s.about().kind, s.connected(how)); });
   co_return;
 }
 

@@ -44,6 +44,7 @@ task<void> wipe_soon(stage& s, driver& d) {
 
 task<void> open_soon(stage& s, driver& d) {
   instance who{"silent", 99, 1, s.about().session_timeout};
+  who.connections = s.about().connections;
   const auto opened = co_await d.open(s.l(), std::move(who), s.in(soon));
   co_await opened->close();
 }

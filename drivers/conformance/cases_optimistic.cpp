@@ -10,7 +10,7 @@ task<std::uint64_t> commits_seen(stage& s, std::uint32_t key = 0) {
 
 // Every acknowledged commit is present, and no other.
 task<void> hammer_and_count(stage& s, hammering how) {
-  const damage d = hammer(s.direct(), s.about().kind, how);
+  const damage d = hammer(s.direct(), s.about().kind, s.connected(how));
   EXPECT_GE(d.granted, how.cycles) << "within the limit";
   EXPECT_EQ(d.lost_holds, 0U);
   std::uint64_t seen = 0;

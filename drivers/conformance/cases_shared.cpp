@@ -42,7 +42,7 @@ task<void> hammer_both(stage& s, hammering how) {
   how.cycles = 150;
   hammering whole = how;
   whole.cycles *= 2;  // both halves together
-  judge(s, whole, [&] { return hammer(both, how); });
+  judge(s, whole, [&] { return hammer(both, s.connected(how)); });
   co_return;
 }
 

@@ -174,6 +174,23 @@ std::vector<std::string> findings(const subject& s, std::string_view case_name) 
   throw std::logic_error(fmt::format("no case {} for {}", case_name, s.kind.name));
 }
 
+void add_variants(const subject& s) {
+  using type = connection_mode::type;
+  subject variant = s;
+  variant.large_key_space = s.kind.needs_rows == nullptr && !s.kind.has.has(feature::optimistic);
+  // A lock that lives in its connection needs one for each holder. Others must share the pool.
+  const std::uint32_t pool_size =
+      clients_per_session - (s.kind.has.has(feature::session_bound) ? 0 : 1);
+  const std::string label = s.label.empty() ? "" : s.label + ":";
+  for (const connection_mode mode :
+       {connection_mode{type::pool, pool_size}, connection_mode{type::shared}}) {
+    if (!s.kind.connections.reason_against(mode).empty()) continue;
+    variant.connections = mode;
+    variant.label = label + (mode.is_pool() ? "pool" : "shared");
+    add(variant);
+  }
+}
+
 void add(const subject& s) {
   std::string suite{s.kind.name};
   if (!s.label.empty()) suite += ":" + s.label;

@@ -41,6 +41,11 @@ struct subject {
   option_values options{};
   std::string label{};
 
+  connection_mode connections{};
+  // If true, the cases use the first keys of a large key space, whose server state is created
+  // lazily.
+  bool large_key_space = false;
+
   // For readers (feature::shared, any number of holders): the lock that writers of the same run
   // take. Without it only readers among themselves are tested. The writers' own exclusion is tested
   // by a subject of its own.
@@ -92,6 +97,11 @@ std::uint32_t most_holders(const subject& s);
 // Called before RUN_ALL_TESTS().
 void add(const subject& s);
 
+// Adds the cases again for each pooled or shared mode that the lock supports. The pool is smaller
+// than the number of clients. These variants use a large key space,
+// unless the lock needs existing rows or is optimistic.
+void add_variants(const subject& s);
+
 // Initialises GoogleTest, calls `add_all`, and runs every case once, in one of `at_once` processes:
 // most cases spend most of their time waiting for leases, deadlines and sessions to end. Returns
 // the status for main(). Lines of output begin with the number of their process. Arguments or
@@ -116,6 +126,7 @@ struct hammering {
   std::uint32_t holders = 1;                 // allowed at once; 0: any number
   duration wait = std::chrono::seconds{2};   // for one acquire
   duration limit = std::chrono::minutes{3};  // far more than a busy machine needs
+  connection_mode connections{};
 };
 
 struct damage {

@@ -141,6 +141,7 @@ task<void> open_sessions(shared_load& c, std::uint32_t thread,
   for (std::uint32_t n = 0; n < how.sessions; ++n) {
     const std::uint32_t number = thread * how.sessions + n;
     instance who{"hammer" + std::to_string(number), number, how.clients, 10s};
+    who.connections = how.connections;
     driver& mine = c.all.sides[n % c.all.sides.size()].d;
     auto opened = co_await mine.open(c.l, std::move(who), c.end);
     sessions.push_back(std::move(opened));

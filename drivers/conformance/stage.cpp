@@ -102,7 +102,8 @@ stage::stage(const subject& s) : about_(s) {
     loop_.emplace(clock_.emplace<real_clock>());
   }
   names_.run = unique_run();
-  for (std::uint32_t k = 0; k < keys_per_run; ++k) names_.keys.push_back(fmt::format("k{}", k));
+  names_.keys = key_space::numbered(about_.large_key_space ? 100'000'000 : keys_per_run);
+  for (std::uint32_t k = 0; k < keys_per_run; ++k) names_.keys.dirty().add(k);
   direct_ = driver_for(about_.target);
   if (about_.has_writer()) writers_ = make(about_.writer, about_.target);
   for (const auto& [name, value] : about_.options) {
@@ -188,6 +189,7 @@ task<party> stage::join(driver& d, const lock_kind& kind) {
   const bool can_be_cut = &d == proxied_.get();
   instance who{fmt::format("{}i{}", names_.run, joined_), joined_, clients_per_session,
                (can_be_cut ? 1 : 5) * about_.session_timeout};
+  who.connections = about_.connections;
   ++joined_;
   auto opened = co_await d.open(*loop_, std::move(who), in(patience));
   sessions_.push_back(std::move(opened));

@@ -76,6 +76,12 @@ class stage {
   const names& run_names() const { return names_; }
   std::uint32_t holders() const { return most_holders(about_); }
 
+  // The same load in the subject's connection mode.
+  hammering connected(hammering how) const {
+    how.connections = about_.connections;
+    return how;
+  }
+
   driver& direct() { return *direct_; }
   driver& writers() { return *writers_; }  // REQUIRES: about().has_writer()
   driver& proxied();         // another driver of the same run, with the proxies for servers

@@ -48,11 +48,8 @@ class etcd_driver final : public driver {
         waits_(waits),
         watches_ahead_(watches_ahead(setup.options)),
         prefix_(setup.run_names.prefix),
-        run_(run_prefix(prefix_, setup.run_names.run)) {
-    std::vector<std::string> keys;
-    for (const std::string& key : setup.run_names.keys) keys.push_back(run_ + key);
-    keys_ = std::make_shared<const std::vector<std::string>>(std::move(keys));
-  }
+        run_(run_prefix(prefix_, setup.run_names.run)),
+        keys_(setup.run_names.keys) {}
 
   task<description> prepare(loop& l, time_point deadline) override {
     prepare_called_ = true;
@@ -106,8 +103,8 @@ class etcd_driver final : public driver {
   }
 
   task<std::unique_ptr<session>> open(loop& l, instance who, time_point deadline) override {
-    auto opened =
-        open_(l, who, {where_, keys_, timeout_or_preset(who.session_timeout), watches_ahead_});
+    auto opened = open_(
+        l, who, {where_, run_, keys_, timeout_or_preset(who.session_timeout), watches_ahead_});
     std::exception_ptr failure;
     try {
       co_await opened->connect(who, deadline);
@@ -129,6 +126,10 @@ class etcd_driver final : public driver {
       const metrics_page page =
           co_await fetch_metrics(l, wire, member, optional_deadline(l.now(), deadline));
       for (const auto& [name, value] : counters_in(page.text)) sum[name] += value;
+      const auto syncing_s = gauge_in(page.text, "etcd_disk_wal_fsync_duration_seconds_sum");
+      if (syncing_s && *syncing_s < 1e12) {
+        sum["fsync_us." + to_string(member)] = static_cast<std::uint64_t>(*syncing_s * 1e6);
+      }
     }
     co_return sum;
   }
@@ -219,7 +220,7 @@ class etcd_driver final : public driver {
   const bool watches_ahead_;
   const std::string prefix_;
   const std::string run_;  // "<prefix>lockmark/<run>/"
-  std::shared_ptr<const std::vector<std::string>> keys_;
+  const key_space keys_;
   std::atomic<bool> prepare_called_ = false;
   std::atomic<bool> prepared_ = false;
 };

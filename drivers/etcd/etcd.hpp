@@ -18,7 +18,11 @@ lock_kind rw_read();       // rw.cpp
 
 // In the order of `lockmark list`.
 inline std::vector<lock_kind> kinds() {
-  return {mutex(), lock_service(), rw(), rw_read()};
+  constexpr std::string_view one_session =
+      "an instance has one gRPC channel, which all of its clients share; for one connection per "
+      "client, set load.clients=1 and raise load.instances";
+  return with_connections({.per_client = one_session, .pool = one_session, .shared = {}},
+                          {mutex(), lock_service(), rw(), rw_read()});
 }
 
 }  // namespace lockmark::etcd

@@ -28,7 +28,8 @@ namespace lockmark::etcd {
 // What a driver hands to each session that it opens.
 struct session_setup {
   std::shared_ptr<const servers> where;
-  std::shared_ptr<const std::vector<std::string>> keys;  // by request::key: what the lock is called
+  std::string run;  // precedes the name of each key
+  key_space keys;
   duration ttl{};                                        // of the clients' leases
   // A key is watched from the revision after the one at which it was seen.
   bool watches_ahead = false;
@@ -101,7 +102,7 @@ class lock_session : public session {
     return channel_->connected() ? refusal::deadline : refusal::unavailable;
   }
 
-  const std::string& key_of(const request& r) const { return setup_.keys->at(r.key); }
+  std::string key_of(const request& r) const { return setup_.run + setup_.keys.name(r.key); }
 
   channel& etcd() const { return *channel_; }
 

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <atomic>
 #include <thread>
 
 #include "drivers/exec/session.hpp"
@@ -11,6 +12,8 @@
 
 namespace lockmark::exec {
 namespace {
+
+constexpr std::uint64_t max_listed_keys = 50'000'000;
 
 class exec_driver final : public driver {
  public:
@@ -28,7 +31,12 @@ class exec_driver final : public driver {
  private:
   std::string name() const;
   std::unique_ptr<link> start(loop& l) const;
-  task<answer> greet(link& client, loop& l, instance who, time_point deadline) const;
+  task<answer> connect(std::unique_ptr<link>& client, loop& l, instance who, time_point deadline);
+  task<answer> greet(link& client, loop& l, instance who, bool lists_keys,
+                     time_point deadline) const;
+  task<void> request_wipe(link& client, std::uint64_t id, std::string line,
+                          time_point deadline) const;
+  std::string name_of(std::uint32_t key) const;
   void check(const answer& ready) const;
 
   driver_setup setup_;
@@ -36,6 +44,7 @@ class exec_driver final : public driver {
   config::target server_;
   // prepare() failed: no client has reached a server, so there is nothing to wipe.
   bool never_ready_ = false;
+  std::atomic<bool> needs_key_list_ = false;  // the adapter is known to speak only version 1
 };
 
 config::target read_target(const std::string& url, const recipe& what) {
@@ -65,13 +74,48 @@ std::unique_ptr<link> exec_driver::start(loop& l) const {
   return std::make_unique<link>(l, what_.argv, name(), std::move(secrets));
 }
 
-task<answer> exec_driver::greet(link& client, loop& l, instance who, time_point deadline) const {
+// The same name as that of the backend's built-in locks.
+std::string exec_driver::name_of(std::uint32_t key) const {
+  const key_space& keys = setup_.run_names.keys;
+  return server_.scheme.starts_with("zookeeper") ? keys.path(key) : keys.name(key);
+}
+
+// A large key space is not listed unless the adapter turns out to need the list. That adapter is
+// then started again.
+task<answer> exec_driver::connect(std::unique_ptr<link>& client, loop& l, instance who,
+                                  time_point deadline) {
+  const key_space& keys = setup_.run_names.keys;
+  const duration within = deadline - l.now();
+  if (keys.is_large() && !needs_key_list_) {
+    answer ready = co_await greet(*client, l, who, false, deadline);
+    if (ready.takes_names) co_return ready;
+    if (keys.size() > max_listed_keys) {
+      throw usage_error(
+          "{}: an adapter for protocol version 1 needs a list of all keys, which is limited to {}; "
+          "use fewer keys, or update the adapter to version 2 (see "
+          "docs/reference/adapter-protocol.md)",
+          name(), max_listed_keys);
+    }
+    needs_key_list_ = true;
+    co_await client->end();
+    client = start(l);
+  }
+  co_return co_await greet(*client, l, std::move(who), true, l.now() + within);
+}
+
+task<answer> exec_driver::greet(link& client, loop& l, instance who, bool lists_keys,
+                                time_point deadline) const {
+  const key_space& keys = setup_.run_names.keys;
+  std::vector<std::string> listed;
+  const std::uint64_t count = lists_keys ? keys.size() : 1;
+  for (std::uint32_t key = 0; key < count; ++key) listed.push_back(keys.name(key));
   const greeting g{
       .url = setup_.target,
       .server = server_,
       .lock = what_.lock,
       .run = setup_.run_names.run,
-      .keys = setup_.run_names.keys,
+      .keys = listed,
+      .key_count = keys.size(),
       .prefix = key_prefix(server_.scheme, setup_.run_names.run, setup_.run_names.prefix),
       .options = setup_.options,
       .who = std::move(who),
@@ -99,12 +143,12 @@ void exec_driver::check(const answer& ready) const {
 }
 
 task<description> exec_driver::prepare(loop& l, time_point deadline) {
-  const auto client = start(l);
+  auto client = start(l);
   std::exception_ptr failure;
   description about;
   try {
     instance nobody{.id = "prepare", .clients = 0};
-    const answer ready = co_await greet(*client, l, std::move(nobody), deadline);
+    const answer ready = co_await connect(client, l, std::move(nobody), deadline);
     about = ready.about;
     about.emplace_back("client.version", ready.text);
     if (!ready.features.empty()) {
@@ -120,19 +164,35 @@ task<description> exec_driver::prepare(loop& l, time_point deadline) {
   co_return about;
 }
 
+task<void> exec_driver::request_wipe(link& client, std::uint64_t id, std::string line,
+                                     time_point deadline) const {
+  const auto said = co_await client.ask(id, std::move(line), deadline);
+  if (said && said->ending->done()) co_return;
+  if (client.dead()) throw no_server(client.sentence());
+  throw no_server(client.sentence("could not remove the run's data from the server"));
+}
+
 task<void> exec_driver::wipe(loop& l, time_point deadline) {
   if (never_ready_) co_return;
-  const auto client = start(l);
+  auto client = start(l);
   std::exception_ptr failure;
   try {
     instance nobody{.id = "wipe", .clients = 0};
-    co_await greet(*client, l, std::move(nobody), deadline);
+    const answer ready = co_await connect(client, l, std::move(nobody), deadline);
     const time_point until = std::max(deadline, l.now() + std::chrono::seconds{1});
-    std::string line = call_line(operation::wipe, 1, request{}, until - l.now(), duration{});
-    const auto said = co_await client->ask(1, std::move(line), until);
-    if (!said || !said->ending->done()) {
-      if (client->dead()) throw no_server(client->sentence());
-      throw no_server(client->sentence("could not remove the run's data from the server"));
+    if (!ready.takes_names) {
+      std::string line = call_line(operation::wipe, 1, request{}, until - l.now(), duration{});
+      co_await request_wipe(*client, 1, std::move(line), until);
+    }
+    std::uint64_t cursor = 0;
+    for (std::uint64_t id = 1; ready.takes_names; ++id) {
+      constexpr std::size_t batch = 1000;
+      std::vector<std::string> names;
+      for (const std::uint32_t key : setup_.run_names.keys.next_to_clean(cursor, batch))
+        names.push_back(name_of(key));
+      if (names.empty() && id > 1) break;
+      std::string line = wipe_line(id, names, until - l.now());
+      co_await request_wipe(*client, id, std::move(line), until);
     }
   } catch (...) {
     failure = std::current_exception();
@@ -146,8 +206,10 @@ task<std::unique_ptr<session>> exec_driver::open(loop& l, instance who, time_poi
   auto client = start(l);
   std::exception_ptr failure;
   bool renews = true;
+  key_namer namer;
   try {
-    const answer ready = co_await greet(*client, l, who, by);
+    const answer ready = co_await connect(client, l, who, by);
+    if (ready.takes_names) namer = [this](std::uint32_t key) { return name_of(key); };
     renews = !what_.may_have.has(feature::renewable) || named_by(ready).has(feature::renewable);
   } catch (...) {
     failure = std::current_exception();
@@ -156,7 +218,7 @@ task<std::unique_ptr<session>> exec_driver::open(loop& l, instance who, time_poi
     co_await client->end();
     std::rethrow_exception(failure);
   }
-  co_return std::make_unique<exec_session>(l, std::move(client), renews, who);
+  co_return std::make_unique<exec_session>(l, std::move(client), renews, who, std::move(namer));
 }
 
 }  // namespace

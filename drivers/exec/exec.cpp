@@ -342,7 +342,7 @@ lock_kind kazoo() {
 }  // namespace
 
 std::vector<lock_kind> kinds() {
-  return {
+  std::vector<lock_kind> all{
       any_program(),
       redisson("exec/redisson", "Redisson 4.7", make_real<redisson_4>),
       redisson("exec/redisson_3.52", "Redisson 3.52", make_real<redisson_3>),
@@ -361,6 +361,9 @@ std::vector<lock_kind> kinds() {
       pglock(),
       kazoo(),
   };
+  for (lock_kind& lock : all) lock.leaves_data = true;
+  return with_connections(
+      connection_support::none("an external client manages its own connections"), std::move(all));
 }
 
 features features_with_kind(const lock_kind& lock, std::string_view kind) {

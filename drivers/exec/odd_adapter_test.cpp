@@ -117,8 +117,8 @@ INSTANTIATE_TEST_SUITE_P(
                "ended with exit status 4 after the request hello; stderr: no license"},
         oddity{"closes_stdout_at_hello", "closed its standard output after the request hello"},
         oddity{"wrong_version",
-               "wrote an invalid protocol line: \"protocol\" is 2; expected 1 "
-               "(line: {\"protocol\":2,\"ready\":true}, request: hello)"},
+               "wrote an invalid protocol line: \"protocol\" is 3; expected 1 or 2 "
+               "(line: {\"protocol\":3,\"ready\":true}, request: hello)"},
         oddity{"failed", "no answer from 10.0.0.1:6379"}),
     name_of);
 

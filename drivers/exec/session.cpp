@@ -13,8 +13,13 @@ constexpr std::string_view no_reply = "the lock client did not reply in time";
 
 }  // namespace
 
-exec_session::exec_session(loop& l, std::unique_ptr<link> talk, bool renews, const instance& who)
-    : loop_(l), link_(std::move(talk)), renews_(renews), on_error_(who.on_error) {
+exec_session::exec_session(loop& l, std::unique_ptr<link> talk, bool renews, const instance& who,
+                           key_namer name_of)
+    : loop_(l),
+      link_(std::move(talk)),
+      renews_(renews),
+      name_of_(std::move(name_of)),
+      on_error_(who.on_error) {
   for (std::uint32_t client = 0; client < who.clients; ++client) clients_.emplace_back(l);
   link_->on_late = [this](const answer& late) { finish_overdue(late); };
 }
@@ -49,7 +54,7 @@ task<outcome<grant>> exec_session::call(operation op, request r) {
   }
   const time_point asked = loop_.now();
   const std::uint64_t id = ++last_id_;
-  std::string line = call_line(op, id, r, r.deadline - asked, r.grace);
+  std::string line = call_line(op, id, r, r.deadline - asked, r.grace, name(r));
   const time_point limit = std::max(r.answer_by(), r.deadline + one_round_trip);
   const auto said = co_await link_->ask(id, std::move(line), limit);
   if (!said) {
@@ -101,7 +106,8 @@ void exec_session::finish_overdue(const answer& late) {
   if (found.mapped().release_if_granted && late.ending->done()) {
     const std::uint64_t id = ++last_id_;
     add_overdue(id, {r, false});
-    link_->tell(id, call_line(operation::release, id, r, std::chrono::seconds{1}, duration{}));
+    link_->tell(id,
+                call_line(operation::release, id, r, std::chrono::seconds{1}, duration{}, name(r)));
   }
   client_state& client = clients_.at(r.client);
   if (--client.overdue == 0) client.caught_up.set();

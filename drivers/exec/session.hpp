@@ -9,10 +9,14 @@
 
 namespace lockmark::exec {
 
+// The name of a key in requests. Null for an adapter of version 1.
+using key_namer = std::function<std::string(std::uint32_t key)>;
+
 class exec_session final : public session {
  public:
   // `talk` has been greeted. `renews`: the client supports renew.
-  exec_session(loop& l, std::unique_ptr<link> talk, bool renews, const instance& who);
+  exec_session(loop& l, std::unique_ptr<link> talk, bool renews, const instance& who,
+               key_namer name_of = nullptr);
 
   task<outcome<grant>> acquire(request r) override;
   // Throws usage_error if the client does not renew.
@@ -37,6 +41,7 @@ class exec_session final : public session {
 
   task<outcome<grant>> call(operation op, request r);
   task<bool> wait_for_overdue_calls(request r);
+  std::string name(const request& r) const { return name_of_ ? name_of_(r.key) : ""; }
   void add_overdue(std::uint64_t id, const overdue_call& late);
   void cancel_automatic_release(const request& r);
   void finish_overdue(const answer& late);
@@ -44,6 +49,7 @@ class exec_session final : public session {
   loop& loop_;
   std::unique_ptr<link> link_;
   const bool renews_;
+  const key_namer name_of_;
   std::uint64_t last_id_ = 0;
   traffic sent_;
   const std::function<void(std::string_view)> on_error_;

@@ -43,11 +43,13 @@ constexpr std::array<std::string_view, 4> operation_names{"acquire", "renew", "r
 std::string hello_line(const greeting& g) {
   const json hello{{"op", "hello"},
                    {"protocol", protocol_version},
+                   {"max_protocol", protocol_with_names},
                    {"target", g.url},
                    {"server", server_of(g.server)},
                    {"lock", g.lock},
                    {"run", g.run},
                    {"keys", g.keys},
+                   {"key_count", g.key_count},
                    {"prefix", g.prefix},
                    {"options", g.options},
                    {"instance", g.who.id},
@@ -58,12 +60,18 @@ std::string hello_line(const greeting& g) {
 }
 
 std::string call_line(operation op, std::uint64_t id, const request& r, duration left,
-                      duration more) {
+                      duration more, const std::string& name) {
   return fmt::format(
-      R"({{"op":"{}","id":{},"key":{},"client":{},"lease_ms":{},"wait_ms":{},"grace_ms":{}}})"
-      "\n",
+      R"({{"op":"{}","id":{},"key":{},"client":{},"lease_ms":{},"wait_ms":{},"grace_ms":{})"
+      "{}}}\n",
       operation_names[static_cast<std::size_t>(op)], id, r.key, r.client, whole_ms(r.lease),
-      whole_ms(left), whole_ms(more));
+      whole_ms(left), whole_ms(more), name.empty() ? "" : R"(,"name":)" + json(name).dump());
+}
+
+std::string wipe_line(std::uint64_t id, const std::vector<std::string>& names, duration left) {
+  json line = json::parse(call_line(operation::wipe, id, request{}, left, duration{}));
+  line["names"] = names;
+  return line.dump() + '\n';
 }
 
 std::string close_line() {

@@ -14,7 +14,10 @@
 
 namespace lockmark::exec {
 
+// The handshake always starts in version 1, and the adapter's reply may choose a later version.
 inline constexpr int protocol_version = 1;
+// From this version on, each request names its keys, so the adapter needs no list of them.
+inline constexpr int protocol_with_names = 2;
 
 // A longer line is no lock client's answer; a client with this much unread input does not read.
 inline constexpr std::size_t longest_line = 1024 * 1024;
@@ -25,7 +28,8 @@ struct greeting {
   config::target server;  // the same, read
   std::string lock;       // "exec/redisson"
   std::string run;
-  const std::vector<std::string>& keys;
+  const std::vector<std::string>& keys;  // for version 1
+  std::uint64_t key_count = 0;
   std::string prefix;  // of every key name on the server
   const option_values& options;
   instance who;
@@ -37,9 +41,12 @@ std::string hello_line(const greeting& g);
 
 enum class operation : std::uint8_t { acquire, renew, release, wipe };
 
-// `left` is the time until the request's deadline, `more` its grace.
+// `left` is the time until the request's deadline, `more` its grace. `name` is the key's name for
+// version 2, or empty.
 std::string call_line(operation op, std::uint64_t id, const request& r, duration left,
-                      duration more);
+                      duration more, const std::string& name = {});
+// A wipe request of version 2, for one batch of keys.
+std::string wipe_line(std::uint64_t id, const std::vector<std::string>& names, duration left);
 std::string close_line();
 
 // The prefix of a run's key names on the server: the same as for lockmark's own locks.
@@ -66,6 +73,7 @@ struct answer {
   kind what = kind::outcome;
   std::string text{};                   // ready: the client's name and version; otherwise the error
   bool is_ready = true;                 // ready
+  bool takes_names = false;             // ready: it has chosen protocol_with_names
   std::vector<std::string> features{};  // ready
   description about{};                  // ready
   bool alive = true;                    // alive

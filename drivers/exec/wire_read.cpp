@@ -125,8 +125,11 @@ answer read_outcome(const json& j) {
 
 answer read_ready(const json& j) {
   answer a{.what = answer::kind::ready, .text = "unknown", .is_ready = flag_of(j, "ready")};
-  if (j.contains("protocol") && count_of(j, "protocol") != protocol_version) {
-    refuse("protocol", j.at("protocol"), std::to_string(protocol_version));
+  if (j.contains("protocol")) {
+    const auto chosen = count_of(j, "protocol");
+    a.takes_names = chosen == protocol_with_names;
+    if (chosen != protocol_version && !a.takes_names)
+      refuse("protocol", j.at("protocol"), "1 or 2");
   }
   if (j.contains("version")) a.text = text_of(j, "version", "a string");
   if (j.contains("features")) {

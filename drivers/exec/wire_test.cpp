@@ -125,7 +125,9 @@ TEST(Wire, OtherLines) {
   EXPECT_FALSE(read_line(R"({"alive":false})")->alive);
   EXPECT_FALSE(read_line(R"({"ready":false})")->is_ready);
   EXPECT_TRUE(read_line(R"({"ready":true,"protocol":1})")->is_ready);
-  EXPECT_EQ(why_not(R"({"ready":true,"protocol":2})"), "\"protocol\" is 2; expected 1");
+  EXPECT_FALSE(read_line(R"({"ready":true})")->takes_names);
+  EXPECT_TRUE(read_line(R"({"ready":true,"protocol":2})")->takes_names);
+  EXPECT_EQ(why_not(R"({"ready":true,"protocol":3})"), "\"protocol\" is 3; expected 1 or 2");
 }
 
 // Numbers are accepted exactly or not at all: neither truncated, nor wrapped, nor rounded.

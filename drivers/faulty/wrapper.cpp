@@ -6,6 +6,7 @@
 #include <optional>
 #include <random>
 #include <set>
+#include <unordered_map>
 #include <utility>
 
 #include "drivers/faulty/faulty.hpp"
@@ -17,7 +18,7 @@ namespace {
 class bookkeeper {
  public:
   bookkeeper(std::size_t keys, const faults& f, std::uint32_t holders)
-      : faults_(f), most_holders_(holders), keys_(keys) {}
+      : faults_(f), most_holders_(holders), drops_idle_keys_(keys > small_key_space) {}
 
   struct owner {
     const void* session = nullptr;
@@ -47,9 +48,10 @@ class bookkeeper {
     ++keys_[key].waiting;
   }
 
-  void waits_no_more(std::uint32_t key) {
+  void waits_no_more(std::uint32_t key, bool was_granted) {
     const std::lock_guard guard(mutex_);
     --keys_[key].waiting;
+    if (!was_granted) drop_if_idle(key);
   }
 
   // The token to show for a grant that carried `token`.
@@ -72,11 +74,12 @@ class bookkeeper {
     if (mine == nullptr || --mine->depth > 0) return;
     *mine = k.holds.back();
     k.holds.pop_back();
+    drop_if_idle(key);
   }
 
   void forget(const void* session) {
     const std::lock_guard guard(mutex_);
-    for (key_state& k : keys_) {
+    for (auto& [key, k] : keys_) {
       std::erase_if(k.holds, [&](const hold& h) { return h.who.session == session; });
     }
   }
@@ -111,6 +114,11 @@ class bookkeeper {
     std::uint64_t last_token = 0;
   };
 
+  void drop_if_idle(std::uint32_t key) {
+    const key_state& k = keys_[key];
+    if (drops_idle_keys_ && k.holds.empty() && k.waiting == 0) keys_.erase(key);
+  }
+
   static hold* hold_of(key_state& k, owner who) {
     const auto mine = std::ranges::find(k.holds, who, &hold::who);
     return mine == k.holds.end() ? nullptr : &*mine;
@@ -130,8 +138,9 @@ class bookkeeper {
 
   const faults faults_;
   const std::uint32_t most_holders_;
+  const bool drops_idle_keys_;
   std::mutex mutex_;
-  std::vector<key_state> keys_;
+  std::unordered_map<std::uint32_t, key_state> keys_;
   std::uint64_t found_taken_ = 0;
   std::uint64_t stolen_ = 0;
   std::uint64_t grants_ = 0;
@@ -185,7 +194,7 @@ class faulty_session final : public session {
     }
     books_.waits(r.key);
     auto got = co_await inside_->acquire(r);
-    books_.waits_no_more(r.key);
+    books_.waits_no_more(r.key, got.done());
     if (got.done()) {
       grant shown = got.value();
       shown.token = books_.granted(r, owner_of(r), shown.token);
@@ -276,6 +285,10 @@ class faulty_driver final : public driver {
   }
   task<std::vector<finding>> preflight(loop& l, demand d, time_point deadline) override {
     return inside_->preflight(l, d, deadline);
+  }
+  task<void> load_rows(loop& l, std::uint32_t from, std::uint32_t until,
+                       time_point deadline) override {
+    return inside_->load_rows(l, from, until, deadline);
   }
   task<void> tidy(loop& l, time_point deadline) override { return inside_->tidy(l, deadline); }
   task<void> wipe(loop& l, time_point deadline) override {

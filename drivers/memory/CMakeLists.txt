@@ -1,5 +1,5 @@
 lockmark_library(lm_memory
-  SOURCES memory.cpp lock.cpp key_lock.cpp optimistic.cpp
+  SOURCES memory.cpp lock.cpp key_lock.cpp key_table.cpp optimistic.cpp
   USES lm_async)
 lockmark_test(memory_test SOURCES memory_test.cpp USES lm_memory lm_conformance
   LABELS unit threaded)

@@ -135,23 +135,10 @@ void key_lock::serve_line(time_point now, rings& to_ring) {
   if (!line_.empty() && line_.front()->looks_again > next_to_run_out()) ring(line_.front());
 }
 
-key_locks new_keys(std::size_t count, std::uint32_t places) {
-  auto fresh = std::make_shared<std::vector<key_lock>>(count);
-  for (key_lock& key : *fresh) key.set_places(places);
-  return fresh;
-}
-
-key_locks keys_of(const names& run, std::uint32_t places) {
-  static std::mutex mutex;
-  static std::map<std::pair<std::string, std::uint32_t>, std::weak_ptr<std::vector<key_lock>>>
-      known;
-  const std::lock_guard guard(mutex);
-  std::erase_if(known, [](const auto& entry) { return entry.second.expired(); });
-  auto& kept = known[{run.run, places}];
-  if (auto keys = kept.lock(); keys && keys->size() == run.keys.size()) return keys;
-  key_locks fresh = new_keys(run.keys.size(), places);
-  kept = fresh;
-  return fresh;
+std::optional<std::uint64_t> key_lock::last_token_if_free() {
+  const std::lock_guard guard(mutex_);
+  if (!inside_.empty() || !line_.empty()) return std::nullopt;
+  return token_;
 }
 
 }  // namespace lockmark::memory

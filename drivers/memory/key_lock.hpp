@@ -71,7 +71,11 @@ class rings {
 
 class alignas(64) key_lock {
  public:
-  void set_places(std::uint32_t n) { places_ = n; }
+  // Called once, before any other method. Tokens continue after `last_token`.
+  void start(std::uint32_t places, std::uint64_t last_token) {
+    places_ = places;
+    token_ = last_token;
+  }
 
   // Takes places if they are free and nobody waits. An owner that is inside already gets another
   // hold, or, if `reentrant`, another level of the one it has.
@@ -94,6 +98,8 @@ class alignas(64) key_lock {
 
   void reset();
   std::uint64_t calls();
+  // The last token that was issued, unless the key has a holder or a waiter.
+  std::optional<std::uint64_t> last_token_if_free();
 
  private:
   struct hold {
@@ -120,13 +126,5 @@ class alignas(64) key_lock {
   std::uint64_t calls_ = 0;
   std::list<waiter*> line_;
 };
-
-using key_locks = std::shared_ptr<std::vector<key_lock>>;
-
-key_locks new_keys(std::size_t count, std::uint32_t places);
-
-// The keys of a run, for drivers that share them, as readers and writers must; they last as long as
-// one of the drivers.
-key_locks keys_of(const names& run, std::uint32_t places);
 
 }  // namespace lockmark::memory

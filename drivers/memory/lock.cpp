@@ -6,14 +6,14 @@ namespace {
 
 class lock_session final : public session {
  public:
-  lock_session(loop& l, std::vector<key_lock>& keys, manner m)
-      : loop_(l), keys_(keys), manner_(m) {}
+  lock_session(loop& l, key_table& keys, manner m) : loop_(l), keys_(keys), manner_(m) {}
   ~lock_session() override { give_all_back(); }
 
   task<outcome<grant>> acquire(request r) override {
     count_call();
     const auto got =
-        keys_[r.key].try_take(owner_of(r), manner_.places, r.lease, loop_.now(), manner_.reentrant);
+        key_table::pin(keys_, r.key)
+            ->try_take(owner_of(r), manner_.places, r.lease, loop_.now(), manner_.reentrant);
     if (got) {
       ++holds_;
       co_return *got;
@@ -25,7 +25,8 @@ class lock_session final : public session {
   task<outcome<grant>> renew(request r) override {
     count_call();
     rings to_ring;
-    const auto held = keys_[r.key].extend(owner_of(r), r.lease, loop_.now(), to_ring);
+    const auto held =
+        key_table::pin(keys_, r.key)->extend(owner_of(r), r.lease, loop_.now(), to_ring);
     to_ring.ring_all(loop_);
     if (!held) co_return refusal::not_owner;
     co_return *held;
@@ -34,7 +35,7 @@ class lock_session final : public session {
   task<outcome<nothing>> release(request r) override {
     count_call();
     rings to_ring;
-    const bool held = keys_[r.key].give_back(owner_of(r), loop_.now(), to_ring);
+    const bool held = key_table::pin(keys_, r.key)->give_back(owner_of(r), loop_.now(), to_ring);
     to_ring.ring_all(loop_);
     if (!held) co_return refusal::not_owner;
     --holds_;
@@ -61,15 +62,15 @@ class lock_session final : public session {
   }
 
   task<outcome<grant>> wait_in_line(request r) {
-    key_lock& key = keys_[r.key];
+    const key_table::pin key(keys_, r.key);
     waiter me{loop_, owner_of(r), r, manner_.places};
     rings to_ring;
-    key.join(me, loop_.now(), to_ring);
+    key->join(me, loop_.now(), to_ring);
     to_ring.ring_all(loop_);
     for (bool over = false; !over;) {
       const bool rung = co_await me.bell.wait_until(me.looks_again);
       rings next_to_ring;
-      over = key.look_again(me, rung, loop_.now(), next_to_ring);
+      over = key->look_again(me, rung, loop_.now(), next_to_ring);
       next_to_ring.ring_all(loop_);
     }
     if (me.ringing) co_await me.bell.wait();  // the ring may come after the deadline
@@ -82,16 +83,16 @@ class lock_session final : public session {
   // Lost holds stay counted, so this may search without finding any, but it never misses one.
   void give_all_back() {
     if (holds_ == 0) return;
-    for (key_lock& key : keys_) {
+    keys_.for_each([this](key_lock& key) {
       rings to_ring;
       key.give_back_for(this, loop_.now(), to_ring);
       to_ring.ring_all(loop_);
-    }
+    });
     holds_ = 0;
   }
 
   loop& loop_;
-  std::vector<key_lock>& keys_;
+  key_table& keys_;
   const manner manner_;
   traffic sent_;
   std::uint64_t holds_ = 0;
@@ -107,7 +108,7 @@ class lock_driver final : public driver {
   }
 
   task<void> wipe(loop&, time_point) override {
-    for (key_lock& key : *keys_) key.reset();
+    keys_->for_each([](key_lock& key) { key.reset(); });
     co_return;
   }
 
@@ -116,9 +117,7 @@ class lock_driver final : public driver {
   }
 
   task<server_counters> counters(loop&, time_point) override {
-    std::uint64_t calls = 0;
-    for (key_lock& key : *keys_) calls += key.calls();
-    co_return server_counters{{"commands", calls}};
+    co_return server_counters{{"commands", keys_->calls()}};
   }
 
  private:

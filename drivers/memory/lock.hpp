@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "drivers/memory/key_lock.hpp"
+#include "drivers/memory/key_table.hpp"
 
 namespace lockmark::memory {
 

@@ -1,5 +1,7 @@
 #include <atomic>
+#include <mutex>
 #include <optional>
+#include <unordered_map>
 
 #include "drivers/memory/lock.hpp"
 
@@ -12,10 +14,35 @@ struct alignas(64) versioned_key {
   std::atomic<std::uint64_t> calls{0};
 };
 
+// In a large key space, a key gets its version when it is first used.
+class version_table {
+ public:
+  explicit version_table(std::size_t keys) : dense_(keys > small_key_space ? 0 : keys) {}
+
+  bool is_large() const { return dense_.empty(); }
+
+  versioned_key& operator[](std::uint32_t key) {
+    if (!is_large()) return dense_[key];
+    const std::lock_guard guard(mutex_);
+    return sparse_[key];
+  }
+
+  template <class Visit>
+  void for_each(Visit visit) {
+    for (versioned_key& key : dense_) visit(key);
+    const std::lock_guard guard(mutex_);
+    for (auto& [number, key] : sparse_) visit(key);
+  }
+
+ private:
+  std::vector<versioned_key> dense_;
+  std::mutex mutex_;
+  std::unordered_map<std::uint32_t, versioned_key> sparse_;
+};
+
 class optimistic_session final : public session {
  public:
-  optimistic_session(std::vector<versioned_key>& keys, std::uint32_t clients)
-      : keys_(keys), reads_(clients) {}
+  optimistic_session(version_table& keys, std::uint32_t clients) : keys_(keys), reads_(clients) {}
 
   task<outcome<grant>> acquire(request r) override {
     const std::uint64_t version = asked(r.key).version.load(std::memory_order_acquire);
@@ -59,7 +86,7 @@ class optimistic_session final : public session {
     return keys_[key];
   }
 
-  std::vector<versioned_key>& keys_;
+  version_table& keys_;
   std::vector<std::optional<read>> reads_;  // by client
   traffic sent_;
 };
@@ -73,7 +100,7 @@ class optimistic_driver final : public driver {
   }
 
   task<void> wipe(loop&, time_point) override {
-    for (versioned_key& key : keys_) key.version = 0;
+    keys_.for_each([](versioned_key& key) { key.version = 0; });
     co_return;
   }
 
@@ -83,18 +110,21 @@ class optimistic_driver final : public driver {
 
   task<server_counters> counters(loop&, time_point) override {
     std::uint64_t calls = 0;
-    for (const versioned_key& key : keys_) calls += key.calls;
+    keys_.for_each([&](const versioned_key& key) { calls += key.calls; });
     co_return server_counters{{"commands", calls}};
   }
 
   task<std::vector<std::uint64_t>> commits(loop&, time_point) override {
-    std::vector<std::uint64_t> all;
-    for (const versioned_key& key : keys_) all.push_back(key.version);
+    std::vector<std::uint64_t> all(keys_.is_large() ? 1 : 0);
+    keys_.for_each([&](const versioned_key& key) {
+      if (!keys_.is_large()) all.push_back(0);
+      all.back() += key.version;
+    });
     co_return all;
   }
 
  private:
-  std::vector<versioned_key> keys_;
+  version_table keys_;
 };
 
 }  // namespace

@@ -63,6 +63,7 @@ void add_all(const std::string& topology, const std::string& target) {
     const conformance::subject s = subject_of(kind, target);
     conformance::add(s);
     if (topology != "mysql") continue;
+    conformance::add_variants(s);
     if (kind.name == "mysql/for_update") {
       conformance::add(polling(s, "nowait"));
       conformance::add(polling(s, "skip_locked"));

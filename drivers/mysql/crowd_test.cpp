@@ -22,8 +22,7 @@ int threads_of_this_process() {
 
 struct thousand : server {
   thousand() {
-    run.keys.clear();
-    for (std::uint32_t i = 0; i < crowd; ++i) run.keys.push_back("k" + std::to_string(i));
+    run.keys = key_space::numbered(crowd);
     locks = make(target());
   }
 };

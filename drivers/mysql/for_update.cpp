@@ -155,6 +155,7 @@ lock_kind for_update() {
               return std::make_unique<for_update_session>(o, how);
             });
       },
+      .needs_rows = [](const option_values&) { return true; },
   };
 }
 

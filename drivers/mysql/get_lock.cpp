@@ -22,11 +22,9 @@
 namespace lockmark::mysql {
 namespace {
 
-using lock_names = std::vector<std::string>;  // as literals, by request::key
-
 class get_lock_session final : public bound_session {
  public:
-  get_lock_session(const opening& o, const lock_names& locks) : bound_session(o), locks_(locks) {}
+  using bound_session::bound_session;
 
  private:
   task<outcome<grant>> take(connection& c, request r, unsigned depth) override;
@@ -34,14 +32,16 @@ class get_lock_session final : public bound_session {
   outcome<grant> failed(connection& c, const answer& a) const;
   task<answer> unlock(connection& c, request r, time_point deadline);
 
-  const lock_names& locks_;
+  std::string lock_name(const request& r) const {
+    return literal(rows_.stem() + '_' + rows_.keys().name(r.key));
+  }
 };
 
 task<outcome<grant>> get_lock_session::take(connection& c, request r, unsigned depth) {
   const std::chrono::duration<double> left = r.deadline - loop_.now();
   const auto seconds = std::chrono::ceil<std::chrono::seconds>(left);
   std::string sql = fmt::format("SELECT GET_LOCK({}, /*M! {:.6f} + 0 * */ {}), @@global.read_only",
-                                locks_[r.key], left.count(), seconds.count());
+                                lock_name(r), left.count(), seconds.count());
   const waited end = co_await killer_.wait(c, std::move(sql), r.deadline, r);
   const answer& a = end.said;
   // An interruption can arrive after GET_LOCK has succeeded, so the lock is released to be sure.
@@ -83,7 +83,7 @@ outcome<grant> get_lock_session::failed(connection& c, const answer& a) const {
 }
 
 task<answer> get_lock_session::unlock(connection& c, request r, time_point deadline) {
-  return c.query(fmt::format("SELECT RELEASE_LOCK({})", locks_[r.key]), deadline);
+  return c.query(fmt::format("SELECT RELEASE_LOCK({})", lock_name(r)), deadline);
 }
 
 task<outcome<nothing>> get_lock_session::give(connection& c, request r, unsigned) {
@@ -100,15 +100,8 @@ class get_lock_driver final : public table_driver {
  public:
   explicit get_lock_driver(const driver_setup& setup)
       : table_driver(setup, {.suffix = "get_lock", .columns = "", .exists = false},
-                     {.one_server = true, .control_connections = true}, [this](const opening& o) {
-                       return std::make_unique<get_lock_session>(o, locks_);
-                     }) {
-    for (const std::string& key : setup.run_names.keys) {
-      const std::string name = fmt::format("{}_{}", rows().stem(), key);
-      longest_ = std::max(longest_, name.size());
-      locks_.push_back(literal(name));
-    }
-  }
+                     {.one_server = true, .control_connections = true},
+                     [](const opening& o) { return std::make_unique<get_lock_session>(o); }) {}
 
   task<description> prepare(loop& l, time_point deadline) override {
     description said = co_await table_driver::prepare(l, deadline);
@@ -126,8 +119,7 @@ class get_lock_driver final : public table_driver {
   }
 
  private:
-  lock_names locks_;
-  std::size_t longest_ = 0;
+  const std::size_t longest_ = rows().stem().size() + 1 + rows().keys().longest_name().size();
 };
 
 }  // namespace

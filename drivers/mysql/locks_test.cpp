@@ -125,14 +125,14 @@ task<void> be_swept(server& s) {
   EXPECT_GE(s.l.now(), until) << "swept too early";
   const auto late = co_await a->release(s.ask(0, enough));
   const bool frees_anybodys = late.done();
-  EXPECT_EQ(frees_anybodys, s.run.keys[0] == "stolen") << "see each test";
+  EXPECT_EQ(frees_anybodys, s.run.keys.name(0) == "stolen") << "see each test";
   co_await a->close();
   co_await b->close();
 }
 
 // The sweeper takes the row from a slow holder, whose release then frees the row of another.
 TEST_F(other_lock, unique_key_is_swept_and_freed_by_anybody) {
-  run.keys[0] = "stolen";
+  run.keys = {"stolen", "k1"};
   use("mysql/unique_key", {{"sweep", "300ms"}});
   play(be_swept);
 }
@@ -262,7 +262,7 @@ TEST_F(other_lock, get_lock_holds_several_keys) {
 
 // Names that the server would refuse are refused before the run.
 TEST_F(other_lock, get_lock_checks_the_length_of_names) {
-  run.keys[0] = std::string(185, 'k');
+  run.keys = {std::string(185, 'k')};
   use("mysql/get_lock");
   std::string said;
   try {

@@ -3,6 +3,7 @@
 
 #include <vector>
 
+#include "drivers/sql/options.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::mysql {
@@ -18,8 +19,9 @@ lock_kind optimistic_update_time();
 
 // In the order of `lockmark list`.
 inline std::vector<lock_kind> kinds() {
-  return {for_update(), unique_key(),         unique_key_reentrant(),  get_lock(),
-          shedlock(),   optimistic_version(), optimistic_update_time()};
+  return with_connections(sql::connection_modes,
+                          {for_update(), unique_key(), unique_key_reentrant(), get_lock(),
+                           shedlock(), optimistic_version(), optimistic_update_time()});
 }
 
 }  // namespace lockmark::mysql

@@ -183,6 +183,7 @@ lock_kind optimistic_version() {
                                 .rows_first = setup.options.at("first") == "read"},
                                version_mark());
       },
+      .needs_rows = [](const option_values& options) { return options.at("first") == "read"; },
   };
 }
 
@@ -214,6 +215,7 @@ lock_kind optimistic_update_time() {
                              precision)},
             time_mark(precision));
       },
+      .needs_rows = [](const option_values&) { return true; },
   };
 }
 

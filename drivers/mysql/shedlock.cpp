@@ -46,7 +46,7 @@ class shedlock_session final : public table_session {
 
   const bool client_time_;
   duration offset_{};              // from the loop's time to the server's, since 1970
-  std::set<std::uint32_t> known_;  // keys that have a row
+  std::set<std::uint32_t> known_;  // recent keys that have a row
   // By client, by key: the end of the lease. After a doubt, the key may be held as well.
   std::vector<std::map<std::uint32_t, time_point>> held_;
 };
@@ -88,6 +88,7 @@ task<outcome<grant>> shedlock_session::acquire(request r) {
   if (!known_.contains(r.key)) {
     std::string sql = insert(lock(r), times(r));
     const outcome<grant> inserted = co_await hold(r, std::move(sql), "insert a lock's row");
+    if (known_.size() >= small_key_space) known_.clear();
     if (inserted.done() || inserted.refused(refusal::busy)) known_.insert(r.key);
     if (!inserted.refused(refusal::busy)) co_return inserted;
   }
@@ -156,6 +157,7 @@ lock_kind shedlock() {
               return std::make_unique<shedlock_session>(o, client_time);
             });
       },
+      .leaves_data = true,
   };
 }
 

@@ -73,6 +73,11 @@ task<description> table_driver::prepare(loop& l, time_point deadline) {
   co_return co_await describe(l, optional_deadline(l, created_by));
 }
 
+task<void> table_driver::load_rows(loop& l, std::uint32_t from, std::uint32_t until,
+                                   time_point deadline) {
+  return lifecycle_.load_rows(l, from, until, deadline);
+}
+
 std::vector<std::string> table_driver::permissions() const {
   return {grant_statement(*way_, table_)};
 }
@@ -129,6 +134,7 @@ task<void> table_driver::see_it_everywhere(loop& l, time_point deadline) {
 }
 
 task<std::vector<finding>> table_driver::preflight(loop& l, demand load, time_point deadline) {
+  load.clients = load.connections.connections_for(load.clients);
   preflight_result result = co_await inspect(l, *way_, table_, concerns_, load, deadline);
   if (result.balanced) lifecycle_.set_balanced();
   co_return std::move(result.findings);
@@ -155,9 +161,16 @@ task<std::vector<std::uint64_t>> table_driver::commits(loop& l, time_point deadl
   traffic unused;
   connection c{l, unused};
   co_await reach_when_writable(l, c, *way_, deadline);
+  if (table_.keys().is_large()) {
+    const std::string sum = fmt::format("SELECT COALESCE(SUM(value), 0) FROM {}", table_.name());
+    const answer total = co_await must(c, "read the commit counts", sum, deadline);
+    c.quit();
+    co_return std::vector<std::uint64_t>(1, total.at(0, 1).number(0));
+  }
+  const auto keys = static_cast<std::uint32_t>(table_.keys().size());
   std::map<std::string, std::uint64_t> counted;  // by the key's literal
-  for (std::uint32_t from = 0; from < table_.keys(); from += counted_at_once) {
-    const std::uint32_t until = std::min(table_.keys(), from + counted_at_once);
+  for (std::uint32_t from = 0; from < keys; from += counted_at_once) {
+    const std::uint32_t until = std::min(keys, from + counted_at_once);
     std::string wanted = table_.key(from);
     for (std::uint32_t k = from + 1; k < until; ++k) wanted += "," + table_.key(k);
     const answer a = co_await must(
@@ -174,7 +187,7 @@ task<std::vector<std::uint64_t>> table_driver::commits(loop& l, time_point deadl
   }
   c.quit();
   std::vector<std::uint64_t> all;
-  for (std::uint32_t k = 0; k < table_.keys(); ++k) all.push_back(counted[table_.key(k)]);
+  for (std::uint32_t k = 0; k < keys; ++k) all.push_back(counted[table_.key(k)]);
   co_return all;
 }
 

@@ -31,6 +31,8 @@ class table_driver : public driver {
   table_driver(const driver_setup& setup, layout how, concerns about, maker make);
 
   task<description> prepare(loop& l, time_point deadline) override;
+  task<void> load_rows(loop& l, std::uint32_t from, std::uint32_t until,
+                       time_point deadline) override;
   task<std::vector<finding>> preflight(loop& l, demand load, time_point deadline) override;
   std::vector<std::string> permissions() const override;
   task<void> wipe(loop& l, time_point deadline) override;

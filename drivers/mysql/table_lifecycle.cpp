@@ -95,6 +95,29 @@ task<bool> table_lifecycle::find_existing_rows(connection& c, time_point deadlin
   co_return true;
 }
 
+task<void> table_lifecycle::load_rows(loop& l, std::uint32_t from, std::uint32_t until,
+                                      time_point deadline) {
+  traffic unused;
+  connection c{l, unused};
+  co_await reach_or_throw(l, c, way_, deadline);
+  const std::vector<std::string> inserts = rows_.insert_rows(from, until);
+  for (const std::string& sql : inserts) {
+    co_await must(c, "load the rows of table " + rows_.bare_name(), sql, deadline);
+  }
+  c.quit();
+}
+
+task<void> table_lifecycle::clear_shared_table(connection& c, time_point deadline) {
+  for (std::uint64_t cursor = 0;;) {
+    const auto keys = rows_.keys().next_to_clean(cursor, small_key_space);
+    if (keys.empty()) break;
+    const std::vector<std::string> removals = rows_.delete_keys(keys, existing_rows_);
+    for (const std::string& sql : removals) {
+      co_await must(c, "clear table " + rows_.bare_name(), sql, deadline);
+    }
+  }
+}
+
 task<void> table_lifecycle::remove(loop& l, time_point deadline) {
   if (state_ == state::untouched) co_return;
   traffic unused;
@@ -103,10 +126,7 @@ task<void> table_lifecycle::remove(loop& l, time_point deadline) {
   bool found = true;
   if (rows_.shared()) {
     co_await limit_waits(l, c, deadline);
-    const std::vector<std::string> removals = rows_.delete_keys(existing_rows_);
-    for (const std::string& sql : removals) {
-      co_await must(c, "clear table " + rows_.bare_name(), sql, deadline);
-    }
+    co_await clear_shared_table(c, deadline);
   } else if (rows_.exists()) {
     found = co_await drop_table(l, c, rows_.bare_name(), deadline);
   }

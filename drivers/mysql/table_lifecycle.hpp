@@ -18,6 +18,9 @@ class table_lifecycle {
   // Creates nothing that the user could not remove. Throws no_server or unanswered_change.
   task<void> create(loop& l, time_point contact_by, time_point deadline);
 
+  // See driver::load_rows().
+  task<void> load_rows(loop& l, std::uint32_t from, std::uint32_t until, time_point deadline);
+
   // Throws no_server if anything may remain.
   task<void> remove(loop& l, time_point deadline);
 
@@ -30,6 +33,7 @@ class table_lifecycle {
 
   task<void> create_table(loop& l, connection& c, time_point deadline);
   task<bool> find_existing_rows(connection& c, time_point deadline);
+  task<void> clear_shared_table(connection& c, time_point deadline);
   task<void> drop_elsewhere(loop& l, time_point deadline);
 
   route& way_;

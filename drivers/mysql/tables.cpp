@@ -92,7 +92,8 @@ table::table(const names& run, layout how)
       prefix_(run.prefix),
       stem_(run_stem(run.prefix, run.run)),
       bare_(shared() ? layout_.shared_table : fmt::format("{}_{}", stem_, layout_.suffix)),
-      quoted_(identifier(bare_)) {
+      quoted_(identifier(bare_)),
+      keys_(run.keys) {
   const std::size_t fixed = run_stem("", run.run).size() + 1 + layout_.suffix.size();
   if (fixed > longest_table_name || !std::ranges::all_of(run.run, [](char c) {
         return c == '_' || std::isalnum(static_cast<unsigned char>(c)) != 0;
@@ -109,15 +110,21 @@ table::table(const names& run, layout how)
         prefix_, longest_table_name, longest_table_name - fixed, layout_.suffix);
   }
   if (!layout_.exists) return;
-  for (const std::string& name : run.keys) {
-    const std::string key = shared() ? prefix_ + name : name;
-    if (key.size() > layout_.longest_name) {
-      throw usage_error("key '{}' is {} bytes long, but the lock table allows at most {}", key,
-                        key.size(), layout_.longest_name);
-    }
-    keys_.push_back(literal(key));
-    where_.push_back(fmt::format(" WHERE name={}", keys_.back()));
+  const std::string key = (shared() ? prefix_ : "") + keys_.longest_name();
+  if (key.size() > layout_.longest_name) {
+    throw usage_error("key '{}' is {} bytes long, but the lock table allows at most {}", key,
+                      key.size(), layout_.longest_name);
   }
+}
+
+std::string table::key(std::uint32_t key) const {
+  return literal(shared() ? prefix_ + keys_.name(key) : keys_.name(key));
+}
+
+std::vector<std::string> table::literals(std::uint32_t from, std::uint32_t until) const {
+  std::vector<std::string> all;
+  for (std::uint32_t k = from; k < until; ++k) all.push_back(key(k));
+  return all;
 }
 
 std::vector<std::string> table::create() const {
@@ -129,19 +136,32 @@ std::vector<std::string> table::create() const {
                   "ENGINE=InnoDB",
                   quoted_, number, layout_.name_type, layout_.columns,
                   layout_.numbered ? "UNIQUE" : "PRIMARY")};
-  if (!layout_.rows_first) return all;
-  const std::string insert = fmt::format("INSERT IGNORE INTO {} (name) VALUES ", quoted_);
-  for (std::string& rows : in_batches(keys_, insert, "")) all.push_back(std::move(rows));
+  if (!layout_.rows_first || keys_.is_large()) return all;
+  std::ranges::move(insert_rows(0, static_cast<std::uint32_t>(keys_.size())),
+                    std::back_inserter(all));
   return all;
 }
 
+std::vector<std::string> table::insert_rows(std::uint32_t from, std::uint32_t until) const {
+  const std::string insert = fmt::format("INSERT IGNORE INTO {} (name) VALUES ", quoted_);
+  return in_batches(literals(from, until), insert, "");
+}
+
+// A large key space is selected by the common start of its names.
 std::vector<std::string> table::select_keys() const {
-  return in_batches(keys_, fmt::format("SELECT name FROM {} WHERE name IN (", quoted_), ")");
+  if (keys_.is_large()) {
+    return {fmt::format("SELECT name FROM {} WHERE LEFT(name, {}) = {}", quoted_,
+                        prefix_.size() + 1, literal(prefix_ + 'k'))};
+  }
+  return in_batches(literals(0, static_cast<std::uint32_t>(keys_.size())),
+                    fmt::format("SELECT name FROM {} WHERE name IN (", quoted_), ")");
 }
 
 // ShedLock writes a host name into locked_by, which never has the form of owner_name().
-std::vector<std::string> table::delete_keys(const std::set<std::string>& kept) const {
-  std::vector<std::string> ours = keys_;
+std::vector<std::string> table::delete_keys(const std::vector<std::uint32_t>& keys,
+                                            const std::set<std::string>& kept) const {
+  std::vector<std::string> ours;
+  for (const std::uint32_t k : keys) ours.push_back(key(k));
   std::erase_if(ours, [&](const std::string& key) { return kept.contains(key); });
   return in_batches(ours, fmt::format("DELETE FROM {} WHERE name IN (", quoted_),
                     ") AND locked_by REGEXP '/[0-9]+$'");

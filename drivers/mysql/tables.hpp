@@ -70,30 +70,36 @@ class table {
   const std::string& stem() const { return stem_; }
   row_access uses() const { return layout_.uses; }
 
-  // Statements that together create the table, with a row per key if the layout says so. Existing
-  // rows stay unchanged.
+  // Statements that together create the table. If the layout needs rows and the key space is small,
+  // they also insert a row per key. Existing rows stay unchanged.
   std::vector<std::string> create() const;
-  // For a shared table: statements that find the rows of the run's keys, and that delete those
-  // which lockmark locked last, except for the literals in `kept`.
+  // Statements that insert the rows of the keys from `from` up to `until`.
+  std::vector<std::string> insert_rows(std::uint32_t from, std::uint32_t until) const;
+
+  // For a shared table: statements that find the rows of the run's keys, and that delete those of
+  // `keys` which lockmark locked last, except for the literals in `kept`.
   std::vector<std::string> select_keys() const;
-  std::vector<std::string> delete_keys(const std::set<std::string>& kept) const;
+  std::vector<std::string> delete_keys(const std::vector<std::uint32_t>& keys,
+                                       const std::set<std::string>& kept) const;
+
   bool exists() const { return layout_.exists; }
   bool rows_first() const { return layout_.rows_first; }
   bool shared() const { return !layout_.shared_table.empty(); }
 
   // By request::key: " WHERE name='...'", and the literal alone.
-  const std::string& where(std::uint32_t key) const { return where_[key]; }
-  const std::string& key(std::uint32_t key) const { return keys_[key]; }
-  std::uint32_t keys() const { return static_cast<std::uint32_t>(where_.size()); }
+  std::string where(std::uint32_t key) const { return " WHERE name=" + this->key(key); }
+  std::string key(std::uint32_t key) const;
+  const key_space& keys() const { return keys_; }
 
  private:
+  std::vector<std::string> literals(std::uint32_t from, std::uint32_t until) const;
+
   layout layout_;
   std::string prefix_;
   std::string stem_;
   std::string bare_;
   std::string quoted_;
-  std::vector<std::string> keys_;
-  std::vector<std::string> where_;  // made once: acquire only joins the pieces
+  key_space keys_;
 };
 
 }  // namespace lockmark::mysql

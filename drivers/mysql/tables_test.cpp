@@ -41,7 +41,7 @@ TEST(tables, may_number_its_rows) {
 
 // Many keys are inserted a thousand at a time, none left out.
 TEST(tables, fills_in_batches) {
-  names run{.run = "r", .keys = std::vector<std::string>(2500, "k")};
+  names run{.run = "r", .keys = key_space::numbered(2500)};
   const auto statements = table{run, {.suffix = "x", .columns = ""}}.create();
   ASSERT_EQ(statements.size(), 4U);
   std::size_t rows = 0;
@@ -55,7 +55,7 @@ TEST(tables, clears_only_its_rows_from_a_shared_table) {
                 {.suffix = "x", .columns = "", .rows_first = false, .shared_table = "shedlock"}};
   EXPECT_EQ(t.name(), "`shedlock`");
   EXPECT_EQ(t.create().size(), 1U);
-  EXPECT_EQ(t.delete_keys({"'a'"}),
+  EXPECT_EQ(t.delete_keys({0, 1}, {"'a'"}),
             (std::vector<std::string>{
                 "DELETE FROM `shedlock` WHERE name IN (('b')) AND locked_by REGEXP '/[0-9]+$'"}));
 }

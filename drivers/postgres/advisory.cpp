@@ -44,7 +44,7 @@ std::unique_ptr<driver> make_advisory(const driver_setup& setup, std::string_vie
   const auto how = std::make_shared<bound_lock>();
   how->waits = setup.options.at("wait") == "yes";
   how->in_transaction = in_transaction;
-  how->values = advisory_ids(setup.run_names);
+  how->value_of = [run = setup.run_names](std::uint32_t key) { return advisory_value(run, key); };
   const std::string lock = fmt::format("pg_{}advisory{}", how->waits ? "" : "try_", suffix);
   const std::string unlock = fmt::format("pg_advisory_un{}", suffix.substr(1));
   how->lock = {"lock", fmt::format("SELECT {}($1::bigint)", lock)};
@@ -56,7 +56,7 @@ std::unique_ptr<driver> make_advisory(const driver_setup& setup, std::string_vie
       setup, layout{.suffix = "advisory", .columns = "", .exists = false},
       concerns{.session_locks = !in_transaction,
                .transactions = in_transaction,
-               .ids = how->values,
+               .keys = setup.run_names.keys.size(),
                .functions = std::move(functions)},
       greeting{.prepared = how->prepared()},
       [how](const opening& o) { return std::make_unique<bound_session>(o, *how); });

@@ -66,7 +66,8 @@ task<outcome<grant>> bound_session::acquire(request r) {
 // A wait in the server is ended by the server itself at the request's deadline, rounded up to a
 // millisecond: the timeout is set beforehand, in the same round trip, unless it is right already.
 void bound_session::send_lock(connection& c, request r) const {
-  const step lock = execution(lock_.lock, lock_.values[r.key]);
+  const std::string value = lock_.value_of(r.key);
+  const step lock = execution(lock_.lock, value);
   const step begin = execution(lock_.begin);
   const std::int64_t needed = left_ms(r.deadline - loop_.now());
   const bool is_set = c.wait_limit_ms >= needed && c.wait_limit_ms <= needed + late_end.count();
@@ -76,6 +77,12 @@ void bound_session::send_lock(connection& c, request r) const {
   const step limit = execution(set_limit);
   c.wait_limit_ms = c.is_pooled() ? 0 : needed;
   lock_.in_transaction ? c.send({begin, limit, lock}) : c.send({limit, lock});
+}
+
+void bound_session::send_unlock(connection& c, request r, const statement& end_transaction) const {
+  if (lock_.in_transaction) return c.send(execution(end_transaction));
+  const std::string value = lock_.value_of(r.key);
+  c.send(execution(lock_.unlock, value));
 }
 
 // The lock was certainly not taken, unless the answer is unknown.
@@ -98,8 +105,7 @@ outcome<grant> bound_session::failed(connection& c, const answer& a, request r) 
 // of the wait that runs out as the lock is granted is reported after the grant.
 task<bool> bound_session::undo(connection& c, request r) const {
   if (!c.connected()) co_return true;  // it may only be read, so there is no lock
-  c.send(lock_.in_transaction ? execution(lock_.rollback)
-                              : execution(lock_.unlock, lock_.values[r.key]));
+  send_unlock(c, r, lock_.rollback);
   co_await c.ended(std::max(r.answer_by(), loop_.now() + round_trip_limit));
   const answer a = c.answered();
   if (a.done()) co_return true;
@@ -115,8 +121,7 @@ task<outcome<nothing>> bound_session::release(request r) {
   const unsigned depth = --held->depth;
   if (depth > 0 && lock_.in_transaction) co_return nothing{};
   if (depth == 0) forget(r);
-  c.send(lock_.in_transaction ? execution(lock_.commit)
-                              : execution(lock_.unlock, lock_.values[r.key]));
+  send_unlock(c, r, lock_.commit);
   co_await c.ended(r.answer_by());
   answer a = c.answered();
   if (lock_.in_transaction && !a.unknown && a.sqlstate == state::query_canceled) {

@@ -14,7 +14,7 @@ namespace lockmark::postgres {
 struct bound_lock {
   statement lock;    // its value is the key's
   statement unlock;  // its value, too; answers whether there was a lock. Not of transactions
-  std::vector<std::string> values;  // by request::key
+  std::function<std::string(std::uint32_t key)> value_of;
   // A hold is an open transaction, begun with the lock's statement and ended by COMMIT. How often
   // its owner has acquired it is counted here; otherwise the server counts.
   bool in_transaction = false;
@@ -55,6 +55,7 @@ class bound_session final : public lock_session {
   hold* find(request r);
   void forget(request r);
   void send_lock(connection& c, request r) const;
+  void send_unlock(connection& c, request r, const statement& end_transaction) const;
   outcome<grant> failed(connection& c, const answer& a, request r) const;
   task<bool> undo(connection& c, request r) const;
   outcome<nothing> judge_release(connection& c, const answer& a) const;

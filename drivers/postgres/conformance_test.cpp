@@ -24,11 +24,15 @@ task<void> list_names(loop& l, route& way, names run, std::vector<std::string>& 
   traffic unused;
   connection c{l, unused};
   co_await reach_or_throw(l, c, way, l.now() + 5s);
+  // The cases use only the first keys of a large key space.
+  std::vector<std::string> ids;
+  for (std::uint32_t key = 0; key < std::min<std::uint64_t>(run.keys.size(), 100); ++key)
+    ids.push_back(advisory_value(run, key));
   std::string sql = fmt::format(
       "SELECT relname FROM pg_class WHERE relname LIKE 'lockmark\\_{}\\_%' UNION ALL "
       "SELECT 'advisory lock of ' || pid FROM pg_locks WHERE locktype = 'advisory' "
       "AND ((classid::bigint << 32) | objid::bigint) IN ({})",
-      run.run, joined(advisory_ids(run)));
+      run.run, joined(ids));
   const answer a = co_await must(c, "list names", std::move(sql), l.now() + 5s);
   for (std::size_t i = 0; i < a.rows(); ++i) found.emplace_back(a.at(i, 1).text(0));
 }
@@ -58,6 +62,7 @@ void add_all(const std::string& topology, const std::string& target) {
     s.leftovers = leftovers;
     if (kind.name == "postgres/advisory_shared") s.writer = advisory();
     conformance::add(s);
+    if (topology == "postgres") conformance::add_variants(s);
     if (topology != "postgres" || !kind.has.has(feature::server_wait)) continue;
     conformance::add(polling(s, "nowait"));
     if (kind.name == "postgres/for_update") conformance::add(polling(s, "skip_locked"));

@@ -39,7 +39,7 @@ std::shared_ptr<bound_lock> row_lock(const driver_setup& setup, const table& row
   // A waiter queues for the tuple and then for the holder's transaction, and lock_timeout would
   // start again for each.
   how->wait_setting = "statement_timeout";
-  how->values = setup.run_names.keys;
+  how->value_of = [keys = setup.run_names.keys](std::uint32_t key) { return keys.name(key); };
   const bool skips = wait == "skip_locked";
   how->lock = {"lock", fmt::format("SELECT 1 FROM {} WHERE name = $1 FOR UPDATE{}", rows.name(),
                                    how->waits ? ""
@@ -76,6 +76,7 @@ lock_kind for_update() {
             greeting{.settings = writing_settings(setup.options), .prepared = locks->prepared()},
             [locks](const opening& o) { return std::make_unique<bound_session>(o, *locks); });
       },
+      .needs_rows = [](const option_values&) { return true; },
   };
 }
 

@@ -63,8 +63,8 @@ class lease_session final : public lock_session {
     return hold(r, words_.renew, "renew a lease", refusal::not_owner);
   }
   task<outcome<nothing>> release(request r) override {
-    return change(r, execution(words_.release, words_.rows.key(r.key), owner(r)), "release a lease",
-                  refusal::not_owner);
+    return change(r, execution(words_.release, keep_name(r, words_.rows.key(r.key)), owner(r)),
+                  "release a lease", refusal::not_owner);
   }
 
  private:
@@ -79,7 +79,7 @@ task<outcome<grant>> lease_session::hold(request r, const statement& what, std::
                                          refusal otherwise) {
   const time_point until = loop_.now() + r.lease;
   const std::string lease_us = fmt::format("{}", r.lease / std::chrono::microseconds{1});
-  const step s = execution(what, words_.rows.key(r.key), owner(r), lease_us);
+  const step s = execution(what, keep_name(r, words_.rows.key(r.key)), owner(r), lease_us);
   const outcome<answer> end = co_await ask(r, s, doing);
   if (!end.done()) co_return end.without_value<grant>();
   if (end.value().empty()) co_return otherwise;

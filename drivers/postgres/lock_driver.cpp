@@ -21,6 +21,7 @@ setting_values writing_settings(const option_values& options) {
 lock_driver::lock_driver(const driver_setup& setup, layout how, concerns about, greeting hello,
                          maker make)
     : way_(std::make_unique<route>(read_servers(setup.target))),
+      names_(setup.run_names),
       run_(setup.run_names.run),
       table_(setup.run_names, std::move(how)),
       concerns_(std::move(about)),
@@ -73,6 +74,16 @@ task<void> lock_driver::create(control_connection& c, time_point deadline) {
   }
 }
 
+task<void> lock_driver::load_rows(loop& l, std::uint32_t from, std::uint32_t until,
+                                  time_point deadline) {
+  control_connection c{l, *way_, &control_hello_};
+  co_await c.connect(deadline);
+  const std::vector<std::string> inserts = table_.insert_rows(from, until);
+  const answer a = co_await c.link().batch(inserts, {}, deadline);
+  if (a.done()) co_return;
+  throw no_server(sentence(c.link().where(), "load the rows of table " + table_.name(), a));
+}
+
 task<std::unique_ptr<session>> lock_driver::open(loop& l, instance who, time_point deadline) {
   std::unique_ptr<lock_session> s = make_({l, *way_, hello_, who});
   co_await s->connect(deadline);
@@ -82,6 +93,7 @@ task<std::unique_ptr<session>> lock_driver::open(loop& l, instance who, time_poi
 task<std::vector<finding>> lock_driver::preflight(loop& l, demand load, time_point deadline) {
   control_connection c{l, *way_, nullptr};
   co_await c.connect(deadline);
+  load.clients = load.connections.connections_for(load.clients);
   inspection check{.l = l,
                    .control = c,
                    .way = *way_,
@@ -127,9 +139,20 @@ task<void> lock_driver::wipe(loop& l, time_point deadline) {
   } else if (!c.link().is_pooled()) {
     co_await terminate_sessions(l, c, run_, deadline);
   } else if (concerns_.session_locks) {
-    co_await unlock_leaked(l, c, *way_, concerns_.ids, deadline);
+    co_await unlock_all_leaked(l, c, deadline);
   }
   created_ = creation::unknown;
+}
+
+task<void> lock_driver::unlock_all_leaked(loop& l, control_connection& c, time_point deadline) {
+  for (std::uint64_t cursor = 0;;) {
+    std::vector<std::string> ids;
+    for (const std::uint32_t key : names_.keys.next_to_clean(cursor, small_key_space)) {
+      ids.push_back(advisory_value(names_, key));
+    }
+    if (ids.empty()) break;
+    co_await unlock_leaked(l, c, *way_, ids, deadline);
+  }
 }
 
 // If the address leads to several servers, only one of them has the table.

@@ -30,6 +30,8 @@ class lock_driver : public driver {
   lock_driver(const driver_setup& setup, layout how, concerns about, greeting hello, maker make);
 
   task<description> prepare(loop& l, time_point deadline) override;
+  task<void> load_rows(loop& l, std::uint32_t from, std::uint32_t until,
+                       time_point deadline) override;
   task<std::vector<finding>> preflight(loop& l, demand load, time_point deadline) override;
   std::vector<std::string> permissions() const override;
   task<void> wipe(loop& l, time_point deadline) override;
@@ -41,9 +43,11 @@ class lock_driver : public driver {
   enum class creation : std::uint8_t { unknown, nothing, in_doubt, done };
 
   task<void> create(control_connection& c, time_point deadline);
+  task<void> unlock_all_leaked(loop& l, control_connection& c, time_point deadline);
   task<void> remove_table(loop& l, control_connection& c, time_point deadline);
 
   std::unique_ptr<route> way_;  // shared by all sessions
+  names names_;
   std::string run_;
   table table_;
   concerns concerns_;

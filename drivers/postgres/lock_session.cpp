@@ -6,7 +6,7 @@
 namespace lockmark::postgres {
 
 lock_session::lock_session(const opening& o)
-    : loop_(o.l), pool_(o.l, connector{o.way, o.hello}, o.who) {
+    : loop_(o.l), pool_(o.l, connector{o.way, o.hello}, o.who), names_(o.who.clients) {
   for (std::uint32_t client = 0; client < o.who.clients; ++client) {
     owners_.push_back(owner_name(o.who.id, client));
   }

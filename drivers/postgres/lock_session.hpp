@@ -47,11 +47,17 @@ class lock_session : public session {
   // As stored in rows.
   const std::string& owner(request r) const { return owners_[r.client]; }
 
+  // Stores the name of the request's key until its client's next call.
+  const std::string& keep_name(request r, std::string name) {
+    return names_[r.client] = std::move(name);
+  }
+
   loop& loop_;
   sql::pool<connector> pool_;
 
  private:
   std::vector<std::string> owners_;  // by client
+  std::vector<std::string> names_;   // by client
 };
 
 }  // namespace lockmark::postgres

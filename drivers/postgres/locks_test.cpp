@@ -32,7 +32,7 @@ TEST_F(server, advisory_locks_have_readers) {
 }
 
 task<void> meet_another_application(server& s) {
-  const std::string id = std::to_string(advisory_id(s.run.run, s.run.keys[0]));
+  const std::string id = std::to_string(advisory_id(s.run.run, s.run.keys.name(0)));
   const std::string taken = co_await s.look("SELECT pg_try_advisory_lock(" + id + ")");
   EXPECT_EQ(taken, "t");
   const auto a = co_await s.open(1);

@@ -59,7 +59,7 @@ struct pooled : testing::Test {
     std::string sql = fmt::format(
         "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' "
         "AND ((classid::bigint << 32) | objid::bigint) = {}",
-        advisory_id(run.run, run.keys[0]));
+        advisory_id(run.run, run.keys.name(0)));
     const answer a = co_await must(c, "look", std::move(sql), l.now() + 5s);
     const std::uint64_t held = a.at(0, 1).number(0);
     c.quit();

@@ -3,6 +3,7 @@
 
 #include <vector>
 
+#include "drivers/sql/options.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::postgres {
@@ -16,7 +17,8 @@ lock_kind lease_row();        // lease_row.cpp
 
 // In the order of `lockmark list`.
 inline std::vector<lock_kind> kinds() {
-  return {advisory(), advisory_shared(), advisory_xact(), for_update(), unique_key(), lease_row()};
+  return with_connections(sql::connection_modes, {advisory(), advisory_shared(), advisory_xact(),
+                                                  for_update(), unique_key(), lease_row()});
 }
 
 }  // namespace lockmark::postgres

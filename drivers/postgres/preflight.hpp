@@ -17,7 +17,7 @@ struct concerns {
   bool transactions = false;                // a hold is an open transaction
   bool writes = false;                      // a grant or a release is a commit
   bool sweeps = false;                      // a sweeper needs another connection
-  std::vector<std::string> ids = {};        // of its advisory locks
+  std::uint64_t keys = 0;                   // the number of its advisory locks
   std::vector<std::string> functions = {};  // signatures of the advisory lock functions it calls
 };
 

@@ -67,11 +67,11 @@ void report_shared_sessions(inspection& check) {
       "connect directly to the server, use session pooling, or use postgres/advisory_xact";
   const std::uint64_t capacity =
       check.number("max_locks_per_transaction") * check.number("max_connections");
-  if (capacity > 0 && check.about.ids.size() > capacity / 4) {
+  if (capacity > 0 && check.about.keys > capacity / 4) {
     return check.fail(fmt::format(
         "session-level advisory locks leak behind this pooler, and {} keys could fill the server's "
         "lock table (max_locks_per_transaction allows {} locks in total). Use fewer keys, {}",
-        check.about.ids.size(), capacity, remedy));
+        check.about.keys, capacity, remedy));
   }
   check.warn(
       fmt::format("a transaction pooler shares server sessions among clients, so a session-level "

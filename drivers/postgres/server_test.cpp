@@ -207,7 +207,7 @@ TEST_F(server, wiping_ends_the_sessions_that_hold) {
 }
 
 task<void> wipe_beside_another_client(server& s) {
-  const std::string id = advisory_ids(s.run)[0];
+  const std::string id = advisory_value(s.run, 0);
   co_await s.look("SELECT pg_advisory_lock(" + id + ")");
   co_await s.locks->wipe(s.l, s.in(enough));
   const std::string still_held = co_await s.look("SELECT pg_advisory_unlock(" + id + ")");

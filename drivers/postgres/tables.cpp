@@ -118,11 +118,10 @@ table::table(const names& run, layout how) : layout_(std::move(how)), keys_(run.
         "prefix with this lock",
         run.prefix, run.prefix.size(), longest_identifier, longest_identifier - longest.size());
   }
-  for (const std::string& key : keys_) {
-    if (key.size() > longest_key) {
-      throw usage_error("key '{}' is {} bytes long, but the lock table allows at most {}",
-                        key.substr(0, 40), key.size(), longest_key);
-    }
+  const std::string key = keys_.longest_name();
+  if (key.size() > longest_key) {
+    throw usage_error("key '{}' is {} bytes long, but the lock table allows at most {}",
+                      key.substr(0, 40), key.size(), longest_key);
   }
 }
 
@@ -136,17 +135,24 @@ std::vector<std::string> table::create() const {
     all.push_back(
         fmt::format("CREATE SEQUENCE IF NOT EXISTS {} OWNED BY {}.token", sequence(), name_));
   }
-  if (!layout_.rows_first) return all;
-  for (std::size_t i = 0; i < keys_.size(); ++i) {
-    if (i % rows_per_statement == 0) {
-      if (i > 0) all.back() += " ON CONFLICT DO NOTHING";
+  if (!layout_.rows_first || keys_.is_large()) return all;
+  std::ranges::move(insert_rows(0, static_cast<std::uint32_t>(keys_.size())),
+                    std::back_inserter(all));
+  return all;
+}
+
+std::vector<std::string> table::insert_rows(std::uint32_t from, std::uint32_t until) const {
+  std::vector<std::string> all;
+  for (std::uint32_t i = from; i < until; ++i) {
+    if ((i - from) % rows_per_statement == 0) {
+      if (i > from) all.back() += " ON CONFLICT DO NOTHING";
       all.push_back(fmt::format("INSERT INTO {} (name) VALUES ", name_));
     } else {
       all.back() += ',';
     }
-    all.back() += fmt::format("({})", literal(keys_[i]));
+    all.back() += fmt::format("({})", literal(key(i)));
   }
-  if (!keys_.empty()) all.back() += " ON CONFLICT DO NOTHING";
+  if (!all.empty()) all.back() += " ON CONFLICT DO NOTHING";
   return all;
 }
 
@@ -165,13 +171,8 @@ std::int64_t advisory_id(std::string_view run, std::string_view key, std::string
   return static_cast<std::int64_t>(hash ^ (hash >> 33));
 }
 
-std::vector<std::string> advisory_ids(const names& run) {
-  std::vector<std::string> all;
-  all.reserve(run.keys.size());
-  for (const std::string& key : run.keys) {
-    all.push_back(fmt::format("{}", advisory_id(run.run, key, run.prefix)));
-  }
-  return all;
+std::string advisory_value(const names& run, std::uint32_t key) {
+  return fmt::format("{}", advisory_id(run.run, run.keys.name(key), run.prefix));
 }
 
 }  // namespace lockmark::postgres

@@ -63,18 +63,20 @@ class table {
   const std::string& sequence() const { return sequence_; }
   bool exists() const { return layout_.exists; }
 
-  // Statements that together create the table, with a row per key if the layout says so. Existing
-  // rows stay unchanged.
+  // Statements that together create the table. If the layout needs rows and the key space is small,
+  // they also insert a row per key. Existing rows stay unchanged.
   std::vector<std::string> create() const;
+  // Statements that insert the rows of the keys from `from` up to `until`.
+  std::vector<std::string> insert_rows(std::uint32_t from, std::uint32_t until) const;
 
   // By request::key: the row's name.
-  const std::string& key(std::uint32_t key) const { return keys_[key]; }
+  std::string key(std::uint32_t key) const { return keys_.name(key); }
 
  private:
   layout layout_;
   std::string name_;
   std::string sequence_;
-  std::vector<std::string> keys_;
+  key_space keys_;
 };
 
 // The number of a key's advisory lock: FNV-1a of "<prefix>lockmark_<run>_<key>", 64 bits, finished
@@ -82,7 +84,7 @@ class table {
 // one exclude each other: of a million names in one database, two do with a probability of 3e-8.
 std::int64_t advisory_id(std::string_view run, std::string_view key, std::string_view prefix = {});
 
-// By request::key, as text.
-std::vector<std::string> advisory_ids(const names& run);
+// The advisory id of one of the run's keys, as text.
+std::string advisory_value(const names& run, std::uint32_t key);
 
 }  // namespace lockmark::postgres

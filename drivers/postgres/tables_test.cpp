@@ -44,7 +44,7 @@ TEST(tables, has_a_sequence_for_tokens) {
 
 // Many keys are inserted a thousand at a time, none left out.
 TEST(tables, fills_in_batches) {
-  names run{.run = "r", .keys = std::vector<std::string>(2500, "k")};
+  names run{.run = "r", .keys = key_space::numbered(2500)};
   const auto statements = table{run, {.suffix = "x", .columns = ""}}.create();
   ASSERT_EQ(statements.size(), 4U);
   std::size_t rows = 0;
@@ -110,7 +110,7 @@ TEST(advisory_ids, tell_keys_apart) {
   EXPECT_EQ(ones, ~std::uint64_t{0});
   EXPECT_EQ(all, 0U);
   EXPECT_NE(advisory_id("run", "k0"), advisory_id("run2", "k0"));
-  EXPECT_EQ(advisory_ids({.run = "run", .keys = {"k0"}})[0],
+  EXPECT_EQ(advisory_value({.run = "run", .keys = {"k0"}}, 0),
             std::to_string(advisory_id("run", "k0")));
 }
 

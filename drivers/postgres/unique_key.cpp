@@ -55,7 +55,7 @@ class unique_key_session final : public lock_session {
 
   task<outcome<grant>> acquire(request r) override;
   task<outcome<nothing>> release(request r) override {
-    return change(r, execution(words_.remove, words_.rows.key(r.key), owner(r)),
+    return change(r, execution(words_.remove, keep_name(r, words_.rows.key(r.key)), owner(r)),
                   "delete a key's row", refusal::not_owner);
   }
   task<void> close() override {
@@ -75,8 +75,9 @@ class unique_key_session final : public lock_session {
 
 task<outcome<grant>> unique_key_session::acquire(request r) {
   const time_point asked = loop_.now();
-  const outcome<answer> end = co_await ask(
-      r, execution(words_.insert, words_.rows.key(r.key), owner(r)), "insert a key's row");
+  const outcome<answer> end =
+      co_await ask(r, execution(words_.insert, keep_name(r, words_.rows.key(r.key)), owner(r)),
+                   "insert a key's row");
   if (!end.done()) co_return end.without_value<grant>();
   if (end.value().affected() == 0) co_return refusal::busy;
   co_return grant{.valid_until = words_.sweep ? asked + *words_.sweep : time_point::max()};

@@ -4,7 +4,8 @@ lockmark_library(lm_redis
   SOURCES
     admin.cpp delete_keys.cpp inspector.cpp key_names.cpp permissions.cpp
     lock_driver.cpp preflight.cpp target.cpp
-    connection.cpp connection_cluster.cpp cluster_map.cpp link.cpp
+    connection.cpp connection_cluster.cpp connection_pool.cpp cluster_map.cpp link.cpp
+    multiplexer.cpp
     resp.cpp replies.cpp script.cpp subscription.cpp topology_cache.cpp
     wall_clock.cpp watchdog.cpp
     setnx.cpp getset.cpp owner_lock.cpp lua_reentrant.cpp redlock.cpp

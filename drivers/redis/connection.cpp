@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "drivers/redis/connection_pool.hpp"
 #include "drivers/redis/replies.hpp"
 #include "drivers/redis/slot.hpp"
 
@@ -70,6 +71,11 @@ connection::connection(loop& l, const target& where, traffic& count,
       how_(where.how),
       link_(l, where, count),
       last_(&link_) {}
+
+void connection::share(multiplexers& shared) {
+  shared_ = &shared;
+  link_.share(shared);
+}
 
 task<void> connection::open(time_point deadline) {
   if (how_ == target::form::cluster) {
@@ -237,6 +243,11 @@ void connection::write_evalsha(const script& s, int key_count,
 
 task<outcome<replicated_reply>> connection::exchange_replicated(time_limit until, bool to_disk,
                                                                 const script& fallback) {
+  if (pool_ != nullptr) {
+    const connection_pool::loan lent = co_await pool_->borrow(this, until.begin);
+    if (!lent) co_return pool_->refusal_for(this);
+    co_return co_await lent->exchange_replicated(until, to_disk, fallback);
+  }
   replication of_master;
   if (at_ != nullptr) of_master = co_await ask_replication(until.begin, to_disk);
   outcome<replicated_reply> ending = co_await exchange_confirmed(until, of_master, &fallback);
@@ -255,6 +266,11 @@ task<outcome<replicated_reply>> connection::exchange_replicated(time_limit until
 task<outcome<replicated_reply>> connection::exchange_confirmed(time_limit until,
                                                                replication of_master,
                                                                const script* fallback) {
+  if (pool_ != nullptr) {
+    const connection_pool::loan lent = co_await pool_->borrow(this, until.begin);
+    if (!lent) co_return pool_->refusal_for(this);
+    co_return co_await lent->exchange_confirmed(until, of_master, fallback);
+  }
   replicated_reply result;
   result.replicas = of_master.replicas;
   if (result.replicas > 0) {
@@ -292,13 +308,19 @@ task<outcome<replicated_reply>> connection::exchange_confirmed(time_limit until,
 // --- outside of locks ---
 
 task<reply> connection::demand_sent(time_point deadline) {
-  if (how_ != target::form::cluster && !link_.is_open()) co_await open(deadline);
+  if (pool_ == nullptr && how_ != target::form::cluster && !link_.is_open())
+    co_await open(deadline);
   const outcome<reply> said = co_await exchange(deadline, nullptr, errors::are_answers);
   if (said.done()) co_return said.value();
   throw no_server(failure_);
 }
 
 task<reply> connection::probe_sent(time_point deadline, duration patience) {
+  if (pool_ != nullptr) {
+    const connection_pool::loan lent = co_await pool_->borrow(this, deadline);
+    if (!lent) throw no_server(sentence(link_.where(), std::make_error_code(std::errc::timed_out)));
+    co_return co_await lent->probe_sent(deadline, patience);
+  }
   if (!link_.is_open()) co_await open(deadline);
   co_await replace_if_stale(deadline);
   const time_point sent = loop_.now();
@@ -319,6 +341,7 @@ task<reply> connection::probe_sent(time_point deadline, duration patience) {
 }
 
 task<bool> connection::replace_if_stale(time_point deadline) {
+  if (pool_ != nullptr) co_return false;
   if (!last_->is_open()) co_return true;
   if (last_->is_idle(loop_.now())) co_await last_->close_if_stale();
   if (last_->is_open()) co_return false;
@@ -345,6 +368,7 @@ task<std::vector<target>> connection::masters(time_point deadline) {
 // --- without waiting ---
 
 void connection::post_sent() {
+  if (pool_ != nullptr) return pool_->post(*this);
   link* const on = how_ == target::form::cluster ? serving(slot_of(routing_key(out_))) : &link_;
   if (on == nullptr || !on->is_open()) return;
   if (on->write_now(out_, 1)) return on->close();
@@ -352,11 +376,13 @@ void connection::post_sent() {
 }
 
 bool connection::owed() const {
+  if (pool_ != nullptr) return pool_->owed();
   const auto owes = [](const auto& l) { return l->owed() > 0; };
   return link_.owed() > 0 || std::ranges::any_of(nodes_, owes);
 }
 
 task<bool> connection::settle(time_point deadline) {
+  if (pool_ != nullptr) co_return co_await pool_->settle(deadline);
   std::vector<link*> all{&link_};
   for (const auto& l : nodes_) all.push_back(l.get());
   bool all_came = true;

@@ -63,6 +63,8 @@ inline time_limit release_limit(const request& r) {
   return limit;
 }
 
+class connection_pool;
+
 class connection {
  public:
   // Shares the knowledge of the servers' addresses with other connections; `at` and `count` must
@@ -70,6 +72,10 @@ class connection {
   connection(loop& l, topology_cache& at, traffic& count);
   // Finds the servers by itself. `where` and `count` must outlive this.
   connection(loop& l, const target& where, traffic& count);
+
+  // Call at most one of these, before any command. The argument must outlive this connection.
+  void share(multiplexers& shared);
+  void borrow_from(connection_pool& pool) { pool_ = &pool; }
 
   // Throws no_server if that is not possible by the deadline. Of a Cluster it only reads the map:
   // nodes are connected to when they are needed.
@@ -176,18 +182,22 @@ class connection {
   void close();
 
  private:
+  friend class connection_pool;
+
   connection(loop& l, const target& where, traffic& count, std::unique_ptr<topology_cache> own);
 
   enum class errors : std::uint8_t { throw_them, are_answers };
 
   task<outcome<reply>> exchange(time_limit until, const script* fallback,
                                 errors treatment = errors::throw_them) {
+    if (pool_ != nullptr) return exchange_pooled(until, fallback, treatment);
     if (how_ == target::form::cluster) return exchange_routed(until, fallback, treatment);
     return exchange_on(link_, until, fallback, treatment);
   }
   task<outcome<reply>> exchange_on(link& on, time_limit until, const script* fallback,
                                    errors treatment);
   task<outcome<reply>> exchange_routed(time_limit until, const script* fallback, errors treatment);
+  task<outcome<reply>> exchange_pooled(time_limit until, const script* fallback, errors treatment);
   task<outcome<reply>> resend_to_master(time_limit until, const script* fallback);
   void write_evalsha(const script& s, int key_count, const std::vector<argument>& arguments);
   task<outcome<replicated_reply>> exchange_replicated(time_limit until, bool to_disk,
@@ -230,6 +240,8 @@ class connection {
   std::unique_ptr<topology_cache> own_;
   topology_cache* at_;  // null: a single server, alone
   traffic& count_;
+  multiplexers* shared_ = nullptr;
+  connection_pool* pool_ = nullptr;
   const target::form how_;
   link link_;                                 // unless it is a Cluster
   std::vector<std::unique_ptr<link>> nodes_;  // of a Cluster, each connected when first needed

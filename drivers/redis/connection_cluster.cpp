@@ -40,6 +40,7 @@ link& connection::node(const host_port& at) {
   }
   nodes_.push_back(std::make_unique<link>(loop_, at_->where(), count_));
   nodes_.back()->aim_at(at);
+  if (shared_ != nullptr) nodes_.back()->share(*shared_);
   return *nodes_.back();
 }
 

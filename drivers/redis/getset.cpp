@@ -33,6 +33,7 @@ class getset_session final : public lock_session {
     if (!ending.refused()) co_return ending;
     // It still holds what it held before.
     mine_[{r.client, r.key}] = held_until;
+    if (held_until == 0) mine_.erase({r.client, r.key});
     co_return ending;
   }
 

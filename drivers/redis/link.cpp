@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "drivers/redis/multiplexer.hpp"
 #include "drivers/redis/replies.hpp"
 #include "harness/async/signal.hpp"
 
@@ -61,15 +62,39 @@ link::link(loop& l, const target& where, traffic& count, server what)
   if (where.one_of_several) backoff_ = backoff{std::chrono::microseconds{100}};
 }
 
+link::~link() = default;
+
+void link::share(multiplexers& shared) {
+  lane_ = std::make_unique<lane>(loop_, shared);
+}
+
+bool link::is_open() const {
+  if (lane_) return lane_->is_open();
+  return secure_ ? secure_->is_open() : stream_.is_open();
+}
+
+// A shared connection always has a reader, which notices when the peer closes it.
+bool link::is_idle(time_point now) const {
+  if (lane_) return now - lane_->last_received() > longest_idle_time;
+  return now - last_received_ >= shortest_idle_timeout;
+}
+
+task<received> link::receive(time_point deadline) {
+  if (lane_) return lane_->receive(deadline);
+  return secure_ ? secure_->read_some(room_, deadline) : stream_.read_some(room_, deadline);
+}
+
 void link::close() {
   parser_.reset();
   owed_ = 0;
   troubled_ = true;
+  if (lane_) return lane_->close();
   if (secure_) return secure_->close();
   stream_.close();
 }
 
 void link::back_off() {
+  if (lane_) return lane_->back_off();
   if (where_.how != target::form::single) return;
   const time_point now = loop_.now();
   if (now > retry_at_ + backoff_memory) backoff_.reset();
@@ -77,6 +102,7 @@ void link::back_off() {
 }
 
 task<void> link::close_if_stale() {
+  if (lane_) co_return close();
   if (loop_.now() - last_received_ > longest_idle_time) close();
   while (is_open()) {
     const received got = co_await receive_without_waiting(loop_, *this);
@@ -90,6 +116,12 @@ task<void> link::close_if_stale() {
 }
 
 task<std::error_code> link::open(time_point deadline) {
+  if (lane_) {
+    owed_ = 0;
+    const std::error_code error = co_await lane_->open(at_, deadline);
+    troubled_ = static_cast<bool>(error);
+    co_return error;
+  }
   close();
   if (const time_point now = loop_.now(); now < retry_at_) {
     // Waiting for one failed server would delay the requests to the others.
@@ -174,6 +206,15 @@ task<std::error_code> link::log_in(bool reconnecting, time_point deadline) {
 
 std::size_t link::begin_write(std::string_view bytes, std::size_t commands,
                               std::error_code& error) {
+  if (lane_) {
+    if (!lane_->is_open()) {
+      error = std::make_error_code(std::errc::not_connected);
+      return 0;
+    }
+    count_.commands += commands;
+    lane_->send(bytes, commands);
+    return bytes.size();
+  }
   const std::size_t written =
       secure_ ? secure_->write_now(bytes, error) : stream_.write_now(bytes, error);
   if (error) {
@@ -210,6 +251,7 @@ task<std::error_code> link::write(std::string_view bytes, std::size_t commands,
 }
 
 bool link::parse(reply& into, std::error_code& error) {
+  if (lane_) return lane_->take(into);
   using state = reply_parser::state;
   const state parsed = parser_.next(into);
   if (parsed == state::malformed) error = std::make_error_code(std::errc::protocol_error);
@@ -222,6 +264,11 @@ bool link::parse(reply& into, std::error_code& error) {
 
 // A stream that always has bytes never reaches its deadline: a server could send for ever.
 void link::feed(const received& got, time_point deadline, std::error_code& error) {
+  if (lane_) {
+    error = got.error;
+    if (error) close();
+    return;
+  }
   count_.bytes_in += got.bytes;
   if (got.bytes > 0) parser_.feed({room_.data(), got.bytes});
   const time_point now = loop_.now();

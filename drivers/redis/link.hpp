@@ -19,6 +19,9 @@ namespace lockmark::redis {
 
 using config::host_port;
 
+class lane;
+class multiplexers;
+
 class link {
  public:
   // Decides the login, and whether a database is chosen.
@@ -26,6 +29,10 @@ class link {
 
   // `where` and `count` must outlive this.
   link(loop& l, const target& where, traffic& count, server what = server::redis);
+  ~link();
+
+  // From now on, commands go through these shared connections, which must outlive this link.
+  void share(multiplexers& shared);
 
   // The server to connect to; initially the target's first host.
   void aim_at(const host_port& h) { at_ = h; }
@@ -33,7 +40,7 @@ class link {
 
   // Connects, logs in and chooses the database. Throws no_server when the server refuses the login.
   task<std::error_code> open(time_point deadline);
-  bool is_open() const { return secure_ ? secure_->is_open() : stream_.is_open(); }
+  bool is_open() const;
   void close();
   // True from a failure until the link is open again.
   bool is_troubled() const { return troubled_; }
@@ -43,7 +50,7 @@ class link {
   // When the last bytes arrived.
   time_point last_received() const { return last_received_; }
   // Whether the server or a proxy may have closed the connection for being idle.
-  bool is_idle(time_point now) const { return now - last_received_ >= shortest_idle_timeout; }
+  bool is_idle(time_point now) const;
   // Closes the link if the peer has closed it. Sends nothing and does not wait for the peer.
   task<void> close_if_stale();
 
@@ -62,9 +69,7 @@ class link {
   std::error_code write_now(std::string_view bytes, std::size_t commands);
   // True: `into` is the next reply. False: an error, or more must be received.
   bool parse(reply& into, std::error_code& error);
-  task<received> receive(time_point deadline) {
-    return secure_ ? secure_->read_some(room_, deadline) : stream_.read_some(room_, deadline);
-  }
+  task<received> receive(time_point deadline);
   // Bytes that arrive after the deadline may complete the current reply, and nothing more.
   void feed(const received& got, time_point deadline, std::error_code& error);
 
@@ -91,6 +96,7 @@ class link {
   loop& loop_;
   stream stream_;
   std::unique_ptr<tls_stream> secure_;  // instead of stream_
+  std::unique_ptr<lane> lane_;          // instead of both
   const target& where_;
   traffic& count_;
   host_port at_;

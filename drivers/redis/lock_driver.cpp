@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <cstdlib>
 #include <stdexcept>
 
 #include "drivers/redis/delete_keys.hpp"
@@ -20,6 +21,18 @@ namespace {
 
 // The longest wait for a place that may be missing.
 constexpr duration patience_for_the_expendable = std::chrono::seconds{2};
+
+// Redis runs commands on its main thread. Versions before 6.2 report only the whole process.
+std::optional<std::uint64_t> main_thread_cpu_us(std::string_view info) {
+  for (const std::string suffix : {"_main_thread", ""}) {
+    const std::string user{info_field(info, "used_cpu_user" + suffix)};
+    const std::string system{info_field(info, "used_cpu_sys" + suffix)};
+    const double seconds =
+        std::strtod(user.c_str(), nullptr) + std::strtod(system.c_str(), nullptr);
+    if (seconds > 0 && seconds < 1e12) return static_cast<std::uint64_t>(seconds * 1e6);
+  }
+  return std::nullopt;
+}
 
 class redis_driver final : public driver {
  public:
@@ -40,9 +53,8 @@ class redis_driver final : public driver {
           run_.prefix);
     }
     known_.resize(run_.places.size());
-    for (const auto& key : setup.run_names.keys) {
-      run_.keys.push_back(run_.prefix + lock_key(setup.run_names.run, key));
-    }
+    run_.stem = run_.prefix + lock_key(setup.run_names.run, "");
+    run_.keys = setup.run_names.keys;
     for (const auto text : lock.scripts) {
       if (!text.empty()) run_.scripts.emplace_back(text);
     }
@@ -79,7 +91,8 @@ class redis_driver final : public driver {
   std::vector<std::string> permissions() const override { return {acl_command(recipe_, run_)}; }
 
   std::uint64_t connections(const demand& load) const override {
-    std::uint64_t each = std::uint64_t{load.clients} + recipe_.connections_beside;
+    std::uint64_t each =
+        std::uint64_t{load.connections.connections_for(load.clients)} + recipe_.connections_beside;
     if (recipe_.watchdog_batch > 0 && watched(run_.options)) {
       each +=
           watchdog::connections_for(load.clients, batch_at(run_.places[0], recipe_.watchdog_batch));
@@ -90,11 +103,7 @@ class redis_driver final : public driver {
   task<void> wipe(loop& l, time_point deadline) override {
     if (!may_have_keys_ && !opened_) co_return;
     doomed_ = run_.left.take();
-    for (const std::string& key : run_.keys) {
-      doomed_.push_back(key);
-      if (recipe_.beside == nullptr) continue;
-      for (auto& name : recipe_.beside(key, run_)) doomed_.push_back(std::move(name));
-    }
+
     const auto each = co_await ask_all<std::optional<nothing>>(l, deadline, &redis_driver::wipe_at);
     for (std::size_t i = 0; i < each.size(); ++i) {
       if (each[i] || known_[i].was_down) continue;
@@ -105,14 +114,21 @@ class redis_driver final : public driver {
   task<void> tidy(loop& l, time_point deadline) override {
     doomed_ = run_.left.take();
     if (doomed_.empty()) co_return;
-    co_await ask_all<std::optional<nothing>>(l, deadline, &redis_driver::wipe_at);
+    co_await ask_all<std::optional<nothing>>(l, deadline, &redis_driver::tidy_at);
   }
 
   task<std::unique_ptr<session>> open(loop& l, instance who, time_point deadline) override {
     opened_ = true;
     std::unique_ptr<lock_session> s = recipe_.make_session(l, run_, who);
-    co_await s->connect(deadline);
-    co_return s;
+    std::exception_ptr failure;
+    try {
+      co_await s->connect(deadline);
+    } catch (...) {
+      failure = std::current_exception();
+    }
+    if (!failure) co_return s;
+    co_await s->lock_session::close();
+    std::rethrow_exception(failure);
   }
 
   task<server_counters> counters(loop& l, time_point deadline) override {
@@ -171,7 +187,7 @@ class redis_driver final : public driver {
     for (const target& master : masters) {
       inspector server{l, master, known_[place].commands};
       const std::string info = co_await server.info(deadline);
-      co_await server.check_role(where, info, run_.keys.front(), deadline);
+      co_await server.check_role(where, info, run_.name_of_lock(0), deadline);
       if (about.empty()) about = co_await server.describe(info, deadline);
       // Without SCRIPT LOAD, the first call of each script falls back to EVAL.
       for (const script& s : run_.scripts) co_await server.ask(deadline, "SCRIPT", "LOAD", s.text);
@@ -213,6 +229,26 @@ class redis_driver final : public driver {
 
   task<void> wipe_at(loop&, connection& c, std::size_t place, time_point deadline,
                      std::optional<nothing>& done) {
+    // Large enough that a Cluster, which deletes by slot, gets several keys per command.
+    constexpr std::size_t clustered_batch = 100'000;
+    const bool is_cluster = run_.places[place].how == target::form::cluster;
+    std::vector<std::string> names = doomed_;
+    for (std::uint64_t cursor = 0;; names.clear()) {
+      for (const std::uint32_t key :
+           run_.keys.next_to_clean(cursor, is_cluster ? clustered_batch : small_key_space)) {
+        const std::string lock = run_.name_of_lock(key);
+        names.push_back(lock);
+        if (recipe_.beside == nullptr) continue;
+        for (auto& name : recipe_.beside(lock, run_)) names.push_back(std::move(name));
+      }
+      if (names.empty()) break;
+      co_await delete_keys(c, run_.places[place], names, deadline);
+    }
+    done.emplace();
+  }
+
+  task<void> tidy_at(loop&, connection& c, std::size_t place, time_point deadline,
+                     std::optional<nothing>& done) {
     co_await delete_keys(c, run_.places[place], doomed_, deadline);
     done.emplace();
   }
@@ -224,9 +260,11 @@ class redis_driver final : public driver {
     for (const target& master : masters) {
       inspector server{l, master, known_[place].commands};
       const std::string commandstats = co_await server.info(deadline, "commandstats");
-      const std::string stats = co_await server.info(deadline, "stats");
+      const std::string stats = co_await server.info(deadline);
       if (info_field(stats, "total_commands_processed").empty()) has_counters_ = false;
       for (const auto& [name, count] : parse_counters(commandstats, stats)) counted[name] += count;
+      if (const auto cpu_us = main_thread_cpu_us(stats))
+        counted["cpu_us." + to_string(master.hosts.front())] = *cpu_us;
     }
   }
 
@@ -244,7 +282,7 @@ class redis_driver final : public driver {
   bool has_counters_ = true;
   bool may_have_keys_ = false;  // the run passed its checks, so other processes may open sessions
   std::atomic<bool> opened_ = false;
-  std::vector<std::string> doomed_;  // the keys that wipe() is removing
+  std::vector<std::string> doomed_;  // helper keys that sessions left behind
 };
 
 }  // namespace

@@ -1,5 +1,5 @@
-// The common base of all Redis locks' sessions: one connection per client and place, and the names
-// of keys and owners.
+// The common base of all Redis locks' sessions: the clients' connections to each place, and the
+// names of keys and owners.
 //
 // A place is one deployment: a server, a master with its replicas under Sentinel, or a Cluster.
 // Most locks have one.
@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <deque>
 #include <memory>
 #include <mutex>
 #include <set>
@@ -16,7 +17,9 @@
 #include <vector>
 
 #include "drivers/redis/connection.hpp"
+#include "drivers/redis/connection_pool.hpp"
 #include "drivers/redis/key_names.hpp"
+#include "drivers/redis/multiplexer.hpp"
 #include "harness/async/lanes.hpp"
 #include "harness/async/scope.hpp"
 
@@ -53,11 +56,14 @@ struct run_data {
   std::vector<target> places;  // at least one
   spread over = spread::one_place;
   std::string prefix;             // names::prefix
-  std::vector<std::string> keys;  // by request::key
+  std::string stem;               // "<prefix>lockmark:<run>:"
+  key_space keys;
   std::vector<script> scripts;    // in the order of the recipe
   std::map<std::string, std::string, std::less<>> options;
   leftovers left;
   bool can_wait_for_replicas = true;  // false once the preflight check has found otherwise
+
+  std::string name_of_lock(std::uint32_t key) const { return stem + keys.name(key); }
 
   // The number of places that may be missing.
   std::size_t expendable() const { return over == spread::majority ? (places.size() - 1) / 2 : 0; }
@@ -78,9 +84,13 @@ class lock_session : public session {
       topology_cache& at =
           *topology_.emplace_back(std::make_unique<topology_cache>(l, where, sent_));
       at.report_errors_to(who.on_error);
+      if (who.connections.is_shared()) shared_.emplace_back(l, where, sent_);
+      if (who.connections.is_pool()) pools_.emplace_back(l, at, sent_, who);
       auto& here = clients_.emplace_back();
       for (std::uint32_t i = 0; i < who.clients; ++i) {
-        here.push_back(std::make_unique<connection>(l, at, sent_));
+        connection& c = *here.emplace_back(std::make_unique<connection>(l, at, sent_));
+        if (!shared_.empty()) c.share(shared_.back());
+        if (!pools_.empty()) c.borrow_from(pools_.back());
       }
     }
     for (std::uint32_t i = 0; i < who.clients; ++i) {
@@ -114,14 +124,23 @@ class lock_session : public session {
     for (const auto& here : clients_) {
       for (const auto& c : here) c->close();
     }
-    co_return;
+    for (multiplexers& shared : shared_) co_await shared.close();
+    for (connection_pool& pool : pools_) co_await pool.close();
   }
   traffic sent() const override { return sent_; }
 
  protected:
   connection& client(const request& r, std::size_t place = 0) { return *clients_[place][r.client]; }
   std::size_t places() const { return clients_.size(); }
-  const std::string& key(const request& r) const { return run_.keys[r.key]; }
+  // The name of the request's lock. It stays valid until this is called for another key.
+  const std::string& key(const request& r) const {
+    if (r.key != named_key_ || name_.empty()) {
+      named_key_ = r.key;
+      name_ = run_.stem;
+      run_.keys.append_name(name_, r.key);
+    }
+    return name_;
+  }
   // "<instance id>:<client, from 1>", the field of Redisson's hash.
   const std::string& owner(const request& r) const { return owners_[r.client]; }
 
@@ -148,7 +167,9 @@ class lock_session : public session {
       return log_in(place, client, deadline);
     };
     try {
-      co_await in_lanes(loop_, clients_[place].size(), who_.logins, std::move(one));
+      const std::size_t count =
+          pools_.empty() ? who_.clients : who_.connections.connections_for(who_.clients);
+      co_await in_lanes(loop_, count, who_.logins, std::move(one));
     } catch (const no_server&) {
       failure = std::current_exception();
     }
@@ -156,12 +177,17 @@ class lock_session : public session {
 
   task<void> log_in(std::size_t place, std::size_t client, time_point deadline) {
     const time_point by = std::min(deadline, loop_.now() + who_.login_within);
-    co_await clients_[place][client]->open(by);
+    connection& c = pools_.empty() ? *clients_[place][client] : pools_[place].at(client);
+    co_await c.open(by);
     if (place == 0 && who_.on_login) who_.on_login();
   }
 
   std::vector<std::unique_ptr<topology_cache>> topology_;          // by place
   std::vector<std::vector<std::unique_ptr<connection>>> clients_;  // by place, by client
+  std::deque<multiplexers> shared_;                                // by place, or empty
+  std::deque<connection_pool> pools_;                              // by place, or empty
+  mutable std::string name_;
+  mutable std::uint32_t named_key_ = 0;
   std::vector<std::string> owners_;
   instance who_;  // until it is connected
 };

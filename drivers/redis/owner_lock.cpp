@@ -79,21 +79,25 @@ class owner_session final : public lock_session {
           "SCRIPT EXISTS cannot be routed by key; use script=cached");
     }
     if (!watched(run.options)) return;
-    watchdog_ = std::make_unique<watchdog>(
-        l, servers_of(0), sent_, who.clients, 1,
-        [this](connection& c, const std::vector<watchdog::hold>& one, duration lease,
-               time_point deadline) {
-          return extend(c, {.key = one[0].key, .client = one[0].client, .lease = lease}, deadline);
-        });
+    watchdog_ =
+        std::make_unique<watchdog>(l, servers_of(0), sent_, who.clients, 1,
+                                   [this](connection& c, const std::vector<watchdog::hold>& one,
+                                          duration lease, time_point deadline) {
+                                     return extend(c,
+                                                   {.key = static_cast<std::uint32_t>(one[0].key),
+                                                    .client = one[0].client,
+                                                    .lease = lease},
+                                                   deadline);
+                                   });
   }
 
   task<void> connect(time_point deadline) override {
     co_await lock_session::connect(deadline);
     if (way_ != release_by::command) co_return;
+    const std::string first = run_.name_of_lock(0);
     for (std::size_t place = 0; place < places(); ++place) {
-      const bool valkey = co_await has(place, deadline, "DELIFEQ", run_.keys.front(), "");
-      const bool redis =
-          !valkey && co_await has(place, deadline, "DELEX", run_.keys.front(), "IFEQ", "");
+      const bool valkey = co_await has(place, deadline, "DELIFEQ", first, "");
+      const bool redis = !valkey && co_await has(place, deadline, "DELEX", first, "IFEQ", "");
       if (!valkey && !redis) {
         throw usage_error(
             "options.release: {} has no compare-and-delete command (DELIFEQ needs Valkey 9.0, and "

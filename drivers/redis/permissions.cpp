@@ -108,7 +108,7 @@ struct access_check {
 
 std::vector<access_check> access_checks(const recipe& lock, const run_data& run, bool sharded) {
   const std::set<std::string> needed = needed_commands(lock, run);
-  const std::string key = run.keys.front() + ":check";
+  const std::string key = run.name_of_lock(0) + ":check";
   const std::string grant = "grant the ACL that lockmark doctor prints";
   const std::string grant_or_move = grant + ", or choose permitted keys with --set prefix=PREFIX";
   std::vector<access_check> all;

@@ -26,12 +26,10 @@ lock_kind sharded();          // owner_lock.cpp
 
 // In the order of `lockmark list`.
 inline std::vector<lock_kind> kinds() {
-  return {
-      setnx(),          setnx_expire(),    getset(),         set_nx_px(),     lua(),
-      lua_reentrant(),  redisson(),        redisson_spin(),  redisson_fair(), redisson_read(),
-      redisson_write(), redisson_fenced(), redisson_multi(), redisson_red(),  redlock(),
-      sharded(),
-  };
+  return with_connections(
+      {}, {setnx(), setnx_expire(), getset(), set_nx_px(), lua(), lua_reentrant(), redisson(),
+           redisson_spin(), redisson_fair(), redisson_read(), redisson_write(), redisson_fenced(),
+           redisson_multi(), redisson_red(), redlock(), sharded()});
 }
 
 }  // namespace lockmark::redis

@@ -39,6 +39,13 @@ std::string label(const std::string& topology, const std::string& option) {
   return fmt::format("{}{}{}", on, on.empty() || option.empty() ? "" : ":", option);
 }
 
+// On a single server, two locks cover plain commands, scripts, posted commands and pub/sub. The
+// slower suites cover every lock.
+bool has_all_variants(const lock_kind& kind, const std::string& topology) {
+  return topology != "redis" || kind.name == "redis/set_nx_px" ||
+         kind.name == "redis/redisson_fair";
+}
+
 void add(const lock_kind& kind, const std::string& topology, const local::cluster& running) {
   conformance::subject s{.kind = kind, .target = running.target()};
   if (topology == "redis-sentinel" || topology.starts_with("redis-cluster")) {
@@ -54,6 +61,7 @@ void add(const lock_kind& kind, const std::string& topology, const local::cluste
   // For a busy machine; the preset is for servers that are near and idle.
   if (kind.name == "redis/redlock") s.options["node_timeout"] = "500ms";
   conformance::add(s);
+  if (has_all_variants(kind, topology)) conformance::add_variants(s);
   for (const char* way : {"del", "compare_then_del"}) {
     if (kind.name != "redis/set_nx_px" || topology != "redis") continue;
     s.label = way;

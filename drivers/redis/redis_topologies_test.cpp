@@ -369,7 +369,7 @@ TEST_F(topologies, shards_over_clusters) {
   std::array<std::vector<std::string>, 2> shares;
   for (int n = 0; n < 12; ++n) {
     setup.run_names.keys.push_back(fmt::format("k{}", n));
-    const std::string name = lock_key("topo", setup.run_names.keys.back());
+    const std::string name = lock_key("topo", fmt::format("k{}", n));
     shares.at(shard_of(name, 2)).push_back(name);
   }
   const auto d = sharded().make(setup);

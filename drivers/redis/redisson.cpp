@@ -66,14 +66,12 @@ class spin_session final : public redisson_session {
 
 class fenced_session final : public redisson_session {
  public:
-  fenced_session(loop& l, run_data& run, const instance& who) : redisson_session(l, run, who) {
-    for (const std::string& k : run.keys) counters_.push_back(run.prefix + fencing_counter(k));
-  }
+  using redisson_session::redisson_session;
 
  protected:
   task<outcome<reply>> ask(const rlock& what, const request& r, duration) override {
-    return run_script(take_script, what, r, 2, what.name, counters_[r.key], milliseconds(r.lease),
-                      what.holder);
+    return run_script(take_script, what, r, 2, what.name, run_.prefix + fencing_counter(what.name),
+                      milliseconds(r.lease), what.holder);
   }
 
   std::optional<answer> read(const reply& r) const override {
@@ -83,9 +81,6 @@ class fenced_session final : public redisson_session {
                   .pttl_ms = r.parts[0].number,
                   .token = token >= 0 ? static_cast<std::uint64_t>(token) : 0};
   }
-
- private:
-  std::vector<std::string> counters_;  // by request::key
 };
 
 std::vector<std::string> counter_beside(const std::string& lock, const run_data& run) {
@@ -161,6 +156,7 @@ lock_kind redisson_fenced() {
       .cost = {3, 2},
       .options = redisson_options(),
       .make = make_driver_of<fenced_recipe>,
+      .leaves_data = true,
   };
 }
 

@@ -104,12 +104,7 @@ redis.call('LREM', KEYS[1], 0, ARGV[1])
 class fair_session final : public redisson_session {
  public:
   fair_session(loop& l, run_data& run, const instance& who)
-      : redisson_session(l, run, who), clock_(l) {
-    for (const std::string& k : run.keys) {
-      queues_.push_back(run.prefix + fair_queue(k));
-      timeouts_.push_back(run.prefix + fair_timeouts(k));
-    }
-  }
+      : redisson_session(l, run, who), clock_(l) {}
 
   task<void> connect(time_point deadline) override {
     co_await lock_session::connect(deadline);
@@ -121,7 +116,7 @@ class fair_session final : public redisson_session {
   bool has_queue() const override { return true; }
 
   task<outcome<reply>> ask(const rlock& what, const request& r, duration wait) override {
-    return run_script(take_script, what, r, 3, what.name, queues_[r.key], timeouts_[r.key],
+    return run_script(take_script, what, r, 3, what.name, queue(what), timeouts(what),
                       milliseconds(r.lease), what.holder, milliseconds(wait), clock_.now_ms());
   }
 
@@ -129,9 +124,9 @@ class fair_session final : public redisson_session {
                             std::string_view latch) override {
     channels_ = run_.prefix;
     append_channel(channels_, what.name);
-    return run_script(give_up_script, what, r, 5, what.name, queues_[r.key], timeouts_[r.key],
-                      channels_, latch, unlock_message, milliseconds(r.lease), what.holder,
-                      clock_.now_ms(), publish_command(), latch_ms);
+    return run_script(give_up_script, what, r, 5, what.name, queue(what), timeouts(what), channels_,
+                      latch, unlock_message, milliseconds(r.lease), what.holder, clock_.now_ms(),
+                      publish_command(), latch_ms);
   }
 
   bool was_held(const reply& r) const override {
@@ -146,14 +141,15 @@ class fair_session final : public redisson_session {
   // Redisson waits for the answer; but the deadline may be here, and nothing depends on it.
   void gave_up_waiting(const rlock& what, const request& r, duration wait) override {
     client(r, what.place)
-        .post("EVAL", run_.scripts[first_own_script].text, 2, queues_[r.key], timeouts_[r.key],
+        .post("EVAL", run_.scripts[first_own_script].text, 2, queue(what), timeouts(what),
               what.holder, milliseconds(wait));
   }
 
  private:
+  std::string queue(const rlock& what) const { return run_.prefix + fair_queue(what.name); }
+  std::string timeouts(const rlock& what) const { return run_.prefix + fair_timeouts(what.name); }
+
   wall_clock clock_;
-  std::vector<std::string> queues_;  // by request::key
-  std::vector<std::string> timeouts_;
   std::string channels_;
 };
 

@@ -55,12 +55,7 @@ class multi_session final : public redisson_session {
         parts_(in_one_place_ ? number_of_locks(run.options.at("locks")) : places()),
         needed_(run.over == spread::majority ? majority_of(parts_) : parts_),
         shares_(run.over == spread::majority ? parts_ : 1),
-        watched_(watched(run.options)) {
-    for (const std::string& k : run.keys) {
-      names_.push_back(in_one_place_ ? names_in_one_place(k, run)
-                                     : std::vector<std::string>(parts_, k));
-    }
-  }
+        watched_(watched(run.options)) {}
 
   task<outcome<grant>> acquire(request r) override {
     std::vector<vote> held(parts_, vote::no);
@@ -99,11 +94,11 @@ class multi_session final : public redisson_session {
   enum class step : std::uint8_t { extend, give_up };
 
   rlock part(const request& r, std::size_t i) const {
-    const auto number = static_cast<std::uint32_t>(r.key * parts_ + i);
-    return {places() == 1 ? 0 : i, names_[r.key][i], owner(r), number};
+    return {places() == 1 ? 0 : i, in_one_place_ ? fmt::format("{}:{}", key(r), i + 1) : key(r),
+            owner(r), r.key * parts_ + i};
   }
 
-  rlock numbered(std::uint32_t number, std::uint32_t client) const override {
+  rlock numbered(std::uint64_t number, std::uint32_t client) const override {
     const auto key = static_cast<std::uint32_t>(number / parts_);
     return part({.key = key, .client = client}, number % parts_);
   }
@@ -215,7 +210,6 @@ class multi_session final : public redisson_session {
   const std::size_t needed_;                     // of them, for a grant
   const std::size_t shares_;                     // of the time, one for each of them
   const bool watched_;                           // each is taken for the lease, and renewed
-  std::vector<std::vector<std::string>> names_;  // by request::key, by part
 };
 
 constexpr recipe multi_recipe{
@@ -274,6 +268,7 @@ lock_kind redisson_red() {
       .cost = {20, 15},
       .options = {watchdog_option()},
       .make = make_driver_of<red_recipe>,
+      .leaves_data = true,
   };
 }
 

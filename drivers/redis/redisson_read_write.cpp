@@ -160,9 +160,7 @@ class rw_session : public redisson_session {
 
 class read_session final : public rw_session {
  public:
-  read_session(loop& l, run_data& run, const instance& who) : rw_session(l, run, who) {
-    for (const std::string& k : run.keys) prefixes_.push_back(reader_prefix(k, run.prefix));
-  }
+  using rw_session::rw_session;
 
   // The keys of holds that were not given up outlast no lease, but they may outlast the run.
   task<void> close() override {
@@ -173,6 +171,10 @@ class read_session final : public rw_session {
   }
 
  protected:
+  rlock the_lock(const request& r) const override {
+    return {0, key(r), owner(r), r.key, reader_prefix(key(r), run_.prefix)};
+  }
+
   task<outcome<reply>> ask(const rlock& what, const request& r, duration) override {
     return run_script(take_script, what, r, 2, what.name, timeouts(r), milliseconds(r.lease),
                       what.holder, writer(r));
@@ -180,19 +182,21 @@ class read_session final : public rw_session {
 
   task<outcome<reply>> tell(const rlock& what, const request& r, std::string_view channel,
                             std::string_view latch) override {
-    return run_script(give_up_script, what, r, 5, what.name, channel, timeouts(r), prefixes_[r.key],
+    return run_script(give_up_script, what, r, 5, what.name, channel, timeouts(r), what.readers,
                       latch, unlock_message, what.holder, publish_command(), latch_ms);
   }
 
   void append_extended(const rlock& what, std::vector<argument>& keys,
                        std::vector<argument>& arguments) const override {
-    keys.insert(keys.end(), {what.name, prefixes_[what.number]});
+    keys.insert(keys.end(), {what.name, what.readers});
     arguments.emplace_back(what.holder);
   }
 
   void will_ask(const request& r) override { ++holds_[{r.key, r.client}]; }
 
-  void was_refused(const request& r) override { --holds_[{r.key, r.client}]; }
+  void was_refused(const request& r) override {
+    if (--holds_[{r.key, r.client}] == 0) holds_.erase({r.key, r.client});
+  }
 
   void was_given_up(const request& r, bool was_held) override {
     const auto at = holds_.find({r.key, r.client});
@@ -210,7 +214,6 @@ class read_session final : public rw_session {
     for (; levels > 0; --levels) leave_behind(fmt::format("{}:{}", timeouts(r), levels));
   }
 
-  std::vector<std::string> prefixes_;  // by request::key
   // How many holds a client may have of a key, by (key, client).
   std::map<std::pair<std::uint32_t, std::uint32_t>, int> holds_;
 };

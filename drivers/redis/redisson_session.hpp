@@ -55,12 +55,13 @@ class redisson_session : public lock_session {
   // run_data::scripts begins with these; extend may be another script of the same kind.
   enum scripts : std::size_t { take_script, give_up_script, extend_script, first_own_script };
 
-  // One lock on one server. The names belong to the session.
+  // One lock on one server. The name of the holder belongs to the session.
   struct rlock {
     std::size_t place;
-    std::string_view name;
+    std::string name;
     std::string_view holder;
-    std::uint32_t number;  // among all that a client of the session may hold, from 0
+    std::uint64_t number;   // among all that a client of the session may hold, from 0
+    std::string readers{};  // of a read lock: the start of the names of its timeouts
   };
 
   // The meaning of the taking script's answer.
@@ -76,8 +77,8 @@ class redisson_session : public lock_session {
   virtual bool has_queue() const { return false; }
   virtual rlock the_lock(const request& r) const { return {0, key(r), owner(r), r.key}; }
   // The lock of this number.
-  virtual rlock numbered(std::uint32_t number, std::uint32_t client) const {
-    return the_lock({.key = number, .client = client});
+  virtual rlock numbered(std::uint64_t number, std::uint32_t client) const {
+    return the_lock({.key = static_cast<std::uint32_t>(number), .client = client});
   }
 
   // Runs the script that takes; `wait` is the length of the whole attempt.

@@ -40,7 +40,7 @@ inline std::size_t batch_at(const target& where, std::size_t most) {
 class watchdog {
  public:
   struct hold {
-    std::uint32_t key;
+    std::uint64_t key;
     std::uint32_t client;
     auto operator<=>(const hold&) const = default;
   };

@@ -11,6 +11,13 @@
 
 namespace lockmark::sql {
 
+inline constexpr connection_support connection_modes{
+    .per_client = {},
+    .pool = {},
+    .shared =
+        "a SQL connection runs one statement at a time, and a waiting client would block all the "
+        "others; use pool(N)"};
+
 // A string literal as a template argument.
 template <std::size_t N>
 struct word {

@@ -1,4 +1,5 @@
-// The command connections of one session: at least one per client, reopened when broken.
+// The command connections of one session, reopened when broken. Each client has its own, unless the
+// job sets a pool size. Clients then share that many connections and wait for them in order.
 //
 // A client that holds several keys has one connection for each, because ending a transaction
 // releases all of its locks.
@@ -13,6 +14,7 @@
 
 #include "drivers/sql/connector.hpp"
 #include "harness/async/lanes.hpp"
+#include "harness/async/wait_queue.hpp"
 #include "harness/base/backoff.hpp"
 
 namespace lockmark::sql {
@@ -23,34 +25,49 @@ class pool {
   using connection = typename Connector::connection_type;
 
   pool(loop& l, Connector backend, const instance& who)
-      : loop_(l), connector_(backend), who_(who), slots_(who.clients) {}
+      : loop_(l),
+        connector_(backend),
+        who_(who),
+        slots_(is_bounded() ? 1 : who.clients),
+        available_(who.connections.pool_size),
+        waiters_(l) {}
 
-  // Opens one connection per client. Throws no_server.
+  // Opens the connections. Throws no_server.
   task<void> fill(time_point deadline) {
     std::function<task<void>(std::size_t)> open_one = [this, deadline](std::size_t client) {
       return log_in(static_cast<std::uint32_t>(client), deadline);
     };
-    co_await in_lanes(loop_, slots_.size(), who_.logins, std::move(open_one));
+    const std::uint32_t count = who_.connections.connections_for(who_.clients);
+    co_await in_lanes(loop_, count, who_.logins, std::move(open_one));
     who_.on_login = nullptr;
   }
 
   // Reserves an idle, usable connection of this client without waiting. Null if there is none.
   connection* at_hand(std::uint32_t client) {
+    if (is_bounded() && available_ == 0) return nullptr;
     slot& s = idle_slot(client);
     if (!connector_.is_usable(s.link)) return nullptr;
     s.borrowed = true;
+    if (is_bounded()) {
+      --available_;
+      who_.on_pool_wait({});
+    }
     return &s.link;
   }
 
-  // Reserves a connection and opens it if necessary. Returns `unavailable` if the login fails, and
-  // throws no_server if retrying cannot help.
+  // Reserves a connection and opens it if necessary. Returns `deadline` if the pool stays empty and
+  // `unavailable` if the login fails. Throws no_server if retrying cannot help.
   task<outcome<connection*>> borrow(std::uint32_t client, time_point deadline) {
+    if (is_bounded()) {
+      const bool admitted = co_await wait_for_turn(deadline);
+      if (!admitted) co_return refusal::deadline;
+    }
     slot& s = idle_slot(client);
     s.borrowed = true;
     if (connector_.is_usable(s.link)) co_return &s.link;
     const login_result login = co_await reconnect(s, deadline);
     if (!login.failed()) co_return &s.link;
-    s.borrowed = false;
+    give_back(client, s.link);
     if (login.for_good) throw no_server(login.why);
     report(login.why);
     co_return refusal::unavailable;
@@ -58,7 +75,8 @@ class pool {
 
   void give_back(std::uint32_t client, const connection& link) {
     const auto holds_link = [&](const auto& s) { return &s->link == &link; };
-    (*std::ranges::find_if(slots_[client], holds_link))->borrowed = false;
+    (*std::ranges::find_if(slots_of(client), holds_link))->borrowed = false;
+    if (is_bounded()) pass_turn();
   }
 
   void quit() {
@@ -97,8 +115,33 @@ class pool {
     backoff retry_delay;
   };
 
+  bool is_bounded() const { return who_.connections.is_pool(); }
+
+  std::vector<std::unique_ptr<slot>>& slots_of(std::uint32_t client) {
+    return slots_[is_bounded() ? 0 : client];
+  }
+
+  task<bool> wait_for_turn(time_point deadline) {
+    if (available_ > 0) {
+      --available_;
+      who_.on_pool_wait({});
+      co_return true;
+    }
+    const time_point since = loop_.now();
+    const bool woken = co_await waiters_.wait_until(deadline);
+    const time_point now = loop_.now();
+    who_.on_pool_wait(now - since);
+    if (woken && now >= deadline) pass_turn();
+    co_return woken&& now < deadline;
+  }
+
+  // A free connection goes to the longest waiter, so that a new request cannot overtake it.
+  void pass_turn() {
+    if (!waiters_.wake_one()) ++available_;
+  }
+
   slot& idle_slot(std::uint32_t client) {
-    auto& own = slots_[client];
+    auto& own = slots_of(client);
     const auto idle = std::ranges::find_if(own, [](const auto& s) { return !s->borrowed; });
     if (idle != own.end()) return **idle;
     return *own.emplace_back(std::make_unique<slot>(loop_, counters_));
@@ -106,7 +149,8 @@ class pool {
 
   task<void> log_in(std::uint32_t client, time_point deadline) {
     const time_point by = std::min(deadline, loop_.now() + who_.login_within);
-    const login_result login = co_await reconnect(idle_slot(client), by);
+    slot& s = *slots_of(client).emplace_back(std::make_unique<slot>(loop_, counters_));
+    const login_result login = co_await reconnect(s, by);
     if (login.failed()) throw no_server(login.why);
     if (who_.on_login) who_.on_login();
   }
@@ -133,7 +177,9 @@ class pool {
   Connector connector_;
   instance who_;
   traffic counters_;
-  std::vector<std::vector<std::unique_ptr<slot>>> slots_;  // indexed by client
+  std::vector<std::vector<std::unique_ptr<slot>>> slots_;  // by client, unless bounded
+  std::uint32_t available_;  // connections of a bounded pool that nobody has reserved
+  wait_queue waiters_;
 };
 
 }  // namespace lockmark::sql

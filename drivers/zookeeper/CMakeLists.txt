@@ -2,7 +2,7 @@ find_library(ZOOKEEPER_ST zookeeper_st REQUIRED)
 find_path(ZOOKEEPER_INCLUDE zookeeper/zookeeper.h REQUIRED)
 lockmark_library(lm_zookeeper
   SOURCES paths.cpp servers.cpp frames.cpp handle.cpp handle_requests.cpp
-    session_socket.cpp four_letter.cpp nodes.cpp node_session.cpp tree.cpp
+    session_socket.cpp four_letter.cpp nodes.cpp node_session.cpp parents.cpp tree.cpp
     quota.cpp control_session.cpp inspect.cpp admin.cpp
     preflight.cpp driver.cpp persistent.cpp ephemeral.cpp sequential.cpp semaphore.cpp multi.cpp
   USES lm_async lm_config fmt::fmt ${ZOOKEEPER_ST})

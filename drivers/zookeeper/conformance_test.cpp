@@ -113,6 +113,9 @@ int main(int argc, char** argv) {
       if (kind.name == "zookeeper/read") s.writer = lockmark::zookeeper::write();
       lockmark::conformance::add(s);
       if (std::string_view{LOCKMARK_TOPOLOGY} != "zookeeper") continue;
+      if (kind.name == "zookeeper/sequential" || kind.name == "zookeeper/semaphore") {
+        lockmark::conformance::add_variants(s);
+      }
       if (kind.name == "zookeeper/sequential") {
         s.label = "exists";
         s.options["watch"] = "exists";

@@ -53,13 +53,13 @@ class zookeeper_driver final : public driver {
         options_(setup.options),
         root_(root_path(where_.chroot, setup.run_names.prefix)),
         run_(root_ + '/' + setup.run_names.run),
-        key_names_(setup.run_names.keys) {
+        keys_(setup.run_names.keys) {
     if (lock.below_key != nullptr) parts_ = lock.below_key(options_);
   }
 
   task<description> prepare(loop& l, time_point deadline) override {
     if (nodes_ == run_nodes::unknown) nodes_ = run_nodes::none;
-    check_tree_size(key_names_, 1 + parts_.size());
+
     duration granted{};
     const time_point created_by = deadline + creating_within;
     control_session control(l, where_, root_, preset_session_timeout);
@@ -109,7 +109,9 @@ class zookeeper_driver final : public driver {
                          .login = where_.login,
                          .root = root_,
                          .on_session_lost = who.on_error},
-                        key_paths(),
+                        run_,
+                        keys_,
+                        container_limit(who.instances),
                         options_,
                         who.on_error};
     auto opened = lock_.open(l, who, std::move(setup));
@@ -131,10 +133,21 @@ class zookeeper_driver final : public driver {
   // Whether the run has nodes on the server. Before prepare(), another process may have made some.
   enum class run_nodes : std::uint8_t { unknown, none, possible };
 
+  // The keys that prepare() creates. Sessions create all others when they first use them.
+  std::uint32_t prepared_keys() const {
+    const bool fits =
+        !keys_.is_large() && keys_.size() * (1 + parts_.size()) <= max_idle_containers;
+    return fits ? static_cast<std::uint32_t>(keys_.size()) : 0;
+  }
+
+  std::size_t container_limit(std::uint32_t instances) const {
+    const std::size_t nodes_each = parts_.empty() ? 1 : 2;  // a part may keep its key's node alive
+    return std::max<std::size_t>(16, max_idle_containers / nodes_each / instances);
+  }
+
   std::vector<std::string> key_paths() const {
     std::vector<std::string> paths;
-    paths.reserve(key_names_.size());
-    for (const std::string& key : key_names_) paths.push_back(run_ + '/' + key);
+    for (std::uint32_t k = 0; k < prepared_keys(); ++k) paths.push_back(run_ + '/' + keys_.path(k));
     return paths;
   }
 
@@ -142,7 +155,8 @@ class zookeeper_driver final : public driver {
     // The other half of a read-write lock may have created the keys already.
     const reply existing = co_await read_node(control.zk(), run_, deadline);
     control.check_read(existing, run_);
-    const auto missing = std::max<std::int64_t>(std::ssize(key_names_) - existing.stat.children, 0);
+    const auto missing =
+        std::max<std::int64_t>(std::int64_t{prepared_keys()} - existing.stat.children, 0);
     co_await control.require_room(static_cast<std::uint64_t>(missing) * (1 + parts_.size()),
                                   deadline);
 
@@ -195,7 +209,14 @@ class zookeeper_driver final : public driver {
     const quota limit = co_await control.read_quota(deadline);
     const std::uint64_t lock_nodes =
         load.clients_in_all() * std::max<std::size_t>(parts_.size(), 1);
-    add_finding(found, judge_quota(limit, lock_nodes, lock_nodes * max_lock_node_bytes));
+    std::uint64_t containers = 0;
+    if (prepared_keys() == 0) {
+      const std::uint64_t used =
+          load.max_grants > 0 ? std::min(keys_.size(), load.max_grants) : keys_.size();
+      containers = std::min<std::uint64_t>(used * (1 + parts_.size()), max_idle_containers);
+    }
+    add_finding(found,
+                judge_quota(limit, containers + lock_nodes, lock_nodes * max_lock_node_bytes));
 
     if (!where_.chroot.empty()) {
       const reply chroot = co_await read_node(zk, where_.chroot, deadline);
@@ -236,7 +257,7 @@ class zookeeper_driver final : public driver {
   const option_values options_;
   const std::string root_;  // <chroot>/<prefix>lockmark
   const std::string run_;   // <root>/<run>
-  const std::vector<std::string> key_names_;
+  const key_space keys_;
   std::vector<std::string> parts_;  // the nodes below each key
   std::atomic<run_nodes> nodes_ = run_nodes::unknown;
 };

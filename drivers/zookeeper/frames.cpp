@@ -49,6 +49,21 @@ class frame_reader {
     }
     return true;
   }
+  // One result per deletion and then an end marker. Each starts with a type, a flag that is set
+  // only in the marker, and an error code. A failed result repeats the code.
+  bool deletions() {
+    constexpr std::int32_t deleted = 2;
+    constexpr std::int32_t failed = -1;
+    for (std::size_t n = 0; n <= deletions_per_request; ++n) {
+      std::int32_t type = 0;
+      if (!number(type) || (type != deleted && type != failed) || rest_.empty()) return false;
+      const bool is_marker = rest_.front() != 0;
+      if (is_marker != (n == deletions_per_request)) return false;
+      if (!skip(type == failed && !is_marker ? 9 : 5)) return false;
+    }
+    return true;
+  }
+
   bool read(body what) {
     switch (what) {
       case body::nothing: return true;
@@ -57,6 +72,7 @@ class frame_reader {
       case body::stat: return skip(stat_bytes);
       case body::data_and_stat: return data() && skip(stat_bytes);
       case body::names: return texts();
+      case body::deletions: return deletions();
     }
     return false;
   }

@@ -17,7 +17,18 @@ namespace lockmark::zookeeper {
 inline constexpr std::size_t frame_limit = std::size_t{1} << 20;
 
 // The body after a reply's header, unless the reply is an error.
-enum class body : std::uint8_t { nothing, path, path_and_stat, stat, data_and_stat, names };
+enum class body : std::uint8_t {
+  nothing,
+  path,
+  path_and_stat,
+  stat,
+  data_and_stat,
+  names,
+  deletions
+};
+
+// The number of nodes that one multi request deletes.
+inline constexpr std::size_t deletions_per_request = 64;
 
 // The size of the message that begins here, including its four bytes of length; nothing while those
 // are incomplete. An impossible length is returned as it is.

@@ -12,8 +12,8 @@ namespace {
 using namespace lockmark::zookeeper;
 
 constexpr std::optional<body> questions[] = {
-    std::nullopt, body::nothing,       body::path, body::path_and_stat,
-    body::stat,   body::data_and_stat, body::names};
+    std::nullopt, body::nothing,       body::path,  body::path_and_stat,
+    body::stat,   body::data_and_stat, body::names, body::deletions};
 
 bool is_believed(std::string_view frame, std::optional<body> asked) {
   const std::string wrong = wrong_in(frame, asked);

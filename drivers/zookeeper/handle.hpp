@@ -132,6 +132,8 @@ class handle {
   task<reply> children(const std::string& path, std::shared_ptr<node_watch> w, time_point deadline);
   task<reply> exists(const std::string& path, std::shared_ptr<node_watch> w, time_point deadline);
   task<reply> remove(const std::string& path, time_point deadline);
+  // Deletes all of the nodes or none. REQUIRES: deletions_per_request paths.
+  task<reply> remove_all(const std::vector<std::string>& paths, time_point deadline);
   // Lets this server catch up with the leader, so that the next read is no older than this call.
   task<reply> sync(const std::string& path, time_point deadline);
 

@@ -67,6 +67,7 @@ struct handle::call {
   const std::shared_ptr<node_watch> watch;
   signal answered;
   reply result;
+  std::vector<zoo_op_result_t> results;  // of a multi request
 };
 
 // Called by the library.
@@ -229,6 +230,17 @@ task<reply> handle::exists(const std::string& path, std::shared_ptr<node_watch> 
 task<reply> handle::remove(const std::string& path, time_point deadline) {
   return ask(body::nothing, nullptr, deadline,
              [&](call* c) { return zoo_adelete(zk_, path.c_str(), -1, callbacks::on_nothing, c); });
+}
+
+task<reply> handle::remove_all(const std::vector<std::string>& paths, time_point deadline) {
+  return ask(body::deletions, nullptr, deadline, [&](call* c) {
+    std::vector<zoo_op_t> deletions(paths.size());
+    for (std::size_t i = 0; i < paths.size(); ++i)
+      zoo_delete_op_init(&deletions[i], paths[i].c_str(), -1);
+    c->results.resize(paths.size());
+    return zoo_amulti(zk_, static_cast<int>(paths.size()), deletions.data(), c->results.data(),
+                      callbacks::on_nothing, c);
+  });
 }
 
 // The header has a pointer to a pointer for the callback, and the library takes the pointer.

@@ -104,8 +104,10 @@ task<description> describe_servers(loop& l, servers where, duration session_time
 task<server_counters> read_counters(loop& l, servers where, time_point deadline) {
   server_counters sum;
   const auto answers = co_await ask_all(l, where.hosts, "mntr", deadline);
-  for (const word_answer& answer : answers) {
-    for (const auto& [name, value] : numbers_in(answer.text, "\t")) {
+  for (std::size_t server = 0; server < answers.size(); ++server) {
+    for (const auto& [name, value] : numbers_in(answers[server].text, "\t")) {
+      if (name == "zk_sum_fsynctime")
+        sum["fsync_us." + to_string(where.hosts[server])] = 1000 * value;
       constexpr std::string_view prefix = "zk_";
       sum[name.starts_with(prefix) ? name.substr(prefix.size()) : name] += value;
     }

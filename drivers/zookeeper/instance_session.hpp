@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "drivers/zookeeper/handle.hpp"
+#include "drivers/zookeeper/parents.hpp"
 #include "harness/base/backoff.hpp"
 
 namespace lockmark::zookeeper {
@@ -18,7 +19,9 @@ namespace lockmark::zookeeper {
 // What a driver hands to each session that it opens.
 struct session_setup {
   handle_settings where;
-  std::vector<std::string> keys;  // by request::key: the path below which the lock lives
+  std::string run;  // the node below which the locks live
+  key_space keys;
+  std::size_t container_limit = 0;  // see parents
   option_values options;
   std::function<void(std::string_view)> on_error;  // instance::on_error
 };
@@ -26,7 +29,11 @@ struct session_setup {
 class instance_session : public session {
  public:
   instance_session(loop& l, session_setup setup)
-      : loop_(l), tasks_(l), setup_(std::move(setup)), zk_(handle::open(l, tasks_, setup_.where)) {}
+      : loop_(l),
+        tasks_(l),
+        parents_(tasks_, setup.run, setup.container_limit),
+        setup_(std::move(setup)),
+        zk_(handle::open(l, tasks_, setup_.where)) {}
 
   // REQUIRES: called once, before anything else. False: not connected by the deadline.
   task<bool> connect(time_point deadline) { return zk_->connected_by(deadline); }
@@ -77,10 +84,11 @@ class instance_session : public session {
 
   bool session_ended() const { return zk_->over(); }
 
-  const std::string& path_of(const request& r) const { return setup_.keys.at(r.key); }
+  std::string path_of(const request& r) const { return setup_.run + '/' + setup_.keys.path(r.key); }
 
   loop& loop_;
   scope tasks_;
+  parents parents_;
 
  private:
   // The library delays reconnects within a session. The back-off here is for sessions that end

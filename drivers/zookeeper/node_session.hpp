@@ -18,7 +18,7 @@ namespace lockmark::zookeeper {
 class node_session : public instance_session {
  public:
   node_session(loop& l, const instance& who, session_setup setup)
-      : instance_session(l, std::move(setup)), nodes_(l, tasks_, who.id) {}
+      : instance_session(l, std::move(setup)), nodes_(l, tasks_, parents_, who.id) {}
 
   task<outcome<grant>> acquire(request r) final;
   task<outcome<grant>> renew(request r) final;

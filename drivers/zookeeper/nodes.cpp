@@ -7,8 +7,6 @@
 #include <random>
 #include <utility>
 
-#include "drivers/zookeeper/tree.hpp"
-
 namespace lockmark::zookeeper {
 namespace {
 
@@ -42,8 +40,8 @@ refusal deleted_by_another(const node& n) {
   return refusal::unavailable;
 }
 
-node_maker::node_maker(loop& l, scope& tasks, const std::string& seed)
-    : loop_(l), tasks_(tasks), uuids_(seed_of(seed)) {}
+node_maker::node_maker(loop& l, scope& tasks, parents& above, const std::string& seed)
+    : loop_(l), tasks_(tasks), parents_(above), uuids_(seed_of(seed)) {}
 
 node node_maker::plan(std::shared_ptr<handle> zk, std::string parent) {
   return {std::move(zk), std::move(parent), fresh_mark()};
@@ -77,11 +75,7 @@ task<reply> node_maker::create_protected(node& n, std::string_view lock_name, ti
   const auto kind = is_numbered ? node_kind::ephemeral_sequential : node_kind::ephemeral;
   // Curator's default data: the client's address.
   const std::string data = n.marked_data ? n.mark : n.zk->local_address();
-  reply created = co_await n.zk->create(path, data, kind, deadline);
-  if (created.ended == status::no_node) {
-    co_await create_containers(n.zk, n.parent, deadline);
-    created = co_await n.zk->create(path, data, kind, deadline);
-  }
+  reply created = co_await parents_.create_child(n.zk, path, data, kind, deadline);
   if (created.ended != status::connection_lost) co_return created;
 
   const bool connected = co_await n.zk->connected_by(deadline);

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "drivers/zookeeper/handle.hpp"
+#include "drivers/zookeeper/parents.hpp"
 #include "drivers/zookeeper/paths.hpp"
 
 namespace lockmark::zookeeper {
@@ -47,7 +48,7 @@ refusal deleted_by_another(const node& n);
 class node_maker {
  public:
   // Later removals run in `tasks`, and end with their session at the latest.
-  node_maker(loop& l, scope& tasks, const std::string& seed);
+  node_maker(loop& l, scope& tasks, parents& above, const std::string& seed);
 
   // A mark that no other node has.
   std::string fresh_mark() { return protection_prefix(uuids_.next()); }
@@ -81,6 +82,7 @@ class node_maker {
 
   loop& loop_;
   scope& tasks_;
+  parents& parents_;
   uuid_source uuids_;
 };
 

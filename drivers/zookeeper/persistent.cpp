@@ -8,7 +8,6 @@
 #include "drivers/zookeeper/driver.hpp"
 #include "drivers/zookeeper/instance_session.hpp"
 #include "drivers/zookeeper/nodes.hpp"
-#include "drivers/zookeeper/tree.hpp"
 #include "drivers/zookeeper/zookeeper.hpp"
 
 namespace lockmark::zookeeper {
@@ -17,7 +16,7 @@ namespace {
 class persistent_session final : public instance_session {
  public:
   persistent_session(loop& l, const instance& who, session_setup setup)
-      : instance_session(l, std::move(setup)), nodes_(l, tasks_, who.id) {}
+      : instance_session(l, std::move(setup)), nodes_(l, tasks_, parents_, who.id) {}
 
   task<outcome<grant>> acquire(request r) override {
     const auto zk = co_await live_session(r.deadline);
@@ -71,14 +70,8 @@ class persistent_session final : public instance_session {
   std::string path(const request& r) const { return path_of(r) + "/lock"; }
 
   task<reply> create(std::shared_ptr<handle> zk, request r, std::string mark) {
-    const std::string node = path(r);
-    const time_point deadline = limits(r).answer_by;
-    reply created = co_await zk->create(node, mark, node_kind::persistent, deadline);
-    if (created.ended == status::no_node) {
-      co_await create_containers(zk, path_of(r), deadline);
-      created = co_await zk->create(node, mark, node_kind::persistent, deadline);
-    }
-    co_return created;
+    return parents_.create_child(std::move(zk), path(r), std::move(mark), node_kind::persistent,
+                                 limits(r).answer_by);
   }
 
   // If the hold is not certain, reads the node first, so as not to delete another client's.

@@ -9,8 +9,6 @@
 #include <limits>
 #include <tuple>
 
-#include "drivers/zookeeper/frames.hpp"
-
 namespace lockmark::zookeeper {
 namespace {
 
@@ -115,24 +113,6 @@ std::optional<finding> judge_quota(const quota& q, std::uint64_t nodes, std::uin
     }
   }
   return warning;
-}
-
-void check_tree_size(const std::vector<std::string>& keys, std::size_t nodes_per_key) {
-  constexpr std::size_t max_nodes = 500'000;
-  constexpr std::size_t length_bytes = 4;
-  std::size_t listing_bytes = 128;  // the reply's header and the run's marker
-  for (std::size_t i = 0; i < keys.size(); ++i) {
-    listing_bytes += length_bytes + keys[i].size();
-    if (listing_bytes <= frame_limit) continue;
-    throw usage_error(
-        "{} keys are too many for ZooKeeper. Their list would exceed the default jute.maxbuffer of "
-        "1 MiB, so standard tools could not list or remove them. Use at most {} keys",
-        keys.size(), std::min(i, max_nodes / nodes_per_key));
-  }
-  if (keys.size() * nodes_per_key <= max_nodes) return;
-  throw usage_error(
-      "{} keys need {} ZooKeeper nodes with this lock, and the limit is {}: use at most {} keys",
-      keys.size(), keys.size() * nodes_per_key, max_nodes, max_nodes / nodes_per_key);
 }
 
 std::optional<finding> judge_descriptors(std::uint64_t limit, std::uint64_t in_use,

@@ -30,9 +30,6 @@ std::optional<finding> judge_shared_address(const std::vector<std::optional<std:
 // note for a soft limit, which only makes the server log warnings.
 std::optional<finding> judge_quota(const quota& q, std::uint64_t nodes, std::uint64_t bytes);
 
-// Throws usage_error if a run with these keys would be too large to list and remove.
-void check_tree_size(const std::vector<std::string>& keys, std::size_t nodes_per_key);
-
 // Whether this process may have enough file descriptors for the run's sessions, in addition to
 // `in_use`.
 std::optional<finding> judge_descriptors(std::uint64_t limit, std::uint64_t in_use,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <span>
 #include <utility>
 
 #include "drivers/zookeeper/paths.hpp"
@@ -55,6 +56,25 @@ void keep_failure(const reply& r, reply* worst) {
   if (worst->ok() && !r.ok() && r.ended != status::no_node) *worst = r;
 }
 
+task<void> delete_one(loop& l, std::shared_ptr<handle> zk, std::string path, time_point deadline,
+                      reply* worst);
+
+// Tries to delete a full batch of leaves with one request, and otherwise deletes them one by one.
+task<void> delete_batch(loop& l, std::shared_ptr<handle> zk, std::string parent,
+                        std::span<const std::string> names, time_point deadline, reply* worst) {
+  if (!worst->ok()) co_return;
+  std::vector<std::string> paths;
+  for (const std::string& name : names) paths.push_back(parent + '/' + name);
+  if (paths.size() == deletions_per_request) {
+    const reply deleted = co_await zk->remove_all(paths, deadline);
+    if (deleted.ok()) co_return;
+  }
+  std::function<task<void>(std::size_t)> one = [&](std::size_t i) {
+    return delete_one(l, zk, paths[i], deadline, worst);
+  };
+  co_await in_lanes(l, paths.size(), deletions_per_request, std::move(one));
+}
+
 // Most nodes are leaves, so the children are listed only if the deletion fails. The server checks
 // the parent's ACL first: after no_rights the node may be missing, or have removable children.
 task<void> delete_one(loop& l, std::shared_ptr<handle> zk, std::string path, time_point deadline,
@@ -65,10 +85,14 @@ task<void> delete_one(loop& l, std::shared_ptr<handle> zk, std::string path, tim
     const reply inside = co_await list_children(zk, path, deadline);
     keep_failure(inside, worst);
     if (!inside.ok()) co_return;
-    std::function<task<void>(std::size_t)> child = [&](std::size_t i) {
-      return delete_one(l, zk, path + '/' + inside.names[i], deadline, worst);
+    std::function<task<void>(std::size_t)> batch = [&](std::size_t i) {
+      const auto rest = std::span{inside.names}.subspan(i * deletions_per_request);
+      return delete_batch(l, zk, path, rest.first(std::min(rest.size(), deletions_per_request)),
+                          deadline, worst);
     };
-    co_await in_lanes(l, inside.names.size(), requests_at_once, std::move(child));
+    const std::size_t batches =
+        (inside.names.size() + deletions_per_request - 1) / deletions_per_request;
+    co_await in_lanes(l, batches, requests_at_once / deletions_per_request, std::move(batch));
     deleted = co_await delete_node(zk, path, deadline);
   }
   keep_failure(deleted, worst);

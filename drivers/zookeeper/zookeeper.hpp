@@ -22,8 +22,13 @@ lock_kind multi();            // multi.cpp
 
 // In the order of `lockmark list`.
 inline std::vector<lock_kind> kinds() {
-  return {persistent(), ephemeral(), sequential(), semaphore_mutex(),
-          semaphore(),  read(),      write(),      multi()};
+  constexpr std::string_view one_session =
+      "an instance has one ZooKeeper session, which all of its clients share; for one connection "
+      "per "
+      "client, set load.clients=1 and raise load.instances";
+  return with_connections({.per_client = one_session, .pool = one_session, .shared = {}},
+                          {persistent(), ephemeral(), sequential(), semaphore_mutex(), semaphore(),
+                           read(), write(), multi()});
 }
 
 }  // namespace lockmark::zookeeper

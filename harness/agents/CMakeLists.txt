@@ -26,8 +26,8 @@ target_link_libraries(lm_agents_wire PUBLIC ${grpc} Threads::Threads)
 
 lockmark_library(lm_agents
   SOURCES agent.cpp agent_link.cpp agent_run.cpp agent_worker_pool.cpp coordinator.cpp
-    coordinator_line.cpp event_codec.cpp far_member.cpp host_clock.cpp invitation.cpp
-    merge_parts.cpp part.cpp
+    coordinator_line.cpp event_codec.cpp far_member.cpp findings_codec.cpp host_clock.cpp
+    invitation.cpp local_check.cpp merge_parts.cpp part.cpp
   USES lm_agents_wire lm_participants lm_base fmt::fmt OpenSSL::Crypto)
 lockmark_test(agents_unit_test
   SOURCES event_codec_test.cpp host_clock_test.cpp invitation_test.cpp merging_test.cpp

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "harness/agents/findings_codec.hpp"
+
 namespace lockmark::agents {
 namespace {
 
@@ -42,6 +44,8 @@ std::vector<far_member*> agent_link::assign(wire::Assignment a, const run_shape&
     made.push_back(members_.back().get());
   }
   assignment_ = std::move(a);
+  shape_ = shape;
+  findings_.reset();
   orders_ = {};
   ++orders_version_;
   run_over_ = false;
@@ -50,6 +54,11 @@ std::vector<far_member*> agent_link::assign(wire::Assignment a, const run_shape&
   longest_silence_ = {};
   clock_errors_ = stats::histogram();
   return made;
+}
+
+std::optional<run::local_findings> agent_link::findings() const {
+  const std::lock_guard guard(mutex_);
+  return findings_;
 }
 
 void agent_link::begin() {
@@ -225,6 +234,8 @@ wire::Orders agent_link::orders_for_agent() const {
   out.set_hurry(orders_.hurry);
   out.set_close(orders_.close);
   out.set_kill(orders_.kill);
+  out.set_paced(orders_.speed >= 0);
+  out.set_speed(std::max(0.0, orders_.speed));
   return out;
 }
 
@@ -256,6 +267,11 @@ void agent_link::take_report(std::uint64_t number, const std::string& bytes) {
       throw std::runtime_error("a report refers to another agent's participant");
     (*found)->take(one, host_clock_);
     unread_ += static_cast<std::size_t>(one.events().after_ns_size());
+  }
+  if (report.has_findings()) {
+    findings_ =
+        read_findings(report.findings(), std::size_t{shape_.instances} * shape_.clients,
+                      shape_.keys, [this](std::int64_t ns) { return host_clock_.to_ours(ns); });
   }
   cpu_ns_ = report.cpu_ns();
   late_ns_ = std::max(late_ns_, report.late_ns());

@@ -16,6 +16,7 @@
 #include "agents.pb.h"
 #include "harness/agents/far_member.hpp"
 #include "harness/agents/host_clock.hpp"
+#include "harness/measure/local_findings.hpp"
 #include "harness/stats/histogram.hpp"
 #include "harness/time/clock.hpp"
 
@@ -30,6 +31,7 @@ struct orders {
   bool hurry = false;
   bool close = false;
   bool kill = false;
+  double speed = -1;  // as in run::window
 };
 
 // What is known of the agent's host.
@@ -69,6 +71,8 @@ class agent_link {
   std::string trouble() const;
   std::int64_t cpu_ns() const;
   std::int64_t late_ns() const;
+  // The latest findings of the agent's own checks, if it runs any.
+  std::optional<run::local_findings> findings() const;
   clock_record record() const;
   // By how much stamps of its host that were brought to `at_ns` may be wrong.
   std::int64_t error_ns(std::int64_t at_ns) const;
@@ -138,6 +142,8 @@ class agent_link {
   std::uint64_t received_ = 0;  // the number of the last report
   std::size_t unread_ = 0;      // events that came since have_read()
   bool run_over_ = false;
+  run_shape shape_;
+  std::optional<run::local_findings> findings_;
   std::string trouble_;
   std::int64_t cpu_ns_ = 0;
   std::int64_t late_ns_ = 0;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "harness/agents/event_codec.hpp"
+#include "harness/agents/findings_codec.hpp"
 #include "harness/base/files.hpp"
 #include "harness/participants/interval_codec.hpp"
 
@@ -116,6 +117,7 @@ void agent_run::start(const wire::Assignment& a) {
                               .notes_answers = a.notes_answers(),
                               .numbers = numbers_};
   pool_ = std::make_unique<run::process_worker_pool>(clock_, who);
+  if (a.checks_locally()) local_.emplace(who, pool_->measured());
   pool_->start();
 }
 
@@ -130,6 +132,7 @@ void agent_run::obey(const wire::Orders& o) {
   }
   const std::int64_t now_ns = to_ns(clock_.now());
   const auto told = [&](std::int64_t at_ns) { late_ns_ = std::max(late_ns_, now_ns - at_ns); };
+  if (o.paced()) pool_->measured().speed.store(o.speed());
   if (o.go_ns() != 0 && done_.go_ns() == 0) {
     told(o.go_ns());
     pool_->go(from_ns(o.go_ns()));
@@ -216,10 +219,26 @@ void agent_run::report(bool last) {
     }
     if (last) one.set_state(state::OVER);
   }
+  if (local_) report_findings(out);
   note_exchanges();
   std::string bytes = out.SerializeAsString();
   if (part_) part_->add_report(bytes, to_ns(clock_.now()));
   line_.send(std::move(bytes));
+}
+
+// The coordinator draws its conclusions once all participants are quiet, so that state is reported
+// only together with the complete findings.
+void agent_run::report_findings(wire::Report& out) {
+  const bool has_ended =
+      out.over() || std::ranges::all_of(out.participants(), [](const auto& p) {
+        return p.state() >= state::QUIET && p.complete_until_ns() == run::window::never;
+      });
+  if (const auto found = local_->step(to_ns(clock_.now()), has_ended))
+    write_findings(*found, *out.mutable_findings());
+  if (has_ended) return;
+  for (auto& p : *out.mutable_participants()) {
+    if (p.state() == state::QUIET) p.set_state(state::READY);
+  }
 }
 
 void agent_run::report_on(std::size_t member, wire::ParticipantReport& to) {
@@ -228,7 +247,11 @@ void agent_run::report_on(std::size_t member, wire::ParticipantReport& to) {
   to.set_state(m.gone() ? state::OVER : state_of(pool_->state(member)));
   events_.clear();
   to.set_complete_until_ns(m.journal().collect(events_));
-  append(events_, *to.mutable_events());
+  if (local_) {
+    local_->add(member, events_, to.complete_until_ns());
+  } else {
+    append(events_, *to.mutable_events());
+  }
   for (auto& whole : m.recorder().take()) {
     to.add_intervals(run::encode(*whole));
     m.recorder().give_back(std::move(whole));

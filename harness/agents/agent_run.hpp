@@ -9,6 +9,7 @@
 #include "agents.pb.h"
 #include "harness/agents/agent.hpp"
 #include "harness/agents/coordinator_line.hpp"
+#include "harness/agents/local_check.hpp"
 #include "harness/agents/part.hpp"
 #include "harness/async/scope.hpp"
 
@@ -36,6 +37,7 @@ class agent_run {
   void fail(std::string why);
   void report(bool last);
   void report_on(std::size_t member, wire::ParticipantReport& to);
+  void report_findings(wire::Report& out);
   void end_load();
   void close();
   task<void> end();
@@ -48,6 +50,7 @@ class agent_run {
   const std::vector<std::uint32_t> numbers_;
   const std::int64_t cpu_before_ns_;
   std::unique_ptr<run::process_worker_pool> pool_;  // null: it could not be made
+  std::optional<local_check> local_;                // if this agent checks its own keys
   std::optional<wire::Failure> failure_;            // why not
   wire::Orders done_;                               // the orders carried out so far
   std::int64_t late_ns_ = 0;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "harness/agents/local_check.hpp"
 #include "harness/participants/deaths.hpp"
 #include "harness/result/result.hpp"
 
@@ -31,6 +32,7 @@ wire::Assignment assignment_of(const run::process_pool_setup& who, std::uint32_t
   a.set_target(who.target_of(0));
   a.set_shown_target(who.shown_target);
   a.set_topology(who.topology);
+  a.set_checks_locally(can_check_locally(who));
   return a;
 }
 
@@ -90,6 +92,7 @@ void agent_worker_pool::order() {
   const auto known = [](std::int64_t ns) { return ns == run::window::never ? 0 : ns; };
   orders_.window_start_ns = known(window_.start_ns.load());
   orders_.window_end_ns = known(window_.end_ns.load());
+  orders_.speed = window_.speed.load();
   for (agent_link* l : links_) l->order(orders_);
 }
 
@@ -200,6 +203,14 @@ std::int64_t agent_worker_pool::cpu_elsewhere_ns() const {
   std::int64_t sum = 0;
   for (const agent_link* l : links_) sum += l->cpu_ns();
   return sum;
+}
+
+std::vector<run::local_findings> agent_worker_pool::checked_locally() const {
+  std::vector<run::local_findings> all;
+  for (const agent_link* l : links_) {
+    if (auto found = l->findings()) all.push_back(std::move(*found));
+  }
+  return all;
 }
 
 double agent_worker_pool::cores() const {

@@ -65,6 +65,7 @@ class agent_worker_pool final : public run::separate_pool {
   const check::guard* guard() const override { return nullptr; }
   std::int64_t cpu_elsewhere_ns() const override;
   double cores() const override;
+  std::vector<run::local_findings> checked_locally() const override;
   const check::clock_errors* clocks() const override { return &*clocks_; }
   std::string trouble() const override;
   void tell(run::result& r) const override;

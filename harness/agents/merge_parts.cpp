@@ -90,6 +90,7 @@ struct parts::all {
   std::vector<far_member*> members;  // of all parts, by participant; null: in none of them
   std::optional<link_clocks> clocks;
 
+  void add_local_findings(run::result& r) const;
   void find_members();
   void find_window();
   void drop_later_intervals();
@@ -201,6 +202,16 @@ void parts::all::tell(run::result& r) const {
   }
 }
 
+void parts::all::add_local_findings(run::result& r) const {
+  std::vector<run::local_findings> checked_locally;
+  for (const part& p : parts) {
+    if (auto found = p.link->findings()) checked_locally.push_back(std::move(*found));
+  }
+  run::add_local_findings(r.found, checked_locally, job.keys, window);
+  // Each agent counted until its own end, which is later than that of the merged window.
+  if (!checked_locally.empty()) r.found.grants = r.totals.counts[run::counter::granted];
+}
+
 run::result parts::merge(
     const lock_kind& lock, const workload_kind& workload, const std::string& scenario,
     const std::function<void(const run::result&)>& on_window,
@@ -254,6 +265,7 @@ run::result parts::merge(
   }
   all_of_it.finish(end_ns);
   all_of_it.fill(r);
+  a.add_local_findings(r);
   r.grants_in_all = static_cast<std::uint64_t>(all_of_it.sum(&run::gauges::granted));
   for (const run::pool_member* m : known) r.sent += m->sent();
   a.tell(r);

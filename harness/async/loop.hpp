@@ -57,7 +57,7 @@ class loop {
   // Resumes those that are ready, within a handler that has more to tell: who is answered first
   // sends first, and no server idles until the last answer is read.
   void resume_ready() {
-    if (!ready_.empty()) run_ready();
+    if (!ready_.empty() && running_.empty()) run_ready();
   }
 
   void add_timer(timer& t, time_point when);

@@ -18,6 +18,42 @@ struct sentence {
 constexpr std::array sentences{
     sentence{"incomplete", "incomplete", "未完成"},
     sentence{"incomplete_because", "incomplete: {}", "未完成：{}"},
+    sentence{"bottleneck_hot_key",
+             "a hot key: clients spent {} % of their time queuing for keys, mostly for {}. Split "
+             "that key or hold it for less time",
+             "热点键：客户端有 {} % 的时间在排队等待键，主要是 {}。请拆分该键或缩短持有时间"},
+    sentence{"bottleneck_hot_keys",
+             "hot keys: clients spent {} % of their time queuing for keys. Use more keys or hold "
+             "them for less time",
+             "热点键：客户端有 {} % 的时间在排队等待键。请增加键的数量或缩短持有时间"},
+    sentence{"bottleneck_server_cpu",
+             "the server's CPU, which was {} % busy. Spread the keys over more servers, or send "
+             "fewer commands or network packets per lock",
+             "服务器 CPU，使用率为 {} %。请将键分散到更多服务器，或减少每次加锁的命令数或网络包数"},
+    sentence{"bottleneck_server_disk",
+             "the server's disk, which spent {} % of the time in fsync. Use a faster disk, or add "
+             "clients so that each fsync covers more writes",
+             "服务器磁盘，有 {} % 的时间用于 fsync。请使用更快的磁盘，或增加客户端以合并写入"},
+    sentence{"bottleneck_server",
+             "the server: clients spent {} % of their time waiting for replies. Its CPU use is "
+             "unknown, so check its CPU, disk and network, and whether more clients add throughput",
+             "服务器：客户端有 {} % 的时间在等待回复。其 CPU 使用率未知，请检查其 CPU、磁盘和网络，"
+             "以及增加客户端能否提高吞吐量"},
+    sentence{"bottleneck_pool",
+             "the connection pool: clients spent {} % of their time waiting for one of {} "
+             "connections. Raise the size in connections=pool(SIZE)",
+             "连接池：客户端有 {} % 的时间在等待 {} 个连接之一。请增大 connections=pool(SIZE)"},
+    sentence{"bottleneck_clients",
+             "too few clients: nothing was saturated with {}. Raise --clients for more throughput",
+             "客户端太少：{} 个客户端未使任何资源饱和。增大 --clients 可提高吞吐量"},
+    sentence{"bottleneck_generator",
+             "the load generator. Give it more cores (load.threads) or machines (--agents), or use "
+             "connections=shared with Redis",
+             "压测程序。请为其增加核心（load.threads）或机器（--agents），或对 Redis 使用 "
+             "connections=shared"},
+    sentence{"bottleneck_none",
+             "none: the lock kept up with the offered load. lockmark capacity finds its limit",
+             "无：锁跟得上所施加的负载。可用 lockmark capacity 找出其上限"},
     sentence{"debug_build", "debug build", "调试版本"},
     sentence{"late_host",
              "agent {} received the start or stop time {} ms too late, so the hosts' measurement "
@@ -97,6 +133,8 @@ constexpr std::array sentences{
              "未检验：只有一个客户端，无可互斥者"},
     sentence{"untested_own_keys", "not tested: each client used a different key",
              "未检验：每个客户端使用各自的键"},
+    sentence{"untested_unique_keys", "not tested: each attempt used a different key",
+             "未检验：每次尝试使用不同的键"},
     sentence{"untested_no_grant", "not tested: no client was granted the lock",
              "未检验：没有客户端获得锁"},
     sentence{"untested_no_hold",

@@ -2,17 +2,23 @@
 
 #include <algorithm>
 #include <cmath>
+#include <numbers>
 
 namespace lockmark::capacity {
 namespace {
 
-constexpr double beyond = 1.5;  // the edge is sought up to this factor from the probes
-constexpr int edges = 240;
-constexpr double least_slope = 2;  // one late attempt becomes two from rate 1 to rate 1.4
-constexpr double most_slope = 60;
-constexpr int slopes = 16;
+constexpr double beyond = 2;  // the edge is sought up to this factor from the probes
+constexpr int edges = 400;
+constexpr double least_slope = 0.8;  // late attempts rise about in proportion to the rate
+constexpr double most_slope = 100;
+constexpr int slopes = 18;
+// Short probes underestimate how much late attempts cluster. This factor was chosen by simulation,
+// so that intervals have at least their stated coverage.
+constexpr double more_crowding = 1.8;
 // The line's error, as a fraction of the distance (log odds) from the allowed share.
 constexpr double error_of_the_line = 0.2;
+// The speed of machines varies between probes. In log odds.
+constexpr double drift = 0.15;
 constexpr double far = 10;
 constexpr double most_odds = 20;  // logarithm: the highest certainty
 
@@ -43,7 +49,7 @@ double counted(double worth, double share, double allowed) {
       (worth * share + 0.5) / (worth + 1);  // so that none or all late has finite odds
   const double off = error_of_the_line * (log_odds(smoothed) - log_odds(allowed));
   const double information = worth * smoothed * (1 - smoothed);
-  return worth / (1 + information * off * off);
+  return worth / (1 + information * (off * off + drift * drift));
 }
 
 }  // namespace
@@ -53,31 +59,41 @@ void edge_estimate::add(double rate_per_s, const share_bounds& late) {
   find_posterior();
 }
 
-// Late attempts come in crowds, so an attempt is worth less than an independent one. A single probe
-// with few late ones hardly shows this, so all probes near the edge estimate it together.
-double edge_estimate::worth_of_an_attempt() const {
-  double independent = 1, crowded = 1;  // variance of the number of late attempts
+// The share of independent attempts among those of the probes near this rate.
+double edge_estimate::worth_of_an_attempt(double rate_per_s) const {
+  constexpr double reach = 0.1;  // in log rate
+  double weights = 0;
+  double crowding = 0;
   for (const seen& s : seen_) {
-    if (s.late.share > far_above(allowed_) || s.late.worth <= 0) continue;
-    const auto n = static_cast<double>(s.late.attempts);
-    const double variance = n * s.late.share * (1 - s.late.share);
-    independent += variance;
-    crowded += variance * n / s.late.worth;
+    if (s.late.worth <= 0 || s.late.share > far_above(allowed_)) continue;
+    const double distance = std::log(s.rate_per_s / rate_per_s) / reach;
+    const double weight = static_cast<double>(s.late.attempts) / (1 + std::pow(distance, 6));
+    weights += weight;
+    crowding += weight * static_cast<double>(s.late.attempts) / s.late.worth;
   }
-  return independent / crowded;
+  return weights > 0 ? weights / crowding : 1;
 }
 
 void edge_estimate::find_posterior() {
   const auto [lowest, highest] = std::ranges::minmax(seen_, {}, &seen::rate_per_s);
   const double from = std::log(lowest.rate_per_s / beyond);
   const double to = std::log(highest.rate_per_s * beyond);
-  const double each = worth_of_an_attempt();
+  for (seen& s : seen_) {
+    const double most = far_above(allowed_);
+    // A probe's own worth depends on its luck, so it is used only far above the edge.
+    const double worth = s.late.share > most ? s.late.worth
+                                             : worth_of_an_attempt(s.rate_per_s) *
+                                                   static_cast<double>(s.late.attempts);
+    const auto attempts = static_cast<double>(s.late.attempts);
+    const double crowding = worth > 0 ? 1 + ((attempts / worth - 1) * more_crowding) : HUGE_VAL;
+    s.weight = counted(attempts / crowding, std::min(s.late.share, most), allowed_);
+  }
   posterior_.clear();
   for (int i = 0; i < edges; ++i) {
     const double log_edge = from + (to - from) * (i + 0.5) / edges;
     for (int k = 0; k < slopes; ++k) {
       const double slope = least_slope * std::pow(most_slope / least_slope, (k + 0.5) / slopes);
-      posterior_.push_back({log_edge, slope, log_likelihood(log_edge, slope, each)});
+      posterior_.push_back({log_edge, slope, log_likelihood(log_edge, slope)});
     }
   }
   const double best = std::ranges::max(posterior_, {}, &belief::probability).probability;
@@ -86,15 +102,14 @@ void edge_estimate::find_posterior() {
   for (belief& b : posterior_) b.probability /= sum;
 }
 
-double edge_estimate::log_likelihood(double log_edge, double slope, double worth_of_each) const {
+double edge_estimate::log_likelihood(double log_edge, double slope) const {
   const double most = far_above(allowed_);
   double sum = 0;
   for (const seen& s : seen_) {
     const double share = std::min(s.late.share, most);
-    const double n = counted(worth_of_each * static_cast<double>(s.late.attempts), share, allowed_);
     const double on_the_line = log_odds(allowed_) + slope * (std::log(s.rate_per_s) - log_edge);
     const auto p = shares_at(std::min(log_odds(most), on_the_line));
-    sum += n * (share * p.late + (1 - share) * p.in_time);
+    sum += s.weight * (share * p.late + (1 - share) * p.in_time);
   }
   return sum;
 }
@@ -106,6 +121,20 @@ double edge_estimate::quantile_per_s(double q) const {
     if (below >= q) return std::exp(b.log_edge);
   }
   return std::exp(posterior_.back().log_edge);
+}
+
+// The square root of a count of rare events is nearly normal, with a standard deviation of 1/2.
+double edge_estimate::chance_of_passing(double rate_per_s, double length_s) const {
+  const double worth = worth_of_an_attempt(rate_per_s) * rate_per_s * length_s;
+  double chance = 0;
+  for (const belief& b : posterior_) {
+    if (b.probability < 1e-9) continue;
+    const double odds_log = log_odds(allowed_) + b.slope * (std::log(rate_per_s) - b.log_edge);
+    const double share = std::exp(shares_at(odds_log).late);
+    const double z = 2 * (std::sqrt(allowed_ * worth) - std::sqrt(share * worth));
+    chance += b.probability * std::erfc(-z / std::numbers::sqrt2) / 2;
+  }
+  return chance;
 }
 
 double edge_estimate::slope() const {

@@ -1,5 +1,5 @@
 // The probable edge: the rate at which exactly as many attempts are late as an objective allows,
-// estimated from all probes together. It suggests which rate to try; it never shows that one holds.
+// estimated from all probes together.
 //
 // The log odds of late attempts are assumed to rise in a straight line over the log rate. Queues
 // come close to that around the edge, so a probe counts for less the further its share was from the
@@ -23,6 +23,8 @@ class edge_estimate {
   // The edge lies below this rate with probability `q`. REQUIRES: a probe.
   double quantile_per_s(double q) const;
 
+  // The probability that a new run of this rate and length meets the objective. REQUIRES: a probe.
+  double chance_of_passing(double rate_per_s, double length_s) const;
   // How steeply the log odds of being late rise with the log rate. REQUIRES: a probe.
   double slope() const;
 
@@ -30,14 +32,15 @@ class edge_estimate {
   struct seen {
     double rate_per_s;
     share_bounds late;
+    double weight = 0;  // in independent attempts
   };
   struct belief {
     double log_edge;
     double slope;
     double probability;
   };
-  double worth_of_an_attempt() const;
-  double log_likelihood(double log_edge, double slope, double worth_of_each) const;
+  double worth_of_an_attempt(double rate_per_s) const;
+  double log_likelihood(double log_edge, double slope) const;
   void find_posterior();
 
   double allowed_;

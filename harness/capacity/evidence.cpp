@@ -100,15 +100,6 @@ void set_bounds(share_bounds& result, double t) {
   result.high = std::min(1.0, centre + spread);
 }
 
-// Late attempts in excess of the share that is expected, for each group.
-std::vector<double> excess_of(const std::vector<stretch>& groups, double share) {
-  std::vector<double> all;
-  for (const stretch& g : groups) {
-    all.push_back(static_cast<double>(g.late) - share * static_cast<double>(g.attempts));
-  }
-  return all;
-}
-
 }  // namespace
 
 double student_quantile(double tail, double freedom) {
@@ -133,36 +124,6 @@ share_bounds bound_share(std::span<const stretches> runs, double doubt) {
   result.share = static_cast<double>(late) / n;
   result.worth = n / crowding(groups, result.share, n);
   set_bounds(result, student_quantile(doubt, static_cast<double>(groups.size() - 1)));
-  return result;
-}
-
-share_beside bound_share_beside(std::span<const stretches> runs, std::span<const stretches> replays,
-                                double expected, double doubt, int looks) {
-  share_beside result{bound_share(runs, doubt / looks), 0};
-  share_bounds& late = result.late;
-  const std::vector<stretch> groups = grouped(runs), beside = grouped(replays);
-  if (groups.size() < 6 || groups.size() != beside.size()) return result;
-  const auto n = static_cast<double>(late.attempts);
-  const std::vector<double> ours = excess_of(groups, late.share);
-  const std::vector<double> theirs = excess_of(beside, expected);
-  double luck = 0, squares = 0, left = 0;
-  for (const double t : theirs) luck += t;
-  const double share = late.share - luck / n;
-  // Too lucky or unlucky to be corrected: a share lies between 0 and 1.
-  if (late.share <= 0 || share <= 0 || share >= 1) return result;
-  for (std::size_t i = 0; i < groups.size(); ++i) {
-    const double off = static_cast<double>(groups[i].late) -
-                       share * static_cast<double>(groups[i].attempts) - theirs[i];
-    left += off * off;
-    squares += ours[i] * ours[i];
-  }
-  const auto count = static_cast<double>(groups.size());
-  result.together = squares > 0 ? std::max(0.0, 1 - left / squares) : 0;
-  // Where few were late, what is left is little by luck, too.
-  left *= std::max(1.0, share / late.share);
-  late.share = share;
-  late.worth = n * n * share * (1 - share) / std::max(1e-9, left * count / (count - 1));
-  set_bounds(late, student_quantile(doubt / looks, count - 1));
   return result;
 }
 

@@ -15,7 +15,7 @@ struct objective {
 
   // The share of attempts that may be later than the limit.
   double allowed() const { return 1 - quantile; }
-  // Fewer attempts than this cannot show that the objective is held.
+  // The percentile has no confidence interval with fewer attempts than this.
   std::int64_t attempts_needed() const;
   bool operator==(const objective&) const = default;
 };

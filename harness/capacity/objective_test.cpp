@@ -27,17 +27,9 @@ TEST(objective, says_what_was_expected) {
   }
 }
 
-// This many attempts, none of them late, are just enough to pass; a third of them are not.
 TEST(objective, knows_how_many_attempts_it_needs) {
-  for (const double q : {0.9, 0.99, 0.999}) {
-    const objective o{q, 1'000'000};
-    const auto high = [&](std::int64_t n) {
-      const stretches run{std::vector<stretch>(30, {n / 30 + 1, 0, 0.1}), 1};
-      return bound_share(std::vector{run}, rate_search::doubt).high;
-    };
-    EXPECT_LT(high(o.attempts_needed()), o.allowed()) << q;
-    EXPECT_GT(high(o.attempts_needed() / 3), o.allowed()) << q;
-  }
+  EXPECT_EQ(parse_objective("p99<1s")->attempts_needed(), 368);
+  EXPECT_EQ(parse_objective("p99.9<1s")->attempts_needed(), 3688);
 }
 
 }  // namespace

@@ -14,8 +14,7 @@ namespace lockmark::capacity {
 
 struct observation {
   std::string run;            // name of its folder
-  std::uint32_t workers = 1;  // that shared its arrivals
-  double warmup_s = 0;        // load before the measurement
+
   double granted_per_s = 0;   // optimistic: commits
   double granted_share = 1;   // of all attempts
   std::uint64_t dropped = 0;  // due, but never begun
@@ -32,7 +31,8 @@ struct observation {
   double commands_per_grant = 0;  // 0: unknown
   bool counted_by_server = false;
   bool valid = true;             // false: partly distorted by the harness
-  bool worth_repeating = false;  // another try might be better
+  std::string bottleneck;        // its kind, as in run.json
+  std::string advice;            // what to change about the bottleneck
   std::vector<std::string> reasons;
 };
 

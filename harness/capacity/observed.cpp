@@ -47,30 +47,9 @@ figure granted_figure(const observation& o) {
 
 std::optional<double> equal_keys(const config::key_choice& keys, std::uint64_t clients) {
   using shape = config::key_choice::shape;
-  if (keys.kind == shape::zipf || keys.kind == shape::hotspot) return std::nullopt;
+  if (keys.kind == shape::zipf || keys.kind == shape::hotspot || keys.kind == shape::unique)
+    return std::nullopt;
   return static_cast<double>(keys.count(clients));
-}
-
-std::vector<stretches> against(const std::vector<observation>& looks, std::size_t objective) {
-  std::vector<stretches> all;
-  for (const observation& o : looks) all.push_back(o.against[objective]);
-  return all;
-}
-
-probe_result result_of(const std::vector<observation>& looks,
-                       const std::vector<objective>& objectives, double doubt) {
-  probe_result r;
-  double granted = 0;
-  for (const observation& o : looks) {
-    r.dropped += o.dropped;
-    granted += o.granted_share / static_cast<double>(looks.size());
-  }
-  r.granted_share = granted;
-  for (std::size_t i = 0; i < objectives.size(); ++i) {
-    r.objectives.push_back({objectives[i].allowed(), bound_share(against(looks, i), doubt)});
-  }
-  r.backlog = bound_growth(against(looks, 0), doubt);
-  return r;
 }
 
 std::optional<comparison> predict_beside(const service_time& of, double lone_wait_s,

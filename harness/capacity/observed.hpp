@@ -33,10 +33,6 @@ figure granted_figure(const observation& o);
 // The number of keys if demand is equal; nothing if some keys get more than others.
 std::optional<double> equal_keys(const config::key_choice& keys, std::uint64_t clients);
 
-std::vector<stretches> against(const std::vector<observation>& looks, std::size_t objective);
-probe_result result_of(const std::vector<observation>& looks,
-                       const std::vector<objective>& objectives, double doubt);
-
 // The M/G/1 prediction for one key, and the first of the measured quantiles beside it. A client
 // that finds the lock free still waits for the servers' reply.
 std::optional<comparison> predict_beside(const service_time& of, double lone_wait_s,

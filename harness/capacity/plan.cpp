@@ -266,8 +266,10 @@ std::optional<plan_line> commands_line(const findings& r,
   const double each = sum / static_cast<double>(l.runs.size());
   l.value = rate_text(wanted * each);
   l.range = fmt::format("{} to {}", rate_text(wanted * low), rate_text(wanted * high));
-  l.why = fmt::format("Each acquire and release pair takes {:.2f} commands, as counted by the {}.",
-                      each, confirming.back().counted_by_server ? "server" : "clients");
+  l.why = fmt::format(
+      "Each acquire and release pair takes {:.2f} commands, as counted by the {} over the whole "
+      "search.",
+      each, confirming.back().counted_by_server ? "server" : "clients");
   const figure& server = r.base->server_per_s;
   l.data = {{"commands_per_s", wanted * each},
             {"commands_low_per_s", wanted * low},
@@ -301,9 +303,12 @@ std::optional<plan_line> servers_line(const findings& r, const std::vector<obser
               std::to_string(most),
               least == most ? fmt::format("{}", most) : fmt::format("{} to {}", least, most),
               fmt::format("Handles {} with each server at or below {:.0f} % of its measured "
-                          "command rate. An acquisition takes {:.3g} times as many commands as it "
-                          "does without contention. Shards on the same server share its capacity.",
-                          rate_text(wanted), 100 * operating_share, cost),
+                          "command rate.{} Shards on the same server share its capacity.",
+                          rate_text(wanted), 100 * operating_share,
+                          cost < 1.1 ? ""
+                                     : fmt::format(" An acquisition takes {:.3g} times as many "
+                                                   "commands as it does without contention.",
+                                                   cost)),
               server.runs,
               {}};
   l.data = {{"servers", most}, {"servers_low", least}, {"servers_high", most}, {"cost", cost}};

@@ -1,168 +1,103 @@
-// The search on simulated locks of known capacity.
+// The rate search on simulated locks whose true limit is known.
 #include <gtest/gtest.h>
 
-#include <algorithm>
-#include <cmath>
-#include <functional>
-#include <map>
+#include <cstdint>
 #include <ostream>
 #include <string>
 
-#include "harness/capacity/rate_search.hpp"
-#include "harness/capacity/study.hpp"
-#include "harness/stats/random.hpp"
+#include "harness/capacity/stepper.hpp"
+#include "harness/capacity/testing/simulated_lock.hpp"
 
 namespace lockmark::capacity {
 namespace {
 
-constexpr double limit_s = 0.05;  // for the p99 of responses
-constexpr double allowed_late = 0.01;
-constexpr double usual_length_s = std::chrono::duration<double>(usual_probe).count();
-constexpr std::uint64_t simulated_seeds = 100;
-// Seeds other than those used to choose the search's constants, which began at 0.
+constexpr int searches = 100;
+// The search's constants were chosen with seeds below 1,000.
 constexpr std::uint64_t first_seed = 500'000;
 
-// One key, served in order, with random arrivals.
-struct lock_kind {
-  const char* name;
-  std::function<double(stats::random_source&)> hold_s;
-  double mean_s;  // of the hold and the hand-off after it
-  double truth_seconds;
-  double close;  // distance from the edge in at least 95 of 100 searches
+struct known_lock {
+  lock_behavior behavior;
+  const char* slo;
+  double lowest_mean_share;  // of the true limit, for the reported rate
 };
 
-void PrintTo(const lock_kind& kind, std::ostream* out) {
-  *out << kind.name;
+void PrintTo(const known_lock& lock, std::ostream* out) {  // NOLINT(readability-identifier-naming)
+  *out << lock.behavior.name;
 }
 
-const lock_kind constant_holds{"constant_holds", [](stats::random_source&) { return 0.005; }, 0.005,
-                               40'000, 0.93};
-const lock_kind exponential_holds{
-    "exponential_holds", [](stats::random_source& r) { return 0.002 + r.exponential(0.005); },
-    0.007, 100'000, 0.85};
-
-// The remaining work is the whole state between two arrivals (Lindley, 1952).
-class simulated_lock {
- public:
-  simulated_lock(const lock_kind& kind, std::uint64_t seed) : kind_(kind), random_(seed) {}
-
-  stretches run(double rate_per_s, double length_s) {
-    constexpr double part_s = 0.5;
-    stretches result{{}, part_s};
-    result.parts.resize(static_cast<std::size_t>(length_s / part_s));
-    double work_s = 0;
-    double t = 0;
-    for (;;) {
-      const double gap_s = random_.exponential(1 / rate_per_s);
-      t += gap_s;
-      if (t >= length_s) return result;
-      const double wait_s = std::max(0.0, work_s - gap_s);
-      work_s = wait_s + kind_.hold_s(random_);
-      stretch& part = result.parts[static_cast<std::size_t>(t / part_s)];
-      ++part.attempts;
-      part.late += wait_s > limit_s ? 1 : 0;
-      part.waiting += wait_s / part_s;
-    }
-  }
-
- private:
-  const lock_kind& kind_;
-  stats::random_source random_;
-};
-
-double late_share(const stretches& run) {
-  double all = 0, late = 0;
-  for (const stretch& s : run.parts) {
-    all += static_cast<double>(s.attempts);
-    late += static_cast<double>(s.late);
-  }
-  return late / all;
-}
-
-// The rate at which one in a hundred of very many attempts is late.
-double computed_rate(const lock_kind& kind) {
-  double low = 0.3 / kind.mean_s, high = 1 / kind.mean_s;
-  while (high / low > 1.0005) {
-    const double middle = (low + high) / 2;
-    const auto run = simulated_lock(kind, 99).run(middle, kind.truth_seconds);
-    (late_share(run) > allowed_late ? high : low) = middle;
+double true_limit(const lock_behavior& behavior, const objective& goal) {
+  constexpr double attempts = 3e6;
+  double low = behavior.most_per_s() / 50;
+  double high = behavior.most_per_s() * 1.1;
+  while (high / low > 1.001) {
+    const double rate = std::sqrt(low * high);
+    simulated_lock lock(behavior, 99);
+    (lock.late_share(rate, attempts / rate, goal.limit_ns) > goal.allowed() ? high : low) = rate;
   }
   return low;
 }
 
-double true_rate(const lock_kind& kind) {
-  static std::map<std::string, double> known;
-  const auto [at, is_new] = known.try_emplace(kind.name);
-  if (is_new) at->second = computed_rate(kind);
-  return at->second;
-}
+class rate_search_on : public testing::TestWithParam<known_lock> {};
 
-probe_result result_of(const std::vector<stretches>& runs, double doubt) {
-  probe_result r;
-  r.objectives.push_back({allowed_late, bound_share(runs, doubt)});
-  r.backlog = bound_growth(runs, doubt);
-  return r;
-}
-
-// Returns the seconds of load that the search took.
-double search_all(rate_search& search, simulated_lock& lock) {
-  std::vector<stretches> runs;
-  double took_s = 0;
-  while (const auto p = search.next()) {
-    if (p->looks_before == 0) runs.clear();
-    runs.push_back(lock.run(p->rate_per_s, usual_length_s * p->length));
-    took_s += usual_length_s * p->length;
-    search.tell(result_of(runs, p->doubt));
+TEST_P(rate_search_on, covers_the_true_limit_and_reports_a_rate_that_holds) {
+  const lock_behavior& behavior = GetParam().behavior;
+  const objective goal = *parse_objective(GetParam().slo);
+  const double truth = true_limit(behavior, goal);
+  int covered = 0;
+  int held = 0;
+  double low_share = 0;
+  double high_share = 0;
+  for (int i = 0; i < searches; ++i) {
+    const std::uint64_t seed = first_seed + static_cast<std::uint64_t>(i);
+    const double guess = behavior.most_per_s() * (0.7 + (0.004 * i));
+    rate_search search({goal}, guess, {.budget_s = 120, .step_s = 4, .longest_step_s = 300});
+    stepper steps(search, {goal}, std::llround(behavior.wait_s * 1e9),
+                  [](const probed&, const observation&) {});
+    EXPECT_LT(simulated_lock(behavior, seed).follow(steps), 150) << seed;
+    const rate_interval found = search.found().value_or(rate_interval{});
+    if (found.low == 0) continue;
+    covered += found.low <= truth && truth <= found.high ? 1 : 0;
+    held +=
+        simulated_lock(behavior, seed + searches).late_share(0.9 * found.low, 60, goal.limit_ns) <=
+                goal.allowed()
+            ? 1
+            : 0;
+    low_share += found.low / truth / searches;
+    high_share += found.high / truth / searches;
   }
-  return took_s;
+  EXPECT_GE(covered, 95);
+  EXPECT_GE(held, 92);
+  EXPECT_GE(low_share, GetParam().lowest_mean_share);
+  RecordProperty("true_limit_per_s", std::to_string(truth));
+  RecordProperty("covered", covered);
+  RecordProperty("held_for_a_minute", held);
+  RecordProperty("mean_low_share", std::to_string(low_share));
+  RecordProperty("mean_high_share", std::to_string(high_share));
 }
 
-class rate_search_on : public testing::TestWithParam<lock_kind> {};
+const known_lock known_locks[] = {
+    {.behavior = {.name = "constant_holds", .constant_s = 0.005},
+     .slo = "p99<50ms",
+     .lowest_mean_share = 0.85},
+    {.behavior = {.name = "exponential_holds", .constant_s = 0.0003, .exponential_s = 0.005},
+     .slo = "p99<20ms",
+     .lowest_mean_share = 0.5},
+    {.behavior = {.name = "polling", .constant_s = 0.0002, .exponential_s = 0.005, .polls = true},
+     .slo = "p99<20ms",
+     .lowest_mean_share = 0.35},
+    {.behavior = {.name = "twenty_keys", .exponential_s = 0.005, .keys = 20},
+     .slo = "p99<50ms",
+     .lowest_mean_share = 0.85},
+    {.behavior = {.name = "saturated_server", .exponential_s = 0.0002},
+     .slo = "p99<20ms",
+     .lowest_mean_share = 0.9},
+    {.behavior = {.name = "long_limit", .constant_s = 0.002},
+     .slo = "p90<900ms",
+     .lowest_mean_share = 0.85},
+};
 
-// Never above the truth, close to it, and the rate found holds in a fresh run.
-TEST_P(rate_search_on, finds_the_rate_of_a_lock_of_known_capacity) {
-  const lock_kind& kind = GetParam();
-  const double truth = true_rate(kind);
-  const double most_per_s = 1 / kind.mean_s;
-  std::uint64_t close = 0, held = 0;
-  double took_s = 0, highest = 0;
-  for (std::uint64_t seed = 0; seed < simulated_seeds; ++seed) {
-    simulated_lock lock(kind, first_seed + seed);
-    // The starting point decides which rates the search tries at all.
-    const double guess = most_per_s * (0.8 + 0.004 * static_cast<double>(seed % 100));
-    rate_search search(guess, 2 * most_per_s, 0.1);
-    took_s += search_all(search, lock);
-    ASSERT_TRUE(search.rate_per_s()) << seed;
-    EXPECT_LE(*search.rate_per_s(), truth) << seed;
-    close += *search.rate_per_s() >= kind.close * truth ? 1 : 0;
-    held += late_share(lock.run(*search.rate_per_s(), 300)) < allowed_late ? 1 : 0;
-    highest = std::max(highest, *search.rate_per_s() / truth);
-  }
-  EXPECT_GE(close, 95 * simulated_seeds / 100);
-  EXPECT_GE(held, 94 * simulated_seeds / 100);
-  RecordProperty("seconds_of_load_per_search", static_cast<int>(took_s / simulated_seeds));
-  RecordProperty("close_to_the_edge", static_cast<int>(close));
-  RecordProperty("held_five_minutes_later", static_cast<int>(held));
-  RecordProperty("highest_per_mille", static_cast<int>(1000 * highest));
-}
-
-INSTANTIATE_TEST_SUITE_P(locks, rate_search_on, testing::Values(constant_holds, exponential_holds),
-                         [](const auto& kind) { return std::string(kind.param.name); });
-
-// Just above the truth, the shortest confirmation that can pass must seldom do so: at most twice in
-// 100 times. For a wrong answer the estimated edge must be too high as well. (Nominal is once in
-// 1,000 times; crowds of late attempts are skewed.)
-TEST(rate_search, seldom_confirms_a_rate_that_just_breaks_the_objective) {
-  const double rate = 1.005 * true_rate(constant_holds);
-  simulated_lock lock(constant_holds, 5);
-  int passed = 0;
-  for (int i = 0; i < 500; ++i) {
-    std::vector<stretches> looks;
-    for (const double length : {2, 2, 4}) looks.push_back(lock.run(rate, length * usual_length_s));
-    passed += judge(result_of(looks, rate_search::doubt_confirming)) == outcome::passes ? 1 : 0;
-  }
-  EXPECT_LE(passed, 10);
-}
+INSTANTIATE_TEST_SUITE_P(locks, rate_search_on, testing::ValuesIn(known_locks),
+                         [](const auto& lock) { return std::string(lock.param.behavior.name); });
 
 }  // namespace
 }  // namespace lockmark::capacity

@@ -3,199 +3,106 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cmath>
+#include <functional>
+#include <vector>
+
+#include "harness/capacity/step_meter.hpp"
 
 namespace lockmark::capacity {
 namespace {
 
-constexpr double allowed_share = 0.01;
+constexpr objective p99_in_20_ms{.quantile = 0.99, .limit_ns = 20'000'000};
 
-probe_result found(double share, double low, double high, double worth = 1000) {
+probe_result step_result(bool passes) {
+  const share_bounds late =
+      passes ? share_bounds{.share = 0, .low = 0, .high = 0.002, .attempts = 4000, .worth = 4000}
+             : share_bounds{.share = 0.5, .low = 0.4, .high = 0.6, .attempts = 4000, .worth = 1000};
   probe_result r;
-  r.objectives.push_back({allowed_share, {share, low, high, 1000, worth}});
+  r.objectives.push_back({.allowed = 0.01, .late = late});
   return r;
 }
-probe_result passing() {
-  return found(0.001, 0, 0.005);
-}
-probe_result failing() {
-  return found(0.5, 0.4, 0.6);
-}
-probe_result unclear() {
-  return found(0.01, 0.005, 0.02);
-}
-// Clearly passing below a rate, clearly failing above it.
-probe_result with_an_edge_at(double edge_per_s, double rate_per_s) {
-  return rate_per_s < edge_per_s ? passing() : failing();
-}
 
-TEST(rate_search, ends_without_a_rate_where_none_will_do) {
-  rate_search search(100, 200, 0.1);
-  int probes = 0;
-  double last = 0;
-  for (; const auto p = search.next(); ++probes) {
-    last = p->rate_per_s;
-    search.tell(failing());
+struct scripted_search {
+  explicit scripted_search(const std::function<bool(const probe&)>& passes, double budget_s = 120)
+      : search({p99_in_20_ms}, 1000, {.budget_s = budget_s, .step_s = 4, .longest_step_s = 60}) {
+    while (const auto step = search.next()) {
+      steps.push_back(*step);
+      search.tell(step_result(passes(*step)), step->length_s);
+    }
+    found = search.found().value_or(rate_interval{});
   }
-  EXPECT_FALSE(search.rate_per_s());
-  EXPECT_DOUBLE_EQ(last, 0.1);
-  EXPECT_LT(probes, 50);
+
+  rate_search search;
+  std::vector<probe> steps;
+  rate_interval found;
+};
+
+TEST(rate_search, confirms_a_rate_just_below_a_sharp_limit) {
+  const scripted_search s([](const probe& p) { return p.rate_per_s < 610; });
+  EXPECT_GT(s.found.low, 0.8 * 610);
+  EXPECT_LT(s.found.low, 610);
+  EXPECT_LT(s.found.high, 1.1 * 610);
+  EXPECT_EQ(s.steps.back().phase, search_phase::confirm);
+  EXPECT_LE(s.search.spent_s(), 120);
 }
 
-// A lock that keeps its objective until the confirmation.
-TEST(rate_search, ends_without_a_rate_where_none_is_confirmed) {
-  rate_search search(100, 200, 0.1);
-  int probes = 0;
-  for (; const auto p = search.next(); ++probes) search.tell(p->confirms ? failing() : passing());
-  EXPECT_FALSE(search.rate_per_s());
-  EXPECT_LT(probes, 50);
+TEST(rate_search, stops_raising_the_load_once_the_objective_is_broken) {
+  const scripted_search s([](const probe& p) { return p.rate_per_s < 300; });
+  EXPECT_LT(std::ranges::max(s.steps, {}, &probe::rate_per_s).rate_per_s, 400);
 }
 
-TEST(rate_search, stops_at_the_bound_where_everything_passes) {
-  rate_search search(100, 200, 0.1);
-  while (search.next()) search.tell(passing());
-  ASSERT_TRUE(search.rate_per_s());
-  EXPECT_DOUBLE_EQ(*search.rate_per_s(), 200);
-  EXPECT_FALSE(search.edge_below_per_s());
+TEST(rate_search, descends_if_the_first_step_fails) {
+  const scripted_search s([](const probe& p) { return p.rate_per_s < 20; });
+  EXPECT_GT(s.found.low, 12);
+  EXPECT_LT(s.found.low, 20);
 }
 
-// However good it looks at first, and with more certainty than a probe.
-TEST(rate_search, confirms_from_the_third_look_on) {
-  rate_search search(100, 200, 0.1);
-  while (!search.next()->confirms) search.tell(passing());
-  EXPECT_DOUBLE_EQ(search.next()->doubt, rate_search::doubt_confirming);
-  for (const double length : {2, 2}) {
-    EXPECT_DOUBLE_EQ(search.next()->length, length);
-    EXPECT_EQ(search.tell(passing()), outcome::unclear);
+TEST(rate_search, finds_no_rate_if_every_step_fails) {
+  const scripted_search s([](const probe&) { return false; });
+  EXPECT_FALSE(s.search.found());
+  EXPECT_LT(s.search.spent_s(), 60);
+}
+
+TEST(rate_search, reports_no_rate_that_fails_its_confirmation) {
+  const scripted_search s(
+      [](const probe& p) { return p.phase != search_phase::confirm && p.rate_per_s < 600; });
+  EXPECT_FALSE(s.search.found());
+  EXPECT_EQ(std::ranges::count(s.steps, search_phase::confirm, &probe::phase), 3);
+}
+
+TEST(rate_search, retreats_after_a_failed_confirmation) {
+  const scripted_search s(
+      [](const probe& p) { return p.rate_per_s < (p.phase == search_phase::confirm ? 520 : 600); });
+  EXPECT_GT(s.found.low, 400);
+  EXPECT_LT(s.found.low, 520);
+}
+
+TEST(rate_search, ends_if_nothing_fails) {
+  const scripted_search s([](const probe&) { return true; });
+  EXPECT_FALSE(s.search.anything_failed());
+  EXPECT_GE(s.found.low, 20'000);
+}
+
+// A step of 1,000 attempts per second for 4 s, with this response time in ms at each second.
+probe_result measured_step(const std::function<double(double at_s)>& response_ms) {
+  step_meter meter({.rate_per_s = 1000, .length_s = 4}, 0,
+                   {{.quantile = 0.9, .limit_ns = 900'000'000}}, 1'000'000'000);
+  for (std::int64_t ms = 0; ms < 4000; ++ms) {
+    const double took_ms = response_ms(static_cast<double>(ms) / 1000);
+    meter.see({.due_ns = ms * 1'000'000, .took_ns = std::llround(took_ms * 1e6), .granted = true});
   }
-  EXPECT_DOUBLE_EQ(search.next()->length, 4);
-  EXPECT_EQ(search.next()->looks_before, 2);
-  EXPECT_EQ(search.tell(passing()), outcome::passes);
-  EXPECT_FALSE(search.next());
+  return meter.result(meter.observed());
 }
 
-TEST(rate_search, confirms_a_little_below_a_clear_edge) {
-  rate_search search(100, 200, 0.1);
-  while (const auto p = search.next()) search.tell(with_an_edge_at(70, p->rate_per_s));
-  ASSERT_TRUE(search.rate_per_s());
-  EXPECT_LT(*search.rate_per_s(), 70);
-  EXPECT_GT(*search.rate_per_s(), 0.93 * 70);
-  EXPECT_GT(*search.edge_below_per_s(), *search.rate_per_s());
-  EXPECT_LT(*search.edge_below_per_s(), 1.05 * 70);
+TEST(step_meter, detects_a_growing_queue_before_it_reaches_the_limit) {
+  const probe_result growing = measured_step([](double at_s) { return 1 + (100 * at_s); });
+  EXPECT_EQ(growing.objectives[0].late.share, 0);
+  EXPECT_EQ(judge(growing), outcome::fails);
 }
 
-// A rate that fails its confirmation is not the answer; nor is one just below it.
-TEST(rate_search, goes_lower_if_the_confirmation_fails) {
-  rate_search search(100, 200, 0.1);
-  double failed = 0;
-  while (const auto p = search.next()) {
-    const bool fails = p->confirms && failed == 0;
-    if (fails) failed = p->rate_per_s;
-    search.tell(fails ? found(0.02, 0.012, 0.03) : with_an_edge_at(150, p->rate_per_s));
-  }
-  ASSERT_TRUE(search.rate_per_s());
-  EXPECT_GT(failed, 0);
-  EXPECT_LT(*search.rate_per_s(), failed / 1.009);
-  EXPECT_GT(*search.rate_per_s(), failed / 1.2);
-}
-
-// A busy machine takes a fifth of the capacity once the edge is known, to a per cent and steep.
-TEST(rate_search, goes_down_faster_the_more_confirmations_fail) {
-  rate_search search(100, 200, 0.1);
-  int confirmed = 0;
-  while (const auto p = search.next()) {
-    confirmed += p->confirms && p->looks_before == 0 ? 1 : 0;
-    search.tell(with_an_edge_at(p->confirms ? 120 : 150, p->rate_per_s));
-  }
-  ASSERT_TRUE(search.rate_per_s()) << "after " << confirmed << " confirmations";
-  EXPECT_LT(*search.rate_per_s(), 120);
-  EXPECT_GT(*search.rate_per_s(), 100);
-  EXPECT_LT(confirmed, 12);
-}
-
-// A rate that cannot become clear in the time left is given up at once; one that can gets a longer
-// look.
-TEST(rate_search, gives_up_a_confirmation_that_would_hardly_pass) {
-  rate_search hopeful(100, 200, 0.1), hopeless(100, 200, 0.1);
-  for (rate_search* s : {&hopeful, &hopeless}) {
-    while (!s->next()->confirms) s->tell(passing());
-  }
-  hopeful.tell(found(0.006, 0.001, 0.02));
-  EXPECT_EQ(hopeful.next()->looks_before, 1);
-  EXPECT_DOUBLE_EQ(hopeful.next()->rate_per_s, 200);
-  hopeless.tell(unclear());
-  EXPECT_EQ(hopeless.next()->looks_before, 0);
-  EXPECT_LT(hopeless.next()->rate_per_s, 200);
-}
-
-// It takes all the looks there are, and no more.
-TEST(rate_search, ends_looking_at_what_stays_unclear) {
-  rate_search search(100, 200, 0.1);
-  while (!search.next()->confirms) search.tell(passing());
-  for (int look = 0; look < rate_search::most_looks; ++look) {
-    EXPECT_EQ(search.next()->looks_before, look);
-    const double worth = 1000 * std::exp2(look);
-    EXPECT_EQ(search.tell(found(0.006, 0.001, 0.02, worth)), outcome::unclear);
-  }
-  EXPECT_EQ(search.next()->looks_before, 0);
-}
-
-// Attempts that were never begun are missing from the late ones, which then look few.
-TEST(rate_search, takes_dropped_attempts_for_late_ones) {
-  rate_search search(100, 200, 0.1);
-  while (const auto p = search.next()) {
-    probe_result r = passing();
-    r.dropped = p->rate_per_s < 70 ? 0 : 5;
-    search.tell(r);
-  }
-  ASSERT_TRUE(search.rate_per_s());
-  EXPECT_LT(*search.rate_per_s(), 70);
-}
-
-// The strictest objective decides.
-TEST(rate_search, confirms_below_the_lowest_of_several_edges) {
-  rate_search search(100, 200, 0.1);
-  while (const auto p = search.next()) {
-    probe_result r = with_an_edge_at(120, p->rate_per_s);
-    r.objectives.push_back(with_an_edge_at(70, p->rate_per_s).objectives.front());
-    search.tell(r);
-  }
-  ASSERT_TRUE(search.rate_per_s());
-  EXPECT_LT(*search.rate_per_s(), 70);
-  EXPECT_GT(*search.rate_per_s(), 0.9 * 70);
-}
-
-// A growing queue shows in its slope before any attempt is late.
-TEST(rate_judgement, takes_no_growing_backlog_for_a_pass) {
-  stretches run{{}, 0.5};
-  for (int i = 0; i < 120; ++i) run.parts.push_back({1000, 0, 0.1 * i + (i % 3) * 0.05});
-  probe_result r = passing();
-  r.backlog = bound_growth(std::vector{run}, rate_search::doubt);
-  EXPECT_NEAR(r.backlog.per_s, 0.2, 0.01);
-  EXPECT_GT(r.backlog.low, 0);
-  EXPECT_EQ(judge(r), outcome::unclear);
-}
-
-TEST(rate_judgement, needs_more_than_a_good_quantile) {
-  probe_result r = passing();
-  EXPECT_EQ(judge(r), outcome::passes);
-  r.granted_share = 0.98;
-  EXPECT_EQ(judge(r), outcome::fails);
-  r = passing();
-  r.dropped = 1;
-  EXPECT_EQ(judge(r), outcome::fails);
-  r = passing();
-  r.backlog.low = 0.5;
-  EXPECT_EQ(judge(r), outcome::unclear);
-}
-
-// One failing objective is enough to fail; to pass, all must hold.
-TEST(rate_judgement, asks_every_objective) {
-  probe_result r = passing();
-  r.objectives.push_back(unclear().objectives.front());
-  EXPECT_EQ(judge(r), outcome::unclear);
-  r.objectives.push_back(failing().objectives.front());
-  EXPECT_EQ(judge(r), outcome::fails);
+TEST(step_meter, does_not_mistake_a_stall_or_a_slow_network_for_overload) {
+  EXPECT_FALSE(measured_step([](double at_s) { return at_s > 3.7 ? 300 : 1; }).overloaded);
+  EXPECT_FALSE(measured_step([](double) { return 400; }).overloaded);
 }
 
 }  // namespace

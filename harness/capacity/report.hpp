@@ -1,4 +1,4 @@
-// The findings of `lockmark capacity`: as values, as JSON and as Markdown. Computes nothing.
+// The findings of `lockmark capacity`: as values, as JSON and as pages. Computes nothing.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -10,6 +10,7 @@
 #include "harness/capacity/observation.hpp"
 #include "harness/capacity/rate_search.hpp"
 #include "harness/capacity/usl.hpp"
+#include "harness/trace/summary.hpp"
 
 namespace lockmark::capacity {
 
@@ -45,11 +46,11 @@ struct probed {
   probe what;
   outcome verdict = outcome::unclear;
   probe_result found;
-  std::vector<stats::quantile_estimate> quantiles;  // of the last run
+  std::vector<stats::quantile_estimate> quantiles;
   bounds mean_wait_s;
   double granted_per_s = 0;
   bool pool_was_used_up = false;  // all clients were busy at some time
-  bool harness_to_blame = false;  // more late than allowed, and a run was INVALID, repeatedly
+  bool harness_to_blame = false;  // too many were late, and the load generator lagged
   std::vector<std::string> runs;
 };
 
@@ -96,13 +97,13 @@ struct plan_line {
   nlohmann::ordered_json data;  // the same as numbers, with units in the keys
 };
 
-// The search beside replays (replay_search.hpp), where they tell enough of the lock.
-struct beside_replays {
-  double explained = 0;  // of the variance of the runs
-  double scale = 1;      // of the hand-offs under contention
-  bool in_order = true;  // the lock is more like one that serves in order of arrival
-  double edge_per_s = 0;
-  double minutes_that_hold = 0;  // of single minutes at the confirmed rate
+// The recorded traffic that a search replays.
+struct replayed_trace {
+  std::string file;
+  trace::summary summary;
+  double from_s = 0;  // the replayed period of the trace
+  double to_s = 0;
+  double rate_per_s = 0;  // of that period, at the requested speed
 };
 
 struct findings {
@@ -112,10 +113,14 @@ struct findings {
   std::string job;  // YAML, as at the start of the search
   std::optional<basics> base;
   std::vector<probed> probes;
-  std::optional<figure> rate;  // the confirmed one; low: itself, high: edge, with 97.5 %
-  std::optional<beside_replays> replayed;
+  std::optional<figure> rate;  // the confirmed one; the limit is between `low` and `high`
+  double estimate_per_s = 0;   // the most likely limit
+  std::uint64_t clients = 0;   // that carried the search
+  std::string bottleneck;      // of the saturated lock, with advice
+  std::optional<replayed_trace> trace;
   bool nothing_failed = false;  // the highest allowed rate passed
-  bool limited_by_harness = false;
+  bool limited_by_harness = false;   // it lagged in the steps that missed the objectives
+  bool generator_saturated = false;  // it reached its own limit near the rate found
   std::vector<comparison> model;
   std::vector<cell> cells;
   std::vector<scaling> scalings;
@@ -124,6 +129,10 @@ struct findings {
 };
 
 nlohmann::ordered_json to_json(const findings& r);
+// The result in a few sentences, the most important first.
+std::vector<std::string> answer_of(const findings& r);
+std::string to_text(const findings& r, std::size_t width);
 std::string to_markdown(const findings& r);
+std::string to_html(const findings& r);
 
 }  // namespace lockmark::capacity

@@ -43,9 +43,11 @@ json basics_json(const basics& b) {
 json probe_json(const probed& p, const std::vector<objective>& objectives) {
   json j;
   j["rate_per_s"] = p.what.rate_per_s;
-  j["look"] = p.what.looks_before + 1;
-  j["confirms"] = p.what.confirms;
-  j["doubt"] = p.what.doubt;
+  j["look"] = 1;
+  j["confirms"] = p.what.phase == search_phase::confirm;
+  j["phase"] = name_of(p.what.phase);
+  j["length_s"] = p.what.length_s;
+  j["doubt"] = rate_search::doubt;
   j["verdict"] = name_of(p.verdict);
   j["late"] = json::array();
   for (std::size_t i = 0; i < p.found.objectives.size(); ++i) {
@@ -66,6 +68,7 @@ json probe_json(const probed& p, const std::vector<objective>& objectives) {
   j["dropped"] = p.found.dropped;
   j["backlog_growth_per_s"] =
       bounds_json({p.found.backlog.per_s, p.found.backlog.low, p.found.backlog.high});
+  j["overloaded"] = p.found.overloaded;
   j["all_clients_were_busy"] = p.pool_was_used_up;
   j["harness_to_blame"] = p.harness_to_blame;
   j["runs"] = p.runs;
@@ -111,6 +114,25 @@ json scaling_json(const scaling& s) {
   return j;
 }
 
+json trace_json(const findings& r, const replayed_trace& t) {
+  json j = {{"file", t.file},
+            {"rows", t.summary.rows},
+            {"from_s", t.from_s},
+            {"to_s", t.to_s},
+            {"rate_per_s", t.rate_per_s}};
+  j["headroom"] = r.rate ? bounds_json({r.rate->value / t.rate_per_s, r.rate->low / t.rate_per_s,
+                                        r.rate->high / t.rate_per_s})
+                         : json();
+  j["hottest_keys"] = json::array();
+  for (const trace::hot_key& key : t.summary.hottest) {
+    j["hottest_keys"].push_back(
+        {{"name", key.name},
+         {"requests", key.requests},
+         {"share", static_cast<double>(key.requests) / static_cast<double>(t.summary.rows)}});
+  }
+  return j;
+}
+
 json plan_json(const std::vector<plan_line>& plan) {
   json all = json::array();
   for (const plan_line& l : plan) {
@@ -128,7 +150,7 @@ json plan_json(const std::vector<plan_line>& plan) {
 
 json to_json(const findings& r) {
   json j;
-  j["capacity_schema_version"] = "1.1";
+  j["capacity_schema_version"] = "1.2";
   j["lock"] = r.what.lock;
   j["topology"] = r.what.topology;
   j["target"] = r.what.target;
@@ -140,14 +162,14 @@ json to_json(const findings& r) {
   j["job"] = r.job;
   j["basics"] = r.base ? basics_json(*r.base) : json();
   j["highest_rate_per_s"] = r.rate ? figure_json(*r.rate) : json();
-  j["replayed"] = r.replayed ? json{{"explained_share", r.replayed->explained},
-                                    {"handoff_scale", r.replayed->scale},
-                                    {"in_order_of_arrival", r.replayed->in_order},
-                                    {"edge_per_s", r.replayed->edge_per_s},
-                                    {"minutes_that_hold", r.replayed->minutes_that_hold}}
-                             : json();
+  j["estimated_limit_per_s"] = r.rate ? json(r.estimate_per_s) : json();
+  j["clients"] = r.clients;
+  j["bottleneck"] = r.bottleneck;
+  j["trace"] = r.trace ? trace_json(r, *r.trace) : json();
+  j["replayed"] = nullptr;  // a released field that no longer has a value
   j["nothing_failed"] = r.nothing_failed;
   j["limited_by_harness"] = r.limited_by_harness;
+  j["generator_saturated"] = r.generator_saturated;
   j["probes"] = json::array();
   for (const probed& p : r.probes) j["probes"].push_back(probe_json(p, r.objectives));
   j["model"] = json::array();

@@ -132,9 +132,9 @@ void grant_log::released(const event& e) {
 
 std::vector<unserved_key> grant_log::unserved() const {
   std::vector<unserved_key> all;
-  for (std::uint32_t k = 0; k < keys_.size(); ++k) {
-    if (keys_[k].wanted_ns != never) all.push_back({k, keys_[k].wanted_ns});
-  }
+  keys_.for_each([&](std::uint32_t key, const key_demand& k) {
+    if (k.wanted_ns != never) all.push_back({key, k.wanted_ns});
+  });
   return all;
 }
 

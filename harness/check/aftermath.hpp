@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "harness/check/history.hpp"
+#include "harness/check/key_map.hpp"
 
 namespace lockmark::check {
 
@@ -42,6 +43,11 @@ class grant_log {
   // Or died.
   void released(const event& e);
 
+  // Discards the state of an idle key, unless a request for it has gone unserved.
+  void forget(std::uint32_t key) {
+    if (keys_[key].wanted_ns == never) keys_.erase(key);
+  }
+
   const std::vector<grant_stamp>& grants() const { return grants_; }
   std::vector<unserved_key> unserved() const;
 
@@ -53,7 +59,7 @@ class grant_log {
     std::uint32_t waiters = 0;
   };
 
-  std::vector<key_demand> keys_;
+  key_map<key_demand> keys_;
   std::vector<std::size_t> last_of_client_;  // its last grant: where in grants_
   std::vector<grant_stamp> grants_;
 };

@@ -111,12 +111,11 @@ suspect_key blocked_keys::describe(std::uint32_t key) const {
 
 std::vector<suspect_key> blocked_keys::suspects() const {
   std::vector<suspect_key> all = freed_;
-  for (std::uint32_t key = 0; key < keys_.size(); ++key) {
-    const key_state& k = keys_[key];
-    if (k.holders > 0 || !(k.suspicious || k.starved)) continue;
+  keys_.for_each([&](std::uint32_t key, const key_state& k) {
+    if (k.holders > 0 || !is_suspect(key)) return;
     const suspect_key one = describe(key);
     if (k.suspicious || one.reentered) all.push_back(one);
-  }
+  });
   std::ranges::sort(all, {},
                     [](const suspect_key& s) { return std::tuple(!s.starved, s.since_ns, s.key); });
   return all;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "harness/check/history.hpp"
+#include "harness/check/key_map.hpp"
 
 namespace lockmark::check {
 
@@ -33,6 +34,11 @@ class blocked_keys {
 
   // `draining`: clients start no more attempts.
   void see(const event& e, bool draining);
+
+  // Discards the state of a key that has no attempt or hold in progress.
+  void forget(std::uint32_t key) { keys_.erase(key); }
+
+  bool is_suspect(std::uint32_t key) const { return keys_[key].suspicious || keys_[key].starved; }
 
   // Starved keys first, then the oldest first.
   std::vector<suspect_key> suspects() const;
@@ -65,7 +71,7 @@ class blocked_keys {
   void abandon(const event& e);
   suspect_key describe(std::uint32_t key) const;
 
-  std::vector<key_state> keys_;
+  key_map<key_state> keys_;
   std::vector<attempt> attempts_;  // the latest of each client
   std::vector<suspect_key> freed_;
   std::int64_t outage_ns_ = 0;  // the last time a server was unavailable

@@ -109,10 +109,9 @@ void exclusion::settle(violation v) {
 }
 
 void exclusion::finish(std::int64_t end_ns) {
-  for (std::uint32_t key = 0; key < keys_.size(); ++key) {
-    const std::vector<hold>& open = keys_[key].open;
-    while (!open.empty()) close(key, open.size() - 1, end_ns, true);
-  }
+  keys_.for_each([&](std::uint32_t key, const key_state& state) {
+    while (!state.open.empty()) close(key, state.open.size() - 1, end_ns, true);
+  });
 }
 
 }  // namespace lockmark::check

@@ -18,6 +18,7 @@
 #include "harness/check/history.hpp"
 #include "harness/check/hold.hpp"
 #include "harness/check/hold_log.hpp"
+#include "harness/check/key_map.hpp"
 
 namespace lockmark::check {
 
@@ -41,6 +42,9 @@ class exclusion {
   void released(const event& e);
   // The measured window begins: for the log.
   void window_begins(std::int64_t at_ns) { log_.begin(at_ns); }
+  // Discards the state of a key that has no attempt or hold in progress.
+  void forget(std::uint32_t key) { keys_.erase(key); }
+
   // Ends every open hold.
   void finish(std::int64_t end_ns);
 
@@ -66,7 +70,7 @@ class exclusion {
   void close(std::uint32_t key, std::size_t place, std::int64_t at_ns, bool at_end);
   void settle(violation v);
 
-  std::vector<key_state> keys_;
+  key_map<key_state> keys_;
   const clock_errors* clocks_;
   std::uint32_t holders_;
   std::size_t keep_;

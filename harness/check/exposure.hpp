@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "harness/check/history.hpp"
+#include "harness/check/key_map.hpp"
 
 namespace lockmark::check {
 
@@ -35,6 +36,9 @@ class exposure {
   void ended(const event& e);
   void granted(const event& e);
   void released(const event& e);  // or died
+
+  // Discards the state of a key that has no attempt or hold in progress.
+  void forget(std::uint32_t key) { keys_.erase(key); }
 
   // So far. Every overlap that `exclusion` counts begins with a chance.
   std::uint64_t chances() const { return chances_; }
@@ -62,7 +66,7 @@ class exposure {
   void count_answer(const event& e);
   void leave(std::uint32_t client);
 
-  std::vector<key_state> keys_;
+  key_map<key_state> keys_;
   std::vector<request> requests_;  // by client: its last one
   bool looks_;
   std::uint32_t most_holders_;

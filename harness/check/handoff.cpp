@@ -20,12 +20,13 @@ handoffs::key_state& handoffs::advance(const event& e) {
 }
 
 key_times handoffs::times(std::int64_t until_ns) {
-  for (key_state& k : keys_) advance(k, until_ns);
+  keys_.for_each([&](std::uint32_t, key_state& k) { advance(k, until_ns); });
   return times_;
 }
 
-void handoffs::began(const event& e) {
-  ++advance(e).waiters;
+bool handoffs::began(const event& e) {
+  key_state& k = advance(e);
+  return ++k.waiters > 1 || k.holder != none;
 }
 
 void handoffs::ended(const event& e) {

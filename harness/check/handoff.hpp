@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "harness/check/history.hpp"
+#include "harness/check/key_map.hpp"
 
 namespace lockmark::check {
 
@@ -33,11 +34,15 @@ class handoffs {
   explicit handoffs(std::size_t keys, bool clocks_differ = false)
       : keys_(keys), clocks_differ_(clocks_differ) {}
 
-  void began(const event& e);
+  // Returns whether another client held or wanted the key.
+  bool began(const event& e);
   void ended(const event& e);
   handoff granted(const event& e);
   void released(const event& e);
   void died(const event& e);
+
+  // Discards the state of a key that has no attempt or hold in progress.
+  void forget(std::uint32_t key) { keys_.erase(key); }
 
   // Up to `until_ns`. REQUIRES: no event before `until_ns` will follow.
   key_times times(std::int64_t until_ns);
@@ -56,7 +61,7 @@ class handoffs {
   key_state& advance(const event& e);
   void advance(key_state& k, std::int64_t at_ns);
 
-  std::vector<key_state> keys_;
+  key_map<key_state> keys_;
   const bool clocks_differ_;
   key_times times_;
 };

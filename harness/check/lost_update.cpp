@@ -18,16 +18,37 @@ void lost_updates::committed(const event& e) {
   if (state.recent.size() > remembered_versions) state.recent.erase(state.recent.begin());
 }
 
-void lost_updates::server_counted(std::uint32_t key, std::uint64_t commits) {
-  key_state& state = keys_[key];
+void lost_updates::compare(key_state& state, std::uint64_t commits) {
   const std::uint64_t most = state.confirmed + state.doubtful;
   if (commits < state.confirmed) state.miscounted = state.confirmed - commits;
   if (commits > most) state.miscounted = commits - most;
 }
 
+void lost_updates::server_counted(std::uint32_t key, std::uint64_t commits) {
+  compare(keys_[key], commits);
+}
+
+void lost_updates::forget(std::uint32_t key) {
+  const key_state* const state = keys_.find(key);
+  if (state == nullptr) return;
+  forgotten_.confirmed += state->confirmed;
+  forgotten_.doubtful += state->doubtful;
+  forgotten_.replaced_twice += state->replaced_twice;
+  keys_.erase(key);
+}
+
+void lost_updates::server_counted_in_total(std::uint64_t commits) {
+  std::vector<std::uint32_t> rest;
+  keys_.for_each([&](std::uint32_t key, const key_state&) { rest.push_back(key); });
+  for (const std::uint32_t key : rest) forget(key);
+  compare(forgotten_, commits);
+}
+
 std::uint64_t lost_updates::found() const {
-  std::uint64_t found = 0;
-  for (const key_state& k : keys_) found += std::max(k.replaced_twice, k.miscounted);
+  std::uint64_t found = std::max(forgotten_.replaced_twice, forgotten_.miscounted);
+  keys_.for_each([&](std::uint32_t, const key_state& k) {
+    found += std::max(k.replaced_twice, k.miscounted);
+  });
   return found;
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "harness/check/history.hpp"
+#include "harness/check/key_map.hpp"
 
 namespace lockmark::check {
 
@@ -23,6 +24,11 @@ class lost_updates {
   // The server's count for a key, read after the run, when it includes every commit.
   void server_counted(std::uint32_t key, std::uint64_t commits);
 
+  // For a large key space: keeps only the counts of an idle key, added to those of the others. The
+  // server's count must then be given as a total.
+  void forget(std::uint32_t key);
+  void server_counted_in_total(std::uint64_t commits);
+
   std::uint64_t found() const;
 
  private:
@@ -34,7 +40,10 @@ class lost_updates {
     std::set<std::uint64_t> recent;
   };
 
-  std::vector<key_state> keys_;
+  static void compare(key_state& state, std::uint64_t commits);
+
+  key_map<key_state> keys_;
+  key_state forgotten_;  // the sum of the forgotten keys
 };
 
 }  // namespace lockmark::check

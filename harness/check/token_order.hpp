@@ -23,24 +23,30 @@ namespace lockmark::check {
 
 class token_order {
  public:
+  // Above this, keys share entries, and a key is compared with its previous grant only if no other
+  // key has used the entry in between.
+  static constexpr std::size_t max_remembered_keys = 1U << 17U;
+
   // `holders`: how many clients may hold a key at once; 0: any number. `clocks`: theirs; null: they
   // share one.
   token_order(std::size_t keys, std::size_t clients, std::uint32_t holders,
               const clock_errors* clocks = nullptr)
-      : last_(keys), known_(holders == 1 ? 0 : clients), clocks_(clocks) {}
+      : last_(std::min(keys, max_remembered_keys)),
+        known_(holders == 1 ? 0 : clients),
+        clocks_(clocks) {}
 
   void began(const event& e) {
-    if (!known_.empty()) known_[e.client] = last_[e.key];
+    if (!known_.empty()) known_[e.client] = last_of(e.key);
   }
 
   // Tokens begin at 1. A key whose grants carry none (0) has no order to check: a user's lock
   // client may or may not have tokens.
   void granted(const event& e) {
-    seen& last = last_[e.key];
+    seen& last = last_of(e.key);
     const seen& before = known_.empty() ? last : known_[e.client];
     if (e.token == 0 && before.token == 0) return;
     if (e.token <= before.token && is_later(e, before) && !resumes_own_grant(e)) ++stale_;
-    if (e.token > last.token) last = {e.token, e.at_ns, e.client};
+    if (e.token > last.token) last = {e.token, e.at_ns, e.client, e.key};
   }
 
   // `token`: of the grant that the client tried to release.
@@ -57,12 +63,19 @@ class token_order {
     std::uint64_t token = 0;
     std::int64_t at_ns = 0;
     std::uint32_t client = 0;
+    std::uint32_t key = 0;
   };
+
+  seen& last_of(std::uint32_t key) {
+    seen& entry = last_[key % max_remembered_keys];
+    if (entry.key != key) entry = {.key = key};
+    return entry;
+  }
 
   bool resumes_own_grant(const event& e) const {
     const auto own = unreleased_.find({e.key, e.client});
     if (own == unreleased_.end() || own->second != e.token) return false;
-    const seen& last = last_[e.key];
+    const seen& last = last_[e.key % max_remembered_keys];
     return !known_.empty() || (last.token == e.token && last.client == e.client);
   }
 

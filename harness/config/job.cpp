@@ -6,6 +6,7 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
+#include "harness/config/connections.hpp"
 #include "harness/config/load_limits.hpp"
 #include "harness/config/redaction.hpp"
 
@@ -60,7 +61,7 @@ std::optional<misfit> find_name_misfit(const job& j) {
 std::optional<misfit> find_load_misfit(const job& j) {
   const std::string loop = text_form<loop_kind>::print(j.loop);
   const bool partly_open = j.loop == loop_kind::partly_open;
-  if (j.arrives_by_rate() && !j.rate) {
+  if (j.arrives_by_rate() && !j.rate && !j.has_timeline()) {
     return misfit{"load.rate",
                   fmt::format("is required when load.loop is {}; set a rate such as 200/s", loop)};
   }
@@ -106,7 +107,41 @@ std::optional<misfit> find_load_misfit(const job& j) {
   return std::nullopt;
 }
 
+std::optional<misfit> find_timeline_misfit(const job& j) {
+  if (!j.stages.empty() && !j.trace_file.empty()) {
+    return misfit{"trace.file",
+                  "cannot be combined with load.stages; use trace.speed to scale a trace"};
+  }
+  if (!j.stages.empty() && !j.arrives_by_rate()) {
+    return misfit{"load.loop",
+                  "must be open, poisson or partly_open, because load.stages sets an arrival rate"};
+  }
+  if (const stage_list list = stages_of(j); !list.wrong_key.empty())
+    return misfit{list.wrong_key, list.problem};
+  if (j.trace_file.empty() && (j.trace_speed != 1 || j.trace_from > 0ns || j.trace_to > 0ns)) {
+    return misfit{"trace.file",
+                  "is required when the speed or range of a trace is set; use --trace FILE"};
+  }
+  if (j.trace_to > 0ns && j.trace_to <= j.trace_from)
+    return misfit{"trace.to", "must be later than trace.from"};
+  return std::nullopt;
+}
+
+// Stages replace the stop conditions, and a trace replaces the loop.
+void follow_timeline(job& j) {
+  if (!j.has_timeline()) return;
+  j.stop_samples = j.stop_owner_changes = 0;
+  if (!j.trace_file.empty()) {
+    j.loop = loop_kind::open;
+    j.think = {};
+    j.cycles = 0;
+  } else if (const duration length = stages_of(j).length(); length > 0ns) {
+    j.stop_duration = j.stop_at_most = std::max<duration>(length, 1ms);
+  }
+}
+
 std::optional<misfit> find_stop_misfit(const job& j) {
+  if (j.has_timeline()) return std::nullopt;
   if (j.stop_samples == 0 && j.stop_owner_changes == 0 && j.stop_duration == 0ns) {
     return misfit{
         "stop",
@@ -122,6 +157,7 @@ std::optional<misfit> find_stop_misfit(const job& j) {
 
 std::optional<misfit> find_misfit(const job& j) {
   if (auto found = find_name_misfit(j)) return found;
+  if (auto found = find_timeline_misfit(j)) return found;
   if (auto found = find_load_misfit(j)) return found;
   if (auto found = find_stop_misfit(j)) return found;
   if (auto found = find_fault_problem(j.faults)) return misfit{found->key, found->sentence};
@@ -139,8 +175,8 @@ std::string place_of(const places& where, const std::string& key, const std::str
   if (place != where.end()) return place->second;
   const std::string group = key.substr(0, key.rfind('.') + 1);
   const auto beside = where.lower_bound(group);
-  const bool is_beside =
-      group.starts_with("faults.") && beside != where.end() && beside->first.starts_with(group);
+  const bool is_listed = group.starts_with("faults.") || group.starts_with("load.stages.");
+  const bool is_beside = is_listed && beside != where.end() && beside->first.starts_with(group);
   return is_beside ? beside->second : fmt::format("{}: ", file);
 }
 
@@ -189,7 +225,7 @@ std::string apply_assignment(job& target, std::string_view assignment) {
 }
 
 // clang-format off
-option_table<job> workload_keys() {
+option_table<job> load_keys() {
   return {
     declare("lock", &job::lock, "",
             "lock to test, written as backend/algorithm; if omitted, the target's default lock is "
@@ -218,15 +254,37 @@ option_table<job> workload_keys() {
     declare("load.backlog", &job::backlog, "10000", {0, 100'000'000},
             "maximum number of scheduled attempts that can queue for an idle client; further "
             "attempts are dropped and counted"),
-    declare("participants", &job::participants, "0", {0, 1'000},
+    declare_group("load.stages", &job::stages,
+              "list of stages such as {duration: 30s, target: 500/s}; each ramps the rate from "
+              "the previous rate (initially load.rate, or 0) to its target, and together they "
+              "replace the stop conditions"),
+      declare("connections", &job::connections, "auto",
+              "how the clients of an instance connect: one connection each (per_client), through "
+              "a pool, or pipelined over one connection (shared); auto is shared for ZooKeeper "
+              "and etcd, and per_client otherwise"),
+      declare("participants", &job::participants, "0", {0, 1'000},
             "number of child processes that run the instances, so that faults can kill or pause "
             "them; 0 runs all instances in the main process"),
+      declare("trace.file", &job::trace_file, "",
+              "CSV or JSON Lines file with the time, key and hold time of requests to replay; "
+              "it replaces load.loop, load.rate and keys"),
+      declare("trace.speed", &job::trace_speed, "1", {0.001, 1'000'000.0},
+              "how many times faster than recorded the requests arrive; hold times do not change"),
+      declare("trace.from", &job::trace_from, "0s", {0s, longest_duration},
+              "start of the part of the trace to replay, measured from its first request"),
+      declare("trace.to", &job::trace_to, "0s", {0s, longest_duration},
+              "end of the part of the trace to replay; 0s means the end of the trace"),
+  };
+}
+
+option_table<job> workload_keys() {
+  return {
     declare("prefix", &job::prefix, "",
             "prefix for the name of every key, node, channel and table that the run creates, such "
             "as app:"),
     declare("keys", &job::keys, "one",
             "how each attempt chooses its key: a single shared key (one), a separate key per "
-            "client (own), or a random key from a distribution"),
+            "client (own), a new key every time (unique), or a random key from a distribution"),
     declare("hold", &job::hold, "0s", "time that a client holds the lock before releasing it"),
     declare("holder", &job::holder, "careless",
             "whether a holder stops working (careful) or continues (careless) once its lease may "
@@ -290,9 +348,14 @@ option_table<job> run_control_keys() {
 }  // namespace
 
 option_table<job> job_options() {
-  option_table<job> all = workload_keys();
+  option_table<job> all = load_keys();
+  for (option<job>& row : workload_keys()) all.push_back(std::move(row));
   for (option<job>& row : run_control_keys()) all.push_back(std::move(row));
   return all;
+}
+
+stage_list stages_of(const job& staged) {
+  return read_stages(staged.stages, staged.rate ? staged.rate->per_second() : 0);
 }
 
 job default_job() {
@@ -321,6 +384,7 @@ job parse_job(const std::string& yaml, const std::string& file,
   if (is_assigned("stop.duration") && !is_assigned("stop.at_most")) {
     result.stop_at_most = std::max(result.stop_at_most, result.stop_duration);
   }
+  follow_timeline(result);
   if (const auto wrong = find_misfit(result)) {
     throw config_error(
         fmt::format("{}{}: {}", place_of(where, wrong->key, file), wrong->key, wrong->sentence));
@@ -359,8 +423,12 @@ void check_job(const job& checked) {
 
 std::string print_job(const job& printed) {
   auto settings = write_all(the_options(), printed);
-  // Releases that predate this key can still read a job that does not use it.
+  // Releases that predate these keys can still read a job that does not use them.
   std::erase(settings, std::pair<std::string, std::string>{"prefix", ""});
+  std::erase(settings, std::pair<std::string, std::string>{"connections", "auto"});
+  std::erase_if(settings, [&](const auto& s) {
+    return printed.trace_file.empty() && s.first.starts_with("trace.");
+  });
   return print_settings(settings);
 }
 

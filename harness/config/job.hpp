@@ -11,11 +11,13 @@
 #include <string_view>
 #include <vector>
 
+#include "harness/base/connection_mode.hpp"
 #include "harness/config/distribution.hpp"
 #include "harness/config/key_choice.hpp"
 #include "harness/config/option.hpp"
 #include "harness/config/quantity.hpp"
 #include "harness/config/retry_policy.hpp"
+#include "harness/config/stages.hpp"
 #include "harness/time/clock.hpp"
 
 namespace lockmark::config {
@@ -67,6 +69,14 @@ struct job {
   std::uint64_t cycles{};  // 0: not given
   distribution think;
   std::uint64_t backlog{};
+  std::map<std::string, std::string> stages;  // "1.duration", "1.target", ...; see stages_of()
+  connection_mode connections;
+
+  std::string trace_file;  // empty: no trace
+  double trace_speed{};
+  duration trace_from{};
+  duration trace_to{};      // 0: the end of the trace
+  std::string trace_spool;  // not a job key: the path of the converted trace, once it has been read
 
   std::uint64_t participants{};  // processes that the instances live in; 0: this one
 
@@ -101,8 +111,12 @@ struct job {
 
   std::uint64_t clients_in_all() const { return instances * clients; }
   bool arrives_by_rate() const { return loop != loop_kind::closed; }
+  // Whether stages or a trace determine when the measurement starts and ends.
+  bool has_timeline() const { return !stages.empty() || !trace_file.empty(); }
   bool operator==(const job&) const = default;
 };
+
+stage_list stages_of(const job& staged);
 
 // The one table of options, in the order in which they are printed and explained.
 option_table<job> job_options();

@@ -125,7 +125,8 @@ TEST(job, says_what_is_wrong_in_a_file) {
       {"renew: maybe\n", "j.yaml:1: renew: expected true or false, not 'maybe'"},
       {"guard: mutex\n", "j.yaml:1: guard: expected none or register, not 'mutex'"},
       {"keys: two\n",
-       "j.yaml:1: keys: expected one, own, uniform(KEYS), zipf(KEYS, EXPONENT) or hotspot(KEYS, "
+       "j.yaml:1: keys: expected one, own, unique, uniform(KEYS), zipf(KEYS, EXPONENT) or "
+       "hotspot(KEYS, "
        "HOT_KEYS, HOT_SHARE), not 'two'"},
       {"wait: 1s\nwait: 2s\n", "j.yaml:2: wait: is given twice, first on line 1"},
       {"load: {clients: 2}\nload.clients: 3\n",
@@ -231,7 +232,8 @@ TEST(job, says_what_is_wrong_with_set) {
   EXPECT_EQ(set_error_of("=5"), "--set: expected KEY=VALUE, not '=5'");
   EXPECT_EQ(set_error_of("load=5"),
             "--set load: expected a group of keys (load.loop, load.instances, load.clients, "
-            "load.threads, load.rate, load.cycles, load.think, load.backlog), not a single value");
+            "load.threads, load.rate, load.cycles, load.think, load.backlog, load.stages.*), not a "
+            "single value");
   EXPECT_EQ(set_error_of("options.=5"),
             "--set options.: is an unknown key; the nearest known key is options.*");
 }
@@ -323,7 +325,8 @@ TEST(shipped_jobs, are_valid_and_explained) {
   const std::set<std::string> expected{
       "contended",  "herd",       "hot_lock", "hotspot",     "long_hold_renewed",
       "one_client", "open_rate",  "outage",   "partly_open", "read_mostly",
-      "reentrant",  "short_wait", "soak",     "uncontended"};
+      "reentrant",  "short_wait", "soak",     "uncontended", "many_keys",
+      "replay",     "spike"};
   EXPECT_EQ(names, expected);
 }
 

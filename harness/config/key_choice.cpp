@@ -55,6 +55,8 @@ parsed<key_choice> parse_key_choice(std::string_view text) {
   if (!split) return expected(key_choice::forms, text);
   if (split->is("one", 0)) return key_choice{};
   if (split->is("own", 0)) return key_choice{.kind = key_choice::shape::own};
+  if (split->is("unique", 0))
+    return key_choice{.kind = key_choice::shape::unique, .keys = max_keys};
   if (parse_count(text)) {
     return expected(key_choice::forms, text,
                     fmt::format("needs a distribution: uniform({})", text));
@@ -73,6 +75,7 @@ std::string print_key_choice(const key_choice& value) {
   switch (value.kind) {
     case key_choice::shape::one: break;
     case key_choice::shape::own: return "own";
+    case key_choice::shape::unique: return "unique";
     case key_choice::shape::uniform: return fmt::format("uniform({})", value.keys);
     case key_choice::shape::zipf: return fmt::format("zipf({}, {})", value.keys, value.exponent);
     case key_choice::shape::hotspot:

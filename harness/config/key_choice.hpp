@@ -2,6 +2,7 @@
 //
 //   one                      all clients want the same key
 //   own                      every client has its own key
+//   unique                   every attempt has a new key
 //   uniform(100)             100 keys, equally likely
 //   zipf(1000, 0.99)         1000 keys; key i (from 1) is wanted in proportion to 1 / i^0.99
 //   hotspot(1000, 0.1, 0.9)  1000 keys, of which the first 10 % get 90 % of the attempts
@@ -16,25 +17,28 @@
 #include <string_view>
 
 #include "harness/config/generator.hpp"
+#include "harness/config/load_limits.hpp"
 #include "harness/config/parsed.hpp"
 
 namespace lockmark::config {
 
 struct key_choice {
-  enum class shape { one, own, uniform, zipf, hotspot };
+  enum class shape { one, own, uniform, zipf, hotspot, unique };
 
   // The accepted forms, for errors and help.
   static constexpr std::string_view forms =
-      "one, own, uniform(KEYS), zipf(KEYS, EXPONENT) or hotspot(KEYS, HOT_KEYS, HOT_SHARE)";
+      "one, own, unique, uniform(KEYS), zipf(KEYS, EXPONENT) or hotspot(KEYS, HOT_KEYS, HOT_SHARE)";
 
   shape kind = shape::one;
-  std::uint64_t keys = 1;  // uniform, zipf, hotspot: 1 to max_keys; otherwise 1
+  std::uint64_t keys = 1;  // uniform, zipf, hotspot: 1 to max_keys; unique: max_keys; otherwise 1
   double exponent = 0;     // zipf: above 0, at most 10
   double hot_keys = 0;     // hotspot: fraction of keys that are hot, 0 to 1
   double hot_share = 0;    // hotspot: fraction of attempts that want a hot key, 0 to 1
 
   // Number of keys, given the number of clients of the whole job.
   std::uint64_t count(std::uint64_t clients) const { return kind == shape::own ? clients : keys; }
+  // Whether no two clients ever use the same key.
+  bool is_private() const { return kind == shape::own || kind == shape::unique; }
 
   bool operator==(const key_choice&) const = default;
 };
@@ -82,6 +86,7 @@ class key_sampler {
   key_sampler(const key_choice& choice, std::uint64_t clients);
 
   // A key below choice.count(clients), for client number `client` (0 to clients - 1).
+  // Unique keys are not drawn; see pace::unique_key().
   template <generator G>
   std::uint64_t operator()(G& random, std::uint64_t client) const;
 
@@ -101,6 +106,7 @@ class key_sampler {
 template <generator G>
 std::uint64_t key_sampler::operator()(G& random, std::uint64_t client) const {
   switch (choice_.kind) {
+    case key_choice::shape::unique:
     case key_choice::shape::one: return 0;
     case key_choice::shape::own: return client;
     case key_choice::shape::uniform: return below(random, keys_);

@@ -32,7 +32,7 @@ TEST(key_choice, survives_the_round_trip) {
 
 TEST(key_choice, says_what_it_expected) {
   const std::string known =
-      "expected one, own, uniform(KEYS), zipf(KEYS, EXPONENT) or "
+      "expected one, own, unique, uniform(KEYS), zipf(KEYS, EXPONENT) or "
       "hotspot(KEYS, HOT_KEYS, HOT_SHARE), not ";
   const std::pair<const char*, std::string> cases[] = {
       {"", known + "''"},
@@ -40,8 +40,8 @@ TEST(key_choice, says_what_it_expected) {
       {"one(1)", known + "'one(1)'"},
       {"zipf(1000)", known + "'zipf(1000)'"},
       {"uniform(", known + "'uniform('"},
-      {"uniform(0)", "expected 1 to 50000000 keys, not '0'"},
-      {"uniform(50000001)", "expected 1 to 50000000 keys, not '50000001'"},
+      {"uniform(0)", "expected 1 to 2000000000 keys, not '0'"},
+      {"uniform(2000000001)", "expected 1 to 2000000000 keys, not '2000000001'"},
       {"uniform(10x)", "expected a whole number such as 10000 or 10_000, not '10x'"},
       {"zipf(10, 0)", "expected an exponent above 0 and at most 10, not '0'"},
       {"zipf(10, x)", "expected a number such as 0.5, not 'x'"},

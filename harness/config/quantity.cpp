@@ -255,6 +255,10 @@ parsed<rate> parse_rate(std::string_view text) {
   return rate{events / common, duration{per / common}};
 }
 
+rate rate_of(double per_second) {
+  return *parse_rate(fmt::format("{:.6f}/s", std::clamp(per_second, 1e-6, 1e9)));
+}
+
 std::string print_rate(rate value) {
   std::string best;
   for (const unit& candidate : rate_units) {

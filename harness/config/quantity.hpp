@@ -43,6 +43,8 @@ struct rate {
 // most 1_000_000_000/s.
 parsed<rate> parse_rate(std::string_view text);
 std::string print_rate(rate value);
+// The nearest rate that has a text.
+rate rate_of(double per_second);
 
 // "10000", "10_000", "10k" or "1.5M". The value must be whole and has no sign.
 parsed<std::uint64_t> parse_count(std::string_view text);

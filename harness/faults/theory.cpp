@@ -69,7 +69,7 @@ prediction swept(duration age, duration held) {
 // True if the holder of one key blocks no other client: each has its own key, and the lock does not
 // lock all rows for want of an index.
 bool concerns_nobody_else(const config::job& job) {
-  return job.keys.kind == config::key_choice::shape::own && option_of(job, "indexed") != "false";
+  return job.keys.is_private() && option_of(job, "indexed") != "false";
 }
 
 // The lock is free again when the server has noticed that its client is gone.

@@ -97,7 +97,7 @@ std::string known_metric_names() {
 }
 
 bool nobody_waits(const config::job& job) {
-  const bool alone = job.keys.kind == config::key_choice::shape::own || job.clients_in_all() == 1;
+  const bool alone = job.keys.is_private() || job.clients_in_all() == 1;
   return alone && !job.renew && job.faults.empty();
 }
 

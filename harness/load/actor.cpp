@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <limits>
 
-#include "harness/pace/schedule.hpp"
-
 namespace lockmark::run {
 namespace {
 
@@ -38,7 +36,9 @@ actor::actor(const stage& s, session& lock, std::uint32_t number, std::uint32_t 
       wake_(s.where) {}
 
 void actor::draw_plan(stats::random_source& from) {
-  plan_.key = static_cast<std::uint32_t>(stage_.keys(from, number_));
+  plan_.key = stage_.job.keys.kind == config::key_choice::shape::unique
+                  ? pace::unique_key(stage_.unique_keys++, stage_.mine)
+                  : static_cast<std::uint32_t>(stage_.keys(from, number_));
   plan_.hold = stage_.job.hold.sample(from);
   plan_.wait = stage_.job.wait;
   plan_.depth = static_cast<std::uint32_t>(stage_.job.reentrancy);
@@ -303,7 +303,7 @@ void actor::gave_back(const outcome<nothing>& answer) {
   record(series::release, now - release_sent_);
   if (answer.in_doubt()) {
     count(counter::release_doubt);
-  } else if (answer.refused(refusal::unavailable)) {
+  } else if (answer.refused(refusal::unavailable) || answer.refused(refusal::deadline)) {
     count(counter::release_unavailable);
   } else if (answer.refused()) {
     count(counter::release_not_owner);

@@ -14,6 +14,7 @@
 #include "harness/config/key_choice.hpp"
 #include "harness/measure/phases.hpp"
 #include "harness/measure/recorder.hpp"
+#include "harness/pace/schedule.hpp"
 #include "harness/stats/random.hpp"
 #include "harness/workload.hpp"
 
@@ -32,6 +33,8 @@ struct stage {
   check::journal& journal;
   bool notes_answers = false;     // of confirmed releases; only for a history of the run
   check::guard* guard = nullptr;  // the resource that holders read and write; null: none
+  pace::share mine{};
+  mutable std::uint64_t unique_keys = 0;  // used so far by this worker
 };
 
 // The cause of an attempt's lateness: the harness's timer, or no free client.
@@ -46,6 +49,11 @@ class actor final : public client {
   // between. The n-th `arrival` of a load has the same key and hold in every run of a seed, whoever
   // serves it (R2); without one, they are the next of this client's.
   void begin(time_point intended, lateness why, std::optional<std::uint64_t> arrival = {});
+  // Replaces the key and hold time of the attempt just begun with those from a trace.
+  void replay(std::uint32_t key, std::optional<duration> hold) {
+    plan_.key = key;
+    plan_.hold = hold.value_or(plan_.hold);
+  }
   void end();
   // A driver call threw: the client's hold or wait is over.
   void give_up();

@@ -18,6 +18,8 @@ constexpr duration publish_every = 20ms;
 constexpr duration heartbeat_every = 5ms;
 // An overloaded dispatcher lets its clients run after this many arrivals.
 constexpr std::uint64_t arrivals_per_turn = 64;
+// How often a dispatcher with a variable speed checks for a change.
+constexpr duration speed_check_every = 10ms;
 
 }  // namespace
 
@@ -36,7 +38,7 @@ worker::worker(loop& l, const worker_setup& c, share mine, outlets out)
       gauges_(out.gauges != nullptr ? *out.gauges : own_gauges_),
       journal_(out.events),
       stage_{l,       c.job,     c.keys,   c.what,          c.lock_has, c.window,
-             gauges_, recorder_, journal_, c.notes_answers, c.guard},
+             gauges_, recorder_, journal_, c.notes_answers, c.guard,    mine},
       go_(l),
       close_(l) {}
 
@@ -151,6 +153,12 @@ task<void> worker::open_session(std::size_t n) {
     gauges::add(gauges_.connected, 1);
   };
   who.on_error = [this](std::string_view text) { recorder_.driver_error(text); };
+  who.instances = static_cast<std::uint32_t>(setup_.job.instances);
+  who.connections = setup_.job.connections;
+  who.on_pool_wait = [this](duration waited) {
+    if (setup_.window.contains(to_ns(loop_.now())))
+      recorder_.record(series::pool_wait, waited.count());
+  };
   const std::uint32_t turns = (clients + who.logins - 1) / who.logins;
   const time_point by = loop_.now() + turns * setup_.login_within;
   try {
@@ -243,29 +251,45 @@ task<void> worker::closed_loop(client_slot& s) {
 // Calls a client for every arrival of the schedule, at its intended time and never earlier.
 task<void> worker::dispatch() {
   for (const auto& s : slots_) idle_.push_back(s.get());
-  pace::schedule plan = pace::schedule_of(setup_.job, mine_);
+  const bool is_paced = setup_.window.is_paced();
+  pace::arrivals plan(setup_.job, mine_, is_paced);
+  pace::playback playing(start_, is_paced ? setup_.window.speed.load() : 1);
   std::uint64_t arrivals = 0;
-  while (!stopping_) {
-    const time_point intended = start_ + plan.next().value();
-    if (intended > loop_.now()) {
+  for (auto next = plan.next(); next && !stopping_;) {
+    if (is_paced) follow_speed(playing, next->due);
+    const time_point intended = playing.time_of(next->due);
+    if (const time_point now = loop_.now(); intended > now) {
+      const time_point until = is_paced ? std::min(intended, now + speed_check_every) : intended;
       go_.clear();
-      co_await go_.wait_until(intended);
-      if (stopping_) break;
-    } else if (arrivals % arrivals_per_turn == arrivals_per_turn - 1) {
+      co_await go_.wait_until(until);
+      if (stopping_ || until < intended) continue;
+    } else if (++arrivals % arrivals_per_turn == 0) {
       co_await loop_.yield();
     }
-    assign(intended, pace::number_of(arrivals++, mine_));
+    assign(intended, *next);
+    next = plan.next();
   }
 }
 
-void worker::assign(time_point intended, std::uint64_t arrival) {
+// A pause drops the backlog, so that an overload does not carry over into the next rate.
+void worker::follow_speed(pace::playback& playing, duration next) {
+  const double speed = setup_.window.speed.load(std::memory_order_relaxed);
+  if (speed == playing.speed()) return;
+  playing.set_speed(speed, loop_.now(), next);
+  if (speed > 0) return;
+  recorder_.count(counter::dropped, backlog_.size());
+  backlog_.clear();
+}
+
+void worker::assign(time_point intended, const pace::arrival& what) {
+  if (setup_.window.contains(to_ns(intended))) recorder_.count_scheduled();
   if (!idle_.empty()) {
     client_slot* const free = idle_.front();
     idle_.pop_front();
-    free->next = due{intended, lateness::timer, arrival};
+    free->next = due{intended, lateness::timer, what};
     free->called.set();
   } else if (backlog_.size() < setup_.job.backlog) {
-    backlog_.push_back({intended, lateness::queue, arrival});
+    backlog_.push_back({intended, lateness::queue, what});
   } else if (setup_.window.contains(to_ns(intended))) {
     recorder_.count(counter::dropped);
   }
@@ -293,7 +317,8 @@ task<void> worker::serve(client_slot& s) {
 
 // One attempt, or, for a partly open loop, a session of several with think time between them.
 task<void> worker::make_attempts(client_slot& s, due first) {
-  s.who.begin(first.intended, first.why, first.arrival);
+  s.who.begin(first.intended, first.why, first.what.number);
+  if (first.what.key) s.who.replay(*first.what.key, first.what.hold);
   co_await setup_.what.attempt(s.who);
   s.who.end();
   if (setup_.job.loop != config::loop_kind::partly_open) co_return;

@@ -13,7 +13,7 @@
 
 #include "harness/async/scope.hpp"
 #include "harness/load/actor.hpp"
-#include "harness/pace/schedule.hpp"
+#include "harness/pace/arrivals.hpp"
 
 namespace lockmark::run {
 
@@ -82,7 +82,7 @@ class worker {
   struct due {
     time_point intended;
     lateness why;
-    std::uint64_t arrival;  // over the whole load, from 0
+    pace::arrival what;
   };
 
   task<void> open_sessions();
@@ -99,7 +99,8 @@ class worker {
   task<void> make_attempts(client_slot& s, due first);
   task<void> heartbeat();
   task<void> tick();
-  void assign(time_point intended, std::uint64_t arrival);
+  void assign(time_point intended, const pace::arrival& what);
+  void follow_speed(pace::playback& playing, duration next);
   void fail(std::exception_ptr why);
   void stop_clients();
   void hurry_clients();

@@ -15,6 +15,7 @@
 #include "harness/check/clock_errors.hpp"
 #include "harness/load/awake_time.hpp"
 #include "harness/load/worker.hpp"
+#include "harness/measure/local_findings.hpp"
 
 namespace lockmark::run {
 
@@ -68,7 +69,7 @@ class worker_pool {
   virtual void go(time_point start) = 0;
   // How long before a moment its members must hear of it.
   virtual duration notice() const { return {}; }
-  // The window has got its beginning or its end, at least notice() ahead.
+  // The window has got its beginning or its end, at least notice() ahead, or a new speed.
   virtual void announce() {}
   virtual void stop() = 0;
   virtual void hurry() = 0;
@@ -94,6 +95,9 @@ class worker_pool {
   virtual const check::clock_errors* clocks() const { return nullptr; }
   // Why the run cannot go on, as a sentence; empty: it can.
   virtual std::string trouble() const { return {}; }
+  // The results of checks that ran next to the members, which then report no events.
+  virtual std::vector<local_findings> checked_locally() const { return {}; }
+
   // Adds what happened to the members, once the load has ended and its window is known.
   virtual void tell(result&) const {}
 };

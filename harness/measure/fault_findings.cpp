@@ -80,10 +80,9 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
   for (const auto& i : inflicted) {
     const bool is_process = plans.at(i.plan).what->takes_time();
     held.push_back(held_by_then(i, found, job));
-    disruptions.push_back({to_ns(i.began), i.participant.has_value(),
-                           is_process ? i.lasted.count() : 0,
-                           held.back() ? std::optional{held.back()->key} : std::nullopt,
-                           job.keys.kind == config::key_choice::shape::own});
+    disruptions.push_back(
+        {to_ns(i.began), i.participant.has_value(), is_process ? i.lasted.count() : 0,
+         held.back() ? std::optional{held.back()->key} : std::nullopt, job.keys.is_private()});
   }
   const auto after = check::find_aftermath(disruptions, found.grant_stamps, found.unserved,
                                            stamps_of(found.overlaps), end_ns);

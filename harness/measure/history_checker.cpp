@@ -7,6 +7,10 @@ namespace lockmark::run {
 namespace {
 
 constexpr std::size_t most_gaps = 32;
+// With many keys: the number of idle keys whose state is kept, at least, and how many of those that
+// may be stuck are kept in addition.
+constexpr std::size_t idle_keys_kept = 1024;
+constexpr std::size_t suspects_kept = 1024;
 
 }  // namespace
 
@@ -15,20 +19,18 @@ using check::event_kind;
 
 history_checker::history_checker(const shape& s, const window& w)
     : window_(w),
-      lock_has_(s.lock_has),
-      wait_ns_(s.wait_ns),
+      shape_(s),
       exclusion_(s.keys, s.clocks, s.holders),
       exposure_(s.keys, s.clients, s.competitors, s.holders),
       tokens_(s.keys, s.clients, s.mixes_readers ? 0 : s.holders, s.clocks),
       updates_(s.keys),
       handoffs_(s.keys, s.clocks != nullptr),
       blocked_(s.keys, s.clients),
+      fairness_(s.keys),
       attempts_(s.clients),
       outcomes_(s.clients) {
-  fairness_.reserve(s.keys);
-  for (std::size_t k = 0; k < s.keys; ++k) {
-    fairness_.emplace_back(static_cast<std::int64_t>(s.competitors));
-  }
+  if (s.keys > std::max(check::max_dense_keys, s.clients))
+    idle_.emplace(std::max(idle_keys_kept, s.clients));
   found_.grants_by_client.resize(s.clients);
   if (s.keeps_grants) log_.emplace(s.keys, s.clients);
 }
@@ -57,8 +59,40 @@ void history_checker::end_of_window(std::int64_t at_ns) {
   found_.idle_while_wanted_ns = all.idle_while_wanted_ns - before_window_.idle_while_wanted_ns;
 }
 
+void history_checker::note_if_dirty(const event& e) {
+  const bool unconfirmed =
+      e.kind == event_kind::answered && static_cast<check::answer>(e.token) != check::answer::done;
+  if (e.kind == event_kind::began
+          ? shape_.all_keys_dirty
+          : unconfirmed || e.kind == event_kind::ended || e.kind == event_kind::died) {
+    shape_.dirty->add(e.key);
+  }
+}
+
+void history_checker::forget_idle_keys() {
+  std::size_t suspects = 0;
+  idle_->sweep([&](std::uint32_t key) {
+    if (blocked_.is_suspect(key) && ++suspects <= suspects_kept) return false;
+    exclusion_.forget(key);
+    exposure_.forget(key);
+    handoffs_.forget(key);
+    blocked_.forget(key);
+    if (shape_.keys > small_key_space) updates_.forget(key);
+    if (log_) log_->forget(key);
+    if (auto* const fair = fairness_.find(key); fair != nullptr && *fair)
+      (*fair)->finish(found_.fairness);
+    fairness_.erase(key);
+    return true;
+  });
+}
+
 void history_checker::see(const event& e) {
   cross_edges(e.at_ns);
+  if (idle_) {
+    if (idle_->sweep_is_due()) forget_idle_keys();
+    idle_->see(e);
+  }
+  if (shape_.dirty != nullptr) note_if_dirty(e);
   blocked_.see(e, past_window_);
   switch (e.kind) {
     case event_kind::began: return began(e);
@@ -82,8 +116,8 @@ void history_checker::see(const event& e) {
 }
 
 void history_checker::began(const event& e) {
-  attempts_[e.client] = {e.at_ns, e.at_ns - static_cast<std::int64_t>(e.token), true};
-  handoffs_.began(e);
+  attempts_[e.client] = {e.at_ns, e.at_ns - static_cast<std::int64_t>(e.token), true, 0, e.key};
+  attempts_[e.client].contended = handoffs_.began(e) && shape_.holders > 0 && !e.shared;
   tokens_.began(e);
   exposure_.began(e);
   if (log_) log_->began(e);
@@ -106,11 +140,19 @@ void history_checker::count_outcome(const event& e) {
   a.open = false;
   if (!counted) return;
   const std::int64_t took_ns = e.at_ns - a.due_ns - e.pipe_ns;
+  found_.contention.add(e.key, a.contended, e.at_ns - a.began_ns);
+  report(a, took_ns, e.kind != event_kind::ended);
   if (e.kind == event_kind::ended) {
     outcomes_.not_granted(e.client, took_ns);
   } else {
     outcomes_.granted(e.client, took_ns);
   }
+}
+
+void history_checker::report(const attempt& a, std::int64_t took_ns, bool granted) const {
+  if (!shape_.on_attempt) return;
+  shape_.on_attempt(
+      {a.due_ns - window_.start_ns.load(std::memory_order_relaxed), took_ns, granted});
 }
 
 // Whether the client's attempt began in the window: then its wait counts, wherever it ends.
@@ -122,7 +164,7 @@ void history_checker::granted(const event& e) {
   attempts_[e.client].token = e.token;
   exposure_.granted(e);
   exclusion_.granted(e);
-  if (lock_has_.has(feature::fencing_token)) tokens_.granted(e);
+  if (shape_.lock_has.has(feature::fencing_token)) tokens_.granted(e);
   const check::handoff h = handoffs_.granted(e);
   count_outcome(e);
   count_grant(e);
@@ -178,7 +220,9 @@ void history_checker::count_grant(const event& e) {
   see_gap(e.at_ns);
   ++found_.grants;
   ++found_.grants_by_client[e.client];
-  fairness_[e.key].grant(found_.fairness, e.client, attempts_[e.client].began_ns, e.at_ns);
+  auto& fair = fairness_[e.key];
+  if (!fair) fair.emplace(static_cast<std::int64_t>(shape_.competitors));
+  fair->grant(found_.fairness, e.client, attempts_[e.client].began_ns, e.at_ns);
 }
 
 void history_checker::integrate_until(std::int64_t at_ns) {
@@ -197,18 +241,24 @@ void history_checker::change_in_flight(std::int64_t at_ns, int by) {
 void history_checker::finish(std::int64_t end_ns) {
   integrate_until(end_ns);
   exclusion_.finish(end_ns);
-  if (!lock_has_.has(feature::optimistic)) found_.suspects = blocked_.suspects();
-  for (stats::key_fairness& k : fairness_) k.finish(found_.fairness);
+  if (!shape_.lock_has.has(feature::optimistic)) found_.suspects = blocked_.suspects();
+  fairness_.for_each([this](std::uint32_t, auto& fair) {
+    if (fair) fair->finish(found_.fairness);
+  });
   cross_edges(end_ns);
   if (in_window_) {
     end_of_window(end_ns);
   }
   for (std::uint32_t client = 0; client < attempts_.size(); ++client) {
     const attempt& a = attempts_[client];
-    if (a.open && window_.contains(a.due_ns)) outcomes_.not_granted(client, end_ns - a.due_ns);
+    // The last release may have been cut short.
+    if (shape_.dirty != nullptr) shape_.dirty->add(a.key);
+    if (!a.open || !window_.contains(a.due_ns)) continue;
+    outcomes_.not_granted(client, end_ns - a.due_ns);
+    report(a, end_ns - a.due_ns, false);
   }
   const std::int64_t length_ns = window_.end_ns.load() - window_.start_ns.load();
-  found_.clients = outcomes_.summarised({length_ns, found_.grants_by_client, wait_ns_});
+  found_.clients = outcomes_.summarised({length_ns, found_.grants_by_client, shape_.wait_ns});
   if (window_.end_ns.load() != window::never && length_ns > 0) {
     found_.clients_in_flight =
         static_cast<double>(in_flight_area_ns_) / static_cast<double>(length_ns);
@@ -231,6 +281,7 @@ findings history_checker::result() const {
   f.lost_updates = updates_.found();
   f.transfers = exclusion_.transfers();
   f.chances = exposure_.chances() + updates_.found();
+  f.in_flight_area_ns = static_cast<double>(in_flight_area_ns_);
   f.lasting_holds = exposure_.lasting_holds();
   return f;
 }

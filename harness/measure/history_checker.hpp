@@ -6,18 +6,23 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <vector>
 
+#include "harness/base/key_space.hpp"
 #include "harness/check/aftermath.hpp"
 #include "harness/check/blocked_keys.hpp"
 #include "harness/check/exclusion.hpp"
 #include "harness/check/exposure.hpp"
 #include "harness/check/guard.hpp"
 #include "harness/check/handoff.hpp"
+#include "harness/check/idle_keys.hpp"
 #include "harness/check/lost_update.hpp"
 #include "harness/check/token_order.hpp"
 #include "harness/features.hpp"
+#include "harness/measure/contention.hpp"
+#include "harness/measure/pacer.hpp"
 #include "harness/measure/phases.hpp"
 #include "harness/stats/fairness.hpp"
 #include "harness/stats/histogram.hpp"
@@ -64,6 +69,8 @@ struct findings {
   std::int64_t gap_began_ns = 0;
   std::vector<gap> gaps;         // the 32 longest
   double clients_in_flight = 0;  // mean, from the stamps; 0 without a finished window
+  double in_flight_area_ns = 0;  // its integral over the window so far
+  run::contention contention;
 };
 
 class history_checker {
@@ -78,6 +85,11 @@ class history_checker {
     std::int64_t wait_ns = 0;                     // an attempt not granted by then has failed
     bool mixes_readers = false;                   // with writers, of whom one holds a key
     bool keeps_grants = false;                    // for jobs with faults, to find the next grant
+
+    // Receives the keys that may have left data on the servers. Null for a small key space.
+    key_set* dirty = nullptr;
+    bool all_keys_dirty = false;  // even after a confirmed release
+    std::function<void(const finished_attempt&)> on_attempt{};
   };
   history_checker(const shape& s, const window& w);
 
@@ -94,13 +106,18 @@ class history_checker {
   findings result() const;
 
  private:
+  struct attempt;
+
   void began(const check::event& e);
   void ended(const check::event& e);
   void granted(const check::event& e);
   void released(const check::event& e);
   void died(const check::event& e);
   void count_outcome(const check::event& e);
+  void report(const attempt& a, std::int64_t took_ns, bool granted) const;
   void count_grant(const check::event& e);
+  void note_if_dirty(const check::event& e);
+  void forget_idle_keys();
   void cross_edges(std::int64_t at_ns);
   void end_of_window(std::int64_t at_ns);
   bool counts(std::uint32_t client) const;
@@ -114,11 +131,12 @@ class history_checker {
     std::int64_t due_ns = 0;  // its intended start
     bool open = false;
     std::uint64_t token = 0;  // of its grant
+    std::uint32_t key = 0;
+    bool contended = false;
   };
 
   const window& window_;
-  features lock_has_;
-  std::int64_t wait_ns_;
+  const shape shape_;
   check::exclusion exclusion_;
   check::exposure exposure_;
   check::token_order tokens_;
@@ -126,7 +144,8 @@ class history_checker {
   check::handoffs handoffs_;
   check::blocked_keys blocked_;
   std::optional<check::grant_log> log_;
-  std::vector<stats::key_fairness> fairness_;
+  check::key_map<std::optional<stats::key_fairness>> fairness_;
+  std::optional<check::idle_keys> idle_;  // only for many keys
   std::vector<attempt> attempts_;  // the latest of each client
   stats::client_outcomes outcomes_;
   findings found_;

@@ -14,6 +14,12 @@ struct window {
   std::atomic<std::int64_t> start_ns{never};
   std::atomic<std::int64_t> end_ns{never};
 
+  // If a pacer controls the load: its current multiple of the job's rate. It is set before the load
+  // starts. Negative otherwise.
+  std::atomic<double> speed{-1};
+
+  bool is_paced() const { return speed.load(std::memory_order_relaxed) >= 0; }
+
   bool contains(std::int64_t at_ns) const {
     return at_ns >= start_ns.load(std::memory_order_relaxed) &&
            at_ns < end_ns.load(std::memory_order_relaxed);

@@ -32,10 +32,11 @@ enum class series : std::uint8_t {
   loop_lag,   // overshoot of the worker's own heartbeat
   pipe,       // subtracted from response and service: to and from a client's process; 0: unknown
   renewal,    // from when a renewal was due to the server's answer
+  pool_wait,  // of each request for a pooled connection; part of service, release or renewal
 };
-inline constexpr std::array<std::string_view, 9> series_names{"response",  "service", "timer_lag",
-                                                              "queue_lag", "hold",    "release",
-                                                              "loop_lag",  "pipe",    "renewal"};
+inline constexpr std::array<std::string_view, 10> series_names{
+    "response", "service",  "timer_lag", "queue_lag", "hold",
+    "release",  "loop_lag", "pipe",      "renewal",   "pool_wait"};
 
 // A time in which a worker did nothing, though it was to wake every few milliseconds.
 struct freeze {
@@ -53,6 +54,7 @@ struct interval {
   std::int64_t end_ns = 0;
   std::array<stats::histogram, series_names.size()> durations;
   tally counts;
+  std::uint64_t scheduled = 0;  // open loop: arrivals that became due, including dropped ones
   traffic sent;  // during the interval, for any attempt
   std::vector<freeze> freezes;
   error_counts errors;  // during the interval, for any attempt
@@ -65,6 +67,7 @@ struct interval {
   void merge(const interval& other) {
     for (std::size_t i = 0; i < durations.size(); ++i) durations[i].merge(other.durations[i]);
     counts += other.counts;
+    scheduled += other.scheduled;
     sent += other.sent;
     errors.merge(other.errors);
     freezes.insert(freezes.end(), other.freezes.begin(), other.freezes.end());
@@ -76,6 +79,7 @@ struct interval {
   void reset() {
     for (stats::histogram& h : durations) h.reset();
     counts = tally{};
+    scheduled = 0;
     sent = traffic{};
     freezes.clear();
     errors = {};
@@ -94,6 +98,7 @@ class recorder {
   }
   void froze(const freeze& f) { current_->freezes.push_back(f); }
   void count(counter c, std::uint64_t n = 1) { current_->counts[c] += n; }
+  void count_scheduled() { ++current_->scheduled; }
   void sent(const traffic& meanwhile) { current_->sent += meanwhile; }
   error_counts& errors() { return current_->errors; }
   void driver_error(std::string_view text) {

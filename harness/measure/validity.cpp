@@ -146,7 +146,13 @@ validity judge(const self_measurement& m) {
   validity v;
   v.reasons = defects(m);
   v.valid = v.reasons.empty() && !frozen_for_good(m);
-  const auto limits = harness_limits(m);
+  auto limits = harness_limits(m);
+  // A faster load generator would get no more out of a saturated server.
+  if (m.closed_loop && m.server_saturated) {
+    std::erase_if(limits, [](const message& l) {
+      return l.id.starts_with("busy_") || l.id == "late_attempts" || l.id == "hiccups";
+    });
+  }
   v.reasons.insert(v.reasons.end(), limits.begin(), limits.end());
   if (auto why = why_late(m, limits)) v.reasons.push_back(std::move(*why));
   if (m.closed_loop) {

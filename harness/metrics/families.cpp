@@ -41,6 +41,7 @@ struct moment {
   double server_silent_s = 0;
   double elapsed_s = 0;                             // of the window
   const nlohmann::ordered_json* written = nullptr;  // run.json, once the run is over
+  std::optional<double> offered_per_s{};            // now, while the load runs
 };
 
 // Label values may come from the command line, and one that is not UTF-8 would spoil the whole
@@ -247,8 +248,8 @@ void add_state(page& p, const moment& m) {
   p.gauge("lockmark_lock_waiters", "Clients that are currently waiting for a lock.");
   p.add({}, std::max<std::int64_t>(0, m.in_flight - m.holding));
   p.gauge("lockmark_offered_per_second",
-          "Target rate of attempts per second, or 0 for a closed loop.");
-  p.add({}, run::offered_per_s(m.known.job));
+          "Current target rate of attempts per second, or 0 for a closed loop.");
+  p.add({}, m.offered_per_s.value_or(run::offered_per_s(m.known.job)));
   p.gauge("lockmark_fairness_ratio",
           "Jain's index of grants per client over short windows, from 0 to 1.");
   p.add({}, m.found.fairness.jain_windowed());
@@ -382,6 +383,7 @@ families of_view(const run::live_view& v, std::int64_t now_ns) {
   m.now = v.now == run::phase::measuring ? stage::measuring : stage::draining;
   m.in_flight = v.in_flight;
   m.holding = v.holding;
+  if (v.known.job.has_timeline()) m.offered_per_s = v.offered_per_s;
   m.server_silent_s = v.server_silent_s;
   m.elapsed_s = static_cast<double>(now_ns - v.known.window_start_ns) / 1e9;
   return of_moment(m);

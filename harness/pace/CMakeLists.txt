@@ -1,2 +1,3 @@
-lockmark_library(lm_pace SOURCES schedule.cpp USES lm_config lm_stats)
-lockmark_test(pace_test SOURCES schedule_test.cpp USES lm_pace LABELS unit)
+lockmark_library(lm_pace SOURCES arrivals.cpp ramp.cpp schedule.cpp
+  USES lm_config lm_stats lm_trace)
+lockmark_test(pace_test SOURCES arrivals_test.cpp schedule_test.cpp USES lm_pace LABELS unit)

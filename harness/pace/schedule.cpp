@@ -35,7 +35,21 @@ schedule schedule::poisson(config::rate total, share mine, std::uint64_t seed) {
   return schedule{poisson_arrivals{mean_gap_ns, 0.0, seeded(seed, mine.worker)}};
 }
 
+schedule schedule::staged(const config::job& job, share mine) {
+  const auto workers = static_cast<double>(mine.workers);
+  if (job.loop == config::loop_kind::open)
+    return schedule{staged_arrivals{ramp(job), mine.worker - workers, workers, std::nullopt}};
+  return schedule{staged_arrivals{ramp(job), 0, workers, seeded(job.seed, mine.worker)}};
+}
+
+std::optional<duration> schedule::staged_arrivals::next() {
+  count +=
+      random ? -stride * std::log1p(-static_cast<double>((*random)() >> 11) * 0x1.0p-53) : stride;
+  return rates.offset_of(count);
+}
+
 std::optional<duration> schedule::next() {
+  if (auto* staged = std::get_if<staged_arrivals>(&plan_)) return staged->next();
   if (auto* constant = std::get_if<constant_arrivals>(&plan_)) return constant->next();
   if (auto* poisson = std::get_if<poisson_arrivals>(&plan_)) return poisson->next();
   return std::nullopt;
@@ -55,26 +69,9 @@ duration schedule::poisson_arrivals::next() {
 }
 
 schedule schedule_of(const config::job& job, share mine) {
+  if (!job.stages.empty()) return schedule::staged(job, mine);
   return job.loop == config::loop_kind::open ? schedule::constant(*job.rate, mine)
                                              : schedule::poisson(*job.rate, mine, job.seed);
-}
-
-std::vector<arrival> arrivals_of(const config::job& job, std::uint32_t workers, duration until) {
-  const config::key_sampler keys{job.keys, job.clients_in_all()};
-  std::vector<arrival> all;
-  for (std::uint32_t w = 0; w < workers; ++w) {
-    const share its{w, workers};
-    schedule plan = schedule_of(job, its);
-    const auto others = static_cast<std::ptrdiff_t>(all.size());
-    std::uint64_t n = 0;
-    for (duration due = *plan.next(); due < until; due = *plan.next()) {
-      auto random = random_of_arrival(job.seed, number_of(n++, its));
-      const auto key = static_cast<std::uint32_t>(keys(random, 0));
-      all.push_back({due, key, job.hold.sample(random)});
-    }
-    std::ranges::inplace_merge(all, all.begin() + others, {}, &arrival::due);
-  }
-  return all;
 }
 
 }  // namespace lockmark::pace

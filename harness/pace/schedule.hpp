@@ -13,6 +13,7 @@
 
 #include "harness/config/job.hpp"
 #include "harness/config/quantity.hpp"
+#include "harness/pace/ramp.hpp"
 #include "harness/stats/random.hpp"
 #include "harness/time/clock.hpp"
 
@@ -43,7 +44,11 @@ class schedule {
   // which add up to one of rate `total`; each is seeded with (seed, worker).
   static schedule poisson(config::rate total, share mine, std::uint64_t seed);
 
-  // The intended offset of this worker's next arrival; nullopt in a closed loop.
+  // Arrivals that follow the job's stages, evenly spaced or at random as its loop requires.
+  static schedule staged(const config::job& job, share mine);
+
+  // The intended offset of this worker's next arrival; nullopt in a closed loop and after the last
+  // stage.
   std::optional<duration> next();
 
  private:
@@ -65,15 +70,22 @@ class schedule {
     duration next();
   };
 
-  using arrivals = std::variant<no_arrivals, constant_arrivals, poisson_arrivals>;
+  struct staged_arrivals {
+    ramp rates;
+    double count;   // of expected arrivals so far, over all workers
+    double stride;  // the number of workers
+    std::optional<std::mt19937_64> random;
+    std::optional<duration> next();
+  };
+  using arrivals = std::variant<no_arrivals, constant_arrivals, poisson_arrivals, staged_arrivals>;
   explicit schedule(arrivals plan) : plan_(std::move(plan)) {}
 
   arrivals plan_;
 };
 
 // The arrivals of an open loop: when each is due, and what it wants (R2). The n-th arrival of a
-// seed wants the same key for the same time in every run, whichever client serves it. So two runs,
-// or a run and its simulation, can be compared arrival by arrival.
+// seed wants the same key for the same time in every run, whichever client serves it. So two runs
+// can be compared arrival by arrival.
 //
 // REQUIRES: a loop whose attempts arrive by a rate.
 schedule schedule_of(const config::job& job, share mine);
@@ -90,14 +102,10 @@ constexpr stats::random_source random_of_arrival(std::uint64_t seed, std::uint64
   return {seed, first + number};
 }
 
-struct arrival {
-  duration due{};  // since the start of the load
-  std::uint32_t key = 0;
-  duration hold{};
-};
-
-// Those of all workers, until `until`, in the order in which they are due. REQUIRES: as above, and
-// no `keys: own`, which belong to clients.
-std::vector<arrival> arrivals_of(const config::job& job, std::uint32_t workers, duration until);
+// A worker's n-th key with `keys: unique`. Keys repeat only after config::max_keys attempts, and
+// then on the same worker.
+constexpr std::uint32_t unique_key(std::uint64_t n, share mine) {
+  return static_cast<std::uint32_t>(number_of(n % (config::max_keys / mine.workers), mine));
+}
 
 }  // namespace lockmark::pace

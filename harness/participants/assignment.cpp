@@ -24,7 +24,7 @@ namespace run {
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(common_layout, registers)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(participant_layout, events, interval_bytes)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(assignment, job, lock, workload, options, target, run_id, number,
-                                   participants, notes_answers, common, own)
+                                   participants, notes_answers, common, own, trace_spool)
 
 namespace {
 
@@ -57,7 +57,9 @@ std::string to_text(const assignment& a) {
 }
 
 assignment read_assignment(const std::string& text) {
-  return nlohmann::json::parse(text).get<assignment>();
+  auto a = nlohmann::json::parse(text).get<assignment>();
+  a.job.trace_spool = a.trace_spool;
+  return a;
 }
 
 bool send_text(int socket, const std::string& text) {

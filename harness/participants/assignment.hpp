@@ -26,6 +26,7 @@ struct assignment {
   bool notes_answers = false;      // as in worker_setup
   common_layout common;
   participant_layout own;
+  std::string trace_spool;  // config::job::trace_spool, which the text of a job does not contain
 };
 
 std::string to_text(const assignment& a);

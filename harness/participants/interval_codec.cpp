@@ -21,6 +21,7 @@ class byte_writer {
     number(value.size());
     bytes_ += value;
   }
+  bool at_end() const { return false; }
   std::string take() { return std::move(bytes_); }
 
  private:
@@ -34,7 +35,7 @@ class byte_reader {
  public:
   explicit byte_reader(std::string_view bytes) : rest_(bytes) {}
 
-  bool empty() const { return rest_.empty(); }
+  bool at_end() const { return rest_.empty(); }
   std::uint64_t number() {
     std::uint64_t value = 0;
     for (int shift = 0; shift < 64; shift += 7) {
@@ -125,9 +126,7 @@ void pass(byte_reader& in, std::vector<freeze>& freezes) {
   }
 }
 
-// Omitted if there were no errors, which is also the format of parts saved by earlier releases.
 void pass(byte_writer& out, const error_counts& errors) {
-  if (errors.texts.empty() && errors.failed_renewals == 0) return;
   out.number(errors.unlisted);
   out.number(errors.failed_renewals);
   out.number(errors.texts.size());
@@ -139,7 +138,6 @@ void pass(byte_writer& out, const error_counts& errors) {
 }
 
 void pass(byte_reader& in, error_counts& errors) {
-  if (in.empty()) return;
   errors.unlisted = in.number();
   errors.failed_renewals = in.number();
   for (std::uint64_t n = in.number(); n > 0; --n) {
@@ -154,7 +152,8 @@ template <class Bytes, class Interval>
 void pass_all(Bytes& bytes, Interval& i) {
   bytes.pass(i.start_ns);
   bytes.pass(i.end_ns);
-  for (auto& h : i.durations) pass(bytes, h);
+  for (std::size_t s = 0; s < static_cast<std::size_t>(series::pool_wait); ++s)
+    pass(bytes, i.durations[s]);
   for (std::size_t c = 0; c < counter_names.size(); ++c) {
     bytes.pass(i.counts[static_cast<counter>(c)]);
   }
@@ -164,7 +163,12 @@ void pass_all(Bytes& bytes, Interval& i) {
     bytes.pass(*n);
   }
   pass(bytes, i.freezes);
+  // The parts that earlier versions saved end at one of these two points.
+  if (bytes.at_end()) return;
   pass(bytes, i.errors);
+  if (bytes.at_end()) return;
+  pass(bytes, i[series::pool_wait]);
+  bytes.pass(i.scheduled);
 }
 static_assert(sizeof(traffic) == 8 * sizeof(std::uint64_t), "a number of traffic is forgotten");
 
@@ -179,7 +183,7 @@ std::string encode(const interval& whole) {
 void decode(std::string_view bytes, interval& into) {
   byte_reader in(bytes);
   pass_all(in, into);
-  if (!in.empty())
+  if (!in.at_end())
     throw std::runtime_error("a participant's measurement record has unexpected trailing data");
 }
 

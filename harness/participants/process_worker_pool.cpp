@@ -40,6 +40,7 @@ process_worker_pool::process_worker_pool(const real_clock& clock, const process_
   }
   assignment a;
   a.job = who.job;
+  a.trace_spool = who.job.trace_spool;
   a.lock = who.lock.name;
   a.workload = who.workload.name;
   a.options = who.options;

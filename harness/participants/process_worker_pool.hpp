@@ -44,6 +44,7 @@ struct process_pool_setup {
   std::string shown_target{};
   std::string topology{};
   std::string program = "/proc/self/exe";  // `program participant` starts a participant
+  bool paced = false;                      // see run::pacer
 };
 
 class process_worker_pool final : public separate_pool {

@@ -1,6 +1,6 @@
 lockmark_library(lm_report
   SOURCES cause.cpp table/closing.cpp table/columns.cpp figures.cpp fault_matrix.cpp
-    fault_matrix_text.cpp formats.cpp hold_bars.cpp junit.cpp
+    fault_matrix_text.cpp formats.cpp hold_bars.cpp junit.cpp load_text.cpp
     table/language.cpp markdown.cpp table/pull_request.cpp ranking.cpp read.cpp row.cpp run_text.cpp
     table/table.cpp table/table_terminal.cpp text.cpp timeline.cpp xml.cpp
   USES lm_base lm_templates fmt::fmt nlohmann_json::nlohmann_json)

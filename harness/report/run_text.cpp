@@ -10,6 +10,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/report/cause.hpp"
 #include "harness/report/formats.hpp"
+#include "harness/report/load_text.hpp"
 #include "harness/report/markdown.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/text.hpp"
@@ -169,6 +170,7 @@ json data_of(const json& content, const row& r) {
   data["success"] = success_text(content, r);
   data["rate"] = rate_text_of(content, r);
   data["bound"] = r.bound;
+  data.update(load_data(content));
   return data;
 }
 

@@ -5,8 +5,8 @@ add_custom_target(lm_revision
   BYPRODUCTS ${lm_revision})
 
 lockmark_library(lm_result
-  SOURCES build_info.cpp error_verdict.cpp folder.cpp freezes.cpp progress_rules.cpp result_json.cpp
-    result_sections.cpp verdict_json.cpp
+  SOURCES bottleneck.cpp build_info.cpp error_verdict.cpp folder.cpp freezes.cpp load_json.cpp
+    progress_rules.cpp result_json.cpp result_sections.cpp verdict_json.cpp
   USES lm_measure nlohmann_json::nlohmann_json)
 add_dependencies(lm_result lm_revision)
 set(lm_build_facts
@@ -20,5 +20,5 @@ set_source_files_properties(build_info.cpp PROPERTIES
 
 lockmark_test_library(lm_sample_result SOURCES testing/sample_result.cpp USES lm_run)
 lockmark_test(result_test
-  SOURCES fault_recovery_test.cpp folder_test.cpp result_json_test.cpp
+  SOURCES bottleneck_test.cpp fault_recovery_test.cpp folder_test.cpp result_json_test.cpp
   USES lm_sample_result LABELS unit)

@@ -61,6 +61,7 @@ std::string timeline_line(const interval& i, std::int64_t at_ns, std::int64_t le
     const std::uint64_t n = i.counts[static_cast<counter>(c)];
     if (n > 0 || c == 0) line[std::string(counter_names[c])] = n;
   }
+  if (i.scheduled > 0) line["scheduled"] = i.scheduled;
   const auto add_quantile = [&](const char* name, series s, double q) {
     const stats::attempts all = i.all_attempts(s, wait);
     line[name] = all.count() == 0 ? json() : time_ns(all.at_quantile(q));

@@ -45,6 +45,11 @@ json fairness_section(const result& r);
 json hosts_section(const result& r);
 json provenance_section(const result& r);
 
+// Defined in load_json.cpp.
+json bottleneck_section(const result& r);
+json stages_section(const result& r);
+json trace_section(const result& r);
+
 // Defined in verdict_json.cpp.
 json progress_section(const result& r);
 json errors_section(const result& r);

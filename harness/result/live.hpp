@@ -12,13 +12,21 @@
 
 namespace lockmark::run {
 
-enum class phase : std::uint8_t { opening, warming_up, measuring, draining, probing, cleaning };
+enum class phase : std::uint8_t {
+  opening,
+  warming_up,
+  measuring,
+  draining,
+  probing,
+  cleaning,
+  loading
+};
 
 // A brief look, five times a second.
 struct progress {
   run::phase now = phase::opening;
   double elapsed_s = 0;        // of the phase
-  double fraction = 0;         // of the measurement that is done, 0 to 1
+  double fraction = 0;         // of the measurement or the loading of rows that is done, 0 to 1
   double remaining_s = 0;      // of the measurement, an estimate
   double tps = 0;              // grants since the last look, counted or not
   std::int64_t connected = 0;  // clients

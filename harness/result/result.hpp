@@ -14,9 +14,12 @@
 #include "harness/measure/history_checker.hpp"
 #include "harness/measure/host.hpp"
 #include "harness/measure/recorder.hpp"
+#include "harness/measure/stage_meter.hpp"
 #include "harness/measure/validity.hpp"
+#include "harness/result/bottleneck.hpp"
 #include "harness/result/progress_verdict.hpp"
 #include "harness/stats/confidence.hpp"
+#include "harness/trace/summary.hpp"
 
 namespace lockmark::run {
 
@@ -44,6 +47,7 @@ struct timeline_point {
   stats::quantile_ns response_p50;  // of all attempts, if there are any
   stats::quantile_ns response_p99;
   std::int64_t timer_lag_p99_ns = 0;
+  std::uint64_t scheduled = 0;
 };
 
 // A deliberate or accidental event of the run: a stretch of its timeline.
@@ -107,6 +111,8 @@ struct result {
   safety promises = safety::none;
   std::uint32_t holders = 1;  // how many clients may hold a key at once; 0: any number
   std::vector<std::string> arguments;
+  std::optional<trace::summary> trace;
+  bool paced = false;  // a pacer chose the rates
 
   // How it ended.
   ending how = ending::failed;
@@ -120,6 +126,7 @@ struct result {
   interval totals;  // counted attempts
   findings found;
   std::vector<timeline_point> timeline;
+  std::vector<stage_result> stages;
   std::vector<mark> marks;                 // in the order of time
   std::vector<fault_finding> faults;       // the effect of each fault on the lock
   std::optional<time_span> errors_during;  // from the first interval with errors to the last
@@ -132,6 +139,7 @@ struct result {
   std::uint64_t grants_in_all = 0;
   traffic sent;
   server_counters server;  // deltas
+  double server_counted_s = 0;  // the time that the deltas cover
   description server_is;
   std::vector<load_host> hosts;        // where the load came from; empty: from this machine
   std::vector<std::string> preflight;  // possible problems of the run, found before it
@@ -144,6 +152,7 @@ struct result {
   self_measurement self;
   validity verdict;
   progress_verdict progress;
+  std::optional<run::bottleneck> bottleneck;
   stability steady;
 
   // Keeps the first reason: later ones may be its consequences.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "harness/config/connections.hpp"
 #include "harness/result/json_values.hpp"
 
 namespace lockmark::run {
@@ -33,6 +34,7 @@ json run_section(const result& r) {
   j["instances"] = r.job.instances;
   j["clients_per_instance"] = r.job.clients;
   j["keys"] = keys_of(r);
+  j["connections"] = config::print_connections(r.job.connections);
   j["wait_ns"] = r.job.wait.count();
   j["lease_ns"] = r.job.lease.count();
   j["rtt_ns"] = r.job.rtt.count();
@@ -74,6 +76,7 @@ json verdict_section(const result& r) {
   j["valid"] = r.verdict.valid;
   j["bound"] = bound ? json(">=") : json();
   j["saturated"] = r.verdict.saturated;
+  j["bottleneck"] = bottleneck_section(r);
   j["reasons"] = texts_of(r.verdict.reasons);
   j["messages"] = messages_json(r.verdict.reasons);
   j["safety_class"] = lockmark::name_of(r.promises);
@@ -163,7 +166,7 @@ json distribution(const stats::histogram& h) {
 json durations_section(const result& r) {
   json j;
   for (const series s : {series::hold, series::release, series::timer_lag, series::queue_lag,
-                         series::loop_lag, series::pipe, series::renewal}) {
+                         series::loop_lag, series::pipe, series::renewal, series::pool_wait}) {
     j[std::string(series_names[static_cast<std::size_t>(s)])] = distribution(r.totals[s]);
   }
   j["hiccup"] = distribution(r.hiccup);
@@ -356,6 +359,8 @@ json to_json(const result& r) {
   j["longest_gap"] = gap_section(r);
   j["marks"] = marks_section(r);
   j["faults"] = faults_section(r);
+  j["stages"] = stages_section(r);
+  j["trace"] = trace_section(r);
   j["quantiles"] = quantiles_section(r);
   j["durations"] = durations_section(r);
   j["handoff"] = handoff_section(r);

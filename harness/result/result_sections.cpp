@@ -42,6 +42,18 @@ json worst_response(const result& r) {
                               : json()}};
 }
 
+// Among many keys, most are granted too rarely to have an index of their own.
+double jain_of_run(const result& r) {
+  const bool many_keys = r.job.keys.count(r.job.clients_in_all()) > check::max_dense_keys;
+  if (!many_keys || r.job.keys.is_private()) return r.found.fairness.jain_run();
+  double sum = 0, squares = 0;
+  for (const std::uint64_t grants : r.found.grants_by_client) {
+    sum += static_cast<double>(grants);
+    squares += static_cast<double>(grants) * static_cast<double>(grants);
+  }
+  return sum * sum / (static_cast<double>(r.found.grants_by_client.size()) * squares);
+}
+
 json build_json() {
   const build_info b = this_build();
   const bool known = b.git_revision != "unknown";
@@ -67,7 +79,7 @@ json fairness_section(const result& r) {
   };
   const auto& by_client = r.found.grants_by_client;
   json j;
-  j["jain_run"] = number(f.jain_run());
+  j["jain_run"] = number(jain_of_run(r));
   j["jain_windowed"] = number(f.jain_windowed());
   j["windows"] = f.windows();
   j["owner_change_share"] = number(f.owner_change_share());

@@ -124,6 +124,7 @@ void collector::add_point(const interval& whole, double at_s) {
   p.at_s = at_s;
   p.length_s = static_cast<double>(whole.end_ns - whole.start_ns) / 1e9;
   p.attempts = whole.counts.attempts();
+  p.scheduled = whole.scheduled;
   p.granted = whole.counts[counter::granted];
   p.not_granted = whole.counts.not_granted();
   p.response_p50 = responses.at_quantile(0.5);
@@ -166,7 +167,13 @@ void collector::fill(result& into) const {
   into.errors_during = errors_during_;
   into.timeline = timeline_;
   into.bootstrap = bootstrap_;
-  into.found = checker_.result();
+  into.found = found(into.job);
+}
+
+findings collector::found(const config::job& job) const {
+  findings all = checker_.result();
+  add_local_findings(all, pool_.checked_locally(), job.keys, window_);
+  return all;
 }
 
 }  // namespace lockmark::run

@@ -43,6 +43,9 @@ class collector {
     return timeline_.empty() ? nullptr : &timeline_.back();
   }
 
+  // The findings so far, including those of agents that check their own keys.
+  findings found(const config::job& job) const;
+
   // Adds what has been collected to the result.
   void fill(result& into) const;
 

@@ -40,17 +40,15 @@ run_controller::run_controller(const setup& s, loop& l, worker_pool& workers, wi
       on_stuck_(std::move(on_stuck)),
       calls_(l, std::string(s.lock.name), s.stuck_after),
       faults_(l, faults::read_faults(s.job.faults), s.injector),
-      housekeeper_(l, s.make_admin ? s.make_admin(l) : nullptr) {
+      housekeeper_(l, s.make_admin ? s.make_admin(l) : nullptr),
+      stages_(config::stages_of(s.job).stages, s.job.wait) {
   collector::event_sink events;
   if (s.on_event) {
     events = [this](const check::event& e) { pass_on([&] { setup_.on_event(e); }); };
   }
   collector_ = std::make_unique<collector>(
-      pool_, shape_of({s.lock, s.job, s.holders, workers.clocks()}), window_,
-      [this](const interval& i, std::int64_t at_ns) {
-        if (setup_.on_interval) pass_on([&] { setup_.on_interval(i, at_ns); });
-      },
-      std::move(events));
+      pool_, checked_shape(), window_,
+      [this](const interval& i, std::int64_t at_ns) { see_interval(i, at_ns); }, std::move(events));
   watch_ = std::make_unique<watch>(setup_, loop_, *collector_, faults_, calls_);
 }
 
@@ -90,6 +88,24 @@ void run_controller::pass_on(Call call) {
   }
 }
 
+history_checker::shape run_controller::checked_shape() {
+  history_checker::shape shape = shape_of({setup_.lock, job_, setup_.holders, pool_.clocks()});
+  if (setup_.keys.is_large()) shape.dirty = &setup_.keys.dirty();
+  if (job_.stages.empty() && setup_.pacer == nullptr) return shape;
+  shape.on_attempt = [this](const finished_attempt& attempt) {
+    stages_.see(attempt);
+    if (setup_.pacer != nullptr) setup_.pacer->see(attempt);
+  };
+  return shape;
+}
+
+void run_controller::see_interval(const interval& whole, std::int64_t at_ns) {
+  stages_.count_dropped(duration{at_ns + (whole.end_ns - whole.start_ns) / 2},
+                        whole.counts[counter::dropped]);
+  if (setup_.pacer != nullptr) setup_.pacer->see(whole, at_ns);
+  if (setup_.on_interval) pass_on([&] { setup_.on_interval(whole, at_ns); });
+}
+
 void run_controller::run_tick(phase now, time_point since) {
   ++ticks_;
   if (ticks_ % ticks_per_collection == 0) collector_->collect();
@@ -106,18 +122,26 @@ task<void> run_controller::next_tick() {
   co_await loop_.sleep_until(tick_at_);
 }
 
-// At least as long as requested, and then until the throughput has settled.
+bool run_controller::must_stop_warming_up() const {
+  return interrupts() > 0 || server_is_lost() || !load_failure().empty() ||
+         !housekeeper_.stop_reason().empty();
+}
+
+// At least as long as requested, and then until the throughput has settled. Stages and traces have
+// a fixed timeline, so their window is announced before the load starts.
 task<void> run_controller::warm_up(result& r) {
   load_began_ = true;
   went_ = loop_.now() + pool_.notice();
   watch_->begin(went_, server_before_);
+  if (setup_.pacer != nullptr) set_rate(setup_.pacer->warmup_rate());
+  const bool is_fixed = job_.has_timeline() && setup_.pacer == nullptr;
+  if (is_fixed) open_window(r, went_ + job_.warmup);
   pool_.go(went_);
   std::vector<double> rates;
   std::int64_t before = 0;
-  while (interrupts() == 0 && !server_is_lost() && load_failure().empty() &&
-         housekeeper_.stop_reason().empty()) {
+  while (!must_stop_warming_up()) {
     const duration elapsed = loop_.now() - went_;
-    const bool settled = stats::warmup_ended(rates);
+    const bool settled = is_fixed || setup_.pacer != nullptr || stats::warmup_ended(rates);
     if (elapsed >= job_.warmup && (settled || elapsed >= longest_warmup * job_.warmup)) break;
     co_await next_tick();
     run_tick(phase::warming_up, went_);
@@ -137,13 +161,41 @@ task<void> run_controller::wait_until(time_point when, phase now, time_point sin
   }
 }
 
-task<void> run_controller::measure(result& r) {
-  const time_point start = loop_.now() + pool_.notice();
-  r.started_wall_ns = wall_time_ns() + pool_.notice().count();
+void run_controller::set_rate(double per_s) {
+  window_.speed.store(per_s / offered_per_s(job_));
+  pool_.announce();
+}
+
+// Returns false once the pacer has ended the measurement.
+bool run_controller::follow_pacer() {
+  if (setup_.pacer == nullptr) return true;
+  const duration now = loop_.now() - from_ns(window_.start_ns.load());
+  const auto per_s = setup_.pacer->rate(now.count(), collector_->sum(&gauges::in_flight) == 0);
+  if (per_s && *per_s != paced_per_s_) {
+    paced_per_s_ = *per_s;
+    stages_.change_rate(now, *per_s);
+    set_rate(*per_s);
+  }
+  return per_s.has_value();
+}
+
+void run_controller::open_window(result& r, time_point start) {
+  r.started_wall_ns = wall_time_ns() + (start - loop_.now()).count();
   // Throws where the disk is full: nothing may be recorded as part of a window before this.
   if (setup_.on_window) setup_.on_window(r);
   window_.start_ns.store(to_ns(start));
   pool_.announce();
+}
+
+task<void> run_controller::measure(result& r) {
+  time_point start = loop_.now() + pool_.notice();
+  if (window_.start_ns.load() == window::never) {
+    open_window(r, start);
+  } else {
+    start =
+        std::min(start, from_ns(window_.start_ns.load()));  // earlier if the warm-up was cut off
+    window_.start_ns.store(to_ns(start));
+  }
   co_await wait_until(start, phase::warming_up, went_);
   window_began_ = {collector_->latest(&gauges::busy_ns), pool_.cpu_elsewhere_ns(), proxies_cpu_ns(),
                    sample_host()};
@@ -151,7 +203,7 @@ task<void> run_controller::measure(result& r) {
   r.window_start_ns = to_ns(start);
   r.how = ending::complete;
   faults_.begin(start, start + job_.stop_at_most);
-  while (!enough(loop_.now() + pool_.notice()) && !must_end(r)) {
+  while (!enough(loop_.now() + pool_.notice()) && !must_end(r) && follow_pacer()) {
     co_await next_tick();
     // A late sample was taken just after some thread gave up its core: not at random.
     if (loop_.now() - tick_at_ < punctual) collector_->sample_in_flight();
@@ -267,7 +319,9 @@ task<void> run_controller::drain(result& r) {
     mark_faults(r);
     run_tick(phase::draining, since);
     const duration waited = draining.passed(loop_.now());
-    if (!hurried && (waited > patience || interrupts() > 1 || pool_.failure())) {
+    // The attempts that remain of a paced run are of no interest.
+    if (!hurried &&
+        (waited > patience || interrupts() > 1 || setup_.pacer != nullptr || pool_.failure())) {
       pool_.hurry();
       hurried = true;
     }
@@ -276,6 +330,9 @@ task<void> run_controller::drain(result& r) {
   }
   co_await watch_->end();
   collector_->finish(to_ns(loop_.now()));
+  for (const local_findings& agent : pool_.checked_locally()) {
+    for (const std::uint32_t key : agent.dirty_keys) setup_.keys.dirty().add(key);
+  }
 }
 
 // False: nothing can end them, and the run goes on without them.

@@ -38,12 +38,19 @@ class run_controller {
   void pass_on(Call call);
   task<void> begin(result& r);
   task<void> look_ahead(result& r);
+  task<void> load_rows();
   task<void> measure_floor(result& r);
   task<void> open();
   [[noreturn]] static void rethrow_with(const std::exception_ptr& why, const std::string& more);
   [[noreturn]] void throw_with_count(const std::exception_ptr& why, duration elapsed) const;
   task<void> warm_up(result& r);
   task<void> measure(result& r);
+  void open_window(result& r, time_point start);
+  bool must_stop_warming_up() const;
+  bool follow_pacer();
+  void set_rate(double per_s);
+  history_checker::shape checked_shape();
+  void see_interval(const interval& whole, std::int64_t at_ns);
   task<void> wait_until(time_point when, phase now, time_point since);
   task<void> end_window(result& r);
   task<void> drain(result& r);
@@ -78,6 +85,7 @@ class run_controller {
   driver_calls calls_;
   faults::schedule faults_;
   housekeeping::housekeeper housekeeper_;
+  stage_meter stages_;
   std::unique_ptr<collector> collector_;
   std::unique_ptr<watch> watch_;
   stats::random_source jitter_{0x6a09e667};
@@ -89,6 +97,7 @@ class run_controller {
   int ticks_ = 0;
   time_point tick_at_;
   time_point went_;
+  double paced_per_s_ = -1;
   std::string not_passed_on_;  // the reason; empty: everything was
   server_counters server_before_;
   struct at_start {

@@ -29,8 +29,25 @@ task<void> run_controller::begin(result& r) {
       co_await calls_.wait_for(setup_.behind.prepare(loop_, by), by + creating_within, "prepare");
   may_have_created_ = true;
   co_await look_ahead(r);
+  if (setup_.needs_rows && setup_.keys.is_large()) co_await load_rows();
   if (setup_.measure_floor) co_await measure_floor(r);
   co_await open();
+}
+
+task<void> run_controller::load_rows() {
+  constexpr std::uint64_t rows_per_call = 25'000;
+  const std::uint64_t rows = setup_.keys.size();
+  const time_point since = loop_.now();
+  for (std::uint64_t from = 0; from < rows && interrupts() == 0; from += rows_per_call) {
+    if (!housekeeper_.stop_reason().empty()) throw usage_error(housekeeper_.stop_reason());
+    watch_->look(phase::loading, std::chrono::duration<double>(loop_.now() - since).count(),
+                 static_cast<double>(from) / static_cast<double>(rows));
+    const auto until = static_cast<std::uint32_t>(std::min(rows, from + rows_per_call));
+    const time_point by = loop_.now() + creating_within;
+    co_await calls_.wait_for(
+        setup_.behind.load_rows(loop_, static_cast<std::uint32_t>(from), until, by), by,
+        "load_rows");
+  }
 }
 
 // The measurement blocks its thread, so a long one gets another thread to keep heartbeats going.

@@ -47,9 +47,12 @@ task<void> run_controller::ask_server(result& r, time_point deadline) {
   const server_counters after =
       co_await calls_.wait_for(setup_.behind.counters(loop_, deadline), deadline, "counters");
   r.server = grown(server_before_, after);
+  r.server_counted_s = std::chrono::duration<double>(loop_.now() - went_).count();
   if (!setup_.lock.has.has(feature::optimistic)) co_return;
   const auto commits =
       co_await calls_.wait_for(setup_.behind.commits(loop_, deadline), deadline, "commits");
+  if (setup_.keys.is_large())
+    co_return collector_->history().updates().server_counted_in_total(commits.at(0));
   for (std::uint32_t key = 0; key < commits.size(); ++key) {
     collector_->history().updates().server_counted(key, commits[key]);
   }
@@ -144,6 +147,7 @@ void run_controller::draw_conclusions(result& r) {
   for (const std::string& sentence : faults_.missed()) r.preflight.push_back(sentence);
   if (!faults_.failure().empty()) r.end_as(ending::failed, faults_.failure());
   collector_->fill(r);
+  r.stages = stages_.results(duration{r.window_ns});
   r.totals.errors.redact(setup_.secrets);
   if (!own_trouble().empty()) r.end_as(ending::failed, own_trouble());
   r.faults = judge_faults(faults_.all(), r.found, with_presets(job_, setup_.lock), setup_.lock.has,
@@ -151,7 +155,7 @@ void run_controller::draw_conclusions(result& r) {
   if (pool_.guard() != nullptr) r.found.guard = pool_.guard()->counts();
   pool_.tell(r);
   judge_freezes(r, faults_.all());
-  r.steady = stability_of(r.timeline);
+  if (!job_.has_timeline() && setup_.pacer == nullptr) r.steady = stability_of(r.timeline);
   const auto little =
       stats::check_littles_law(collector_->in_flight_samples(), r.found.clients_in_flight);
   r.self.littles_law_fails = little.checked && little.failed;

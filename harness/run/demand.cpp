@@ -64,7 +64,8 @@ demand demand_of(const config::job& job) {
           .wait = job.wait,
           .longest_hold = longest_of(job.hold),
           .longest_think = longest_of(job.think),
-          .max_grants = max_grants_of(job)};
+          .max_grants = max_grants_of(job),
+          .connections = job.connections};
 }
 
 }  // namespace lockmark::run

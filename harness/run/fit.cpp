@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "harness/config/connections.hpp"
 #include "harness/measure/cgroup.hpp"
 #include "harness/run/run_job.hpp"
 
@@ -25,12 +26,14 @@ std::uint64_t usable_memory() {
   return bytes;
 }
 
-// The sizes are below the measured ones (380 and 2,700 bytes with a memory lock), so a job that
-// fits is not refused. Participants may run on other machines, so their clients do not count.
+// A client takes about 2,700 bytes with a memory lock, so a job that fits is not refused.
+// Participants may run on other machines, so their clients do not count. Only a guard needs memory
+// for every key.
 void check_memory(const config::job& job) {
   const std::uint64_t keys = job.keys.count(job.clients_in_all());
   const std::uint64_t needed =
-      300 * keys + (job.participants > 0 ? 0 : 2000 * job.clients_in_all());
+      (job.guard == config::guard_kind::none ? 0 : sizeof(check::guarded_register) * keys) +
+      (job.participants > 0 ? 0 : 2000 * job.clients_in_all());
   const std::uint64_t usable = usable_memory();
   if (needed <= usable) return;
   throw usage_error(
@@ -42,9 +45,11 @@ void check_memory(const config::job& job) {
 }  // namespace
 
 double offered_per_s(const config::job& job) {
-  if (!job.rate) return 0;
+  if (!job.rate && job.stages.empty()) return 0;
+  const double arrivals =
+      job.stages.empty() ? job.rate->per_second() : config::stages_of(job).mean_per_s();
   const bool sessions = job.loop == config::loop_kind::partly_open;
-  return job.rate->per_second() * (sessions ? static_cast<double>(job.cycles) : 1);
+  return arrivals * (sessions ? static_cast<double>(job.cycles) : 1);
 }
 
 std::uint32_t workers_for(const config::job& job) {
@@ -54,7 +59,15 @@ std::uint32_t workers_for(const config::job& job) {
 }
 
 void check_fit(const config::job& job, const lock_kind& lock, const workload_kind& workload) {
+  if (job.guard != config::guard_kind::none && job.keys.kind == config::key_choice::shape::unique) {
+    throw usage_error(
+        "guard: register cannot be used with unique keys, because no two clients share a key");
+  }
   check_memory(job);
+  if (const auto reason = lock.connections.reason_against(job.connections); !reason.empty()) {
+    throw usage_error("connections: {} does not support {}, because {}", lock.name,
+                      config::print_connections(job.connections), reason);
+  }
   const features missing = workload.needs.without(lock.has);
   if (!missing.empty()) {
     throw usage_error("workload {} needs features that lock {} does not have: {}", workload.name,

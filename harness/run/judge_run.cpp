@@ -67,6 +67,7 @@ std::optional<message> result::untested() const {
   if (job.clients_in_all() == 1) return because("one_client");
   if (holders == 0) return because("shared");
   if (job.keys.kind == config::key_choice::shape::own) return because("own_keys");
+  if (job.keys.kind == config::key_choice::shape::unique) return because("unique_keys");
   if (grants_in_all == 0) return because("no_grant");
   return because(found.lasting_holds == 0 ? "no_hold" : "no_meeting");
 }
@@ -115,6 +116,9 @@ void judge_run(result& r, double cores) {
   m.dropped = r.totals.counts[counter::dropped];
   m.clients_all_busy = !r.totals[series::queue_lag].empty();
   m.offered_per_s = offered_per_s(r.job) * (1 - r.absent_share);
+  if ((r.paced || r.trace) && r.window_ns > 0)
+    m.offered_per_s = static_cast<double>(r.totals.scheduled) / r.window_s();
+  m.server_saturated = server_cpu_share(r).value_or(0) >= saturated_cpu_share;
   if (r.window_ns > 0) m.achieved_per_s = static_cast<double>(r.attempts()) / r.window_s();
   m.chance_per_s = chance_per_s(r.job, m.offered_per_s, r.window_s());
   m.busiest_worker = r.busiest_worker;
@@ -122,6 +126,7 @@ void judge_run(result& r, double cores) {
   if (r.floor) m.floor_rate_per_s = r.floor->cycles_per_s;
   r.verdict = judge(m);
   apply_error_verdict(r);
+  r.bottleneck = find_bottleneck(r);
   if (r.totals.counts.answered() > 0) return;
   r.verdict.valid = r.verdict.bound = false;
   r.verdict.reasons.insert(r.verdict.reasons.begin(), nothing_measured(r));

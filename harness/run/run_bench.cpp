@@ -27,7 +27,7 @@ void cycle(benchmark::State& state) {
                     "keys: own\nwarmup: 100ms\nstop: {{duration: 1s}}\n",
                     state.range(0)),
         "bench.yaml");
-    names n{"bench", std::vector<std::string>(job.clients_in_all(), "k")};
+    names n{"bench", key_space::numbered(job.clients_in_all())};
     const auto behind = lock.make({"memory:", n, {}});
     const setup s{.job = job,
                   .lock = lock,

@@ -33,13 +33,15 @@ history_checker::shape shape_of(const checked& what) {
   history_checker::shape shape;
   shape.keys = what.job.keys.count(clients);
   shape.clients = clients;
-  shape.competitors = what.job.keys.kind == config::key_choice::shape::own ? 1 : clients;
+  shape.competitors = what.job.keys.is_private() ? 1 : clients;
   shape.lock_has = what.lock.has;
   shape.holders = what.holders;
   shape.clocks = what.clocks;
   shape.wait_ns = what.job.wait.count();
   shape.mixes_readers = what.job.read_share > 0;
   shape.keeps_grants = !what.job.faults.empty();
+  // A failover can undo a confirmed release.
+  shape.all_keys_dirty = what.lock.leaves_data || !what.job.faults.empty();
   return shape;
 }
 
@@ -57,6 +59,8 @@ result blank_result(const setup& s) {
   r.lock_has = s.lock.has;
   r.promises = s.lock.promises;
   r.holders = s.holders;
+  r.trace = s.trace;
+  r.paced = s.pacer != nullptr;
   return r;
 }
 

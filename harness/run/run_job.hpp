@@ -55,6 +55,13 @@ struct setup {
   // Called with a sentence for the user if the run's data may still be on the servers.
   std::function<void(const std::string& sentence)> on_leftovers{};
   std::optional<external_client> external{};
+  // The same object as the driver's, so that the run can tell it which keys to clean up.
+  key_space keys{};
+  bool needs_rows = false;  // see lock_kind
+  std::optional<trace::summary> trace{};
+  // Sets the rate and ends the measurement. Null: the job does.
+  run::pacer* pacer = nullptr;
+
   // Removed from the error texts that drivers report.
   std::vector<std::string> secrets{};
 
@@ -110,7 +117,7 @@ result run_job_simulated(const setup& s, simulated_clock& clock);
 // guard for a lock with several concurrent holders.)
 void check_fit(const config::job& job, const lock_kind& lock, const workload_kind& workload);
 
-// Attempts due per second; 0: a closed loop, which begins one when another ends.
+// Attempts due per second, on average; 0: a closed loop, which begins one when another ends.
 double offered_per_s(const config::job& job);
 
 // Worker threads for this job on this machine: as requested, or one less than the number of cores,

@@ -107,7 +107,7 @@ class verdicts : public testing::Test {
         "test.yaml", set);
     option_values options;
     for (const lock_option& o : lock.options) options.emplace(o.name, o.preset);
-    const std::vector<std::string> keys(job.keys.count(job.clients_in_all()), "k");
+    const key_space keys = key_space::numbered(job.keys.count(job.clients_in_all()));
     defective_driver behind(lock.make({"memory:", {"test", keys}, options}), d_);
     const workload_kind workload =
         lock.has.has(feature::optimistic) ? workloads::commit() : workloads::mutex();

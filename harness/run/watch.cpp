@@ -103,13 +103,18 @@ void watch::show_progress(phase now, double elapsed_s, double fraction) {
 
 void watch::show_live(phase now) {
   live_at_ += live_every;
-  const findings found = collector_.history().result();
+  const findings found = collector_.found(setup_.job);
   live_view view{
       .known = *known_, .totals = collector_.totals(), .found = found, .server = server_};
   view.now = now;
   view.in_flight = collector_.sum(&gauges::in_flight);
   view.holding = collector_.sum(&gauges::holding);
   view.offered_per_s = offered_per_s(setup_.job);
+  if (setup_.job.has_timeline() || setup_.pacer != nullptr) {
+    const timeline_point* const last = collector_.last_point();
+    view.offered_per_s =
+        last == nullptr ? 0 : static_cast<double>(last->scheduled) / last->length_s;
+  }
   view.server_silent_s = seconds(server_silent());
   view.faults = faults_.active();
   setup_.on_live(view);

@@ -133,7 +133,13 @@ void interval_bootstrap::add(const histogram& granted, std::int64_t censored) {
     ++intervals_in_last_;
     return;
   }
-  if (rows_.size() == most_rows) halve();
+  // A fast run fills thousands of cells per row, so it gets fewer rows.
+  constexpr std::size_t fewest_rows = 40;
+  constexpr std::size_t most_cells = 60'000;
+  std::size_t cells = 0;
+  for (const row& r : rows_) cells += r.cells.size();
+  const bool is_large = cells > most_cells && rows_.size() >= fewest_rows && rows_.size() % 2 == 0;
+  if (rows_.size() == most_rows || is_large) halve();
   rows_.push_back(std::move(added));
   intervals_in_last_ = 1;
 }

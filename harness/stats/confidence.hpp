@@ -47,7 +47,7 @@ std::optional<confidence_interval> order_statistic_interval(const attempts& all,
 confidence_interval wider(const confidence_interval& a, const confidence_interval& b);
 
 // The moving-block bootstrap. Intervals are copied sparsely as they come, and combined in pairs
-// when there are more than 240, so that memory and time stay bounded for runs of any length.
+// when there are more than 240 or they get large, so that memory and time stay bounded.
 class interval_bootstrap {
  public:
   static constexpr std::size_t block = 5;

@@ -127,22 +127,18 @@ void key_fairness::grant_contended(fairness_totals& totals, std::uint32_t client
 }
 
 void key_fairness::finish(fairness_totals& totals) {
-  if (grants_ == 0) return;
-  totals.grants_ += grants_;
-  totals.successions_ += grants_ - 1;
-  double run = 1.0;
   if (state_) {
     double squares = 0;
     state_->clients.for_each([&](const client_entry& entry) {
       squares += static_cast<double>(entry.grants) * static_cast<double>(entry.grants);
     });
-    run = jain(grants_, squares, std::max(competitors_, state_->clients.size()));
+    const double run = jain(grants_, squares, std::max(competitors_, state_->clients.size()));
+    totals.grants_ += grants_;
+    totals.successions_ += grants_ - 1;
+    totals.jain_runs_ += run * static_cast<double>(grants_);
   } else {
-    totals.bypass_.record(0, grants_);
-    totals.reacquire_.record(1, grants_ - 1);
-    totals.end_windows(grants_ / 4, 4, 1.0, 1);
+    totals.add_uncontended(1, grants_);
   }
-  totals.jain_runs_ += run * static_cast<double>(grants_);
   grants_ = 0;
   state_.reset();
 }
@@ -155,6 +151,16 @@ std::vector<key_fairness::share> key_fairness::shares() const {
     });
   }
   return result;
+}
+
+void fairness_totals::add_uncontended(std::int64_t keys, std::int64_t grants_each) {
+  if (grants_each == 0) return;
+  grants_ += keys * grants_each;
+  successions_ += keys * (grants_each - 1);
+  bypass_.record(0, keys * grants_each);
+  reacquire_.record(1, keys * (grants_each - 1));
+  end_windows(keys * (grants_each / 4), 4, 1.0, 1);
+  jain_runs_ += static_cast<double>(keys * grants_each);
 }
 
 void fairness_totals::end_windows(std::int64_t n, std::int64_t length, double jain_index,
@@ -243,6 +249,15 @@ bool later(const client_outcomes::quantile& a, const client_outcomes::quantile& 
 }
 
 }  // namespace
+
+void client_outcomes::summary::merge(const summary& other) {
+  attempted += other.attempted;
+  never_granted += other.never_granted;
+  if (other.lowest_success && (!lowest_success || lower(*other.lowest_success, *lowest_success)))
+    lowest_success = other.lowest_success;
+  if (other.highest_p99 && (!highest_p99 || later(*other.highest_p99, *highest_p99)))
+    highest_p99 = other.highest_p99;
+}
 
 client_outcomes::summary client_outcomes::summarised(const measurement& m) const {
   static const histogram none(2);

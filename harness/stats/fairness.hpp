@@ -52,6 +52,9 @@ class fairness_totals {
     longest_wait_ns_ = std::max(longest_wait_ns_, wait_ns);
   }
 
+  // Adds keys that each had only one competitor and this many grants.
+  void add_uncontended(std::int64_t keys, std::int64_t grants_each);
+
   void merge(const fairness_totals& other);
 
  private:
@@ -144,6 +147,9 @@ class client_outcomes {
     std::optional<share> lowest_success;
     std::optional<quantile> highest_p99;  // none also if there are too many clients
     bool too_many_for_quantiles = false;
+
+    // Adds the summary of other clients.
+    void merge(const summary& other);
   };
   struct measurement {
     std::int64_t window_ns = 0;

@@ -20,6 +20,7 @@
 #include "program/runner/jobs.hpp"
 #include "program/runner/limits.hpp"
 #include "program/runner/short_options.hpp"
+#include "program/runner/traces.hpp"
 #include "program/runner/watching.hpp"
 
 namespace lockmark::cli {
@@ -108,9 +109,14 @@ bool breaks_limits(const std::vector<gate::threshold>& limits, const executed& d
 
 int run(const context& c, const run_options& g) {
   interrupts();
-  const named_job job = find_job(g.job, g.given, g.set);
+  if (g.job.empty() && g.given.trace.empty()) {
+    throw usage_error("a job or --trace is required; the built-in jobs are {}",
+                      shipped_job_names());
+  }
+  const std::string name = g.job.empty() ? replay_job : g.job;
+  const named_job job = find_job(name, g.given, g.set);
   if (g.explain) {
-    print_columns(explained(job, idea_of(find_job_text(g.job).yaml)));
+    print_columns(explained(job, idea_of(find_job_text(name).yaml)));
     return 0;
   }
   if (g.target.empty() && job.job.lock.empty()) {
@@ -118,6 +124,7 @@ int run(const context& c, const run_options& g) {
         "--on: a target is required, such as redis://host:port, local:redis, local:zookeeper, "
         "local:mysql or 'memory:'");
   }
+  if (!job.job.trace_file.empty()) recording_of(job.job.trace_file);  // before servers start
   const auto exporter = start_watching(g.watched);
   const auto limits = read_limits(g.limits);
   const output_file junit("--junit", g.junit);
@@ -152,10 +159,11 @@ int run(const context& c, const run_options& g) {
 
 command_action run_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<run_options>();
-  app.add_option("job", g->job,
-                 "job file or name of a built-in job; the built-in jobs are " + shipped_job_names())
-      ->type_name("JOB")
-      ->required();
+  app.add_option(
+         "job", g->job,
+         "job file or name of a built-in job, optional with --trace; the built-in jobs are " +
+             shipped_job_names())
+      ->type_name("JOB");
   app.add_option("--on", g->target, "servers to test: a URL, local:NAME or memory:")
       ->type_name("TARGET")
       ->envname("LOCKMARK_TARGET");

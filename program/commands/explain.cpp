@@ -6,6 +6,8 @@
 #include <map>
 #include <vector>
 
+#include "harness/config/connections.hpp"
+
 namespace lockmark::cli {
 namespace {
 
@@ -17,6 +19,8 @@ std::string clients_of(const job& j) {
   if (j.clients_in_all() == 1) return "1 client";
   std::string text = fmt::format("{} clients", j.clients_in_all());
   if (j.instances > 1) text += fmt::format(" ({} instances with {} each)", j.instances, j.clients);
+  if (j.connections != connection_mode{})
+    text += fmt::format(" using {} connections", config::print_connections(j.connections));
   if (j.participants > 0) text += fmt::format(" in {} separate processes", j.participants);
   return text;
 }
@@ -26,7 +30,22 @@ std::string pause_of(const job& j) {
   return fmt::format("after a think time of {}", config::print_distribution(j.think));
 }
 
+std::string describe_stages(const job& j) {
+  std::vector<std::string> parts;
+  for (const config::load_stage& s : config::stages_of(j).stages) {
+    const std::string from =
+        s.from_per_s == s.to_per_s ? "" : fmt::format("{:g}/s to ", s.from_per_s);
+    parts.push_back(fmt::format("{} at {}{:g}/s", print_duration(s.length), from, s.to_per_s));
+  }
+  return fmt::format("{}", fmt::join(parts, ", then "));
+}
+
 std::string load_of(const job& j) {
+  if (!j.trace_file.empty())
+    return fmt::format("Replay of {} at {:g} times its recorded speed, with {}.", j.trace_file,
+                       j.trace_speed, clients_of(j));
+  if (!j.stages.empty())
+    return fmt::format("Open loop in stages, with {}: {}.", clients_of(j), describe_stages(j));
   const std::string rate = j.rate ? config::print_rate(*j.rate) : "";
   const std::string clients = clients_of(j);
   switch (j.loop) {
@@ -55,6 +74,8 @@ std::string load_of(const job& j) {
 
 std::string keys_of(const job& j) {
   const std::string keys = config::print_key_choice(j.keys);
+  if (!j.trace_file.empty()) return "Each key in the trace is mapped to a key of the run.";
+  if (keys == "unique") return "Each attempt uses a new key.";
   if (keys == "one") return "All clients compete for the same key.";
   if (keys == "own") return "Each client uses a different key.";
   return fmt::format("Each attempt draws its key from {}.", keys);
@@ -106,6 +127,7 @@ std::string measurement_of(const job& j) {
 }
 
 std::string time_of(const job& j) {
+  if (!j.trace_file.empty()) return "The run lasts as long as the replay.";
   std::vector<std::string> parts;
   if (j.floor.count() > 0) {
     parts.push_back(fmt::format("{} to measure lockmark's own overhead", print_duration(j.floor)));

@@ -65,6 +65,7 @@ const char* name_of(run::phase p) {
     case run::phase::draining: return "draining";
     case run::phase::probing: return "probing for a stuck lock";
     case run::phase::cleaning: return "cleaning up";
+    case run::phase::loading: return "loading rows";
   }
   return "";
 }
@@ -119,6 +120,10 @@ line other_phase(const run::progress& p, const form& f) {
   const bool loaded = p.now == run::phase::warming_up || p.now == run::phase::draining;
   if (p.now == run::phase::opening && p.clients > 1) {
     l.push_back({fmt::format("{} of {} clients", p.connected, p.clients)});
+  }
+  if (p.now == run::phase::loading) {
+    if (f.bar > 0) add_bar(l, p.fraction, f.bar);
+    l.push_back({fmt::format("{:3.0f} %", std::floor(100 * p.fraction))});
   }
   if (f.elapsed && p.elapsed_s >= 1) l.push_back({time_left(p.elapsed_s)});
   if (f.rate && p.now == run::phase::warming_up) {

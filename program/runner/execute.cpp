@@ -18,6 +18,7 @@
 #include "program/runner/admins.hpp"
 #include "program/runner/agents.hpp"
 #include "program/runner/participants.hpp"
+#include "program/runner/traces.hpp"
 #include "program/runner/verdict_setup.hpp"
 
 namespace lockmark::cli {
@@ -114,6 +115,7 @@ void connect_to_user(const run_request& e, run::setup& s) {
   s.interrupts = &interrupts();
   s.on_progress = e.on_progress;
   s.on_finding = e.on_finding;
+  s.pacer = e.pacer;
   s.on_leftovers = [](const std::string& text) { fmt::print(stderr, "\nlockmark: {}\n", text); };
 }
 
@@ -135,6 +137,10 @@ void prepare_for_agents(const resolved_target& where, const agent_group& from, c
         "--agents: the target {} exists inside one process only; use a server that all agents can "
         "reach",
         where.redacted);
+  }
+  if (!job.trace_file.empty()) {
+    throw usage_error(
+        "--trace: cannot be used with agents, because they cannot read a file on this machine");
   }
   if (job.rtt > 0s)
     throw usage_error(
@@ -196,6 +202,39 @@ std::uint32_t checked_holders(const run_request& e, const lock_kind& lock,
   if (e.history) check_history(lock, e.job);
   return holders;
 }
+
+void check_rows(const lock_kind& lock, const config::job& job) {
+  if (job.keys.count(job.clients_in_all()) <= config::max_keys_with_rows) return;
+  throw usage_error(
+      "keys: {} needs an existing row for each key, so it supports at most {} keys and not {}; use "
+      "fewer keys or a lock that needs no rows",
+      lock.name, config::max_keys_with_rows, config::print_key_choice(job.keys));
+}
+
+// Resolves what the job leaves open, and checks that it fits the lock.
+struct resolved_job {
+  resolved_job(const catalogue& known, const resolved_target& where, run_request& e)
+      : lock(lock_for(known, where, e.job)),
+        workload(known.workload(e.job.workload == "auto" ? known.natural_workload(lock)
+                                                         : e.job.workload)),
+        options(lock_options(lock, e.job)),
+        needs_rows(lock.needs_rows != nullptr && lock.needs_rows(options)) {
+    e.job.workload = workload.name;
+    for (auto& [name, value] : e.job.options) value = options.at(name);  // TRUE is stored as true
+    if (e.from != nullptr) prepare_for_agents(where, *e.from, e.job);
+    if (!e.job.trace_file.empty()) trace = attach_trace(e.job, needs_rows);
+    if (e.pacer != nullptr) e.job.stop_duration = e.job.stop_at_most = config::longest_duration;
+    if (needs_rows) check_rows(lock, e.job);
+    holders = checked_holders(e, lock, workload, options);
+  }
+
+  const lock_kind& lock;
+  const workload_kind& workload;
+  const option_values options;
+  const bool needs_rows;
+  std::optional<trace::summary> trace;
+  std::uint32_t holders = 1;
+};
 
 void write_history(run::run_folder& folder, run::setup& s) {
   folder.keep_history(static_cast<std::uint32_t>(s.job.clients_in_all()),
@@ -275,11 +314,7 @@ std::string new_run_id() {
 }
 
 names names_of(const config::job& job, const std::string& run_id) {
-  names n{run_id, {}, job.prefix};
-  const std::uint64_t keys = job.keys.count(job.clients_in_all());
-  n.keys.reserve(keys);
-  for (std::uint64_t k = 0; k < keys; ++k) n.keys.push_back(fmt::format("k{}", k));
-  return n;
+  return {run_id, key_space::numbered(job.keys.count(job.clients_in_all())), job.prefix};
 }
 
 const std::atomic<int>& interrupts() {
@@ -294,13 +329,7 @@ const std::atomic<int>& interrupts() {
 
 executed execute(const catalogue& known, resolved_target& where, run_request e) {
   refuse_hidden(e.job);
-  const lock_kind& lock = lock_for(known, where, e.job);
-  if (e.job.workload == "auto") e.job.workload = known.natural_workload(lock);
-  const workload_kind& workload = known.workload(e.job.workload);
-  const auto options = lock_options(lock, e.job);
-  for (auto& [name, value] : e.job.options) value = options.at(name);  // TRUE is stored as true
-  if (e.from != nullptr) prepare_for_agents(where, *e.from, e.job);
-  const std::uint32_t holders = checked_holders(e, lock, workload, options);
+  const auto [lock, workload, options, needs_rows, trace, holders] = resolved_job(known, where, e);
 
   const real_clock clock;
   const std::string run_id = new_run_id();
@@ -309,7 +338,8 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   // faults.
   const bool apart = injector && e.job.participants > 0;
   const std::string url = injector && !apart ? injector->url_of() : where.url;
-  const auto behind = make_driver(known, lock, where, {url, names_of(e.job, run_id), options});
+  const names run_names = names_of(e.job, run_id);
+  const auto behind = make_driver(known, lock, where, {url, run_names, options});
   const auto way_of = [&](std::uint32_t participant) {
     return injector ? injector->url_of(participant) : where.url;
   };
@@ -322,7 +352,8 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
                                             .target_of = way_of,
                                             .notes_answers = e.history,
                                             .shown_target = where.redacted,
-                                            .topology = where.topology};
+                                            .topology = where.topology,
+                                            .paced = e.pacer != nullptr};
   const workers_apart workers(where, apart_setup, clock, e.from);
   const auto control = control_of(workers.here.get());
   if (injector) injector->bind(control.get());
@@ -338,6 +369,9 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
                .topology = where.topology};
   if (e.job.floor > 0s) s.measure_floor = [&] { return measure_floor(known, e.job, clock); };
   set_up_verdicts(where, s);
+  s.keys = run_names.keys;
+  s.needs_rows = needs_rows;
+  s.trace = trace;
   s.injector = injector.get();
   s.participants = workers.pool();
   s.make_admin = admin_for(where, e.job, run_id);

@@ -16,6 +16,11 @@ namespace lockmark::cli {
 
 class agent_group;
 
+// The user interrupted the command before a run began. Exit status 3.
+struct interrupted_error : std::runtime_error {
+  using runtime_error::runtime_error;
+};
+
 struct run_request {
   config::job job;
   std::string scenario;        // name of the job, for tables
@@ -29,6 +34,8 @@ struct run_request {
   std::function<bool(const run::live_view&)> is_enough{};
   // The load comes from these; null: from this machine.
   agent_group* from = nullptr;
+  // Controls the rate of an open loop and ends the run; or null.
+  run::pacer* pacer = nullptr;
 };
 
 struct executed {

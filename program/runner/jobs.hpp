@@ -8,6 +8,9 @@
 
 namespace lockmark::cli {
 
+// The built-in job for --trace without a job.
+inline constexpr const char* replay_job = "replay";
+
 struct named_job {
   std::string name;  // the file's name without folder and ending: the table's "scenario"
   config::job job;

@@ -50,6 +50,45 @@ std::string in_seconds_if_bare(const std::string& time) {
   return bare ? time + "s" : time;
 }
 
+// The stages replace those of the job, so a job that has some is refused.
+void add_stages(std::vector<std::string>& set, const short_options& given, const config::job& job) {
+  if (given.stages.empty()) return;
+  if (!job.stages.empty())
+    throw usage_error("--stage: the job already has load.stages; change them with --set");
+  if (!given.duration.empty())
+    throw usage_error(
+        "--duration: cannot be combined with --stage, because the stages set the length of the "
+        "run");
+  for (std::size_t n = 1; n <= given.stages.size(); ++n) {
+    const std::string& stage = given.stages[n - 1];
+    const std::size_t colon = stage.find(':');
+    if (colon == std::string::npos) {
+      throw usage_error("--stage: {}",
+                        config::expected("DURATION:RATE, such as 30s:500/s", stage).sentence);
+    }
+    set.push_back(
+        fmt::format("load.stages.{}.duration={}", n, in_seconds_if_bare(stage.substr(0, colon))));
+    set.push_back(fmt::format("load.stages.{}.target={}", n, stage.substr(colon + 1)));
+  }
+  if (!job.arrives_by_rate()) set.insert(set.end(), {"load.loop=open", "load.think=0s"});
+}
+
+// A replay has no warm-up and lasts as long as the trace, unless other options say otherwise.
+void add_trace(std::vector<std::string>& set, const short_options& given) {
+  if (!given.trace.empty()) {
+    if (!given.rate.empty() || !given.keys.empty()) {
+      throw usage_error(
+          "--trace: cannot be combined with --rate or --keys, because the trace has its own times "
+          "and keys; use --speed to change the rate");
+    }
+    set.insert(set.end(), {"trace.file=" + given.trace, "warmup=0s", "stop.duration=0s"});
+  }
+  if (given.speed.empty()) return;
+  const std::string factor =
+      given.speed.substr(0, given.speed.size() - (given.speed.ends_with('x') ? 1 : 0));
+  set.insert(set.end(), {setting_of("--speed", "trace.speed", factor), "stop.duration=0s"});
+}
+
 std::vector<std::string> settings_of(const short_options& given, const config::job& job) {
   std::vector<std::string> set;
   const auto add = [&set](std::string_view option, std::string_view key, const std::string& value) {
@@ -63,6 +102,8 @@ std::vector<std::string> settings_of(const short_options& given, const config::j
   if (!given.rate.empty() && !job.arrives_by_rate()) {
     set.insert(set.end(), {"load.loop=open", "load.think=0s"});
   }
+  add_stages(set, given, job);
+  add_trace(set, given);
   if (!given.clients.empty()) {
     const auto all = spread(given.clients, job);
     set.insert(set.end(), all.begin(), all.end());
@@ -84,6 +125,17 @@ void declare_short(CLI::App& app, short_options& to) {
   declare(app, "--rate", to.rate, "RATE",
           "start attempts at this rate, such as 500/s or 500, even if the lock cannot keep up; "
           "this turns a closed loop into an open loop");
+  declare_each(
+      app, "--stage", to.stages, "TIME:RATE",
+      "ramp the rate to RATE over TIME, such as 30s:500/s; a TIME of 0s is a step (repeatable)");
+}
+
+void declare_trace(CLI::App& app, short_options& to) {
+  declare(app, "--trace", to.trace, "FILE",
+          "replay the requests in this CSV or JSON Lines file, which has a time, a key and a hold "
+          "time in each row");
+  declare(app, "--speed", to.speed, "FACTOR",
+          "replay the trace this many times faster, such as 10");
 }
 
 void declare_load(CLI::App& app, short_options& to) {
@@ -95,8 +147,9 @@ void declare_load(CLI::App& app, short_options& to) {
   declare(app, "--hold", to.hold, "TIME",
           "time that a client holds the lock (same as --set hold=TIME)");
   declare(app, "--keys", to.keys, "KEYS",
-          "key distribution, such as one, own or 'uniform(20)' (same as --set keys=KEYS)");
+          "key distribution, such as one, own, unique or 'uniform(20)' (same as --set keys=KEYS)");
   declare(app, "--wait", to.wait, "TIME", "acquire timeout (same as --set wait=TIME)");
+  declare_trace(app, to);
 }
 
 std::vector<std::string> settings_for(const std::string& path_or_name, const short_options& given) {
@@ -116,6 +169,9 @@ std::vector<std::string> words_of(const short_options& given) {
   add("--hold", given.hold);
   add("--keys", given.keys);
   add("--wait", given.wait);
+  for (const std::string& stage : given.stages) add("--stage", stage);
+  add("--trace", given.trace);
+  add("--speed", given.speed);
   return words;
 }
 

@@ -18,11 +18,16 @@ struct short_options {
   std::string hold;
   std::string keys;
   std::string wait;
+  std::vector<std::string> stages;
+  std::string trace;
+  std::string speed;
 
   bool operator==(const short_options&) const = default;
 };
 
-// All but --lock and --rate, for a table: several locks, some at shares of what they can do.
+void declare_trace(CLI::App& app, short_options& to);
+// All but --lock, --rate and --stage, for a table: several locks, some at shares of what they can
+// do.
 void declare_load(CLI::App& app, short_options& to);
 void declare_short(CLI::App& app, short_options& to);
 

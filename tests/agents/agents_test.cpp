@@ -46,6 +46,28 @@ TEST_F(agents, every_grant_that_the_server_counted_is_in_the_result) {
   EXPECT_THAT(left_behind(), IsEmpty());
 }
 
+TEST_F(agents, check_their_private_keys_themselves) {
+  program c = coordinator(2, {"--lock", "redis/lua", "--keys", "unique", "--hold", "0s", "--set",
+                              "connections=shared"});
+  const program one = agent(c, "one"), two = agent(c, "two");
+  const ended e = c.wait(run_limit);
+  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
+  const auto r = result();
+  EXPECT_GT(r["counts"]["granted"].get<int>(), 50);
+  EXPECT_EQ(r["cost_per_acquire"]["grants"], r["cost_per_acquire"]["server"]["cmd.del"]);
+  EXPECT_EQ(r["safety"]["certain_violations"], 0);
+  EXPECT_THAT(left_behind(), IsEmpty());
+}
+
+TEST_F(agents, report_the_stale_tokens_that_they_find_on_private_keys) {
+  program c = coordinator(2, {"--lock", "faulty/redis/redisson_fenced", "--keys", "own", "--set",
+                              "options.stale_token=20"});
+  const program one = agent(c, "one"), two = agent(c, "two");
+  const ended e = c.wait(run_limit);
+  EXPECT_EQ(e.status, 1) << e.out << e.err;
+  EXPECT_GT(result()["safety"]["stale_tokens"].get<int>(), 0);
+}
+
 TEST_F(agents, a_table_has_one_set_of_them_for_all_its_runs) {
   program c(lockmark({"table",
                       "--on",

@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <csignal>
+#include <fstream>
 
 #include "tests/support/test_servers.hpp"
 
@@ -32,8 +34,10 @@ TEST(capacity_usage, wrong_input_gets_one_sentence) {
       {{"hot_lock", "--on", "memory:", "--slo", "p99<20"}, "--slo: p99<20: expected a duration"},
       {{"hot_lock", "--on", "memory:", "--slo", "p99>20ms"}, "expected an objective"},
       {{"hot_lock", "--on", "memory:", "--slo", "p99<2s"}, "attempts time out after 1s"},
-      {{"contended", "--on", "memory:", "--slo", "p99<20ms"}, "load.loop is closed"},
-      {{"outage", "--on", "memory:", "--slo", "p99<20ms"}, "load.loop is closed"},
+      {{"--on", "memory:", "--slo", "p99<20ms"}, "a job or --trace is required"},
+      {{"hot_lock", "--on", "memory:", "--slo", "p99<20ms", "--budget", "5s"},
+       "--budget: must be at least 20s"},
+      {{"outage", "--on", "memory:", "--slo", "p99<20ms"}, "cannot inject faults"},
       {{"hot_lock", "--on", "memory:", "--slo", "p99<20ms", "--probe", "1s"},
        "--probe: must be at least 4s, not 1s"},
       {{"hot_lock", "--on", "memory:", "--slo", "p99<20ms", "--want", "x"}, "--want: expected"},
@@ -73,12 +77,12 @@ TEST(capacity_usage, what_cannot_be_held_or_shown_is_said_with_its_run) {
 // when the lock is saturated. The limit is far above the stalls of a busy machine, among which a
 // search finds no edge.
 ended study_of_redis(const scratch& dir, const fs::path& out) {
-  return run(dir.path(), {"capacity", "hot_lock",  "--on",      "local:redis",
-                          "--slo",    "p90<900ms", "--probe",   "4s",
-                          "--cell",   "4s",        "--clients", "1,8",
-                          "--want",   "1000/s",    "--set",     "lock=redis/redisson",
-                          "--set",    "hold=2ms",  "--set",     "warmup=200ms",
-                          "--set",    "floor=0s",  "--out",     out.string()},
+  return run(dir.path(), {"capacity",       "hot_lock",     "--on",   "local:redis", "--slo",
+                          "p90<900ms",      "--probe",      "4s",     "--cell",      "4s",
+                          "--clients",      "1,8",          "--want", "1000/s",      "--lock",
+                          "redis/redisson", "--budget",     "40s",    "--set",       "hold=2ms",
+                          "--set",          "warmup=200ms", "--set",  "floor=0s",    "--out",
+                          out.string()},
              550s);
 }
 
@@ -103,12 +107,47 @@ TEST(capacity, finds_what_a_lock_on_redis_bears) {
   EXPECT_THAT(found.at("plan").size(), Ge(7U));
   EXPECT_THAT(e.out, HasSubstr("## Plan"));
   EXPECT_EQ(e.out, read_text(out / "capacity.md"));
+  EXPECT_THAT(read_text(out / "capacity.html"), HasSubstr("<svg"));
   // Every figure names its runs, and the runs exist.
   for (const auto& line : found.at("plan")) {
     for (const std::string name : line.at("runs")) {
       EXPECT_TRUE(fs::exists(out / name / "run.json")) << name;
     }
   }
+}
+
+TEST(capacity, keeps_its_steps_when_it_is_interrupted) {
+  const scratch dir;
+  program p(lockmark({"capacity", "hot_lock", "--on", "memory:", "--slo", "p90<500ms", "--cell",
+                      "4s", "--out", dir / "out"}),
+            dir.path());
+  ASSERT_TRUE(p.says("ramp "));
+  p.signal(SIGINT);
+  EXPECT_EQ(p.wait(20s).status, 3);
+  const auto found = read_json(dir / "out" / "capacity.json");
+  EXPECT_TRUE(found.at("highest_rate_per_s").is_null());
+  EXPECT_FALSE(found.at("probes").empty());
+}
+
+// Half of the 20 requests per second hold one key for 10 ms, so it saturates at ten times that.
+TEST(capacity, reports_the_headroom_of_a_trace) {
+  const scratch dir;
+  {
+    std::ofstream trace(dir / "trace.csv");
+    trace << "time,key,hold_ms\n";
+    for (int i = 0; i < 400; ++i)
+      trace << (i * 0.05) << ",order-" << (i % 2 == 0 ? 0 : i) << ",10\n";
+  }
+  const ended e =
+      run(dir.path(),
+          {"capacity", "--trace", dir / "trace.csv", "--on", "memory:", "--slo", "p90<200ms",
+           "--cell", "4s", "--budget", "40s", "--format", "json", "--out", dir / "out"},
+          300s);
+  ASSERT_THAT(e.status, AnyOf(Eq(0), Eq(3))) << e.err;
+  const auto trace = nlohmann::json::parse(e.out).at("trace");
+  EXPECT_NEAR(trace.at("rate_per_s").get<double>(), 20, 0.1);
+  EXPECT_THAT(trace.at("headroom").at("value").get<double>(), testing::AllOf(Ge(4), Lt(10.5)));
+  EXPECT_EQ(trace.at("hottest_keys").at(0).at("name"), "order-0");
 }
 
 }  // namespace

@@ -157,7 +157,7 @@ TEST_F(usage, help_fits_80_columns) {
     all += run({it->str(1), "--help"}).out;
   }
   EXPECT_THAT(
-      all, AllOf(HasSubstr("Usage: lockmark run JOB [OPTIONS]\n"), HasSubstr("\n  lease = 30s\n"),
+      all, AllOf(HasSubstr("Usage: lockmark run [JOB] [OPTIONS]\n"), HasSubstr("\n  lease = 30s\n"),
                  HasSubstr("--format {text,json}    output format (default: text)\n")));
   std::istringstream lines(all);
   for (std::string line; std::getline(lines, line);) EXPECT_LE(line.size(), 80U) << line;

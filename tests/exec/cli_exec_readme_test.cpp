@@ -67,6 +67,16 @@ TEST_F(readme_commands, on_a_server_of_ones_own) {
                     Not(HasSubstr("Error"))));
 }
 
+TEST_F(readme_commands, need_no_key_list_with_protocol_version_2) {
+  const local::cluster redis = local::cluster::start("redis");
+  const std::string line =
+      "lockmark run many_keys --lock exec/lock --keys unique --rate 100 --clients 4 --duration 1 "
+      "--set 'options.command=python3 my_lock.py' --on ";
+  const ended e = shell(line + redis.target());
+  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
+  EXPECT_GT(read_json(only_folder(dir_ / "runs") / "run.json")["counts"]["granted"], 0);
+}
+
 TEST_F(readme_commands, of_faults_find_what_applies) {
   const std::string line =
       "lockmark faults work_outlives_lease --locks exec/lock --topologies redis ";

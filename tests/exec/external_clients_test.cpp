@@ -28,6 +28,16 @@ TEST(external_clients, late_grant_is_no_violation) {
   EXPECT_EQ(result.at("safety").at("certain_violations"), 0);
 }
 
+TEST(external_clients, a_version_1_adapter_gets_the_list_of_a_large_key_space) {
+  const auto adapter = std::filesystem::absolute("tests/exec/redis_py_adapter.py");
+  const auto result =
+      result_of({"run", "many_keys", "--on", "local:redis", "--lock", "exec/lock", "--keys",
+                 "uniform(50000)", "--rate", "50", "--clients", "2", "--duration", "2", "--set",
+                 "options.command=/usr/bin/python3 " + adapter.string(), "--set",
+                 "options.hello_within=60s"});
+  EXPECT_GT(result.at("counts").at("granted"), 0);
+}
+
 int stale_tokens(const std::string& lock, const std::string& kind, const std::string& target,
                  const std::string& repeat_every) {
   const auto result = result_of(

@@ -172,9 +172,9 @@ TEST_F(input, too_many_clients_or_keys_are_refused_at_once) {
   for (const words& command : commands) {
     words clients = command, keys = command;
     clients.insert(clients.end(), {"--set", "load.instances=1k", "--set", "load.clients=1k"});
-    keys.insert(keys.end(), {"--set", "keys=uniform(100M)"});
+    keys.insert(keys.end(), {"--set", "keys=uniform(3000M)"});
     EXPECT_THAT(refusal(clients), HasSubstr("exceeds the limit of 500000\n"));
-    EXPECT_THAT(refusal(keys), HasSubstr("1 to 50000000 keys"));
+    EXPECT_THAT(refusal(keys), HasSubstr("1 to 2000000000 keys"));
   }
   EXPECT_THAT(refusal({"table", "--clients", "1000000"}), HasSubstr("limit of 500000 clients"));
 }

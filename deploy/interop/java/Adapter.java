@@ -10,6 +10,7 @@ import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -27,8 +28,11 @@ abstract class Adapter {
     static Ending lost(String error) { return new Ending("doubt", "lost", 0, -1, error); }
   }
 
-  record Call(String op, long id, int key, int client, long leaseMs, long waitMs, long graceMs,
-              long received) {}
+  // `names` has the key's name without the prefix, or the names of all keys to wipe.
+  record Call(String op, long id, int key, List<String> names, int client, long leaseMs,
+              long waitMs, long graceMs, long received) {
+    String name() { return names.get(0); }
+  }
 
   static final class Server {
     String scheme;
@@ -46,7 +50,6 @@ abstract class Adapter {
     String lock;
     Map<String, String> options;
     String run;
-    List<String> keys;
     String prefix;
     String instance;
     int clients;
@@ -69,12 +72,19 @@ abstract class Adapter {
   }
 
   protected Hello hello;
-  protected List<String> names = new ArrayList<>();  // of the keys, as they are on the server
+
+  // Lock objects by key. It keeps only the most recently used, because keys may never repeat.
+  static <T> Map<Integer, T> recentLocks() {
+    return new LinkedHashMap<>(16, 0.75f, true) {
+      @Override
+      protected boolean removeEldestEntry(Map.Entry<Integer, T> eldest) { return size() > 256; }
+    };
+  }
 
   // Connects, and returns the name and version of the library.
   abstract String connect() throws Exception;
   abstract Client client(int number);
-  abstract void wipe() throws Exception;
+  abstract void wipe(List<String> names) throws Exception;
   abstract void close() throws Exception;
 
   // Nothing but answers may go to the standard output, whatever a library prints.
@@ -89,11 +99,10 @@ abstract class Adapter {
     String first = in.readLine();
     if (first == null) return;
     hello = new Gson().fromJson(first, Hello.class);
-    for (String key : hello.keys) names.add(hello.prefix + key);
     try {
       String version = connect();
       for (int n = 0; n < Math.max(1, hello.clients); ++n) start(n);
-      say("{\"ready\":true,\"version\":" + new Gson().toJson(version) + "}");
+      say("{\"ready\":true,\"protocol\":2,\"version\":" + new Gson().toJson(version) + "}");
     } catch (Exception e) {
       say("{\"failed\":" + new Gson().toJson(reason(e)) + "}");
     }
@@ -115,7 +124,14 @@ abstract class Adapter {
     String op = j.get("op").getAsString();
     if (op.equals("close")) return false;
     int client = j.get("client").getAsInt();
-    queues.get(client).add(new Call(op, j.get("id").getAsLong(), j.get("key").getAsInt(), client,
+    List<String> names = new ArrayList<>();
+    if (op.equals("wipe")) {
+      j.getAsJsonArray("names").forEach(name -> names.add(name.getAsString()));
+    } else {
+      names.add(j.get("name").getAsString());
+    }
+    queues.get(client).add(new Call(op, j.get("id").getAsLong(), j.get("key").getAsInt(), names,
+                                    client,
                                     j.get("lease_ms").getAsLong(), j.get("wait_ms").getAsLong(),
                                     j.get("grace_ms").getAsLong(), received));
     return true;
@@ -150,7 +166,7 @@ abstract class Adapter {
         case "acquire": return client.acquire(c);
         case "renew": return client.renew(c);
         case "release": return client.release(c);
-        default: wipe(); return Ending.granted();
+        default: wipe(c.names); return Ending.granted();
       }
     } catch (IllegalMonitorStateException e) {
       return Ending.NOT_OWNER;

@@ -1,5 +1,6 @@
 // Curator's lock recipes, newest and 5.4 alike.
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.apache.curator.framework.CuratorFramework;
@@ -61,10 +62,10 @@ public final class CuratorAdapter extends Adapter {
   }
 
   private final class LockClient implements Client {
-    private final Map<Integer, InterProcessLock> locks = new HashMap<>();
+    private final Map<Integer, InterProcessLock> locks = recentLocks();
 
     private InterProcessLock lockOf(Call c) {
-      return locks.computeIfAbsent(c.key(), key -> lock(chroot + names.get(key)));
+      return locks.computeIfAbsent(c.key(), key -> lock(chroot + hello.prefix + c.name()));
     }
 
     @Override
@@ -114,14 +115,15 @@ public final class CuratorAdapter extends Adapter {
   }
 
   private final class SemaphoreClient implements Client {
-    private final Map<Integer, InterProcessSemaphoreV2> semaphores = new HashMap<>();
+    private final Map<Integer, InterProcessSemaphoreV2> semaphores = recentLocks();
     private final Map<Integer, Lease> leases = new HashMap<>();
 
     @Override
     public Ending acquire(Call c) throws Exception {
       int permits = Integer.parseInt(hello.option("permits", "3"));
       var semaphore = semaphores.computeIfAbsent(
-          c.key(), key -> new InterProcessSemaphoreV2(curator, chroot + names.get(key), permits));
+          c.key(),
+          key -> new InterProcessSemaphoreV2(curator, chroot + hello.prefix + c.name(), permits));
       Lease lease = semaphore.acquire(c.waitMs(), TimeUnit.MILLISECONDS);
       if (lease == null) return Ending.refused("deadline");
       leases.put(c.key(), lease);
@@ -138,7 +140,7 @@ public final class CuratorAdapter extends Adapter {
   }
 
   @Override
-  void wipe() throws Exception {
+  void wipe(List<String> names) throws Exception {
     String run = chroot + hello.prefix.substring(0, hello.prefix.length() - 1);
     try {
       curator.delete().guaranteed().deletingChildrenIfNeeded().forPath(run);

@@ -1,6 +1,5 @@
 // Redisson's locks. Newest and 3.52 alike: their API for locks is the same.
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -20,7 +19,7 @@ public final class RedissonAdapter extends Adapter {
   String connect() {
     kind = hello.option("kind", "lock");
     redisson = Redisson.create(config());
-    redisson.getBucket(names.isEmpty() ? "lockmark" : names.get(0)).isExists();
+    redisson.getBucket(hello.prefix + "k0").isExists();
     return "Redisson " + versionOf(Redisson.class) + ", " + kind;
   }
 
@@ -90,10 +89,10 @@ public final class RedissonAdapter extends Adapter {
 
   @Override
   Client client(int number) {
-    Map<Integer, RLock> locks = new HashMap<>();
+    Map<Integer, RLock> locks = recentLocks();
     return new Client() {
       private RLock lockOf(Call c) {
-        return locks.computeIfAbsent(c.key(), key -> lock(names.get(key)));
+        return locks.computeIfAbsent(c.key(), key -> lock(hello.prefix + c.name()));
       }
 
       @Override
@@ -118,9 +117,10 @@ public final class RedissonAdapter extends Adapter {
   // By name, without a look at anybody else's keys. What has other names (latches, the timeouts of
   // readers) ends by itself with its lease.
   @Override
-  void wipe() {
+  void wipe(List<String> names) {
     List<String> all = new ArrayList<>();
-    for (String name : names) {
+    for (String key : names) {
+      String name = hello.prefix + key;
       List<String> locks = new ArrayList<>(parts(name));
       locks.add(name);
       for (String lock : locks) {

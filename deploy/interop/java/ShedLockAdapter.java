@@ -8,6 +8,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TimeZone;
@@ -24,6 +25,7 @@ public final class ShedLockAdapter extends Adapter {
   private DataSource pool;
   private LockProvider provider;
   private String table;
+  private String rowPrefix;
   private boolean ours;  // the table is this run's alone
 
   public static void main(String[] args) throws Exception { new ShedLockAdapter().run(); }
@@ -40,8 +42,7 @@ public final class ShedLockAdapter extends Adapter {
     }
     table = hello.option("table", quote + run.replace(quote, quote + quote) + suffix + quote);
     // Rows in the user's table carry the run's id, so that they cannot be the application's locks.
-    names.clear();
-    for (String key : hello.keys) names.add(ours ? key : run + "_" + key);
+    rowPrefix = ours ? "" : run + "_";
     String hosts = String.join(",", hello.server.hosts) + "/" + hello.server.path;
     if (postgres) {
       usePostgres(hosts);
@@ -97,7 +98,7 @@ public final class ShedLockAdapter extends Adapter {
       @Override
       public Ending acquire(Call c) {
         Optional<SimpleLock> got = provider.lock(new LockConfiguration(
-            Instant.now(), names.get(c.key()), Duration.ofMillis(c.leaseMs()), Duration.ZERO));
+            Instant.now(), rowPrefix + c.name(), Duration.ofMillis(c.leaseMs()), Duration.ZERO));
         if (got.isEmpty()) return Ending.refused("busy");
         held.put(c.key(), got.get());
         return Ending.granted(0, c.leaseMs());
@@ -124,7 +125,7 @@ public final class ShedLockAdapter extends Adapter {
   }
 
   @Override
-  void wipe() throws Exception {
+  void wipe(List<String> names) throws Exception {
     if (ours) {
       execute("DROP TABLE IF EXISTS " + table);
       return;
@@ -132,7 +133,7 @@ public final class ShedLockAdapter extends Adapter {
     try (Connection c = pool.getConnection();
          PreparedStatement s = c.prepareStatement("DELETE FROM " + table + " WHERE name=?")) {
       for (String name : names) {
-        s.setString(1, name);
+        s.setString(1, rowPrefix + name);
         s.execute();
       }
     }

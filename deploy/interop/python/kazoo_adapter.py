@@ -19,7 +19,6 @@ from kazoo.recipe.lock import Lock
 now, writing = time.monotonic_ns, threading.Lock()
 hello = json.loads(sys.stdin.readline())
 server = hello["server"]
-names = [hello["prefix"] + key for key in hello["keys"]]
 within = max(1.0, hello["within_ms"] / 1000)
 
 
@@ -39,15 +38,19 @@ class Client:
         self.zookeeper, self.identity = zookeeper, identity
         self.locks = {}
 
-    def lock(self, key):
+    def lock(self, call):
+        key = call["key"]
         if key not in self.locks:
+            if len(self.locks) >= 256:  # keys may never repeat
+                self.locks = {k: lock for k, lock in self.locks.items() if lock.is_acquired}
             kind = Lock if hello["options"].get("nodes") == "kazoo" else CuratorsLock
             self.locks[key] = kind(
-                self.zookeeper, names[key], self.identity, extra_lock_patterns=["-lock-"])
+                self.zookeeper, hello["prefix"] + call["name"], self.identity,
+                extra_lock_patterns=["-lock-"])
         return self.locks[key]
 
     def acquire(self, call):
-        lock = self.lock(call["key"])
+        lock = self.lock(call)
         if lock.is_acquired:  # kazoo itself would say that it has it
             return dict(outcome="refused", why="busy")
         try:
@@ -57,7 +60,7 @@ class Client:
         return dict(outcome="granted") if got else dict(outcome="refused", why="busy")
 
     def release(self, call):
-        lock = self.lock(call["key"])
+        lock = self.lock(call)
         if not lock.is_acquired:
             return dict(outcome="refused", why="not_owner")
         done = lock.release()
@@ -100,7 +103,7 @@ def main():
     except Exception as e:
         say(failed="cannot open a session: %r" % e)
         os._exit(0)
-    say(ready=True, version="kazoo " + kazoo.__version__)
+    say(ready=True, protocol=2, version="kazoo " + kazoo.__version__)
     clients = []
     for n in range(hello["clients"] or 1):
         clients.append(queue.Queue())

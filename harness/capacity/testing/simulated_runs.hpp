@@ -8,7 +8,11 @@
 #include <cstdint>
 #include <vector>
 
+#include "harness/base/errors.hpp"
+#include "harness/capacity/step_meter.hpp"
 #include "harness/capacity/study.hpp"
+#include "harness/capacity/testing/simulated_lock.hpp"
+#include "harness/measure/recorder.hpp"
 #include "harness/stats/random.hpp"
 
 namespace lockmark::capacity {
@@ -23,9 +27,11 @@ struct simulated_runs {
   std::vector<std::uint64_t> seeds;
   int runs = 0;
   double lone_s = capacity::lone_s;
+  std::uint64_t most_clients = 100'000;
   double polls = 1;  // of each grant on a key that others want
 
-  observation run(const config::job& job, const std::vector<objective>& objectives) {
+  observation run(const config::job& job, const std::vector<objective>& objectives,
+                  run::pacer* pacer) {
     observation o;
     o.run = fmt::format("run-{}", ++runs);
     random = stats::random_source{job.seed};
@@ -40,15 +46,41 @@ struct simulated_runs {
     }
     const bool own_keys = job.keys.kind == config::key_choice::shape::own;
     o.commands_per_grant = own_keys ? 2 : 2 * polls;
+    if (pacer != nullptr) {
+      follow(*pacer, job.seed);
+      return o;
+    }
     const double length_s = std::chrono::duration<double>(job.stop_duration).count();
     const bool open = job.arrives_by_rate();
-    const double rate = open ? job.rate->per_second() : own_keys ? 5000 : 1 / (hold_s + handoff_s);
+    const double rate = open ? job.rate->per_second() : own_keys ? 5000 : saturated_per_s(job);
+    if (!open && job.clients_in_all() > most_clients) throw usage_error("too many connections");
+    o.bottleneck = job.keys.keys > 1 ? "clients" : "hot_key";
     arrive(o, rate, length_s, open, objectives);
     o.granted_per_s = rate;
     return o;
   }
 
  private:
+  // With several keys, the clients or a server that grants 20,000/s are the limit.
+  static double saturated_per_s(const config::job& job) {
+    const auto busy = static_cast<double>(
+        std::min(job.clients_in_all(), std::max<std::uint64_t>(1, job.keys.keys)));
+    return std::min(20'000.0, busy / (hold_s + handoff_s));
+  }
+
+  static void follow(run::pacer& pacer, std::uint64_t seed) {
+    simulated_lock lock({.constant_s = hold_s + handoff_s}, seed);
+    run::interval second;
+    second[run::series::hold].record(static_cast<std::int64_t>(hold_s * 1e9), 1000);
+    second[run::series::release].record(200'000, 1000);
+    for (std::int64_t ticks = 0;; ++ticks) {
+      const auto rate = pacer.rate(ticks * 10'000'000, true);
+      if (!rate) return;
+      lock.tick(*rate, [&pacer](const run::finished_attempt& a) { pacer.see(a); });
+      if (ticks % 100 == 0) pacer.see(second, ticks * 10'000'000);
+    }
+  }
+
   void arrive(observation& o, double rate, double length_s, bool open,
               const std::vector<objective>& objectives) {
     constexpr double part_s = 0.5;
@@ -71,10 +103,7 @@ struct simulated_runs {
         s.waiting += wait_s / part_s;
       }
     }
-    std::vector<double> quantiles;
-    for (const objective& goal : objectives) quantiles.push_back(goal.quantile);
-    quantiles.push_back(0.999);
-    o.quantiles = stats::estimate_quantiles({all, 0, 0}, {}, quantiles, 1);
+    o.quantiles = stats::estimate_quantiles({all, 0, 0}, {}, observed_quantiles(objectives), 1);
   }
 };
 
@@ -88,7 +117,7 @@ inline config::job open_job() {
 inline settings usual(const char* slo) {
   settings s;
   s.objectives = {*parse_objective(slo)};
-  s.probe = std::chrono::seconds{30};
+
   s.probe_at_most = std::chrono::minutes{5};
   s.cell = std::chrono::seconds{10};
   s.clients = {1, 8};

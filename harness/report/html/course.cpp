@@ -19,6 +19,7 @@ std::optional<stretch> parse(const std::string& line) {
   s.length_s = real_of(look(content, {"length_s"}));
   s.attempts = count_of(look(content, {"attempts"}));
   s.dropped = count_of(look(content, {"dropped"}));
+  s.scheduled = count_of(look(content, {"scheduled"}));
   for (std::size_t e = 0; e < endings.size(); ++e) {
     s.ended[e] = count_of(look(content, {endings[e].key.data()}));
   }
@@ -29,6 +30,7 @@ void add(stretch& to, const stretch& more) {
   to.length_s += more.length_s;
   to.attempts += more.attempts;
   to.dropped += more.dropped;
+  to.scheduled += more.scheduled;
   for (std::size_t e = 0; e < endings.size(); ++e) to.ended[e] += more.ended[e];
 }
 

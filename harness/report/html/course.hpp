@@ -41,6 +41,7 @@ struct stretch {
   double length_s = 0;  // measured time; stretches are contiguous
   std::uint64_t attempts = 0;
   std::uint64_t dropped = 0;  // open loop: due, but the backlog was full
+  std::uint64_t scheduled = 0;  // open loop: due; 0 in older runs
   std::array<std::uint64_t, endings.size()> ended{};
 
   std::uint64_t granted() const { return ended[0]; }

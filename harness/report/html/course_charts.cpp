@@ -59,7 +59,10 @@ json rates(const subject& s, const std::string& name, Count count) {
 
 json rate_series(const subject& s, const json& offered) {
   json all = json::array();
-  if (offered.is_number()) {
+  const bool varies = !s.at({"stages"}).empty() || s.at({"trace"}).is_object();
+  if (varies) {
+    all.push_back(rates(s, "offered", [](const stretch& t) { return t.scheduled; }));
+  } else if (offered.is_number()) {
     json values = json::array();
     for (std::size_t i = 0; i < s.stretches.size(); ++i) values.push_back(offered);
     all.push_back({{"name", "offered"}, {"values", std::move(values)}});

@@ -5,6 +5,7 @@
 
 #include "harness/report/cause.hpp"
 #include "harness/report/html/page_data.hpp"
+#include "harness/report/load_text.hpp"
 
 namespace lockmark::report::html {
 namespace {
@@ -221,6 +222,7 @@ json run_data(const subject& s, bool full, chart_sheet& sheet) {
   std::vector<message> of_figures = r.reasons;
   if (r.progress_note) std::erase(of_figures, *r.progress_note);
   data["figure_reasons"] = texts_of(of_figures);
+  data.update(load_data(s.run.content));
   add_verdict(s, data);
   add_figures(s, data);
   add_safety(s, data);

@@ -5,7 +5,9 @@
 #include <array>
 #include <chrono>
 
+#include "harness/capacity/step_meter.hpp"
 #include "harness/load/worker.hpp"
+#include "harness/report/text.hpp"
 #include "program/console/progress.hpp"
 
 namespace lockmark::cli {
@@ -21,12 +23,10 @@ capacity::stretches stretches_of(const run::result& r, std::int64_t late_after_n
   return all;
 }
 
-// The objectives' quantiles first, then those of a plan.
-std::vector<double> quantiles_for(const std::vector<capacity::objective>& objectives) {
-  std::vector<double> all;
-  for (const capacity::objective& o : objectives) all.push_back(o.quantile);
-  for (const double q : {0.99, 0.999}) all.push_back(q);
-  return all;
+std::string percentile_text(const stats::quantile_estimate& q) {
+  if (!q.supported) return "";
+  return fmt::format(", {} {}", capacity::quantile_name(q.q),
+                     report::time_text(report::time_value{q.value.value_ns, q.value.censored}));
 }
 
 }  // namespace
@@ -35,8 +35,7 @@ capacity::observation observe(const run::result& r, const std::string& folder,
                               const std::vector<capacity::objective>& objectives) {
   capacity::observation o;
   o.run = folder;
-  o.workers = r.workers;
-  o.warmup_s = r.warmup_s;
+
   o.granted_per_s = r.tps();
   o.granted_share = r.success_rate();
   o.dropped = r.totals.counts[run::counter::dropped];
@@ -44,8 +43,8 @@ capacity::observation observe(const run::result& r, const std::string& folder,
   for (const capacity::objective& goal : objectives) {
     o.against.push_back(stretches_of(r, goal.limit_ns));
   }
-  o.quantiles =
-      stats::estimate_quantiles(r.responses(), r.bootstrap, quantiles_for(objectives), r.job.seed);
+  o.quantiles = stats::estimate_quantiles(r.responses(), r.bootstrap,
+                                          capacity::observed_quantiles(objectives), r.job.seed);
   o.hold = r.totals[run::series::hold];
   o.release = r.totals[run::series::release];
   o.renewal = r.totals[run::series::renewal];
@@ -60,18 +59,43 @@ capacity::observation observe(const run::result& r, const std::string& folder,
   }
   // Errors under overload count against the objective; they are not the load generator's fault.
   o.valid = r.verdict.valid || r.verdict.invalid_only_for_errors;
-  o.worth_repeating = !o.valid && !r.self.debug_build;
+  if (r.bottleneck) {
+    o.bottleneck = r.bottleneck->kind;
+    o.advice = text_of(r.bottleneck->advice);
+  }
   o.reasons = texts_of(r.verdict.reasons);
   return o;
 }
 
-capacity::observation capacity_runs::make(const config::job& job, const std::string& title) {
+void capacity_runs::show_step(const capacity::probed& step) {
+  if (quiet_ || search_display_ == nullptr) return;
+  search_display_->clear();
+  fmt::print(stderr, "{:<7} {:>7}/s: {}/s granted{}{}\n", name_of(step.what.phase),
+             report::rate_text(step.what.rate_per_s), report::rate_text(step.granted_per_s),
+             percentile_text(step.quantiles.front()),
+             lies_within(step.found) ? "" : ", objective missed");
+}
+
+capacity::observation capacity_runs::make(const config::job& job, const std::string& title,
+                                          run::pacer* pacer) {
   progress_display display(title, quiet_);
   run_request e{job, scenario_, out_, context_.arguments, {}, {}};
   e.from = from_;
-  e.on_progress = [&display](const run::progress& p) { display.show(p); };
+  e.pacer = pacer;
+  search_display_ = pacer != nullptr ? &display : nullptr;
+  const double budget_s = std::chrono::duration<double>(job.stop_duration).count();
+  // The log already has a line for each step of the search.
+  const bool shows_progress = pacer == nullptr || screen_of(stderr).in_place;
+  e.on_progress = [&](run::progress p) {
+    if (pacer != nullptr && p.now == run::phase::measuring) {
+      p.fraction = std::min(1.0, p.elapsed_s / budget_s);
+      p.remaining_s = std::max(0.0, budget_s - p.elapsed_s);
+    }
+    if (shows_progress) display.show(p);
+  };
   const executed done = execute(context_.known, where_, std::move(e));
   display.clear();
+  search_display_ = nullptr;
   if (interrupts() > 0) throw study_ended("interrupted", 3);
   const std::string& name = done.written.name;
   if (done.result.violations() > 0) {
@@ -88,14 +112,9 @@ capacity::observation capacity_runs::make(const config::job& job, const std::str
     throw study_ended(fmt::format("run {}: {}", name, done.result.why), 2);
   }
   auto seen = observe(done.result, name, objectives_);
-  if (quiet_) return seen;
-  const auto& q = seen.quantiles.front();
-  fmt::print(stderr, "{}: {:.4g}/s granted{}{}\n", title, seen.granted_per_s,
-             q.supported ? fmt::format(", {} {}{:.3g} ms", capacity::quantile_name(q.q),
-                                       q.value.censored ? "> " : "",
-                                       static_cast<double>(q.value.value_ns) / 1e6)
-                         : "",
-             seen.valid ? "" : ", INVALID: " + seen.reasons.front());
+  if (quiet_ || pacer != nullptr) return seen;
+  fmt::print(stderr, "{}: {}/s granted{}\n", title, report::rate_text(seen.granted_per_s),
+             percentile_text(seen.quantiles.front()));
   return seen;
 }
 

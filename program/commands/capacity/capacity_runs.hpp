@@ -7,6 +7,8 @@
 
 #include "harness/capacity/objective.hpp"
 #include "harness/capacity/observation.hpp"
+#include "harness/capacity/report.hpp"
+#include "program/console/progress.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/execute.hpp"
 
@@ -33,7 +35,9 @@ class capacity_runs {
         from_(from) {}
 
   // Throws study_ended, usage_error, no_server.
-  capacity::observation make(const config::job& job, const std::string& title);
+  capacity::observation make(const config::job& job, const std::string& title, run::pacer* pacer);
+  // Prints a line for the step of the search that has just ended.
+  void show_step(const capacity::probed& step);
 
  private:
   const context& context_;
@@ -42,6 +46,7 @@ class capacity_runs {
   std::filesystem::path out_;
   std::vector<capacity::objective> objectives_;
   bool quiet_;
+  progress_display* search_display_ = nullptr;  // during the search
   agent_group* from_;  // null: this machine carries the load
 };
 

@@ -15,6 +15,8 @@
 #include "program/runner/agents.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/jobs.hpp"
+#include "program/runner/short_options.hpp"
+#include "program/runner/traces.hpp"
 #include "program/runner/trial.hpp"
 
 namespace lockmark::cli {
@@ -26,7 +28,9 @@ struct capacity_options {
   std::vector<std::string> slos;
   std::string want;
   std::string probe = config::print_duration(capacity::usual_probe);
-  std::string probe_at_most = "5m";
+  std::string probe_at_most;
+  std::string budget;
+  short_options given;
   std::string cell = "5s";
   bool sweep = false;
   bool no_sweep = false;
@@ -35,7 +39,7 @@ struct capacity_options {
   std::vector<std::string> holds;
   std::uint64_t repeats = 1;
   std::vector<std::string> set;
-  std::string format = "md";
+  std::string format;
   std::string out = "runs/capacity";
   bool quiet = false;
   agent_options agents;
@@ -54,16 +58,59 @@ duration time_of(const char* option, const std::string& text) {
   throw usage_error("{}: must be at least 4s, not {}", option, text);
 }
 
+// Without --budget, longer steps imply a longer search.
+void set_budget(capacity::settings& s, const capacity_options& g) {
+  constexpr int usual_steps = 15;
+  constexpr int fewest_steps = 5;
+  if (g.budget.empty()) {
+    s.budget = std::max(capacity::usual_budget, usual_steps * s.probe);
+    if (!g.probe_at_most.empty()) s.longest_budget = fewest_steps * s.probe_at_most;
+    return;
+  }
+  s.budget = value_of("--budget", config::parse_duration(g.budget));
+  if (s.budget < fewest_steps * s.probe) {
+    throw usage_error("--budget: must be at least {} for steps of {}, not {}",
+                      config::print_duration(fewest_steps * s.probe), g.probe, g.budget);
+  }
+}
+
+// The search repeats the busiest minute of the trace, unless the job selects a period.
+capacity::replayed_trace choose_period(config::job& job) {
+  const trace::recording& recorded = recording_of(job.trace_file);
+  if (job.trace_from == duration{} && job.trace_to == duration{}) {
+    const trace::row_range busiest =
+        trace::busiest_period(recorded.spool_path(), std::chrono::minutes{1});
+    job.trace_from = busiest.start;
+    job.trace_to = busiest.start + busiest.length;
+  }
+  job.warmup = {};
+  config::job attached = job;
+  attach_trace(attached, false);
+  const trace::row_range range =
+      trace::spool_reader(recorded.spool_path()).range(job.trace_from, job.trace_to);
+  const auto seconds = [](duration d) { return std::chrono::duration<double>(d).count(); };
+  return {.file = job.trace_file,
+          .summary = recorded.summary(),
+          .from_s = seconds(range.start),
+          .to_s = seconds(range.start + range.length),
+          .rate_per_s = attached.rate->per_second()};
+}
+
 capacity::settings settings_of(const capacity_options& g) {
   capacity::settings s;
   for (const std::string& slo : g.slos) {
     s.objectives.push_back(value_of("--slo", capacity::parse_objective(slo)));
   }
   s.probe = time_of("--probe", g.probe);
-  s.probe_at_most = time_of("--probe-at-most", g.probe_at_most);
+  s.probe_at_most = g.probe_at_most.empty() ? config::longest_duration
+                                            : time_of("--probe-at-most", g.probe_at_most);
   if (s.probe_at_most < s.probe) {
     throw usage_error("--probe-at-most: {} is shorter than --probe ({})", g.probe_at_most, g.probe);
   }
+  set_budget(s, g);
+  s.sizes_clients = std::ranges::none_of(g.set, [](const std::string& set) {
+    return set.starts_with("load.clients=") || set.starts_with("load.instances=");
+  });
   s.cell = time_of("--cell", g.cell);
   if (!g.want.empty()) s.wanted_per_s = value_of("--want", config::parse_rate(g.want)).per_second();
   s.sweeps = !g.no_sweep && (g.sweep || !g.clients.empty() || !g.keys.empty() || !g.holds.empty());
@@ -115,14 +162,20 @@ void add_notes(capacity::findings& f) {
 
 bool save_study(const capacity::findings& f, const std::filesystem::path& out) {
   create_private_folders(out);
-  const bool page = save(out / "capacity.md", capacity::to_markdown(f));
+  const bool page = save(out / "capacity.md", capacity::to_markdown(f)) &&
+                    save(out / "capacity.html", capacity::to_html(f));
   return save(out / "capacity.json", capacity::to_json(f).dump(2) + "\n") && page;
 }
 
 int finish(const capacity_options& g, const capacity::findings& f, int status) {
   const bool saved = save_study(f, g.out);
-  print_result(g.format == "json" ? capacity::to_json(f).dump(2) + "\n" : capacity::to_markdown(f));
-  if (!g.quiet) fmt::print(stderr, "report and run folders: {}\n", g.out);
+  const std::string format = page_format(g.format);
+  if (format == "text") {
+    print_result((g.quiet ? "" : "\n") + capacity::to_text(f, width_of(stdout)));
+  } else {
+    print_result(format == "json" ? capacity::to_json(f).dump(2) + "\n" : capacity::to_markdown(f));
+  }
+  if (!g.quiet) fmt::print(stderr, "report and run folders: {} (open capacity.html)\n", g.out);
   if (status != 0) return status;
   if (!saved) return 2;
   return f.limited_by_harness ? 3 : 0;
@@ -131,13 +184,19 @@ int finish(const capacity_options& g, const capacity::findings& f, int status) {
 int study(const context& c, const capacity_options& g) {
   interrupts();
   const capacity::settings s = settings_of(g);
-  named_job job = find_job(g.job, g.set);
+  if (g.job.empty() && g.given.trace.empty()) {
+    throw usage_error(
+        "a job or --trace is required; use hot_lock for one key or many_keys for many");
+  }
+  named_job job = find_job(g.job.empty() ? replay_job : g.job, g.given, g.set);
   capacity::check_study(job.job, job.name, s);
   if (g.target.empty()) {
     throw usage_error(
         "--on: a target is required, such as redis://host:port, local:redis, local:zookeeper, "
         "local:mysql or 'memory:'");
   }
+  std::optional<capacity::replayed_trace> trace;
+  if (!job.job.trace_file.empty()) trace = choose_period(job.job);
   const auto from = gather_agents(g.agents, g.quiet);
   std::optional<resolved_target> where;
   {
@@ -149,8 +208,14 @@ int study(const context& c, const capacity_options& g) {
   capacity_runs runs(c, *where, job.name, g.out, s.objectives, g.quiet, from.get());
   capacity::study all(
       subject_of(c.known, *where, job), job.job, s,
-      [&runs](const config::job& j, const std::string& title) { return runs.make(j, title); },
-      [&g](const capacity::findings& f) { save_study(f, g.out); });
+      [&runs](const config::job& j, const std::string& title, run::pacer* pacer) {
+        return runs.make(j, title, pacer);
+      },
+      [&](const capacity::findings& f) {
+        if (!f.probes.empty()) runs.show_step(f.probes.back());
+        save_study(f, g.out);
+      });
+  all.found().trace = trace;
   all.found().arguments = c.arguments;
   add_notes(all.found());
   if (all.found().what.in_memory && !g.quiet) {
@@ -195,7 +260,7 @@ void declare_sweep(CLI::App& app, capacity_options& g) {
       ->check(CLI::Range(1, 100))
       ->capture_default_str();
   declare(app, "--cell", g.cell, "TIME",
-          "length of each sweep run and of the calibration runs that precede the rate search");
+          "length of each sweep run; the calibration runs before the search take half as long");
 }
 
 }  // namespace
@@ -203,23 +268,27 @@ void declare_sweep(CLI::App& app, capacity_options& g) {
 command_action capacity_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<capacity_options>();
   app.add_option("job", g->job,
-                 "job file or built-in job, such as hot_lock; it must use an open or poisson loop")
-      ->type_name("JOB")
-      ->required();
+                 "job file or built-in job, such as hot_lock or many_keys; optional with --trace")
+      ->type_name("JOB");
   declare(app, "--on", g->target, "TARGET", "servers to test: a URL, local:NAME or memory:");
   declare_each(app, "--slo", g->slos, "OBJECTIVE",
                "latency objective that the lock must meet, such as 'p99<20ms' (repeatable)");
+  declare(app, "--lock", g->given.lock, "LOCK",
+          "lock to test, such as redis/lua (same as --set lock=LOCK)");
+  declare_trace(app, g->given);
+  declare(app, "--budget", g->budget, "TIME",
+          "time to spend on the search; a longer search gives a narrower interval (default: 2m)");
   declare(app, "--want", g->want, "RATE",
           "rate to plan for, such as 2000/s (default: 80 % of the highest sustainable rate)");
   declare(app, "--probe", g->probe, "TIME",
-          "length of each trial run in the rate search; runs that confirm the result last 2 to 32 "
-          "times as long");
+          "length of each step near the limit; steps of the initial ramp take half as long");
   declare(app, "--probe-at-most", g->probe_at_most, "TIME",
-          "maximum length of a trial run that is extended to collect enough samples");
+          "maximum length of a step that is extended to collect enough samples");
   declare_sweep(app, *g);
   declare_set(app, g->set, "override a job key (repeatable)");
-  declare_format(app, g->format, "output format", {"md", "json"});
-  declare(app, "--out", g->out, "DIR", "folder for capacity.md, capacity.json and the run folders");
+  declare_page_format(app, g->format);
+  declare(app, "--out", g->out, "DIR",
+          "folder for capacity.html, capacity.md, capacity.json and the run folders");
   app.add_flag("--quiet", g->quiet, "suppress progress messages");
   declare_agents(app, g->agents);
   app.footer(
@@ -229,7 +298,7 @@ command_action capacity_command(CLI::App& app, const context& c) {
       "  2  usage error, or the server was unreachable\n"
       "  3  the search was inconclusive or interrupted\n\n"
       "Example:\n"
-      "  lockmark capacity hot_lock --on local:redis --slo 'p99<50ms' --want 1000/s");
+      "  lockmark capacity many_keys --on local:redis --slo 'p99<20ms' --want 5000/s");
   return [c, g] { return study(c, *g); };
 }
 

@@ -4,6 +4,8 @@
 #include "program/commands/table/table_maker.hpp"
 #include "program/console/declare.hpp"
 #include "program/runner/agents.hpp"
+#include "program/runner/jobs.hpp"
+#include "program/runner/traces.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -74,7 +76,9 @@ command_action table_command(CLI::App& app, const context& c) {
     interrupts();
     if (!g->resume.empty()) g->out = g->resume;
     if (g->order.empty()) g->order = g->full ? "article" : "speed";
+    if (!g->load.trace.empty() && g->scenarios.empty()) g->scenarios = {replay_job};
     table_maker(c, *g, nullptr, nullptr).check_jobs();  // before waiting for agents
+    if (!g->load.trace.empty()) recording_of(g->load.trace);
     const auto exporter = start_watching(g->watched);
     const auto from = gather_agents(g->agents, g->quiet);
     table_maker table(c, *g, exporter.get(), from.get());

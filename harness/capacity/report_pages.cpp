@@ -1,11 +1,13 @@
-// The report for people, readable on a terminal and in a pull request: capacity.mustache, filled
-// with what the report for programs has.
+// The reports for people: terminal text, Markdown and HTML. The templates are filled with the JSON
+// report and a few derived values.
 #include <fmt/format.h>
 
 #include <cmath>
 
 #include "harness/base/lists.hpp"
+#include "harness/capacity/curve.hpp"
 #include "harness/capacity/report.hpp"
+#include "harness/report/html/template.hpp"
 #include "harness/report/markdown.hpp"
 #include "harness/report/text.hpp"
 #include "harness/templates/fill.hpp"
@@ -69,16 +71,6 @@ void add_to_probes(json& probes) {
   }
 }
 
-// The last look at a rate includes the runs of all looks.
-json runs_of_search(const json& probes) {
-  json last = json::array();
-  for (const json& p : probes) {
-    if (p.at("look") > 1 && !last.empty()) last.erase(last.size() - 1);
-    last.push_back(p);
-  }
-  return last;
-}
-
 // Scripts look plan lines up by their names in the JSON report, so only the display differs.
 void label_plan(json& plan) {
   for (json& line : plan) {
@@ -96,15 +88,20 @@ void add_to_sweep(json& data) {
   }
 }
 
-}  // namespace
+// Templates do not escape the result of a format.
+std::optional<std::string> formatted_in_markup(const std::string& format, const json& value,
+                                               const lockmark::templates::lookup& get) {
+  return lockmark::templates::in_markup(formatted(format, value, get).value_or(""));
+}
 
-std::string to_markdown(const findings& r) {
+json page_data(const findings& r) {
   json data = to_json(r);
-  const auto text = [](const json& objective) { return objective.get<std::string>(); };
-  data["all_objectives"] = joined(data.at("objectives"), text, " and ");
+  const std::vector<std::string> answer = answer_of(r);
+  data["headline"] = answer.front();
+  data["details"] = std::vector(answer.begin() + 1, answer.end());
   data["fair"] = r.what.fair;
   data["optimistic"] = r.what.optimistic;
-  if (r.rate) data["operate_at"] = 0.8 * r.rate->value;
+
   data["limits"] = json::array();
   for (const objective& o : r.objectives) {
     data["limits"].push_back({{"q", o.quantile},
@@ -112,7 +109,7 @@ std::string to_markdown(const findings& r) {
                               {"allowed", o.allowed()}});
   }
   data["sure"] = 100 * (1 - rate_search::doubt);
-  data["sure_confirming"] = 100 * (1 - rate_search::doubt_confirming);
+
   for (std::size_t i = 0; i < r.model.size(); ++i) {
     data["model"][i]["quantile"] = r.model[i].quantile;
   }
@@ -121,10 +118,55 @@ std::string to_markdown(const findings& r) {
       data["sweep"][i]["random_arrivals"]["quantile"] = r.cells[i].open->quantile;
   }
   add_to_probes(data.at("probes"));
-  data["runs_of_the_search"] = runs_of_search(data.at("probes"));
+  if (!r.probes.empty()) data["search_runs"] = r.probes.back().runs;
   add_to_sweep(data);
   label_plan(data.at("plan"));
-  return templates::filled({templates, templates::unchanged, formatted}, "capacity", data);
+  return data;
+}
+
+// Wraps a paragraph, and indents all its lines but the first.
+json hanging(const std::string& first, const std::string& text, std::size_t width) {
+  json lines = json::array();
+  for (const std::string& line :
+       report::wrapped(text, std::max(width, first.size() + 20) - first.size())) {
+    lines.push_back((lines.empty() ? first : std::string(first.size(), ' ')) + line);
+  }
+  return lines;
+}
+
+}  // namespace
+
+std::string to_text(const findings& r, std::size_t width) {
+  constexpr std::size_t widest = 100;
+  width = std::min(width, widest);
+  json data = page_data(r);
+  data["paragraphs"] = json::array();
+  for (const auto& texts : {answer_of(r), r.notes}) {
+    for (const std::string& text : texts)
+      data["paragraphs"].push_back({{"lines", hanging("", text, width)}});
+  }
+  data["curve"] = curve_lines(r, width);
+  for (json& line : data.at("plan")) {
+    const std::string head = fmt::format("  {:<27}", line.at("name").get<std::string>());
+    line["lines"] = hanging(head,
+                            fmt::format("{}. {}", line.at("value").get<std::string>(),
+                                        line.at("why").get<std::string>()),
+                            width);
+  }
+  return templates::filled({templates, templates::unchanged, formatted}, "terminal", data);
+}
+
+std::string to_markdown(const findings& r) {
+  json data = page_data(r);
+  data["curve"] = curve_lines(r, 80);
+  return templates::filled({templates, templates::unchanged, formatted}, "markdown", data);
+}
+
+std::string to_html(const findings& r) {
+  json data = page_data(r);
+  data["curve"] = curve_drawing(r);
+  data["report_css"] = report::html::assets.at("report_css");
+  return templates::filled({templates, templates::in_markup, formatted_in_markup}, "page", data);
 }
 
 }  // namespace lockmark::capacity

@@ -1,0 +1,55 @@
+// Collects the attempts of one step of a rate search.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "harness/capacity/objective.hpp"
+#include "harness/capacity/observation.hpp"
+#include "harness/capacity/rate_search.hpp"
+#include "harness/measure/pacer.hpp"
+
+namespace lockmark::capacity {
+
+// The percentiles of an observation: those of the objectives, followed by p99, p99.9 and p50.
+std::vector<double> observed_quantiles(const std::vector<objective>& objectives);
+
+// The first tenth of a step is ignored, because the queue starts empty.
+class step_meter {
+ public:
+  // An attempt that was not granted counts as slower than `wait_ns`.
+  step_meter(const probe& step, std::int64_t start_ns, std::vector<objective> objectives,
+             std::int64_t wait_ns);
+
+  void see(const run::finished_attempt& attempt);
+  void see(const run::interval& measured, std::int64_t at_ns);
+
+  // Whether the step is complete, or has so many late attempts that the rest cannot matter.
+  bool is_over(std::int64_t now_ns) const;
+  void stop(std::int64_t now_ns) { stop_ns_ = now_ns; }
+
+  // `valid` is false if the load generator started too many attempts late.
+  observation observed() const;
+  probe_result result(const observation& o) const;
+
+ private:
+  std::size_t complete_parts() const;
+  bool is_overloaded() const;
+  double worth_of_tail(double quantile, stretches run) const;
+
+  probe step_;
+  std::vector<objective> objectives_;
+  std::int64_t wait_ns_;
+  std::int64_t from_ns_;
+  std::int64_t part_ns_;
+  std::int64_t stop_ns_;
+  observation seen_;
+  std::vector<std::int64_t> late_;  // per objective
+  stats::histogram responses_;
+  std::vector<stats::histogram> responses_by_part_;
+  stats::histogram timer_lag_;
+  std::int64_t failed_ = 0;
+  std::int64_t grants_ = 0;  // during the step, whenever they were due
+};
+
+}  // namespace lockmark::capacity

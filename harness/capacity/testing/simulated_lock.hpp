@@ -1,0 +1,112 @@
+// A simulated lock with random arrivals, for tests of the rate search.
+#pragma once
+
+#include <algorithm>
+#include <cmath>
+#include <cstdint>
+#include <functional>
+#include <queue>
+#include <vector>
+
+#include "harness/measure/pacer.hpp"
+#include "harness/stats/random.hpp"
+
+namespace lockmark::capacity {
+
+struct lock_behavior {
+  const char* name = "";
+  double constant_s = 0;     // of the time that a grant occupies the key
+  double exponential_s = 0;  // the mean of an additional random time
+  bool polls = false;        // waiters retry after 1 to 20 ms instead of queuing
+  std::size_t keys = 1;
+  double wait_s = 1;
+
+  double most_per_s() const { return static_cast<double>(keys) / (constant_s + exponential_s); }
+};
+
+class simulated_lock {
+ public:
+  using sink = std::function<void(const run::finished_attempt&)>;
+
+  simulated_lock(const lock_behavior& behavior, std::uint64_t seed)
+      : behavior_(behavior), random_(seed), free_s_(behavior.keys) {}
+
+  // Offers this rate for another 10 ms, and reports the attempts that finish.
+  void tick(double rate_per_s, const sink& finished) {
+    const double until_s = now_s_ + 0.01;
+    double due_s = rate_per_s > 0 ? now_s_ + random_.exponential(1 / rate_per_s) : until_s;
+    while (due_s < until_s) {
+      const auto key =
+          static_cast<std::size_t>(random_.uniform01() * static_cast<double>(free_s_.size()));
+      events_.push({.at_s = due_s, .due_s = due_s, .key = key});
+      due_s += random_.exponential(1 / rate_per_s);
+    }
+    while (!events_.empty() && events_.top().at_s < until_s) {
+      const event next = events_.top();
+      events_.pop();
+      advance(next, finished);
+    }
+    now_s_ = until_s;
+  }
+
+  // Returns the simulated time that the run took.
+  double follow(run::pacer& pacer) {
+    const sink finished = [&pacer](const run::finished_attempt& a) { pacer.see(a); };
+    while (const auto rate = pacer.rate(std::llround(now_s_ * 1e9), events_.empty()))
+      tick(*rate, finished);
+    return now_s_;
+  }
+
+  double late_share(double rate_per_s, double length_s, std::int64_t limit_ns) {
+    double all = 0;
+    double late = 0;
+    const sink count = [&](const run::finished_attempt& a) {
+      all += 1;
+      late += !a.granted || a.took_ns > limit_ns ? 1 : 0;
+    };
+    const double end_s = now_s_ + length_s;
+    while (now_s_ < end_s) tick(rate_per_s, count);
+    return late / all;
+  }
+
+ private:
+  struct event {
+    double at_s = 0;
+    double due_s = 0;
+    std::size_t key = 0;
+    bool is_decided = false;
+    bool granted = false;
+    bool operator>(const event& other) const { return at_s > other.at_s; }
+  };
+
+  void advance(event e, const sink& finished) {
+    if (e.is_decided) {
+      finished({.due_ns = std::llround(e.due_s * 1e9),
+                .took_ns = std::llround((e.at_s - e.due_s) * 1e9),
+                .granted = e.granted});
+      return;
+    }
+    double& free_s = free_s_[e.key];
+    const double deadline_s = e.due_s + behavior_.wait_s;
+    if (behavior_.polls && free_s > e.at_s && e.at_s < deadline_s) {
+      e.at_s += 0.001 + (0.019 * random_.uniform01());
+    } else {
+      const double start_s = std::max(e.at_s, free_s);
+      e.is_decided = true;
+      e.granted = start_s < deadline_s;
+      e.at_s = std::max(e.at_s, std::min(start_s, deadline_s));
+      if (e.granted)
+        free_s =
+            start_s + behavior_.constant_s + (behavior_.exponential_s * random_.exponential(1));
+    }
+    events_.push(e);
+  }
+
+  lock_behavior behavior_;
+  stats::random_source random_;
+  std::vector<double> free_s_;  // when each key becomes free
+  std::priority_queue<event, std::vector<event>, std::greater<>> events_;
+  double now_s_ = 0;
+};
+
+}  // namespace lockmark::capacity

@@ -1,0 +1,40 @@
+// Lets a caller change the rate of an open loop while the run is in progress.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+namespace lockmark::run {
+
+struct interval;
+
+// An attempt that was due within the measurement window. Times are relative to its start.
+struct finished_attempt {
+  std::int64_t due_ns = 0;
+  std::int64_t took_ns = 0;  // until it was granted or failed
+  bool granted = false;
+};
+
+// The run controller calls a pacer on its own thread.
+class pacer {
+ public:
+  pacer() = default;
+  pacer(const pacer&) = delete;
+  pacer& operator=(const pacer&) = delete;
+  pacer(pacer&&) = delete;
+  pacer& operator=(pacer&&) = delete;
+  virtual ~pacer() = default;
+
+  // The rate during the warm-up, in attempts per second.
+  virtual double warmup_rate() const = 0;
+
+  // Called about every 10 ms. Returns the rate from now on, or nothing to end the run. A rate of 0
+  // also drops the backlog. `idle` is true if no attempt is in progress.
+  virtual std::optional<double> rate(std::int64_t now_ns, bool idle) = 0;
+
+  // Attempts are reported in the order in which they finish, up to about 100 ms late.
+  virtual void see(const finished_attempt& attempt) = 0;
+  virtual void see(const interval& measured, std::int64_t at_ns) = 0;
+};
+
+}  // namespace lockmark::run

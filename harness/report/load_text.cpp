@@ -1,0 +1,80 @@
+#include "harness/report/load_text.hpp"
+
+#include <fmt/format.h>
+
+#include "harness/report/formats.hpp"
+#include "harness/report/text.hpp"
+
+namespace lockmark::report {
+namespace {
+
+constexpr std::size_t hottest_keys_shown = 3;
+
+// Null for a run that is older than the field.
+json optional_field(const json& content, const char* path) {
+  const json::json_pointer at(path);
+  return content.contains(at) ? content.at(at) : json();
+}
+
+json stage_data(const json& stage) {
+  const double at_s = stage.at("at_s");
+  const std::string to = rate_text(stage.at("to_per_s").get<double>());
+  const bool is_ramp = stage.at("from_per_s") != stage.at("to_per_s");
+  json data{{"period",
+             fmt::format("{:.1f} to {:.1f} s", at_s, at_s + stage.at("length_s").get<double>())},
+            {"offered", is_ramp ? fmt::format("{} to {}/s",
+                                              rate_text(stage.at("from_per_s").get<double>()), to)
+                                : to + "/s"},
+            {"granted",
+             stage.at("tps").is_number() ? rate_text(stage.at("tps").get<double>()) + "/s" : "-"},
+            {"success", shown_share(stage.at("success_rate"))},
+            {"p50", shown_time(stage.at("response_p50_ns"))},
+            {"p99", shown_time(stage.at("response_p99_ns"))}};
+  std::string note;
+  if (stage.at("dropped") != 0) note = fmt::format("{} dropped", stage.at("dropped").dump());
+  if (stage.at("follows_spike") == true) {
+    const json& recovery = stage.at("recovery_ns");
+    note += note.empty() ? "" : "; ";
+    if (recovery.is_null()) {
+      note += "did not recover from the spike";
+    } else {
+      note += recovery == 0 ? "recovered from the spike at once"
+                            : fmt::format("recovered from the spike after {:.1f} s",
+                                          recovery.get<double>() / 1e9);
+    }
+  }
+  data["note"] = note;
+  const auto part = [&](const char* name) { return data.at(name).get<std::string>(); };
+  data["text"] = fmt::format("{}: offered {}, granted {}, success {}, p50 {}, p99 {}{}{}",
+                             part("period"), part("offered"), part("granted"), part("success"),
+                             part("p50"), part("p99"), note.empty() ? "" : "; ", note);
+  return data;
+}
+
+}  // namespace
+
+json load_data(const json& content) {
+  json data{{"limited_by", optional_field(content, "/verdict/bottleneck/text")},
+            {"replayed", optional_field(content, "/trace")},
+            {"stage_lines", json::array()},
+            {"pool_wait", nullptr}};
+  if (json& trace = data["replayed"]; trace.is_object()) {
+    json hottest = json::array();
+    for (const json& key : trace.at("hottest_keys")) {
+      if (hottest.size() < hottest_keys_shown) hottest.push_back(key);
+    }
+    trace["hottest"] = std::move(hottest);
+  }
+  for (const json& stage : optional_field(content, "/stages")) {
+    data["stage_lines"].push_back(stage_data(stage));
+    data["stage_lines"].back()["first"] = data["stage_lines"].size() == 1;
+  }
+  if (json pool = optional_field(content, "/durations/pool_wait");
+      pool.is_object() && pool.at("count") != 0) {
+    pool["connections"] = optional_field(content, "/run/connections");
+    data["pool_wait"] = std::move(pool);
+  }
+  return data;
+}
+
+}  // namespace lockmark::report

@@ -1,0 +1,56 @@
+#include "harness/result/bottleneck.hpp"
+
+#include <gtest/gtest.h>
+
+#include "harness/result/result.hpp"
+
+namespace lockmark::run {
+namespace {
+
+// One second of a closed loop in which 16 clients do nothing but wait for the server.
+class busy_clients : public testing::Test {
+ protected:
+  busy_clients() {
+    r.job = config::parse_job("load: {instances: 1, clients: 16}\nstop: {duration: 1s}\n", "job");
+    r.window_ns = 1'000'000'000;
+    r.server_counted_s = 1;
+    r.totals.counts[counter::granted] = 8000;
+    r.totals[series::service].record(1'000'000, 8000);
+    r.totals[series::release].record(1'000'000, 8000);
+  }
+  std::string advice() const {
+    const auto found = find_bottleneck(r);
+    return found ? std::string(found->advice.id) : "";
+  }
+
+  result r;
+};
+
+TEST_F(busy_clients, are_limited_by_the_cpu_of_the_busiest_server) {
+  r.server = {{"cpu_us.a", 200'000}, {"cpu_us.b", 950'000}};
+  r.verdict.reasons.push_back({"busy_worker", {"90", "80"}});
+  EXPECT_EQ(advice(), "bottleneck_server_cpu");
+}
+
+TEST_F(busy_clients, are_limited_by_a_disk_that_is_always_syncing) {
+  r.server = {{"fsync_us.a", 900'000}};
+  EXPECT_EQ(advice(), "bottleneck_server_disk");
+}
+
+TEST_F(busy_clients, are_limited_by_a_busy_load_generator_if_the_server_has_room) {
+  r.server = {{"cpu_us.a", 400'000}};
+  r.verdict.reasons.push_back({"busy_worker", {"90", "80"}});
+  EXPECT_EQ(advice(), "bottleneck_generator");
+}
+
+TEST_F(busy_clients, are_too_few_if_both_sides_have_room) {
+  r.server = {{"cpu_us.a", 100'000}};
+  EXPECT_EQ(advice(), "bottleneck_clients");
+}
+
+TEST_F(busy_clients, are_limited_by_a_server_that_reports_nothing) {
+  EXPECT_EQ(advice(), "bottleneck_server");
+}
+
+}  // namespace
+}  // namespace lockmark::run

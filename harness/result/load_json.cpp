@@ -1,0 +1,68 @@
+// The sections of run.json about the load: its stages, its trace and its bottleneck.
+#include "harness/result/json_values.hpp"
+
+namespace lockmark::run {
+namespace {
+
+double in_seconds(duration d) {
+  return std::chrono::duration<double>(d).count();
+}
+
+json optional_time(const std::optional<stats::quantile_ns>& t) {
+  return t ? time_ns(*t) : json();
+}
+
+json optional_number(const std::optional<double>& value) {
+  return value ? number(*value) : json();
+}
+
+}  // namespace
+
+json bottleneck_section(const result& r) {
+  if (!r.bottleneck) return {};
+  return {{"kind", r.bottleneck->kind},
+          {"text", text_of(r.bottleneck->advice)},
+          {"message", message_json(r.bottleneck->advice)},
+          {"key_wait_share", number(r.bottleneck->key_wait_share)},
+          {"pool_wait_share", number(r.bottleneck->pool_wait_share)},
+          {"server_cpu_share", optional_number(server_cpu_share(r))},
+          {"server_fsync_share", optional_number(server_fsync_share(r))}};
+}
+
+json stages_section(const result& r) {
+  json all = json::array();
+  for (const stage_result& s : r.stages) {
+    all.push_back(
+        {{"at_s", in_seconds(s.offered.start)},
+         {"length_s", in_seconds(s.offered.length)},
+         {"from_per_s", s.offered.from_per_s},
+         {"to_per_s", s.offered.to_per_s},
+         {"attempts", s.attempts},
+         {"dropped", s.dropped},
+         {"success_rate", ratio(static_cast<double>(s.granted), static_cast<double>(s.attempts))},
+         {"tps", number(s.tps)},
+         {"response_p50_ns", optional_time(s.p50)},
+         {"response_p99_ns", optional_time(s.p99)},
+         {"follows_spike", s.follows_spike},
+         {"recovery_ns", s.recovery ? json(s.recovery->count()) : json()}});
+  }
+  return all;
+}
+
+json trace_section(const result& r) {
+  if (!r.trace) return {};
+  json hottest = json::array();
+  for (const trace::hot_key& key : r.trace->hottest) {
+    hottest.push_back(
+        {{"name", key.name},
+         {"requests", key.requests},
+         {"share", ratio(static_cast<double>(key.requests), static_cast<double>(r.trace->rows))}});
+  }
+  return {{"file", r.job.trace_file},
+          {"rows", r.trace->rows},
+          {"span_s", in_seconds(r.trace->span)},
+          {"speed", r.paced ? json() : json(r.job.trace_speed)},
+          {"hottest_keys", std::move(hottest)}};
+}
+
+}  // namespace lockmark::run

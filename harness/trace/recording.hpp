@@ -1,0 +1,32 @@
+// Reads a whole trace once, in bounded memory: checks it, sorts it and stores it for replay.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "harness/trace/input.hpp"
+#include "harness/trace/spool.hpp"
+#include "harness/trace/summary.hpp"
+
+namespace lockmark::trace {
+
+class recording {
+ public:
+  // A row may be this many rows away from its place. The newest row may also come first.
+  static constexpr std::size_t sort_window = 100'000;
+
+  // Calls `on_progress` with the number of rows now and then; it may throw to cancel. Throws
+  // usage_error with the line and the cause.
+  explicit recording(line_reader lines,
+                     const std::function<void(std::uint64_t rows)>& on_progress = {});
+
+  const trace::summary& summary() const { return summary_; }
+  // For spool_reader.
+  std::string spool_path() const { return spool_.path(); }
+
+ private:
+  spool_writer spool_;
+  trace::summary summary_;
+};
+
+}  // namespace lockmark::trace

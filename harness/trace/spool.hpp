@@ -1,0 +1,85 @@
+// A trace as a temporary file of fixed-size records in order of time. Workers replay this file, so
+// they parse no text while they generate load.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "harness/time/clock.hpp"
+#include "harness/trace/key_census.hpp"
+#include "harness/unique_fd.hpp"
+
+namespace lockmark::trace {
+
+struct spool_record {
+  static constexpr std::uint32_t no_hold = UINT32_MAX;
+
+  std::int64_t time_ns = 0;
+  std::uint32_t key = 0;
+  std::uint32_t hold_us = no_hold;
+};
+
+// The file has no name, so it disappears with the process. All methods throw usage_error.
+class spool_writer {
+ public:
+  spool_writer();
+
+  void append(const spool_record& record);
+  // Writes the remaining records. With `reverse`, also reverses the order of all records.
+  void finish(bool reverse);
+  // Opens the file in this process and its children for as long as this object exists.
+  std::string path() const;
+
+ private:
+  void flush();
+
+  unique_fd file_;
+  std::vector<spool_record> pending_;
+  std::uint64_t written_ = 0;
+};
+
+struct request {
+  duration at{};  // since the first request
+  std::uint32_t key = 0;
+  std::optional<duration> hold;
+};
+
+struct row_range {
+  std::uint64_t first = 0;
+  std::uint64_t rows = 0;
+  duration start{};
+  duration length{};
+
+  double per_second() const {
+    return static_cast<double>(rows) / std::chrono::duration<double>(length).count();
+  }
+};
+
+// All methods throw usage_error if the file cannot be read.
+class spool_reader {
+ public:
+  // REQUIRES: the spool has at least one record.
+  explicit spool_reader(const std::string& path);
+
+  request at(std::uint64_t row);
+
+  // The requests from `from` up to `to`, or to the end if `to` is zero. The trace ends one average
+  // gap after its last request.
+  row_range range(duration from, duration to);
+
+ private:
+  std::uint64_t first_at_or_after(duration time);
+
+  unique_fd file_;
+  std::uint64_t rows_ = 0;
+  std::int64_t origin_ns_ = 0;
+  std::uint64_t block_start_ = 0;
+  std::vector<spool_record> block_;
+};
+
+// The period of this length with the most requests, or the whole trace if that is shorter.
+row_range busiest_period(const std::string& spool, duration length);
+
+}  // namespace lockmark::trace

@@ -1,0 +1,266 @@
+#include "harness/trace/values.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <cmath>
+
+#include "harness/config/quantity.hpp"
+
+namespace lockmark::trace {
+namespace {
+
+using config::parsed;
+using config::problem;
+using origin = timestamp::origin;
+
+constexpr std::int64_t second_ns = 1'000'000'000;
+constexpr long double latest_ns = 4e18L;  // the year 2096; two such times can be subtracted
+
+// Consumes a text from left to right.
+class cursor {
+ public:
+  explicit cursor(std::string_view text) : rest_(text) {}
+
+  bool done() const { return rest_.empty(); }
+  std::size_t size() const { return rest_.size(); }
+  std::string_view rest() const { return rest_; }
+
+  // Consumes and returns the next character if it is one of these, and otherwise returns 0.
+  char take(std::string_view any) {
+    if (rest_.empty() || any.find(rest_.front()) == std::string_view::npos) return 0;
+    const char taken = rest_.front();
+    rest_.remove_prefix(1);
+    return taken;
+  }
+
+  void skip(std::string_view any) {
+    rest_.remove_prefix(std::min(rest_.size(), rest_.find_first_not_of(any)));
+  }
+
+  // Returns -1 if there is no digit.
+  std::int64_t digits(std::size_t at_most) {
+    std::int64_t value = -1;
+    for (; at_most > 0 && !done() && rest_.front() >= '0' && rest_.front() <= '9'; --at_most) {
+      value = (std::max<std::int64_t>(value, 0) * 10) + (rest_.front() - '0');
+      rest_.remove_prefix(1);
+    }
+    return value;
+  }
+
+  // The digits after a decimal mark.
+  long double fraction() {
+    const std::size_t before = size();
+    const std::int64_t value = std::max<std::int64_t>(digits(18), 0);
+    long double scale = 1;
+    for (std::size_t n = size(); n < before; ++n) scale *= 10;
+    skip("0123456789");
+    return static_cast<long double>(value) / scale;
+  }
+
+  // 1 to 12 for an English abbreviation, and otherwise -1.
+  std::int64_t month_name() {
+    constexpr std::string_view names = "JanFebMarAprMayJunJulAugSepOctNovDec";
+    const std::size_t at = size() < 3 ? std::string_view::npos : names.find(rest_.substr(0, 3));
+    if (at == std::string_view::npos || at % 3 != 0) return -1;
+    rest_.remove_prefix(3);
+    return static_cast<std::int64_t>(at / 3) + 1;
+  }
+
+ private:
+  std::string_view rest_;
+};
+
+// Nothing if the text is not a number. A long double has enough digits for a Unix time in ns.
+std::optional<parsed<long double>> parse_decimal(std::string_view text,
+                                                 const number_format& format) {
+  cursor at(text);
+  const std::int64_t head = at.digits(10);
+  auto value = static_cast<long double>(std::max<std::int64_t>(head, 0));
+  for (std::int64_t digit = at.digits(1); digit >= 0; digit = at.digits(1))
+    value = (value * 10) + static_cast<long double>(digit);
+  const char mark = at.take(".,");
+  const std::size_t decimals = at.size();
+  if (mark != 0) value += at.fraction();
+  if (head < 0 && decimals == at.size()) return std::nullopt;
+  if (mark == ',' && at.done() && decimals == 3 && head > 0 && head < 1000 &&
+      format.comma_may_group) {
+    return problem{
+        fmt::format("the comma in {} could be a decimal mark or a thousands separator; export "
+                    "numbers with a decimal point and without grouping",
+                    config::in_quotes(text))};
+  }
+  const std::size_t mantissa = text.size() - at.size();
+  if (at.take("eE") != 0) {
+    const bool negative = at.take("+-") == '-';
+    const std::int64_t exponent = at.digits(2);
+    if (exponent < 0) return std::nullopt;
+    if (!negative && exponent >= 9 && mantissa < 11 && at.done()) {
+      return problem{fmt::format(
+          "{} has been rounded by a spreadsheet; format the column as a number and export it again",
+          config::in_quotes(text))};
+    }
+    value *= std::pow(10.0L, static_cast<long double>(negative ? -exponent : exponent));
+  }
+  if (!at.done()) return std::nullopt;
+  return value;
+}
+
+std::optional<timestamp> from_number(long double value, std::optional<duration> unit) {
+  constexpr std::array<std::pair<long double, std::int64_t>, 3> epochs{
+      {{1e17L, 1}, {1e14L, 1'000}, {1e11L, 1'000'000}}};
+  const auto* const epoch =
+      std::ranges::find_if(epochs, [&](const auto& e) { return value >= e.first; });
+  const std::int64_t guessed_ns = epoch == epochs.end() ? second_ns : epoch->second;
+  const long double ns = value * static_cast<long double>(unit ? unit->count() : guessed_ns);
+  if (ns > latest_ns) return std::nullopt;
+  return timestamp{.ns = std::llround(ns),
+                   .since = ns >= 1e17L ? origin::utc : origin::trace_start};
+}
+
+// "10:15", "10:15:30.250" or "3:04:05 PM", as ns since midnight.
+std::optional<std::int64_t> take_time_of_day(cursor& at) {
+  std::int64_t hour = at.digits(2);
+  const std::int64_t minute = at.take(":") != 0 ? at.digits(2) : -1;
+  const std::int64_t second = at.take(":") != 0 ? at.digits(2) : 0;
+  const long double fraction = at.take(".,") != 0 ? at.fraction() : 0;
+  if (hour < 0 || hour > 23 || minute < 0 || minute > 59 || second < 0 || second > 60)
+    return std::nullopt;
+  at.skip(" ");
+  if (const char half = at.take("AaPp"); half != 0) {
+    if (at.take("Mm") == 0 || hour < 1 || hour > 12) return std::nullopt;
+    hour = (hour % 12) + (half == 'P' || half == 'p' ? 12 : 0);
+    at.skip(" ");
+  }
+  return (((((hour * 60) + minute) * 60) + second) * second_ns) + std::llround(fraction * 1e9L);
+}
+
+struct civil_date {
+  std::int64_t year = -1;
+  std::int64_t month = -1;
+  std::int64_t day = -1;
+  bool ambiguous = false;
+};
+
+// "2026-12-25", "2026/12/25", "25.12.2026", "12/25/2026", "25/Dec/2026" or "Dec 25, 2026".
+civil_date take_date(cursor& at) {
+  civil_date date;
+  date.month = at.month_name();
+  if (date.month > 0) {
+    at.skip(" ");
+    date.day = at.digits(2);
+    at.skip(", ");
+    date.year = at.digits(4);
+    return date;
+  }
+  const std::int64_t first = at.digits(4);
+  const char mark = at.take("-/. ");
+  const std::int64_t named = at.month_name();
+  const std::int64_t second = named > 0 ? named : at.digits(2);
+  if (mark == 0 || at.take({&mark, 1}) == 0) return date;
+  if (first > 31) return {.year = first, .month = second, .day = at.digits(2)};
+  date = {.year = at.digits(4), .month = second, .day = first};
+  if (named > 0 || mark == '.' || first > 12 || first == second) return date;
+  std::swap(date.month, date.day);
+  date.ambiguous = second <= 12;
+  return date;
+}
+
+// Applies "Z", "UTC", "+01:00" or "-0500". Returns false if anything else follows the time.
+bool apply_zone(cursor at, timestamp& time) {
+  if (at.done()) return true;
+  time.since = origin::utc;
+  if (at.rest() == "Z" || at.rest() == "z" || at.rest() == "UTC" || at.rest() == "GMT") return true;
+  const char sign = at.take("+-");
+  const std::int64_t hours = at.digits(2);
+  at.take(":");
+  const std::int64_t minutes = std::max<std::int64_t>(at.digits(2), 0);
+  time.ns += (sign == '+' ? -60 : 60) * ((hours * 60) + minutes) * second_ns;
+  at.skip(" ");
+  return sign != 0 && hours >= 0 && (at.done() || at.rest() == "UTC");
+}
+
+problem not_a_time(std::string_view text) {
+  return config::expected(
+      "a time such as 2026-03-01T09:30:00.250Z, a Unix time or a number of seconds", text);
+}
+
+parsed<timestamp> parse_date_and_time(std::string_view text) {
+  cursor at(text);
+  const civil_date date = take_date(at);
+  if (date.year < 1970 || date.year > 2090 || date.month < 1 || date.day < 1)
+    return not_a_time(text);
+  const std::chrono::year_month_day day{std::chrono::year{static_cast<int>(date.year)},
+                                        std::chrono::month{static_cast<unsigned>(date.month)},
+                                        std::chrono::day{static_cast<unsigned>(date.day)}};
+  at.skip("Tt ,:@");
+  const auto of_day = take_time_of_day(at);
+  if (!day.ok() || !of_day) return not_a_time(text);
+  if (date.ambiguous) {
+    return problem{
+        fmt::format("{} could start with the month or the day; export dates as YYYY-MM-DD",
+                    config::in_quotes(text))};
+  }
+  const duration midnight = std::chrono::sys_days{day}.time_since_epoch();
+  timestamp time{.ns = midnight.count() + *of_day, .since = origin::local};
+  if (!apply_zone(at, time)) return not_a_time(text);
+  return time;
+}
+
+std::optional<std::int64_t> parse_time_of_day(std::string_view text) {
+  cursor at(text);
+  const auto ns = take_time_of_day(at);
+  return at.done() ? ns : std::nullopt;
+}
+
+parsed<duration> parse_any_hold(std::string_view text, const number_format& format) {
+  const auto number = parse_decimal(text, format);
+  if (!number) {
+    const auto clock_form =
+        std::ranges::count(text, ':') == 2 ? parse_time_of_day(text) : std::nullopt;
+    return clock_form ? duration{*clock_form} : config::parse_duration(text);
+  }
+  if (!*number) return number->error();
+  if (**number == 0) return duration{};
+  if (!format.unit) {
+    return problem{fmt::format(
+        "{} has no unit; write it like 5ms, or put the unit in the column's name, as in hold_ms",
+        config::in_quotes(text))};
+  }
+  return duration{
+      std::llround(std::min(**number * static_cast<long double>(format.unit->count()), latest_ns))};
+}
+
+}  // namespace
+
+parsed<timestamp> parse_time(std::string_view text, const number_format& format) {
+  if (const auto number = parse_decimal(text, format)) {
+    if (!*number) return number->error();
+    const auto time = from_number(**number, format.unit);
+    if (!time) return not_a_time(text);
+    return *time;
+  }
+  if (const auto ns = parse_time_of_day(text)) {
+    if (std::ranges::count(text, ':') == 1 && text.find_first_of(".,") != std::string_view::npos) {
+      return problem{
+          fmt::format("{} has no hours; export the full date and time", config::in_quotes(text))};
+    }
+    return timestamp{.ns = *ns, .since = origin::midnight};
+  }
+  const auto dated = parse_date_and_time(text);
+  if (dated) return dated;
+  const auto offset = config::parse_duration(text);
+  if (!offset) return dated;
+  return timestamp{.ns = offset->count(), .since = origin::trace_start};
+}
+
+parsed<duration> parse_hold(std::string_view text, const number_format& format) {
+  const auto hold = parse_any_hold(text, format);
+  if (hold && *hold > std::chrono::hours{1})
+    return config::expected("a hold time of at most 1h", text);
+  return hold;
+}
+
+}  // namespace lockmark::trace

@@ -1,0 +1,34 @@
+// Parses the times and hold times in a trace.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "harness/config/parsed.hpp"
+#include "harness/time/clock.hpp"
+
+namespace lockmark::trace {
+
+struct timestamp {
+  // Only times with the same origin can be compared.
+  enum class origin : std::uint8_t { utc, local, midnight, trace_start };
+
+  std::int64_t ns = 0;
+  origin since = origin::trace_start;
+};
+
+struct number_format {
+  std::optional<duration> unit;  // from the column's name
+  // In a comma-separated file, "1,250" could be either 1250 or 1.25.
+  bool comma_may_group = false;
+};
+
+// Accepts ISO 8601, other unambiguous dates with a time, a time of day, and numbers. A number
+// without a unit is a Unix time if its size fits seconds, ms, us or ns, and otherwise seconds.
+config::parsed<timestamp> parse_time(std::string_view text, const number_format& format);
+
+// Accepts a duration such as 5ms or 00:00:00.005, or a number if the unit is known.
+config::parsed<duration> parse_hold(std::string_view text, const number_format& format);
+
+}  // namespace lockmark::trace

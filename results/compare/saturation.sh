@@ -1,0 +1,45 @@
+#!/bin/bash
+# Usage: results/compare/saturation.sh
+#
+# Compares lockmark's throughput over a shared connection with the most that a local Redis server
+# can do. Takes about a minute and prints a Markdown report. See results/capacity/README.md for the
+# method and published results.
+#
+# Environment variables:
+#   PAIRS  number of pairs of runs (default: 5)
+# shellcheck source=results/compare/common.sh
+. "$(dirname "$0")/common.sh"
+need redis-benchmark redis-tools
+target=$(up redis)
+port=${target##*:}
+# The same sizes as lockmark's key names and owner IDs.
+key=lockmark:000000000000:k__rand_int__
+owner=000000000000000000:0:0:000000
+release="if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end return redis.call('DEL', KEYS[1])"
+
+# commands_per_s COMMAND...
+commands_per_s() {
+  redis-benchmark -p "$port" -c 4 -P 64 -n 600000 -r 600000 --csv "$@" |
+    awk -F'","' 'END { print $2 }'
+}
+
+ceiling() {
+  local set evaluate
+  set=$(commands_per_s SET "$key" "$owner" NX PX 30000)
+  evaluate=$(commands_per_s EVAL "$release" 1 "$key" "$owner")
+  redis-cli -p "$port" FLUSHALL >/dev/null
+  calc 0 "1 / (1 / $set + 1 / $evaluate)"
+}
+
+environment "$(redis-server --version | cut -d' ' -f1-3)"
+echo '| pair | redis-benchmark cycles/s | lockmark cycles/s | bottleneck |'
+echo '|---|---|---|---|'
+for ((i = 1; i <= ${PAIRS:-5}; ++i)); do
+  most=$(ceiling)
+  run redis.yaml "$target" --set connections=shared --set load.clients=256 --set stop.duration=4s
+  echo "| $i | $most | $(calc 0 "$(value tps)") | $(value_in bottleneck kind) |"
+  echo "$(calc 4 "$(value tps) / $most")" >>"$work/ratios"
+done
+echo
+ratio_head 'lockmark / redis-benchmark'
+ratio_row 'cycles/s' <"$work/ratios"

@@ -1,0 +1,121 @@
+// Pins the allocations and system calls that a load thread makes for one acquire and release on
+// Redis, with timestamps, histograms and the event history enabled.
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <cstdint>
+#include <cstdlib>
+#include <new>
+#include <string>
+
+#include "deploy/local/cluster.hpp"
+#include "harness/run/run_job.hpp"
+#include "program/runner/catalogue.hpp"
+#include "program/runner/execute.hpp"
+
+// NOLINTBEGIN: replacing operator new and wrapping symbols need globals, malloc and reserved names.
+namespace {
+
+std::atomic<std::int64_t> allocations = 0;
+std::atomic<std::int64_t> system_calls = 0;
+thread_local bool is_load_thread = true;
+
+void* counted_malloc(std::size_t bytes) noexcept {
+  if (is_load_thread) ++allocations;
+  return std::malloc(bytes);
+}
+
+}  // namespace
+
+void* operator new(std::size_t bytes) {
+  if (void* const p = counted_malloc(bytes)) return p;
+  throw std::bad_alloc();
+}
+void* operator new(std::size_t bytes, const std::nothrow_t&) noexcept {
+  return counted_malloc(bytes);
+}
+void operator delete(void* p) noexcept {
+  std::free(p);
+}
+void operator delete(void* p, std::size_t) noexcept {
+  std::free(p);
+}
+
+// All of these calls take up to six arguments in integer registers.
+#define COUNTED(name)                                                             \
+  extern "C" long __real_##name(long, long, long, long, long, long);              \
+  extern "C" long __wrap_##name(long a, long b, long c, long d, long e, long f) { \
+    system_calls += is_load_thread ? 1 : 0;                                       \
+    return __real_##name(a, b, c, d, e, f);                                       \
+  }
+COUNTED(epoll_ctl);
+COUNTED(epoll_wait);
+COUNTED(poll);
+COUNTED(read);
+COUNTED(recv);
+COUNTED(recvfrom);
+COUNTED(recvmsg);
+COUNTED(send);
+COUNTED(sendmsg);
+COUNTED(sendto);
+COUNTED(timerfd_settime);
+COUNTED(write);
+// NOLINTEND
+
+namespace lockmark::cli {
+namespace {
+
+struct cycle_cost {
+  double allocations = 0;
+  double system_calls = 0;
+};
+
+cycle_cost cost_with(const std::string& connections) {
+  is_load_thread = false;
+  const auto redis = local::cluster::start("redis");
+  const config::job job = config::parse_job(
+      "lock: redis/set_nx_px\nload: {instances: 1, clients: 256, threads: 1}\nkeys: own\n"
+      "wait: 20s\nwarmup: 200ms\nfloor: 0s\nstop: {samples: 30000, at_most: 5m}\n",
+      "job", {"connections=" + connections});
+  const catalogue known;
+  const lock_kind& lock = known.lock(job.lock);
+  const std::string id = new_run_id();
+  const auto driver = lock.make({redis.target(), names_of(job, id), lock_options(lock, job)});
+  run::setup setup{.job = job,
+                   .lock = lock,
+                   .behind = *driver,
+                   .workload = known.workload("mutex"),
+                   .run_id = id,
+                   .target = redis.target(),
+                   .topology = "redis"};
+  setup.on_window = [](const run::result&) {
+    allocations = 0;
+    system_calls = 0;
+  };
+  const run::result r = run::run_job(setup, real_clock{});
+  EXPECT_EQ(r.how, run::ending::complete) << r.why;
+  const auto cycles = static_cast<double>(r.found.grants);
+  const cycle_cost cost{.allocations = static_cast<double>(allocations) / cycles,
+                        .system_calls = static_cast<double>(system_calls) / cycles};
+  testing::Test::RecordProperty("allocations", std::to_string(cost.allocations));
+  testing::Test::RecordProperty("system_calls", std::to_string(cost.system_calls));
+  return cost;
+}
+
+TEST(cycle_cost, of_a_shared_connection) {
+  const cycle_cost cost = cost_with("shared");
+  EXPECT_LT(cost.allocations, 0.5);
+  EXPECT_GT(cost.system_calls, 0);
+  EXPECT_LT(cost.system_calls, 0.5);
+}
+
+// Each of the two commands needs a send, a receive, and at most one empty receive and one poll.
+TEST(cycle_cost, of_a_connection_per_client) {
+  const cycle_cost cost = cost_with("per_client");
+  EXPECT_LT(cost.allocations, 0.5);
+  EXPECT_GT(cost.system_calls, 3.9);
+  EXPECT_LT(cost.system_calls, 8);
+}
+
+}  // namespace
+}  // namespace lockmark::cli
