@@ -32,6 +32,12 @@ constexpr double retreat_factor = 0.85;
 constexpr double margin = 0.9;
 constexpr double wanted_chance = 0.97;
 
+// Rounds down to three significant digits, so that the reported rate is the one that was tested.
+double three_digits(double per_s) {
+  const double unit = std::max(0.001, std::pow(10, std::floor(std::log10(per_s)) - 2));
+  return std::round(std::max(1.0, std::floor((per_s / unit) + 1e-9)) * unit * 1000) / 1000;
+}
+
 bool could_not_keep_up(const probe_result& r) {
   return r.overloaded || r.dropped > 0;
 }
@@ -83,9 +89,10 @@ std::optional<rate_interval> rate_search::found() const {
   if (!confirmed_per_s_) return std::nullopt;
   const double rate = *confirmed_per_s_;
   if (!anything_failed_) return rate_interval{.low = rate, .estimate = rate, .high = rate};
-  const double low = std::min(rate, edge_quantile(0.025) / blind_spot);
-  return rate_interval{
-      .low = low, .estimate = edge_quantile(0.5), .high = edge_quantile(0.975) * blind_spot};
+  const double low = std::min(rate, three_digits(edge_quantile(0.025) / blind_spot));
+  return rate_interval{.low = low,
+                       .estimate = three_digits(edge_quantile(0.5)),
+                       .high = three_digits(edge_quantile(0.975) * blind_spot)};
 }
 
 outcome rate_search::tell(const probe_result& r, double took_s) {
@@ -164,10 +171,8 @@ void rate_search::confirm(double at_most_per_s) {
   ++confirmations_;
 }
 
-// Rates have three significant digits, so that the reported rate is the one that was tested.
 void rate_search::try_next(search_phase phase, double rate_per_s) {
-  const double unit = std::max(0.001, std::pow(10, std::floor(std::log10(rate_per_s)) - 2));
-  const double rate = std::max(1.0, std::floor((rate_per_s / unit) + 1e-9)) * unit;
+  const double rate = three_digits(rate_per_s);
   next_ = probe{.rate_per_s = rate, .length_s = length_of(phase, rate), .phase = phase};
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "harness/capacity/step_meter.hpp"
+#include "harness/measure/recorder.hpp"
 
 namespace lockmark::capacity {
 namespace {
@@ -98,6 +99,17 @@ TEST(step_meter, detects_a_growing_queue_before_it_reaches_the_limit) {
   const probe_result growing = measured_step([](double at_s) { return 1 + (100 * at_s); });
   EXPECT_EQ(growing.objectives[0].late.share, 0);
   EXPECT_EQ(judge(growing), outcome::fails);
+}
+
+TEST(step_meter, ignores_arrivals_that_the_pause_after_it_drops) {
+  step_meter meter({.rate_per_s = 1000, .length_s = 4}, 0, {p99_in_20_ms}, 1'000'000'000);
+  run::interval half_second;
+  half_second.end_ns = 500'000'000;
+  half_second.counts[run::counter::dropped] = 7;
+  meter.see(half_second, 3'600'000'000);
+  EXPECT_EQ(meter.observed().dropped, 0U);
+  meter.see(half_second, 2'000'000'000);
+  EXPECT_EQ(meter.observed().dropped, 7U);
 }
 
 TEST(step_meter, does_not_mistake_a_stall_or_a_slow_network_for_overload) {

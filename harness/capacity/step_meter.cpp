@@ -63,7 +63,9 @@ void step_meter::see(const run::finished_attempt& attempt) {
 void step_meter::see(const run::interval& measured, std::int64_t at_ns) {
   const std::int64_t middle_ns = at_ns + ((measured.end_ns - measured.start_ns) / 2);
   if (middle_ns < from_ns_ || middle_ns >= stop_ns_) return;
-  seen_.dropped += measured.counts[run::counter::dropped];
+  // The pause after a step drops the backlog, which says nothing about the step.
+  if (at_ns + (measured.end_ns - measured.start_ns) < stop_ns_)
+    seen_.dropped += measured.counts[run::counter::dropped];
   seen_.hold.merge(measured[run::series::hold]);
   seen_.release.merge(measured[run::series::release]);
   seen_.loop_lag.merge(measured[run::series::loop_lag]);

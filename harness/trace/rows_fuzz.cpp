@@ -8,7 +8,8 @@
 #include "harness/trace/rows.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  using namespace lockmark::trace;
+  using lockmark::trace::line_reader;
+  using lockmark::trace::row;
   std::string bytes(data, data + size);
   try {
     line_reader lines([&bytes] { return std::exchange(bytes, {}); }, "fuzz");

@@ -34,21 +34,24 @@ std::string rows_in(const std::string& text, std::size_t chunk = 4096) {
 }
 
 TEST(trace_rows, accepts_the_usual_exports) {
-  const std::vector<std::string> exports{
-      "time,key,hold_ms\n0,a,5\n0.25,b,1.5\n",
-      "\xEF\xBB\xBFTime;Key;Hold (ms)\r\n0;a;5\r\n0,25;b;1,5\r\n;;\r\n",
-      "Lock report\nExported "
-      "2026-03-01\n\nLOCK_NAME\tDuration_"
-      "us\tTIMESTAMP\na\t5000\t1772357400000\nb\t1500\t1772357400250",
-      "sep=|\nts|resource|hold|host\n2026-03-01T09:30:00Z|a|5ms|x\n2026-03-01 "
-      "10:30:00.250+01:00|\"b\"|1.5ms|y\n",
-      "1772357400.5,a,5ms\r1772357400.75,b,1500us\r",
-      "time,key,hold_s\n01/Mar/2026:09:30:00 "
-      "+0000,a,0.005\ntime,key,hold_s\n2026-03-01T09:30:00.25Z,b,1.5e-3\n",
-      R"({"@timestamp":1772357400000000000,"lock":"a","hold_ms":5,"tags":{"key":1}})"
-      "\n\n"
-      R"({"hold_ms":1.5,"lock":"b","@timestamp":1772357400250000000})"};
-  for (const std::string& text : exports) EXPECT_EQ(rows_in(text), "0 a 5000;250 b 1500;") << text;
+  const std::string json_lines = R"({"@timestamp":1772357400000000000,"lock":"a","hold_ms":5,"t":{}}
+
+{"hold_ms":1.5,"lock":"b","tags":{"key":1},"@timestamp":1772357400250000000})";
+  const std::string expected = "0 a 5000;250 b 1500;";
+  EXPECT_EQ(rows_in(json_lines), expected);
+  EXPECT_EQ(rows_in("time,key,hold_ms\n0,a,5\n0.25,b,1.5\n"), expected);
+  EXPECT_EQ(rows_in("\xEF\xBB\xBFTime;Key;Hold (ms)\r\n0;a;5\r\n0,25;b;1,5\r\n;;\r\n"), expected);
+  EXPECT_EQ(rows_in("Lock report\nExported 2026-03-01\n\n"
+                    "LOCK_NAME\tDuration_us\tTIMESTAMP\n"
+                    "a\t5000\t1772357400000\nb\t1500\t1772357400250"),
+            expected);
+  EXPECT_EQ(rows_in("sep=|\nts|resource|hold|host\n2026-03-01T09:30:00Z|a|5ms|x\n"
+                    "2026-03-01 10:30:00.250+01:00|\"b\"|1.5ms|y\n"),
+            expected);
+  EXPECT_EQ(rows_in("1772357400.5,a,5ms\r1772357400.75,b,1500us\r"), expected);
+  EXPECT_EQ(rows_in("time,key,hold_s\n01/Mar/2026:09:30:00 +0000,a,0.005\n"
+                    "time,key,hold_s\n2026-03-01T09:30:00.25Z,b,1.5e-3\n"),
+            expected);
 }
 
 TEST(trace_rows, reads_utf16) {

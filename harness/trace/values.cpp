@@ -249,7 +249,7 @@ parsed<timestamp> parse_time(std::string_view text, const number_format& format)
     }
     return timestamp{.ns = *ns, .since = origin::midnight};
   }
-  const auto dated = parse_date_and_time(text);
+  auto dated = parse_date_and_time(text);
   if (dated) return dated;
   const auto offset = config::parse_duration(text);
   if (!offset) return dated;
@@ -257,7 +257,7 @@ parsed<timestamp> parse_time(std::string_view text, const number_format& format)
 }
 
 parsed<duration> parse_hold(std::string_view text, const number_format& format) {
-  const auto hold = parse_any_hold(text, format);
+  auto hold = parse_any_hold(text, format);
   if (hold && *hold > std::chrono::hours{1})
     return config::expected("a hold time of at most 1h", text);
   return hold;

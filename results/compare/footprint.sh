@@ -11,28 +11,29 @@
 . "$(dirname "$0")/common.sh"
 need /usr/bin/time time
 
-# measure ARGUMENT...: runs lockmark and sets $megabytes and $start_s, the time until it measures.
+# measure ARGUMENT...: runs lockmark and sets $megabytes, and $overhead_s to the time that it spent
+# before and after the measurement window.
 measure() {
-  local began
+  local seconds kilobytes
   rm -rf "$work/runs"
-  began=$(date +%s.%N)
-  /usr/bin/time -q -f %M -o "$work/peak" "$bin/lockmark" run "$@" --out "$work/runs" --quiet \
+  /usr/bin/time -q -f '%e %M' -o "$work/cost" "$bin/lockmark" run "$@" --out "$work/runs" --quiet \
     >"$work/said" 2>&1 || [ $? = 3 ] || die "lockmark run $* failed: $(cat "$work/said")"
-  megabytes=$(calc 0 "$(cat "$work/peak") / 1024")
-  start_s=$(awk -F'"' '/"started_utc"/ { print $4; exit }' "$work"/runs/*/run.json | date -f - +%s.%N)
-  start_s=$(calc 2 "$start_s - $began")
+  read -r seconds kilobytes <"$work/cost"
+  run_json=$(echo "$work"/runs/*/run.json)
+  megabytes=$((kilobytes / 1024))
+  overhead_s=$(calc 2 "$seconds - $(value window_s)")
 }
 
 key_spaces() {
   local lock target keys row
-  echo '| lock | keys | start (s) | MB in 2 s | MB in 20 s |'
+  echo '| lock | keys | start and cleanup (s) | MB in 2 s | MB in 20 s |'
   echo '|---|---|---:|---:|---:|'
   for lock in ${LOCKS:-redis/lua zookeeper/sequential etcd/mutex mysql/get_lock postgres/advisory}; do
     target=$(up "${lock%%/*}")
     for keys in 'uniform(100000000)' unique; do
       set -- many_keys --on "$target" --lock "$lock" --keys "$keys" --set warmup=0s
       measure "$@" --duration 2s
-      row="| \`$lock\` | \`$keys\` | $start_s | $megabytes |"
+      row="| \`$lock\` | \`$keys\` | $overhead_s | $megabytes |"
       measure "$@" --duration 20s
       echo "$row $megabytes |"
     done
