@@ -65,7 +65,9 @@ check() { # NAME TARGET LOCK
     value=$(awk -v q="\"q\": $q," '/"response"/ { inside = 1 }
       inside && index($0, q) { hit = 1 }
       hit && /"value_ns"/ { gsub(/[",]/, ""); print $2 == ">" ? 1e18 : $2; exit }' "$run_json")
-    [ "$(awk "BEGIN { print ($value < $limit_ms * 1e6) }")" = 1 ] && held=$((held + 1))
+    [ "$value" != null ] || echo "$3: validation run $i has too few samples" >&2
+    [ "$value" != null ] && [ "$(awk "BEGIN { print ($value < $limit_ms * 1e6) }")" = 1 ] &&
+      held=$((held + 1))
   done
   printf '| `%s` | `%s` | %.1f | %.1f | %.1f | %d | %.0f | %d | %d of %d |\n' "$3" "$keys" "$rate" \
     "$limit" "$high" "$clients" "$seconds" "$((kilobytes / 1024))" "$held" "$later"

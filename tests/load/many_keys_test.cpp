@@ -71,7 +71,7 @@ TEST(many_keys_with_a_broken_lock, report_its_violations) {
                        "zipf(100000000, 1.2)", "--set", "options.two_holders=5", "--duration", "1",
                        "--quiet", "--out", dir / "runs"});
   EXPECT_EQ(e.status, 1) << e.err;
-  EXPECT_THAT(e.out, testing::HasSubstr("VIOLATED"));
+  EXPECT_THAT(e.out, testing::HasSubstr("NOT HELD"));
 }
 
 }  // namespace
