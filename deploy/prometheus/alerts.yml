@@ -1,19 +1,32 @@
 # Alerts for unattended runs. Some of them need rules.yml. Adjust the thresholds to your own
 # objectives. Counters restart at 0 with every run, so `> 0` refers to the current run.
+#
+# A Pushgateway keeps the last push after lockmark has exited or was killed. The `unless` clauses
+# on push_time_seconds end an alert once that push is too old. They do not match scraped metrics.
+#   - Alerts about a run's results allow 120 s, so that a short run still sends a notification.
+#   - Alerts about the current state allow 10 s. This must be less than the 15 s of a rate, or a
+#     killed run would look like an unavailable lock.
+#   - Alerts on ratios and quantiles need no clause, because they have no value without attempts.
 groups:
   # Evaluated every second, because a run may last only a few seconds.
   - name: lockmark-safety
     interval: 1s
     rules:
       - alert: LockmarkViolation
-        expr: sum without (kind) (lockmark_violations_total{kind!="possible"}) > 0
+        expr: |
+          sum without (kind) (lockmark_violations_total{kind!="possible"}) > 0
+            unless ignoring (backend, lock, topology, scenario)
+              timestamp(push_time_seconds) - push_time_seconds > 120
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.lock }} on {{ $labels.topology }} had a safety violation"
           description: "{{ $value }} violations in {{ $labels.scenario }}. See run.json for examples."
 
       - alert: LockmarkStuck
-        expr: lockmark_run_progress{state="stuck"} > 0
+        expr: |
+          lockmark_run_progress{state="stuck"} > 0
+            unless ignoring (backend, lock, topology, scenario, state)
+              timestamp(push_time_seconds) - push_time_seconds > 120
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.lock }} on {{ $labels.topology }} is stuck"
@@ -21,21 +34,30 @@ groups:
 
       # Errors are expected in a run that injects faults.
       - alert: LockmarkErrors
-        expr: lockmark_run_top_error > 0 unless ignoring (error, fault) lockmark_fault_active
+        expr: |
+          lockmark_run_top_error > 0 unless ignoring (error, fault) lockmark_fault_active
+            unless ignoring (backend, lock, topology, scenario, error)
+              timestamp(push_time_seconds) - push_time_seconds > 120
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.lock }} on {{ $labels.topology }} had errors"
           description: "{{ $value }} x {{ $labels.error }}"
 
       - alert: LockmarkRenewalLost
-        expr: lockmark_renewals_total{outcome="lost"} > 0
+        expr: |
+          lockmark_renewals_total{outcome="lost"} > 0
+            unless ignoring (backend, lock, topology, scenario, outcome)
+              timestamp(push_time_seconds) - push_time_seconds > 120
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.lock }} on {{ $labels.topology }} failed to renew leases"
           description: "{{ $value }} renewals failed, and the clients kept working without the lock."
 
       - alert: LockmarkReleaseNotOwner
-        expr: lockmark_release_failures_total{reason="not_owner"} > 0
+        expr: |
+          lockmark_release_failures_total{reason="not_owner"} > 0
+            unless ignoring (backend, lock, topology, scenario, reason)
+              timestamp(push_time_seconds) - push_time_seconds > 120
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.lock }} on {{ $labels.topology }} was lost before its release"
@@ -58,6 +80,8 @@ groups:
           run:lockmark_grants:rate15s == 0
             and lockmark_lock_waiters > 0
             and lockmark_holders == 0
+            unless ignoring (backend, lock, topology, scenario)
+              timestamp(push_time_seconds) - push_time_seconds > 10
         for: 5s
         labels: {severity: critical}
         annotations:
@@ -65,7 +89,10 @@ groups:
           description: "No waiting client has acquired the lock for 15 s, although it is free."
 
       - alert: LockmarkServerSilent
-        expr: lockmark_server_silent_seconds > 3
+        expr: |
+          lockmark_server_silent_seconds > 3
+            unless ignoring (backend, lock, topology, scenario)
+              timestamp(push_time_seconds) - push_time_seconds > 10
         labels: {severity: critical}
         annotations:
           summary: "no {{ $labels.topology }} server is replying"
@@ -83,7 +110,10 @@ groups:
     interval: 5s
     rules:
       - alert: LockmarkRunInvalid
-        expr: lockmark_run_validity{verdict="invalid"} > 0
+        expr: |
+          lockmark_run_validity{verdict="invalid"} > 0
+            unless ignoring (backend, lock, topology, scenario, verdict)
+              timestamp(push_time_seconds) - push_time_seconds > 120
         labels: {severity: warning}
         annotations:
           summary: "the results of {{ $labels.scenario }} with {{ $labels.lock }} are INVALID"

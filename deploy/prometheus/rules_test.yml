@@ -248,3 +248,149 @@ tests:
             exp_annotations:
               summary: the load generator is lagging in bad
               description: 1 % of the attempts start over 10 ms late although a client is free.
+
+  # The remaining tests cover pushed metrics, which stay in the Pushgateway after the last push.
+  - name: a short pushed run reports its results, and the alerts resolve two minutes later
+    interval: 1s
+    input_series:
+      - series: push_time_seconds{instance="h"}
+        values: _x10 10x600
+      - series: lockmark_violations_total{instance="h", lock="l", kind="certain"}
+        values: _x10 1x600
+      - series: >-
+          lockmark_run_progress{instance="h", backend="b", lock="l", topology="t", scenario="s",
+          state="stuck"}
+        values: _x10 1x600
+      - series: lockmark_run_top_error{instance="h", lock="l", error="READONLY"}
+        values: _x10 1x600
+      - series: lockmark_renewals_total{instance="h", lock="l", outcome="lost"}
+        values: _x10 1x600
+      - series: lockmark_release_failures_total{instance="h", lock="l", reason="not_owner"}
+        values: _x10 1x600
+      - series: lockmark_run_validity{instance="h", lock="l", verdict="invalid"}
+        values: _x10 1x600
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10s
+        exp_samples:
+          - {labels: '{alertname="LockmarkViolation"}', value: 1}
+          - {labels: '{alertname="LockmarkStuck"}', value: 1}
+          - {labels: '{alertname="LockmarkErrors"}', value: 1}
+          - {labels: '{alertname="LockmarkRenewalLost"}', value: 1}
+          - {labels: '{alertname="LockmarkReleaseNotOwner"}', value: 1}
+          - {labels: '{alertname="LockmarkRunInvalid"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 130s
+        exp_samples:
+          - {labels: '{alertname="LockmarkViolation"}', value: 1}
+          - {labels: '{alertname="LockmarkStuck"}', value: 1}
+          - {labels: '{alertname="LockmarkErrors"}', value: 1}
+          - {labels: '{alertname="LockmarkRenewalLost"}', value: 1}
+          - {labels: '{alertname="LockmarkReleaseNotOwner"}', value: 1}
+          - {labels: '{alertname="LockmarkRunInvalid"}', value: 1}
+      - expr: ALERTS
+        eval_time: 135s
+      - expr: ALERTS
+        eval_time: 10m
+
+  - name: the alerts of a pushed run resolve after lockmark is killed at 60 s
+    interval: 1s
+    input_series:
+      - series: push_time_seconds{instance="h"}
+        values: 0+1x60 60x540
+      - series: lockmark_violations_total{instance="h", lock="l", kind="certain"}
+        values: 1x600
+      - series: lockmark_renewals_total{instance="h", lock="l", outcome="lost"}
+        values: 1x600
+      - series: lockmark_release_failures_total{instance="h", lock="l", reason="not_owner"}
+        values: 1x600
+      - series: lockmark_grants_total{instance="h", lock="l"}
+        values: 0x600
+      - series: lockmark_lock_waiters{instance="h", lock="l"}
+        values: 3x600
+      - series: lockmark_holders{instance="h", lock="l"}
+        values: 0x600
+      - series: lockmark_server_silent_seconds{instance="h", lock="l"}
+        values: 0+1x60 60x540
+      - series: lockmark_attempts_total{instance="h", lock="l", outcome="granted"}
+        values: 0x600
+      - series: lockmark_attempts_total{instance="h", lock="l", outcome="doubt_lost"}
+        values: 0+5x60 300x540
+      - series: lockmark_send_lag_seconds_bucket{instance="h", lock="l", cause="timer", le="0.03"}
+        values: 0x600
+      - series: lockmark_send_lag_seconds_bucket{instance="h", lock="l", cause="timer", le="+Inf"}
+        values: 0+5x60 300x540
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 60s
+        exp_samples:
+          - {labels: '{alertname="LockmarkViolation"}', value: 1}
+          - {labels: '{alertname="LockmarkRenewalLost"}', value: 1}
+          - {labels: '{alertname="LockmarkReleaseNotOwner"}', value: 1}
+          - {labels: '{alertname="LockmarkUnavailable"}', value: 1}
+          - {labels: '{alertname="LockmarkServerSilent"}', value: 1}
+          - {labels: '{alertname="LockmarkDoubts"}', value: 1}
+          - {labels: '{alertname="LockmarkSuccessLow"}', value: 1}
+          - {labels: '{alertname="LockmarkSentLate"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 85s
+        exp_samples:
+          - {labels: '{alertname="LockmarkViolation"}', value: 1}
+          - {labels: '{alertname="LockmarkRenewalLost"}', value: 1}
+          - {labels: '{alertname="LockmarkReleaseNotOwner"}', value: 1}
+      - expr: ALERTS
+        eval_time: 185s
+      - expr: ALERTS
+        eval_time: 10m
+
+  - name: a healthy pushed run that is killed between two holds does not become unavailable
+    interval: 1s
+    input_series:
+      - series: push_time_seconds{instance="h"}
+        values: 0+1x60 60x540
+      - series: lockmark_grants_total{instance="h", lock="l"}
+        values: 0+10x60 600x540
+      - series: lockmark_lock_waiters{instance="h", lock="l"}
+        values: 3x600
+      - series: lockmark_holders{instance="h", lock="l"}
+        values: 0x600
+    promql_expr_test:
+      - expr: count_over_time(ALERTS[10m])
+        eval_time: 10m
+
+  # The host "again" starts its second run at 300 s. The host "old" also pushes to a second
+  # Pushgateway, whose target has the label site="b".
+  - name: an old push does not silence other runs
+    interval: 1s
+    input_series:
+      - series: push_time_seconds{instance="old"}
+        values: 0x600
+      - series: lockmark_violations_total{instance="old", lock="l", kind="certain"}
+        values: 1x600
+      - series: push_time_seconds{instance="old", site="b"}
+        values: 0+1x600
+      - series: lockmark_violations_total{instance="old", lock="l", kind="certain", site="b"}
+        values: 1x600
+      - series: push_time_seconds{instance="again"}
+        values: 0x299 300x300
+      - series: lockmark_violations_total{instance="again", lock="l", kind="certain"}
+        values: 1x600
+      - series: lockmark_violations_total{instance="old:9464", lock="l", kind="certain"}
+        values: 1x600
+    promql_expr_test:
+      - expr: count by (instance, site) (ALERTS{alertstate="firing"})
+        eval_time: 295s
+        exp_samples:
+          - {labels: '{instance="old", site="b"}', value: 1}
+          - {labels: '{instance="old:9464"}', value: 1}
+      - expr: count by (instance, site) (ALERTS{alertstate="firing"})
+        eval_time: 305s
+        exp_samples:
+          - {labels: '{instance="old", site="b"}', value: 1}
+          - {labels: '{instance="old:9464"}', value: 1}
+          - {labels: '{instance="again"}', value: 1}
+      - expr: count by (instance, site) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{instance="old", site="b"}', value: 1}
+          - {labels: '{instance="old:9464"}', value: 1}
