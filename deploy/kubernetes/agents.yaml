@@ -12,7 +12,9 @@ spec:
   completions: 3
   parallelism: 3
   # Do not restart a failed agent, because the coordinator would reject the replacement.
-  backoffLimit: 0
+  # The limit is per index so that the other agents keep running: with backoffLimit, the first
+  # failure would terminate them all. Requires Kubernetes 1.29 or later.
+  backoffLimitPerIndex: 0
   podReplacementPolicy: Failed
   ttlSecondsAfterFinished: 86400
   template:

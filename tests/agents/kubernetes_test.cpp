@@ -165,9 +165,18 @@ TEST_F(kubernetes, has_as_many_agents_as_are_waited_for) {
 TEST_F(kubernetes, starts_no_pod_again) {
   for (const char* job : {"lockmark-agents", "lockmark-coordinator"}) {
     const YAML::Node spec = resource("Job", job)["spec"];
-    EXPECT_EQ(spec["backoffLimit"].as<int>(), 0);
+    const bool is_indexed = spec["completionMode"].IsDefined();
+    EXPECT_EQ(spec[is_indexed ? "backoffLimitPerIndex" : "backoffLimit"].as<int>(-1), 0) << job;
     EXPECT_EQ(spec["podReplacementPolicy"].as<std::string>(), "Failed");
     EXPECT_EQ(spec["template"]["spec"]["restartPolicy"].as<std::string>(), "Never");
+  }
+}
+
+// Each of these settings can fail the whole Job, which terminates the pods that are still running.
+TEST_F(kubernetes, keeps_the_other_agents_running_when_one_fails) {
+  const YAML::Node spec = resource("Job", "lockmark-agents")["spec"];
+  for (const char* key : {"backoffLimit", "maxFailedIndexes", "podFailurePolicy"}) {
+    EXPECT_FALSE(spec[key].IsDefined()) << key;
   }
 }
 
