@@ -2,8 +2,8 @@ add_executable(runtime_probe runtime_probe.cpp)
 target_link_libraries(runtime_probe PRIVATE lm_flags lm_old_glibc Threads::Threads)
 
 end_to_end_test(package_test
-  SOURCES dependencies_test.cpp fetch_servers_test.cpp manual_test.cpp package_test.cpp
-    portable_test.cpp quickstart_test.cpp release_test.cpp
+  SOURCES action_test.cpp dependencies_test.cpp fetch_servers_test.cpp manual_test.cpp
+    package_test.cpp portable_test.cpp quickstart_test.cpp release_test.cpp
   USES lm_docs_markdown RUNS lockmark_portable runtime_probe LABELS server)
 target_compile_definitions(package_test PRIVATE LOCKMARK_BUILD="${PROJECT_BINARY_DIR}"
   LOCKMARK_CMAKE="${CMAKE_COMMAND}" LOCKMARK_PROBE="$<TARGET_FILE:runtime_probe>")

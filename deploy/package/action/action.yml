@@ -6,10 +6,13 @@
 #       package: https://github.com/OWNER/lockmark/releases/download/v0.1.0/FILE
 #       arguments: |
 #         contended
-#         --quick
 #         --on=local:redis
-#         --baseline=lock=redis/lua
-#         --candidate=lock=redis/redisson
+#         --set=lock=exec/lock
+#         --baseline=options.command='python3 main/my_lock.py'
+#         --candidate=options.command='python3 my_lock.py'
+#
+# The example compares two versions of your client. It expects the pull request in the workspace and
+# the base branch in the folder main.
 name: lockmark gate
 description: Fail the job if a distributed lock has a performance regression or a safety violation
 inputs:
@@ -27,6 +30,12 @@ inputs:
   arguments:
     description: Arguments for `lockmark gate`, one per line
     required: true
+  name:
+    description: >-
+      Name of this gate, which identifies its comment and its output folder. It must be unique among
+      the gates that run on a pull request. By default, a gate is identified by its workflow, job,
+      matrix values and arguments.
+    default: ""
   comment:
     description: Whether to comment on the pull request (requires write access to pull requests)
     default: "true"
@@ -43,6 +52,17 @@ outputs:
   summary:
     description: Path of the Markdown summary
     value: ${{ steps.gate.outputs.summary }}
+  folder:
+    description: Path of the folder with this gate's summary, JUnit report (gate.xml) and runs
+    value: ${{ steps.gate.outputs.folder }}
+  benchmark:
+    description: >-
+      Path of the results for github-action-benchmark (customSmallerIsBetter), or empty if the gate
+      wrote none
+    value: ${{ steps.gate.outputs.benchmark }}
+  bencher:
+    description: Path of the results in Bencher Metric Format, or empty if the gate wrote none
+    value: ${{ steps.gate.outputs.bencher }}
 runs:
   using: composite
   steps:
@@ -59,6 +79,11 @@ runs:
       run: '"$GITHUB_ACTION_PATH/gate"'
       env:
         LOCKMARK_ARGUMENTS: ${{ inputs.arguments }}
+        LOCKMARK_NAME: ${{ inputs.name }}
+        LOCKMARK_MATRIX: ${{ toJSON(matrix) }}
+        LOCKMARK_MATRIX_INDEX: ${{ strategy.job-index }}
+        # For a pull request, github.sha is a temporary merge commit.
+        LOCKMARK_COMMIT: ${{ github.event.pull_request.head.sha || github.sha }}
     - name: Comment
       if: inputs.comment == 'true' && github.event_name == 'pull_request'
       shell: bash
@@ -67,6 +92,7 @@ runs:
         GH_TOKEN: ${{ inputs.token }}
         GH_REPO: ${{ github.repository }}
         LOCKMARK_PULL_REQUEST: ${{ github.event.pull_request.number }}
+        LOCKMARK_ID: ${{ steps.gate.outputs.id }}
         LOCKMARK_SUMMARY: ${{ steps.gate.outputs.summary }}
     - name: Verdict
       shell: bash
