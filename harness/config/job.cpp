@@ -318,6 +318,10 @@ option_table<job> run_control_keys() {
   return {
     declare("warmup", &job::warmup, "1s", {0s, 24h},
             "how long the load runs before the measurement starts"),
+    declare("cooldown", &job::cooldown, "false",
+            "whether the load continues after the measurement until the measured attempts have "
+            "finished, so that a short run does not understate long waits; has no effect with "
+            "agents"),
     declare("stop.samples", &job::stop_samples, "0", {0, 1'000'000'000'000},
             "minimum number of attempts to measure; 0 means no minimum"),
     declare("stop.owner_changes", &job::stop_owner_changes, "0", {0, 1'000'000'000'000},
@@ -426,6 +430,7 @@ std::string print_job(const job& printed) {
   // Releases that predate these keys can still read a job that does not use them.
   std::erase(settings, std::pair<std::string, std::string>{"prefix", ""});
   std::erase(settings, std::pair<std::string, std::string>{"connections", "auto"});
+  std::erase(settings, std::pair<std::string, std::string>{"cooldown", "false"});
   std::erase_if(settings, [&](const auto& s) {
     return printed.trace_file.empty() && s.first.starts_with("trace.");
   });

@@ -96,6 +96,7 @@ struct job {
   guard_kind guard{};
 
   duration warmup{};
+  bool cooldown{};
   std::uint64_t stop_samples{};        // 0: none
   std::uint64_t stop_owner_changes{};  // 0: none
   duration stop_duration{};            // 0: none

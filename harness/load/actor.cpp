@@ -57,6 +57,7 @@ void actor::begin(time_point intended, lateness why, std::optional<std::uint64_t
   intended_ = intended;
   why_late_ = why;
   counted_ = stage_.window.contains(to_ns(intended));
+  if (counted_) gauges::add(stage_.gauges.awaited, 1);
   in_attempt_ = true;
   in_no_call();
   started_ = false;
@@ -164,6 +165,7 @@ bool actor::answered(const outcome<grant>& answer) {
 void actor::got_it(time_point at, duration pipe) {
   ending_ = ending::granted;
   reached(at);
+  if (counted_) gauges::add(stage_.gauges.awaited, -1);
   gauges::add(stage_.gauges.granted, 1);
   count(counter::granted);
   record(series::response, at - intended_ - pipe);
@@ -359,6 +361,7 @@ void actor::finish(time_point at) {
   gauges::add(stage_.gauges.finished, 1);
   if (counted_) gauges::add(stage_.gauges.counted, 1);
   if (ending_ == ending::granted) return;
+  if (counted_) gauges::add(stage_.gauges.awaited, -1);
   if (started_) {
     const bool certain = ending_ == ending::refused;
     note(check::event_kind::ended, at, certain ? check::answer::refused : check::answer::in_doubt);

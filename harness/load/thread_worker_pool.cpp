@@ -106,6 +106,10 @@ void thread_worker_pool::hurry() {
   for (const auto& m : members_) m->work.hurry();
 }
 
+void thread_worker_pool::rewind() {
+  for (const auto& m : members_) m->work.rewind();
+}
+
 void thread_worker_pool::close() {
   for (const auto& m : members_) m->work.close();
 }

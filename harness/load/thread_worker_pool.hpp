@@ -26,6 +26,7 @@ class thread_worker_pool final : public worker_pool {
   void go(time_point start) override;
   void stop() override;
   void hurry() override;
+  void rewind() override;
   void close() override;
   task<bool> join(loop& controller, duration patience) override;
   std::vector<pool_member*> members() override;

@@ -68,8 +68,26 @@ void worker::stop_clients() {
 void worker::close() {
   loop_.post([this] {
     stop_clients();
+    closing_ = true;
     close_.set();
   });
+}
+
+void worker::rewind() {
+  ready_.store(false, std::memory_order_release);
+  loop_.post([this] { close_.set(); });
+}
+
+void worker::reset() {
+  gone_ = stopping_ = over_ = false;
+  go_.clear();
+  idle_.clear();
+  backlog_.clear();
+  slots_.clear();
+  make_slots();
+  gauges_.finished = gauges_.counted = gauges_.granted = 0;
+  publish(loop_.now());
+  quiet_.store(false, std::memory_order_release);
 }
 
 void worker::hurry() {
@@ -96,12 +114,14 @@ void worker::fail(std::exception_ptr why) {
 
 task<void> worker::live() {
   co_await open_sessions();
-  if (!failure_) {
+  while (!failure_) {
     ready_.store(true, std::memory_order_release);
     co_await go_.wait();
     if (gone_) co_await carry_load();
     quiet_.store(true, std::memory_order_release);
     co_await close_.wait();
+    if (closing_) break;
+    reset();
   }
   co_await close_sessions();
   if (failure_) std::rethrow_exception(failure_);

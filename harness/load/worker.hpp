@@ -61,6 +61,8 @@ class worker {
   void stop();
   void hurry();
   void close();
+  // Keeps the sessions and becomes ready() for another go(), with new clients. REQUIRES: quiet().
+  void rewind();
 
   bool ready() const { return ready_.load(std::memory_order_acquire); }
   // No client is running any more; the sessions stay open until close().
@@ -88,6 +90,7 @@ class worker {
   task<void> open_sessions();
   task<void> open_session(std::size_t n);
   void make_slots();
+  void reset();
   task<void> carry_load();
   task<void> close_sessions();
   task<void> close_session(session& s);
@@ -133,6 +136,7 @@ class worker {
   signal close_;
   time_point start_;
   bool gone_ = false;  // go() was called
+  bool closing_ = false;
   bool looked_stuck_ = false;
   bool stopping_ = false;
   bool over_ = false;  // no client is running; heartbeat and tick may end

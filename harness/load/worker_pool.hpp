@@ -73,6 +73,9 @@ class worker_pool {
   virtual void announce() {}
   virtual void stop() = 0;
   virtual void hurry() = 0;
+  // Returns to the state before go(), once all_ready() is true again. The sessions stay open.
+  // Only threads can do this. REQUIRES: all_quiet().
+  virtual void rewind() {}
   // Orderly end of everything left; does not wait, join() does.
   virtual void close() = 0;
   // Ends members that are not quiet, if that is possible without their help. True: they are gone.

@@ -1,9 +1,11 @@
 lockmark_library(lm_run
-  SOURCES collector.cpp controller.cpp controller_begin.cpp controller_end.cpp demand.cpp
+  SOURCES collector.cpp controller.cpp controller_begin.cpp controller_blocks.cpp
+    controller_end.cpp demand.cpp
     final_probe.cpp fit.cpp guarding.cpp judge_run.cpp run_job.cpp watch.cpp
   USES lm_housekeeping lm_load lm_result)
 lockmark_test(run_test
-  SOURCES broken_driver_test.cpp descriptors_test.cpp driver_says_test.cpp freezes_test.cpp
+  SOURCES blocks_test.cpp
+    broken_driver_test.cpp descriptors_test.cpp driver_says_test.cpp freezes_test.cpp
     history_test.cpp live_test.cpp opening_test.cpp pause_test.cpp
     run_faults_test.cpp run_test.cpp safety_test.cpp
   USES lm_run lm_workloads lm_memory lm_faulty lm_combined LABELS unit LONG)

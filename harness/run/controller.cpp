@@ -31,19 +31,24 @@ duration wipe_timeout(const config::job& job) {
 }  // namespace
 
 run_controller::run_controller(const setup& s, loop& l, worker_pool& workers, window& w,
-                               stuck_handler on_stuck)
+                               stuck_handler on_stuck, block_hooks blocks)
     : setup_(s),
       job_(s.job),
       loop_(l),
       pool_(workers),
       window_(w),
       on_stuck_(std::move(on_stuck)),
+      blocks_(std::move(blocks)),
       calls_(l, std::string(s.lock.name), s.stuck_after),
       faults_(l, faults::read_faults(s.job.faults), s.injector),
       housekeeper_(l, s.make_admin ? s.make_admin(l) : nullptr),
       stages_(config::stages_of(s.job).stages, s.job.wait) {
+  start_collecting();
+}
+
+void run_controller::start_collecting() {
   collector::event_sink events;
-  if (s.on_event) {
+  if (setup_.on_event) {
     events = [this](const check::event& e) { pass_on([&] { setup_.on_event(e); }); };
   }
   collector_ = std::make_unique<collector>(
@@ -53,9 +58,26 @@ run_controller::run_controller(const setup& s, loop& l, worker_pool& workers, wi
 }
 
 task<void> run_controller::conduct(result& r) {
+  std::exception_ptr failure = co_await run_block(r);
+  while (!failure && blocks_.finish) {
+    const bool again = co_await wait_for_next_block(r);
+    if (!again) break;
+    failure = co_await run_block(r);
+  }
+  co_await close(
+      r, may_have_created_ ? wipe_timeout(job_) : std::min(job_.command_timeout, farewell_within));
+  co_await end_the_stuck(r);
+  if (failure && window_.start_ns.load() == window::never) rethrow_with(failure, leftovers_);
+}
+
+task<std::exception_ptr> run_controller::run_block(result& r) {
   std::exception_ptr failure;
   try {
-    co_await begin(r);
+    if (is_first_block_) {
+      co_await begin(r);
+    } else {
+      co_await rewind(r);
+    }
     co_await warm_up(r);
     co_await measure(r);
   } catch (const std::exception& e) {
@@ -65,16 +87,12 @@ task<void> run_controller::conduct(result& r) {
     r.why = e.what();
   }
   if (load_began_) co_await drain(r);
-  const bool has_window = window_.start_ns.load() != window::never;
-  if (has_window) {
+  if (window_.start_ns.load() != window::never) {
     co_await count_on_server(r);
     draw_conclusions(r);
     co_await check_progress(r);
   }
-  co_await close(
-      r, may_have_created_ ? wipe_timeout(job_) : std::min(job_.command_timeout, farewell_within));
-  co_await end_the_stuck(r);
-  if (failure && !has_window) rethrow_with(failure, leftovers_);
+  co_return failure;
 }
 
 // Writing results can fail (a full disk); measuring goes on.
@@ -141,7 +159,8 @@ task<void> run_controller::warm_up(result& r) {
   std::int64_t before = 0;
   while (!must_stop_warming_up()) {
     const duration elapsed = loop_.now() - went_;
-    const bool settled = is_fixed || setup_.pacer != nullptr || stats::warmup_ended(rates);
+    const bool settled =
+        is_fixed || setup_.pacer != nullptr || !is_first_block_ || stats::warmup_ended(rates);
     if (elapsed >= job_.warmup && (settled || elapsed >= longest_warmup * job_.warmup)) break;
     co_await next_tick();
     run_tick(phase::warming_up, went_);
@@ -224,7 +243,7 @@ task<void> run_controller::end_window(result& r) {
   window_.end_ns.store(to_ns(end));
   pool_.announce();
   co_await wait_until(end, phase::measuring, from_ns(r.window_start_ns));
-  pool_.stop();
+  if (!job_.cooldown) pool_.stop();
   r.window_ns = to_ns(end) - r.window_start_ns;
   const host_sample host_after = sample_host();
   const auto length = static_cast<double>(r.window_ns);
@@ -238,6 +257,18 @@ task<void> run_controller::end_window(result& r) {
   r.self.cpu_waiting = waiting_share(window_began_.host, host_after, r.window_ns);
   r.self.times_throttled =
       host_after.times_throttled.value_or(0) - window_began_.host.times_throttled.value_or(0);
+  if (job_.cooldown) co_await cool_down(r);
+}
+
+// If the load ended with the window, the longest waits would be cut short.
+task<void> run_controller::cool_down(const result& r) {
+  const time_point since = loop_.now();
+  while (r.how == ending::complete && interrupts() == 0 && loop_.now() - since < job_.wait &&
+         collector_->sum(&gauges::awaited) > 0) {
+    co_await next_tick();
+    run_tick(phase::draining, since);
+  }
+  pool_.stop();
 }
 
 // Whether something ends the measurement early; the result says what.

@@ -27,7 +27,8 @@ class run_controller {
   // only if the call will end after all.
   using stuck_handler = std::function<void(result&, const std::string& sentence)>;
 
-  run_controller(const setup& s, loop& l, worker_pool& workers, window& w, stuck_handler on_stuck);
+  run_controller(const setup& s, loop& l, worker_pool& workers, window& w, stuck_handler on_stuck,
+                 block_hooks blocks = {});
 
   // Throws the error that kept the window from beginning. A later error is in the result, as `how`
   // and `why`; so are all measurements up to it.
@@ -36,6 +37,10 @@ class run_controller {
  private:
   template <class Call>
   void pass_on(Call call);
+  void start_collecting();
+  task<std::exception_ptr> run_block(result& r);
+  task<bool> wait_for_next_block(const result& r);
+  task<void> rewind(result& r);
   task<void> begin(result& r);
   task<void> look_ahead(result& r);
   task<void> load_rows();
@@ -53,6 +58,7 @@ class run_controller {
   void see_interval(const interval& whole, std::int64_t at_ns);
   task<void> wait_until(time_point when, phase now, time_point since);
   task<void> end_window(result& r);
+  task<void> cool_down(const result& r);
   task<void> drain(result& r);
   bool give_up_on_clients(result& r);
   task<void> count_on_server(result& r);
@@ -82,6 +88,7 @@ class run_controller {
   worker_pool& pool_;
   window& window_;
   const stuck_handler on_stuck_;
+  const block_hooks blocks_;
   driver_calls calls_;
   faults::schedule faults_;
   housekeeping::housekeeper housekeeper_;
@@ -94,12 +101,14 @@ class run_controller {
   bool pool_started_ = false;
   bool load_began_ = false;
   bool pool_ended_ = true;
+  bool is_first_block_ = true;
   int ticks_ = 0;
   time_point tick_at_;
   time_point went_;
   double paced_per_s_ = -1;
   std::string not_passed_on_;  // the reason; empty: everything was
   server_counters server_before_;
+  std::vector<std::uint64_t> commits_before_;  // of an optimistic lock, in earlier blocks
   struct at_start {
     std::int64_t busy_ns = 0;
     std::int64_t elsewhere_ns = 0;

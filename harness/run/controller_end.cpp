@@ -49,8 +49,13 @@ task<void> run_controller::ask_server(result& r, time_point deadline) {
   r.server = grown(server_before_, after);
   r.server_counted_s = std::chrono::duration<double>(loop_.now() - went_).count();
   if (!setup_.lock.has.has(feature::optimistic)) co_return;
-  const auto commits =
+  const auto totals =
       co_await calls_.wait_for(setup_.behind.commits(loop_, deadline), deadline, "commits");
+  std::vector<std::uint64_t> commits = totals;
+  for (std::size_t i = 0; i < std::min(commits.size(), commits_before_.size()); ++i) {
+    commits[i] -= std::min(commits[i], commits_before_[i]);
+  }
+  commits_before_ = totals;
   if (setup_.keys.is_large())
     co_return collector_->history().updates().server_counted_in_total(commits.at(0));
   for (std::uint32_t key = 0; key < commits.size(); ++key) {

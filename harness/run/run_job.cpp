@@ -80,10 +80,10 @@ result run_job(const setup& s, const real_clock& clock) {
   window& measured = own ? own_window : s.participants->measured();
   r.workers = static_cast<std::uint32_t>(workers.members().size());
   const duration least_window = std::min(s.job.stop_duration, s.job.stop_at_most);
-  hiccup_meter meter(clock, hiccup_period(least_window), measured);
+  std::optional<hiccup_meter> meter(std::in_place, clock, hiccup_period(least_window), measured);
   const auto judge = [&meter, &workers](result& of) {
-    meter.stop();
-    const hiccups& seen = meter.seen();
+    meter->stop();
+    const hiccups& seen = meter->seen();
     of.hiccup = seen.by_beat;
     of.late_wakes = seen.by_wake;
     judge_own_freezes(of, seen.freezes, seen.asleep);
@@ -92,10 +92,22 @@ result run_job(const setup& s, const real_clock& clock) {
 #endif
     judge_run(of, workers.cores() > 0 ? workers.cores() : usable_cores());
   };
-  run_controller controller(s, l, workers, measured, [&](result& so_far, const std::string& why) {
+  const auto on_stuck = [&](result& so_far, const std::string& why) {
     judge(so_far);
     s.on_stuck(so_far, why);
-  });
+  };
+  block_hooks blocks = s.blocks;
+  if (blocks.finish) {
+    blocks.finish = [&](result block) {
+      judge(block);
+      s.blocks.finish(std::move(block));
+    };
+    blocks.start = [&] {
+      meter.emplace(clock, hiccup_period(least_window), measured);
+      s.blocks.start();
+    };
+  }
+  run_controller controller(s, l, workers, measured, on_stuck, std::move(blocks));
   run_to_end(l, controller.conduct(r));
   judge(r);
   return r;
@@ -111,7 +123,7 @@ result run_job_simulated(const setup& s, simulated_clock& clock) {
   result r = blank_result(s);
   loop l{clock};
   thread_worker_pool workers(l, roles);
-  run_controller controller(s, l, workers, measured, s.on_stuck);
+  run_controller controller(s, l, workers, measured, s.on_stuck, s.blocks);
   run_to_end(l, controller.conduct(r));
   r.harness_cpu = r.busiest_worker = 0;
   r.self.steal = 0;

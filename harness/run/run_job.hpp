@@ -11,6 +11,7 @@
 #include "harness/load/worker.hpp"
 #include "harness/measure/hiccup.hpp"
 #include "harness/result/live.hpp"
+#include "harness/run/blocks.hpp"
 #include "harness/server_admin.hpp"
 
 namespace lockmark::faults {
@@ -61,6 +62,8 @@ struct setup {
   std::optional<trace::summary> trace{};
   // Sets the rate and ends the measurement. Null: the job does.
   run::pacer* pacer = nullptr;
+  // Empty for a single measurement. REQUIRES: no faults, no pacer and no participants.
+  block_hooks blocks{};
 
   // Removed from the error texts that drivers report.
   std::vector<std::string> secrets{};
