@@ -326,7 +326,7 @@ TEST(shipped_jobs, are_valid_and_explained) {
       "contended",  "herd",       "hot_lock", "hotspot",     "long_hold_renewed",
       "one_client", "open_rate",  "outage",   "partly_open", "read_mostly",
       "reentrant",  "short_wait", "soak",     "uncontended", "many_keys",
-      "replay",     "spike"};
+      "replay",     "spike",      "peak",     "short_hold"};
   EXPECT_EQ(names, expected);
 }
 

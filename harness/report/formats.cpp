@@ -54,7 +54,10 @@ std::optional<std::string> formatted(const std::string& format, const json& valu
   if (format == "count") return std::to_string(count_of(value));
   if (format == "share") return shown_share(value);
   if (format == "time") return shown_time(value);
-  if (format == "own_time") return shown_time(value, is_true(get("bound")));
+  if (format == "own_time" || format == "own_median" || format == "own_quantile") {
+    const bool is_median = format == "own_median" || (format == "own_quantile" && get("q") == 0.5);
+    return shown_time(value, is_true(get(is_median ? "median_bound" : "bound")));
+  }
   if (format == "s") return fmt::format("{:.1f}", real_of(value) / 1e9);
   if (format == "seconds") return fmt::format("{:.2f}", real_of(value) / 1e9);
   if (format == "ms") return value.is_number() ? shown_number(real_of(value) / 1e6, 3) : "-";

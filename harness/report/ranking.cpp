@@ -107,6 +107,13 @@ row merged(std::vector<row> repeats) {
   one.intervals.resize(one.values.size());
   for (std::size_t i = 0; i < one.values.size(); ++i) merge_figure(one, repeats, i);
   one.bound = std::ranges::any_of(repeats, &row::bound);
+  // A few limited runs do not make the median of all runs a bound.
+  for (const auto part :
+       {&affected_metrics::throughput, &affected_metrics::median, &affected_metrics::tail}) {
+    const auto limited =
+        std::ranges::count_if(repeats, [&](const row& r) { return r.bound && r.affected.*part; });
+    if (one.bound) one.affected.*part = 2 * static_cast<std::size_t>(limited) >= repeats.size();
+  }
   one.reasons.clear();
   for (const row& r : repeats) add_reasons(one.reasons, r.reasons);
   merge_progress_and_errors(one, every_run);
@@ -133,7 +140,8 @@ namespace {
 
 // Without an interval for each of the rows of a scenario there are no ranks.
 void rank_scenario(std::vector<row*> rows) {
-  std::erase_if(rows, [](const row* r) { return !r->valid || r->bound || r->stuck(); });
+  std::erase_if(rows,
+                [](const row* r) { return !r->valid || r->is_bound(ranked_by(*r)) || r->stuck(); });
   const auto interval_of = [](const row* r) { return r->interval_of(ranked_by(*r)); };
   if (std::ranges::any_of(rows, [&](const row* r) { return !interval_of(r); })) return;
   const auto best = [&](const row* r) {
@@ -151,17 +159,18 @@ void rank_scenario(std::vector<row*> rows) {
 }  // namespace
 
 std::vector<row> ranked(std::vector<row> rows) {
-  const auto scenarios = distinct(rows, &row::scenario);
+  const auto group = [](const row& r) { return std::pair(r.scenario, r.sweep); };
+  const auto scenarios = distinct(rows, group);
   const auto place = [&](const row& r) {
-    return std::tuple(std::ranges::find(scenarios, r.scenario), !r.valid || r.stuck(), r.bound,
-                      r.valid ? slowness(r) : 0.0);
+    return std::tuple(std::ranges::find(scenarios, group(r)), !r.valid || r.stuck(),
+                      r.is_bound(ranked_by(r)), r.valid ? slowness(r) : 0.0);
   };
   std::stable_sort(rows.begin(), rows.end(),
                    [&](const row& a, const row& b) { return place(a) < place(b); });
-  for (const std::string& scenario : scenarios) {
+  for (const auto& scenario : scenarios) {
     std::vector<row*> its;
     for (row& r : rows) {
-      if (r.scenario == scenario) its.push_back(&r);
+      if (group(r) == scenario) its.push_back(&r);
     }
     rank_scenario(std::move(its));
   }

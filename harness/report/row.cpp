@@ -157,12 +157,14 @@ row read_row(const json& content) {
   for (std::size_t i = 0; i < r.values.size(); ++i) {
     r.values[i] = read_figure(figures()[i], content);
   }
+  r.connections = run.value("connections", "auto");
   r.safety_class = verdict.at("safety_class");
   r.durability = durability_of(content);
   r.at_rate = run.at("loop") != "closed";
   r.complete = run.at("complete");
   r.valid = r.complete && verdict.at("valid") == true;
   r.bound = r.valid && !verdict.at("bound").is_null();
+  if (r.bound) r.affected = affected_metrics_of(content);
   r.reasons = reasons_of(content);
   read_progress_and_errors(verdict, r);
   const std::uint64_t tokens = token_findings(content);
@@ -205,6 +207,11 @@ reading& row::operator[](std::string_view name) {
   return values[place_of(name)];
 }
 
+std::string row::cell(std::string_view name) const {
+  const figure& f = known_figure(name);
+  return cell_text(f, (*this)[name], is_bound(f));
+}
+
 std::uint64_t row::samples() const {
   // A run folder that is not ours may claim any number.
   constexpr double most = 0x1.fffffffffffffp63;
@@ -237,14 +244,14 @@ row row_of(const recorded_run& run) {
 }
 
 std::vector<row> by_backend(std::vector<row> rows, std::span<const std::string_view> backends) {
-  const auto scenarios = distinct(rows, &row::scenario);
+  const auto group = [](const row& r) { return std::pair(r.scenario, r.sweep); };
+  const auto scenarios = distinct(rows, group);
   const auto topologies = distinct(rows, &row::topology);
   const auto locks = distinct(rows, &row::lock);
   const auto place = [&](const row& r) {
     const std::string_view backend = std::string_view(r.lock).substr(0, r.lock.find('/'));
-    return std::tuple(std::ranges::find(scenarios, r.scenario),
-                      std::ranges::find(backends, backend), std::ranges::find(locks, r.lock),
-                      std::ranges::find(topologies, r.topology));
+    return std::tuple(std::ranges::find(scenarios, group(r)), std::ranges::find(backends, backend),
+                      std::ranges::find(locks, r.lock), std::ranges::find(topologies, r.topology));
   };
   std::stable_sort(rows.begin(), rows.end(),
                    [&](const row& a, const row& b) { return place(a) < place(b); });

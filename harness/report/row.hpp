@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "harness/base/messages.hpp"
+#include "harness/report/caveats.hpp"
 #include "harness/report/figures.hpp"
 #include "harness/report/read.hpp"
 
@@ -32,12 +33,16 @@ struct row {
   std::string topology;
   std::string implementation;
   std::string scenario;
+  std::string sweep;         // "hold=5ms" in a table with --sweep; otherwise empty
+  std::string connections;   // empty if no mode applies
+  std::string reimplements;  // "Redisson" if the lock imitates that library; row_of leaves it empty
   std::string safety_class;
   std::string durability;  // of its servers' data, as these are set; empty: not known
   bool at_rate = false;  // attempts arrived by a rate: the speed is in the waits, not in the grants
   bool complete = false;
   bool valid = false;  // false for an incomplete run
   bool bound = false;  // the harness was the limit: rates are lower, times upper bounds
+  affected_metrics affected;        // by `bound`
   std::optional<message> untested;  // why the lock's verdict could not have been another one
   std::vector<message> reasons;     // of both verdicts
   std::string progress;  // "ok", "unconfirmed", "expected" or "stuck"; empty: not recorded
@@ -58,6 +63,11 @@ struct row {
   const reading& operator[](std::string_view name) const;
   reading& operator[](std::string_view name);
   std::uint64_t samples() const;
+  bool is_bound(const figure& f) const { return bound && affected.includes(f); }
+  // The value of the metric as tables show it. REQUIRES: a figure's name.
+  std::string cell(std::string_view name) const;
+  // The row has no run, and its reasons say why.
+  bool is_unmeasured() const { return run.empty() && !complete; }
   bool stuck() const { return progress == "stuck"; }
   // A violation was found, or the lock was stuck.
   bool failed() const;

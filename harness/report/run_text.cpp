@@ -21,12 +21,6 @@ extern const lockmark::templates::texts templates;
 
 namespace {
 
-struct line {
-  std::string label;
-  std::string text;
-  tone shade = tone::plain;
-};
-
 std::string exclusion_text(const json& content, const row& r) {
   const json& verdict = content.at("verdict");
   if (r.untested) return text_of(*r.untested);
@@ -113,7 +107,7 @@ std::string rate_text_of(const json& content, const row& r) {
   const figure& tps = known_figure("tps");
   const reading& grants = r[tps.name];
   if (!grants.value) return "-";
-  return fmt::format("{} grants/s over {:.2f} s", cell_text(tps, grants, r.bound),
+  return fmt::format("{} grants/s over {:.2f} s", r.cell(tps.name),
                      content.at("run").at("window_s").get<double>());
 }
 
@@ -169,7 +163,8 @@ json data_of(const json& content, const row& r) {
   data["cause"] = fault_at_violation(content);
   data["success"] = success_text(content, r);
   data["rate"] = rate_text_of(content, r);
-  data["bound"] = r.bound;
+  data["bound"] = r.bound && r.affected.tail;
+  data["median_bound"] = r.bound && r.affected.median;
   data.update(load_data(content));
   return data;
 }
@@ -182,13 +177,13 @@ std::string on_one_line(const std::string& text) {
   return line;
 }
 
-std::vector<line> lines_of(const json& data, const row& r) {
+std::vector<run_line> lines_of(const json& data, const row& r) {
   std::istringstream text(
       templates::filled({templates, on_one_line, formatted, true}, "run_lines", data));
-  std::vector<line> lines;
+  std::vector<run_line> lines;
   for (std::string each; std::getline(text, each);) {
     const auto tab = each.find('\t');
-    line& l = lines.emplace_back(line{each.substr(0, tab), each.substr(tab + 1)});
+    run_line& l = lines.emplace_back(run_line{each.substr(0, tab), each.substr(tab + 1)});
     if (l.label == "verdict") l.shade = verdict_tone(data.at("verdict").at("held"));
     if (l.label == "figures" && !r.valid) l.shade = tone::doubtful;
     if (l.label == "progress" || l.label == "errors") l.shade = tone::doubtful;
@@ -228,11 +223,11 @@ std::string run_summary_terminal(const recorded_run& run, std::size_t width, con
   return from_content(run, [&](const json& content) {
     constexpr std::size_t indent = 11;
     std::string text = title_of(content) + "\n";
-    std::vector<line> lines = lines_of(data_of(content, r), r);
+    std::vector<run_line> lines = lines_of(data_of(content, r), r);
     // What scrolled away is what matters most.
-    const auto verdict = std::ranges::find(lines, "verdict", &line::label);
+    const auto verdict = std::ranges::find(lines, "verdict", &run_line::label);
     if (verdict != lines.end()) lines.push_back(*verdict);
-    for (const line& l : lines) {
+    for (const run_line& l : lines) {
       std::string label = l.label;
       for (const std::string& part : wrapped(l.text, width - indent)) {
         text += fmt::format("{:<{}}{}\n", label, indent, look.paint(part, l.shade));
@@ -241,6 +236,15 @@ std::string run_summary_terminal(const recorded_run& run, std::size_t width, con
     }
     return text;
   });
+}
+
+std::vector<run_line> run_lines(const recorded_run& run) {
+  const row r = row_of(run);
+  return from_content(run, [&](const json& content) { return lines_of(data_of(content, r), r); });
+}
+
+std::string run_title(const recorded_run& run) {
+  return from_content(run, title_of);
 }
 
 std::string verdict_sentence(const recorded_run& run) {
@@ -254,7 +258,7 @@ std::string run_markdown(const recorded_run& run) {
     json data = data_of(content, r);
     data["title"] = title_of(content);
     data["lines"] = json::array();
-    for (const line& l : lines_of(data, r)) {
+    for (const run_line& l : lines_of(data, r)) {
       if (l.label == "response" || l.label == "service") continue;
       data["lines"].push_back({{"label", l.label}, {"says", l.text}});
     }

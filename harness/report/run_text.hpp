@@ -4,14 +4,29 @@
 #include <cstddef>
 #include <filesystem>
 #include <string>
+#include <vector>
 
 #include "harness/report/read.hpp"
 #include "harness/report/style.hpp"
 
 namespace lockmark::report {
 
-// The final output of `lockmark run`: about fifteen lines of at most `width` columns. Throws
-// usage_error if run.json is incomplete.
+struct run_line {
+  std::string label;  // empty: the line continues the one before
+  std::string text;
+  tone shade = tone::plain;
+};
+
+// The lines of the full report, and its title. Both throw usage_error if run.json is incomplete.
+std::vector<run_line> run_lines(const recorded_run& run);
+std::string run_title(const recorded_run& run);
+
+// The short summary for a terminal: about eight lines, and more only if something went wrong. The
+// histogram comes from the latency log in `folder`, and is left out if that cannot be read.
+std::string run_brief(const recorded_run& run, const std::filesystem::path& folder,
+                      const std::string& next_command, std::size_t width, const style& look = {});
+
+// The full report: about fifteen lines of at most `width` columns.
 std::string run_summary_terminal(const recorded_run& run, std::size_t width = 100,
                                  const style& look = {});
 

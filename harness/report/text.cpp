@@ -2,9 +2,12 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <array>
 #include <cmath>
 #include <stdexcept>
+
+#include "harness/report/table/language.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -110,11 +113,25 @@ std::string csv_cell(const nlohmann::ordered_json& value) {
   return quoted + "\"";
 }
 
+std::string sparkline(const std::vector<double>& values) {
+  static constexpr std::array blocks{" ", "▁", "▂", "▃", "▄", "▅", "▆", "▇", "█"};
+  std::string line;
+  for (const double value : values) {
+    const double share = value > 0 ? value / std::ranges::max(values) : 0;
+    line += blocks.at(static_cast<std::size_t>(std::ceil(share * (blocks.size() - 1))));
+  }
+  return line;
+}
+
 std::vector<std::string> wrapped(std::string_view text, std::size_t width) {
   std::vector<std::string> lines;
-  while (text.size() > width) {
-    std::size_t at = text.rfind(' ', width);
-    if (at == std::string_view::npos || at == 0) at = text.find(' ', width);
+  while (display_width(text) > width) {
+    std::size_t at = text.find(' ', 1);
+    for (std::size_t next = at;
+         next != std::string_view::npos && display_width(text.substr(0, next)) <= width;
+         next = text.find(' ', next + 1)) {
+      at = next;
+    }
     if (at == std::string_view::npos) break;
     lines.emplace_back(text.substr(0, at));
     text.remove_prefix(at + 1);

@@ -40,6 +40,9 @@ std::string time_text(const nlohmann::ordered_json& value, bool bound = false);
 // As a cell of CSV (RFC 4180): in quotes where it must be, empty for null.
 std::string csv_cell(const nlohmann::ordered_json& value);
 
+// One block character per value, from 0 to the largest value. Values of 0 or less are blank.
+std::string sparkline(const std::vector<double>& values);
+
 // Lines of at most `width` columns, broken at spaces; longer words stay whole.
 std::vector<std::string> wrapped(std::string_view text, std::size_t width);
 

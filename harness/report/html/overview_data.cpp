@@ -102,9 +102,11 @@ json counts_of(const std::vector<subject>& subjects) {
 
 json overview_data(const std::vector<subject>& subjects, chart_sheet& sheet) {
   const json n = counts_of(subjects);
+  const bool all_held = n["held"] > 0 && n["unknown"] == 0;
   json data{{"counts", n},
+            {"all_held", all_held},
             {"verdict", n["broken"] > 0 || n["stuck"] > 0 ? "broken"
-                        : n["held"] < n["runs"]           ? "unknown"
+                        : !all_held                       ? "unknown"
                                                           : "held"},
             {"trust", n["with_figures"] < n["runs"]                   ? "bad"
                       : n["generator-limited"] > 0 || n["errors"] > 0 ? "doubtful"

@@ -18,7 +18,7 @@ std::string title_of(const subject& s) {
 }
 
 std::string cell_of(const row& r, std::string_view name) {
-  return cell_text(known_figure(name), r[name], r.bound);
+  return r.cell(name);
 }
 
 // "45.1 to 48.9 ms"; the unit appears twice only if the two differ.
@@ -42,7 +42,7 @@ quantile quantile_of(const subject& s, const char* which, double q) {
   if (!all.is_array()) return {};
   for (const json& entry : all) {
     if (real_of(look(entry, {"q"})) != q) continue;
-    return {s.time(look(entry, {"value_ns"})), interval_of(entry)};
+    return {s.time(look(entry, {"value_ns"}), real_of(look(entry, {"q"}))), interval_of(entry)};
   }
   return {};
 }
@@ -211,7 +211,8 @@ json run_data(const subject& s, bool full, chart_sheet& sheet) {
                                                                   : "ok"},
             {"complete", r.complete},
             {"valid", r.valid},
-            {"bound", r.bound},
+            {"bound", r.bound && r.affected.tail},
+            {"median_bound", r.bound && r.affected.median},
             {"sound", state.empty() || state == "bound"},
             {"reasons", reasons},
             {"why", fmt::format("{}", fmt::join(reasons, "; "))},
@@ -230,7 +231,7 @@ json run_data(const subject& s, bool full, chart_sheet& sheet) {
   if (!full) return data;
   add_charts(s, sheet, data);
   data["counters"] = server_counters(s);
-  data["harness_times"] = {{"bound", false}};
+  data["harness_times"] = {{"bound", false}, {"median_bound", false}};
   data["facts"] = json::array();
   add_facts("", s.at({"run"}), data["facts"]);
   add_facts("", s.at({"provenance"}), data["facts"]);

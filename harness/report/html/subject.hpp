@@ -24,7 +24,9 @@ struct subject {
   std::vector<std::string> notes;  // missing or damaged files: sentences
 
   const json& at(std::initializer_list<const char*> path) const { return look(run.content, path); }
-  std::string time(const json& value) const { return shown_time(value, in_table.bound); }
+  std::string time(const json& value, double q) const {
+    return shown_time(value, in_table.bound && in_table.affected.includes_quantile(q));
+  }
   // Attempts without the lock; of a killed run, as far as it had written.
   std::int64_t not_granted() const;
 };

@@ -54,10 +54,11 @@ bool is_violated(const row& r) {
 std::string_view place_of(const row& r, bool ranks_differ, bool dies) {
   if (is_violated(r)) return "closing_violated";
   if (r.stuck()) return "closing_stuck";
+  if (r.is_unmeasured()) return "closing_unmeasured";
   if (!r.valid) return "closing_invalid";
   if (r.untested) return "closing_untested";
   if (r.safety_class == "none") return "closing_no_safety";
-  if (r.bound) return "closing_bounds";
+  if (r.is_bound(known_figure("tps"))) return "closing_bounds";
   const bool fast = ranks_differ && r.rank == 1U;
   if (dies) return fast ? "closing_soonest" : "";
   switch (waits_of(r)) {
@@ -74,12 +75,19 @@ struct sentence_place {
   bool all = false;
 };
 constexpr std::array places{
-    sentence_place{"closing_soonest"},     sentence_place{"closing_fast_even"},
-    sentence_place{"closing_even"},        sentence_place{"closing_fast_uneven"},
-    sentence_place{"closing_uneven"},      sentence_place{"closing_unknown"},
-    sentence_place{"closing_no_safety"},   sentence_place{"closing_bounds"},
-    sentence_place{"closing_untested"},    sentence_place{"closing_violated", true},
-    sentence_place{"closing_stuck", true}, sentence_place{"closing_invalid", true},
+    sentence_place{"closing_soonest"},
+    sentence_place{"closing_fast_even"},
+    sentence_place{"closing_even"},
+    sentence_place{"closing_fast_uneven"},
+    sentence_place{"closing_uneven"},
+    sentence_place{"closing_unknown"},
+    sentence_place{"closing_no_safety"},
+    sentence_place{"closing_bounds"},
+    sentence_place{"closing_untested"},
+    sentence_place{"closing_violated", true},
+    sentence_place{"closing_stuck", true},
+    sentence_place{"closing_invalid", true},
+    sentence_place{"closing_unmeasured", true},
 };
 
 std::string with_figures(const row& r, const std::string& name, language in) {
@@ -141,7 +149,8 @@ waits waits_of(const row& r) {
 }
 
 bool is_sound(const row& r) {
-  return r.valid && !r.untested && !r.bound && !r.failed() && r.safety_class != "none";
+  return r.valid && !r.untested && !r.is_bound(known_figure("tps")) && !r.failed() &&
+         r.safety_class != "none";
 }
 
 std::string closing_text(const std::vector<row>& rows, language in) {

@@ -36,6 +36,7 @@ std::string durability_text(const row& r) {
 
 std::string state_text(const row& r) {
   if (r.stuck()) return "STUCK";
+  if (r.is_unmeasured()) return "not measured";
   if (!r.complete) return "incomplete";
   if (r.valid && r.unexpected_errors) return "errors";
   return r.valid ? "yes" : "INVALID";
@@ -44,7 +45,7 @@ std::string state_text(const row& r) {
 // " (165–180)" for a row of several runs.
 std::string interval_text(const figure& f, const row& r) {
   const std::optional<interval>& all = r.interval_of(f);
-  if (!all || r.bound) return "";
+  if (!all || r.is_bound(f)) return "";
   return fmt::format(" ({}–{})", cell_text(f, {all->low}), cell_text(f, {all->high}));
 }
 
@@ -63,8 +64,7 @@ void add_figures(std::vector<column>& columns, const std::vector<row>& rows, boo
     const std::string_view head = in == language::chinese ? f.column.chinese : f.column.head;
     columns.push_back({std::string(head), f.column.keep, false,
                        [&f, shows = has_interval(f, with)](const row& r) {
-                         return cell_text(f, r[f.name], r.bound) +
-                                (shows ? interval_text(f, r) : "");
+                         return r.cell(f.name) + (shows ? interval_text(f, r) : "");
                        },
                        &f});
   }
@@ -102,8 +102,7 @@ std::vector<column> columns(const std::vector<row>& rows, language in, intervals
       {head("lock"), always_shown, true, [](const row& r) { return r.lock; }},
       {head("cluster mode"), 2, true, [](const row& r) { return or_dash(r.topology); }},
       {head("implementation"), 1, true, [](const row& r) { return or_dash(r.implementation); }},
-      {head("scenario"), always_shown, true,
-       [in](const row& r) { return translated(or_dash(r.scenario), in); }}};
+      {head("scenario"), always_shown, true, [in](const row& r) { return scenario_text(r, in); }}};
   if (has_ranks(rows)) {
     all.insert(all.begin(), {head("rank"), always_shown, false, [](const row& r) {
                                return r.rank ? fmt::format("{}", *r.rank) : "-";
@@ -144,6 +143,10 @@ tone shade_of(const column& c, const row& r) {
   return alarms ? tone::bad : tone::plain;
 }
 
+std::string scenario_text(const row& r, language in) {
+  return translated(or_dash(r.scenario), in) + (r.sweep.empty() ? "" : ", " + r.sweep);
+}
+
 std::string or_dash(const std::string& text) {
   return text.empty() ? "-" : text;
 }
@@ -159,14 +162,6 @@ std::vector<std::string_view> legends_of(const std::vector<row>& rows, intervals
   all.push_back(has_ranks(rows) ? (shown ? legend_with_ranks : legend_of_hidden_intervals)
                                 : (shown ? legend_without_ranks : legend_of_medians));
   return all;
-}
-
-std::string footnotes::mark(const row& r) {
-  if (r.reasons.empty()) return "";
-  const std::string note = fmt::format("{}", fmt::join(texts_of(r.reasons, in_), "; "));
-  auto at = std::find(all_.begin(), all_.end(), note);
-  if (at == all_.end()) at = all_.insert(all_.end(), note);
-  return fmt::format(" [{}]", at - all_.begin() + 1);
 }
 
 }  // namespace lockmark::report

@@ -11,23 +11,10 @@
 #include "harness/report/figures.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/style.hpp"
+#include "harness/report/table/footnotes.hpp"
 #include "harness/report/table/language.hpp"
 
 namespace lockmark::report {
-
-// Reasons against rows, numbered in the order of the first of each kind.
-class footnotes {
- public:
-  explicit footnotes(language in) : in_(in) {}
-
-  // " [1]", or nothing.
-  std::string mark(const row& r);
-  const std::vector<std::string>& all() const { return all_; }
-
- private:
-  language in_;
-  std::vector<std::string> all_;
-};
 
 struct column {
   std::string head;
@@ -47,6 +34,8 @@ std::vector<column> columns(const std::vector<row>& rows, language in,
 std::vector<column> columns_for_terminal(const std::vector<row>& rows, language in, intervals with);
 
 std::string or_dash(const std::string& text);
+// With the value of a sweep: "contended, hold=5ms".
+std::string scenario_text(const row& r, language in);
 tone shade_of(const column& c, const row& r);
 // What the cells mean, a paragraph each, in English.
 std::vector<std::string_view> legends_of(const std::vector<row>& rows, intervals with);

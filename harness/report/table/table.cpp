@@ -35,6 +35,22 @@ std::vector<field> progress_and_error_fields(const row& r) {
           {"top_error_count", r.errors > 0 ? json(r.top_error_count) : json()}};
 }
 
+// The CSV names of the metrics that are only bounds.
+std::vector<std::string_view> bound_metrics(const row& r) {
+  std::vector<std::string_view> names;
+  for (const figure& f : figures()) {
+    if (!f.csv.empty() && r.is_bound(f) && r[f.name].value) names.push_back(f.csv);
+  }
+  return names;
+}
+
+std::vector<field> setup_fields(const row& r) {
+  return {{"connections", r.connections.empty() ? json() : json(r.connections)},
+          {"reimplementation", !r.reimplements.empty()},
+          {"sweep", r.sweep.empty() ? json() : json(r.sweep)},
+          {"measured", !r.is_unmeasured()}};
+}
+
 std::vector<field> csv_fields(const row& r) {
   std::vector<field> fields{{"lock", r.lock},
                             {"topology", r.topology},
@@ -49,12 +65,14 @@ std::vector<field> csv_fields(const row& r) {
   fields.emplace_back("complete", r.complete);
   fields.emplace_back("reasons", fmt::format("{}", fmt::join(texts_of(r.reasons), "; ")));
   fields.emplace_back("run", r.run);
-  fields.emplace_back("runs", r.runs.empty() ? 1 : r.runs.size());
+  fields.emplace_back("runs", r.is_unmeasured() ? 0 : std::max<std::size_t>(1, r.runs.size()));
   const std::optional<interval>& tps = r.interval_of(known_figure("tps"));
   fields.emplace_back("tps_low", tps ? json(tps->low) : json());
   fields.emplace_back("tps_high", tps ? json(tps->high) : json());
   fields.emplace_back("rank", r.rank ? json(*r.rank) : json());
   std::ranges::move(progress_and_error_fields(r), std::back_inserter(fields));
+  fields.emplace_back("bound_metrics", joined(bound_metrics(r), {}, " "));
+  std::ranges::move(setup_fields(r), std::back_inserter(fields));
   return fields;
 }
 
@@ -88,8 +106,7 @@ std::string overview_lines(const std::vector<row>& rows, const std::string& scen
       const auto cell = std::ranges::find_if(its, [&](const row& r) {
         return r.topology == topology && name_with_options(r) == lock;
       });
-      text += fmt::format(" {} |",
-                          cell == its.end() ? "-" : cell_text(tps, (*cell)[tps.name], cell->bound));
+      text += fmt::format(" {} |", cell == its.end() ? "-" : cell->cell(tps.name));
     }
     text += "\n";
   }
@@ -109,7 +126,8 @@ std::string table_markdown(const std::vector<row>& rows, language in) {
   for (const row& r : rows) {
     body += "|";
     for (const column& c : shown) {
-      body += fmt::format(" {}{} |", markdown_text(c.text(r)), c.has_notes ? notes.mark(r) : "");
+      body += fmt::format(" {}{} |", markdown_text(c.text(r)),
+                          c.has_notes ? notes.mark(r.reasons) : "");
     }
     body += "\n";
   }
@@ -144,6 +162,8 @@ std::string table_json(const std::vector<row>& rows) {
     one["bound"] = r.bound;
     one["run"] = r.run;
     for (const auto& [name, value] : progress_and_error_fields(r)) one[std::string(name)] = value;
+    one["bound_metrics"] = bound_metrics(r);
+    for (const auto& [name, value] : setup_fields(r)) one[std::string(name)] = value;
     if (!r.runs.empty()) add_repeats(one, r);
     all.push_back(std::move(one));
   }

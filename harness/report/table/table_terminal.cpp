@@ -107,7 +107,7 @@ fitted fit(const std::vector<row>& rows, std::size_t width, language in, interva
   for (const row& r : rows) {
     std::vector<std::string>& cells = f.shown.cells.emplace_back();
     for (const column& c : f.shown.shown) cells.push_back(c.text(r));
-    cells.back() += notes.mark(r);
+    cells.back() += notes.mark(r.reasons);
   }
   const auto drop = [&](std::vector<std::string>& to, auto one) {
     for (std::string name; f.shown.width() > width && !(name = one()).empty();) {
@@ -135,8 +135,8 @@ std::string table_terminal(const std::vector<row>& rows, std::size_t width, lang
   const grid& g = f.shown;
   std::string text;
   for (std::size_t i = 0; i < rows.size(); ++i) {
-    if (i == 0 || rows[i].scenario != rows[i - 1].scenario) {
-      const std::string scenario = translated(or_dash(rows[i].scenario), in);
+    const std::string scenario = scenario_text(rows[i], in);
+    if (i == 0 || scenario != scenario_text(rows[i - 1], in)) {
       text += fmt::format("{}{}\n", i > 0 ? "\n" : "", scenario);
       text += g.line([&](std::size_t c) { return g.shown[c].head; },
                      [](std::size_t, const std::string& cell) { return cell; });
@@ -147,6 +147,12 @@ std::string table_terminal(const std::vector<row>& rows, std::size_t width, lang
     text += g.line([&](std::size_t c) -> const std::string& { return g.cells[i][c]; }, paint);
   }
   text += "\n";
+  const auto is_speed = [](const column& c) { return c.of != nullptr && c.of->name == "tps"; };
+  const auto speed =
+      static_cast<std::size_t>(std::ranges::find_if(g.shown, is_speed) - g.shown.begin());
+  if (std::ranges::none_of(g.cells, [&](const auto& line) { return line[speed].ends_with(')'); })) {
+    with = intervals::none;
+  }
   for (const std::string_view line : legends_of(rows, with)) {
     text += paragraph(translated(line, in), width);
   }

@@ -52,10 +52,10 @@ TEST(table, markdown) {
       lines[5],
       "| redis/setnx | redis | - | contended | - | - | 0 | - | - | - | - | - | - | - | - | none "
       "| - | - | "
-      "incomplete [3] |");
+      "incomplete [2,3] |");
   EXPECT_EQ(lines[9], "1. a load thread used 97 % of its core (limit 80 %)");
   EXPECT_EQ(lines[10], "2. debug build");
-  EXPECT_EQ(lines[11], "3. incomplete: the run has not ended yet, or was killed; debug build");
+  EXPECT_EQ(lines[11], "3. incomplete: the run has not ended yet, or was killed");
 }
 
 // A bar in a name does not end its cell.
@@ -111,19 +111,20 @@ TEST(table, csv) {
             "violations,valid,bound,"
             "complete,reasons,"
             "run,runs,"
-            "tps_low,tps_high,rank,progress,errors,top_error,top_error_count\r");
+            "tps_low,tps_high,rank,progress,errors,top_error,top_error_count,"
+            "bound_metrics,connections,reimplementation,sweep,measured\r");
   EXPECT_EQ(lines[1],
             "redis/lua,redis,two scripts,contended,0.9998,1234.4,20000,1200000,3456000,12340000,,> "
             "1000000000,853000,0.876,0.94,> 1000000000,2.0,3.0,,best-effort,each "
             "change,0,true,false,true,,first,1,"
-            ",,,,,,\r");
+            ",,,,,,,,,false,,true\r");
   EXPECT_THAT(lines[2], HasSubstr("\"the \"\"first\"\", and best\""));
   EXPECT_THAT(lines[2], HasSubstr(",true,true,true,a load thread"));
   EXPECT_EQ(
       lines[3],
       "redis/setnx,redis,,contended,,,0,,,,,,,,,,,,,none,,,false,false,false,\"incomplete: the "
       "run has "
-      "not ended yet, or was killed; debug build\",fourth,1,,,,,,,\r");
+      "not ended yet, or was killed; debug build\",fourth,1,,,,,,,,,,false,,true\r");
 }
 
 // The keys are a contract: exactly these, in every row.
@@ -133,12 +134,13 @@ TEST(table, json_keys) {
   for (const json& r : rows) {
     std::vector<std::string> keys;
     for (const auto& item : r.items()) keys.push_back(item.key());
-    EXPECT_THAT(keys,
-                ElementsAre("lock", "topology", "scenario", "success_rate", "tps", "samples",
-                            "acquire_ns", "handoff_ns", "fairness", "worst_client",
-                            "commands_per_acquire", "server_commands_per_acquire", "recovery_ns",
-                            "safety_class", "durability", "violations", "valid", "reasons", "bound",
-                            "run", "progress", "errors", "top_error", "top_error_count"));
+    EXPECT_THAT(
+        keys, ElementsAre("lock", "topology", "scenario", "success_rate", "tps", "samples",
+                          "acquire_ns", "handoff_ns", "fairness", "worst_client",
+                          "commands_per_acquire", "server_commands_per_acquire", "recovery_ns",
+                          "safety_class", "durability", "violations", "valid", "reasons", "bound",
+                          "run", "progress", "errors", "top_error", "top_error_count",
+                          "bound_metrics", "connections", "reimplementation", "sweep", "measured"));
     EXPECT_EQ(r["acquire_ns"].size(), 5U);
   }
   EXPECT_EQ(json::parse(table_json({})), json::array());

@@ -1,0 +1,113 @@
+// The layouts of a comparison, on invented rows.
+#include "harness/report/comparison/comparison.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "harness/report/testing/sample_rows.hpp"
+
+namespace lockmark::report {
+namespace {
+
+using testing::AllOf;
+using testing::Contains;
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::Not;
+
+void add_lock(comparison& c, const std::string& lock, const std::string& library, double tps) {
+  for (const char* scenario : {peak_scenario, latency_scenario, hot_key_scenario}) {
+    row r = measured_row();
+    r.lock = lock;
+    r.reimplements = library;
+    r.scenario = scenario;
+    r["tps"] = {tps};
+    c.rows.push_back(r);
+  }
+}
+
+comparison two_locks() {
+  comparison c;
+  add_lock(c, "mysql/optimistic_version", "", 900);
+  add_lock(c, "redis/redisson", "Redisson", 123'456);
+  return c;
+}
+
+std::vector<std::string> texts_in(const std::vector<sheet_cell>& cells) {
+  std::vector<std::string> texts;
+  texts.reserve(cells.size());
+  for (const sheet_cell& cell : cells) texts.push_back(cell.text);
+  return texts;
+}
+
+TEST(overview, has_one_row_per_lock_with_the_fastest_first) {
+  const sheet s = sheet_of(two_locks(), language::english);
+  ASSERT_EQ(s.tables.at(0).rows.size(), 2U);
+  EXPECT_THAT(texts_in(s.tables[0].rows[0]),
+              ElementsAre("redis/redisson*", "123456", "1.2 ms", "99.98 %", "12.3 ms", "0.88",
+                          "held, best-effort"));
+  EXPECT_THAT(s.notes,
+              ElementsAre(HasSubstr("reimplementation, not the original code (Redisson)")));
+  EXPECT_THAT(s.conclusion,
+              Contains("Highest throughput on many keys: redis/redisson with 123456 TPS."));
+  EXPECT_EQ(s.conclusion.back(), "No safety violation was observed.");
+}
+
+TEST(overview, fits_100_columns_with_bounds_and_notes) {
+  comparison c = two_locks();
+  for (row& r : c.rows) {
+    r.bound = true;
+    r.reasons = {message("busy_worker", {"97", "80"}), message("never_granted", {"16", "1"})};
+  }
+  const sheet s = sheet_of(c, language::english);
+  EXPECT_EQ(sheet_terminal(s, 100), sheet_terminal(s, 1000));
+  EXPECT_EQ(s.notes.size(), 3U);
+}
+
+TEST(overview, says_nothing_about_a_caveat_that_no_column_has) {
+  comparison c = two_locks();
+  c.rows[1].bound = true;
+  c.rows[1].affected = {.throughput = false, .median = false, .tail = true};
+  c.rows[1].reasons = {message("hiccups", {"3", "1"})};
+  EXPECT_THAT(sheet_terminal(sheet_of(c, language::english), 100),
+              AllOf(Not(HasSubstr("<=")), Not(HasSubstr("stalls"))));
+}
+
+TEST(overview, never_praises_a_lock_that_failed) {
+  comparison c = two_locks();
+  c.rows.back()["violations"] = {2};
+  const sheet s = sheet_of(c, language::english);
+  EXPECT_EQ(s.verdict, tone::bad);
+  EXPECT_EQ(s.conclusion.front(), "DID NOT HOLD: redis/redisson.");
+  EXPECT_THAT(texts_in(s.tables.at(0).rows.at(0)), Contains("NOT HELD, best-effort"));
+  EXPECT_THAT(s.conclusion, AllOf(Not(Contains(HasSubstr("No safety violation"))),
+                                  Not(Contains(HasSubstr("redisson with")))));
+}
+
+TEST(sweep, has_one_line_per_lock) {
+  comparison c = two_locks();
+  c.shape = layout::sweep;
+  c.sweep_key = "hold";
+  c.sweep_values = {"1ms", "2ms", "4ms"};
+  for (std::size_t i = 0; i < c.rows.size(); ++i) {
+    c.rows[i].sweep = "hold=" + c.sweep_values[i % 3];
+    c.rows[i]["tps"] = {800.0 / static_cast<double>(1U << (i % 3))};
+  }
+  const sheet s = sheet_of(c, language::english);
+  EXPECT_THAT(texts_in(s.tables.at(0).rows.at(1)),
+              ElementsAre("redis/redisson*", "800", "400", "200", "██▄▄▂▂", "held"));
+  ASSERT_EQ(s.charts.at(1).series.size(), 2U);
+  EXPECT_EQ(s.charts[1].series[1].points.size(), 3U);
+}
+
+TEST(topologies, has_the_same_numbers_in_chinese) {
+  const comparison c{.shape = layout::topologies, .rows = {measured_row()}};
+  EXPECT_THAT(sheet_markdown(sheet_of(c, language::english)),
+              HasSubstr("| redis | redis | lua | 99.98 % | 1234 | 20000 | 12.3 ms | held |"));
+  EXPECT_THAT(sheet_markdown(sheet_of(c, language::chinese)),
+              AllOf(HasSubstr("| 锁 | 集群模式 | 实现方式 | 获取成功率 | TPS | 样本数 |"),
+                    HasSubstr("| 99.98 % | 1234 | 20000 | 12.3 ms | 保持互斥 |")));
+}
+
+}  // namespace
+}  // namespace lockmark::report

@@ -1,0 +1,186 @@
+#include "harness/report/comparison/findings.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "harness/base/lists.hpp"
+#include "harness/report/table/language.hpp"
+
+namespace lockmark::report {
+namespace {
+
+bool is_violated(const row* r) {
+  return (*r)["violations"].value.value_or(0) > 0;
+}
+
+bool was_tested(const row* r) {
+  return !r->untested && (*r)["violations"].value.has_value();
+}
+
+// The other reasons describe a run without casting doubt on it. They are in the details.
+bool needs_numbered_note(const row& r, const message& m) {
+  if (r.valid && is_generator_limit(m.id)) return false;
+  return !m.id.starts_with("untested_") && !m.id.starts_with("held_less_") &&
+         !m.id.starts_with("p50_") && !m.id.starts_with("pipe") && m.id != "drifting";
+}
+
+template <class Predicate>
+row_refs rows_where(const std::vector<row>& rows, Predicate wanted) {
+  row_refs found;
+  for (const row& r : rows) {
+    if (wanted(&r)) found.push_back(&r);
+  }
+  return found;
+}
+
+std::string with_full_stop(const message& m, language in) {
+  return text_of(m, in) + (in == language::chinese ? "。" : ".");
+}
+
+}  // namespace
+
+std::vector<row_refs> rows_by_lock(const std::vector<row>& rows) {
+  const auto key = [](const row& r) { return std::pair(name_with_options(r), r.topology); };
+  std::vector<row_refs> groups;
+  for (const auto& each : distinct(rows, key)) {
+    groups.push_back(rows_where(rows, [&](const row* r) { return key(*r) == each; }));
+  }
+  return groups;
+}
+
+findings::findings(const std::vector<row>& rows, language in)
+    : rows_(rows),
+      in_(in),
+      several_topologies_(rows_by_lock(rows).size() > distinct(rows, name_with_options).size()),
+      numbered_(in),
+      bound_causes_(in) {}
+
+std::string findings::name(const row& r) const {
+  return name_with_options(r) + (several_topologies_ ? fmt::format(" ({})", r.topology) : "");
+}
+
+std::string findings::names(const row_refs& rows) const {
+  return joined(distinct(rows, [this](const row* r) { return name(*r); }), {},
+                in_ == language::chinese ? "、" : ", ");
+}
+
+bool findings::has_failed(const row& r) const {
+  return std::ranges::any_of(
+      rows_, [&](const row& other) { return other.failed() && name(other) == name(r); });
+}
+
+sheet_cell findings::metric_cell(const row* r, std::string_view metric) {
+  if (r == nullptr) return {"-"};
+  const figure& f = known_figure(metric);
+  const reading& value = (*r)[metric];
+  has_timeouts_ = has_timeouts_ || value.censored;
+  if (value.value && !value.censored && r->is_bound(f)) {
+    has_bounds_ = true;
+    for (const message& m : r->reasons) {
+      if (can_limit(m.id, f)) bound_causes_.mark({m});
+    }
+  }
+  return {r->cell(metric), r->valid ? tone::plain : tone::doubtful};
+}
+
+sheet_cell findings::exclusion_cell(const row_refs& rows) const {
+  if (std::ranges::any_of(rows, is_violated)) return {translated("NOT HELD", in_), tone::bad};
+  if (std::ranges::any_of(rows, &row::stuck)) return {translated("STUCK", in_), tone::bad};
+  if (std::ranges::any_of(rows, was_tested)) return {translated("held", in_), tone::good};
+  const bool ran = !std::ranges::all_of(rows, &row::is_unmeasured);
+  return {translated(ran ? "not tested" : "not measured", in_), tone::doubtful};
+}
+
+sheet_cell findings::lock_cell(const row_refs& rows, const std::string& name) {
+  std::vector<message> messages;
+  for (const row* r : rows) {
+    if (r->complete && !r->valid)
+      messages.emplace_back("table_invalid_note", std::vector<std::string>{});
+    for (const message& m : r->reasons) {
+      if (needs_numbered_note(*r, m)) messages.push_back(m);
+    }
+  }
+  const std::string& library = rows.front()->reimplements;
+  if (!library.empty()) libraries_.push_back(library);
+  return {name + (library.empty() ? "" : "*") + numbered_.mark(messages)};
+}
+
+void findings::add_notes(sheet& to) const {
+  if (!libraries_.empty()) {
+    const std::string list =
+        joined(distinct(libraries_), {}, in_ == language::chinese ? "、" : ", ");
+    to.notes.push_back(with_full_stop({"table_reimplemented", {list}}, in_));
+  }
+  if (has_bounds_) {
+    const std::string causes =
+        joined(bound_causes_.all(), {}, in_ == language::chinese ? "；" : "; ");
+    to.notes.push_back(with_full_stop({"table_bounds", {causes}}, in_));
+  }
+  if (has_timeouts_) to.notes.push_back(with_full_stop({"table_timeouts", {}}, in_));
+  std::size_t number = 0;
+  for (const std::string& note : numbered_.all()) {
+    to.notes.push_back(fmt::format("[{}] {}", ++number, note));
+  }
+}
+
+void findings::add_best(const row_refs& rows, std::string_view metric, message sentence,
+                        sheet& to) const {
+  const figure& f = known_figure(metric);
+  const double sign = f.is == better::more ? -1 : 1;
+  row_refs sorted = rows;
+  std::erase_if(sorted, [&](const row* r) {
+    return !coordinate(r, metric) || (*r)[metric].censored || has_failed(*r);
+  });
+  if (sorted.empty() || rows.size() < 2) return;
+  std::ranges::stable_sort(sorted, {}, [&](const row* r) { return sign * *coordinate(r, metric); });
+  const row& best = *sorted.front();
+  // A row is level with the best one if its median is within the range of that row's runs.
+  const interval range = best.interval_of(f).value_or(interval{});
+  row_refs level(sorted.begin() + 1, sorted.end());
+  std::erase_if(level, [&](const row* r) {
+    return *coordinate(r, metric) < range.low || *coordinate(r, metric) > range.high;
+  });
+  const std::string value = best.cell(metric) + (f.in == unit::rate ? " TPS" : "");
+  sentence.values.push_back(level.empty()
+                                ? text_of({"table_best", {name(best), value}}, in_)
+                                : text_of({"table_level", {name(best), value, names(level)}}, in_));
+  to.conclusion.push_back(with_full_stop(sentence, in_));
+}
+
+void findings::add_list(const row_refs& rows, const char* id, sheet& to) const {
+  if (!rows.empty()) to.conclusion.push_back(with_full_stop({id, {names(rows)}}, in_));
+}
+
+void findings::add_verdicts(sheet& to) const {
+  const std::vector<std::string> rest = std::exchange(to.conclusion, {});
+  add_list(rows_where(rows_, is_violated), "closing_violated", to);
+  add_list(rows_where(rows_, std::mem_fn(&row::stuck)), "closing_stuck", to);
+  const bool has_failures = !to.conclusion.empty();
+  add_list(rows_where(rows_, std::mem_fn(&row::is_unmeasured)), "closing_unmeasured", to);
+  add_list(rows_where(rows_, [](const row* r) { return !r->valid && !r->is_unmeasured(); }),
+           "closing_invalid", to);
+  to.conclusion.insert(to.conclusion.end(), rest.begin(), rest.end());
+  if (!has_failures && !rows_where(rows_, was_tested).empty()) {
+    to.conclusion.push_back(with_full_stop({"table_held", {}}, in_));
+  }
+}
+
+std::optional<double> coordinate(const row* r, std::string_view metric) {
+  if (r == nullptr || !r->valid || (*r)[metric].value.value_or(0) <= 0) return std::nullopt;
+  return (*r)[metric].value;
+}
+
+void add_throughput_point(const row* throughput, const row* latency, std::string_view metric,
+                          chart_series& to) {
+  const auto x = coordinate(throughput, "tps");
+  const auto y = coordinate(latency, metric);
+  if (!x || !y) return;
+  to.points.push_back(
+      {*x, *y,
+       fmt::format("{} TPS, {} {}", throughput->cell("tps"), metric, latency->cell(metric))});
+}
+
+}  // namespace lockmark::report

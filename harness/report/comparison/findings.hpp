@@ -1,0 +1,64 @@
+// The names, notes, sentences and charts that the layouts of a comparison share.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "harness/report/row.hpp"
+#include "harness/report/sheet/sheet.hpp"
+#include "harness/report/table/footnotes.hpp"
+
+namespace lockmark::report {
+
+using row_refs = std::vector<const row*>;
+
+// The rows of each lock and topology, in the order of their first row.
+std::vector<row_refs> rows_by_lock(const std::vector<row>& rows);
+
+class findings {
+ public:
+  findings(const std::vector<row>& rows, language in);
+
+  // Whether some lock has rows on several topologies.
+  bool has_several_topologies() const { return several_topologies_; }
+  // The name in sentences and legends, with the topology if that is needed to tell rows apart.
+  std::string name(const row& r) const;
+  // Whether the lock of this row had a violation or was stuck in any scenario.
+  bool has_failed(const row& r) const;
+
+  // These return cells, and collect the notes that the cells need. `r` may be null.
+  sheet_cell lock_cell(const row_refs& rows, const std::string& name);
+  sheet_cell metric_cell(const row* r, std::string_view metric);
+  sheet_cell exclusion_cell(const row_refs& rows) const;
+
+  void add_notes(sheet& to) const;
+
+  // Adds a sentence of the message `id`, whose last value names the best rows by the metric.
+  void add_best(const row_refs& rows, std::string_view metric, message sentence, sheet& to) const;
+  void add_list(const row_refs& rows, const char* id, sheet& to) const;
+  // Puts failures before the other sentences, or says at the end that there was no violation.
+  void add_verdicts(sheet& to) const;
+
+ private:
+  std::string names(const row_refs& rows) const;
+
+  const std::vector<row>& rows_;
+  language in_;
+  bool several_topologies_ = false;
+  footnotes numbered_;
+  footnotes bound_causes_;
+  bool has_bounds_ = false;
+  bool has_timeouts_ = false;
+  std::vector<std::string> libraries_;
+};
+
+// A metric as a coordinate; nothing if it is unknown or the row is INVALID.
+std::optional<double> coordinate(const row* r, std::string_view metric);
+
+// Adds a point for the throughput of one row and a latency of another, if both are known.
+void add_throughput_point(const row* throughput, const row* latency, std::string_view metric,
+                          chart_series& to);
+
+}  // namespace lockmark::report

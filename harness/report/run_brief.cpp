@@ -1,0 +1,119 @@
+// The short summary of a run, which selects from the lines of the full report.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <fstream>
+
+#include "harness/base/errors.hpp"
+#include "harness/base/input_file.hpp"
+#include "harness/base/lists.hpp"
+#include "harness/report/row.hpp"
+#include "harness/report/run_text.hpp"
+#include "harness/report/text.hpp"
+#include "harness/stats/hlog.hpp"
+
+namespace lockmark::report {
+namespace {
+
+constexpr std::size_t brief_label_width = 14;
+
+// Empty if the log is missing or damaged.
+stats::histogram granted_responses(const std::filesystem::path& folder) {
+  stats::histogram all;
+  try {
+    check_text_log(folder / "latency.hlog");
+    std::ifstream file(folder / "latency.hlog", std::ios::binary);
+    stats::hlog_reader log(file, {""});
+    while (const auto interval = log.next()) all.merge(interval->values);
+  } catch (const std::exception&) {
+    all.reset();
+  }
+  return all;
+}
+
+// "52 us ▁▂▅█▃▁ 578 ms", on a logarithmic time axis.
+std::string histogram_text(const stats::histogram& responses, std::size_t width) {
+  constexpr std::size_t most_bins = 32;
+  constexpr std::size_t room_for_times = 18;
+  if (responses.empty() || width < room_for_times + most_bins / 4) return "";
+  std::vector<double> bins(std::min(most_bins, width - room_for_times));
+  const auto position = [](std::int64_t ns) { return std::log1p(static_cast<double>(ns)); };
+  const double low = position(responses.min_ns());
+  const double range = position(responses.max_ns() + 1) - low;
+  responses.for_each_bucket([&](std::int64_t lowest_ns, std::int64_t, std::int64_t count) {
+    const double share = std::max(0.0, position(lowest_ns) - low) / range;
+    const auto bin = static_cast<std::size_t>(share * static_cast<double>(bins.size()));
+    bins[std::min(bin, bins.size() - 1)] += static_cast<double>(count);
+  });
+  return fmt::format("{} {} {}", duration_text(responses.min_ns()), sparkline(bins),
+                     duration_text(responses.max_ns()));
+}
+
+std::string latency_text(const row& r) {
+  std::vector<std::string> parts;
+  for (const char* name : {"p50", "p90", "p99", "max"}) {
+    if (r[name].value) parts.push_back(fmt::format("{} {}", name, r.cell(name)));
+  }
+  return parts.empty() ? "-" : joined(parts, {}, "   ");
+}
+
+// Copies the lines with this label and their continuations.
+void copy_lines(const std::vector<run_line>& from, std::string_view label,
+                std::string_view new_label, std::vector<run_line>& to) {
+  bool is_wanted = false;
+  for (run_line line : from) {
+    if (!line.label.empty()) is_wanted = line.label == label;
+    if (!is_wanted) continue;
+    if (!line.label.empty()) line.label = new_label;
+    to.push_back(std::move(line));
+  }
+}
+
+// The details in parentheses, or the advice after the first sentence, are left to the full report.
+void cut_last_line(std::vector<run_line>& lines, std::string_view label, std::string_view at) {
+  if (lines.back().label != label) return;
+  std::string& text = lines.back().text;
+  text.erase(std::min(text.find(at), text.size()));
+}
+
+}  // namespace
+
+std::string run_brief(const recorded_run& run, const std::filesystem::path& folder,
+                      const std::string& next_command, std::size_t width, const style& look) {
+  const row r = row_of(run);
+  const std::vector<run_line> full = run_lines(run);
+  const std::size_t room = width - brief_label_width;
+  std::vector<run_line> lines;
+  copy_lines(full, "rate", "throughput", lines);
+  copy_lines(full, "success", "success", lines);
+  lines.push_back({"latency", latency_text(r)});
+  const std::string histogram = histogram_text(granted_responses(folder), room);
+  if (!histogram.empty()) lines.push_back({"", histogram});
+  copy_lines(full, "stages", "stages", lines);
+  copy_lines(full, "bottleneck", "bottleneck", lines);
+  cut_last_line(lines, "bottleneck", ". ");
+  copy_lines(full, "verdict", "exclusion", lines);
+  cut_last_line(lines, "exclusion", " (violation rate");
+  for (const char* label : {"violation", "fault", "meanwhile", "progress", "errors", "preflight"}) {
+    copy_lines(full, label, label, lines);
+  }
+  copy_lines(full, "figures", "measurement", lines);
+
+  std::string text = run_title(run) + "\n";
+  for (run_line& line : lines) {
+    for (const std::string& part : wrapped(line.text, room)) {
+      text += fmt::format("  {:<{}}{}\n", line.label, brief_label_width - 2,
+                          look.paint(part, line.shade));
+      line.label.clear();
+    }
+  }
+  // A command is never wrapped, so that it can be copied.
+  if (!next_command.empty()) {
+    text += fmt::format("  {:<{}}{}\n", "next", brief_label_width - 2, next_command);
+  }
+  return text;
+}
+
+}  // namespace lockmark::report

@@ -1,0 +1,33 @@
+// The numbered notes below a table. Each note is printed once: messages that differ only in their
+// numbers share a note, which shows the range of those numbers.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "harness/base/messages.hpp"
+
+namespace lockmark::report {
+
+class footnotes {
+ public:
+  explicit footnotes(language in) : in_(in) {}
+
+  // Returns " [1,3]", or nothing if there are no messages.
+  std::string mark(const std::vector<message>& messages);
+  // The text of each note, in the order of their numbers.
+  std::vector<std::string> all() const;
+
+ private:
+  struct note {
+    message lowest;
+    message highest;
+  };
+
+  std::size_t add(const message& m);
+
+  language in_;
+  std::vector<note> notes_;
+};
+
+}  // namespace lockmark::report
