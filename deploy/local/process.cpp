@@ -44,7 +44,7 @@ void raise_open_files() {
   restore_signals();
   raise_open_files();
   umask(077);
-  const int in = open("/dev/null", O_RDONLY);
+  const int in = what.input >= 0 ? what.input : open("/dev/null", O_RDONLY);
   const int out = open(what.log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
   if (in < 0 || out < 0) _exit(127);
   dup2(in, STDIN_FILENO);

@@ -20,6 +20,7 @@ struct launch {
   std::filesystem::path working_directory;
   std::filesystem::path log;                  // standard output and error are appended here
   std::vector<std::string> environment = {};  // "NAME=value", besides the caller's
+  int input = -1;  // a descriptor for standard input, instead of /dev/null
 };
 
 // Starts a program as the leader of its own process group, with empty standard input, a raised soft

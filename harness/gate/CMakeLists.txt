@@ -1,11 +1,13 @@
 lockmark_library(lm_gate
   SOURCES decision.cpp metrics.cpp outcome.cpp outcome_data.cpp rank_shift.cpp session.cpp
-    threshold.cpp
-  USES lm_stats lm_report lm_run)
+    exports.cpp history.cpp hypothesis.cpp threshold.cpp trend.cpp
+  USES lm_stats lm_report lm_run lm_sheet)
 lockmark_templates(lm_gate lockmark::gate)
 lockmark_test(gate_test
-  SOURCES decision_test.cpp metrics_test.cpp outcome_test.cpp rank_shift_test.cpp
+  SOURCES decision_test.cpp history_test.cpp hypothesis_test.cpp
+    metrics_test.cpp outcome_test.cpp rank_shift_test.cpp
     session_test.cpp threshold_test.cpp
   USES lm_sample_result lm_gate LABELS unit)
 lockmark_test(gate_simulation_test
   SOURCES session_simulation_test.cpp USES lm_gate LABELS simulation)
+lockmark_fuzz(history_fuzz SOURCES history_fuzz.cpp FUZZES lm_gate LONGEST 512)

@@ -7,7 +7,9 @@ namespace lockmark::gate {
 namespace {
 
 // Each bound of a two-sided 95 % interval.
-constexpr double shown_confidence = 0.975;
+constexpr double bound_error = 0.025;
+constexpr double early_margin = 0.10;
+constexpr double final_blind_spot = 0.25;
 
 double relative(double log_ratio) {
   return std::expm1(log_ratio);
@@ -20,19 +22,33 @@ double worsening(const metric& m, double baseline, double candidate) {
   return m.higher_is_better ? -change : change;
 }
 
-assessment assess(const metric& m, const rank_shift& shift, double confidence) {
-  const double effect = shift.hodges_lehmann();
-  const double least = shift.lower_bound(confidence);
-  const double most = shift.upper_bound(shown_confidence);
+double largest_blind_spot(const metric& m, bool is_final) {
+  const double early = (1 + m.tolerated) * (1 + early_margin) - 1;
+  return is_final ? std::max(early, final_blind_spot) : early;
+}
+
+bool is_worse(const metric& m, const shift_test& test, double error) {
   const double tolerated = std::log1p(m.tolerated);
-  const double accused_at = std::max(effect - least, tolerated);
+  return test.is_above(tolerated / 2, error) && test.estimate() > tolerated;
+}
+
+bool is_acceptable(const metric& m, const shift_test& test, bool is_final) {
+  if (!test.is_below(std::log1p(largest_blind_spot(m, is_final)), bound_error)) return false;
+  return test.estimate() <= std::log1p(m.tolerated) || (is_final && !test.is_above(0, bound_error));
+}
+
+assessment assess(const metric& m, const shift_test& test, bool is_final) {
+  const double effect = test.estimate();
+  const double most = test.upper_bound(bound_error);
   assessment a;
   a.effect = relative(effect);
-  a.least = relative(shift.lower_bound(shown_confidence));
+  a.least = relative(test.lower_bound(bound_error));
   a.most = relative(most);
-  a.blind_spot = relative(accused_at + most - effect);
-  a.p_value = shift.p_value_above_zero();
-  a.worse = least > 0 && effect > tolerated;
+  a.blind_spot = relative(std::log1p(m.tolerated) + std::max(0.0, most - effect));
+  if (is_acceptable(m, test, is_final)) {
+    a.blind_spot = std::min(std::max(a.blind_spot, a.most), largest_blind_spot(m, is_final));
+  }
+  a.p_value = test.p_value();
   return a;
 }
 

@@ -1,9 +1,4 @@
-// Has one metric become worse? Judged from the ranks of runs of both sides.
-//
-// Each pair is a run of the baseline and one of the candidate, next to each other, in random order.
-// Without a real difference the signs of the pairs' differences are exchangeable, whatever the
-// noise looks like, so a signed-rank bound holds. session.hpp: how pairs and metrics make one
-// session, and what a session promises.
+// Decides whether one metric has become worse. session.hpp combines the metrics of a session.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "harness/gate/rank_shift.hpp"
+#include "harness/gate/hypothesis.hpp"
 
 namespace lockmark::gate {
 
@@ -20,8 +15,6 @@ struct metric {
   bool higher_is_better = false;
   double tolerated = 0.05;  // relative worsening that is acceptable
   bool exact = false;       // a count that does not vary: compared without statistics
-  // If a worsening of this size could have stayed unseen, the metric does not pass.
-  double largest_blind_spot = 0.25;
 };
 
 // ln(candidate / baseline), positive if the candidate is worse. REQUIRES: both above 0.
@@ -32,19 +25,24 @@ struct assessment {
   double effect = 0;                                        // Hodges-Lehmann
   double least = -std::numeric_limits<double>::infinity();  // lower confidence bound, 97.5 %
   double most = std::numeric_limits<double>::infinity();    // upper confidence bound, 97.5 %
-  // The smallest worsening that would not have passed. The effect must lie as far above 0 as its
-  // lower bound is below it, and above the tolerance; and the true worsening as far above that as
-  // the upper bound is above the effect. So what is not worse has its upper bound here at most, and
-  // that lies below a true worsening in 2.5 % of cases, whatever the noise. Infinite with too few
-  // runs.
+  // A true worsening of this size passes in at most 2.5 % of sessions. Infinite with too few runs.
   double blind_spot = std::numeric_limits<double>::infinity();
   double p_value = 1;  // of the hypothesis "no worse"
-  bool worse = false;  // beyond doubt, and beyond the tolerance
 };
 
-// `shift` as worsening() gives it. `confidence`: of being worse at all, before the candidate is
-// called worse.
-assessment assess(const metric& m, const rank_shift& shift, double confidence);
+// `is_final`: the session takes no more pairs.
+assessment assess(const metric& m, const shift_test& test, bool is_final);
+
+// The estimate exceeds the tolerance, and the true worsening exceeds half of it. That margin
+// absorbs the small, lasting differences between two processes that run the same code.
+bool is_worse(const metric& m, const shift_test& test, double error);
+
+// A worsening of largest_blind_spot() is ruled out, and the estimate is within the tolerance. For
+// the last pair, an estimate whose interval includes zero is acceptable too.
+bool is_acceptable(const metric& m, const shift_test& test, bool is_final);
+
+// 10 % beyond the tolerance. For the last pair, 25 % if that is more.
+double largest_blind_spot(const metric& m, bool is_final);
 
 // For an exact metric: one pair is enough.
 bool exactly_worse(const metric& m, double difference);

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "harness/gate/session.hpp"
-#include "harness/stats/random.hpp"
 
 namespace lockmark::gate {
 namespace {
@@ -43,31 +42,34 @@ std::vector<double> ten_around(double middle, double spread) {
   return all;
 }
 
-assessment assessed(const metric& m, const std::vector<double>& differences) {
-  return assess(m, rank_shift::of_pairs(differences), 0.95);
+std::vector<difference> measured(const std::vector<double>& values) {
+  std::vector<difference> all;
+  all.reserve(values.size());
+  for (const double value : values) all.push_back({value});
+  return all;
 }
 
-// With a spread of 0.10 ten pairs accuse from 6 % on, and a worsening must be 7 % larger to be
-// there nearly always; a larger tolerance is added to that, not hidden in it.
+assessment assessed(const metric& m, const std::vector<double>& differences) {
+  return assess(m, sequential_test(measured(differences)), false);
+}
+
 TEST(gate_blind_spot, counts_spread_and_tolerance) {
   metric m{"p50"};
   m.tolerated = 0;
-  const double without = assessed(m, ten_around(0, 0.1)).blind_spot;
-  EXPECT_NEAR(without, 0.146, 0.005);
-  EXPECT_NEAR(assessed(m, ten_around(0, 0.05)).blind_spot, without / 2, 0.01);
+  const double narrow = assessed(m, ten_around(0, 0.02)).blind_spot;
+  EXPECT_GT(narrow, 0.01);
+  EXPECT_GT(assessed(m, ten_around(0, 0.1)).blind_spot, 3 * narrow);
   m.tolerated = 0.20;
-  EXPECT_NEAR(assessed(m, ten_around(0, 0.1)).blind_spot, 1.2 * std::exp(0.074) - 1, 0.005);
-  EXPECT_NEAR(assessed(m, std::vector<double>(10, 0.0)).blind_spot, 0.20, 1e-9);
+  EXPECT_NEAR(assessed(m, ten_around(0, 0.02)).blind_spot, 1.2 * (1 + narrow) - 1, 1e-4);
 }
 
-// What is not worse has its upper bound at the detectable worsening at most.
-TEST(gate_blind_spot, is_ruled_out_by_what_is_not_worse) {
+TEST(gate_blind_spot, is_ruled_out_for_a_metric_that_passes) {
   const metric m{"p50"};
-  for (const double effect : {-0.05, 0.0, 0.04, 0.05, 0.06, 0.08, 0.2}) {
-    const auto differences = ten_around(effect, 0.1);
-    const assessment a = assessed(m, differences);
-    const double most = rank_shift::of_pairs(differences).upper_bound(0.975);
-    EXPECT_EQ(a.worse, std::expm1(most) > a.blind_spot + 1e-12) << effect;
+  for (const double effect : {-0.05, 0.0, 0.04, 0.06, 0.2}) {
+    const sequential_test test(measured(ten_around(effect, 0.03)));
+    EXPECT_EQ(is_acceptable(m, test, false), effect < 0.05) << effect;
+    const assessment a = assess(m, test, false);
+    EXPECT_EQ(a.most <= a.blind_spot, effect < 0.05) << effect;
   }
 }
 
@@ -75,11 +77,9 @@ TEST(gate_blind_spot, is_ruled_out_by_what_is_not_worse) {
 TEST(gate_bounds, are_as_wide_as_the_pairs_are_few) {
   const std::vector<double> ten{0.10, 0.11, 0.12, 0.09, 0.13, 0.08, 0.10, 0.12, 0.11, 0.10};
   const assessment a = assessed({"p50"}, ten);
-  EXPECT_LT(a.least, a.effect);
+  EXPECT_THAT(a.least, testing::AllOf(testing::Gt(0.05), testing::Lt(a.effect)));
   EXPECT_GT(a.most, a.effect);
-  EXPECT_TRUE(a.worse);
   const assessment one = assessed({"p50"}, {0.1});
-  EXPECT_FALSE(one.worse);
   EXPECT_LE(one.least, -1);
   EXPECT_TRUE(std::isinf(one.blind_spot));
 }
@@ -90,59 +90,84 @@ pair one_pair(std::size_t metrics, double effect = 0) {
           {std::vector<double>(metrics, 100 * (1 + effect)), {}}};
 }
 
-// A time-out or a slow harness leaves a bound; two equal bounds show no equality.
-TEST(gate_bounds, are_not_compared) {
-  session of({{"acquire_p50"}, {"acquire_p99"}, {"throughput"}});
+const value_doubt timed_out{.may_be_worse = true, .why = "timed out"};
+const value_doubt generator_limited{.may_be_better = true, .why = "was limited"};
+
+// Every pair has the same effect and the same doubts.
+conclusion with_doubts(double effect, const value_doubt& baseline, const value_doubt& candidate) {
+  session of({{"acquire_p99"}});
   while (of.wants_more()) {
-    pair p = one_pair(3);
-    if (of.pairs() == 3) p.baseline.doubts = {"", "has only > 1.0 s", "has only > 1.0 s"};
+    pair p = one_pair(1, effect);
+    p.baseline.doubts = {baseline};
+    p.candidate.doubts = {candidate};
     of.add(p);
   }
-  const conclusion c = of.conclude();
-  EXPECT_EQ(c.pairs, first_pairs);
-  EXPECT_EQ(c.metrics[0].how, decision::pass);
+  return of.conclude();
+}
+
+TEST(gate_bounds, that_are_already_worse_are_a_regression) {
+  const conclusion c = with_doubts(2, {}, timed_out);
+  EXPECT_EQ(c.how, decision::regression);
+  EXPECT_LE(c.pairs, 10U);
+  EXPECT_THAT(c.reasons, ElementsAre("acquire_p99: worse by at least 200.0 %, which exceeds the "
+                                     "tolerance of 5.0 %"));
+  EXPECT_EQ(with_doubts(2, generator_limited, {}).how, decision::regression);
+}
+
+TEST(gate_bounds, that_are_already_better_pass) {
+  EXPECT_EQ(with_doubts(-0.5, timed_out, {}).how, decision::pass);
+  EXPECT_EQ(with_doubts(0, {}, generator_limited).how, decision::pass);
+}
+
+TEST(gate_bounds, that_point_the_other_way_prove_nothing) {
+  EXPECT_EQ(with_doubts(0, {}, timed_out).how, decision::inconclusive);
+  EXPECT_EQ(with_doubts(0, generator_limited, {}).how, decision::inconclusive);
+  EXPECT_EQ(with_doubts(2, timed_out, {}).how, decision::inconclusive);
+  EXPECT_EQ(with_doubts(2, {}, generator_limited).how, decision::inconclusive);
+}
+
+TEST(gate_bounds, on_both_sides_end_the_session_early) {
+  const conclusion c = with_doubts(0, timed_out, timed_out);
   EXPECT_EQ(c.how, decision::inconclusive);
-  EXPECT_THAT(c.reasons, ElementsAre("acquire_p99, throughput: baseline run 4 has only > 1.0 s"));
+  EXPECT_EQ(c.pairs, 5U);
+  EXPECT_THAT(c.reasons, ElementsAre("acquire_p99: candidate run 1 timed out"));
 }
 
-// Not even a candidate ten times as slow is blamed.
-TEST(gate_bounds, of_every_timing_end_the_session) {
-  session of({{"acquire_p50"}, {"acquire_p99"}});
-  pair p = one_pair(2, 9.0);
-  p.candidate.doubts = {"is only a bound", "is only a bound"};
-  of.add(p);
-  EXPECT_FALSE(of.wants_more());
-  EXPECT_EQ(of.conclude().how, decision::inconclusive);
+TEST(gate_bounds, in_one_pair_only_delay_the_verdict) {
+  session of({{"acquire_p99"}});
+  while (of.wants_more()) {
+    pair p = one_pair(1);
+    if (of.pairs() == 3) p.candidate.doubts = {timed_out};
+    of.add(p);
+  }
+  EXPECT_EQ(of.conclude().how, decision::pass);
+  EXPECT_GT(of.pairs(), first_pairs);
 }
 
-TEST(gate_order, is_random_balanced_and_repeatable) {
+TEST(gate_order, is_a_fair_coin_and_repeatable) {
   std::set<std::string> all;
+  std::ptrdiff_t baseline_first = 0;
   for (std::uint64_t seed = 0; seed < 100; ++seed) {
     const std::string order = order_of_sides(seed, most_pairs);
     EXPECT_EQ(order, order_of_sides(seed, most_pairs));
-    for (std::size_t i = 0; i < order.size(); i += 10) {
-      EXPECT_EQ(std::ranges::count(order.substr(i, 10), 'b'), 5) << order;
-    }
+    baseline_first += std::ranges::count(order, 'b');
     all.insert(order);
   }
   EXPECT_EQ(all.size(), 100U);
+  EXPECT_NEAR(static_cast<double>(baseline_first), 50.0 * most_pairs, 120);
   EXPECT_TRUE(order_of_sides(7, most_pairs).starts_with(order_of_sides(7, 12)));
 }
 
-// The second run of each pair is a fifth slower, whichever side it is: no metric passes unseen,
-// none is blamed.
-TEST(gate_order, cancels_what_the_place_in_a_pair_does) {
-  const std::string order = order_of_sides(3, most_pairs);
-  session of({{"acquire_p50"}});
-  stats::random_source random(5);
-  while (of.wants_more()) {
-    const bool candidate_second = order[of.pairs()] == 'b';
-    const auto value = [&](bool second) {
-      return block{{std::exp(random.normal(0, 0.01)) * (second ? 1.2 : 1)}, {}};
-    };
-    of.add({value(!candidate_second), value(candidate_second)});
+// The second run of each pair is a fifth slower, whichever side it is.
+TEST(gate_order, keeps_the_place_in_a_pair_from_causing_an_alarm) {
+  int alarms = 0;
+  for (std::uint64_t seed = 0; seed < 300; ++seed) {
+    const std::string order = order_of_sides(seed, most_pairs);
+    session of({{"acquire_p50"}});
+    while (of.wants_more()) of.add(one_pair(1, order[of.pairs()] == 'b' ? 0.2 : 1 / 1.2 - 1));
+    alarms += of.conclude().how == decision::regression ? 1 : 0;
   }
-  EXPECT_NEAR(of.conclude().metrics[0].shown.effect, 0, 0.02);
+  EXPECT_LE(alarms, 2);
 }
 
 }  // namespace

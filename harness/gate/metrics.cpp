@@ -9,6 +9,7 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/redaction.hpp"
+#include "harness/report/caveats.hpp"
 #include "harness/report/figures.hpp"
 #include "harness/report/text.hpp"
 #include "harness/stats/confidence.hpp"
@@ -53,22 +54,40 @@ optional_number read(std::string_view metric, const report::recorded_run& run,
   return std::isfinite(least) ? optional_number(std::max(least, *r.value)) : std::nullopt;
 }
 
-// Why the metric of a run is only a bound, as a predicate; empty if it was measured.
-std::string doubt_of(const metric& m, const report::recorded_run& run) {
-  if (m.exact) return "";
+bool is_slow_pipe_tail(const json& reason) {
+  return reason.at("id") == "long_pipe" && reason.at("values").at(1) == "p99";
+}
+
+json reasons_with_ids(const report::recorded_run& run) {
+  return run.content.at("verdict").value("messages", json::array());
+}
+
+value_doubt doubt_of(const metric& m, const report::recorded_run& run, bool is_paired) {
+  value_doubt d;
+  if (m.exact) return d;
   const report::figure& f = figure_of(m.name);
-  const report::reading r = report::read_figure(f, run.content);
-  if (r.censored) {
-    return fmt::format("has only a lower bound ({}), because too many attempts timed out",
-                       report::cell_text(f, r));
+  // The random order of a pair exposes both sides to the same host noise.
+  if (is_bound(run) && !(is_paired && has_only_noise(run))) {
+    d.may_be_better = report::affected_metrics_of(run.content).includes(f);
   }
-  return is_bound(run) ? fmt::format("was limited by the load generator ({})", reasons_of(run))
-                       : "";
+  if (d.may_be_better)
+    d.why = fmt::format("was limited by the load generator ({})", reasons_of(run));
+  const report::reading r = report::read_figure(f, run.content);
+  // The overhead that was subtracted may have been time spent in the client.
+  d.may_be_worse = f.q > 0.5 && std::ranges::any_of(reasons_with_ids(run), is_slow_pipe_tail);
+  if (d.may_be_worse) d.why = fmt::format("is only an estimate ({})", reasons_of(run));
+  d.may_be_worse = d.may_be_worse || r.censored;
+  if (r.censored) {
+    d.why = fmt::format("has only a lower bound ({}), because too many attempts timed out",
+                        report::cell_text(f, r));
+  }
+  return d;
 }
 
 // True for keys that say how long and how often to measure, not what.
 bool is_measure(std::string_view key) {
-  constexpr std::array<std::string_view, 5> keys{"warmup", "floor", "seed", "lock", "prefix"};
+  constexpr std::array<std::string_view, 6> keys{"warmup", "cooldown", "floor",
+                                                 "seed",   "lock",     "prefix"};
   return key.starts_with("stop.") || key.starts_with("options.") ||
          std::ranges::find(keys, key) != keys.end();
 }
@@ -123,7 +142,7 @@ std::vector<metric> measured_by(const std::vector<metric>& wanted, bool by_name,
 }
 
 block block_of(const std::vector<metric>& metrics, const report::recorded_run& run,
-               std::string_view who) {
+               std::string_view who, bool is_paired) {
   block b;
   for (const metric& m : metrics) {
     const auto found = value_of(m.name, run, who);
@@ -133,7 +152,7 @@ block block_of(const std::vector<metric>& metrics, const report::recorded_run& r
           m.name, who, run.name);
     }
     b.values.push_back(*found);
-    b.doubts.push_back(doubt_of(m, run));
+    b.doubts.push_back(doubt_of(m, run, is_paired));
   }
   const json& floor = run.content.at("harness").at("floor");
   if (!floor.is_null()) b.control = number(floor.at("cycles_per_s"));
@@ -145,6 +164,14 @@ std::string reasons_of(const report::recorded_run& run) {
   const json& all = run.content.at("verdict").at("reasons");
   const auto text = [](const json& reason) { return reason.get<std::string>(); };
   return all.empty() ? "no reason given" : joined(all, text, "; ");
+}
+
+bool has_only_noise(const report::recorded_run& run) {
+  const json reasons = reasons_with_ids(run);
+  return !reasons.empty() && std::ranges::all_of(reasons, [](const json& reason) {
+    return is_slow_pipe_tail(reason) ||
+           (reason.at("id").is_string() && report::is_host_noise(reason.at("id")));
+  });
 }
 
 bool is_bound(const report::recorded_run& run) {

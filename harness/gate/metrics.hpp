@@ -37,13 +37,17 @@ std::vector<metric> measured_by(const std::vector<metric>& wanted, bool by_name,
 // Why a run is INVALID or a bound: "attempts began 1.2 ms late ...; ...".
 std::string reasons_of(const report::recorded_run& run);
 
+// True if the run is INVALID or a bound only because of host stalls, or rare delays on the way to
+// an external client.
+bool has_only_noise(const report::recorded_run& run);
+
 // True if lockmark or the machine slowed the run down: its timings are bounds.
 bool is_bound(const report::recorded_run& run);
 
 // A run as a block of a session, with its doubts: a bound or a censored time is not measured.
 // Throws usage_error if it lacks a metric.
 block block_of(const std::vector<metric>& metrics, const report::recorded_run& run,
-               std::string_view who);
+               std::string_view who, bool is_paired = true);
 
 // Text for people: "62.1 us", "15,200/s", "99.98 %", "2.000".
 std::string value_text(std::string_view metric, double value);

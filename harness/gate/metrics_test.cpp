@@ -63,28 +63,45 @@ TEST(gate_metrics, need_enough_attempts) {
 TEST(gate_metrics, doubt_what_is_only_a_bound) {
   auto run = sample();
   const auto all = known_metrics(true);
-  const auto doubts = [&] { return block_of(all, run, "x").doubts; };
+  const auto doubts = [&](bool is_paired = true) {
+    return block_of(all, run, "x", is_paired).doubts;
+  };
+  const auto is_measured = testing::Field(&value_doubt::why, IsEmpty());
   const auto p99 = [&](const nlohmann::ordered_json& value) {
     for (auto& entry : run.content["quantiles"]["response"]["quantiles"]) {
       if (entry["q"] == 0.99) entry["value_ns"] = value;
     }
   };
+  const auto limited_by = [&](const char* id) {
+    run.content["verdict"]["bound"] = ">=";
+    run.content["verdict"]["reasons"] = {id};
+    run.content["verdict"]["messages"] = {{{"id", id}, {"values", {"1", "2"}}}};
+  };
   p99(2'000'000);
-  EXPECT_THAT(doubts(), Each(IsEmpty()));
+  EXPECT_THAT(doubts(), Each(is_measured));
 
-  run.content["verdict"]["bound"] = ">=";
-  run.content["verdict"]["reasons"] = {"idle threads waited", "a worker was busy"};
-  EXPECT_EQ(doubts()[0],
-            "was limited by the load generator (idle threads waited; a worker was busy)");
-  EXPECT_THAT(doubts()[3], Not(IsEmpty()));
-  EXPECT_THAT(doubts()[5], IsEmpty());  // an exact count
-  EXPECT_THAT(block_of(known_metrics(false), run, "x").doubts, Each(Not(IsEmpty())));
+  limited_by("busy_worker");
+  EXPECT_EQ(doubts()[0].why, "was limited by the load generator (busy_worker)");
+  EXPECT_TRUE(doubts()[0].may_be_better);
+  EXPECT_THAT(doubts()[5], is_measured);  // an exact count
 
-  run.content["verdict"]["bound"] = nullptr;
+  limited_by("hiccups");
+  EXPECT_THAT(doubts(), Each(is_measured));
+  EXPECT_THAT(doubts(false)[0], is_measured);
+  EXPECT_THAT(doubts(false)[1], Not(is_measured));
+
+  run.content["verdict"]["messages"].push_back({{"id", "long_pipe"}, {"values", {"2", "p99"}}});
+  EXPECT_TRUE(has_only_noise(run));
+  EXPECT_THAT(doubts()[0], is_measured);
+  EXPECT_TRUE(doubts()[1].may_be_worse);
+  run.content["verdict"]["messages"].back()["values"][1] = "p50";
+  EXPECT_FALSE(has_only_noise(run));
+
   p99("> 1000000000");
   EXPECT_EQ(value_of("acquire_p99", run, "x"), 1e9);
-  EXPECT_THAT(doubts()[0], IsEmpty());
-  EXPECT_EQ(doubts()[1], "has only a lower bound (> 1.0 s), because too many attempts timed out");
+  EXPECT_TRUE(doubts()[1].may_be_worse);
+  EXPECT_EQ(doubts()[1].why,
+            "has only a lower bound (> 1.0 s), because too many attempts timed out");
 }
 
 TEST(gate_metrics, need_a_run_as_lockmark_writes_it) {

@@ -46,11 +46,14 @@ std::string range_text(const metric& m, const assessment& a) {
 
 std::string bounds_text(const finding& f, const conclusion& c) {
   if (f.of.exact) return "exact";
-  return has_bounds(f.shown) ? range_text(f.of, f.shown) : too_few(c);
+  if (has_bounds(f.shown)) return range_text(f.of, f.shown);
+  if (f.shown.least > -1) return change_text(f.of, f.shown.least) + " or worse";
+  if (std::isfinite(f.shown.most)) return change_text(f.of, f.shown.most) + " or better";
+  return too_few(c);
 }
 
 std::string blind_spot_text(const finding& f, const conclusion& c) {
-  if (!std::isfinite(f.shown.blind_spot)) return too_few(c);
+  if (!std::isfinite(f.shown.blind_spot)) return f.shown.least > -1 ? "n/a" : too_few(c);
   return fmt::format("{:.1f} %", 100 * f.shown.blind_spot);
 }
 

@@ -17,6 +17,7 @@ struct outcome {
   std::string job;       // "contended"
   std::string baseline;  // what was compared, in a few words, without passwords
   std::string candidate;
+  std::string commit;  // of the user's project; empty if unknown
   std::string started_utc;
   double took_s = 0;
   std::uint64_t seed = 0;
@@ -49,14 +50,5 @@ nlohmann::ordered_json outcome_json(const outcome& o);
 // A suite with one case per metric: failure for a regression, skipped if inconclusive. One more
 // case covers what concerns them all.
 std::vector<report::test_case> outcome_cases(const outcome& o);
-
-// One line of a history file: time, revision, seed and result, with the line break.
-std::string history_line(const outcome& o);
-
-// The lines of such a file as CSV with a column for each of the candidate's metrics, in their base
-// units, as Apache Otava reads it (type: csv, time_column: time, attributes: [commit]). Skips lines
-// that history_line did not write. Throws usage_error, which names `file`, if there is no other
-// line.
-std::string otava_csv(const std::string& history, const std::string& file);
 
 }  // namespace lockmark::gate

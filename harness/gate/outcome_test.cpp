@@ -6,7 +6,6 @@
 
 #include <algorithm>
 
-#include "harness/base/errors.hpp"
 #include "harness/gate/metrics.hpp"
 #include "harness/report/markdown.hpp"
 
@@ -113,18 +112,6 @@ TEST(gate_json, holds_every_figure) {
   EXPECT_EQ(j.at("metrics")[5].at("candidate"), 3);
   EXPECT_TRUE(j.at("metrics")[0].at("assessment").at("least").is_number());
   EXPECT_EQ(j.at("seed"), 7);
-}
-
-TEST(gate_history, is_a_line_and_becomes_csv) {
-  const std::string history = history_line(made()) + "not ours\n" + history_line(made(3));
-  EXPECT_EQ(std::count(history.begin(), history.end(), '\n'), 3);
-  EXPECT_THAT(history, AllOf(HasSubstr("\"seed\":7,\"order\":\"bc\"")));
-  const std::string csv = otava_csv(history, "history.jsonl");
-  EXPECT_THAT(csv, StartsWith("time,commit,job,candidate,verdict,acquire_p50,acquire_p99,"));
-  EXPECT_THAT(csv, HasSubstr("\n2026-11-21T10:00:00Z,abc123,contended,redis/lua on redis://"
-                             "127.0.0.1:6380,REGRESSION,"));
-  EXPECT_EQ(std::count(csv.begin(), csv.end(), '\n'), 3);
-  EXPECT_THROW(otava_csv("{}\n", "other.jsonl"), usage_error);
 }
 
 }  // namespace

@@ -11,9 +11,12 @@
 namespace lockmark::gate {
 namespace {
 
-// What thirty pairs detect is about four fifths of what ten do, and less if the spread of the ten
-// was large by chance.
-constexpr double promising = 0.75;
+// A metric is given up if it could not be compared in most pairs, once there are this many.
+constexpr std::size_t pairs_before_giving_up = 5;
+
+value_doubt doubt_in(const block& b, std::size_t metric) {
+  return metric < b.doubts.size() ? b.doubts[metric] : value_doubt{};
+}
 
 double median(std::vector<double> values) {
   if (values.empty()) return 0;
@@ -63,77 +66,88 @@ std::string order_of_sides(std::uint64_t seed, std::size_t pairs) {
   constexpr std::uint64_t stream = 0x6f72646572;  // the loads use the seed as well
   stats::random_source random(seed, stream);
   std::string all;
-  while (all.size() < pairs) {
-    std::string block(first_pairs / 2, 'b');
-    block.append(first_pairs / 2, 'c');
-    for (std::size_t i = block.size(); i > 1; --i) std::swap(block[i - 1], block[random.below(i)]);
-    all += block;
-  }
-  all.resize(pairs);
+  while (all.size() < pairs) all += random.below(2) == 0 ? 'b' : 'c';
   return all;
 }
 
 session::session(std::vector<metric> metrics, std::vector<block> stored)
-    : metrics_(std::move(metrics)),
-      baselines_(std::move(stored)),
-      stored_(!baselines_.empty()),
-      suspicious_(metrics_.size(), false) {}
+    : metrics_(std::move(metrics)), baselines_(std::move(stored)), stored_(!baselines_.empty()) {}
 
-rank_shift session::shift_of(std::size_t metric) const {
-  return between(metrics_[metric], values_of(baselines_, metric), values_of(candidates_, metric),
-                 !stored_);
-}
-
-std::size_t session::timings() const {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(metrics_, [](const metric& m) { return !m.exact; }));
-}
-
-// At this length of the session, for one of so many metrics that share the error.
-double session::confidence(std::size_t rivals) const {
-  if (pairs() >= most_pairs) return 1 - alarm_error / static_cast<double>(rivals);
-  return stored_ ? stored_suspicion_confidence : suspicion_confidence;
-}
-
-assessment session::assess_now(std::size_t metric) const {
-  const std::size_t rivals = std::max<std::size_t>(1, timings());
-  return assess(metrics_[metric], shift_of(metric), confidence(rivals));
-}
-
-// The first look.
-void session::look() {
-  for (std::size_t m = 0; m < metrics_.size(); ++m) {
-    if (metrics_[m].exact || !doubt_about(m).empty()) continue;
-    const assessment a = assess_now(m);
-    const double limit = metrics_[m].largest_blind_spot;
-    const bool would_help =
-        a.blind_spot > limit && promising * std::log1p(a.blind_spot) <= std::log1p(limit);
-    suspicious_[m] = a.worse;
-    second_stage_ = second_stage_ || a.worse || would_help;
+// With stored runs, one difference for each combination of two runs.
+std::vector<difference> session::differences_of(std::size_t metric) const {
+  std::vector<difference> all;
+  const auto add = [&](const block& baseline, const block& candidate) {
+    const value_doubt from = doubt_in(baseline, metric);
+    const value_doubt to = doubt_in(candidate, metric);
+    all.push_back({worsening(metrics_[metric], baseline.values[metric], candidate.values[metric]),
+                   to.may_be_better || from.may_be_worse, to.may_be_worse || from.may_be_better});
+  };
+  for (std::size_t i = 0; i < candidates_.size(); ++i) {
+    if (!stored_) add(baselines_[i], candidates_[i]);
+    for (std::size_t j = 0; stored_ && j < baselines_.size(); ++j)
+      add(baselines_[j], candidates_[i]);
   }
+  return all;
+}
+
+std::unique_ptr<shift_test> session::test_of(std::size_t metric) const {
+  std::vector<difference> all = differences_of(metric);
+  if (!stored_) return std::make_unique<sequential_test>(std::move(all));
+  const difference any{0, std::ranges::any_of(all, &difference::may_be_lower),
+                       std::ranges::any_of(all, &difference::may_be_higher)};
+  return std::make_unique<rank_test>(between(metrics_[metric], values_of(baselines_, metric),
+                                             values_of(candidates_, metric), false),
+                                     any, static_cast<int>(most_pairs / first_pairs));
+}
+
+bool session::is_look() const {
+  return !stored_ || pairs() % first_pairs == 0;
+}
+
+decision session::timing_decision(std::size_t metric, const shift_test& test) const {
+  if (!is_look()) return decision::inconclusive;
+  const auto timings = std::ranges::count(metrics_, false, &gate::metric::exact);
+  if (is_worse(metrics_[metric], test, most_false_alarms / static_cast<double>(timings))) {
+    return stored_ && baselines_.size() < least_stored ? decision::warning : decision::regression;
+  }
+  const bool passes =
+      pairs() >= first_pairs && is_acceptable(metrics_[metric], test, pairs() >= most_pairs);
+  return passes ? decision::pass : decision::inconclusive;
+}
+
+bool session::is_hopeless(std::size_t metric) const {
+  const std::vector<difference> all = differences_of(metric);
+  if (stored_)
+    return baselines_.size() == 1 || std::ranges::any_of(all, &difference::may_be_higher);
+  const auto unknown =
+      static_cast<std::size_t>(std::ranges::count_if(all, &difference::is_unknown));
+  return pairs() >= pairs_before_giving_up && 2 * unknown > pairs();
+}
+
+bool session::is_settled() const {
+  bool all_done = true;
+  for (std::size_t m = 0; m < metrics_.size(); ++m) {
+    if (metrics_[m].exact) continue;
+    if (!is_look()) return false;
+    const decision how = timing_decision(m, *test_of(m));
+    if (how == decision::regression) return true;
+    all_done = all_done && (how != decision::inconclusive || is_hopeless(m));
+  }
+  return all_done || pairs() >= most_pairs;
 }
 
 // The first run in which the metric is only known as a bound, as a clause; empty if there is none.
 std::string session::doubt_about(std::size_t metric) const {
   const auto first = [&](const std::vector<block>& blocks, std::string_view whose) -> std::string {
     for (std::size_t i = 0; i < blocks.size(); ++i) {
-      if (metric >= blocks[i].doubts.size() || blocks[i].doubts[metric].empty()) continue;
-      return fmt::format("{} {} {}", whose, i + 1, blocks[i].doubts[metric]);
+      const std::string why = doubt_in(blocks[i], metric).why;
+      if (!why.empty()) return fmt::format("{} {} {}", whose, i + 1, why);
     }
     return "";
   };
   std::string clause = first(candidates_, "candidate run");
   if (clause.empty()) clause = first(baselines_, stored_ ? "stored run" : "baseline run");
   return clause;
-}
-
-// No timing can be compared any more.
-bool session::is_hopeless() const {
-  if (candidates_.empty()) return false;
-  for (std::size_t m = 0; m < metrics_.size(); ++m) {
-    if (!metrics_[m].exact && doubt_about(m).empty()) return false;
-  }
-  return timings() > 0;
 }
 
 // Worse than in the same pair, or than in any stored run.
@@ -159,13 +173,7 @@ bool session::has_worse_count() const {
 }
 
 bool session::wants_more() const {
-  return !spoiled_ && !failed_ && !has_worse_count() && !is_hopeless() && pairs() < planned();
-}
-
-std::size_t session::planned() const {
-  // With nothing but counts, another pair would show nothing new.
-  if (!metrics_.empty() && timings() == 0) return 1;
-  return second_stage_ ? most_pairs : first_pairs;
+  return !spoiled_ && !failed_ && !settled_;
 }
 
 void session::add(pair p) {
@@ -175,7 +183,7 @@ void session::add(pair p) {
 
 void session::add(block candidate) {
   candidates_.push_back(std::move(candidate));
-  if (pairs() == first_pairs) look();
+  settled_ = is_settled() || has_worse_count();
 }
 
 void session::spoil(std::string sentence) {
@@ -186,65 +194,47 @@ void session::fail(std::string sentence) {
   failed_ = std::move(sentence);
 }
 
-// Holm: in the order of p-values, up to the first that is not rejected.
-std::vector<bool> session::guilty() const {
-  std::vector<bool> guilty(metrics_.size(), false);
-  if (pairs() < most_pairs) return guilty;
-  std::vector<std::pair<double, std::size_t>> order;
-  for (std::size_t m = 0; m < metrics_.size(); ++m) {
-    if (metrics_[m].exact || !doubt_about(m).empty()) continue;
-    order.emplace_back(shift_of(m).p_value_above_zero(), m);
-  }
-  std::ranges::sort(order);
-  std::size_t rivals = timings();
-  for (const auto& [p_value, m] : order) {
-    if (p_value > alarm_error / static_cast<double>(rivals)) break;
-    guilty[m] = assess(metrics_[m], shift_of(m), confidence(rivals)).worse;
-    --rivals;
-  }
-  return guilty;
-}
-
 std::string session::runs_text(std::size_t n) const {
   return fmt::format("{} {}{}", n, stored_ ? "run" : "pair", n == 1 ? "" : "s");
 }
 
-void session::judge_timing(finding& f, std::size_t metric, bool guilty) const {
-  const std::string doubt = doubt_about(metric);
-  f.how = decision::inconclusive;
-  if (!doubt.empty()) {
-    f.why = doubt;
-  } else if (guilty) {
-    const bool weak = stored_ && baselines_.size() < least_stored;
-    f.how = weak ? decision::warning : decision::regression;
-    f.why = fmt::format("worse by {}, which exceeds the tolerance of {}", percent(f.shown.effect),
-                        percent(f.of.tolerated));
-  } else if (f.pairs < planned()) {
-    f.why = fmt::format("completed only {} of the {} needed to compare timings", f.pairs,
-                        runs_text(planned()));
-  } else if (!std::isfinite(f.shown.blind_spot)) {
-    f.why = fmt::format("the baseline's variation cannot be estimated from {} stored run{}",
-                        baselines_.size(), baselines_.size() == 1 ? "" : "s");
-  } else if (f.shown.blind_spot > f.of.largest_blind_spot) {
-    f.why = fmt::format(
-        "results vary so much that a regression of {} could have been missed; use longer runs "
-        "(--block)",
-        percent(f.shown.blind_spot));
-  } else {
-    f.how = decision::pass;
+std::string session::why_undecided(const finding& f, std::size_t metric) const {
+  if (std::string doubt = doubt_about(metric); !doubt.empty()) return doubt;
+  if (stored_ && baselines_.size() == 1) {
+    return "the baseline's variation cannot be estimated from 1 stored run";
   }
+  if (pairs() < most_pairs) return fmt::format("undecided after {}", runs_text(pairs()));
+  if (f.suspicious) {
+    return fmt::format(
+        "possibly worse by {}, but results vary too much to confirm it; use longer "
+        "runs (--block)",
+        percent(f.shown.effect));
+  }
+  return fmt::format(
+      "results vary so much that a regression of more than {} could have been "
+      "missed; use longer runs (--block)",
+      percent(largest_blind_spot(f.of, true)));
 }
 
-finding session::find(std::size_t metric, bool guilty) const {
+finding session::find(std::size_t metric) const {
+  const std::unique_ptr<shift_test> test = test_of(metric);
   finding f;
   f.of = metrics_[metric];
-  f.suspicious = suspicious_[metric];
   f.baseline = median(values_of(baselines_, metric));
   f.candidate = median(values_of(candidates_, metric));
   f.pairs = pairs();
-  f.shown = assess_now(metric);
+  f.shown = assess(f.of, *test, pairs() >= most_pairs);
+  f.suspicious = f.shown.effect > f.of.tolerated;
   if (!f.of.exact) {
-    judge_timing(f, metric, guilty);
+    f.how = timing_decision(metric, *test);
+    if (f.how == decision::inconclusive) {
+      f.why = why_undecided(f, metric);
+    } else if (f.how != decision::pass) {
+      const bool at_least = std::ranges::any_of(differences_of(metric), &difference::may_be_higher);
+      f.why = fmt::format("worse by {}{}, which exceeds the tolerance of {}",
+                          at_least ? "at least " : "", percent(f.shown.effect),
+                          percent(f.of.tolerated));
+    }
     return f;
   }
   if (is_count_worse(metric)) {
@@ -264,11 +254,10 @@ std::optional<assessment> session::control(bool& disturbed) const {
   const metric faster{"control", true}, slower{"control", false};
   const auto [baselines, candidates] = controls_of(baselines_, candidates_, !stored_);
   if (baselines.empty() || candidates.empty()) return std::nullopt;
-  const assessment a =
-      assess(faster, between(faster, baselines, candidates, !stored_), suspicion_confidence);
-  const assessment b =
-      assess(slower, between(slower, baselines, candidates, !stored_), suspicion_confidence);
-  const double p = 2 * std::min(a.p_value, b.p_value);
+  const rank_test as_slower(between(faster, baselines, candidates, !stored_), {}, 1);
+  const rank_shift as_faster = between(slower, baselines, candidates, !stored_);
+  const assessment a = assess(faster, as_slower, true);
+  const double p = 2 * std::min(a.p_value, as_faster.p_value_above_zero());
   disturbed = std::abs(std::log1p(a.effect)) > std::log1p(calm) && p < disturbance_level;
   return a;
 }
@@ -321,8 +310,7 @@ conclusion session::conclude() const {
   bool disturbed = false;
   if (!candidates_.empty()) {
     c.control = control(disturbed);
-    const auto found = guilty();
-    for (std::size_t m = 0; m < metrics_.size(); ++m) c.metrics.push_back(find(m, found[m]));
+    for (std::size_t m = 0; m < metrics_.size(); ++m) c.metrics.push_back(find(m));
   }
   judge(c, disturbed);
   return c;

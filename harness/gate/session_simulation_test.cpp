@@ -1,5 +1,6 @@
 // The promises of the gate, on thousands of simulated sessions: how often it alarms without a
 // difference, and how often it passes one of the size that it calls detectable.
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -80,19 +81,23 @@ TEST(gate_blind_spot, passes_in_one_session_of_twenty) {
   }
 }
 
-// With a spread of 0.2, ten pairs often do not suspect a fifth more. The others are not there to
-// acquit: all thirty decide.
-TEST(gate_power, convicts_by_all_pairs) {
+// Strong autocorrelation breaks a test that assumes independent pairs, but not a randomized one.
+TEST(gate_alarms, are_rare_with_strong_autocorrelation_and_no_tolerance) {
+  for (const double correlation : {0.6, 0.9}) {
+    simulation strict{{.spread = 0.2, .drift = 1, .correlation = correlation}};
+    strict.metrics = {{.name = "acquire_p50", .tolerated = 0}};
+    const int alarms = strict.count(decision::regression, 5 * many, 13);
+    RecordProperty(fmt::format("alarms_at_{}", correlation), alarms);
+    EXPECT_LE(alarms, 5 * allowed) << correlation;
+  }
+}
+
+// In a noisy session, a fifth more is either found or left open, but hardly ever passed.
+TEST(gate_power, does_not_pass_a_fifth_more_in_heavy_noise) {
   simulation s{normal(0.20), 0, {0.20}};
   s.metrics = {{"acquire_p50"}};
-  int by_others = 0, passed = 0;
-  for (const conclusion& c : s.sessions(many / 2, 5)) {
-    const finding& f = c.metrics[0];
-    by_others += !f.suspicious && f.how == decision::regression ? 1 : 0;
-    passed += f.how == decision::pass && f.shown.blind_spot <= 0.20 ? 1 : 0;
-  }
-  EXPECT_GE(by_others, many / 2 / 20);
-  EXPECT_LE(passed, twentieth(many / 2));  // that print no more than a fifth as detectable
+  EXPECT_GE(s.count(decision::regression, many / 2, 5), many / 2 * 3 / 4);
+  EXPECT_LE(s.count(decision::pass, many / 2, 5), twentieth(many / 2) / 2);
 }
 
 // One metric alone is a fifth worse; the others are unchanged.

@@ -17,7 +17,7 @@ using testing::Contains;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-// With a spread of 0.19, ten pairs are blind below 27 %, thirty below 22 %.
+// With a spread of 0.19, ten pairs are rarely enough.
 TEST(gate_power, takes_more_pairs_where_these_will_tell) {
   random_source random(3);
   simulation s{normal(0.19)};
@@ -33,8 +33,23 @@ TEST(gate_power, takes_more_pairs_where_these_will_tell) {
   EXPECT_GE(passed, longer * 8 / 10);  // the new pairs may turn out to have a larger spread
 }
 
+TEST(gate_power, stops_as_soon_as_it_knows) {
+  random_source random(1);
+  simulation s{normal(0.02)};
+  EXPECT_EQ(s.run(random).pairs, first_pairs);
+  s.effects = {0.20};
+  const conclusion c = s.run(random);
+  EXPECT_EQ(c.how, decision::regression);
+  EXPECT_LE(c.pairs, 13U);
+}
+
+// A small regression is not passed merely because it is smaller than the detectable size.
+TEST(gate_power, finds_a_tenth_more_on_a_quiet_machine) {
+  EXPECT_EQ((simulation{normal(0.02), 0, {0.10}}).count(decision::regression, 100), 100);
+}
+
 TEST(gate_power, passes_what_has_become_better) {
-  const simulation better{normal(0.05), 0, {-0.20, -0.20, -0.20}};
+  const simulation better{normal(0.05), 0, {-0.20, -0.20, -0.20, -0.20, -0.20}};
   EXPECT_EQ(better.count(decision::pass, 200), 200);
 }
 
@@ -79,7 +94,7 @@ TEST(gate_violations, of_the_baseline_are_told) {
     of.add(p);
   }
   EXPECT_EQ(of.conclude().how, decision::pass);
-  EXPECT_THAT(of.conclude().notes, Contains(HasSubstr("10 violations")));
+  EXPECT_THAT(of.conclude().notes, Contains(HasSubstr(std::to_string(of.pairs()) + " violations")));
 }
 
 // R20: only the control is slower with the candidate.

@@ -6,8 +6,9 @@ lockmark_library(lm_cli
     help/command_help.cpp help/command_line.cpp help/completion.cpp help/help_page.cpp
     help/topics.cpp
     table/command_table.cpp table/table_lines.cpp table/table_maker.cpp table/targets_file.cpp
-    gate/gate_bench.cpp
-  USES lm_runner lm_capacity lm_claims lm_doctor lm_gate lm_report_html)
+    gate/gate_bench.cpp gate/stored_baseline.cpp gate/user_commit.cpp
+    run_summary.cpp table/table_output.cpp table/table_progress.cpp table/table_sweep.cpp
+  USES lm_runner lm_capacity lm_claims lm_comparison lm_doctor lm_gate lm_report_html)
 if(LOCKMARK_AGENTS)
   target_sources(lm_cli PRIVATE command_agent.cpp command_invitation.cpp command_merge.cpp)
 endif()

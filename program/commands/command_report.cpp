@@ -5,15 +5,20 @@
 #include <nlohmann/json.hpp>
 
 #include "harness/base/errors.hpp"
+#include "harness/base/input_file.hpp"
+#include "harness/gate/exports.hpp"
+#include "harness/gate/trend.hpp"
 #include "harness/report/fault_matrix.hpp"
 #include "harness/report/html/page.hpp"
 #include "harness/report/junit.hpp"
 #include "harness/report/run_text.hpp"
 #include "harness/report/table/table.hpp"
+#include "program/commands/run_summary.hpp"
 #include "program/console/declare.hpp"
 #include "program/console/output_file.hpp"
 #include "program/console/terminal.hpp"
 #include "program/runner/commands.hpp"
+#include "program/runner/row_labels.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -22,6 +27,7 @@ struct report_options {
   std::vector<std::string> runs;
   std::string format = "text";
   bool timeline = false;
+  bool verbose = false;
   std::string out;
 };
 
@@ -39,10 +45,32 @@ std::string junit_of(const std::vector<report::recorded_run>& runs) {
   return report::junit_xml(cases);
 }
 
+// Empty unless the only argument is a file of `gate --history`.
+std::vector<gate::history_record> history_in(const report_options& g) {
+  if (g.runs.size() != 1 || !std::filesystem::is_regular_file(g.runs[0])) return {};
+  return gate::parse_history(read_input_file(g.runs[0], max_result_bytes));
+}
+
+int print_trend(const std::vector<gate::history_record>& history, const std::string& format) {
+  if (format == "junit" || format == "faults") {
+    throw usage_error(
+        "--format {} does not apply to a gate history; use text, md, csv, json or html", format);
+  }
+  const report::sheet trend = gate::trend_sheet(history);
+  print_result(format == "md"    ? report::sheet_markdown(trend)
+               : format == "csv" ? gate::otava_csv(history)
+               : format == "json"
+                   ? gate::trend_json(history)
+                   : report::sheet_terminal(trend, width_of(stdout), style_of(screen_of(stdout))));
+  return 0;
+}
+
 int write_html(const report_options& g) {
   const output_file file("--out", g.out);
   const std::vector<std::filesystem::path> runs(g.runs.begin(), g.runs.end());
-  const std::string page = report::html::page(runs);
+  const auto history = history_in(g);
+  const std::string page =
+      history.empty() ? report::html::page(runs) : report::sheet_html(gate::trend_sheet(history));
   if (file) {
     file.write(page);
   } else {
@@ -51,8 +79,9 @@ int write_html(const report_options& g) {
   return 0;
 }
 
-int print_report(const report_options& g) {
+int print_report(const context& c, const report_options& g) {
   if (g.timeline) return print_timeline(g);
+  if (const auto history = history_in(g); !history.empty()) return print_trend(history, g.format);
   std::vector<report::recorded_run> runs;
   for (const std::string& path : g.runs) runs.push_back(report::read_run(path));
   if (g.format == "faults") {
@@ -61,8 +90,7 @@ int print_report(const report_options& g) {
   }
   if (runs.size() == 1 && (g.format == "md" || g.format == "text")) {
     fmt::print("{}", g.format == "md" ? report::run_markdown(runs[0])
-                                      : report::run_summary_terminal(runs[0], width_of(stdout),
-                                                                     style_of(screen_of(stdout))));
+                                      : run_text(c, runs[0], g.runs[0], g.verbose));
     return 0;
   }
   if (runs.size() == 1 && g.format == "json") {
@@ -74,7 +102,7 @@ int print_report(const report_options& g) {
     return 0;
   }
   std::vector<report::row> rows;
-  for (const auto& r : runs) rows.push_back(report::row_of(r));
+  for (const auto& r : runs) rows.push_back(with_backend_labels(report::row_of(r)));
   rows = report::ranked(std::move(rows));
   fmt::print("{}", g.format == "md"    ? report::runs_markdown(rows)
                    : g.format == "csv" ? report::table_csv(rows)
@@ -87,11 +115,11 @@ int print_report(const report_options& g) {
 
 }  // namespace
 
-command_action report_command(CLI::App& app, const context&) {
+command_action report_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<report_options>();
   app.add_option("runs", g->runs,
-                 "run folders to read; one folder produces a report, and several produce a "
-                 "comparison table")
+                 "run folders or a gate history file; one folder produces a report, several "
+                 "produce a comparison table, and a history produces a trend")
       ->type_name("RUN")
       ->required();
   declare_format(app, g->format,
@@ -99,14 +127,15 @@ command_action report_command(CLI::App& app, const context&) {
                  {"text", "md", "json", "csv", "junit", "html", "faults"});
   app.add_flag("--timeline", g->timeline,
                "print the metrics of one run over time (requires --format csv)");
+  declare_verbose(app, g->verbose);
   declare(app, "--out", g->out, "FILE",
           "write the HTML report to this file instead of standard output");
-  return [g] {
+  return [c, g] {
     if (g->format == "html") return write_html(*g);
     if (!g->out.empty())
       throw usage_error(
           "--out requires --format html; other formats are written to standard output");
-    return print_report(*g);
+    return print_report(c, *g);
   };
 }
 

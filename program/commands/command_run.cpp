@@ -9,6 +9,7 @@
 #include "harness/report/junit.hpp"
 #include "harness/report/run_text.hpp"
 #include "program/commands/explain.hpp"
+#include "program/commands/run_summary.hpp"
 #include "program/console/declare.hpp"
 #include "program/console/output_file.hpp"
 #include "program/console/progress.hpp"
@@ -17,6 +18,7 @@
 #include "program/runner/agents.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/execute.hpp"
+#include "program/runner/gate_channel.hpp"
 #include "program/runner/jobs.hpp"
 #include "program/runner/limits.hpp"
 #include "program/runner/short_options.hpp"
@@ -38,6 +40,7 @@ struct run_options {
   bool explain = false;
   bool history = false;
   bool quiet = false;
+  bool verbose = false;
   watching watched;
   agent_options agents;
 };
@@ -67,6 +70,8 @@ executed measure(const context& c, const run_options& g, const named_job& job,
   run_request e{job.job, job.name, g.out, c.arguments, {}, {}, exporter};
   e.history = g.history;
   e.from = from;
+  std::optional<gate_channel> gate = gate_channel::inherited();
+  if (gate) e.gate = &*gate;
   e.is_enough = watch_limits(limits);
   e.on_finding = [&display, &g](const std::string& sentence) {
     if (g.quiet) return;
@@ -78,12 +83,11 @@ executed measure(const context& c, const run_options& g, const named_job& job,
 }
 
 // What a terminal shows, or run.json, beside which nothing else may stand on stdout.
-void print_run(const executed& done, bool is_data) {
+void print_run(const context& c, const executed& done, bool is_data, bool verbose) {
   if (is_data) {
     fmt::print("{}\n", done.written.content.dump(2));
   } else {
-    fmt::print("{}", report::run_summary_terminal(done.written, width_of(stdout),
-                                                  style_of(screen_of(stdout))));
+    fmt::print("{}", run_text(c, done.written, done.folder, verbose));
   }
   fmt::print(is_data ? stderr : stdout, "run folder: {}\n", done.folder.string());
 }
@@ -137,8 +141,9 @@ int run(const context& c, const run_options& g) {
     if (junit) junit.write(report::junit_xml({report::unmeasured(job.name, lock, e.what())}));
     throw;
   }
+  if (done->sent_to_gate) return 0;
   const bool is_data = g.format == "json";
-  print_run(*done, is_data);
+  print_run(c, *done, is_data, g.verbose);
   report::test_case said = report::test_case_of(done->written);
   bool broken = false;
   try {
@@ -181,6 +186,7 @@ command_action run_command(CLI::App& app, const context& c) {
                "also write history.edn for Jepsen's checkers; each acquire and release takes about "
                "400 bytes on disk");
   app.add_flag("--quiet", g->quiet, "suppress progress messages");
+  declare_verbose(app, g->verbose);
   declare_watching(app, g->watched);
   declare_agents(app, g->agents);
   app.footer(

@@ -23,7 +23,7 @@ constexpr double silent_after_s = 1;
 struct form {
   int bar = 20;       // columns between its brackets; 0: none
   int quantiles = 2;  // p50 and p99, p99 only, none
-  int remaining = 2;  // of run and table, of the run, none
+  bool remaining = true;
   bool in_flight = true;
   bool success = true;
   bool rate = true;
@@ -37,13 +37,12 @@ constexpr form forms[] = {
     {.bar = 10, .in_flight = false},
     {.bar = 10, .quantiles = 1, .in_flight = false},
     {.bar = 0, .quantiles = 1, .in_flight = false},
-    {.bar = 0, .quantiles = 1, .remaining = 1, .in_flight = false},
-    {.bar = 0, .quantiles = 0, .remaining = 1, .in_flight = false},
-    {.bar = 0, .quantiles = 0, .remaining = 1, .in_flight = false, .success = false},
-    {.bar = 0, .quantiles = 0, .remaining = 0, .in_flight = false, .success = false},
+    {.bar = 0, .quantiles = 0, .in_flight = false},
+    {.bar = 0, .quantiles = 0, .in_flight = false, .success = false},
+    {.bar = 0, .quantiles = 0, .remaining = false, .in_flight = false, .success = false},
     {.bar = 0,
      .quantiles = 0,
-     .remaining = 0,
+     .remaining = false,
      .in_flight = false,
      .success = false,
      .rate = false,
@@ -70,20 +69,6 @@ const char* name_of(run::phase p) {
   return "";
 }
 
-std::string time_left(double s) {
-  if (s < 120) return fmt::format("{:.0f} s", s);
-  if (s < 7200) return fmt::format("{:.0f} min", s / 60);
-  return fmt::format("{:.1f} h", s / 3600);
-}
-
-std::string remaining_text(const run::progress& p, const form& f, std::optional<double> rest_s) {
-  std::string text = fmt::format("{} left", time_left(p.remaining_s));
-  if (f.remaining == 2 && rest_s) {
-    text += fmt::format(", table {}", time_left(p.remaining_s + *rest_s));
-  }
-  return text;
-}
-
 // "#####" and "....."; the first is the completed part.
 void add_bar(line& l, double fraction, int width) {
   const int full = std::clamp(static_cast<int>(fraction * width), 0, width);
@@ -102,12 +87,12 @@ std::string quantiles_text(const run::progress& p, const form& f) {
   return fmt::format("p50 {} {}", shown(p.response_p50), p99);
 }
 
-line measuring(const run::progress& p, const form& f, std::optional<double> rest_s) {
+line measuring(const run::progress& p, const form& f) {
   line l;
   if (f.bar > 0) add_bar(l, p.fraction, f.bar);
   const auto add = [&l](std::string text) { l.push_back({std::move(text)}); };
   add(fmt::format("{:3.0f} %", std::floor(100 * p.fraction)));
-  if (f.remaining > 0) add(remaining_text(p, f, rest_s));
+  if (f.remaining) add(fmt::format("{} left", time_left(p.remaining_s)));
   if (f.rate) add(fmt::format("{}/s", report::rate_text(p.tps)));
   if (f.success && p.has_point) add(fmt::format("{} ok", report::share_text(p.success_rate)));
   if (f.quantiles > 0 && p.has_point && p.response_p99.value_ns > 0) add(quantiles_text(p, f));
@@ -143,8 +128,8 @@ void add_alarms(line& l, const run::progress& p) {
   }
 }
 
-line content(const run::progress& p, const form& f, std::optional<double> rest_s) {
-  line l = p.now == run::phase::measuring ? measuring(p, f, rest_s) : other_phase(p, f);
+line content(const run::progress& p, const form& f) {
+  line l = p.now == run::phase::measuring ? measuring(p, f) : other_phase(p, f);
   add_alarms(l, p);
   return l;
 }
@@ -192,13 +177,19 @@ std::size_t name_share(std::size_t width) {
 
 }  // namespace
 
+std::string time_left(double s) {
+  if (s < 120) return fmt::format("{:.0f} s", s);
+  if (s < 7200) return fmt::format("{:.0f} min", s / 60);
+  return fmt::format("{:.1f} h", s / 3600);
+}
+
 std::string progress_line(const std::string& what, const run::progress& p, std::size_t width,
-                          const report::style& look, std::optional<double> rest_s) {
+                          const report::style& look) {
   constexpr std::size_t least_of_name = 4;
   const std::size_t name = std::min(report::display_width(what), name_share(width));
   line rest;
   for (const form& f : forms) {
-    rest = content(p, f, rest_s);
+    rest = content(p, f);
     if (width_of(rest) + (name > 0 ? name + 2 : 0) <= width) break;
   }
   const std::size_t taken = width_of(rest) + 2;
@@ -210,13 +201,12 @@ std::string progress_line(const std::string& what, const run::progress& p, std::
   return painted(rest, width, look);
 }
 
-std::string progress_log_line(const std::string& what, const run::progress& p,
-                              std::optional<double> rest_s) {
+std::string progress_log_line(const std::string& what, const run::progress& p) {
   const form all{.bar = 0};
   std::string text = what;
   if (p.now == run::phase::measuring) text += fmt::format(" {}", name_of(p.now));
   const char* between = p.now == run::phase::measuring ? "  " : " ";
-  for (const piece& part : content(p, all, rest_s)) {
+  for (const piece& part : content(p, all)) {
     text += fmt::format("{}{}", between, part.text);
     between = "  ";
   }
@@ -273,14 +263,14 @@ void progress_display::show(const run::progress& p) {
   if (quiet_) return;
   if (screen_.in_place) {
     // One column stays free: some terminals wrap a line that fills the last one.
-    draw(progress_line(what_, p, cli::width_of(stderr) - 1, style_of(screen_), rest_s_));
+    draw(progress_line(what_, p, cli::width_of(stderr) - 1, style_of(screen_)));
     return;
   }
   const time_point now = real_clock{}.now();
   if (now < next_line_) return;
   next_line_ += 1s;
   if (next_line_ <= now) next_line_ = now + 1s;
-  fmt::print(stderr, "{}\n", progress_log_line(what_, p, rest_s_));
+  fmt::print(stderr, "{}\n", progress_log_line(what_, p));
 }
 
 }  // namespace lockmark::cli

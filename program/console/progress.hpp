@@ -26,9 +26,6 @@ class progress_display {
   // Erases the line, so that other output can follow.
   void clear();
 
-  // For one row of several: the estimated time for the rows after it.
-  void rows_to_come(std::optional<double> take_s) { rest_s_ = take_s; }
-
  private:
   void draw(const std::string& line);
 
@@ -36,20 +33,21 @@ class progress_display {
   bool quiet_;
   screen screen_;
   bool drawn_ = false;
-  std::optional<double> rest_s_;
   time_point next_line_;
 };
+
+// "40 s", "3 min" or "2.5 h".
+std::string time_left(double s);
 
 // The parts, for tests.
 
 // One line for a terminal of `width` columns. Parts that do not fit are left out, the least
 // important first; violations and a silent server never are.
 std::string progress_line(const std::string& what, const run::progress& p, std::size_t width,
-                          const report::style& look = {}, std::optional<double> rest_s = {});
+                          const report::style& look = {});
 
 // One line for a pipe: all figures, and no bar.
-std::string progress_log_line(const std::string& what, const run::progress& p,
-                              std::optional<double> rest_s = {});
+std::string progress_log_line(const std::string& what, const run::progress& p);
 
 // A job's name is a file's name, which may contain anything: returns it without characters that a
 // terminal would interpret.

@@ -67,7 +67,7 @@ TEST(progress_line, is_never_wider_than_the_terminal) {
       p.violations = alarming ? 123'456 : 0;
       p.server_silent_s = alarming ? 12.3 : 0;
       for (std::size_t width = 0; width < 200; ++width) {
-        EXPECT_LE(progress_line("redis/lua contended", p, width, {}, 800).size(), width);
+        EXPECT_LE(progress_line("redis/lua contended", p, width).size(), width);
       }
     }
   }
@@ -143,13 +143,6 @@ TEST(progress_line, shows_a_silent_server) {
   EXPECT_THAT(progress_line("contended", p, 39), EndsWith("no reply for 2.1 s"));
   p.now = run::phase::draining;
   EXPECT_THAT(progress_line("contended", p, 79), EndsWith("no reply for 2.1 s"));
-}
-
-// For a table, also the estimated time for all of it.
-TEST(progress_line, shows_what_is_left_of_a_table) {
-  EXPECT_THAT(progress_line("1/28 redis/lua", half_way(), 119, {}, 600),
-              HasSubstr("12 s left, table 10 min"));
-  EXPECT_THAT(progress_line("1/28 redis/lua", half_way(), 39, {}, 600), Not(HasSubstr("table")));
 }
 
 // Red is for alarms; without a style there is no control character.

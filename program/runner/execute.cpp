@@ -12,12 +12,11 @@
 #include "deploy/inject/local_injector.hpp"
 #include "drivers/combined.hpp"
 #include "harness/config/redaction.hpp"
-#include "harness/result/folder.hpp"
-#include "harness/result/result_json.hpp"
 #include "harness/run/guarding.hpp"
 #include "program/runner/admins.hpp"
 #include "program/runner/agents.hpp"
 #include "program/runner/participants.hpp"
+#include "program/runner/recorded_execution.hpp"
 #include "program/runner/traces.hpp"
 #include "program/runner/verdict_setup.hpp"
 
@@ -25,15 +24,6 @@ namespace lockmark::cli {
 namespace {
 
 using namespace std::chrono_literals;
-
-std::string folder_name(const std::string& run_id, const std::string& lock,
-                        const std::string& scenario) {
-  std::string name = run_id + "-" + lock + "-" + scenario;
-  for (char& c : name) {
-    if (c == '/') c = '-';
-  }
-  return name;
-}
 
 // Measures the harness itself, without a server: own keys, closed loop, memory lock.
 run::floor_measurement measure_floor(const catalogue& known, const config::job& of,
@@ -236,55 +226,6 @@ struct resolved_job {
   std::uint32_t holders = 1;
 };
 
-void write_history(run::run_folder& folder, run::setup& s) {
-  folder.keep_history(static_cast<std::uint32_t>(s.job.clients_in_all()),
-                      s.lock.has.has(feature::fencing_token));
-  s.on_event = [&folder](const check::event& event) { folder.add(event); };
-}
-
-// `begun`: whether the folder contains more than the job; it may change during the run.
-run::result measure(const run::setup& s, const real_clock& clock, metrics::exporter* exporter,
-                    const run::run_folder& folder, const bool& begun) {
-  try {
-    run::result measured = run::run_job(s, clock);
-    if (exporter != nullptr) exporter->end(measured);
-    return measured;
-  } catch (...) {
-    if (!begun) std::filesystem::remove_all(folder.path());
-    if (exporter != nullptr) exporter->forget();
-    throw;
-  }
-}
-
-// The result is reported even if it could not be written.
-nlohmann::ordered_json write_down(run::run_folder& folder, run::result& measured) {
-  try {
-    return folder.finish(measured);
-  } catch (const run::write_error& e) {
-    measured.how = run::ending::failed;
-    measured.why = e.what();
-  }
-  try {
-    return folder.finish(measured);  // run.json at least may fit
-  } catch (const run::write_error&) {
-    return run::to_json(measured);  // the folder's own run.json says that it is unfinished
-  }
-}
-
-// Writes the result; resources of the stuck call can only be freed by ending the process.
-[[noreturn]] void give_up(run::run_folder& folder, const bool& begun, run::result& measured,
-                          const std::string& sentence) {
-  if (begun) {
-    write_down(folder, measured);
-  } else {
-    std::error_code ignored;
-    std::filesystem::remove_all(folder.path(), ignored);
-  }
-  fmt::print(stderr, "\nlockmark: {}\n", sentence);
-  if (begun) fmt::print(stderr, "Partial results were saved in {}\n", folder.path().string());
-  std::_Exit(2);
-}
-
 std::atomic<int> signals_seen{0};
 static_assert(std::atomic<int>::is_always_lock_free);
 
@@ -357,7 +298,6 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   const workers_apart workers(where, apart_setup, clock, e.from);
   const auto control = control_of(workers.here.get());
   if (injector) injector->bind(control.get());
-  run::run_folder folder(e.runs / folder_name(run_id, e.job.lock, e.scenario), e.job);
 
   run::setup s{.job = e.job,
                .lock = lock,
@@ -376,23 +316,11 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   s.participants = workers.pool();
   s.make_admin = admin_for(where, e.job, run_id);
   connect_to_user(e, s);
-  s.on_interval = [&](const run::interval& i, std::int64_t at_ns) { folder.add(i, at_ns); };
   std::atomic<bool> seen_enough{false};
   show(e, s, seen_enough);
-  if (e.history) write_history(folder, s);
-  bool begun = false;
-  s.on_stuck = [&](run::result& measured, const std::string& sentence) {
-    give_up(folder, begun, measured, sentence);
-  };
-  s.on_window = [&](const run::result& so_far) {
-    folder.begin(so_far);
-    begun = true;
-    if (e.exporter != nullptr) e.exporter->begin(so_far);
-  };
-  run::result measured = measure(s, clock, e.exporter, folder, begun);
-  auto written = write_down(folder, measured);
-  const std::string name = folder.path().filename().string();
-  return {std::move(measured), {name, std::move(written)}, folder.path(), seen_enough};
+  executed done = run_and_record(e, s, clock);
+  done.ended_early = seen_enough;
+  return done;
 }
 
 int exit_status(const run::result& r) {

@@ -15,6 +15,7 @@
 namespace lockmark::cli {
 
 class agent_group;
+class gate_channel;
 
 // The user interrupted the command before a run began. Exit status 3.
 struct interrupted_error : std::runtime_error {
@@ -36,6 +37,8 @@ struct run_request {
   agent_group* from = nullptr;
   // Controls the rate of an open loop and ends the run; or null.
   run::pacer* pacer = nullptr;
+  // Requests further blocks from this run; or null.
+  gate_channel* gate = nullptr;
 };
 
 struct executed {
@@ -43,6 +46,7 @@ struct executed {
   report::recorded_run written;  // the contents of the run folder
   std::filesystem::path folder;
   bool ended_early = false;  // because of run_request::is_enough
+  bool sent_to_gate = false;  // the gate already has the result, and `written` is empty
 };
 
 // Throws usage_error, no_server or local::start_error if nothing was measured.

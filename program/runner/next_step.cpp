@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cstdlib>
 #include <sstream>
 #include <system_error>
@@ -45,11 +46,22 @@ std::string own_name(const context& c) {
   return c.arguments.empty() ? "lockmark" : c.arguments.front();
 }
 
+std::string shell_word(const std::string& text) {
+  const auto is_plain = [](unsigned char c) {
+    return std::isalnum(c) != 0 ||
+           std::string_view("_-./").find(static_cast<char>(c)) != std::string_view::npos;
+  };
+  if (std::ranges::all_of(text, is_plain)) return text;
+  std::string word = "'";
+  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return word + "'";
+}
+
 std::string next_command(const context& c, const std::vector<report::row>& rows,
                          const std::filesystem::path& out) {
   const auto failed = std::ranges::find_if(rows, &report::row::failed);
   if (failed != rows.end()) {
-    return fmt::format("{} report {}", own_name(c), (out / failed->run).string());
+    return fmt::format("{} report {}", own_name(c), shell_word((out / failed->run).string()));
   }
   const report::row* const best = report::best_of(rows);
   if (best == nullptr || !can_be_paused(c, best->lock)) return "";

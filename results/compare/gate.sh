@@ -1,37 +1,36 @@
 #!/bin/bash
 # Usage: results/compare/gate.sh
 #
-# Tests `lockmark gate` on a local Redis server with three candidates: identical to the baseline,
-# 20% slower, and sending one extra command. Takes up to 4 hours and prints a Markdown report. See
-# results/gate.md for the method and published results.
+# Tests `lockmark gate` on a local Redis server with four candidates: identical to the baseline, a
+# client that is 20% slower, a lock with a longer tail, and one that sends an extra command. Takes
+# about 15 minutes and prints a Markdown report. See results/gate.md for the published results.
 #
 # Environment variables:
-#   SAME          trials with the identical candidate (default: 20)
-#   DELAYED       trials with the slower candidate (default: 10)
-#   COUNTED       trials with the extra command (default: 3)
+#   SAME          trials with the identical candidate (default: 3)
+#   DELAYED       trials with the slower client (default: 3)
+#   TAIL          trials with the longer tail (default: 3)
+#   COUNTED       trials with the extra command (default: 1)
 #   DEPTH         --full or --quick (default: --full)
 #
-# Set a number of trials to 0 to skip that experiment. A proxy delays the traffic of the slower
-# candidate. Each acquisition waits for three round trips, so the script calibrates the delay in two
-# short trials first.
+# Set a number of trials to 0 to skip that experiment.
 . "$(dirname "$0")/common.sh"
 need redis-server redis-server
-same=${SAME:-20}
-delayed=${DELAYED:-10}
-counted=${COUNTED:-3}
+same=${SAME:-3}
+delayed=${DELAYED:-3}
+tail=${TAIL:-3}
+counted=${COUNTED:-1}
 depth=${DEPTH:---full}
 
 target=$(up redis)
-load=(contended --on "$target" --set lock=redis/redisson_fair --set load.instances=2
-  --set load.clients=1 --set load.think=0s --set hold=2ms)
 
-# gate SEED ARGUMENTS...: sets $verdict, $pairs and $change (of the acquire's median, in percent).
+# gate SEED ARGUMENTS...: sets $verdict, $pairs and $change (of the first metric, in percent).
 gate() {
-  local seed=$1 status=0
+  local seed=$1 status=0 began=$SECONDS
   shift
   rm -rf "$work/gate"
   "$bin/lockmark" gate "$@" "$depth" --seed "$seed" --out "$work/gate" --quiet \
     >"$work/said" 2>&1 || status=$?
+  took=$((SECONDS - began))
   case "$status" in
     0) verdict=PASS ;;
     1) verdict=REGRESSION ;;
@@ -52,47 +51,35 @@ series() {
   [ "$times" = 0 ] && return
   echo "## $name"
   echo
-  echo '| seed | verdict | pairs | change in median latency | reasons |'
-  echo '|---|---|---|---|---|'
+  echo '| seed | verdict | pairs | time | change in the first metric | reasons |'
+  echo '|---|---|---|---|---|---|'
   for ((i = 1; i <= times; ++i)); do
     gate "$i" "$@"
     [ "$verdict" = "$wanted" ] && found=$((found + 1))
-    echo "| $i | $verdict | $pairs | $change % | $reasons |"
+    echo "| $i | $verdict | $pairs | $took s | $change % | $reasons |"
   done
   printf '\nThe verdict was %s in %d of %d trials.\n\n' "$wanted" "$found" "$times"
-}
-
-delay() { # AT BY
-  echo "faults.1.do=delay faults.1.who=servers faults.1.by=$2 faults.1.at=$1 faults.1.for=10m"
 }
 
 echo '# Accuracy of the regression gate'
 echo
 environment "$(redis-server --version | cut -d' ' -f1-3)"
-echo "\`lockmark gate ${load[*]//$target/TARGET} $depth\`"
-echo
 
-series 'Identical candidate' "$same" PASS "${load[@]}" --baseline "on=$target"
+series 'Identical candidate' "$same" PASS contended --on "$target" --set lock=redis/lua \
+  --baseline "on=$target"
 
-delayed_series() {
-  # What two delays do, and the delay between or beside them that does 20 %: each piece of what is
-  # sent is late by a little more than it was told to be, so half the delay does more than half.
-  depth=--quick gate 1 "${load[@]}" --baseline "$(delay 1h 1ms)" --candidate "$(delay 0s 100us)"
-  at_100=$change
-  depth=--quick gate 1 "${load[@]}" --baseline "$(delay 1h 1ms)" --candidate "$(delay 0s 50us)"
-  at_50=$change
-  median_ns=$(awk -F'[:,]' '/"baseline": [0-9]/ { gsub(/ /, "", $2); printf "%d", $2; exit }' \
-    "$work"/gate/*/gate.json)
-  by=$(calc 0 "50 + 50 * (20 - $at_50) / ($at_100 - $at_50)")us
-  echo "The median latency through the proxy is $((median_ns / 1000)) us."
-  echo "A delay of 50 us in each direction adds $at_50%, and a delay of 100 us adds $at_100%."
-  echo "The following trials use a delay of $by to add about 20%."
-  echo
+# The Python adapter from the manual, and a copy that extends each call by a fifth.
+# shellcheck disable=SC2016  # Markdown fences
+sed -n '/^```python/,/^```/{/^```/!p}' "$(dirname "$0")/../../docs/reference/adapter-protocol.md" \
+  >"$work/client.py"
+sed 's/^        say(id=/        until = now() + (now() - began) \/\/ 5\n        while now() < until: pass\n&/' \
+  "$work/client.py" >"$work/slower.py"
+series 'Client that is 20% slower' "$delayed" REGRESSION one_client --on "$target" \
+  --set lock=exec/lock --baseline "options.command='python3 $work/client.py'" \
+  --candidate "options.command='python3 $work/slower.py'"
 
-  series 'Candidate with 20% higher median latency' "$delayed" REGRESSION \
-    "${load[@]}" --baseline "$(delay 1h "$by")" --candidate "$(delay 0s "$by")"
-}
-[ "$delayed" = 0 ] || delayed_series
+series 'Lock with a longer tail' "$tail" REGRESSION contended --on "$target" \
+  --baseline lock=redis/lua --candidate lock=redis/redisson --metrics acquire_p99
 
 series 'Candidate with one extra command' "$counted" REGRESSION uncontended --on "$target" \
   --set lock=redis/set_nx_px --candidate options.release=compare_then_del

@@ -236,8 +236,9 @@ TEST_F(lost_agents, what_was_measured_while_a_link_was_cut_is_delivered_once) {
 // A coordinator that takes nothing for a while: an agent keeps what it measured, its load does not
 // wait, and what it may not keep any more ends the run, with the reason.
 TEST_F(lost_agents, more_than_an_agent_may_keep_ends_the_run) {
-  program c = coordinator(
-      2, {"--duration", "30s", "--hold", "0s", "--set", "load.think=0s", "--set", "keys=own"});
+  // Agents send their events only for keys that they share.
+  program c = coordinator(2, {"--duration", "30s", "--hold", "0s", "--set", "load.think=0s",
+                              "--keys", "uniform(1000)"});
   proxied_way way(c);
   program one = agent(c, "one");
   auto small = agent_command(dir_, way.join(), "two");

@@ -243,11 +243,11 @@ TEST_F(leaks, of_wrong_usage) {
 TEST_F(leaks, a_full_disk_leaves_no_half_of_a_table) {
   const std::string targets = input("targets.yaml", "mem: 'memory:'\n");
   bool table_refused = false;
-  for (const int blocks : {2, 8, 16, 24, 64}) {
+  for (const int blocks : {2, 8, 16, 24, 44}) {
     const fs::path where = dir_ / fmt::format("out{}", blocks);
-    words line = lockmark({"table", "--targets", targets, "--locks", "memory/*", "--scenarios",
-                           "contended", "--set", "stop.duration=100ms", "--set", "stop.samples=0",
-                           "--set", "warmup=0s", "--set", "floor=0s", "--out", where.string()});
+    words line = lockmark({"table", "--targets", targets, "--locks", "memory/*", "--repeats", "1",
+                           "--set", "stop.duration=100ms", "--set", "stop.samples=0", "--set",
+                           "warmup=0s", "--set", "floor=0s", "--out", where.string()});
     std::string command = fmt::format("ulimit -f {}; exec", blocks);
     for (const std::string& word : line) command += fmt::format(" '{}'", word);
     program p({"/bin/sh", "-c", command}, dir_.path());

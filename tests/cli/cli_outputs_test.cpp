@@ -88,10 +88,10 @@ TEST_F(outputs, junit_of_a_table) {
   const ended e = run({"table", "--targets", file("targets.yaml"), "--locks", "memory/lock",
                        "redis/lua", "--quiet", "--out", out(), "--junit", junit});
   EXPECT_EQ(e.status, 2) << e.err;
-  EXPECT_EQ(xml(junit, "/testsuites/@tests"), "4");
-  EXPECT_EQ(xml(junit, "count(//testsuite)"), "2");
-  EXPECT_EQ(xml(junit, "count(//testcase[contains(@name, \"redis/lua\")]/error)"), "2");
-  EXPECT_EQ(xml(junit, "count(//testcase[@name=\"memory/lock on mem\"])"), "2");
+  EXPECT_EQ(xml(junit, "/testsuites/@tests"), "6");
+  EXPECT_EQ(xml(junit, "count(//testsuite)"), "3");
+  EXPECT_EQ(xml(junit, "count(//testcase[contains(@name, \"redis/lua\")]/error)"), "3");
+  EXPECT_EQ(xml(junit, "count(//testcase[@name=\"memory/lock on mem\"])"), "3");
 }
 
 // A table that never began is an error in the file as well.

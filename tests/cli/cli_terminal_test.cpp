@@ -162,7 +162,7 @@ TEST_F(progress, has_no_colour_where_nobody_wants_it) {
   const std::string twice = fmt::format("export NO_COLOR=1; {}; {}", job("200ms"), job("20s"));
   const terminal t(dir_, 80, twice);
   ASSERT_TRUE(t.shows(AllOf(HasSubstr("run folder: "), HasSubstr("[#")))) << t.screen();
-  EXPECT_THAT(t.screen(true), AllOf(HasSubstr("verdict"), Not(HasSubstr("\033[3"))));
+  EXPECT_THAT(t.screen(true), AllOf(HasSubstr("exclusion"), Not(HasSubstr("\033[3"))));
 }
 
 // A dumb terminal gets plain lines.
@@ -178,15 +178,27 @@ TEST_F(progress, is_plain_on_a_dumb_terminal) {
   EXPECT_THAT(t.screen(true), Not(HasSubstr("\033[")));
 }
 
-// For a table: the row and the number of rows.
-TEST_F(progress, of_a_table_counts_rows) {
+TEST_F(progress, ends_with_a_short_summary_unless_verbose) {
+  const terminal t(dir_, 200, job("500ms") + "; echo first; " + job("500ms", "--verbose"));
+  ASSERT_TRUE(t.shows(HasSubstr("harness "))) << t.screen();
+  const std::string all = t.screen(true);
+  const std::string brief = all.substr(0, all.find("\nfirst\n"));
+  EXPECT_THAT(
+      brief, AllOf(HasSubstr("\n  throughput  "), HasSubstr("\n  success     "),
+                   HasSubstr("\n  latency     p50 "), HasSubstr("█"), HasSubstr("\n  bottleneck  "),
+                   HasSubstr("\n  exclusion   "), HasSubstr("  measurement "),
+                   HasSubstr(" report --verbose "), Not(HasSubstr("hand-off "))));
+}
+
+TEST_F(progress, of_a_table_is_one_bar) {
   const terminal t(
       dir_, 120,
       fmt::format("echo 'mem: \"memory:\"' >targets.yaml; {} table --targets "
                   "targets.yaml --locks memory/lock memory/try_lock --repeats 1 --out t "
                   "--set stop.duration=20s --set stop.at_most=20s --set floor=0s",
                   LOCKMARK_BINARY));
-  EXPECT_TRUE(t.shows(HasSubstr("1/4 memory/lock contended on mem"))) << t.screen();
+  ASSERT_TRUE(t.shows(HasSubstr("memory/lock peak on mem"))) << t.screen();
+  EXPECT_THAT(terminal_lines(t.screen()), testing::ElementsAre(testing::StartsWith("table  [")));
 }
 
 // A pipe gets one plain line a second, in the warm-up as well.

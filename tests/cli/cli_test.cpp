@@ -108,18 +108,34 @@ TEST_F(runs, make_a_table_as_json) {
   EXPECT_THAT(e.status, AnyOf(0, 3)) << e.err;
   const auto rows = nlohmann::json::parse(e.out, nullptr, false);
   ASSERT_TRUE(rows.is_array()) << e.out;
-  EXPECT_EQ(rows.size(), 12u);  // six locks, two scenarios
-  const std::set<std::string> contract = {"lock",         "topology",
-                                          "scenario",     "success_rate",
-                                          "tps",          "samples",
-                                          "acquire_ns",   "handoff_ns",
-                                          "fairness",     "commands_per_acquire",
-                                          "safety_class", "violations",
-                                          "valid",        "reasons",
-                                          "worst_client", "durability",
-                                          "recovery_ns",  "server_commands_per_acquire",
-                                          "progress",     "errors",
-                                          "top_error",    "top_error_count"};
+  EXPECT_EQ(rows.size(), 18u);  // six locks, three scenarios
+  const std::set<std::string> contract = {"lock",
+                                          "topology",
+                                          "scenario",
+                                          "success_rate",
+                                          "tps",
+                                          "samples",
+                                          "acquire_ns",
+                                          "handoff_ns",
+                                          "fairness",
+                                          "commands_per_acquire",
+                                          "safety_class",
+                                          "violations",
+                                          "valid",
+                                          "reasons",
+                                          "worst_client",
+                                          "durability",
+                                          "recovery_ns",
+                                          "server_commands_per_acquire",
+                                          "progress",
+                                          "errors",
+                                          "top_error",
+                                          "top_error_count",
+                                          "bound_metrics",
+                                          "connections",
+                                          "reimplementation",
+                                          "sweep",
+                                          "measured"};
   for (const auto& row : rows) {
     std::set<std::string> keys;
     for (const auto& [key, value] : row.items()) keys.insert(key);
@@ -147,8 +163,8 @@ TEST_F(runs, become_a_page) {
                           "memory/*lock", "--scenarios", "contended", "--quiet", "--out", out()}));
   EXPECT_THAT(made.status, AnyOf(0, 3)) << made.err;
   const std::string of_table = read_text(fs::path(out()) / "report.html");
-  EXPECT_THAT(of_table, AllOf(HasSubstr("memory/lock on mem"), HasSubstr("memory/try_lock on mem"),
-                              HasSubstr("Chart.js")));
+  EXPECT_THAT(of_table, AllOf(HasSubstr("memory/lock"), HasSubstr("memory/try_lock"),
+                              HasSubstr("median of 5 runs")));
   std::vector<std::string> report{"report", "--format", "html"};
   for (const auto& entry : fs::directory_iterator(out())) {
     if (entry.is_directory()) report.push_back(entry.path());

@@ -64,6 +64,8 @@ TEST_P(examples, work) {
   fs::create_directory(dir_ / "bin");
   fs::create_symlink(root / "tests/docs/docs_test_lockmark", dir_ / "bin/lockmark");
   fs::copy(exec::readme_program("python", "my_lock.py").path(), dir_ / "my_lock.py");
+  fs::create_directory(dir_ / "main");
+  fs::copy(dir_ / "my_lock.py", dir_ / "main");
   std::ofstream(dir_ / "script") << fmt::format(
       "cd '{}'\nexport PATH=$PWD/bin:$PATH LOCKMARK='{}' GITHUB_STEP_SUMMARY=summary.md\n{}",
       dir_.path().string(), LOCKMARK_BINARY, commands);

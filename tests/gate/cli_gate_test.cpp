@@ -38,13 +38,9 @@ class gate_command : public testing::Test {
   scratch dir_;
 };
 
-// Makes the gate decide even if the machine is busy.
-constexpr const char* unflagged = "with=" LOCKMARK_SOURCE "/tests/gate/unflagged_lockmark.py";
-
 // Short runs that continue after a stall until they have enough attempts for a median.
 words short_runs(const std::string& on) {
-  words all{"uncontended", "--on",        on,       "--quiet", "--baseline",
-            unflagged,     "--candidate", unflagged};
+  words all{"uncontended", "--on", on, "--quiet"};
   for (const char* set :
        {"lock=redis/set_nx_px", "load.instances=2", "warmup=0s", "floor=0s", "wait=10s",
         "command_timeout=10s", "stop.duration=500ms", "stop.samples=24", "stop.at_most=20s"}) {
@@ -110,8 +106,9 @@ TEST_F(gate_command, draws_a_seed_for_both_sides_of_a_pair) {
 // The long round trip on both sides makes scheduling noise a small part of the acquire time.
 TEST_F(gate_command, passes_a_server_against_itself) {
   const auto servers = local::cluster::start("redis");
-  const ended e = gate(short_runs(servers.target()) +
-                       words{"--set", "rtt=100ms", "--metrics", "acquire_p50,success_rate"});
+  const ended e =
+      gate(short_runs(servers.target()) + words{"--candidate", "lease=20s", "--set", "rtt=100ms",
+                                                "--metrics", "acquire_p50,success_rate"});
   EXPECT_EQ(e.status, 0) << e.out << e.err;
   EXPECT_THAT(e.out, StartsWith("gate uncontended: PASS\n"));
 }
@@ -145,7 +142,7 @@ TEST_F(gate_command, takes_a_stored_run_as_baseline) {
   auto content = read_json(stored / "run.json");
   content["verdict"]["valid"] = true;  // even if the machine stalled; counts are exact anyway
   std::ofstream(stored / "run.json") << content;
-  const words against{"--quick", "--quiet", "--candidate", unflagged, "--against", stored.string()};
+  const words against{"--quick", "--quiet", "--against", stored.string()};
   const words worse{"--candidate", "options.release=compare_then_del"};
   const ended same = gate(job + against + worse);
   EXPECT_EQ(same.status, 1) << same.out << same.err;

@@ -102,6 +102,14 @@ TEST_F(quickstart, builds_where_nothing_is_installed) {
   EXPECT_THAT(builds(), HasSubstr("-DLOCKMARK_BUILD_TESTS=OFF -DLOCKMARK_WERROR=OFF"));
 }
 
+TEST_F(quickstart, ends_by_reporting_that_locks_were_not_measured) {
+  stand_in(clone_ / "build/release/bin/lockmark", "exit 2");
+  const ended e = start();
+  EXPECT_EQ(e.status, 2);
+  EXPECT_THAT(e.out, AllOf(testing::EndsWith("were not measured. The reason is above.\n"),
+                           Not(HasSubstr("Finished in")), Not(HasSubstr("report.html"))));
+}
+
 TEST_F(quickstart, takes_the_installed_one_of_the_same_version) {
   stand_in(bin_ / "lockmark", lockmark_of(version()));
   const ended e = start();

@@ -17,7 +17,7 @@ namespace lockmark::gate {
 // `spread`: the deviation of the ln of the ratio of two runs of a pair.
 struct noise {
   double spread = 0.05;
-  double drift = 0;        // over a session of thirty pairs
+  double drift = 0;        // over thirty pairs
   double correlation = 0;  // of a run with the one before (AR(1))
   bool outliers = false;   // one run in eight takes three times as long, as on a shared machine
 
@@ -52,7 +52,7 @@ struct simulation {
       last.resize(s.metrics.size() + 1);
       block b;
       const double common = s.of.next(random, last.back());
-      const double drifted = s.of.drift * static_cast<double>(made++) / (2 * most_pairs);
+      const double drifted = s.of.drift * static_cast<double>(made++) / 60;
       for (std::size_t m = 0; m < s.metrics.size(); ++m) {
         double worse = s.shared * common + (1 - s.shared) * s.of.next(random, last[m]) + drifted;
         if (s.metrics[m].exact) worse = 0;

@@ -11,9 +11,13 @@
 #include "harness/base/files.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/config/quantity.hpp"
+#include "harness/gate/exports.hpp"
+#include "harness/gate/history.hpp"
 #include "harness/gate/metrics.hpp"
 #include "harness/result/result_json.hpp"
 #include "program/commands/gate/gate_bench.hpp"
+#include "program/commands/gate/stored_baseline.hpp"
+#include "program/commands/gate/user_commit.hpp"
 #include "program/console/declare.hpp"
 #include "program/console/output_file.hpp"
 #include "program/console/terminal.hpp"
@@ -46,32 +50,45 @@ struct gate_options {
   std::string junit;
   std::string history;
   std::string otava;
+  std::string benchmark_json;
+  std::string bencher_json;
+  std::string commit;
   bool quiet = false;
   agent_options agents;
 };
 
-// The length of each run. Without repeated ones a session has 20 or 60 of
-// them: one or three minutes, or three or ten.
-struct depth {
-  duration warmup;
-  duration block;
-  duration floor;
-};
-constexpr depth quick_depth{200ms, 1s, 200ms};
-constexpr depth full_depth{1s, 6s, 500ms};
+// A few more than a p50 or a p99 needs.
+constexpr int samples_for_median = 24;
+constexpr int samples_for_p99 = 370;
 
-std::vector<std::string> depth_of(const gate_options& g) {
-  depth d = g.quick ? quick_depth : full_depth;
+bool compares_p99(const gate_options& g) {
+  return g.metrics.empty() ? !g.quick : std::ranges::count(g.metrics, "acquire_p99") > 0;
+}
+
+std::vector<std::string> stop_settings(const gate_options& g, const gate_plan& plan) {
   if (!g.block.empty()) {
     const auto block = config::parse_duration(g.block);
     if (!block) throw usage_error("--block: {}", block.error().sentence);
     if (*block < 500ms) throw usage_error("--block: must be at least 500ms");
-    d.block = *block;
+    return {"stop.samples=0", "stop.duration=" + config::print_duration(*block),
+            "stop.at_most=" + config::print_duration(3 * *block)};
   }
-  return {fmt::format("warmup={}", config::print_duration(d.warmup)),
-          fmt::format("floor={}", config::print_duration(d.floor)), "stop.samples=0",
-          fmt::format("stop.duration={}", config::print_duration(d.block)),
-          fmt::format("stop.at_most={}", config::print_duration(3 * d.block))};
+  // Percentiles are comparable only between runs of similar length.
+  if (!plan.stored.empty() && !g.quick) {
+    const config::job stored = job_of_stored_run(plan.stored.front());
+    return {fmt::format("stop.samples={}", stored.stop_samples),
+            "stop.duration=" + config::print_duration(stored.stop_duration),
+            "stop.at_most=" + config::print_duration(stored.stop_at_most)};
+  }
+  bool needs_p99 = compares_p99(g);
+  bool needs_more = false;  // a limit on a percentile with fewer samples than the overall p99
+  for (const gate::threshold& limit : plan.limits) {
+    const bool is_tail = limit.figure.find("p9") != std::string::npos;
+    needs_p99 = needs_p99 || is_tail;
+    needs_more = needs_more || (is_tail && limit.figure.size() > std::string_view("p99").size());
+  }
+  return {fmt::format("stop.samples={}", needs_p99 ? samples_for_p99 : samples_for_median),
+          needs_more && !g.quick ? "stop.duration=6s" : "stop.duration=1s", "stop.at_most=18s"};
 }
 
 void check_metric(const char* option, const std::string& name) {
@@ -100,6 +117,15 @@ std::map<std::string, double> tolerances(const std::vector<std::string>& texts) 
   return all;
 }
 
+// Both sides must be measured in the same way, and another lockmark may not know this key.
+void add_cooldown(gate_plan& plan) {
+  if (plan.baseline.program != this_lockmark || plan.candidate.program != this_lockmark) return;
+  if (!plan.stored.empty() && !job_of_stored_run(plan.stored.front()).cooldown) return;
+  for (gate_side* side : {&plan.baseline, &plan.candidate}) {
+    side->set.insert(side->set.begin(), "cooldown=true");
+  }
+}
+
 gate_plan plan_of(const gate_options& g) {
   if (g.against.empty() && g.baseline.empty() && g.candidate.empty()) {
     throw usage_error(
@@ -113,12 +139,15 @@ gate_plan plan_of(const gate_options& g) {
   gate_side common;
   common.program = this_lockmark;
   common.target = g.target;
-  common.set = depth_of(g);
+  plan.limits = read_limits(g.limits);
+  plan.stored = read_stored_baseline(g.against);
+  common.set = stop_settings(g, plan);
+  common.set.insert(common.set.end(), {g.quick ? "warmup=500ms" : "warmup=1s", "floor=50ms"});
   common.set.insert(common.set.end(), g.set.begin(), g.set.end());
   plan.job = g.job;
   plan.candidate = read_side(common, "candidate", g.candidate);
   plan.baseline = read_side(common, "baseline", g.baseline);
-  plan.against = g.against;
+  add_cooldown(plan);
   plan.agents = agent_arguments(g.agents);
   for (const std::string& name : g.metrics) {
     check_metric("--metrics", name);
@@ -127,7 +156,6 @@ gate_plan plan_of(const gate_options& g) {
   // The p99 of one second is mostly noise, and rests on few attempts.
   if (g.quick && g.metrics.empty()) plan.left_out = {"acquire_p99"};
   plan.tolerated = tolerances(g.tolerated);
-  plan.limits = read_limits(g.limits);
   plan.seed = g.seed ? *g.seed : std::random_device{}();
   plan.out = std::filesystem::path(g.out) / fmt::format("gate-{}", compact_utc(wall_time_ns()));
   plan.quiet = g.quiet;
@@ -154,6 +182,8 @@ int run(const gate_options& g) {
   }
   const output_file junit("--junit", g.junit);
   const output_file otava("--otava", g.otava);
+  const output_file benchmark("--benchmark-json", g.benchmark_json);
+  const output_file bencher("--bencher-json", g.bencher_json);
   if (!g.history.empty()) append(g.history, "");
   if (otava) check_input_size(g.history, max_result_bytes);
   const gate_plan plan = plan_of(g);
@@ -165,13 +195,19 @@ int run(const gate_options& g) {
     if (junit) junit.write(report::junit_xml({report::unmeasured(suite, "session", e.what())}));
     throw;
   }
+  o->commit = g.commit.empty() ? detect_user_commit(plan.out) : g.commit;
   output_file("--out", plan.out / "gate.json").write(run::dump(gate::outcome_json(*o)));
   output_file("--out", plan.out / "gate.md").write(gate::outcome_markdown(*o));
+  output_file("--out", plan.out / "benchmark.json").write(gate::benchmark_action_json(*o));
+  output_file("--out", plan.out / "bencher.json").write(gate::bencher_json(*o));
+  if (benchmark) benchmark.write(gate::benchmark_action_json(*o));
+  if (bencher) bencher.write(gate::bencher_json(*o));
   if (junit) junit.write(report::junit_xml(gate::outcome_cases(*o)));
   if (!g.history.empty()) append(g.history, gate::history_line(*o));
   if (otava) {
     // The limit was checked before the session, whose own line must not make the export fail.
-    otava.write(gate::otava_csv(read_input_file(g.history, 2 * max_result_bytes), g.history));
+    otava.write(
+        gate::otava_csv(gate::parse_history(read_input_file(g.history, 2 * max_result_bytes))));
   }
   print_result(printed(*o, g.format));
   if (!g.quiet) fmt::print(stderr, "session and run folders: {}\n", plan.out.string());
@@ -199,12 +235,14 @@ void declare_sides(CLI::App& app, gate_options& g) {
 }
 
 void declare_depth(CLI::App& app, gate_options& g) {
-  auto* const quick =
-      app.add_flag("--quick", g.quick,
-                   "measure each run for 1 s and skip acquire_p99; takes one to three minutes");
-  app.add_flag("--full", g.full, "measure each run for 6 s; takes up to ten minutes (the default)")
+  auto* const quick = app.add_flag(
+      "--quick", g.quick,
+      "skip acquire_p99 and measure each block for 1 s; takes at most about two minutes");
+  app.add_flag("--full", g.full,
+               "measure each block for at least 1 s and until it has enough attempts for "
+               "acquire_p99 (the default)")
       ->excludes(quick);
-  declare(app, "--block", g.block, "DURATION", "how long to measure each run, such as 20s");
+  declare(app, "--block", g.block, "DURATION", "how long to measure each block, such as 20s");
   app.add_option(
          "--metrics", g.metrics,
          fmt::format(
@@ -232,6 +270,13 @@ void declare_outputs(CLI::App& app, gate_options& g) {
           "append the result to this file as one line of JSON");
   declare(app, "--otava", g.otava, "FILE",
           "export the --history file to this file as CSV for Apache Otava");
+  declare(app, "--benchmark-json", g.benchmark_json, "FILE",
+          "also write the candidate's metrics to this file for github-action-benchmark");
+  declare(app, "--bencher-json", g.bencher_json, "FILE",
+          "also write the candidate's metrics to this file in Bencher Metric Format");
+  declare(app, "--commit", g.commit, "SHA",
+          "commit of your project to record (default: LOCKMARK_COMMIT, the CI system's commit "
+          "variable, or HEAD in the working directory)");
   app.add_flag("--quiet", g.quiet, "suppress progress messages");
 }
 

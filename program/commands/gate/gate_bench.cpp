@@ -5,65 +5,33 @@
 #include <algorithm>
 
 #include "harness/base/files.hpp"
-#include "harness/base/input_file.hpp"
 #include "harness/gate/metrics.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
+#include "program/commands/gate/stored_baseline.hpp"
 #include "program/console/progress.hpp"
 #include "program/runner/execute.hpp"
 
 namespace lockmark::cli {
-namespace {
-
-// A run folder, or the candidate's runs in a gate's folder.
-std::vector<std::filesystem::path> runs_at(const std::filesystem::path& path) {
-  const auto session = path / "gate.json";
-  if (!std::filesystem::exists(session)) return {path};
-  const auto content =
-      nlohmann::ordered_json::parse(read_input_file(session, max_result_bytes), nullptr, false);
-  std::vector<std::filesystem::path> all;
-  if (content.is_object() && content.contains("runs")) {
-    for (const auto& pair : content["runs"]) {
-      if (pair.contains("candidate") && pair["candidate"].is_string()) {
-        all.push_back(path / pair["candidate"].get<std::string>());
-      }
-    }
-  }
-  if (all.empty()) {
-    throw usage_error("--against: {} lists no candidate runs", session.string());
-  }
-  return all;
-}
-
-// Whether the machine made even idle threads wait for a tenth of the run. Those threads have
-// nothing to do with servers and locks, so this favours neither side.
-bool stood_still(const report::recorded_run& run) {
-  const auto& longest = run.content.at("durations").at("hiccup").at("max_ns");
-  const auto window_s = run.content.at("run").at("window_s").get<double>();
-  return longest.is_number() && longest.get<double>() > 1e8 * window_s;
-}
-
-}  // namespace
 
 gate_bench::gate_bench(gate_plan plan)
     : plan_(std::move(plan)), order_(gate::order_of_sides(plan_.seed, gate::most_pairs)) {
   interrupts();
   // Bad input is refused before any server starts.
-  read_stored();
-  if (stored_.empty()) find_job(plan_.job, plan_.baseline.set);
+  if (plan_.stored.empty()) find_job(plan_.job, plan_.baseline.set);
   candidate_ = settle(plan_.candidate);
-  if (stored_.empty()) {
+  if (plan_.stored.empty()) {
     baseline_ = settle(plan_.baseline);
   } else {
-    check_stored();
+    check_stored_baseline(plan_.stored, candidate_.job.job);
   }
   create_private_folders(plan_.out);
   limits_broken_.resize(plan_.limits.size());
-  limits_said_.resize(plan_.limits.size());
+
   outcome_.job = candidate_.job.name;
   outcome_.seed = plan_.seed;
   outcome_.candidate = side_text(candidate_.what, candidate_.job, *candidate_.where);
-  if (stored_.empty()) {
+  if (plan_.stored.empty()) {
     outcome_.baseline = side_text(baseline_.what, baseline_.job, *baseline_.where);
   }
 }
@@ -83,42 +51,14 @@ gate_bench::used_side gate_bench::settle(const gate_side& side) {
     at = targets_.emplace(side.target, resolve_target(side.target, needs)).first;
   }
   used.where = &at->second;
+  used.process = std::make_unique<side_process>(
+      gate_run_request{side, plan_.job, used.where->url, plan_.out, plan_.agents});
   return used;
-}
-
-void gate_bench::read_stored() {
-  for (const std::string& given : plan_.against) {
-    for (const auto& path : runs_at(given)) stored_.push_back(report::read_run(path));
-  }
-  if (stored_.size() > gate::most_ranked) {
-    throw usage_error("--against: at most {} stored runs are allowed, but {} were given",
-                      gate::most_ranked, stored_.size());
-  }
-}
-
-// An incompatible baseline is refused before anything is measured.
-void gate_bench::check_stored() const {
-  for (const report::recorded_run& run : stored_) {
-    try {
-      if (!run.content.at("run").at("complete").get<bool>()) {
-        throw usage_error("--against: run {} is incomplete", run.name);
-      }
-      if (!run.content.at("verdict").at("valid").get<bool>()) {
-        throw usage_error("--against: run {} is INVALID: {}", run.name, gate::reasons_of(run));
-      }
-      const std::string difference = gate::other_job(run, candidate_.job.job);
-      if (!difference.empty()) {
-        throw usage_error("--against: run {} used a different job: {}", run.name, difference);
-      }
-    } catch (const nlohmann::json::exception& e) {
-      throw usage_error("--against: run {} has a malformed run.json: {}", run.name, e.what());
-    }
-  }
 }
 
 std::vector<gate::metric> gate_bench::candidates_for_comparison() const {
   const bool alone = gate::nobody_waits(candidate_.job.job) &&
-                     (!stored_.empty() || gate::nobody_waits(baseline_.job.job));
+                     (!plan_.stored.empty() || gate::nobody_waits(baseline_.job.job));
   std::vector<gate::metric> all = gate::known_metrics(alone);
   if (!plan_.metrics.empty()) {
     std::erase_if(all, [&](const gate::metric& m) {
@@ -143,32 +83,29 @@ void gate_bench::begin_session(const report::recorded_run& baseline,
   metrics_ = gate::measured_by(metrics_, by_name, baseline, "the baseline");
   outcome_.started_utc = candidate.content.at("run").at("started_utc").get<std::string>();
   outcome_.provenance = candidate.content.at("provenance");
-  if (stored_.empty()) {
+  if (plan_.stored.empty()) {
     session_.emplace(metrics_);
     return;
   }
   const std::string here = gate::host_fingerprint(candidate);
   elsewhere_ = std::ranges::any_of(
-      stored_, [&](const auto& run) { return gate::host_fingerprint(run) != here; });
+      plan_.stored, [&](const auto& run) { return gate::host_fingerprint(run) != here; });
   std::vector<gate::block> blocks;
-  for (const report::recorded_run& run : stored_) {
-    blocks.push_back(gate::block_of(metrics_, run, "the baseline"));
+  for (const report::recorded_run& run : plan_.stored) {
+    blocks.push_back(gate::block_of(metrics_, run, "the baseline", false));
     // From another machine: the difference is already known.
     if (elsewhere_) blocks.back().control.reset();
   }
   session_.emplace(metrics_, std::move(blocks));
   outcome_.stored = baseline.name;
-  outcome_.baseline =
-      fmt::format("{} stored run{}, {} on {}", stored_.size(), stored_.size() == 1 ? "" : "s",
-                  baseline.content.at("run").at("lock").get<std::string>(),
-                  baseline.content.at("run").at("target").get<std::string>());
+  outcome_.baseline = fmt::format("{} stored run{}, {} on {}", plan_.stored.size(),
+                                  plan_.stored.size() == 1 ? "" : "s",
+                                  baseline.content.at("run").at("lock").get<std::string>(),
+                                  baseline.content.at("run").at("target").get<std::string>());
 }
 
-// "pair 3 of 10". How many there will be is open until the first one has shown what can be
-// compared.
 std::string gate_bench::place_text(std::size_t pair) const {
-  return fmt::format("{} {}{}", stored_.empty() ? "pair" : "run", pair,
-                     session_ ? fmt::format(" of {}", session_->planned()) : "");
+  return fmt::format("{} {}", plan_.stored.empty() ? "pair" : "run", pair);
 }
 
 report::recorded_run gate_bench::run(const used_side& side) {
@@ -176,21 +113,21 @@ report::recorded_run gate_bench::run(const used_side& side) {
   progress_display display(fmt::format("{}, {}", place_text(pair), side.what.name), plan_.quiet);
   const real_clock clock;
   const time_point began = clock.now();
-  // Both runs of a pair have the same arrivals and holds; each pair has different ones.
-  std::vector<std::string> set{fmt::format("seed={}", plan_.seed + pair)};
-  set.insert(set.end(), side.what.set.begin(), side.what.set.end());
   const auto show = [&] {
     const auto elapsed = std::chrono::duration<double>(clock.now() - began).count();
     display.announce(fmt::format("running for {:.0f} s", elapsed));
   };
   show();
-  return run_apart({side.what, plan_.job, side.where->url, set, plan_.out, plan_.agents, show});
+  // Both runs of a pair have the same arrivals and holds; each pair has different ones.
+  return side.process->measure(plan_.seed + pair, show);
 }
 
 // Why a completed run cannot be used; empty if it can. A machine that stalled for a second leaves
 // too few attempts.
 std::string gate_bench::flaw_of(const report::recorded_run& run, const used_side& side) const {
-  if (!run.content.at("verdict").at("valid").get<bool>()) {
+  // In a pair, host noise is part of the random variation that the test allows for.
+  const bool is_noise = plan_.stored.empty() && gate::has_only_noise(run);
+  if (!run.content.at("verdict").at("valid").get<bool>() && !is_noise) {
     return fmt::format("INVALID: {}", gate::reasons_of(run));
   }
   const std::string who = fmt::format("the {}", side.what.name);
@@ -206,15 +143,16 @@ std::string gate_bench::flaw_of(const report::recorded_run& run, const used_side
   return "";
 }
 
-// A run that is unusable, a bound, or disturbed by the machine is repeated once. Nothing if that
-// fails too, or after an interrupt. In the first pair, too few attempts are no accident: throws
-// usage_error.
+// A run that is unusable is repeated up to twice, and so is a bound that is compared with stored
+// runs. Nothing if that fails too, or after an interrupt. In the first pair, too few attempts are
+// no accident: throws usage_error.
 std::optional<report::recorded_run> gate_bench::valid_run(const used_side& side) {
   const nlohmann::ordered_json::json_pointer many_errors("/verdict/errors/many");
   int with_many_errors = 0;
   std::string flaw;
   std::optional<report::recorded_run> usable;
-  for (int attempt = 0; attempt < 2; ++attempt) {
+  constexpr int attempts = 3;
+  for (int attempt = 0; attempt < attempts; ++attempt) {
     report::recorded_run done = run(side);
     const bool cut_short = done.content.at("run").at("status") == "interrupted";
     if (interrupts() > 0 || cut_short) {
@@ -230,13 +168,14 @@ std::optional<report::recorded_run> gate_bench::valid_run(const used_side& side)
     if (done.content.value(many_errors, false)) ++with_many_errors;
     flaw = flaw_of(done, side);
     if (!flaw.empty()) continue;
-    if (!stood_still(done) && !gate::is_bound(done)) return done;
-    if (!usable || gate::is_bound(*usable)) usable = std::move(done);
+    if (plan_.stored.empty() || !gate::is_bound(done)) return done;
+    usable = std::move(done);
   }
   if (usable) return usable;
   if (!session_ && !flaw.starts_with("INVALID")) throw usage_error(flaw);
-  candidate_failed_ = &side == &candidate_ && with_many_errors == 2;
-  spoiled_ = fmt::format("two consecutive runs of the {} were unusable: {}", side.what.name, flaw);
+  candidate_failed_ = &side == &candidate_ && with_many_errors == attempts;
+  spoiled_ =
+      fmt::format("three consecutive runs of the {} were unusable: {}", side.what.name, flaw);
   return std::nullopt;
 }
 
@@ -251,12 +190,13 @@ void gate_bench::take_pair() {
   if (!session_) begin_session(*baseline, *candidate);
   gate::pair p{gate::block_of(metrics_, *baseline, "the baseline"),
                gate::block_of(metrics_, *candidate, "the candidate")};
-  const bool bound = gate::is_bound(*baseline) || gate::is_bound(*candidate);
   const gate::pair told = p;
-  gate::session next = *session_;
-  next.add(std::move(p));
-  if (bound && is_to_repeat(next)) return;
-  session_ = std::move(next);
+  session_->add(std::move(p));
+  // A side that starts cold for each block must not be compared with one that stays warm.
+  if (baseline_.process->can_stay_running() != candidate_.process->can_stay_running()) {
+    baseline_.process->restart_for_each_block();
+    candidate_.process->restart_for_each_block();
+  }
   outcome_.order += order_[number];
   outcome_.runs.emplace_back(baseline->name, candidate->name);
   tell(told.baseline.values, told.candidate.values);
@@ -267,13 +207,10 @@ void gate_bench::take_pair() {
 void gate_bench::take_run() {
   const std::optional<report::recorded_run> candidate = valid_run(candidate_);
   if (!candidate) return;
-  if (!session_) begin_session(stored_.front(), *candidate);
-  gate::block b = gate::block_of(metrics_, *candidate, "the candidate");
+  if (!session_) begin_session(plan_.stored.front(), *candidate);
+  gate::block b = gate::block_of(metrics_, *candidate, "the candidate", false);
   const std::vector<double> values = b.values;
-  gate::session next = *session_;
-  next.add(std::move(b));
-  if (gate::is_bound(*candidate) && is_to_repeat(next)) return;
-  session_ = std::move(next);
+  session_->add(std::move(b));
   outcome_.runs.emplace_back("", candidate->name);
   std::vector<double> usual;
   for (const gate::finding& f : session_->conclude().metrics) usual.push_back(f.baseline);
@@ -281,34 +218,21 @@ void gate_bench::take_run() {
   judge_limits(*candidate);
 }
 
-// A pair with a bound is taken again, unless it decides all the same, or bounds are the rule here.
-// Which runs are bounds is the harness's finding about itself, so leaving them out favours no side.
-// `next`: the session with this pair.
-bool gate_bench::is_to_repeat(const gate::session& next) {
-  const bool decides = next.planned() == 1 || next.conclude().how == gate::decision::regression;
-  if (decides || repeated_ > session_->pairs() + 1) return false;
-  ++repeated_;
-  if (!plan_.quiet)
-    fmt::print(stderr, "{}: limited by the load generator, repeating\n", place_text(next.pairs()));
-  return true;
-}
-
-// A limit is broken if more than half of the candidate's runs break it; the session stops once that
-// many do.
+// A limit is broken if more than half of the candidate's valid runs break it, and at least six do.
 void gate_bench::judge_limits(const report::recorded_run& candidate) {
+  if (!report::row_of(candidate).valid) return;
+  ++runs_with_limits_checked_;
   for (std::size_t i = 0; i < plan_.limits.size(); ++i) {
     const auto said = gate::broken_by(plan_.limits[i], candidate);
-    if (!said) continue;
-    limits_said_[i] = *said;
-    if (++limits_broken_[i] * 2 > gate::first_pairs) {
+    if (said && ++limits_broken_[i] * 2 > std::max(gate::first_pairs, runs_with_limits_checked_)) {
       session_->fail(
           fmt::format("--fail {}: {} of {} candidate runs failed this check; in the last run, {}",
-                      plan_.limits[i].text, limits_broken_[i], session_->pairs(), limits_said_[i]));
+                      plan_.limits[i].text, limits_broken_[i], runs_with_limits_checked_, *said));
     }
   }
 }
 
-// The last pair. Of the last one of all it is not said how many were planned.
+// Prints the changes in the last pair.
 void gate_bench::tell(const std::vector<double>& baseline,
                       const std::vector<double>& candidate) const {
   if (plan_.quiet) return;
@@ -318,11 +242,7 @@ void gate_bench::tell(const std::vector<double>& baseline,
     changes +=
         fmt::format("{} {} {:+.1f} %", changes.empty() ? "" : ",", metrics_[m].name, 100 * change);
   }
-  const std::size_t number = session_->pairs();
-  const std::string place = session_->wants_more()
-                                ? place_text(number)
-                                : fmt::format("{} {}", stored_.empty() ? "pair" : "run", number);
-  fmt::print(stderr, "{}:{}\n", place, changes);
+  fmt::print(stderr, "{}:{}\n", place_text(session_->pairs()), changes);
 }
 
 gate::outcome gate_bench::measure() {
@@ -330,7 +250,7 @@ gate::outcome gate_bench::measure() {
   const time_point began = clock.now();
   if (!plan_.quiet) fmt::print(stderr, "seed {}\n", plan_.seed);
   while (!spoiled_ && (!session_ || session_->wants_more())) {
-    if (stored_.empty()) {
+    if (plan_.stored.empty()) {
       take_pair();
     } else {
       take_run();
@@ -351,13 +271,12 @@ gate::outcome gate_bench::conclude(double took_s) const {
     o.found.notes.push_back(
         "the stored baseline is from another machine, so a regression only produces a warning");
   }
-  if (repeated_ > 0) {
-    o.found.notes.push_back(fmt::format(
-        "{} {}{} {} repeated because the load generator or its machine was the bottleneck",
-        repeated_, stored_.empty() ? "pair" : "run", repeated_ == 1 ? "" : "s",
-        repeated_ == 1 ? "was" : "were"));
+  if (!plan_.limits.empty() && runs_with_limits_checked_ * 2 <= gate::first_pairs &&
+      runs_with_limits_checked_ < session_->pairs()) {
+    o.found.how = std::max(o.found.how, gate::decision::inconclusive);
+    o.found.reasons.emplace_back("too few of the candidate's runs were valid to check its limits");
   }
-  if (!stored_.empty() && stored_.size() < gate::least_stored) {
+  if (!plan_.stored.empty() && plan_.stored.size() < gate::least_stored) {
     o.found.notes.push_back(
         fmt::format("with fewer than {} stored runs, slower timings only produce a warning; give "
                     "--against the folder of a gate session, which has enough runs",

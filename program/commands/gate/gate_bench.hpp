@@ -20,7 +20,7 @@ struct gate_plan {
   gate_side baseline;
   gate_side candidate;
   std::vector<std::string> agents;          // arguments by which each run gathers its own
-  std::vector<std::string> against;         // stored runs instead of the baseline
+  std::vector<report::recorded_run> stored;  // instead of the baseline
   std::vector<gate::metric> metrics;        // empty: all that the runs have
   std::vector<std::string> left_out;        // of those
   std::map<std::string, double> tolerated;  // by metric
@@ -44,16 +44,14 @@ class gate_bench {
     gate_side what;
     named_job job;
     resolved_target* where = nullptr;
+    std::unique_ptr<side_process> process{};
   };
 
   used_side settle(const gate_side& side);
-  void read_stored();
-  void check_stored() const;
   std::vector<gate::metric> candidates_for_comparison() const;
   void begin_session(const report::recorded_run& baseline, const report::recorded_run& candidate);
   void take_pair();
   void take_run();
-  bool is_to_repeat(const gate::session& next);
   std::string place_text(std::size_t pair) const;
   report::recorded_run run(const used_side& side);
   std::string flaw_of(const report::recorded_run& run, const used_side& side) const;
@@ -66,16 +64,14 @@ class gate_bench {
   std::map<std::string, resolved_target> targets_;  // keyed by the user's spelling
   used_side baseline_;
   used_side candidate_;
-  std::vector<report::recorded_run> stored_;
   bool elsewhere_ = false;  // the stored runs are from another machine
   std::string order_;
-  std::size_t repeated_ = 0;  // pairs, for a bound
   std::optional<gate::session> session_;
   std::vector<gate::metric> metrics_;
   bool candidate_failed_ = false;  // spoiled_ is the fault of its lock: a regression
   std::optional<std::string> spoiled_;
   std::vector<std::size_t> limits_broken_;  // the candidate's runs that break each limit
-  std::vector<std::string> limits_said_;
+  std::size_t runs_with_limits_checked_ = 0;
   gate::outcome outcome_;
 };
 

@@ -37,14 +37,17 @@ std::string without_defaults(const config::job& job) {
   return config::print_settings(settings);
 }
 
+}  // namespace
+
 // Assignments that contain a user's command or another secret go into a job file: arguments can be
 // read by every user of the machine. The folder is removed with the object.
 class private_job {
  public:
-  explicit private_job(const gate_run_request& e) : job_(e.job), set_(e.set) {
+  private_job(const gate_run_request& e, const std::vector<std::string>& set)
+      : job_(e.job), set_(set) {
     const auto is_open = [](const auto& text) { return config::redacted_argument(text) == text; };
-    if (std::ranges::all_of(e.set, is_open)) return;
-    const named_job whole = find_job(e.job, e.set);
+    if (std::ranges::all_of(set, is_open)) return;
+    const named_job whole = find_job(e.job, set);
     folder_ = e.runs / fmt::format(".{}-job", e.side.name);
     std::filesystem::remove_all(folder_);
     create_private_folders(folder_);
@@ -69,6 +72,8 @@ class private_job {
   std::filesystem::path folder_;
 };
 
+namespace {
+
 local::launch launch_of(const gate_run_request& e, const private_job& job,
                         const std::filesystem::path& log) {
   const open_url target = without_password(e.url, e.side.program == this_lockmark);
@@ -89,36 +94,94 @@ local::launch launch_of(const gate_run_request& e, const private_job& job,
   return what;
 }
 
-// Its status, as waitpid gives it.
-int wait_for(pid_t child, const gate_run_request& e) {
-  int passed_on = 0;
-  while (!local::wait_until_ended(child, 200ms)) {
-    if (e.meanwhile) e.meanwhile();
-    if (interrupts() <= passed_on) continue;
-    passed_on = interrupts();
-    kill(child, SIGINT);
+}  // namespace
+
+side_process::side_process(gate_run_request request)
+    : request_(std::move(request)),
+      log_(request_.runs / fmt::format("{}.log", request_.side.name)) {}
+
+side_process::~side_process() {
+  stop();
+}
+
+void side_process::restart_for_each_block() {
+  offers_channel_ = false;
+  stop();
+}
+
+void side_process::start(std::uint64_t seed) {
+  std::filesystem::remove(log_);
+  std::vector<std::string> set{fmt::format("seed={}", seed)};
+  set.insert(set.end(), request_.side.set.begin(), request_.side.set.end());
+  job_ = std::make_unique<private_job>(request_, set);
+  local::launch what = launch_of(request_, *job_, log_);
+  auto [ours, theirs] = gate_channel::create();
+  if (offers_channel_) {
+    what.input = theirs.descriptor();
+    what.environment.push_back(fmt::format("{}=1", gate_channel::variable));
+  }
+  child_ = local::spawn(what);
+  channel_ = std::move(ours);
+  interrupts_passed_on_ = 0;
+}
+
+// Lets a waiting process clean up its servers, and prints any warning about that.
+void side_process::stop() {
+  if (child_ < 0) return;
+  interrupts_passed_on_ = interrupts();
+  reap({});
+  const std::string warning = last_after(readable_text(log_), "lockmark: ");
+  if (!warning.empty()) fmt::print(stderr, "lockmark: the {}: {}\n", request_.side.name, warning);
+  std::error_code ignored;
+  std::filesystem::remove(log_, ignored);
+}
+
+void side_process::pass_on_interrupts() {
+  if (interrupts() <= interrupts_passed_on_) return;
+  interrupts_passed_on_ = interrupts();
+  kill(child_, SIGINT);
+}
+
+// Returns the status as waitpid gives it.
+int side_process::reap(const std::function<void()>& meanwhile) {
+  channel_.reset();
+  while (!local::wait_until_ended(child_, 200ms)) {
+    if (meanwhile) meanwhile();
+    pass_on_interrupts();
   }
   int status = 0;
-  waitpid(child, &status, 0);
+  waitpid(std::exchange(child_, -1), &status, 0);
+  job_.reset();
   return status;
 }
 
-}  // namespace
-
-report::recorded_run run_apart(const gate_run_request& e) {
-  const auto log = e.runs / fmt::format("{}.log", e.side.name);
-  std::filesystem::remove(log);
-  const private_job job(e);
-  const int status = wait_for(local::spawn(launch_of(e, job, log)), e);
-  const std::string said = readable_text(log);
+report::recorded_run side_process::measure(std::uint64_t seed,
+                                           const std::function<void()>& meanwhile) {
+  if (child_ < 0) {
+    start(seed);
+  } else {
+    const auto is_seed = [](const std::string& text) { return text.starts_with("seed="); };
+    const bool is_fixed = std::ranges::any_of(request_.side.set, is_seed);
+    channel_->send(
+        std::to_string(is_fixed ? find_job(request_.job, request_.side.set).job.seed : seed));
+  }
+  while (channel_->is_open() && !local::wait_until_ended(child_, 0ms)) {
+    const std::optional<std::string> message = channel_->receive(200ms);
+    if (message && *message != gate_channel::greeting) return report::read_run(*message);
+    can_stay_running_ = can_stay_running_ || message.has_value();
+    meanwhile();
+    pass_on_interrupts();
+  }
+  const int status = reap(meanwhile);
+  const std::string said = readable_text(log_);
   const std::string folder = last_after(said, "run folder: ");
   const int exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
   if (folder.empty() || exit_code < 0 || exit_code == 2) {
     const std::string sentence = last_after(said, "lockmark: ");
-    throw run_failure(fmt::format("the {}'s run failed: {}", e.side.name,
+    throw run_failure(fmt::format("the {}'s run failed: {}", request_.side.name,
                                   sentence.empty() ? local::describe_status(status) : sentence));
   }
-  std::filesystem::remove(log);
+  std::filesystem::remove(log_);
   return report::read_run(folder);
 }
 

@@ -1,14 +1,20 @@
-// One run of one side of the gate, in a process of its own: each starts with fresh memory, threads
-// and connections, and either side can use another lockmark.
+// The `lockmark run` process of one side of the gate. It stays alive between blocks if it can, so
+// that its connections and clients remain warm. Otherwise, each block starts a new process.
 #pragma once
+
+#include <sys/types.h>
 
 #include <filesystem>
 #include <functional>
+#include <memory>
+#include <optional>
 #include <stdexcept>
 #include <string>
+#include <vector>
 
 #include "harness/report/read.hpp"
 #include "program/commands/gate/gate_side.hpp"
+#include "program/runner/gate_channel.hpp"
 
 namespace lockmark::cli {
 
@@ -18,16 +24,44 @@ struct run_failure : std::runtime_error {
 };
 
 struct gate_run_request {
-  const gate_side& side;
-  std::string job;  // as named by the user
-  std::string url;  // with its password
-  std::vector<std::string> set;
+  gate_side side;
+  std::string job;                     // as named by the user
+  std::string url;                     // with its password
   std::filesystem::path runs;          // the parent of the run folder
   std::vector<std::string> arguments;  // more of them
-  std::function<void()> meanwhile{};   // called a few times a second
 };
 
-// Waits until the run has ended; passes interrupts on to it. Throws run_failure.
-report::recorded_run run_apart(const gate_run_request& e);
+class private_job;
+
+class side_process {
+ public:
+  explicit side_process(gate_run_request request);
+  side_process(const side_process&) = delete;
+  side_process& operator=(const side_process&) = delete;
+  ~side_process();
+
+  // Waits for one block, passes interrupts on, and calls `meanwhile` a few times a second. Throws
+  // run_failure.
+  report::recorded_run measure(std::uint64_t seed, const std::function<void()>& meanwhile);
+
+  // Known after the first block.
+  bool can_stay_running() const { return can_stay_running_; }
+  void restart_for_each_block();
+
+ private:
+  void start(std::uint64_t seed);
+  void stop();
+  void pass_on_interrupts();
+  int reap(const std::function<void()>& meanwhile);
+
+  gate_run_request request_;
+  std::filesystem::path log_;
+  std::unique_ptr<private_job> job_;
+  std::optional<gate_channel> channel_;
+  pid_t child_ = -1;
+  int interrupts_passed_on_ = 0;
+  bool offers_channel_ = true;
+  bool can_stay_running_ = false;
+};
 
 }  // namespace lockmark::cli

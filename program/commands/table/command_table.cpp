@@ -17,7 +17,7 @@ void declare_table_outputs(CLI::App& app, table_options& g) {
       ->capture_default_str();
   app.add_option("--order", g.order,
                  "row order: speed puts the fastest lock first, and article groups locks by "
-                 "backend (default: speed, or article with --full)")
+                 "backend (default: speed, or article with --full and --preset)")
       ->check(CLI::IsMember({"speed", "article"}));
   declare(app, "--out", g.out, "DIR",
           "folder for the table files (Markdown, CSV and JSON), report.html and the run folders");
@@ -26,31 +26,61 @@ void declare_table_outputs(CLI::App& app, table_options& g) {
                "with --resume, also repeat the runs in which the hypervisor took too much CPU time")
       ->needs(app.get_option("--resume"));
   declare(app, "--junit", g.junit, "FILE", "also write the verdicts to this file as JUnit XML");
-  app.add_flag("--wide", g.wide, "print all columns, even if they do not fit the terminal");
+  app.add_flag("--wide", g.wide,
+               "print all metrics of each scenario, even if they do not fit the terminal");
   app.add_flag("--quiet", g.quiet, "suppress progress messages");
+}
+
+void declare_table_depth(CLI::App& app, table_options& g) {
+  auto* const quick = app.add_flag(
+      "--quick", g.quick,
+      "compare ten common locks, with one row per lock; takes about three minutes (the default)");
+  auto* const full = app.add_flag("--full", g.full,
+                                  "test every lock on every topology with three short runs each; "
+                                  "takes about three hours")
+                         ->excludes(quick);
+  auto* const preset =
+      app.add_option("--preset", g.preset,
+                     "topologies measures success rate and TPS by lock and cluster mode, with "
+                     "10,000 samples per row; takes at most ten minutes")
+          ->check(CLI::IsMember({"topologies"}))
+          ->excludes(quick, full);
+  app.add_option("--sweep", g.sweep_text,
+                 "measure each lock at several values of a job key, such as clients=4,16,64, "
+                 "hold=1ms,5ms or rtt=0s,1ms")
+      ->type_name("KEY=A,B,C")
+      ->excludes(full, preset);
+  app.add_option("--repeats", g.repeats,
+                 "number of runs per row (default: 3, or 5 with --scenarios, or 1 with --preset)")
+      ->type_name("N")
+      ->check(CLI::Range(1, 1000));
+}
+
+// Fills in the options that depend on others.
+void complete_options(table_options& g) {
+  if (!g.resume.empty()) g.out = g.resume;
+  if (g.order.empty()) g.order = g.full || !g.preset.empty() ? "article" : "speed";
+  if (!g.load.trace.empty() && g.scenarios.empty()) g.scenarios = {replay_job};
+  if (g.scenarios.size() > 1 && g.layout() != report::layout::by_scenario) {
+    throw usage_error("--scenarios: give only one scenario with --sweep or --preset");
+  }
+  if (g.sweep_text.empty()) return;
+  const std::string scenario = scenarios_of(g).front();
+  g.sweep = read_sweep(g.sweep_text, scenario, user_settings(g, scenario));
 }
 
 }  // namespace
 
 command_action table_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<table_options>();
-  auto* const quick = app.add_flag(
-      "--quick", g->quick,
-      "test eight common locks with five short runs each; takes about three minutes (the default)");
-  app.add_flag(
-         "--full", g->full,
-         "test every lock on every topology with three short runs each; takes about three hours")
-      ->excludes(quick);
-  app.add_option("--repeats", g->repeats, "number of runs per row (default: 5, or 3 with --full)")
-      ->type_name("N")
-      ->check(CLI::Range(1, 1000));
+  declare_table_depth(app, *g);
   declare(app, "--locks", g->locks, "LOCK",
           "test only the locks that match these glob patterns, such as 'redis/*'");
   declare(app, "--topologies", g->topologies, "TOPOLOGY",
           "use only the topologies that match these glob patterns");
   app.add_option("--scenarios", g->scenarios,
-                 "comma-separated job files or built-in jobs to run (default: contended and "
-                 "one_client; --full adds uncontended and faults/holder_killed)")
+                 "comma-separated job files or built-in jobs to run, each with a table of its own "
+                 "(default: peak, one_client and contended in one table)")
       ->type_name("JOB")
       ->delimiter(',');
   declare_load(app, g->load);
@@ -66,17 +96,16 @@ command_action table_command(CLI::App& app, const context& c) {
   app.footer(
       "Exit status (the first that applies to any row):\n"
       "  1  a lock had a safety violation or was STUCK\n"
-      "  2  usage error, or a server was unreachable\n"
+      "  2  usage error, or a server did not start or was unreachable\n"
       "  3  a run was interrupted or INVALID\n"
       "  0  success\n\n"
       "Examples:\n"
       "  lockmark table\n"
+      "  lockmark table --on local:redis --sweep clients=4,16,64\n"
       "  lockmark table --on redis://10.0.0.1 --locks 'redis/*' --scenarios contended");
   return [c, g] {
     interrupts();
-    if (!g->resume.empty()) g->out = g->resume;
-    if (g->order.empty()) g->order = g->full ? "article" : "speed";
-    if (!g->load.trace.empty() && g->scenarios.empty()) g->scenarios = {replay_job};
+    complete_options(*g);
     table_maker(c, *g, nullptr, nullptr).check_jobs();  // before waiting for agents
     if (!g->load.trace.empty()) recording_of(g->load.trace);
     const auto exporter = start_watching(g->watched);

@@ -25,14 +25,22 @@ constexpr std::array loads{0.3, 0.6, 0.8};
 constexpr std::string_view a_death = "faults/holder_killed";
 
 // Those of a table for which nobody has named locks.
-constexpr std::array<std::string_view, 8> usual_locks{"redis/setnx",
-                                                      "redis/set_nx_px",
-                                                      "redis/lua",
-                                                      "redis/redisson",
-                                                      "zookeeper/sequential",
-                                                      "mysql/for_update",
-                                                      "mysql/optimistic_version",
-                                                      "postgres/advisory"};
+constexpr auto usual_locks = std::to_array<std::string_view>(
+    {"redis/setnx", "redis/set_nx_px", "redis/lua", "redis/redisson", "redis/redlock",
+     "zookeeper/sequential", "etcd/mutex", "mysql/for_update", "mysql/optimistic_version",
+     "postgres/advisory"});
+
+// The rows of `--preset topologies`: each of these locks on each of these topologies that it
+// supports.
+constexpr auto preset_locks = std::to_array<std::string_view>(
+    {"mysql/optimistic_version", "mysql/for_update", "zookeeper/sequential", "redis/setnx",
+     "redis/lua", "redis/redisson", "redis/redlock"});
+constexpr auto preset_topologies = std::to_array<std::string_view>(
+    {"mysql", "mysql-replicated", "zookeeper", "zookeeper-3", "redis", "redis-sentinel",
+     "redis-cluster", "redis-independent"});
+
+// A quick table starts these servers only for the locks that need several.
+constexpr std::string_view redlock_topology = "redis-independent";
 
 // Options that change a lock so much that they get a row of their own in the full table.
 struct variant {
@@ -62,6 +70,7 @@ constexpr std::array variants{
 
 bool wanted(const table_options& g, const lock_kind& lock) {
   if (!g.locks.empty()) return matches_any(g.locks, lock.name);
+  if (!g.preset.empty()) return std::ranges::count(preset_locks, lock.name) > 0;
   if (!g.full) return std::ranges::count(usual_locks, lock.name) > 0;
   return lock.name != "exec/lock" && backend_of(lock.name) != "memory" &&
          backend_of(lock.name) != "faulty";
@@ -71,9 +80,10 @@ bool wanted(const table_options& g, const lock_kind& lock) {
 bool wanted(const table_options& g, const std::string& topology) {
   if (std::ranges::count(g.topologies, topology) > 0) return true;  // "eu [old]" is not a pattern
   if (!g.topologies.empty()) return matches_any(g.topologies, topology);
-  if (!g.targets_file.empty()) return true;
+  if (!g.targets_file.empty() || !g.targets.empty()) return true;
+  if (!g.preset.empty()) return std::ranges::count(preset_topologies, topology) > 0;
   if (g.full) return !topology.ends_with("-tls");
-  return topology.find('-') == std::string::npos;
+  return topology.find('-') == std::string::npos || topology == redlock_topology;
 }
 
 // One whose death the others have to wait for.
@@ -85,9 +95,11 @@ bool has_a_holder(const lock_kind& lock) {
 // are processes of their own anyway, and those of a memory lock cannot be. Whoever lays out the
 // instances keeps what they say.
 bool has_participants(const table_options& g, const table_line& l, std::string_view form) {
-  const bool is_laid_out = std::ranges::any_of(g.set, [](const std::string& s) {
+  const auto lays_out = [](const std::string& s) {
     return s.starts_with("load.instances=") || s.starts_with("load.threads=");
-  });
+  };
+  const bool is_laid_out = std::ranges::any_of(g.set, lays_out) ||
+                           (l.point != nullptr && std::ranges::any_of(l.point->settings, lays_out));
   return l.scenario == "contended" && form != "memory" && backend_of(l.lock->name) != "exec" &&
          !is_laid_out;
 }
@@ -100,12 +112,13 @@ bool has_participants(const table_options& g, const table_line& l, std::string_v
 std::vector<std::string> lengths_of(const table_line& l) {
   if (l.scenario == a_death) return {"stop.duration=6s", "wait=7s"};
   const bool alone = l.scenario == "one_client";
+  const bool is_long = l.load > 0 || l.point != nullptr;
   const bool is_process = backend_of(l.lock->name) == "exec";  // whose runtime has to warm up
   return {"stop.samples=380",
           alone                    ? "stop.duration=300ms"
           : l.scenario == own_keys ? "stop.duration=500ms"
                                    : "stop.duration=1s",
-          l.load > 0 ? "stop.at_most=10s" : "stop.at_most=5s",
+          is_long ? "stop.at_most=10s" : "stop.at_most=5s",
           is_process ? "warmup=1s"
           : alone    ? "warmup=100ms"
                      : "warmup=300ms",
@@ -113,6 +126,18 @@ std::vector<std::string> lengths_of(const table_line& l) {
 }
 
 }  // namespace
+
+report::layout table_options::layout() const {
+  if (!preset.empty()) return report::layout::topologies;
+  if (!sweep_text.empty()) return report::layout::sweep;
+  return full || !scenarios.empty() ? report::layout::by_scenario : report::layout::overview;
+}
+
+std::uint64_t table_options::runs_a_row() const {
+  if (repeats > 0) return repeats;
+  if (!preset.empty()) return 1;
+  return layout() == report::layout::by_scenario && !full ? 5 : 3;
+}
 
 std::string table_line::title() const {
   const std::string name = scenario.substr(scenario.rfind('/') + 1);
@@ -155,7 +180,17 @@ std::vector<named_target> read_targets(const table_options& g) {
 std::vector<std::string> scenarios_of(const table_options& g) {
   if (!g.scenarios.empty()) return g.scenarios;
   if (g.full) return {"contended", "one_client", std::string(own_keys), std::string(a_death)};
-  return {"contended", "one_client"};
+  if (!g.preset.empty()) return {"short_hold"};
+  if (!g.sweep_text.empty()) return {report::hot_key_scenario};
+  return {report::peak_scenario, report::latency_scenario, report::hot_key_scenario};
+}
+
+std::vector<std::string> user_settings(const table_options& g, const std::string& scenario) {
+  std::vector<std::string> set{"stop.duration=1s"};  // a job may leave its length to the table
+  const auto load = settings_for(scenario, g.load);
+  set.insert(set.end(), load.begin(), load.end());
+  set.insert(set.end(), g.set.begin(), g.set.end());
+  return set;
 }
 
 std::vector<table_line> lines_on(const catalogue& known, const table_options& g,
@@ -167,7 +202,14 @@ std::vector<table_line> lines_on(const catalogue& known, const table_options& g,
       if (!runs_on(lock, form) || !wanted(g, lock)) continue;
       if (job.read_share > 0 && lock.readers.empty()) continue;
       if (!job.faults.empty() && !has_a_holder(lock)) continue;
-      lines.push_back({.lock = &lock, .scenario = scenario, .option = ""});
+      const bool chose_servers =
+          g.full || !g.targets.empty() || !g.targets_file.empty() || !g.topologies.empty();
+      if (!chose_servers && form == redlock_topology && runs_on(lock, "redis")) continue;
+      if (g.sweep.points.empty())
+        lines.push_back({.lock = &lock, .scenario = scenario, .option = ""});
+      for (const sweep_point& point : g.sweep.points) {
+        lines.push_back({.lock = &lock, .scenario = scenario, .option = "", .point = &point});
+      }
       for (const variant& v : variants) {
         if (g.full && v.lock == lock.name)
           lines.push_back({&lock, scenario, std::string(v.option)});
@@ -206,7 +248,16 @@ std::vector<table_line> lines_of(const catalogue& known, const table_options& g,
 std::vector<std::string> settings_of(const table_options& g, const table_line& l,
                                      std::string_view form, double per_s) {
   std::vector<std::string> set;
-  if (g.scenarios.empty()) set = lengths_of(l);
+  if (g.scenarios.empty() && g.preset.empty()) set = lengths_of(l);
+  if (!g.preset.empty()) set = {fmt::format("stop.samples={}", preset_samples), "floor=100ms"};
+  if (g.scenarios.empty() && !g.full && l.scenario == report::hot_key_scenario) {
+    set.emplace_back("cooldown=true");
+  }
+  // With a connection per client, one load thread cannot saturate a Redis server.
+  if (g.scenarios.empty() && l.scenario == report::peak_scenario &&
+      backend_of(l.lock->name) == "redis") {
+    set.emplace_back("connections=shared");
+  }
   if (l.load > 0) {
     set.insert(set.end(), {"load.loop=poisson", fmt::format("load.rate={:.3f}/s", l.load * per_s)});
   }
@@ -214,6 +265,7 @@ std::vector<std::string> settings_of(const table_options& g, const table_line& l
   const auto load = settings_for(std::string(l.scenario), g.load);
   set.insert(set.end(), load.begin(), load.end());
   set.insert(set.end(), g.set.begin(), g.set.end());
+  if (l.point != nullptr) set.insert(set.end(), l.point->settings.begin(), l.point->settings.end());
   return set;
 }
 

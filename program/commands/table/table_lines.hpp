@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "harness/report/comparison/comparison.hpp"
+#include "program/commands/table/table_sweep.hpp"
 #include "program/runner/agents.hpp"
 #include "program/runner/catalogue.hpp"
 #include "program/runner/short_options.hpp"
@@ -14,9 +16,15 @@
 
 namespace lockmark::cli {
 
+// Each row of `--preset topologies` has at least so many samples, if its time allows.
+inline constexpr std::uint64_t preset_samples = 10'000;
+
 struct table_options {
   bool quick = false;
   bool full = false;
+  std::string preset;  // "topologies" or empty
+  std::string sweep_text;
+  table_sweep sweep;                    // read from `sweep_text`
   std::uint64_t repeats = 0;            // 0: as the depth has it
   std::vector<std::string> locks;       // empty: the usual ones, or with --full all
   std::vector<std::string> topologies;  // empty: those of the chosen depth
@@ -37,7 +45,8 @@ struct table_options {
   watching watched;
   agent_options agents;
 
-  std::uint64_t runs_a_row() const { return repeats > 0 ? repeats : full ? 3 : 5; }
+  report::layout layout() const;
+  std::uint64_t runs_a_row() const;
 };
 
 struct named_target {
@@ -54,6 +63,7 @@ struct table_line {
   // Of what the lock did in this scenario, a closed loop: random arrivals ask for as much. 0: the
   // scenario as it is.
   double load = 0;
+  const sweep_point* point = nullptr;  // null without --sweep
 
   // "uncontended_60"; "holder_killed" of faults/holder_killed
   std::string title() const;
@@ -62,6 +72,9 @@ struct table_line {
 // Throws usage_error if there are none, or a target cannot be read.
 std::vector<named_target> read_targets(const table_options& g);
 std::vector<std::string> scenarios_of(const table_options& g);
+
+// What the short options and --set change in a scenario.
+std::vector<std::string> user_settings(const table_options& g, const std::string& scenario);
 
 // Those of locks that run on targets of this form. A row that needs another row's figures is
 // behind it.

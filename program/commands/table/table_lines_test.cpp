@@ -6,7 +6,11 @@
 
 #include <algorithm>
 
+#include "harness/base/errors.hpp"
+#include "harness/base/lists.hpp"
+#include "harness/stats/random.hpp"
 #include "program/runner/resolved_target.hpp"
+#include "program/runner/row_labels.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -125,10 +129,87 @@ TEST(table_lines, of_a_full_table_are_as_short_as_a_p99_allows) {
       << "a job that is asked for is run as it is";
 }
 
+std::vector<std::string> locks_and_targets(const table_options& g) {
+  const catalogue known;
+  std::vector<std::string> all;
+  for (const named_target& t : read_targets(g)) {
+    for (const table_line& l : lines_on(known, g, expected_form(t.target))) {
+      all.push_back(std::string(l.lock->name) + " " + t.name);
+    }
+  }
+  return all;
+}
+
+TEST(table_lines, of_a_quick_table_include_redlock_and_etcd) {
+  EXPECT_THAT(locks_and_targets({}),
+              testing::AllOf(testing::SizeIs(30), Contains("etcd/mutex etcd"),
+                             Contains("redis/redlock redis-independent")));
+}
+
+TEST(table_lines, of_the_topologies_preset_fill_the_requested_table) {
+  table_options g;
+  g.preset = "topologies";
+  EXPECT_THAT(locks_and_targets(g),
+              testing::AllOf(testing::SizeIs(16),
+                             testing::IsSupersetOf(
+                                 {"mysql/for_update mysql", "zookeeper/sequential zookeeper-3",
+                                  "redis/setnx redis-sentinel", "redis/redisson redis-cluster",
+                                  "redis/redlock redis-independent"})));
+}
+
+TEST(row_labels, mark_the_reimplementations_but_not_the_real_clients) {
+  const catalogue known;
+  const auto labelled = [&](const char* lock) {
+    report::row r;
+    r.lock = lock;
+    r.implementation = known.lock(lock).algorithm;
+    r.connections = "auto";
+    r = with_backend_labels(r);
+    return r.reimplements + "," + r.connections;
+  };
+  EXPECT_EQ(labelled("redis/redisson"), "Redisson,per_client");
+  EXPECT_EQ(labelled("redis/redlock"), "Redlock,per_client");
+  EXPECT_EQ(labelled("zookeeper/sequential"), "Curator,shared");
+  EXPECT_EQ(labelled("etcd/mutex"), "etcd's Go client,shared");
+  EXPECT_EQ(labelled("redis/lua"), ",per_client");
+  EXPECT_EQ(labelled("exec/redisson"), ",");
+}
+
+TEST(table_lines, keep_a_named_target_with_a_hyphen) {
+  table_options g;
+  g.targets = {"redis://my-host", "local:redis-cluster"};
+  EXPECT_EQ(read_targets(g).size(), 2U);
+}
+
+TEST(table_sweep, splits_only_at_commas_outside_parentheses) {
+  const table_sweep sweep = read_sweep("hold=uniform(1ms, 2ms), 5ms", "contended", {});
+  ASSERT_EQ(sweep.points.size(), 2U);
+  EXPECT_THAT(sweep.points[0].settings, testing::ElementsAre("hold=uniform(1ms, 2ms)"));
+  EXPECT_EQ(sweep.points[1].value, "5ms");
+  EXPECT_THAT(read_sweep("clients=6", "contended", {}).points.at(0).settings,
+              testing::ElementsAre("load.instances=3", "load.clients=2"));
+}
+
+TEST(table_sweep, reads_back_any_list_and_refuses_a_damaged_one) {
+  stats::random_source random(3);
+  for (int i = 0; i < 100; ++i) {
+    std::vector<std::string> values;
+    for (std::uint64_t n = 1 + random.below(4); n > 0; --n) {
+      values.push_back(std::to_string(n) + (random.below(2) == 0 ? "ms" : "us"));
+      if (random.below(2) == 0) values.back() = "uniform(0s," + values.back() + ")";
+    }
+    std::string text = "hold=" + joined(values, {}, ",");
+    EXPECT_EQ(joined(read_sweep(text, "contended", {}).points, &sweep_point::value),
+              joined(values));
+    text.insert(random.below(text.size() + 1), random.below(2) == 0 ? ",," : "?");
+    EXPECT_THROW(read_sweep(text, "contended", {}), usage_error) << text;
+  }
+}
+
 TEST(table_lines, of_a_quick_table_are_closed_loops_of_the_usual_locks) {
   const catalogue known;
   const auto lines = lines_on(known, {}, "redis");
-  EXPECT_EQ(lines.size(), 8U);  // four locks, two scenarios
+  EXPECT_EQ(lines.size(), 12U);  // four locks, three scenarios
   for (const table_line& l : lines) {
     EXPECT_EQ(l.load, 0);
     const std::vector<std::string> set = settings_of({}, l, "redis", 0);

@@ -7,16 +7,14 @@
 #include <random>
 #include <utility>
 
+#include "deploy/local/error.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/input_file.hpp"
-#include "harness/report/html/page.hpp"
-#include "harness/report/table/closing.hpp"
-#include "harness/report/table/table.hpp"
-#include "harness/report/text.hpp"
-#include "program/console/progress.hpp"
-#include "program/console/terminal.hpp"
+#include "harness/base/lists.hpp"
+#include "harness/base/redact.hpp"
+#include "program/commands/table/table_output.hpp"
 #include "program/runner/jobs.hpp"
-#include "program/runner/next_step.hpp"
+#include "program/runner/row_labels.hpp"
 #include "program/runner/trial.hpp"
 
 namespace lockmark::cli {
@@ -81,23 +79,25 @@ int table_maker::make() {
     return t.is_local() && lines_on(context_.known, given_, expected_form(t.target)).empty();
   });
   resume();
+  result_ = empty_comparison(given_);
   for (const named_target& t : targets_) {
     runs_in_all_ += given_.runs_a_row() * lines(t, expected_form(t.target)).size();
   }
   // Servers of one machine that nobody asks anything cost the others little, but not nothing.
-  const std::size_t at_once = given_.full ? 1 : targets_.size();
+  const std::size_t at_once = given_.full || !given_.preset.empty() ? 1 : targets_.size();
   for (std::size_t i = 0; i < targets_.size() && interrupts() == 0; i += at_once) {
     measure_group(std::span(targets_).subspan(i, at_once));
   }
-  if (subjects_.empty()) {
+  progress_.clear();
+  if (subjects_.empty() && interrupts() == 0) {
     throw usage_error("no lock matches --locks on these topologies; see lockmark list");
   }
   if (interrupts() > 0) remember(3);
   save();
   if (junit_) junit_.write(report::junit_xml(cases()));
-  print_result(format(given_.format));
-  save_html();
-  if (given_.format == "text") print_next();
+  print_table(result_, given_);
+  save_page(result_, given_);
+  if (given_.format == "text") print_next_steps(context_, result_, given_);
   if (!given_.quiet) fmt::print(stderr, "table and run folders: {}\n", out_.string());
   return status_;
 }
@@ -106,15 +106,50 @@ std::vector<table_line> table_maker::lines(const named_target& t, std::string_vi
   return lines_of(context_.known, given_, targets_, t, form);
 }
 
+report::row table_maker::merged_row(const table_row& s) const {
+  std::vector<report::row> runs;
+  for (const auto& [repetition, run] : s.runs) runs.push_back(run);
+  report::row r = runs.empty() ? report::row{} : report::merged(std::move(runs));
+  if (r.is_unmeasured()) {
+    r.lock = s.of.lock->name;
+    r.implementation = s.of.lock->algorithm;
+    r.scenario = s.of.title();
+    r.safety_class = name_of(s.of.lock->promises);
+    r.topology = s.target->name;
+    // The other rows of this lock know its options and the delay that was added to its network.
+    for (const table_row& other : subjects_) {
+      if (other.runs.empty() || other.target != s.target || other.lock_name() != s.lock_name())
+        continue;
+      r.implementation = other.runs.begin()->second.implementation;
+      r.topology = other.runs.begin()->second.topology;
+    }
+  }
+  if (!s.failure.empty()) r.reasons.push_back({"table_unmeasured", {s.failure}});
+  if (s.of.point != nullptr) {
+    r.sweep = given_.sweep.key + "=" + s.of.point->value;
+    // The values of a sweep form one line, even if they add a delay or change an option.
+    r.topology = s.target->name;
+    if (given_.sweep.key.starts_with("options.")) r.implementation = s.of.lock->algorithm;
+  }
+  if (!given_.preset.empty() && r.complete && r.samples() < preset_samples) {
+    r.reasons.push_back({"table_few_samples", {std::to_string(preset_samples)}});
+  }
+  return r;
+}
+
 // Sorted as asked for, of what there is so far.
 std::vector<report::row> table_maker::rows() const {
   std::vector<report::row> all;
   for (const table_row& s : subjects_) {
-    std::vector<report::row> runs;
-    for (const auto& [repetition, run] : s.runs) runs.push_back(run);
-    if (!runs.empty()) all.push_back(report::merged(std::move(runs)));
+    if (!s.runs.empty() || !s.failure.empty()) all.push_back(with_backend_labels(merged_row(s)));
   }
+  const std::vector<std::string> topologies = distinct(all, &report::row::topology);
   all = report::ranked(std::move(all));
+  if (!given_.preset.empty() && given_.order == "article") {
+    std::ranges::stable_sort(all, {}, [&](const report::row& r) {
+      return std::pair(std::ranges::find(topologies, r.topology), r.lock);
+    });
+  }
   if (given_.order == "article") return report::by_backend(std::move(all), in_the_article);
   return all;
 }
@@ -138,11 +173,13 @@ std::vector<report::test_case> table_maker::cases() const {
 inject::fault_needs table_maker::needs_of_all() const {
   inject::fault_needs all;
   for (const std::string& scenario : scenarios_of(given_)) {
-    std::vector<std::string> set{"stop.duration=1s"};
-    const auto load = settings_for(scenario, given_.load);
-    set.insert(set.end(), load.begin(), load.end());
-    set.insert(set.end(), given_.set.begin(), given_.set.end());
+    const std::vector<std::string> set = user_settings(given_, scenario);
     all.add(inject::needs_of(find_job(scenario, set).job));
+    for (const sweep_point& point : given_.sweep.points) {
+      std::vector<std::string> at = set;
+      at.insert(at.end(), point.settings.begin(), point.settings.end());
+      all.add(inject::needs_of(find_job(scenario, at).job));
+    }
   }
   return all;
 }
@@ -154,38 +191,88 @@ void table_maker::tell_why_not(const char* why) {
   junit_.write(report::junit_xml(all));
 }
 
+// If the servers do not start, adds their rows with the reason and returns nothing.
+std::optional<resolved_target> table_maker::start_servers(const named_target& t) {
+  if (t.is_local()) progress_.show("starting " + t.name);
+  if (!t.is_local()) progress_.clear();  // notes about the target may follow
+  try {
+    return resolve_target(t.target, needs_of_all());
+  } catch (const local::start_error& e) {
+    for (const table_line& l : lines(t, expected_form(t.target))) {
+      fail(subjects_.emplace_back(table_row{&t, l, 0, {}, {}}), e.what());
+      runs_in_all_ -= given_.runs_a_row();
+    }
+    if (!e.log().empty()) fmt::print(stderr, "{}\n", e.log());
+    return std::nullopt;
+  }
+}
+
 // All of them at once, so that their rows are measured in turns.
 void table_maker::measure_group(std::span<const named_target> group) {
   std::deque<table_place> places;
   std::vector<std::pair<table_place*, table_row*>> all;
   for (const named_target& t : group) {
-    progress_display display(t.name, given_.quiet);
-    if (t.is_local()) display.announce("starting servers");
-    table_place& at = places.emplace_back(table_place{t, resolve_target(t.target, needs_of_all())});
-    display.clear();
+    if (interrupts() > 0) return;
+    std::optional<resolved_target> where = start_servers(t);
+    if (!where) continue;
+    table_place& at = places.emplace_back(table_place{t, std::move(*where)});
     at.where.topology = t.name;
     const std::vector<table_line> known = lines(t, at.where.form);
     runs_in_all_ += given_.runs_a_row() * known.size();
     runs_in_all_ -= given_.runs_a_row() * lines(t, expected_form(t.target)).size();
     for (const table_line& l : known)
-      all.emplace_back(&at, &subjects_.emplace_back(table_row{&t, l, {}, {}}));
+      all.emplace_back(&at, &subjects_.emplace_back(table_row{&t, l, 0, {}, {}}));
   }
-  for (std::uint64_t repetition = 0; repetition < given_.runs_a_row(); ++repetition) {
+  progress_.set_runs_in_all(runs_in_all_);
+  for (std::uint64_t repetition = 0; repetition < given_.runs_a_row() && !all.empty();
+       ++repetition) {
+    if (given_.runs_a_row() > 1) {
+      progress_.log(fmt::format("round {} of {}", repetition + 1, given_.runs_a_row()));
+    }
     for (const auto& [at, row] : all) {
       if (interrupts() > 0) return;
-      if (!row->failed) measure(*at, *row, repetition);
+      ++runs_begun_;
+      const bool is_needed = row->failure.empty() && !is_known(*row, repetition);
+      if (is_needed) measure(*at, *row, repetition);
+      progress_.count_run(is_needed);
+      ++row->rounds_done;
+      log_if_done(*row);
     }
     std::ranges::shuffle(all, std::mt19937_64{repetition});
   }
 }
 
+// Prints the line of a lock once all of its rows are complete.
+void table_maker::log_if_done(const table_row& row) {
+  std::vector<std::string> results;
+  for (const table_row& other : subjects_) {
+    if (other.target != row.target || other.lock_name() != row.lock_name()) continue;
+    if (other.rounds_done < given_.runs_a_row()) return;
+    const report::row r = merged_row(other);
+    results.push_back(fmt::format("{} {}", r.sweep.empty() ? r.scenario : r.sweep,
+                                  r.is_unmeasured() ? "not measured" : r.cell("tps") + "/s"));
+  }
+  progress_.log(fmt::format("{} on {}: {}", row.lock_name(), row.target->name, joined(results)));
+}
+
+// Keeps a preset within its time. A run may use whatever the remaining runs are not expected to
+// need.
+std::vector<std::string> table_maker::time_limit() const {
+  using namespace std::chrono_literals;
+  constexpr duration whole_preset = 570s;
+  constexpr duration usual_run = 15s;
+  if (given_.preset.empty()) return {};
+  const auto runs_left =
+      static_cast<std::int64_t>(std::max(runs_in_all_, runs_begun_) - runs_begun_);
+  const duration left =
+      static_cast<std::int64_t>(given_.runs_a_row()) * whole_preset - (real_clock{}.now() - began_);
+  const duration limit = std::clamp<duration>(left - runs_left * usual_run, 5s, 180s);
+  return {fmt::format("stop.at_most={}s",
+                      std::chrono::duration_cast<std::chrono::seconds>(limit).count())};
+}
+
 // A failing row does not stop the others.
 void table_maker::measure(table_place& at, table_row& row, std::uint64_t repetition) {
-  ++runs_begun_;
-  if (is_known(row, repetition)) {
-    ++runs_known_;
-    return;
-  }
   std::vector<std::string> set{fmt::format("lock={}", row.of.lock->name), seed_of(repetition)};
   if (!row.of.option.empty()) set.push_back(fmt::format("options.{}", row.of.option));
   const std::optional<double> per_s = row.of.load > 0 ? capacity_of(row) : 0;
@@ -195,34 +282,36 @@ void table_maker::measure(table_place& at, table_row& row, std::uint64_t repetit
                 "measured");
   const auto phase = phase_of(row.of.scenario, repetition);
   set.insert(set.end(), phase.begin(), phase.end());
+  const auto limit = time_limit();
+  set.insert(set.end(), limit.begin(), limit.end());
   const auto more = settings_of(given_, row.of, at.where.form, *per_s);
   set.insert(set.end(), more.begin(), more.end());
-  progress_display display(fmt::format("{}/{} {}", runs_begun_, runs_in_all_, row.name()),
-                           given_.quiet);
-  display.rows_to_come(rest_s());
+  progress_.show(row.name());
   try {
     const named_job job = find_job(row.of.scenario, set);
     run_request e{job.job, row.of.title(), out_, context_.arguments, {}, {}, exporter_};
     e.from = from_;
-    e.on_progress = [&display](const run::progress& p) { display.show(p); };
+    e.on_progress = [&](const run::progress& p) {
+      progress_.show(row.name(), p.now > run::phase::measuring && p.now != run::phase::loading
+                                     ? 1
+                                     : p.fraction);
+    };
     const executed done = execute(context_.known, at.where, std::move(e));
     remember(exit_status(done.result));
     keep(row, repetition, done.written);
     index_["runs"].push_back(
         {{"row", row.name()}, {"repetition", repetition}, {"run", done.written.name}});
-    display.clear();
-    if (!given_.quiet) {
-      fmt::print(stderr, "{}: {:.0f}/s, {} samples{}\n", row.name(), done.result.tps(),
-                 done.result.attempts(), done.result.why.empty() ? "" : ", " + done.result.why);
+    if (!done.result.why.empty() && !given_.quiet) {
+      progress_.clear();
+      fmt::print(stderr, "lockmark: {}: {}\n", row.name(), done.result.why);
     }
     save();
   } catch (const no_server& failure) {
-    display.clear();
     fail(row, failure.what());
   } catch (const usage_error& failure) {
     // A job that cannot run on this target; on the very first row it is a usage error.
-    display.clear();
-    if (runs_begun_ == 1) throw;
+    progress_.clear();
+    if (runs_begun_ == 1 && given_.layout() != report::layout::overview) throw;
     fail(row, failure.what());
   }
 }
@@ -270,6 +359,8 @@ bool table_maker::is_known(table_row& row, std::uint64_t repetition) {
 void table_maker::resume() {
   std::vector<std::string> settings = words_of(given_.load);
   settings.insert(settings.end(), given_.set.begin(), given_.set.end());
+  if (!given_.preset.empty()) settings.push_back("--preset=" + given_.preset);
+  if (!given_.sweep.key.empty()) settings.push_back("--sweep=" + given_.sweep.key);
   const nlohmann::json fresh{
       {"full", given_.full}, {"set", settings}, {"runs", nlohmann::json::array()}};
   index_ = fresh;
@@ -291,20 +382,14 @@ void table_maker::resume() {
   }
 }
 
-// Estimates the remaining runs from those made so far, including the start of their servers.
-std::optional<double> table_maker::rest_s() const {
-  if (runs_begun_ < runs_known_ + 2) return std::nullopt;
-  const std::chrono::duration<double> so_far = real_clock{}.now() - began_;
-  const auto made = static_cast<double>(runs_begun_ - runs_known_ - 1);
-  const std::uint64_t left = std::max(runs_in_all_, runs_begun_) - runs_begun_;
-  return so_far.count() / made * static_cast<double>(left);
-}
-
-void table_maker::fail(table_row& row, const char* why) {
-  fmt::print(stderr, "lockmark: {}: {}\n", row.name(), why);
-  row.cases.push_back(report::unmeasured(row.of.title(), row.name(), why));
-  row.failed = true;
-  ++failures_;
+void table_maker::fail(table_row& row, const std::string& why) {
+  const std::string reason = without_logins(why);
+  progress_.clear();
+  if (std::ranges::count(subjects_, reason, &table_row::failure) == 0) {
+    fmt::print(stderr, "lockmark: {}: {}\n", row.name(), reason);
+  }
+  row.cases.push_back(report::unmeasured(row.of.title(), row.name(), reason));
+  row.failure = reason;
   remember(2);
 }
 
@@ -315,63 +400,11 @@ void table_maker::remember(int status) {
 }
 
 void table_maker::save() {
-  const std::vector<report::row> all = rows();
-  const std::pair<const char*, std::string> files[] = {
-      {"table.md", whole_page(language::english)},
-      {"table.zh.md", whole_page(language::chinese)},
-      {"table.csv", report::table_csv(all)},
-      {"table.json", report::table_json(all)},
-      {index_name, index_.dump(1)},
-  };
-  for (const auto& [name, text] : files) {
-    if (!cli::save(out_ / name, text)) remember(2);
-  }
-}
-
-// Only at the end: it reads run folders again, and no row is measured meanwhile. Of each row it has
-// the run with the median throughput.
-void table_maker::save_html() const {
-  std::vector<std::filesystem::path> runs;
-  for (const report::row& r : rows()) runs.push_back(out_ / r.run);
-  if (runs.empty()) return;
-  output_file("--out", out_ / "report.html")
-      .write(report::html::page(runs, report::html::order::as_given));
-}
-
-// On one line if they fit.
-void table_maker::print_next() const {
-  const auto in = given_.language == "zh" ? language::chinese : language::english;
-  const std::string report = text_of({"closing_report", {(out_ / "report.html").string()}}, in);
-  std::string next = next_command(context_, rows(), out_);
-  if (!next.empty()) {
-    next = text_of({"closing_next", {next}}, in);
-    const bool fits = next.size() + 4 + report.size() <= width_of(stdout);
-    next += fits ? "    " : "\n";
-  }
-  print_result(fmt::format("{}{}\n", next, report));
-}
-
-std::string table_maker::whole_page(language in) const {
-  const std::vector<report::row> all = rows();
-  const std::string closing = report::closing_text(all, in);
-  const std::string table =
-      report::table_markdown(all, in) + (closing.empty() ? "" : "\n" + closing + "\n");
-  return given_.full ? fmt::format("{}\n{}", table, report::overview_markdown(all, in)) : table;
-}
-
-std::string table_maker::format(const std::string& how) const {
-  const auto words = given_.language == "zh" ? language::chinese : language::english;
-  if (how == "md") return whole_page(words);
-  if (how == "csv") return report::table_csv(rows());
-  if (how == "json") return report::table_json(rows());
-  const std::vector<report::row> all = rows();
-  const std::size_t width = width_of(stdout);
-  std::string text =
-      report::table_terminal(all, width, words, style_of(screen_of(stdout)), given_.wide) + "\n";
-  for (const std::string& line : report::wrapped(report::closing_text(all, words), width)) {
-    text += line + "\n";
-  }
-  return text;
+  result_.rows = rows();
+  std::error_code ignored;
+  if (!std::filesystem::exists(out_, ignored)) create_private_folders(out_);
+  if (!save_tables(result_, given_)) remember(2);
+  if (!cli::save(out_ / index_name, index_.dump(1))) remember(2);
 }
 
 }  // namespace lockmark::cli

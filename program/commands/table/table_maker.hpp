@@ -18,6 +18,7 @@
 #include "harness/report/junit.hpp"
 #include "harness/report/row.hpp"
 #include "program/commands/table/table_lines.hpp"
+#include "program/commands/table/table_progress.hpp"
 #include "program/console/output_file.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/execute.hpp"
@@ -33,13 +34,17 @@ struct table_place {
 struct table_row {
   const named_target* target = nullptr;
   table_line of;
+  std::uint64_t rounds_done = 0;
   std::map<std::uint64_t, report::row> runs;  // by repetition
   std::vector<report::test_case> cases;       // of all of them, or of a failure
-  bool failed = false;                        // it could not be measured, and is not tried again
+  std::string failure{};  // why it could not be measured; it is then not tried again
 
+  std::string lock_name() const {
+    return fmt::format("{}{}{}", of.lock->name, of.option.empty() ? "" : " ", of.option);
+  }
   std::string name() const {
-    return fmt::format("{}{}{} {} on {}", of.lock->name, of.option.empty() ? "" : " ", of.option,
-                       of.title(), target->name);
+    return fmt::format("{} {}{} on {}", lock_name(), of.title(),
+                       of.point == nullptr ? "" : " at " + of.point->value, target->name);
   }
 };
 
@@ -54,7 +59,8 @@ class table_maker {
         exporter_(exporter),
         from_(from),
         out_(std::filesystem::path(g.out)),
-        junit_("--junit", g.junit) {}
+        junit_("--junit", g.junit),
+        progress_(g.quiet) {}
 
   int make();
   // Throws if a job is invalid, and records that in the JUnit file. Starts nothing.
@@ -73,14 +79,13 @@ class table_maker {
   void resume();
   std::vector<report::row> rows() const;
   std::vector<report::test_case> cases() const;
-  std::optional<double> rest_s() const;
-  void fail(table_row& row, const char* why);
+  std::optional<resolved_target> start_servers(const named_target& t);
+  std::vector<std::string> time_limit() const;
+  void log_if_done(const table_row& row);
+  report::row merged_row(const table_row& s) const;
+  void fail(table_row& row, const std::string& why);
   void remember(int status);
   void save();
-  void save_html() const;
-  void print_next() const;
-  std::string format(const std::string& how) const;
-  std::string whole_page(language in) const;
 
   const context& context_;
   const table_options& given_;
@@ -88,14 +93,14 @@ class table_maker {
   agent_group* from_;
   std::filesystem::path out_;
   output_file junit_;
+  table_progress progress_;
   std::vector<named_target> targets_;
   std::deque<table_row> subjects_;
   nlohmann::json index_;  // of the runs in `out_`: what --resume needs to know
   int status_ = 0;
-  int failures_ = 0;
+  report::comparison result_;
   time_point began_ = real_clock{}.now();
   std::uint64_t runs_begun_ = 0;
-  std::uint64_t runs_known_ = 0;   // of those, made before --resume
   std::uint64_t runs_in_all_ = 0;  // as far as target names tell
 };
 

@@ -1,0 +1,87 @@
+#include "harness/gate/exports.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "harness/gate/metrics.hpp"
+#include "harness/report/text.hpp"
+
+namespace lockmark::gate {
+namespace {
+
+using nlohmann::ordered_json;
+
+// Never needs quotes, because the user configures Otava's CSV dialect.
+std::string otava_field(std::string text) {
+  const auto is_special = [](char c) {
+    return std::string_view(",\"'\n\r").find(c) != std::string_view::npos;
+  };
+  std::ranges::replace_if(text, is_special, ' ');
+  return report::csv_cell(text);
+}
+
+bool is_latency(const metric& m) {
+  return m.name.ends_with("_p50") || m.name.ends_with("_p99");
+}
+
+std::string exported(const ordered_json& value) {
+  return value.dump(2, ' ', false, ordered_json::error_handler_t::replace) + "\n";
+}
+
+}  // namespace
+
+std::string otava_csv(const std::vector<history_record>& history) {
+  const std::vector<metric> metrics = known_metrics(true);
+  std::string csv = "time,commit,job,candidate,verdict";
+  for (const metric& m : metrics) csv += "," + m.name;
+  csv += "\n";
+  std::map<std::string, double> latest;
+  for (const history_record& r : history) {
+    latest.insert(r.candidate_values.begin(), r.candidate_values.end());
+  }
+  for (const history_record& r : history) {
+    if (r.time.empty()) continue;
+    for (const auto& [name, value] : r.candidate_values) latest[name] = value;
+    csv += fmt::format("{},{},{},{},{}", otava_field(r.time), otava_field(r.commit),
+                       otava_field(r.job), otava_field(r.candidate), otava_field(r.verdict));
+    for (const metric& m : metrics) {
+      csv += "," + (latest.contains(m.name) ? ordered_json(latest.at(m.name)).dump() : "nan");
+    }
+    csv += "\n";
+  }
+  return csv;
+}
+
+std::string benchmark_action_json(const outcome& o) {
+  ordered_json all = ordered_json::array();
+  for (const finding& f : o.found.metrics) {
+    ordered_json entry{{"name", o.job + "/" + f.of.name},
+                       {"unit", is_latency(f.of) ? "ns" : "per grant"},
+                       {"value", f.candidate},
+                       {"extra", fmt::format("{}; baseline {}, candidate {}", name_of(f.how),
+                                             value_text(f.of.name, f.baseline),
+                                             value_text(f.of.name, f.candidate))}};
+    if (f.of.higher_is_better) {
+      const bool is_rate = f.of.name == "throughput";
+      entry["unit"] = is_rate ? "ns per grant" : "attempts per grant";
+      entry["value"] = (is_rate ? 1e9 : 1) / f.candidate;
+    }
+    all.push_back(std::move(entry));
+  }
+  return exported(all);
+}
+
+std::string bencher_json(const outcome& o) {
+  ordered_json all = ordered_json::object();
+  for (const finding& f : o.found.metrics) {
+    // Bencher has `latency` in nanoseconds and `throughput` built in, and creates other measures.
+    std::string measure = is_latency(f.of) ? "latency" : f.of.name;
+    std::ranges::replace(measure, '_', '-');
+    all[o.job + "/" + f.of.name][measure]["value"] = f.candidate;
+  }
+  return exported(all);
+}
+
+}  // namespace lockmark::gate

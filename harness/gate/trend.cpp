@@ -1,0 +1,155 @@
+#include "harness/gate/trend.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <span>
+
+#include "harness/gate/metrics.hpp"
+#include "harness/report/figures.hpp"
+#include "harness/report/text.hpp"
+
+namespace lockmark::gate {
+namespace {
+
+using sessions = std::span<const history_record>;
+
+constexpr std::size_t sessions_in_sparkline = 30;
+constexpr std::size_t sessions_in_list = 10;
+constexpr std::size_t sessions_in_chart = 200;
+
+sessions latest(sessions all, std::size_t count) {
+  return all.last(std::min(count, all.size()));
+}
+
+// A history is a user's file, so its text could contain terminal escape sequences.
+std::string without_controls(std::string text) {
+  std::ranges::replace_if(
+      text, [](unsigned char c) { return c < ' ' || c == 0x7f; }, '?');
+  return text;
+}
+
+// The rest of the candidate's description can have a port or a path that differs in every session.
+std::string subject_of(const history_record& r) {
+  return without_controls(r.job + ", " + r.candidate.substr(0, r.candidate.find(" on ")));
+}
+
+std::string commit_label(const history_record& r) {
+  constexpr std::size_t short_hash = 7;
+  if (r.commit.empty()) return "-";
+  const bool is_hash = r.commit.find_first_not_of("0123456789abcdef") == std::string::npos;
+  return is_hash ? r.commit.substr(0, short_hash) : without_controls(r.commit);
+}
+
+std::vector<double> values_in(sessions all, const std::string& metric) {
+  std::vector<double> values;
+  for (const history_record& r : all) {
+    if (r.candidate_values.contains(metric)) values.push_back(r.candidate_values.at(metric));
+  }
+  return values;
+}
+
+report::sheet_table metrics_table(sessions shown) {
+  report::sheet_table table{
+      fmt::format("{}: last {} session{}", subject_of(shown.back()), shown.size(),
+                  shown.size() == 1 ? "" : "s"),
+      {{"", "metric", false}, {"", "first"}, {"", "last"}, {"", "change"}, {"", "trend", false}}};
+  for (const metric& m : known_metrics(true)) {
+    const std::vector<double> values = values_in(shown, m.name);
+    if (values.empty()) continue;
+    table.rows.push_back({{m.name},
+                          {value_text(m.name, values.front())},
+                          {value_text(m.name, values.back())},
+                          {fmt::format("{:+.1f} %", 100 * (values.back() / values.front() - 1))},
+                          {report::sparkline(values)}});
+  }
+  return table;
+}
+
+report::sheet_table sessions_table(sessions shown) {
+  report::sheet_table table{"",
+                            {{"", "time", false}, {"", "commit", false}, {"", "verdict", false}}};
+  std::vector<std::string> metrics;
+  for (const metric& m : known_metrics(true)) {
+    if (metrics.size() < 3 && !values_in(shown, m.name).empty()) metrics.push_back(m.name);
+  }
+  for (const std::string& name : metrics) table.columns.push_back({"", name});
+  for (const history_record& r : shown) {
+    const report::tone shade = r.verdict == "REGRESSION" ? report::tone::bad
+                               : r.verdict == "PASS"     ? report::tone::good
+                                                         : report::tone::doubtful;
+    table.rows.push_back(
+        {{without_controls(r.time)}, {commit_label(r)}, {without_controls(r.verdict), shade}});
+    for (const std::string& name : metrics) {
+      const auto value = r.candidate_values.find(name);
+      table.rows.back().push_back(
+          {value == r.candidate_values.end() ? "-" : value_text(name, value->second)});
+    }
+  }
+  return table;
+}
+
+report::sheet_chart metric_chart(sessions shown, const std::string& metric) {
+  const auto all = report::figures();
+  const auto figure = std::ranges::find(all, metric, [](const auto& f) { return f.gate.name; });
+  report::sheet_chart chart{fmt::format("{}: {}", subject_of(shown.back()), metric),
+                            {"commit"},
+                            {std::string(figure->words), figure->in},
+                            {{"candidate"}, {"baseline"}}};
+  for (const history_record& r : shown) {
+    const auto add = [&](const std::map<std::string, double>& values, report::chart_series& to) {
+      if (!values.contains(metric)) return;
+      to.points.push_back({static_cast<double>(chart.x.categories.size()), values.at(metric),
+                           fmt::format("{} at {}, {}", value_text(metric, values.at(metric)),
+                                       commit_label(r), r.verdict)});
+    };
+    add(r.candidate_values, chart.series.front());
+    add(r.baseline_values, chart.series.back());
+    chart.x.categories.push_back(commit_label(r));
+  }
+  return chart;
+}
+
+void add_subject(sessions all, report::sheet& to) {
+  to.tables.push_back(metrics_table(latest(all, sessions_in_sparkline)));
+  to.tables.push_back(sessions_table(latest(all, sessions_in_list)));
+  for (const metric& m : known_metrics(true)) {
+    to.charts.push_back(metric_chart(latest(all, sessions_in_chart), m.name));
+  }
+  const history_record& last = all.back();
+  to.conclusion.push_back(
+      fmt::format("{}: {} of {} sessions found a regression. The latest verdict is {}.",
+                  subject_of(last), std::ranges::count(all, "REGRESSION", &history_record::verdict),
+                  all.size(), without_controls(last.verdict)));
+  if (last.verdict != "PASS") {
+    to.verdict = std::max(
+        to.verdict, last.verdict == "REGRESSION" ? report::tone::bad : report::tone::doubtful);
+  }
+}
+
+}  // namespace
+
+report::sheet trend_sheet(const std::vector<history_record>& history) {
+  report::sheet s{.title = "Gate history"};
+  std::map<std::string, std::vector<history_record>> by_subject;
+  for (const history_record& r : history) by_subject[subject_of(r)].push_back(r);
+  for (const auto& [subject, records] : by_subject) add_subject(records, s);
+  return s;
+}
+
+std::string trend_json(const std::vector<history_record>& history) {
+  nlohmann::ordered_json all = nlohmann::ordered_json::array();
+  for (const history_record& r : history) {
+    all.push_back(
+        {{"time", r.time},
+         {"commit", r.commit.empty() ? nlohmann::ordered_json() : nlohmann::ordered_json(r.commit)},
+         {"job", r.job},
+         {"candidate", r.candidate},
+         {"verdict", r.verdict},
+         {"baseline_values", r.baseline_values},
+         {"candidate_values", r.candidate_values}});
+  }
+  return all.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n";
+}
+
+}  // namespace lockmark::gate

@@ -1,0 +1,81 @@
+#include "program/commands/gate/stored_baseline.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <iterator>
+
+#include "harness/base/errors.hpp"
+#include "harness/base/input_file.hpp"
+#include "harness/gate/metrics.hpp"
+#include "harness/report/row.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+// A session can contain runs that host noise made INVALID. They are left out.
+std::vector<report::recorded_run> candidate_runs_in(const std::filesystem::path& folder) {
+  const auto file = folder / "gate.json";
+  const auto session =
+      nlohmann::ordered_json::parse(read_input_file(file, max_result_bytes), nullptr, false);
+  std::vector<report::recorded_run> runs;
+  if (session.is_object() && session.contains("runs")) {
+    for (const auto& pair : session["runs"]) {
+      if (!pair.contains("candidate") || !pair["candidate"].is_string()) continue;
+      report::recorded_run run = report::read_run(folder / pair["candidate"].get<std::string>());
+      if (report::row_of(run).valid) runs.push_back(std::move(run));
+    }
+  }
+  if (runs.empty()) throw usage_error("--against: {} lists no valid candidate runs", file.string());
+  return runs;
+}
+
+void check_stored_run(const report::recorded_run& run, const config::job& job) {
+  if (!run.content.at("run").at("complete").get<bool>()) {
+    throw usage_error("--against: run {} is incomplete", run.name);
+  }
+  if (!run.content.at("verdict").at("valid").get<bool>()) {
+    throw usage_error("--against: run {} is INVALID: {}", run.name, gate::reasons_of(run));
+  }
+  if (const std::string difference = gate::other_job(run, job); !difference.empty()) {
+    throw usage_error("--against: run {} used a different job: {}", run.name, difference);
+  }
+}
+
+}  // namespace
+
+std::vector<report::recorded_run> read_stored_baseline(const std::vector<std::string>& paths) {
+  std::vector<report::recorded_run> runs;
+  for (const std::string& path : paths) {
+    if (std::filesystem::exists(std::filesystem::path(path) / "gate.json")) {
+      std::ranges::move(candidate_runs_in(path), std::back_inserter(runs));
+    } else {
+      runs.push_back(report::read_run(path));
+    }
+  }
+  if (runs.size() > gate::most_ranked) {
+    throw usage_error("--against: at most {} stored runs are allowed, but {} were given",
+                      gate::most_ranked, runs.size());
+  }
+  return runs;
+}
+
+void check_stored_baseline(const std::vector<report::recorded_run>& runs, const config::job& job) {
+  for (const report::recorded_run& run : runs) {
+    try {
+      check_stored_run(run, job);
+    } catch (const nlohmann::json::exception& e) {
+      throw usage_error("--against: run {} has a malformed run.json: {}", run.name, e.what());
+    }
+  }
+}
+
+config::job job_of_stored_run(const report::recorded_run& run) {
+  const std::string text = report::from_content(run, [](const nlohmann::ordered_json& content) {
+    return content.at("provenance").at("job").get<std::string>();
+  });
+  return config::parse_job(text, fmt::format("job of run {}", run.name));
+}
+
+}  // namespace lockmark::cli

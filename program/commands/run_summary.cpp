@@ -1,0 +1,29 @@
+#include "program/commands/run_summary.hpp"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include "harness/report/run_text.hpp"
+#include "program/console/terminal.hpp"
+#include "program/runner/next_step.hpp"
+
+namespace lockmark::cli {
+
+void declare_verbose(CLI::App& app, bool& verbose) {
+  app.add_flag("--verbose", verbose,
+               "print all metrics of the run on a terminal, as in a pipe or a file");
+}
+
+std::string run_text(const context& c, const report::recorded_run& run,
+                     const std::filesystem::path& path, bool verbose) {
+  const report::style look = style_of(screen_of(stdout));
+  if (verbose || isatty(STDOUT_FILENO) != 1) {
+    return report::run_summary_terminal(run, width_of(stdout), look);
+  }
+  const std::filesystem::path folder = is_directory(path) ? path : path.parent_path();
+  const std::string next =
+      fmt::format("{} report --verbose {}", own_name(c), shell_word(path.string()));
+  return report::run_brief(run, folder, next, width_of(stdout), look);
+}
+
+}  // namespace lockmark::cli

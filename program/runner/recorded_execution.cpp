@@ -1,0 +1,132 @@
+#include "program/runner/recorded_execution.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <cstdlib>
+#include <memory>
+
+#include "harness/result/folder.hpp"
+#include "harness/result/result_json.hpp"
+#include "program/runner/gate_channel.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+// The connections and clients of a later block are already warm. Only the queues have to fill.
+constexpr int later_warmup_divisor = 5;
+
+class recorded_execution {
+ public:
+  recorded_execution(const run_request& e, run::setup& s) : request_(e), setup_(s) {
+    open_folder();
+    s.on_interval = [this](const run::interval& i, std::int64_t at_ns) { folder_->add(i, at_ns); };
+    if (e.history) keep_history();
+    s.on_stuck = [this](run::result& r, const std::string& sentence) { give_up(r, sentence); };
+    s.on_window = [this](const run::result& so_far) {
+      folder_->begin(so_far);
+      begun_ = true;
+      if (request_.exporter != nullptr) request_.exporter->begin(so_far);
+    };
+    if (e.gate != nullptr && s.participants == nullptr && s.job.faults.empty()) serve_gate();
+  }
+
+  executed run(const real_clock& clock) {
+    run::result measured = measure(clock);
+    executed done;
+    done.folder = folder_->path();
+    done.sent_to_gate = sent_to_gate_;
+    if (!sent_to_gate_) done.written = {done.folder.filename().string(), write(measured)};
+    done.result = std::move(measured);
+    return done;
+  }
+
+ private:
+  void open_folder() {
+    std::string name = fmt::format("{}-{}-{}", setup_.run_id, setup_.job.lock, request_.scenario);
+    std::ranges::replace(name, '/', '-');
+    if (++blocks_ > 1) name += fmt::format("-{}", blocks_);
+    folder_ = std::make_unique<run::run_folder>(request_.runs / name, setup_.job);
+    begun_ = sent_to_gate_ = false;
+  }
+
+  void keep_history() {
+    folder_->keep_history(static_cast<std::uint32_t>(setup_.job.clients_in_all()),
+                          setup_.lock.has.has(feature::fencing_token));
+    setup_.on_event = [this](const check::event& event) { folder_->add(event); };
+  }
+
+  void serve_gate() {
+    request_.gate->send(gate_channel::greeting);
+    setup_.blocks.finish = [this](run::result block) {
+      write(block);
+      sent_to_gate_ = true;
+      request_.gate->send(folder_->path().string());
+    };
+    setup_.blocks.next = [this] {
+      const std::optional<std::string> seed = request_.gate->receive();
+      if (!seed) return request_.gate->is_open() ? run::block_order::wait : run::block_order::end;
+      std::from_chars(seed->data(), seed->data() + seed->size(), next_seed_);
+      return run::block_order::measure;
+    };
+    setup_.blocks.start = [this] {
+      setup_.job.seed = next_seed_;
+      setup_.job.warmup = request_.job.warmup / later_warmup_divisor;
+      open_folder();
+    };
+  }
+
+  run::result measure(const real_clock& clock) {
+    try {
+      run::result measured = run::run_job(setup_, clock);
+      if (request_.exporter != nullptr) request_.exporter->end(measured);
+      return measured;
+    } catch (...) {
+      if (!begun_) std::filesystem::remove_all(folder_->path());
+      if (request_.exporter != nullptr) request_.exporter->forget();
+      throw;
+    }
+  }
+
+  // Returns the contents of run.json, even if the file could not be written.
+  nlohmann::ordered_json write(run::result& measured) {
+    try {
+      return folder_->finish(measured);
+    } catch (const run::write_error& e) {
+      measured.how = run::ending::failed;
+      measured.why = e.what();
+    }
+    try {
+      return folder_->finish(measured);  // there may still be room for run.json
+    } catch (const run::write_error&) {
+      return run::to_json(measured);
+    }
+  }
+
+  // A driver call is stuck, and only ending the process can free its resources.
+  [[noreturn]] void give_up(run::result& measured, const std::string& sentence) {
+    std::error_code ignored;
+    if (!begun_) std::filesystem::remove_all(folder_->path(), ignored);
+    if (begun_ && !sent_to_gate_) write(measured);
+    fmt::print(stderr, "\nlockmark: {}\n", sentence);
+    if (begun_) fmt::print(stderr, "Partial results were saved in {}\n", folder_->path().string());
+    std::_Exit(2);
+  }
+
+  const run_request& request_;
+  run::setup& setup_;
+  std::unique_ptr<run::run_folder> folder_;
+  bool begun_ = false;  // the folder contains more than the job
+  bool sent_to_gate_ = false;
+  std::size_t blocks_ = 0;
+  std::uint64_t next_seed_ = 0;
+};
+
+}  // namespace
+
+executed run_and_record(const run_request& e, run::setup& s, const real_clock& clock) {
+  return recorded_execution(e, s).run(clock);
+}
+
+}  // namespace lockmark::cli

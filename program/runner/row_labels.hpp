@@ -1,0 +1,11 @@
+// The facts about a table row that depend on its backend, which the harness does not know.
+#pragma once
+
+#include "harness/report/row.hpp"
+
+namespace lockmark::cli {
+
+// Resolves the connection mode `auto`, and names the library that a built-in lock imitates.
+report::row with_backend_labels(report::row r);
+
+}  // namespace lockmark::cli

@@ -1,0 +1,91 @@
+// The gate on a user's project: two builds of a client, its commit, and the history.
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <fstream>
+
+#include "tests/support/test_program.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+using testing::AllOf;
+using testing::HasSubstr;
+
+class gated_project : public testing::Test {
+ protected:
+  // Runs a shell command in the project, without the variables of a CI system.
+  ended shell(const std::string& command) const {
+    const std::string script = fmt::format("cd '{}' && lockmark='{}' && {}", dir_.path().string(),
+                                           lockmark({}).front(), command);
+    return program({"/usr/bin/env", "-i", fmt::format("PATH={}", std::getenv("PATH")),
+                    "XDG_RUNTIME_DIR=" + dir_.path().string(), "/bin/sh", "-c", script},
+                   dir_.path())
+        .wait(std::chrono::minutes{10});
+  }
+
+  static std::string client(const char* side, const char* delay_s) {
+    return fmt::format(
+        "--{0} \"options.command='python3 {1}/tests/gate/slow_lock.py {2} {0}.starts'\"", side,
+        LOCKMARK_SOURCE, delay_s);
+  }
+
+  std::ptrdiff_t starts_of(const char* side) const {
+    return std::ranges::count(read_text(dir_ / fmt::format("{}.starts", side)), '\n');
+  }
+
+  static constexpr const char* short_gate =
+      "$lockmark gate one_client --on local:redis --set lock=exec/lock --quiet --set floor=0s "
+      "--set warmup=50ms --set stop.duration=100ms --set stop.samples=12 ";
+  scratch dir_;
+};
+
+TEST_F(gated_project, a_slower_client_fails_and_both_clients_keep_running) {
+  const ended e = shell(fmt::format("{} {} {} --metrics acquire_p50", short_gate,
+                                    client("baseline", "0.005"), client("candidate", "0.03")));
+  EXPECT_EQ(e.status, 1) << e.out << e.err;
+  EXPECT_THAT(e.out, HasSubstr("acquire_p50: worse by"));
+  const auto session = read_json(only_folder(dir_ / "runs") / "gate.json");
+  EXPECT_LT(session.at("pairs"), 40);
+  // A block with errors, which a long stall of the machine can cause, restarts its side.
+  EXPECT_LT(starts_of("baseline") + starts_of("candidate"), session.at("pairs"));
+}
+
+TEST_F(gated_project, both_sides_restart_if_one_cannot_keep_running) {
+  std::ofstream(dir_ / "older") << fmt::format("#!/bin/sh\nexec '{}' \"$@\" </dev/null\n",
+                                               lockmark({}).front());
+  const ended e = shell(fmt::format(
+      "chmod +x older && {} --baseline with=older {} {} --metrics acquire_p50 --fail 'max>1ns'",
+      short_gate, client("baseline", "0.001"), client("candidate", "0.001")));
+  ASSERT_THAT(e.status, testing::AnyOf(1, 3)) << e.out << e.err;
+  const auto session = read_json(only_folder(dir_ / "runs") / "gate.json");
+  EXPECT_GE(starts_of("baseline"), session.at("pairs"));
+  EXPECT_GE(starts_of("candidate"), session.at("pairs"));
+}
+
+TEST_F(gated_project, the_history_has_the_users_commit_and_a_trend) {
+  const std::string gate =
+      "$lockmark gate one_client --on memory: --candidate lease=20s --block 500ms --quiet --set "
+      "hold=5ms --set warmup=0s --metrics commands_per_acquire --history history.jsonl";
+  const ended e = shell(fmt::format(
+      "git init -q && git -c user.name=a -c user.email=a@example.org commit -qm a --allow-empty && "
+      "git rev-parse HEAD >head; {0}; GITHUB_SHA=from-ci {0}; "
+      "GITHUB_SHA=from-ci {0} --commit from-flag --bencher-json b.json --benchmark-json g.json",
+      gate));
+  const auto history =
+      nlohmann::json::parse(shell("$lockmark report history.jsonl --format json").out);
+  ASSERT_EQ(history.size(), 3U) << e.err;
+  EXPECT_EQ(history[0].at("commit").get<std::string>() + "\n", read_text(dir_ / "head"));
+  EXPECT_EQ(history[1].at("commit"), "from-ci");
+  EXPECT_EQ(history[2].at("commit"), "from-flag");
+  EXPECT_EQ(read_json(dir_ / "g.json").at(0).at("value"), 2);
+  EXPECT_TRUE(read_json(dir_ / "b.json").contains("one_client/commands_per_acquire"));
+  EXPECT_THAT(shell("$lockmark report history.jsonl").out,
+              AllOf(HasSubstr("███"), HasSubstr("from-flag")));
+  EXPECT_THAT(shell("$lockmark report history.jsonl --format html").out, HasSubstr("<svg"));
+}
+
+}  // namespace
+}  // namespace lockmark::cli

@@ -1,0 +1,145 @@
+"""Compares the formats of `lockmark table`: formats_test.py BINARY [TEST...]"""
+import csv
+import html
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+BINARY = sys.argv[1]
+SHORT = [word for setting in ("warmup=0s", "floor=0s", "stop.duration=100ms", "stop.at_most=20s")
+         for word in ("--set", setting)]
+UNITS = {"ns": 1, "us": 1e3, "ms": 1e6, "s": 1e9, "%": 0.01, "": 1}
+
+
+def terminal_rows(text):
+    return [re.split(r" {2,}", line) for line in text.splitlines()
+            if re.match(r"(memory|redis|etcd)\S*( \[[\d,]+\])?  ", line)]
+
+
+def markdown_rows(text):
+    return [[cell.strip() for cell in html.unescape(line).replace("\\", "").split("|")[1:-1]]
+            for line in text.splitlines() if re.match(r"\| (memory|redis|etcd)", line)]
+
+
+def html_rows(text):
+    rows = re.findall(r"<tr><th scope=row>.*", text.split("<details>")[0])
+    return [[html.unescape(cell) for cell in re.findall(r"<t[hd] [^>]*>([^<]*)", row)]
+            for row in rows]
+
+
+def without_blanks(rows):
+    return [[cell.strip() for cell in row if cell.strip()] for row in rows]
+
+
+class TableTest(unittest.TestCase):
+    def setUp(self):
+        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def table(self, *arguments, environment=None):
+        return subprocess.run([BINARY, "table", "--out", "out", *SHORT, *arguments],
+                              cwd=self.directory, env=environment, capture_output=True,
+                              encoding="utf-8", check=False)
+
+    def read(self, name):
+        return (self.directory / "out" / name).read_text(encoding="utf-8")
+
+
+class SameNumbers(TableTest):
+    def measure(self, *arguments):
+        """Returns the cells that people see, and the rows that programs read."""
+        done = self.table("--on", "memory:", "--locks", "memory/lock", "memory/try_lock",
+                          *arguments)
+        self.assertIn(done.returncode, (0, 3), done.stderr)
+        shown = terminal_rows(done.stdout)
+        self.assertEqual(without_blanks(markdown_rows(self.read("table.md"))), shown)
+        self.assertEqual(without_blanks(html_rows(self.read("report.html"))), shown)
+        rows = list(csv.DictReader(self.read("table.csv").splitlines()))
+        for row, other in zip(rows, json.loads(self.read("table.json")), strict=True):
+            other.update({f"{name}_ns": value for name, value in other["acquire_ns"].items()})
+            for name in ("lock", "tps", "samples", "success_rate", "fairness", "p50_ns", "p99_ns"):
+                self.assertEqual(row[name], "" if other[name] is None else str(other[name]))
+        return shown, rows
+
+    def check(self, cell, rows, name, **wanted):
+        wanted["lock"] = wanted["lock"].split()[0]  # without the numbers of its notes
+        [row] = [row for row in rows if wanted.items() <= row.items()]
+        if row[name] == "":
+            self.assertEqual(cell, "-")
+            return
+        sign, digits, unit = re.fullmatch(r"([<>]=? ?)?([\d.]+) ?(\S*)", cell).groups("")
+        last_digit = 10 ** -len(digits.partition(".")[2])
+        self.assertAlmostEqual(float(digits), float(row[name].lstrip("> ")) / UNITS[unit],
+                               delta=last_digit, msg=f"{name} of {wanted}")
+        if not row[name].startswith(">"):
+            self.assertEqual("=" in sign, name in row["bound_metrics"].split())
+
+    def test_overview(self):
+        shown, rows = self.measure("--hold", "200us", "--set", "load.think=1ms")
+        self.assertEqual(len(shown), 2)
+        columns = [("peak", "tps"), ("one_client", "p50_ns"), ("contended", "success_rate"),
+                   ("contended", "p99_ns"), ("contended", "fairness")]
+        for lock, *cells in shown:
+            for cell, (scenario, name) in zip(cells, columns, strict=False):
+                self.check(cell, rows, name, lock=lock, scenario=scenario)
+        page = self.read("report.html")
+        places = [page.index(part) for part in ("Highest throughput", "<table>", "<svg")]
+        self.assertEqual(places, sorted(places))
+
+    def test_sweep(self):
+        shown, rows = self.measure("--sweep", "hold=100us,2ms", "--repeats", "1")
+        for lines, name in ((shown[:2], "tps"), (shown[2:4], "p99_ns")):
+            self.assertEqual(len(lines), 2)
+            for lock, short, long, *_ in lines:
+                self.check(short, rows, name, lock=lock, sweep="hold=100us")
+                self.check(long, rows, name, lock=lock, sweep="hold=2ms")
+        for row in rows:
+            job = self.read(f"{row['run']}/job.yaml")
+            self.assertIn(row["sweep"].replace("=", ": "), job)
+
+    def test_topologies(self):
+        shown, rows = self.measure("--preset", "topologies", "--hold", "10us",
+                                   "--set", "load.think=0s")
+        self.assertEqual(len(shown), 2)
+        for backend, _, lock, *cells in shown:
+            for cell, name in zip(cells, ("success_rate", "tps", "samples"), strict=False):
+                self.check(cell, rows, name, lock=f"{backend}/{lock}")
+            self.assertGreaterEqual(int(cells[2]), 10_000)
+
+
+class Failures(TableTest):
+    def test_a_server_that_does_not_start_costs_only_its_own_rows(self):
+        broken = self.directory / "etcd"
+        broken.write_text("#!/bin/sh\necho out of order\nexit 1\n")
+        broken.chmod(0o700)
+        environment = dict(os.environ, PATH=f"{self.directory}:{os.environ['PATH']}")
+        done = self.table("--on", "local:etcd", "--on", "local:redis", "--repeats", "1",
+                          "--locks", "etcd/mutex", "redis/lua", "--set", "stop.samples=20",
+                          environment=environment)
+        self.assertEqual(done.returncode, 2, done.stderr)
+        redis, etcd = terminal_rows(done.stdout)
+        self.assertIn("held, best-effort", redis)
+        self.assertEqual(etcd[1:7], ["-"] * 5 + ["not measured"])
+        self.assertEqual(len(re.findall(r"(?m)^\[\d\] not measured: .*etcd", done.stdout)), 1)
+        self.assertIn("Not measured: etcd/mutex.", done.stdout)
+        self.assertEqual(len(re.findall(r"(?m)^redis/lua on redis: peak ", done.stderr)), 1)
+        for row in json.loads(self.read("table.json")):
+            self.assertEqual(row["measured"], row["lock"] == "redis/lua")
+            self.assertEqual(row["tps"] is not None, row["measured"])
+
+    def test_a_bad_sweep_is_refused_before_anything_runs(self):
+        for sweep, message in (("hold", "expected a job key"), ("hodl=1ms", "hodl"),
+                               ("hold=1ms,fast", "--sweep hold=fast"), ("lock=a,b", "--locks"),
+                               ("hold=1ms,1ms", "more than once"), ("clients=0", "positive")):
+            done = self.table("--on", "memory:", "--locks", "memory/lock", "--sweep", sweep)
+            self.assertEqual(done.returncode, 2, sweep)
+            self.assertIn(message, done.stderr)
+            self.assertFalse((self.directory / "out").exists())
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1] + sys.argv[2:])
