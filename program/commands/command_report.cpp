@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <sstream>
 
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
@@ -48,7 +49,17 @@ std::string junit_of(const std::vector<report::recorded_run>& runs) {
 // Empty unless the only argument is a file of `gate --history`.
 std::vector<gate::history_record> history_in(const report_options& g) {
   if (g.runs.size() != 1 || !std::filesystem::is_regular_file(g.runs[0])) return {};
-  return gate::parse_history(read_input_file(g.runs[0], max_result_bytes));
+  const std::string text = read_input_file(g.runs[0], max_result_bytes);
+  auto history = gate::parse_history(text);
+  std::istringstream lines(history.empty() ? "" : text);
+  std::size_t number = 1;
+  for (std::string line; std::getline(lines, line); ++number) {
+    if (line.find_first_not_of(" \t\r") == line.npos || !gate::parse_history(line).empty())
+      continue;
+    fmt::print(stderr, "lockmark: {}:{}: skipped, because it is not a gate record\n", g.runs[0],
+               number);
+  }
+  return history;
 }
 
 int print_trend(const std::vector<gate::history_record>& history, const std::string& format) {

@@ -119,7 +119,9 @@ std::vector<std::string> untranslated_parts(const std::string& name) {
   const markdown page = read_page(name);
   std::vector<std::string> parts;
   for (const std::string& link : page.links) {
-    if (!link.starts_with("README")) parts.push_back(link);
+    // A translated page links to translations.
+    if (!link.starts_with("README"))
+      parts.push_back(link.substr(0, link.find(".zh.md")).substr(0, link.find(".md")));
   }
   for (const std::string& line : page.commands) parts.push_back(line.substr(0, line.find(" #")));
   std::ifstream in(root / name);

@@ -84,6 +84,8 @@ TEST_F(gated_project, the_history_has_the_users_commit_and_a_trend) {
   EXPECT_TRUE(read_json(dir_ / "b.json").contains("one_client/commands_per_acquire"));
   EXPECT_THAT(shell("$lockmark report history.jsonl").out,
               AllOf(HasSubstr("███"), HasSubstr("from-flag")));
+  EXPECT_THAT(shell("echo '{damaged' >>history.jsonl; $lockmark report history.jsonl").err,
+              HasSubstr("history.jsonl:4: skipped"));
   EXPECT_THAT(shell("$lockmark report history.jsonl --format html").out, HasSubstr("<svg"));
 }
 

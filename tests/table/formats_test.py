@@ -111,6 +111,21 @@ class SameNumbers(TableTest):
             self.assertGreaterEqual(int(cells[2]), 10_000)
 
 
+class Page(TableTest):
+    def test_fits_a_wide_and_a_narrow_screen(self):
+        browser = Path(__file__).resolve().parents[2] / "harness/report/html/browser.py"
+        for layout in ([], ["--sweep", "clients=2,4"], ["--scenarios", "contended"]):
+            done = self.table("--on", "memory:", "--locks", "memory/lock", "memory/optimistic",
+                              "--hold", "200us", "--repeats", "2", *layout)
+            self.assertIn(done.returncode, (0, 3), done.stderr)
+            seen = subprocess.run([sys.executable, browser, "--views", "wide-light,narrow-light",
+                                   self.directory / "out/report.html"],
+                                  capture_output=True, check=True)
+            for view in json.loads(seen.stdout)["report.html"].values():
+                self.assertEqual((view["width"], view["clipped"], view["complaints"]),
+                                 (view["asked_width"], 0, []), layout)
+
+
 class Failures(TableTest):
     def test_a_server_that_does_not_start_costs_only_its_own_rows(self):
         broken = self.directory / "etcd"

@@ -50,6 +50,8 @@ SEEN = """(() => {
   };
   return JSON.stringify({
     width: document.documentElement.scrollWidth,
+    clipped: [...document.querySelectorAll('.wide')]
+      .filter((w) => w.scrollWidth > w.clientWidth + 1).length,
     rows: [...document.querySelectorAll('tbody tr')].filter((r) => r.offsetHeight > 0).length,
     headline: document.querySelector('.headline')?.textContent,
     charts: [...document.querySelectorAll('.plot')].map((plot) => ({

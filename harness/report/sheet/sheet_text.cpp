@@ -169,7 +169,10 @@ std::string sheet_terminal(const sheet& s, std::size_t width, const style& look)
 std::string sheet_markdown(const sheet& s) {
   std::string text = markdown_list(s.method);
   for (const sheet_table& table : s.tables) text += markdown_table(table);
-  for (const std::string& note : s.notes) text += markdown_text(note) + "\n\n";
+  for (const std::string& note : s.notes) {
+    // A leading asterisk would start a list.
+    text += (note.starts_with('*') ? "\\" : "") + markdown_text(note) + "\n\n";
+  }
   return without_final_blank_lines(text + markdown_list(s.conclusion));
 }
 
