@@ -65,6 +65,15 @@ TEST_F(gated_project, both_sides_restart_if_one_cannot_keep_running) {
   EXPECT_GE(starts_of("candidate"), session.at("pairs"));
 }
 
+TEST_F(gated_project, a_violation_counts_even_in_a_block_that_is_too_short_to_compare) {
+  const ended e = shell(
+      "$lockmark gate contended --on memory: --quiet --set hold=1ms --set warmup=0s "
+      "--baseline lock=memory/lock --candidate 'lock=faulty/lock options.two_holders=2 "
+      "stop.samples=40 stop.duration=0s hold=50ms'");
+  EXPECT_EQ(e.status, 1) << e.out << e.err;
+  EXPECT_THAT(e.out, HasSubstr("NOT HELD"));
+}
+
 TEST_F(gated_project, the_history_has_the_users_commit_and_a_trend) {
   const std::string gate =
       "$lockmark gate one_client --on memory: --candidate lease=20s --block 500ms --quiet --set "

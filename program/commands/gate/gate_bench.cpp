@@ -167,8 +167,16 @@ std::optional<report::recorded_run> gate_bench::valid_run(const used_side& side)
     }
     if (done.content.value(many_errors, false)) ++with_many_errors;
     flaw = flaw_of(done, side);
+    // Repeating a run must not hide a violation.
+    const bool violated = &side == &candidate_ && report::row_of(done).failed();
+    if (violated && !flaw.empty()) {
+      spoiled_ =
+          fmt::format("the candidate's run {}: {}", done.name, report::verdict_sentence(done));
+      candidate_failed_ = true;
+      return std::nullopt;
+    }
     if (!flaw.empty()) continue;
-    if (plan_.stored.empty() || !gate::is_bound(done)) return done;
+    if (violated || plan_.stored.empty() || !gate::is_bound(done)) return done;
     usable = std::move(done);
   }
   if (usable) return usable;

@@ -130,13 +130,20 @@ std::vector<std::string> lengths_of(const table_line& l) {
 report::layout table_options::layout() const {
   if (!preset.empty()) return report::layout::topologies;
   if (!sweep_text.empty()) return report::layout::sweep;
-  return full || !scenarios.empty() ? report::layout::by_scenario : report::layout::overview;
+  // Other clients or keys would contradict the headings of the overview.
+  const bool reshapes_jobs = !load.clients.empty() || !load.keys.empty() ||
+                             std::ranges::any_of(set, [](const std::string& s) {
+                               return s.starts_with("keys=") || s.starts_with("load.clients=") ||
+                                      s.starts_with("load.instances=");
+                             });
+  return full || !scenarios.empty() || reshapes_jobs ? report::layout::by_scenario
+                                                     : report::layout::overview;
 }
 
 std::uint64_t table_options::runs_a_row() const {
   if (repeats > 0) return repeats;
   if (!preset.empty()) return 1;
-  return layout() == report::layout::by_scenario && !full ? 5 : 3;
+  return scenarios.empty() || full || !sweep_text.empty() ? 3 : 5;
 }
 
 std::string table_line::title() const {

@@ -175,6 +175,17 @@ TEST(row_labels, mark_the_reimplementations_but_not_the_real_clients) {
   EXPECT_EQ(labelled("exec/redisson"), ",");
 }
 
+TEST(table_layout, is_no_overview_if_the_user_changes_the_clients_or_keys) {
+  table_options g;
+  g.load.hold = "1ms";
+  EXPECT_EQ(g.layout(), report::layout::overview);
+  g.set = {"keys=own"};
+  EXPECT_EQ(g.layout(), report::layout::by_scenario);
+  g.set.clear();
+  g.load.clients = "8";
+  EXPECT_EQ(g.layout(), report::layout::by_scenario);
+}
+
 TEST(table_lines, keep_a_named_target_with_a_hyphen) {
   table_options g;
   g.targets = {"redis://my-host", "local:redis-cluster"};
