@@ -10,6 +10,7 @@ namespace {
 constexpr double bound_error = 0.025;
 constexpr double early_margin = 0.10;
 constexpr double final_blind_spot = 0.25;
+constexpr double largest_unconfirmed = 0.05;
 
 double relative(double log_ratio) {
   return std::expm1(log_ratio);
@@ -34,7 +35,9 @@ bool is_worse(const metric& m, const shift_test& test, double error) {
 
 bool is_acceptable(const metric& m, const shift_test& test, bool is_final) {
   if (!test.is_below(std::log1p(largest_blind_spot(m, is_final)), bound_error)) return false;
-  return test.estimate() <= std::log1p(m.tolerated) || (is_final && !test.is_above(0, bound_error));
+  const double estimate = relative(test.estimate());
+  if (estimate <= m.tolerated) return true;
+  return is_final && estimate <= largest_unconfirmed && !test.is_above(0, bound_error);
 }
 
 assessment assess(const metric& m, const shift_test& test, bool is_final) {

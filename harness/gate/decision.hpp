@@ -38,7 +38,7 @@ assessment assess(const metric& m, const shift_test& test, bool is_final);
 bool is_worse(const metric& m, const shift_test& test, double error);
 
 // A worsening of largest_blind_spot() is ruled out, and the estimate is within the tolerance. For
-// the last pair, an estimate whose interval includes zero is acceptable too.
+// the last pair, an estimate of up to 5 % is acceptable too if its interval includes zero.
 bool is_acceptable(const metric& m, const shift_test& test, bool is_final);
 
 // 10 % beyond the tolerance. For the last pair, 25 % if that is more.
