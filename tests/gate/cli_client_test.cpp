@@ -74,6 +74,19 @@ TEST_F(gated_project, a_violation_counts_even_in_a_block_that_is_too_short_to_co
   EXPECT_THAT(e.out, HasSubstr("NOT HELD"));
 }
 
+TEST_F(gated_project, blocks_are_long_enough_for_the_faults_of_a_job) {
+  std::ofstream(dir_ / "side") << "#!/bin/sh\necho \"$@\" >arguments\nexit 2\n";
+  const auto arguments_for = [this](const char* job) {
+    shell(
+        fmt::format("chmod +x side && $lockmark gate {} --on redis://127.0.0.1:1 "
+                    "--baseline with=side --candidate with=side",
+                    job));
+    return read_text(dir_ / "arguments");
+  };
+  EXPECT_THAT(arguments_for("contended"), HasSubstr("stop.duration=1s"));
+  EXPECT_THAT(arguments_for("faults/holder_killed"), HasSubstr("stop.duration=6s"));
+}
+
 TEST_F(gated_project, the_history_has_the_users_commit_and_a_trend) {
   const std::string gate =
       "$lockmark gate one_client --on memory: --candidate lease=20s --block 500ms --quiet --set "

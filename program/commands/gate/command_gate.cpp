@@ -65,6 +65,17 @@ bool compares_p99(const gate_options& g) {
   return g.metrics.empty() ? !g.quick : std::ranges::count(g.metrics, "acquire_p99") > 0;
 }
 
+bool injects_faults(const gate_options& g) {
+  const auto sets_a_fault = [](const std::string& text) {
+    return text.find("faults.") != text.npos;
+  };
+  const job_text job = find_job_text(g.job);
+  return !config::draft_job(job.yaml, job.file).faults.empty() ||
+         std::ranges::any_of(g.set, sets_a_fault) ||
+         std::ranges::any_of(g.baseline, sets_a_fault) ||
+         std::ranges::any_of(g.candidate, sets_a_fault);
+}
+
 std::vector<std::string> stop_settings(const gate_options& g, const gate_plan& plan) {
   if (!g.block.empty()) {
     const auto block = config::parse_duration(g.block);
@@ -81,7 +92,8 @@ std::vector<std::string> stop_settings(const gate_options& g, const gate_plan& p
             "stop.at_most=" + config::print_duration(stored.stop_at_most)};
   }
   bool needs_p99 = compares_p99(g);
-  bool needs_more = false;  // a limit on a percentile with fewer samples than the overall p99
+  // A short block could end before a fault begins, or lack the samples for a rare percentile.
+  bool needs_more = injects_faults(g);
   for (const gate::threshold& limit : plan.limits) {
     const bool is_tail = limit.figure.find("p9") != std::string::npos;
     needs_p99 = needs_p99 || is_tail;
