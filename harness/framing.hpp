@@ -1,0 +1,50 @@
+// Splits the byte streams of one client connection into protocol messages.
+//
+// The audit's proxy uses this to inject a fault at a chosen request and to print traces. A framer
+// knows a server's wire protocol and nothing about any lock library. It does no I/O.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace lockmark {
+
+enum class wire_role : std::uint8_t {
+  request,  // from the client
+  reply,    // from the server, to the request with the same `exchange`
+  push,     // from the server without a request: a notification or a watch event
+  // Logins, handshakes, pings, keepalives, flow control and their replies, and the remaining
+  // parts of a message that was already reported. Never traced and never the point of a fault.
+  background,
+};
+
+struct wire_message {
+  std::string bytes;  // exactly as received
+  wire_role role = wire_role::background;
+  std::uint64_t exchange = 0;  // numbers the requests of the connection, from 1
+  // The kind of request, without keys, owners or other values that vary between calls: "SET",
+  // "EVAL 3f2a91", "getChildren", "KV/Txn", "SELECT 8c01d2". Only for requests.
+  std::string name{};
+  // One line of printable ASCII for traces, without credentials: "SET lock a NX PX 2000", "OK".
+  // Empty for background messages.
+  std::string text{};
+};
+
+// Both functions append the messages that `bytes` completes. The `bytes` of a direction's messages,
+// concatenated, are always a prefix of that direction's input, and only an incomplete message is
+// kept back. Input that cannot be parsed, such as TLS, is passed on as it arrives.
+class framer {
+ public:
+  virtual ~framer() = default;
+  virtual void from_client(std::string_view bytes, std::vector<wire_message>& out) = 0;
+  virtual void from_server(std::string_view bytes, std::vector<wire_message>& out) = 0;
+};
+
+// Creates the framer for a new connection.
+using framer_factory = std::function<std::unique_ptr<framer>()>;
+
+}  // namespace lockmark
