@@ -1,0 +1,34 @@
+// Chooses between gRPC and the JSON gateway, which etcd serves on the same port.
+#include "drivers/framing/parser.hpp"
+
+namespace lockmark::framing {
+namespace {
+
+class etcd_parser final : public parser {
+ public:
+  parsed client_message(std::string_view input, wire_message& message) override {
+    if (!chosen_) {
+      constexpr std::string_view http2 = "PRI ";
+      if (input.size() < http2.size() && http2.starts_with(input)) return incomplete;
+      chosen_ = input.starts_with(http2) ? make_grpc_parser() : make_gateway_parser();
+    }
+    return chosen_->client_message(input, message);
+  }
+
+  parsed server_message(std::string_view input, wire_message& message) override {
+    // Only an HTTP/2 server speaks first.
+    if (!chosen_) chosen_ = make_grpc_parser();
+    return chosen_->server_message(input, message);
+  }
+
+ private:
+  std::unique_ptr<parser> chosen_;
+};
+
+}  // namespace
+
+std::unique_ptr<parser> make_etcd_parser() {
+  return std::make_unique<etcd_parser>();
+}
+
+}  // namespace lockmark::framing

@@ -1,0 +1,179 @@
+// Parses calls to etcd's JSON gateway on HTTP/1.1.
+//
+// A request or a reply is its body or first chunk, or its head if there is no body. Heads are
+// passed on at once, because a client may wait for "100 Continue".
+#include <algorithm>
+#include <deque>
+#include <vector>
+
+#include "drivers/framing/http1.hpp"
+#include "drivers/framing/parser.hpp"
+#include "drivers/framing/text.hpp"
+
+namespace lockmark::framing {
+namespace {
+
+// The gRPC name of the call in a request line. Background calls have an empty name.
+std::string gateway_method(std::string_view line) {
+  constexpr std::pair<std::string_view, std::string_view> methods[] = {
+      {"/kv/range", "KV/Range"},
+      {"/kv/put", "KV/Put"},
+      {"/kv/deleterange", "KV/DeleteRange"},
+      {"/kv/txn", "KV/Txn"},
+      {"/watch", "Watch/Watch"},
+      {"/lease/grant", "Lease/LeaseGrant"},
+      {"/lease/revoke", "Lease/LeaseRevoke"},
+      {"/lease/timetolive", "Lease/LeaseTimeToLive"},
+      {"/lease/keepalive", ""},
+      {"/lock/lock", "Lock/Lock"},
+      {"/lock/unlock", "Lock/Unlock"},
+      {"/health", ""},
+      {"/version", ""},
+  };
+  std::string_view path = line.substr(line.find(' ') + 1);
+  path = path.substr(0, path.find_first_of(" ?"));
+  if (path.find("/auth/") != std::string_view::npos) return "";
+  for (const auto& [suffix, method] : methods) {
+    if (path.ends_with(suffix)) return std::string{method};
+  }
+  // An absolute URL can contain a password.
+  return path.starts_with('/') ? printable(path, max_name_size) : "HTTP";
+}
+
+std::string from_base64(std::string_view text) {
+  constexpr std::string_view digits =
+      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+  std::string bytes;
+  std::size_t bits = 0;
+  int count = 0;
+  for (const char c : text) {
+    const std::size_t digit = c == '-' ? 62 : c == '_' ? 63 : digits.find(c);
+    if (digit == std::string_view::npos) continue;  // padding, or the backslash in "\/"
+    bits = bits << 6 | digit;
+    count += 6;
+    if (count < 8) continue;
+    count -= 8;
+    bytes += static_cast<char>(bits >> count);
+  }
+  return bytes;
+}
+
+// The values of the scalar members with this name, at any depth, without quotes.
+std::vector<std::string_view> json_members(std::string_view json, std::string_view name) {
+  constexpr std::size_t max_values = 12;
+  const std::string quoted_name = in_quotes(name);
+  std::vector<std::string_view> values;
+  for (std::size_t at = json.find(quoted_name);
+       at != std::string_view::npos && values.size() < max_values;
+       at = json.find(quoted_name, at)) {
+    at = json.find_first_not_of(": \t\r\n", at + quoted_name.size());
+    if (at == std::string_view::npos) break;
+    if (json[at] == '"') ++at;
+    const std::string_view value = json.substr(at, json.find_first_of("\",} \r\n", at) - at);
+    if (std::find(values.begin(), values.end(), value) == values.end()) values.push_back(value);
+  }
+  return values;
+}
+
+bool json_has(std::string_view json, std::string_view name, std::string_view value) {
+  const auto values = json_members(json, name);
+  return !values.empty() && values.front() == value;
+}
+
+std::string with_gateway_keys(std::string text, std::string_view json) {
+  for (const std::string_view key : json_members(json, "key")) append_item(text, from_base64(key));
+  return text;
+}
+
+std::string gateway_request_text(const std::string& method, std::string_view json) {
+  std::string text = with_gateway_keys(method, json);
+  if (method != "Lock/Lock") return text;
+  for (const std::string_view name : json_members(json, "name")) {
+    append_item(text, from_base64(name));
+  }
+  return text;
+}
+
+std::string gateway_reply_text(std::string_view method, std::string_view json) {
+  std::string text = "OK";
+  if (method == "KV/Txn") text = json_has(json, "succeeded", "true") ? "succeeded" : "failed";
+  if (method == "Watch/Watch" && json_has(json, "created", "true")) text = "created";
+  if (method == "KV/Range" || method == "KV/DeleteRange") {
+    const std::string member = method == "KV/Range" ? "count" : "deleted";
+    const auto values = json_members(json, member);
+    text = member + ' ' + printable(values.empty() ? "0" : values.front());
+  }
+  return with_gateway_keys(std::move(text), json);
+}
+
+class gateway_parser final : public parser {
+ public:
+  parsed client_message(std::string_view input, wire_message& message) override {
+    if (pending_.size() >= max_pending_requests) return unparsable;
+    http_part part;
+    const parsed result = client_.next(input, part);
+    if (result.size == 0) return result;
+    const bool is_head = !part.start_line.empty();
+    if (is_head) {
+      unreported_ = gateway_method(part.start_line);
+      pending_.push_back({.method = unreported_, .is_head = part.start_line.starts_with("HEAD ")});
+    }
+    if (!unreported_.empty() && (!is_head || part.is_last)) {
+      const std::string method = std::exchange(unreported_, {});
+      const auto exchange =
+          mark_request(message, method, gateway_request_text(method, part.content));
+      if (!pending_.empty()) pending_.back().exchange = exchange;
+    }
+    return result;
+  }
+
+  parsed server_message(std::string_view input, wire_message& message) override {
+    http_part part;
+    parsed result = server_.next(input, part);
+    if (result.size == 0 || pending_.empty()) return result;
+    call& first = pending_.front();
+    const bool is_head = !part.start_line.empty();
+    if (is_head) {
+      status_ = whole_number(part.start_line.substr(part.start_line.find(' ') + 1, 3)).value_or(0);
+      if (status_ < 200) return {.size = result.size, .then_opaque = status_ == 101};
+      if (first.is_head || status_ == 204 || status_ == 304) {
+        server_.skip_body();
+        part.is_last = true;
+      } else {
+        result.then_opaque = !part.has_length;  // the body ends when the connection closes
+      }
+    }
+    if (first.exchange != 0 && (!is_head || part.is_last)) {
+      const bool has_result = status_ == 200 && !part.content.empty();
+      mark_reply(message, first.exchange,
+                 has_result ? gateway_reply_text(first.method, part.content)
+                            : "HTTP " + std::to_string(status_));
+    } else if (first.method == "Watch/Watch" && !json_members(part.content, "events").empty()) {
+      const bool is_delete = json_has(part.content, "type", "DELETE");
+      mark_push(message, with_gateway_keys(is_delete ? "DELETE" : "PUT", part.content));
+    }
+    if (part.is_last) pending_.pop_front();
+    return result;
+  }
+
+ private:
+  struct call {
+    std::string method;
+    bool is_head = false;
+    std::uint64_t exchange = 0;
+  };
+
+  http_splitter client_;
+  http_splitter server_;
+  std::deque<call> pending_;
+  std::string unreported_;   // the method of a request whose body has not started
+  std::int64_t status_ = 0;  // of the current response
+};
+
+}  // namespace
+
+std::unique_ptr<parser> make_gateway_parser() {
+  return std::make_unique<gateway_parser>();
+}
+
+}  // namespace lockmark::framing

@@ -1,0 +1,221 @@
+// Parses etcd's gRPC calls on HTTP/2. Each frame is one message.
+//
+// A request or a reply is the DATA frame that completes its gRPC message. Earlier frames are passed
+// on at once, because flow control may need the peer to see them. A call that fails without a
+// message has its trailers as the reply.
+#include <array>
+#include <deque>
+#include <map>
+
+#include "drivers/framing/byte_reader.hpp"
+#include "drivers/framing/etcd_text.hpp"
+#include "drivers/framing/hpack.hpp"
+#include "drivers/framing/parser.hpp"
+#include "drivers/framing/text.hpp"
+
+namespace lockmark::framing {
+namespace {
+
+enum class http2_type : std::uint8_t { data = 0, headers = 1, reset = 3, continuation = 9 };
+
+constexpr std::string_view http2_preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+constexpr std::size_t http2_header_size = 9;
+constexpr std::uint8_t http2_end_stream = 0x01;
+constexpr std::uint8_t http2_end_headers = 0x04;
+constexpr std::uint8_t http2_padded = 0x08;
+constexpr std::uint8_t http2_priority = 0x20;
+constexpr std::size_t grpc_prefix_size = 5;
+
+// "/etcdserverpb.KV/Txn" becomes "KV/Txn". Background calls have an empty name.
+std::string grpc_method(std::string_view path) {
+  path = path.substr(0, path.find('?'));
+  path.remove_prefix(path.find_last_of("./", path.rfind('/') - 1) + 1);
+  const bool is_background =
+      path.starts_with("Auth/") || path.starts_with("Health/") || path == "Lease/LeaseKeepAlive";
+  return is_background ? "" : printable(path, max_name_size);
+}
+
+std::string grpc_status_text(std::string_view status) {
+  constexpr auto names = std::to_array<std::string_view>(
+      {"OK", "Canceled", "Unknown", "InvalidArgument", "DeadlineExceeded", "NotFound",
+       "AlreadyExists", "PermissionDenied", "ResourceExhausted", "FailedPrecondition", "Aborted",
+       "OutOfRange", "Unimplemented", "Internal", "Unavailable", "DataLoss", "Unauthenticated"});
+  const auto code = static_cast<std::size_t>(whole_number(status).value_or(-1));
+  if (code == 0) return "OK";
+  return code < names.size() ? "ERROR " + std::string{names[code]} : "ERROR";
+}
+
+struct grpc_stream {
+  std::string method{};
+  std::array<std::string, 2> partial{};  // an incomplete gRPC message, by direction
+  std::deque<std::uint64_t> waiting{};   // exchanges without a reply, except watch cancellations
+  std::map<std::uint64_t, std::uint64_t> cancellations{};  // exchanges by watch id
+};
+
+class grpc_parser final : public parser {
+ public:
+  parsed client_message(std::string_view input, wire_message& message) override {
+    if (has_preface_) return frame(input, client, message);
+    if (!http2_preface.starts_with(input.substr(0, http2_preface.size()))) return unparsable;
+    has_preface_ = input.size() >= http2_preface.size();
+    return sized_message(input, http2_preface.size());
+  }
+
+  parsed server_message(std::string_view input, wire_message& message) override {
+    return frame(input, server, message);
+  }
+
+ private:
+  enum side : std::uint8_t { client, server };
+
+  struct header_block {
+    hpack_decoder decoder;
+    grpc_headers headers;
+    bool ends_stream = false;
+  };
+
+  parsed frame(std::string_view input, side from, wire_message& message) {
+    if (input.size() < 3) return incomplete;
+    const parsed result =
+        sized_message(input, http2_header_size + byte_reader{input}.big_endian(3));
+    if (result.size == 0) return result;
+    byte_reader in{input.substr(3, result.size - 3)};
+    const auto type = static_cast<http2_type>(in.byte());
+    const std::uint8_t flags = in.byte();
+    const std::uint64_t id = in.big_endian(4) & 0x7fffffffU;
+    const bool may_be_padded = type == http2_type::data || type == http2_type::headers;
+    const std::size_t padding = may_be_padded && (flags & http2_padded) != 0 ? in.byte() : 0U;
+    if (type == http2_type::headers && (flags & http2_priority) != 0) in.take(5);
+    const std::string_view payload = in.take(in.rest().size() - padding);
+    if (!in.ok()) return unparsable;
+    if (type == http2_type::headers || type == http2_type::continuation) {
+      header_block& block = blocks_[from];
+      if (type == http2_type::headers) block.ends_stream = (flags & http2_end_stream) != 0;
+      const bool is_last = (flags & http2_end_headers) != 0;
+      if (!block.decoder.decode(payload, is_last, block.headers)) return unparsable;
+      if (is_last) handle_headers(id, from, message);
+    } else if (type == http2_type::data) {
+      handle_data(id, from, payload, message);
+    } else if (type == http2_type::reset) {
+      close_stream(id);
+    }
+    const bool over_limit = buffered_ > max_message_size || waiting_ > max_pending_requests ||
+                            streams_.size() > max_pending_requests;
+    return {.size = result.size, .then_opaque = over_limit};
+  }
+
+  void handle_headers(std::uint64_t id, side from, wire_message& message) {
+    const grpc_headers headers = std::exchange(blocks_[from].headers, {});
+    if (from == client) {
+      std::string method = grpc_method(headers.path);
+      if (!method.empty()) streams_[id].method = std::move(method);
+    } else if (blocks_[from].ends_stream) {
+      const auto found = streams_.find(id);
+      if (found == streams_.end()) return;
+      reply_to_oldest(found->second, grpc_status_text(headers.status), message);
+      close_stream(id);
+    }
+  }
+
+  void close_stream(std::uint64_t id) {
+    const auto node = streams_.extract(id);
+    if (!node) return;
+    const grpc_stream& stream = node.mapped();
+    buffered_ -= stream.partial[client].size() + stream.partial[server].size();
+    waiting_ -= stream.waiting.size() + stream.cancellations.size();
+  }
+
+  void handle_data(std::uint64_t id, side from, std::string_view payload, wire_message& message) {
+    const auto found = streams_.find(id);
+    if (found == streams_.end()) return;
+    grpc_stream& stream = found->second;
+    std::string& partial = stream.partial[from];
+    partial += payload;
+    buffered_ += payload.size();
+    std::size_t done = 0;
+    for (byte_reader in{partial}; in.rest().size() >= grpc_prefix_size;) {
+      const bool is_compressed = in.byte() != 0;
+      const std::string_view body = in.take(in.big_endian(4));
+      if (!in.ok()) break;
+      done += grpc_prefix_size + body.size();
+      if (from == client) {
+        handle_request(stream, is_compressed ? "" : body, message);
+      } else if (is_compressed) {
+        reply_to_oldest(stream, "(compressed)", message);
+      } else if (stream.method == "Watch/Watch") {
+        handle_watch_response(stream, body, message);
+      } else if (!stream.waiting.empty()) {
+        reply_to_oldest(stream, etcd_reply_text(stream.method, body), message);
+      } else if (message.role == wire_role::background) {
+        mark_push(message, etcd_reply_text(stream.method, body));
+      }
+    }
+    partial.erase(0, done);
+    buffered_ -= done;
+  }
+
+  // If a frame completes several requests, they count as one, with the first one's reply.
+  void handle_request(grpc_stream& stream, std::string_view body, wire_message& message) {
+    const bool is_watch = stream.method == "Watch/Watch";
+    if (is_watch && protobuf_bytes(body, 3)) return;  // a progress request
+    std::string text = etcd_request_text(stream.method, body);
+    std::uint64_t exchange = 0;
+    if (message.role == wire_role::request) {
+      append_item(message.text, text, "; ");
+    } else {
+      exchange = mark_request(message, stream.method, std::move(text));
+    }
+    const auto cancellation = is_watch ? protobuf_bytes(body, 2) : std::nullopt;
+    if (!cancellation) {
+      stream.waiting.push_back(exchange);
+      ++waiting_;
+    } else if (stream.cancellations.emplace(protobuf_integer(*cancellation, 1), exchange).second) {
+      ++waiting_;
+    }
+  }
+
+  void handle_watch_response(grpc_stream& stream, std::string_view body, wire_message& message) {
+    const bool created = protobuf_integer(body, 3) != 0;
+    const bool canceled = protobuf_integer(body, 4) != 0;
+    if (created) return reply_to_oldest(stream, canceled ? "canceled" : "created", message);
+    if (canceled) {
+      if (auto node = stream.cancellations.extract(protobuf_integer(body, 2))) {
+        --waiting_;
+        return reply_once(node.mapped(), "canceled", message);
+      }
+    }
+    const std::string text = canceled ? "watch canceled" : etcd_events_text(body);
+    if (text.empty()) return;  // a progress notification
+    if (message.role == wire_role::background) message.role = wire_role::push;
+    append_item(message.text, text, "; ");
+  }
+
+  void reply_to_oldest(grpc_stream& stream, const std::string& text, wire_message& message) {
+    if (stream.waiting.empty()) return;
+    reply_once(stream.waiting.front(), text, message);
+    stream.waiting.pop_front();
+    --waiting_;
+  }
+
+  // A frame can be the reply of only one exchange.
+  static void reply_once(std::uint64_t exchange, const std::string& text, wire_message& message) {
+    if (message.role == wire_role::reply) return;
+    std::string joined = message.text;
+    append_item(joined, text, "; ");
+    mark_reply(message, exchange, std::move(joined));
+  }
+
+  bool has_preface_ = false;
+  std::array<header_block, 2> blocks_;
+  std::map<std::uint64_t, grpc_stream> streams_;  // without background calls
+  std::size_t buffered_ = 0;                      // bytes of partial messages in all streams
+  std::size_t waiting_ = 0;                       // requests without a reply in all streams
+};
+
+}  // namespace
+
+std::unique_ptr<parser> make_grpc_parser() {
+  return std::make_unique<grpc_parser>();
+}
+
+}  // namespace lockmark::framing

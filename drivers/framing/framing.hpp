@@ -1,0 +1,14 @@
+// Message framing for the wire protocols of the supported servers.
+#pragma once
+
+#include <string_view>
+
+#include "harness/framing.hpp"
+
+namespace lockmark::framing {
+
+// Returns the factory for a target's URL scheme, such as "redis+cluster" or "postgres". Traffic of
+// an unknown scheme is treated as opaque: a request is whatever the client sends after the server.
+framer_factory for_scheme(std::string_view scheme);
+
+}  // namespace lockmark::framing

@@ -1,0 +1,268 @@
+// Parses the client/server protocol of MySQL and MariaDB.
+//
+// A command has the sequence id 0 and its response starts with 1. The reply to a query with a
+// result set is the first row, or the terminator if there are no rows.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <deque>
+#include <map>
+
+#include "drivers/framing/mysql_values.hpp"
+#include "drivers/framing/parser.hpp"
+#include "drivers/framing/sql.hpp"
+#include "drivers/framing/text.hpp"
+
+namespace lockmark::framing {
+namespace {
+
+enum class mysql_command : std::uint8_t {
+  quit = 0x01,
+  query = 0x03,
+  prepare = 0x16,
+  execute = 0x17,
+  send_long_data = 0x18,
+  close = 0x19,
+  fetch = 0x1c,
+  bulk_execute = 0xfa,  // MariaDB
+};
+
+constexpr std::uint64_t mysql_compression = 1U << 5 | 1U << 26;  // zlib and zstd
+constexpr std::uint64_t mysql_protocol_41 = 1U << 9;
+constexpr std::uint64_t mysql_tls = 1U << 11;
+constexpr std::uint64_t mysql_deprecate_eof = 1U << 24;
+constexpr std::uint64_t mysql_query_attributes = 1U << 27;
+constexpr std::uint64_t mysql_cursor_exists = 0x40;          // a status flag
+constexpr std::uint64_t mysql_last_statement = 0xffffffffU;  // MariaDB: the one just prepared
+constexpr std::size_t mysql_header_size = 4;
+
+struct mysql_statement {
+  sql_statement sql{};
+  std::uint64_t parameters = 0;  // estimated from the text until the server reports it
+  bool has_long_data = false;
+  mysql_types parameter_types{};
+  mysql_types column_types{};  // MariaDB omits column definitions that it has sent before
+};
+
+// A command and the progress of its response.
+struct mysql_call {
+  mysql_command command{};
+  std::uint64_t exchange = 0;
+  std::shared_ptr<mysql_statement> statement{};  // null for a background command
+  bool started = false;
+  std::uint64_t columns = 0;
+  std::uint64_t skipped_definitions = 0;  // of parameters, still to come
+  std::uint64_t definitions = 0;          // of columns, still to come
+  bool expects_eof = false;               // between the definitions and the rows
+};
+
+parsed mysql_packet(std::string_view input) {
+  if (input.size() < mysql_header_size) return incomplete;
+  return sized_message(input, mysql_header_size + byte_reader{input}.little_endian(3));
+}
+
+std::string mysql_error_text(std::string_view packet, bool secret) {
+  byte_reader in{packet.substr(1)};
+  std::string text = fmt::format("ERROR {}", in.little_endian(2));
+  if (in.rest().starts_with('#')) in.take(6);  // SQLSTATE
+  if (!secret) append_item(text, in.rest());
+  return text;
+}
+
+class mysql_parser final : public parser {
+ public:
+  parsed client_message(std::string_view input, wire_message& message) override {
+    if (pending_.size() >= max_pending_requests) return unparsable;
+    parsed result = mysql_packet(input);
+    if (result.size == 0) return result;
+    byte_reader in{input.substr(mysql_header_size, result.size - mysql_header_size)};
+    if (!std::exchange(login_sent_, true)) {
+      const std::uint64_t requested = in.little_endian(4);
+      if ((requested & mysql_protocol_41) == 0) return unparsable;
+      capabilities_ &= requested;
+      result.then_opaque = (requested & mysql_tls) != 0;
+    } else if (input[3] == 0 && !in.empty()) {
+      add_command(in, message);
+    }
+    return result;
+  }
+
+  parsed server_message(std::string_view input, wire_message& message) override {
+    parsed result = mysql_packet(input);
+    if (result.size == 0) return result;
+    const std::string_view packet =
+        input.substr(mysql_header_size, result.size - mysql_header_size);
+    if (packet.empty()) return result;
+    if (!std::exchange(greeted_, true)) return read_greeting(packet) ? result : unparsable;
+    if (!logged_in_) {
+      logged_in_ = packet[0] == 0;
+      result.then_opaque = logged_in_ && (capabilities_ & mysql_compression) != 0;
+      return result;
+    }
+    // The sequence id also becomes 1 when it wraps around in a long response.
+    const bool starts_response = input[3] == 1 && !wrapped_;
+    wrapped_ = input[3] == 0 && packet[0] != '\xfe' && packet[0] != '\xff';
+    if (starts_response) {
+      current_ = pending_.empty() ? mysql_call{} : std::move(pending_.front());
+      if (!pending_.empty()) pending_.pop_front();
+    }
+    // After a request for a local file, the client's sequence ids can wrap around to 0.
+    result.then_opaque = starts_response && packet[0] == '\xfb';
+    if (current_.statement) handle_response(packet, message);
+    return result;
+  }
+
+ private:
+  bool read_greeting(std::string_view packet) {
+    byte_reader in{packet};
+    const std::uint8_t version = in.byte();
+    if (version != 10) return version == 0xff;  // an error such as "Too many connections"
+    in.c_string();
+    in.take(13);  // connection id, start of the challenge, filler
+    const std::uint64_t low = in.little_endian(2);
+    in.take(3);  // character set, status
+    capabilities_ &= low | in.little_endian(2) << 16;
+    return true;
+  }
+
+  std::shared_ptr<mysql_statement> find_statement(std::uint64_t id) const {
+    if (id == mysql_last_statement && last_prepared_) return last_prepared_;
+    const auto found = statements_.find(id);
+    return found == statements_.end() ? std::make_shared<mysql_statement>() : found->second;
+  }
+
+  void add_command(byte_reader& in, wire_message& message) {
+    mysql_call call{.command = static_cast<mysql_command>(in.byte())};
+    std::string prefix;
+    std::string parameters;
+    switch (call.command) {
+      case mysql_command::quit: return;
+      case mysql_command::close: statements_.erase(in.little_endian(4)); return;
+      case mysql_command::send_long_data:
+        find_statement(in.little_endian(4))->has_long_data = true;
+        return;
+      case mysql_command::query:
+        skip_query_attributes(in);
+        call.statement = new_statement(in.rest());
+        break;
+      case mysql_command::prepare:
+        prefix = "PREPARE ";
+        call.statement = last_prepared_ = new_statement(in.rest());
+        break;
+      case mysql_command::execute:
+        call.statement = find_statement(in.little_endian(4));
+        parameters = read_parameters(in, *call.statement);
+        break;
+      case mysql_command::fetch: prefix = "FETCH "; [[fallthrough]];
+      case mysql_command::bulk_execute: call.statement = find_statement(in.little_endian(4)); break;
+    }
+    if (call.statement && !call.statement->sql.name.empty()) {
+      const sql_statement& sql = call.statement->sql;
+      call.exchange = mark_request(message, prefix + sql.name, prefix + sql_text(sql, parameters));
+    }
+    pending_.push_back(std::move(call));
+  }
+
+  static std::shared_ptr<mysql_statement> new_statement(std::string_view sql) {
+    auto statement = std::make_shared<mysql_statement>();
+    statement->sql = summarize_sql(sql, sql_dialect::mysql);
+    statement->parameters = static_cast<std::uint64_t>(std::count(sql.begin(), sql.end(), '?'));
+    return statement;
+  }
+
+  void skip_query_attributes(byte_reader& in) const {
+    if ((capabilities_ & mysql_query_attributes) == 0) return;
+    const std::uint64_t count = mysql_integer(in);
+    mysql_integer(in);  // the number of parameter sets, always 1
+    mysql_types types;
+    mysql_parameters(in, count, true, types);
+  }
+
+  std::string read_parameters(byte_reader& in, mysql_statement& statement) const {
+    in.take(5);  // flags, iteration count
+    const bool has_long_data = std::exchange(statement.has_long_data, false);
+    if (statement.parameters == 0) return "";
+    const bool named = (capabilities_ & mysql_query_attributes) != 0;
+    const std::uint64_t count = named ? mysql_integer(in) : statement.parameters;
+    const std::string values = mysql_parameters(in, count, named, statement.parameter_types);
+    return has_long_data ? "" : values;  // values that were sent separately are missing here
+  }
+
+  void handle_response(std::string_view packet, wire_message& message) {
+    mysql_statement& statement = *current_.statement;
+    if (packet.starts_with("\xff\xff\xff")) return;  // a MariaDB progress report
+    if (packet[0] == '\xff') {
+      finish(message, mysql_error_text(packet, statement.sql.secret));
+    } else if (!std::exchange(current_.started, true)) {
+      handle_first_packet(packet, message);
+    } else if (current_.skipped_definitions > 0) {
+      --current_.skipped_definitions;
+    } else if (current_.definitions > 0) {
+      --current_.definitions;
+      add_mysql_column(packet, statement.column_types);
+    } else if (std::exchange(current_.expects_eof, false)) {
+      byte_reader in{packet};
+      in.take(3);
+      if ((in.little_endian(2) & mysql_cursor_exists) != 0) finish(message, "cursor opened");
+    } else if (packet[0] == '\xfe') {
+      finish(message, "no rows");
+    } else if (statement.sql.secret) {
+      finish(message, "(hidden)");
+    } else if (current_.command == mysql_command::query) {
+      finish(message, mysql_text_row(packet));
+    } else {
+      finish(message, mysql_binary_row(packet, current_.columns, statement.column_types));
+    }
+  }
+
+  void handle_first_packet(std::string_view packet, wire_message& message) {
+    mysql_statement& statement = *current_.statement;
+    const bool sends_eof = (capabilities_ & mysql_deprecate_eof) == 0;
+    byte_reader in{packet};
+    const std::uint64_t columns = mysql_integer(in);
+    if (current_.command == mysql_command::prepare) {
+      const std::uint64_t id = in.little_endian(4);
+      if (statements_.size() < max_statements) statements_[id] = current_.statement;
+      current_.definitions = in.little_endian(2);
+      statement.parameters = in.little_endian(2);
+      current_.skipped_definitions = statement.parameters;
+      if (sends_eof && statement.parameters > 0) ++current_.skipped_definitions;
+      mark_reply(message, current_.exchange, "OK");
+    } else if (current_.command == mysql_command::fetch || packet[0] == '\xfb') {
+      finish(message, "OK");
+    } else if (columns == 0) {
+      finish(message, fmt::format("OK, {} affected", mysql_integer(in)));
+    } else {
+      // If metadata is optional, another byte reports whether it follows.
+      const bool has_definitions = in.empty() || in.byte() != 0;
+      if (has_definitions) statement.column_types.clear();
+      current_.columns = columns;
+      current_.definitions = has_definitions ? columns : 0;
+      current_.expects_eof = sends_eof;
+    }
+  }
+
+  // The rest of the response, including further result sets, is background.
+  void finish(wire_message& message, std::string text) {
+    mark_reply(message, current_.exchange, std::move(text));
+    current_.statement.reset();
+  }
+
+  bool greeted_ = false;
+  bool login_sent_ = false;
+  bool logged_in_ = false;
+  bool wrapped_ = false;  // the previous server packet had the id 0 and did not end a response
+  std::uint64_t capabilities_ = ~std::uint64_t{0};  // those that both sides have
+  std::deque<mysql_call> pending_;
+  mysql_call current_;
+  std::map<std::uint64_t, std::shared_ptr<mysql_statement>> statements_;
+  std::shared_ptr<mysql_statement> last_prepared_;
+};
+
+}  // namespace
+
+std::unique_ptr<parser> make_mysql_parser() {
+  return std::make_unique<mysql_parser>();
+}
+
+}  // namespace lockmark::framing

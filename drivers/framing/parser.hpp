@@ -1,0 +1,77 @@
+// The interface between the buffering framer and the parser of one protocol.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "harness/framing.hpp"
+
+namespace lockmark::framing {
+
+// A connection that exceeds one of these limits becomes opaque.
+inline constexpr std::size_t max_message_size = std::size_t{4} << 20;
+inline constexpr std::size_t max_pending_requests = std::size_t{1} << 14;
+
+// The outcome of parsing the start of one direction's input.
+struct parsed {
+  std::size_t size = 0;      // of the first message, or 0 if there is no complete one
+  bool then_opaque = false;  // nothing after these `size` bytes can be parsed, in either direction
+};
+inline constexpr parsed incomplete{};
+inline constexpr parsed unparsable{.then_opaque = true};
+
+// Each function parses the first message of `input`, which is never empty, and fills in everything
+// in `message` except the bytes. After `incomplete`, the next call for that direction gets the same
+// input with more bytes appended, so a parser can resume where it stopped.
+class parser {
+ public:
+  virtual ~parser() = default;
+  virtual parsed client_message(std::string_view input, wire_message& message) = 0;
+  virtual parsed server_message(std::string_view input, wire_message& message) = 0;
+
+ protected:
+  // Returns the new exchange number.
+  std::uint64_t mark_request(wire_message& message, std::string name, std::string text) {
+    message.role = wire_role::request;
+    message.name = std::move(name);
+    message.text = std::move(text);
+    return message.exchange = ++exchanges_;
+  }
+
+  // Sets `exchange` to 0, so that it gets only one reply. Does nothing if it is 0 already, which
+  // also stands for a background request.
+  static void mark_reply(wire_message& message, std::uint64_t& exchange, std::string text) {
+    if (exchange == 0) return;
+    message.role = wire_role::reply;
+    message.exchange = std::exchange(exchange, 0);
+    message.text = std::move(text);
+  }
+
+  static void mark_push(wire_message& message, std::string text) {
+    message.role = wire_role::push;
+    message.text = std::move(text);
+  }
+
+ private:
+  std::uint64_t exchanges_ = 0;
+};
+
+// Checks a message whose header declares a total of `size` bytes.
+inline parsed sized_message(std::string_view input, std::uint64_t size) {
+  if (size > max_message_size) return unparsable;
+  return input.size() < size ? incomplete : parsed{.size = size};
+}
+
+std::unique_ptr<parser> make_redis_parser();
+std::unique_ptr<parser> make_zookeeper_parser();
+std::unique_ptr<parser> make_mysql_parser();
+std::unique_ptr<parser> make_postgres_parser();
+std::unique_ptr<parser> make_etcd_parser();  // chooses one of the next two
+std::unique_ptr<parser> make_grpc_parser();
+std::unique_ptr<parser> make_gateway_parser();
+
+}  // namespace lockmark::framing

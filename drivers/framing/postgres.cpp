@@ -1,0 +1,263 @@
+// Parses version 3 of the PostgreSQL frontend/backend protocol.
+//
+// The server executes an Execute message without waiting for Sync, so the messages of an extended
+// query are kept together as one request. The reply is the first row, command tag or error.
+#include <deque>
+#include <map>
+
+#include "drivers/framing/byte_reader.hpp"
+#include "drivers/framing/parser.hpp"
+#include "drivers/framing/sql.hpp"
+#include "drivers/framing/text.hpp"
+
+namespace lockmark::framing {
+namespace {
+
+constexpr std::uint64_t pg_cancel_request = 80877102;
+constexpr std::uint64_t pg_ssl_request = 80877103;
+constexpr std::uint64_t pg_gss_request = 80877104;
+constexpr std::size_t pg_header_size = 5;
+
+// The message at offset `at`. The size in the result counts from the start of `input`.
+parsed pg_message(std::string_view input, std::size_t at) {
+  if (at < input.size() && !is_word_character(input[at])) return unparsable;
+  if (input.size() < at + pg_header_size) return incomplete;
+  const std::uint64_t size = byte_reader{input.substr(at + 1)}.big_endian(4);
+  return size < 4 ? unparsable : sized_message(input, at + 1 + size);
+}
+
+// Parse, Bind, Describe, Execute and Close, whose results the server sends only at Sync or Flush.
+bool is_pg_extended(char type) {
+  return std::string_view{"PBDEC"}.find(type) != std::string_view::npos;
+}
+
+// The values of a Bind or a DataRow. Types are not tracked, so a value that is not text is shown
+// as an integer if it has the size of one.
+std::string pg_values(byte_reader& in) {
+  std::string text;
+  for (std::uint64_t count = in.big_endian(2); count > 0 && in.ok(); --count) {
+    const std::int32_t length = in.int32();
+    const std::string_view value = length < 0 ? "" : in.take(static_cast<std::uint64_t>(length));
+    const std::size_t size = value.size();
+    std::string shown = length < 0 ? "NULL" : in_quotes(value);
+    if (!is_printable(value) && (size == 1 || size == 2 || size == 4 || size == 8)) {
+      shown = std::to_string(sign_extended(byte_reader{value}.big_endian(size), size));
+    }
+    append_item(text, shown, ", ");
+  }
+  return text;
+}
+
+std::string pg_error_text(byte_reader& in, bool secret) {
+  std::string text = "ERROR";
+  while (const std::uint8_t field = in.byte()) {
+    const std::string_view value = in.c_string();
+    if (field == 'C' || (field == 'M' && !secret)) append_item(text, value);
+  }
+  return text;
+}
+
+// Prepared statements or portals, by name.
+class pg_statements {
+ public:
+  void set(std::string_view name, sql_statement statement) {
+    erase(name);
+    if (known_.size() < max_statements || name.empty()) known_[key(name)] = std::move(statement);
+  }
+  void erase(std::string_view name) { known_.erase(key(name)); }
+  sql_statement get(std::string_view name) const {
+    const auto found = known_.find(key(name));
+    return found == known_.end() ? sql_statement{} : found->second;
+  }
+
+ private:
+  // The server also uses only this prefix.
+  static std::string key(std::string_view name) { return std::string{name.substr(0, 63)}; }
+
+  std::map<std::string, sql_statement> known_;
+};
+
+// A simple query, or the messages of an extended query.
+struct pg_request {
+  std::uint64_t exchange = 0;
+  std::size_t steps = 0;  // extended messages that the server has not completed
+  bool ends_with_ready = true;
+  bool secret = false;
+  bool skip_begin = false;  // the result of BEGIN is not the interesting one
+};
+
+struct pg_description {
+  std::string name{};
+  std::string text{};
+  std::string prepared_name{};  // used if nothing is executed
+  std::string prepared_text{};
+  bool executes = false;
+};
+
+class postgres_parser final : public parser {
+ public:
+  parsed client_message(std::string_view input, wire_message& message) override {
+    if (!started_) return startup_message(input);
+    if (pending_.size() >= max_pending_requests) return unparsable;
+    for (;;) {
+      const parsed result = pg_message(input, scanned_);
+      if (result.size == 0) return result;
+      const char type = input[scanned_];
+      scanned_ = result.size;
+      if (is_pg_extended(type)) continue;
+      scanned_ = 0;
+      add_request(input.substr(0, result.size), type, message);
+      return result;
+    }
+  }
+
+  parsed server_message(std::string_view input, wire_message& message) override {
+    // The reply to SSLRequest and GSSENCRequest is one byte.
+    if (negotiations_ > 0) {
+      --negotiations_;
+      return {.size = 1, .then_opaque = input[0] != 'N'};
+    }
+    parsed result = pg_message(input, 0);
+    if (result.size == 0) return result;
+    const char type = input[0];
+    byte_reader in{input.substr(pg_header_size, result.size - pg_header_size)};
+    if (type == 'A') {
+      in.int32();  // process id
+      std::string text = "NOTIFY";
+      append_item(text, in.c_string());
+      append_item(text, in.c_string());
+      mark_push(message, std::move(text));
+    } else if (type == 'Z') {
+      finish_request(message);
+    } else if (!pending_.empty()) {
+      handle_result(type, in, message);
+    }
+    // During COPY FROM STDIN and replication, the server ignores Sync.
+    result.then_opaque = type == 'G' || type == 'W';
+    return result;
+  }
+
+ private:
+  parsed startup_message(std::string_view input) {
+    if (input.size() < 4) return incomplete;
+    byte_reader in{input};
+    const std::uint64_t size = in.big_endian(4);
+    const parsed result = size < 8 ? unparsable : sized_message(input, size);
+    if (result.size == 0) return result;
+    const std::uint64_t code = in.big_endian(4);
+    if (code == pg_ssl_request || code == pg_gss_request) {
+      ++negotiations_;
+    } else if (code >> 16 == 3) {
+      started_ = true;
+      pending_.emplace_back();  // the login ends with ReadyForQuery
+    } else if (code != pg_cancel_request) {
+      return unparsable;
+    }
+    return result;
+  }
+
+  void add_request(std::string_view bytes, char last_type, wire_message& message) {
+    pg_request request{.ends_with_ready = last_type == 'S' || last_type == 'Q' || last_type == 'F'};
+    pg_description about;
+    for (byte_reader all{bytes}; !all.empty();) {
+      const auto type = static_cast<char>(all.byte());
+      byte_reader in{all.take(all.big_endian(4) - 4)};
+      if (is_pg_extended(type)) ++request.steps;
+      read_request_part(type, in, request, about);
+    }
+    if (!about.executes) {
+      about.name = about.prepared_name;
+      about.text = about.prepared_text;
+    }
+    // A Sync after a Flush commits the implicit transaction.
+    if (last_type == 'S' && request.steps == 0) about.name = about.text = "Sync";
+    if (last_type == 'F') about.name = about.text = "FunctionCall";
+    if (!about.name.empty()) request.exchange = mark_request(message, about.name, about.text);
+    if (request.ends_with_ready || request.steps > 0) pending_.push_back(request);
+  }
+
+  void read_request_part(char type, byte_reader& in, pg_request& request, pg_description& about) {
+    if (type == 'P') {
+      const std::string_view name = in.c_string();
+      const sql_statement statement = summarize_sql(in.c_string(), sql_dialect::postgres);
+      statements_.set(name, statement);
+      request.secret |= statement.secret;
+      if (statement.name.empty()) return;
+      about.prepared_name = "PREPARE " + statement.name;
+      about.prepared_text = "PREPARE " + sql_text(statement);
+    } else if (type == 'B') {
+      const std::string_view portal = in.c_string();
+      sql_statement statement = statements_.get(in.c_string());
+      in.take(2 * in.big_endian(2));  // format codes
+      statement.text = sql_text(statement, pg_values(in));
+      request.secret |= statement.secret;
+      portals_.set(portal, std::move(statement));
+    } else if (type == 'C') {
+      pg_statements& closed = in.byte() == 'S' ? statements_ : portals_;
+      closed.erase(in.c_string());
+    } else if (type == 'E') {
+      add_execution(portals_.get(in.c_string()), request, about);
+    } else if (type == 'Q') {
+      sql_statement statement = summarize_sql(in.c_string(), sql_dialect::postgres);
+      statement.text = sql_text(statement);
+      add_execution(statement, request, about);
+    }
+  }
+
+  // Drivers send BEGIN together with the first statement, which then names the request.
+  static void add_execution(const sql_statement& statement, pg_request& request,
+                            pg_description& about) {
+    about.executes = true;
+    request.secret |= statement.secret;
+    if (statement.name.empty()) return;
+    if (about.name.starts_with("BEGIN ")) request.skip_begin = true;
+    if (about.name.empty() || about.name.starts_with("BEGIN ")) about.name = statement.name;
+    append_item(about.text, statement.text, "; ");
+  }
+
+  void handle_result(char type, byte_reader& in, wire_message& message) {
+    pg_request& request = pending_.front();
+    if (type == 'D' && request.exchange != 0) {
+      mark_reply(message, request.exchange,
+                 request.secret ? "(hidden)" : '(' + pg_values(in) + ')');
+    } else if (type == 'C') {
+      const std::string_view tag = in.c_string();
+      if (tag != "BEGIN" || !request.skip_begin) {
+        mark_reply(message, request.exchange, printable(tag));
+      }
+    } else if (type == 'E') {
+      mark_reply(message, request.exchange, pg_error_text(in, request.secret));
+    } else if (type == 'G' || type == 'W') {
+      mark_reply(message, request.exchange, "COPY");
+    }
+    // There is no ReadyForQuery after Flush, so count the message that completes each step.
+    const bool completes_step = std::string_view{"123TnCIs"}.find(type) != std::string_view::npos;
+    if (!request.ends_with_ready && completes_step && --request.steps == 0) {
+      mark_reply(message, request.exchange, "OK");
+      pending_.pop_front();
+    }
+  }
+
+  // After an error, the server skips requests until the next Sync.
+  void finish_request(wire_message& message) {
+    while (!pending_.empty() && !pending_.front().ends_with_ready) pending_.pop_front();
+    if (pending_.empty()) return;
+    mark_reply(message, pending_.front().exchange, "OK");
+    pending_.pop_front();
+  }
+
+  bool started_ = false;
+  std::size_t negotiations_ = 0;  // encryption requests without a reply
+  std::size_t scanned_ = 0;       // bytes of complete messages in the current extended query
+  std::deque<pg_request> pending_;
+  pg_statements statements_;
+  pg_statements portals_;
+};
+
+}  // namespace
+
+std::unique_ptr<parser> make_postgres_parser() {
+  return std::make_unique<postgres_parser>();
+}
+
+}  // namespace lockmark::framing

@@ -1,0 +1,33 @@
+// Names and describes SQL statements.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace lockmark::framing {
+
+// Prepared statements beyond this number per connection are reported without their text.
+inline constexpr std::size_t max_statements = 4096;
+
+enum class sql_dialect : std::uint8_t { mysql, postgres };
+
+// A summary of bounded size. The default stands for a statement whose text was not seen.
+struct sql_statement {
+  // The first keyword and a hash of the statement without literals and digits: "SELECT 8c01d2".
+  // Empty if there is nothing but comments and semicolons.
+  std::string name = "EXECUTE";
+  std::string text = "EXECUTE";  // on one line, without comments
+  std::string literals{};        // strings and numbers, for when `text` must be shortened
+  // The statement may contain a credential. Its parameters, rows and errors must not be shown.
+  bool secret = true;
+};
+
+sql_statement summarize_sql(std::string_view sql, sql_dialect dialect);
+
+// The statement followed by its comma-separated parameters. If that is too long, the statement is
+// shortened in favour of the values, because the lock key is one of them.
+std::string sql_text(const sql_statement& statement, std::string_view parameters = {});
+
+}  // namespace lockmark::framing
