@@ -1,0 +1,3 @@
+module lockmark
+
+go 1.13

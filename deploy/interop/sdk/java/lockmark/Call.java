@@ -1,0 +1,58 @@
+package lockmark;
+
+import java.time.Duration;
+
+/** One request. */
+public final class Call {
+  /** The key's name on the server. {@link #key} is the same name without the prefix. */
+  public final String name;
+  public final String key;
+  public final int client;
+  public final boolean shared;
+  public final Duration lease;
+  public final Duration wait;
+  public final Duration grace;
+
+  /** The client's latest handle for this key, or null. {@link Adapter#renew} may replace it. */
+  public Object handle;
+  /** Set this to report a fencing token. */
+  public long token;
+  /** Set this to report the remaining lease. */
+  public Duration valid;
+
+  final Json request;
+  final String op;
+  final long id;
+  final long received;
+  volatile boolean cancelled;
+  private Thread caller;
+
+  Call(Json request, String prefix, long received) {
+    this.request = request;
+    this.received = received;
+    op = request.text("op");
+    id = request.number("id");
+    key = request.text("name");
+    name = prefix.concat(key);
+    client = (int) request.number("client");
+    shared = request.flag("shared");
+    lease = Duration.ofMillis(request.number("lease_ms"));
+    wait = Duration.ofMillis(request.number("wait_ms"));
+    grace = Duration.ofMillis(request.number("grace_ms"));
+  }
+
+  synchronized void begin() {
+    caller = Thread.currentThread();
+  }
+
+  synchronized void cancel() {
+    cancelled = true;
+    if (caller != null) caller.interrupt();
+  }
+
+  /** Clears the interrupt flag, so that a cancellation cannot affect the client's next call. */
+  synchronized void end() {
+    caller = null;
+    Thread.interrupted();
+  }
+}

@@ -1,0 +1,80 @@
+/** The server and the settings of this process. Durations are in milliseconds. */
+export interface Setup {
+  readonly url: string;
+  readonly scheme: string;
+  /** Every address, as "host:port". `host` and `port` are those of the first. */
+  readonly hosts: string[];
+  readonly host: string;
+  readonly port: number;
+  readonly user: string;
+  readonly password: string;
+  readonly path: string;
+  readonly sentinelUser: string;
+  readonly sentinelPassword: string;
+  readonly tls: boolean;
+  readonly tlsVerify: boolean;
+  readonly tlsCa: string;
+  readonly nat: Record<string, string>;
+  readonly options: Record<string, string>;
+  readonly run: string;
+  readonly prefix: string;
+  readonly instance: string;
+  readonly clients: number;
+  readonly lease: number;
+  readonly sessionTimeout: number;
+  readonly connectTimeout: number;
+  /** `connect` may change the features, the version and the label. */
+  features: Set<string>;
+  version: string;
+  label: string;
+  /** Reports that the session was lost or is working again. */
+  alive(alive: boolean): void;
+}
+
+/** One request. Durations are in milliseconds. */
+export interface Call<Handle = unknown> {
+  /** The key's name on the server. `key` is the same name without the prefix. */
+  readonly name: string;
+  readonly key: string;
+  readonly client: number;
+  readonly shared: boolean;
+  readonly lease: number;
+  readonly wait: number;
+  readonly grace: number;
+  /** Aborted when lockmark cancels this acquire. */
+  readonly signal: AbortSignal;
+  /** The client's latest handle for this key. `renew` may replace it. */
+  handle?: Handle;
+  /** Set this to report a fencing token. */
+  token?: number | bigint;
+  /** Set this to report the remaining lease. */
+  valid?: number;
+}
+
+type Awaitable<T> = T | Promise<T>;
+
+/** A lock client. An exception other than `Refused` means that the outcome is unknown. */
+export interface Adapter<Handle = unknown> {
+  connect?(setup: Setup): unknown;
+  /** Returns a handle, which can be any value, or nothing without the lock. */
+  acquire(call: Call<Handle>): Awaitable<Handle | null | undefined | false>;
+  /** Returns whether the client still owned the lock, or nothing if the library does not say. */
+  release(handle: Handle, call: Call<Handle>): unknown;
+  /** Extends the lease to `call.lease` from now. The result is as for `release`. */
+  renew?(handle: Handle, call: Call<Handle>): unknown;
+  /** Deletes the data of these keys from the server. */
+  wipe?(names: string[]): unknown;
+  /** Disconnects. The process exits after two seconds at most. */
+  close?(): unknown;
+}
+
+export type Refusal = "busy" | "deadline" | "not_owner" | "unavailable" | "cancelled";
+
+/** Throw this if a call certainly had no effect. */
+export class Refused extends Error {
+  constructor(why: Refusal);
+  readonly why: Refusal;
+}
+
+/** Serves lockmark's requests until it closes the adapter, then exits the process. */
+export function run<Handle>(adapter: Adapter<Handle>): void;
