@@ -206,12 +206,11 @@ class mysql_parser final : public parser {
       if ((in.little_endian(2) & mysql_cursor_exists) != 0) finish(message, "cursor opened");
     } else if (packet[0] == '\xfe') {
       finish(message, "no rows");
-    } else if (statement.sql.secret) {
-      finish(message, "(hidden)");
-    } else if (current_.command == mysql_command::query) {
-      finish(message, mysql_text_row(packet));
     } else {
-      finish(message, mysql_binary_row(packet, current_.columns, statement.column_types));
+      std::string row = current_.command == mysql_command::query
+                            ? mysql_text_row(packet)
+                            : mysql_binary_row(packet, current_.columns, statement.column_types);
+      finish(message, sql_row_text(std::move(row), statement.sql.secret));
     }
   }
 

@@ -219,7 +219,7 @@ class postgres_parser final : public parser {
     pg_request& request = pending_.front();
     if (type == 'D' && request.exchange != 0) {
       mark_reply(message, request.exchange,
-                 request.secret ? "(hidden)" : '(' + pg_values(in) + ')');
+                 sql_row_text('(' + pg_values(in) + ')', request.secret));
     } else if (type == 'C') {
       const std::string_view tag = in.c_string();
       if (tag != "BEGIN" || !request.skip_begin) {

@@ -65,8 +65,10 @@ sql_token next_sql_token(std::string_view sql, sql_dialect dialect) {
 
 bool mentions_credentials(std::string_view sql) {
   const std::string upper = upper_case(sql);
-  for (const std::string_view word : {"PASSWORD", "PASSWD", "IDENTIFIED", "SECRET", "CRYPT",
-                                      "CREDENTIAL", "AUTHENTICATION_STRING", "DBLINK"}) {
+  for (const std::string_view word :
+       {"PASSWORD", "PASSWD", "IDENTIFIED", "SECRET", "CRYPT", "CREDENTIAL",
+        "AUTHENTICATION_STRING", "DBLINK", "CREATE USER", "SHOW GRANTS", "MYSQL.USER",
+        "GLOBAL_PRIV", "PG_AUTHID", "PG_SHADOW"}) {
     if (upper.find(word) != std::string::npos) return true;
   }
   // The user information of a URL, as in CREATE SUBSCRIPTION.
@@ -99,6 +101,10 @@ sql_statement summarize_sql(std::string_view sql, sql_dialect dialect) {
   }
   statement.name = keyword + ' ' + short_hash(upper_case(shape));
   return statement;
+}
+
+std::string sql_row_text(std::string row, bool secret) {
+  return secret || mentions_credentials(row) ? "(hidden)" : std::move(row);
 }
 
 std::string sql_text(const sql_statement& statement, std::string_view parameters) {

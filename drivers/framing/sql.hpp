@@ -30,4 +30,7 @@ sql_statement summarize_sql(std::string_view sql, sql_dialect dialect);
 // shortened in favour of the values, because the lock key is one of them.
 std::string sql_text(const sql_statement& statement, std::string_view parameters = {});
 
+// Returns `row`, or "(hidden)" if its statement is secret or the row itself mentions credentials.
+std::string sql_row_text(std::string row, bool secret);
+
 }  // namespace lockmark::framing
