@@ -7,3 +7,10 @@ lockmark_library(lm_framing
     http1.cpp
   USES fmt::fmt ${NGHTTP2})
 target_include_directories(lm_framing PRIVATE ${NGHTTP2_INCLUDE})
+
+lockmark_test(framing_test
+  SOURCES scripts_test.cpp sql_test.cpp stream_test.cpp testing/etcd_scripts.cpp
+    testing/mysql_scripts.cpp testing/postgres_scripts.cpp testing/redis_scripts.cpp
+    testing/zookeeper_scripts.cpp
+  USES lm_framing LABELS unit)
+lockmark_fuzz(framing_fuzz SOURCES framing_fuzz.cpp FUZZES lm_framing LONGEST 1024)

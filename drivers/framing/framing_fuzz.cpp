@@ -1,0 +1,22 @@
+// Checks the framer contract for arbitrary conversations. The first byte selects the protocol. The
+// rest is split at each '`' into chunks that alternate between the client and the server.
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <string_view>
+
+#include "drivers/framing/testing/checked_framer.hpp"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  constexpr std::array schemes{"redis", "zookeeper", "etcd", "mysql", "postgres", "other"};
+  if (size == 0) return 0;
+  const std::string_view input{reinterpret_cast<const char*>(data), size};
+  lockmark::framing::testing::checked_framer framer{schemes[data[0] % schemes.size()]};
+  bool from_client = true;
+  for (std::size_t at = 1; at < size; from_client = !from_client) {
+    const std::size_t end = std::min(input.find('`', at), size);
+    framer.feed(from_client, input.substr(at, end - at));
+    at = end + 1;
+  }
+  return 0;
+}

@@ -1,0 +1,80 @@
+// Tests the switch to opaque framing and the size limits.
+#include <gtest/gtest.h>
+
+#include "drivers/framing/parser.hpp"
+#include "drivers/framing/testing/checked_framer.hpp"
+#include "drivers/framing/testing/scripts.hpp"
+
+namespace lockmark::framing::testing {
+namespace {
+
+void expect_opaque(checked_framer& framer) {
+  const wire_message request = framer.feed(true, "\x16\x03\x01xy").at(0);
+  EXPECT_EQ(request.name, "data");
+  EXPECT_EQ(request.text, "5 encrypted bytes");
+  EXPECT_EQ(framer.feed(true, "a").at(0).role, wire_role::background);
+  EXPECT_EQ(framer.feed(false, "b").at(0).exchange, request.exchange);
+  EXPECT_EQ(framer.feed(false, "c").at(0).role, wire_role::background);
+  EXPECT_EQ(framer.feed(true, "d").at(0).exchange, request.exchange + 1);
+  EXPECT_EQ(framer.kept_back(), 0U);
+}
+
+TEST(OpaqueFraming, StartsWithAClientHelloInEveryProtocol) {
+  for (const char* scheme : {"redis", "zookeeper", "etcd", "mysql", "postgres", "unknown"}) {
+    SCOPED_TRACE(scheme);
+    checked_framer framer{scheme};
+    expect_opaque(framer);
+  }
+}
+
+TEST(OpaqueFraming, FollowsAnAcceptedPostgresSslRequest) {
+  checked_framer framer{"postgres"};
+  EXPECT_EQ(framer.feed(true, big_endian(8, 4) + big_endian(80877103, 4)).size(), 1U);
+  EXPECT_EQ(framer.feed(false, "S").at(0).role, wire_role::background);
+  expect_opaque(framer);
+}
+
+TEST(OpaqueFraming, FollowsMysqlTlsAndCompression) {
+  for (const bool is_tls : {true, false}) {
+    checked_framer framer{"mysql"};
+    framer.feed(false, mysql_scripts()[0].turns[0].bytes);
+    framer.feed(true, little_endian(0x01000020, 4) + little_endian(is_tls ? 0xa00 : 0x220, 32));
+    if (!is_tls) framer.feed(false, little_endian(0x02000007, 4) + zeros(7));
+    expect_opaque(framer);
+  }
+}
+
+TEST(OpaqueFraming, ContinuesTheNumberingAfterAParseError) {
+  checked_framer framer{"redis"};
+  const auto messages = framer.feed(true, "GET k\r\n*x\r\n");
+  ASSERT_EQ(messages.size(), 2U);
+  EXPECT_EQ(messages[1].name, "data");
+  EXPECT_EQ(messages[1].exchange, 2U);
+}
+
+TEST(OpaqueFraming, PassesOnAMessageThatDeclaresAnExcessiveSize) {
+  checked_framer framer{"redis"};
+  EXPECT_EQ(framer.feed(true, "*1\r\n$5000000\r\n").at(0).name, "data");
+}
+
+TEST(OpaqueFraming, PassesOnAMessageThatNeverEnds) {
+  for (const char* scheme : {"redis", "etcd"}) {
+    checked_framer framer{scheme};
+    const std::string chunk(256, 'A');
+    for (std::size_t sent = 0; sent < max_message_size; sent += chunk.size()) {
+      framer.feed(true, chunk);
+    }
+    EXPECT_EQ(framer.kept_back(), 0U) << scheme;
+  }
+}
+
+TEST(Framing, DescribesADeeplyNestedReply) {
+  checked_framer framer{"redis"};
+  std::string nested;
+  for (int i = 0; i < 50000; ++i) nested += "*1\r\n";
+  framer.feed(true, "GET k\r\n");
+  EXPECT_TRUE(framer.feed(false, nested + ":1\r\n").at(0).text.ends_with("[[..."));
+}
+
+}  // namespace
+}  // namespace lockmark::framing::testing

@@ -1,0 +1,84 @@
+#include <fmt/format.h>
+
+#include "drivers/framing/testing/scripts.hpp"
+
+namespace lockmark::framing::testing {
+namespace {
+
+std::string bulk(const std::string& text) {
+  return fmt::format("${}\r\n{}\r\n", text.size(), text);
+}
+
+std::string command(const std::vector<std::string>& words) {
+  std::string bytes = fmt::format("*{}\r\n", words.size());
+  for (const std::string& word : words) bytes += bulk(word);
+  return bytes;
+}
+
+std::string confirmation(char type, const std::string& kind, const std::string& channel, int left) {
+  return fmt::format("{}3\r\n{}{}:{}\r\n", type, bulk(kind), bulk(channel), left);
+}
+
+std::vector<turn> redis_locking() {
+  const std::string lua =
+      "if redis.call('exists', KEYS[1]) == 0 then redis.pcall( \"pexpire\", KEYS[1], ARGV[1]) end";
+  return {
+      client(command({"auth", password}) + command({"set", "lock", "a b", "NX"}) + "\r\nGET k\r\n",
+             "> 1 SET | SET lock \"a b\" NX\n> 2 GET | GET k"),
+      server("+OK\r\n$-1\r\n" + bulk("a\r\n"), "< 1 nil\n< 2 \"a\\x0d\\x0a\""),
+      client(command({"EVAL", lua, "1", "lock", "2000"}),
+             "> 3 EVAL ###### | EVAL {exists,pexpire} lock 2000"),
+      server(":1\r\n", "< 3 1"),
+      client(command({"EVALSHA", std::string(40, 'a'), "1", "lock"}),
+             "> 4 EVALSHA aaaaaa | EVALSHA aaaaaa lock"),
+      server("-NOSCRIPT No matching script\r\n", "< 4 NOSCRIPT No matching script"),
+  };
+}
+
+std::vector<turn> redis_credentials() {
+  return {
+      client("AUTH " + password + "\n" + command({"HELLO", "2", "AUTH", "u", password})),
+      server("+OK\r\n*0\r\n"),
+      client(command({"MIGRATE", "h", "1", "k", "0", "5", "AUTH", password}),
+             "> 1 MIGRATE | MIGRATE"),
+      server("-ERR " + password + "\r\n", "< 1 (hidden)"),
+      client("MULTI\r\nCONFIG GET requirepass\r\nEXEC\r\n", "> 2 MULTI | MULTI\n> 3 EXEC | EXEC"),
+      server("+OK\r\n+QUEUED\r\n*1\r\n" + command({"requirepass", password}),
+             "< 2 OK\n< 3 (hidden)"),
+  };
+}
+
+std::vector<turn> resp2_subscription() {
+  return {
+      client("SUBSCRIBE a b\r\nPING\r\n", "> 1 SUBSCRIBE | SUBSCRIBE a b"),
+      server(confirmation('*', "subscribe", "a", 1), R"(< 1 ["subscribe", "a", 1])"),
+      server(confirmation('*', "subscribe", "b", 2) + command({"pong", ""})),
+      client("UNSUBSCRIBE\r\nLRANGE l 0 2\r\n",
+             "> 2 UNSUBSCRIBE | UNSUBSCRIBE\n> 3 LRANGE | LRANGE l 0 2"),
+      server(command({"message", "a", "0"}), R"(! ["message", "a", "0"])"),
+      server(confirmation('*', "unsubscribe", "a", 1), R"(< 2 ["unsubscribe", "a", 1])"),
+      server(confirmation('*', "unsubscribe", "b", 0)),
+      server(command({"message", "a", "0"}), R"(< 3 ["message", "a", "0"])"),
+  };
+}
+
+std::vector<turn> resp3_types() {
+  return {
+      client("SUBSCRIBE a\r\nHGETALL h\r\n",
+             "> 1 SUBSCRIBE | SUBSCRIBE a\n> 2 HGETALL | HGETALL h"),
+      server(confirmation('>', "subscribe", "a", 1), R"(< 1 ["subscribe", "a", 1])"),
+      server(">2\r\n" + bulk("invalidate") + "_\r\n", R"(! ["invalidate", nil])"),
+      server("|1\r\n+ttl\r\n*1\r\n:3\r\n%1\r\n+k\r\n~2\r\n#t\r\n,1.5\r\n", "< 2 [k, [true, 1.5]]"),
+  };
+}
+
+}  // namespace
+
+std::vector<script> redis_scripts() {
+  return {{"RedisLocking", "redis", redis_locking()},
+          {"RedisCredentials", "rediss", redis_credentials()},
+          {"Resp2Subscription", "redis+sentinel", resp2_subscription()},
+          {"Resp3Types", "redis+cluster", resp3_types()}};
+}
+
+}  // namespace lockmark::framing::testing

@@ -1,0 +1,60 @@
+// Sample conversations in each protocol, with the traces that they must produce.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace lockmark::framing::testing {
+
+// Every credential in the samples is this string.
+inline const std::string password = "hunter2";
+
+// One write by the client or the server.
+struct turn {
+  bool from_client = false;
+  std::string bytes;
+  // The messages other than background that it completes, separated by newlines:
+  // "> 1 NAME | text" for a request, "< 1 text" for a reply and "! text" for a push.
+  std::string trace;
+};
+
+inline turn client(std::string bytes, std::string trace = "") {
+  return {true, std::move(bytes), std::move(trace)};
+}
+
+inline turn server(std::string bytes, std::string trace = "") {
+  return {false, std::move(bytes), std::move(trace)};
+}
+
+struct script {
+  std::string name;
+  std::string scheme;
+  std::vector<turn> turns;
+};
+
+inline std::string little_endian(std::uint64_t value, std::size_t size) {
+  std::string bytes;
+  for (; size > 0; --size, value >>= 8) bytes += static_cast<char>(value);
+  return bytes;
+}
+
+inline std::string big_endian(std::uint64_t value, std::size_t size) {
+  const std::string bytes = little_endian(value, size);
+  return {bytes.rbegin(), bytes.rend()};
+}
+
+inline std::string zeros(std::size_t size) {
+  std::string bytes(size, '\0');
+  return bytes;
+}
+
+std::vector<script> redis_scripts();
+std::vector<script> zookeeper_scripts();
+std::vector<script> mysql_scripts();
+std::vector<script> postgres_scripts();
+std::vector<script> etcd_scripts();
+
+}  // namespace lockmark::framing::testing
