@@ -46,7 +46,7 @@ struct mysql_statement {
 
 // A command and the progress of its response.
 struct mysql_call {
-  mysql_command command{};
+  mysql_command command = mysql_command::query;
   std::uint64_t exchange = 0;
   std::shared_ptr<mysql_statement> statement{};  // null for a background command
   bool started = false;

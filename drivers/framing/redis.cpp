@@ -25,6 +25,11 @@ bool is_listed(std::span<const std::string_view> list, std::string_view word) {
   return std::find(list.begin(), list.end(), word) != list.end();
 }
 
+bool is_redis_verb(std::string_view word) {
+  const auto is_allowed = [](char c) { return is_word_character(c) || c == '.' || c == '-'; };
+  return !word.empty() && std::all_of(word.begin(), word.end(), is_allowed);
+}
+
 // The commands that a Lua script calls, in source order: "{exists,hincrby,pexpire}".
 std::string script_summary(std::string_view script) {
   constexpr std::string_view call = "call";
@@ -80,10 +85,7 @@ class redis_parser final : public parser {
     const std::vector<std::string_view> words = resp_arguments(input.substr(0, result.size));
     if (words.empty()) return result;  // Redis does not reply to an empty command
     const std::string verb = upper_case(words[0].substr(0, max_name_size));
-    if (!std::all_of(verb.begin(), verb.end(),
-                     [](char c) { return is_word_character(c) || c == '.' || c == '-'; })) {
-      return unparsable;  // it could be a quoted form of AUTH
-    }
+    if (!is_redis_verb(verb)) return unparsable;  // it could be a quoted form of AUTH
     const redis_arguments arguments = redis_arguments{words}.subspan(1);
     add_command(verb, arguments, message);
     // CLIENT REPLY OFF and SKIP suppress replies, so later ones cannot be matched by position.

@@ -31,7 +31,8 @@ std::size_t sql_string_size(std::string_view sql, bool backslash_escapes) {
     if (backslash_escapes && sql[at] == '\\') {
       ++at;
     } else if (sql[at] == sql[0]) {
-      if (++at == sql.size() || sql[at] != sql[0]) return at;
+      ++at;
+      if (at == sql.size() || sql[at] != sql[0]) return at;
     }
   }
   return sql.size();

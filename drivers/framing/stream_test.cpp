@@ -52,6 +52,10 @@ TEST(OpaqueFraming, ContinuesTheNumberingAfterAParseError) {
   EXPECT_EQ(messages[1].exchange, 2U);
 }
 
+TEST(OpaqueFraming, FollowsAnEmptyRedisCommandName) {
+  EXPECT_EQ(checked_framer{"redis"}.feed(true, "\"\"\r\n").at(0).name, "data");
+}
+
 TEST(OpaqueFraming, PassesOnAMessageThatDeclaresAnExcessiveSize) {
   checked_framer framer{"redis"};
   EXPECT_EQ(framer.feed(true, "*1\r\n$5000000\r\n").at(0).name, "data");
