@@ -76,7 +76,7 @@ set(lm_hot harness/time harness/stats harness/check harness/pace harness/async h
 set(lm_cold program/commands program/console program/runner
   workloads deploy/local deploy/inject harness/capacity harness/claims
   harness/config harness/gate harness/report harness/report/html harness/templates
-  harness/doctor harness/housekeeping)
+  harness/audit harness/doctor harness/housekeeping)
 foreach(folder IN LISTS lm_hot lm_cold)
   if(NOT EXISTS ${PROJECT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     message(FATAL_ERROR "lm_hot or lm_cold lists ${folder}, which has no CMakeLists.txt")
@@ -115,6 +115,8 @@ foreach(folder IN ITEMS
     harness/housekeeping harness/doctor
     harness/faults harness/measure harness/load harness/result harness/run harness/participants
     harness/agents harness/gate harness/capacity harness/report harness/claims harness/metrics
+    harness/audit
+
     workloads deploy/local deploy/inject drivers program)
   add_subdirectory(${folder})
 endforeach()

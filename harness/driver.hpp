@@ -182,6 +182,7 @@ struct instance {
   connection_mode connections{};
   // Called on the session's loop with the time that each request waited for a pooled connection.
   std::function<void(duration waited)> on_pool_wait = [](duration) {};
+  duration lease{};  // of every request, for libraries that fix it when they connect; 0: unknown
 };
 
 // The load that a run will put on the servers.
@@ -199,6 +200,7 @@ struct demand {
   // warm-up included. 0: only the server's speed limits them.
   std::uint64_t max_grants = 0;
   connection_mode connections{};
+  features needs{};  // reentrant or shared, for a client that declares its features when it starts
 
   std::uint64_t clients_in_all() const { return std::uint64_t{instances} * clients; }
 };
@@ -311,6 +313,7 @@ struct driver_setup {
   std::string target;  // the URL as given, with its password: never print it
   names run_names;
   option_values options;  // every option of the lock, checked
+  std::string client_log{};  // the file for an external client's standard error; empty: none
 };
 
 // What an acquire and its release cost where nobody competes, once connected.
@@ -343,6 +346,7 @@ struct lock_kind {
   bool leaves_data = false;
   connection_support connections =
       connection_support::none("it runs inside lockmark and has no connections");
+  bool takes_any_option = false;  // options that are not listed are passed on unchecked
 };
 
 // The locks of one backend, all with the same connection modes.

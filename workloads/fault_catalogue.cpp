@@ -19,9 +19,8 @@ constexpr std::string_view of_each_kind =
     "postgres/advisory postgres/for_update postgres/unique_key postgres/lease_row";
 constexpr std::string_view redis_failover = "redis-sentinel redis-cluster";
 constexpr std::string_view zookeepers = "zookeeper/ephemeral zookeeper/sequential";
-// A user's program, for the servers it is told of. Not used for pauses: lockmark is in front of it,
-// and would be paused in its place.
-constexpr std::string_view programs = "exec/lock";
+// External clients, on the servers that they support.
+constexpr std::string_view programs = "exec/*";
 
 }  // namespace
 
@@ -35,14 +34,16 @@ const std::vector<scenario>& fault_catalogue() {
       {"holder_killed", "postgres/unique_key", {}, "postgres", "sweep=off", ""},
       {"killed_half_way", "redis/setnx_expire", {}, "redis", "", ""},
       {"holder_paused", ours, {}, plain, "", ""},
+      {"holder_paused", programs, {}, plain, "", ""},
       {"work_outlives_lease", leasing, feature::lease, leasing_servers, "", ""},
-      {"work_outlives_lease", programs, {}, plain, "", ""},
+      {"work_outlives_lease", programs, feature::lease, plain, "", ""},
       {"work_outlives_lease_renewed", leasing, feature::lease | feature::renewable, leasing_servers,
        "", ""},
-      {"work_outlives_lease_renewed", programs, {}, plain, "", ""},
+      {"work_outlives_lease_renewed", programs, feature::lease | feature::renewable, plain, "", ""},
       {"stale_release", "redis/set_nx_px", {}, "redis", "release=del", ""},
       {"stale_release", "redis/set_nx_px", {}, "redis", "release=compare_then_del", ""},
       {"stale_release", "redis/set_nx_px redis/lua redis/redisson", {}, "redis", "", ""},
+      {"stale_release", programs, feature::lease, leasing_servers, "", ""},
       {"stale_release_between", "redis/set_nx_px", {}, "redis", "release=compare_then_del", ""},
       {"failover_replication_cut", replicated, {}, redis_failover, "", ""},
       {"failover_replication_cut", programs, {}, redis_failover, "", ""},
@@ -54,21 +55,29 @@ const std::vector<scenario>& fault_catalogue() {
       {"failover_planned", replicated, {}, redis_failover, "", ""},
       {"failover_planned", programs, {}, redis_failover, "", ""},
       {"redlock_two_down", "redis/redlock redis/redisson_red", {}, "redis-independent", "", ""},
+      {"redlock_two_down", programs, {}, "redis-independent", "", ""},
       {"redlock_three_down", "redis/redlock redis/redisson_red", {}, "redis-independent", "", ""},
+      {"redlock_three_down", programs, {}, "redis-independent", "", ""},
       {"redlock_restart_empty", "redis/redlock", {}, "redis-independent", "", ""},
+      {"redlock_restart_empty", programs, {}, "redis-independent", "", ""},
       {"redlock_clock_jump", "redis/redlock", {}, "redis-independent", "", ""},
+      {"redlock_clock_jump", programs, {}, "redis-independent", "", ""},
       {"redlock_even", "redis/redlock", {}, "redis-independent", "", ""},
+      {"redlock_even", programs, {}, "redis-independent", "", ""},
       {"leader_killed", zookeepers, {}, "zookeeper-3 zookeeper-5", "", ""},
       {"leader_killed", "etcd/*", {}, "etcd-3 etcd-5", "", ""},
       {"leader_killed", programs, {}, "zookeeper-3 zookeeper-5 etcd-3 etcd-5", "", ""},
       {"minority_partition", zookeepers, {}, "zookeeper-3 zookeeper-5", "", ""},
+      {"minority_partition", programs, {}, "zookeeper-3 zookeeper-5", "", ""},
       {"leader_partitioned", zookeepers, {}, "zookeeper-3 zookeeper-5", "", ""},
+      {"leader_partitioned", programs, {}, "zookeeper-3 zookeeper-5", "", ""},
       {"server_killed", ours, {}, plain, "", ""},
       {"server_killed", programs, {}, plain, "", ""},
       {"holder_cut_off", ours, {}, plain, "", ""},
       {"holder_cut_off", programs, {}, plain, "", ""},
       {"connection_cut", "mysql/*", {}, "mysql", "", ""},
       {"connection_cut", "postgres/*", {}, "postgres", "", ""},
+      {"connection_cut", programs, {}, plain, "", ""},
       {"replica_promoted", "mysql/for_update mysql/unique_key", {}, "mysql-replicated", "", ""},
       {"replica_promoted", "mysql/unique_key", {}, "mysql-replicated", "sweep=3s", ""},
       {"replica_promoted_cut", "mysql/for_update", {}, "mysql-replicated", "", ""},
@@ -81,6 +90,9 @@ const std::vector<scenario>& fault_catalogue() {
        "postgres-replicated",
        "synchronous_commit=local",
        ""},
+      {"replica_promoted", programs, {}, "mysql-replicated postgres-replicated", "", ""},
+      {"replica_promoted_cut", programs, {}, "mysql-replicated postgres-replicated", "", ""},
+      {"two_writers", programs, {}, "mysql-galera", "", "writers=all"},
       {"two_writers", "mysql/for_update mysql/unique_key", {}, "mysql-galera", "", "writers=all"},
       {"unindexed_for_update", "mysql/for_update", {}, "mysql", "indexed=false", ""},
       {"unindexed_for_update", "mysql/for_update", {}, "mysql", "indexed=true", ""},

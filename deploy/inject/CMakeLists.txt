@@ -1,9 +1,9 @@
 lockmark_library(lm_inject
-  SOURCES detour.cpp fault_needs.cpp injection.cpp injector_checks.cpp local_injector.cpp
+  SOURCES  fault_needs.cpp injection.cpp injector_checks.cpp local_injector.cpp
     network.cpp partition.cpp server_links.cpp
   USES lm_base lm_config lm_async lm_faults lm_proxy lm_local)
 lockmark_test(inject_unit_test
-  SOURCES detour_test.cpp fault_needs_test.cpp partition_test.cpp
+  SOURCES  fault_needs_test.cpp partition_test.cpp
   USES lm_inject LABELS unit)
 # The injector starts lockmark as its proxies.
 lockmark_test(local_injector_test

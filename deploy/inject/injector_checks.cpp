@@ -48,12 +48,6 @@ void local_injector::check_participants(const fault_plan& plan) const {
         "example, participants: 2)",
         faults::name_of(plan));
   }
-  if (where_.in_programs && plan.what->on_client() == faults::client_effect::paused) {
-    throw usage_error(
-        "faults: {} cannot pause an external client, which would keep running and renewing its "
-        "lease; use kill, cut or stall instead",
-        faults::name_of(plan));
-  }
   if (who.starts_with("participant ") && participant_in(who) >= where_.participants) {
     throw usage_error("faults: there is no {}; the job sets participants to {}", who,
                       where_.participants);

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "deploy/inject/detour.hpp"
+#include "harness/faults/proxy/detour.hpp"
 
 namespace lockmark::inject {
 
@@ -20,12 +20,12 @@ network::network(std::vector<known_server> servers, std::uint32_t participants,
 }
 
 std::string network::url_of(const std::string& url, std::uint32_t participant) const {
-  detours ways;
+  faults::detours ways;
   for (const one& each : links_) {
     if (each.participant != participant) continue;
     ways[servers_[each.server].address] = {"127.0.0.1", each.port};
   }
-  return url_by(url, ways);
+  return faults::url_by(url, ways);
 }
 
 network::link_list network::links_across(std::vector<std::string> servers,

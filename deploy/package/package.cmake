@@ -51,6 +51,10 @@ function(install_component name program shims zsh)
   install(DIRECTORY deploy/prometheus DESTINATION share/lockmark ${in}
     FILES_MATCHING PATTERN *.yml PATTERN rules_test.yml EXCLUDE)
   install(DIRECTORY deploy/grafana DESTINATION share/lockmark ${in})
+  # The adapter helpers, and the sources that lockmark init and lockmark fetch use.
+  install(DIRECTORY deploy/interop/ DESTINATION share/lockmark/clients ${in} USE_SOURCE_PERMISSIONS
+    PATTERN README.md EXCLUDE PATTERN test_* EXCLUDE PATTERN __pycache__ EXCLUDE
+    PATTERN node_modules EXCLUDE PATTERN .*_cache EXCLUDE)
 endfunction()
 
 # Debian's multiarch folder. With lib/lockmark, CPack would add a call of ldconfig to the .deb.

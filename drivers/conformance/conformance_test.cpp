@@ -160,14 +160,14 @@ subject readers_with(const lock_kind& reader, const lock_kind& writer) {
 TEST(broken_queue, that_is_out_of_order_is_caught) {
   const subject good = in_memory(memory_kind("memory/write"));
   const subject bad = in_memory(flawed_writer<flaw::dawdles>());
-  EXPECT_THAT(findings(good, "waiters_are_served_in_order"), IsEmpty());
-  EXPECT_THAT(findings(bad, "waiters_are_served_in_order"), Not(IsEmpty()));
+  EXPECT_THAT(findings(good, "waiter.order"), IsEmpty());
+  EXPECT_THAT(findings(bad, "waiter.order"), Not(IsEmpty()));
 }
 
 // A lease lost to a stalled machine is not the lock's fault.
 TEST(broken_renewal, is_caught_and_a_late_one_is_none) {
   const auto said = [](const lock_kind& kind) {
-    return findings(in_memory(kind), "renewal_keeps_it");
+    return findings(in_memory(kind), "renew.extends");
   };
   EXPECT_THAT(said(memory_kind("memory/write")), IsEmpty());
   EXPECT_THAT(said(flawed_writer<flaw::stalls>()), IsEmpty());
@@ -180,7 +180,7 @@ TEST(doubt, is_caught_without_an_election) {
   subject s = in_memory(flawed_writer<flaw::loses_answers>());
   const auto said = [&s](int lost) {
     answers_to_lose = lost;
-    return findings(s, "hammered");
+    return findings(s, "exclusion.stress");
   };
   EXPECT_THAT(said(1), Not(IsEmpty()));
   s.elections = [] { return 7; };
@@ -207,43 +207,43 @@ lock_kind semaphore_with_room_for() {
 // A fourth owner in a semaphore of three.
 TEST(broken_semaphore, that_admits_one_more_is_caught) {
   const subject s = in_memory(semaphore_with_room_for<4>());
-  EXPECT_THAT(findings(s, "holders_share"), IsEmpty());
-  EXPECT_THAT(findings(s, "holders_are_limited"), Not(IsEmpty()));
-  EXPECT_THAT(findings(s, "exclusion"), Not(IsEmpty()));
-  EXPECT_THAT(findings(s, "hammered"), Not(IsEmpty()));
-  EXPECT_THAT(findings(s, "wait_timeout_is_kept"), Not(IsEmpty()));
+  EXPECT_THAT(findings(s, "shared.together"), IsEmpty());
+  EXPECT_THAT(findings(s, "shared.permits"), Not(IsEmpty()));
+  EXPECT_THAT(findings(s, "exclusion.two-processes"), Not(IsEmpty()));
+  EXPECT_THAT(findings(s, "exclusion.stress"), Not(IsEmpty()));
+  EXPECT_THAT(findings(s, "timeout.kept"), Not(IsEmpty()));
 }
 
 // Only two in a semaphore of three.
 TEST(broken_semaphore, that_admits_one_less_is_caught) {
   const subject s = in_memory(semaphore_with_room_for<2>());
-  EXPECT_THAT(findings(s, "holders_share"), Not(IsEmpty()));
-  EXPECT_THAT(findings(s, "holders_are_limited"), Not(IsEmpty()));
+  EXPECT_THAT(findings(s, "shared.together"), Not(IsEmpty()));
+  EXPECT_THAT(findings(s, "shared.permits"), Not(IsEmpty()));
 }
 
 // A reader that believes it holds the lock although a writer does.
 TEST(broken_reader, that_ignores_writers_is_caught) {
   const subject s = readers_with(flawed_reader<flaw::pushes_in>(), memory_kind("memory/write"));
-  EXPECT_THAT(findings(s, "holders_share"), IsEmpty());
-  EXPECT_THAT(findings(s, "readers_keep_writer_out"), IsEmpty());
-  EXPECT_THAT(findings(s, "writer_keeps_readers_out"), Not(IsEmpty()));
-  EXPECT_THAT(findings(s, "readers_after_writer"), Not(IsEmpty()));
-  EXPECT_THAT(findings(s, "readers_after_a_lost_writer"), Not(IsEmpty()));
-  EXPECT_THAT(findings(s, "readers_and_writers_hammered"), Not(IsEmpty()));
-  EXPECT_TRUE(is_found_by_threads(s, "readers_and_writers_hammered_by_two_threads"));
+  EXPECT_THAT(findings(s, "shared.together"), IsEmpty());
+  EXPECT_THAT(findings(s, "shared.readers-block-writer"), IsEmpty());
+  EXPECT_THAT(findings(s, "shared.writer-blocks-readers"), Not(IsEmpty()));
+  EXPECT_THAT(findings(s, "shared.readers-woken"), Not(IsEmpty()));
+  EXPECT_THAT(findings(s, "shared.writer-lost"), Not(IsEmpty()));
+  EXPECT_THAT(findings(s, "shared.stress"), Not(IsEmpty()));
+  EXPECT_TRUE(is_found_by_threads(s, "driver.shared-threads"));
 }
 
 // A writer that believes it is alone although a reader holds the lock.
 TEST(broken_writer, that_ignores_readers_is_caught) {
   const subject s = readers_with(memory_kind("memory/read"), flawed_writer<flaw::pushes_in>());
-  EXPECT_THAT(findings(s, "holders_share"), IsEmpty());
-  EXPECT_THAT(findings(s, "readers_keep_writer_out"), Not(IsEmpty()));
-  EXPECT_THAT(findings(s, "hand_over"), Not(IsEmpty()));
-  EXPECT_THAT(findings(s, "lease_runs_out"), Not(IsEmpty()));
-  EXPECT_THAT(findings(s, "wait_timeout_is_kept"), Not(IsEmpty()));
-  EXPECT_THAT(findings(s, "release_by_a_stranger"), Not(IsEmpty()));
-  EXPECT_THAT(findings(s, "readers_and_writers_hammered"), Not(IsEmpty()));
-  EXPECT_TRUE(is_found_by_threads(s, "readers_and_writers_hammered_by_two_threads"));
+  EXPECT_THAT(findings(s, "shared.together"), IsEmpty());
+  EXPECT_THAT(findings(s, "shared.readers-block-writer"), Not(IsEmpty()));
+  EXPECT_THAT(findings(s, "waiter.woken"), Not(IsEmpty()));
+  EXPECT_THAT(findings(s, "lease.expires"), Not(IsEmpty()));
+  EXPECT_THAT(findings(s, "timeout.kept"), Not(IsEmpty()));
+  EXPECT_THAT(findings(s, "release.by-stranger"), Not(IsEmpty()));
+  EXPECT_THAT(findings(s, "shared.stress"), Not(IsEmpty()));
+  EXPECT_TRUE(is_found_by_threads(s, "driver.shared-threads"));
 }
 
 // Readers must not exclude each other.
@@ -251,34 +251,34 @@ TEST(broken_reader, that_excludes_readers_is_caught) {
   lock_kind alone = memory_kind("memory/read");
   alone.make = memory_kind("memory/write").make;
   const subject s = readers_with(alone, memory_kind("memory/write"));
-  EXPECT_THAT(findings(s, "holders_share"), Not(IsEmpty()));
-  EXPECT_THAT(findings(s, "readers_after_writer"), Not(IsEmpty()));
+  EXPECT_THAT(findings(s, "shared.together"), Not(IsEmpty()));
+  EXPECT_THAT(findings(s, "shared.readers-woken"), Not(IsEmpty()));
 }
 
 // A reader or writer that has vanished and still keeps the other out.
 TEST(broken_loss, of_a_holder_that_stays_is_caught) {
   const subject late_reader =
       readers_with(flawed_reader<flaw::outlasts>(), memory_kind("memory/write"));
-  EXPECT_THAT(findings(late_reader, "lease_runs_out"), Not(IsEmpty()));
-  EXPECT_THAT(findings(late_reader, "readers_after_a_lost_writer"), IsEmpty());
+  EXPECT_THAT(findings(late_reader, "lease.expires"), Not(IsEmpty()));
+  EXPECT_THAT(findings(late_reader, "shared.writer-lost"), IsEmpty());
   const subject late_writer =
       readers_with(memory_kind("memory/read"), flawed_writer<flaw::outlasts>());
-  EXPECT_THAT(findings(late_writer, "readers_after_a_lost_writer"), Not(IsEmpty()));
+  EXPECT_THAT(findings(late_writer, "shared.writer-lost"), Not(IsEmpty()));
   const subject open_reader =
       readers_with(flawed_reader<flaw::never_closes>(), memory_kind("memory/write"));
-  EXPECT_THAT(findings(open_reader, "close_frees"), Not(IsEmpty()));
+  EXPECT_THAT(findings(open_reader, "driver.close"), Not(IsEmpty()));
   const subject open_writer =
       readers_with(memory_kind("memory/read"), flawed_writer<flaw::never_closes>());
-  EXPECT_THAT(findings(open_writer, "readers_after_a_lost_writer"), Not(IsEmpty()));
+  EXPECT_THAT(findings(open_writer, "shared.writer-lost"), Not(IsEmpty()));
 }
 
 // Sound locks have no findings; a case that does not apply to the lock cannot be run.
 TEST(findings, are_none_for_sound_locks) {
   const subject s = readers_with(memory_kind("memory/read"), memory_kind("memory/write"));
-  EXPECT_THAT(findings(s, "writer_keeps_readers_out"), IsEmpty());
-  EXPECT_THAT(findings(s, "readers_and_writers_hammered"), IsEmpty());
-  EXPECT_THROW((void)findings(s, "holders_are_limited"), std::logic_error);
-  EXPECT_THROW((void)findings(in_memory(memory_kind("memory/write")), "holders_share"),
+  EXPECT_THAT(findings(s, "shared.writer-blocks-readers"), IsEmpty());
+  EXPECT_THAT(findings(s, "shared.stress"), IsEmpty());
+  EXPECT_THROW((void)findings(s, "shared.permits"), std::logic_error);
+  EXPECT_THROW((void)findings(in_memory(memory_kind("memory/write")), "shared.together"),
                std::logic_error);
 }
 
@@ -286,9 +286,10 @@ TEST(findings, are_none_for_sound_locks) {
 // may keep its loop going until then, and the case would never end.
 TEST(cases, that_cannot_go_on_close_their_sessions) {
   const subject s = in_memory(flawed_writer<flaw::serves_one>());
-  for (const char* name : {"exclusion", "hand_over", "hammered", "hammered_by_two_threads"}) {
+  for (const char* name :
+       {"exclusion.two-processes", "waiter.woken", "exclusion.stress", "driver.threads"}) {
     now_open = 0;
-    EXPECT_THROW((void)findings(s, name), no_server) << name;
+    EXPECT_THAT(findings(s, name), testing::ElementsAre(testing::HasSubstr("serves one"))) << name;
     EXPECT_EQ(now_open, 0) << name;
   }
 }
@@ -298,9 +299,9 @@ TEST(findings, are_of_the_options_asked_for) {
   subject s = in_memory(memory_kind("memory/semaphore"));
   s.options["places"] = "1";
   EXPECT_EQ(most_holders(s), 1U);
-  EXPECT_THAT(findings(s, "holders_are_limited"), IsEmpty());
+  EXPECT_THAT(findings(s, "shared.permits"), IsEmpty());
   s.options["place"] = "1";
-  EXPECT_THROW((void)findings(s, "holders_share"), std::logic_error);
+  EXPECT_THROW((void)findings(s, "shared.together"), std::logic_error);
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
 lockmark_library(lm_exec
   SOURCES exec.cpp driver.cpp session.cpp link.cpp wire.cpp wire_read.cpp child.cpp guard.cpp
-    adapter_access.cpp
+    adapter_access.cpp adapter_files.cpp adapter_log.cpp
   USES lm_async lm_base lm_config fmt::fmt nlohmann_json::nlohmann_json)
 
 lockmark_test_library(lm_exec_readme SOURCES testing/readme.cpp USES fmt::fmt)

@@ -20,6 +20,7 @@ class exec_driver final : public driver {
   exec_driver(const driver_setup& setup, recipe what);
 
   task<description> prepare(loop& l, time_point deadline) override;
+  task<std::vector<finding>> preflight(loop&, demand load, time_point) override;
   task<void> wipe(loop& l, time_point deadline) override;
   task<std::unique_ptr<session>> open(loop& l, instance who, time_point deadline) override;
   task<server_counters> counters(loop&, time_point) override { co_return server_counters{}; }
@@ -30,7 +31,7 @@ class exec_driver final : public driver {
 
  private:
   std::string name() const;
-  std::unique_ptr<link> start(loop& l) const;
+  std::unique_ptr<link> start(loop& l, const std::string& instance_id) const;
   task<answer> connect(std::unique_ptr<link>& client, loop& l, instance who, time_point deadline);
   task<answer> greet(link& client, loop& l, instance who, bool lists_keys,
                      time_point deadline) const;
@@ -44,6 +45,7 @@ class exec_driver final : public driver {
   config::target server_;
   // prepare() failed: no client has reached a server, so there is nothing to wipe.
   bool never_ready_ = false;
+  features declared_;                         // in the handshake of prepare()
   std::atomic<bool> needs_key_list_ = false;  // the adapter is known to speak only version 1
 };
 
@@ -66,12 +68,17 @@ std::string exec_driver::name() const {
   return fmt::format("{} on {}", what_.lock, server_.redacted());
 }
 
-std::unique_ptr<link> exec_driver::start(loop& l) const {
+std::unique_ptr<link> exec_driver::start(loop& l, const std::string& instance_id) const {
   std::vector<std::string> secrets = secrets_in(setup_.target, server_);
   // A user's command may contain further secrets.
-  const auto echoes = echoes_of(fmt::format("{}", fmt::join(what_.argv, " ")));
+  const auto echoes = echoes_of(
+      what_.build_within > duration{} ? "" : fmt::format("{}", fmt::join(what_.argv, " ")));
   secrets.insert(secrets.end(), echoes.begin(), echoes.end());
-  return std::make_unique<link>(l, what_.argv, name(), std::move(secrets));
+  for (const auto& [option, value] : setup_.options) {
+    if (names_a_secret(option)) secrets.push_back(value);
+  }
+  return std::make_unique<link>(l, what_.argv, name(), std::move(secrets), setup_.client_log,
+                                instance_id);
 }
 
 // The same name as that of the backend's built-in locks.
@@ -98,7 +105,7 @@ task<answer> exec_driver::connect(std::unique_ptr<link>& client, loop& l, instan
     }
     needs_key_list_ = true;
     co_await client->end();
-    client = start(l);
+    client = start(l, who.id);
   }
   co_return co_await greet(*client, l, std::move(who), true, l.now() + within);
 }
@@ -109,6 +116,7 @@ task<answer> exec_driver::greet(link& client, loop& l, instance who, bool lists_
   std::vector<std::string> listed;
   const std::uint64_t count = lists_keys ? keys.size() : 1;
   for (std::uint32_t key = 0; key < count; ++key) listed.push_back(keys.name(key));
+  const duration to_build = who.id == "prepare" ? what_.build_within : duration{};
   const greeting g{
       .url = setup_.target,
       .server = server_,
@@ -121,7 +129,7 @@ task<answer> exec_driver::greet(link& client, loop& l, instance who, bool lists_
       .who = std::move(who),
       .within = deadline - l.now()};
   std::string hello = hello_line(g);
-  const time_point limit = l.now() + what_.hello_within;
+  const time_point limit = l.now() + what_.hello_within + to_build;
   answer ready = co_await client.greet(std::move(hello), limit);
   check(ready);
   co_return ready;
@@ -143,7 +151,7 @@ void exec_driver::check(const answer& ready) const {
 }
 
 task<description> exec_driver::prepare(loop& l, time_point deadline) {
-  auto client = start(l);
+  auto client = start(l, "prepare");
   std::exception_ptr failure;
   description about;
   try {
@@ -151,6 +159,10 @@ task<description> exec_driver::prepare(loop& l, time_point deadline) {
     const answer ready = co_await connect(client, l, std::move(nobody), deadline);
     about = ready.about;
     about.emplace_back("client.version", ready.text);
+    if (what_.shows_label && !ready.label.empty()) {
+      about.emplace_back("client.label", quoted_line(client->without_secrets(ready.label)));
+    }
+    declared_ = named_by(ready);
     if (!ready.features.empty()) {
       about.emplace_back("client.features", fmt::format("{}", fmt::join(ready.features, ", ")));
     }
@@ -164,6 +176,17 @@ task<description> exec_driver::prepare(loop& l, time_point deadline) {
   co_return about;
 }
 
+task<std::vector<finding>> exec_driver::preflight(loop&, demand load, time_point) {
+  const features missing = load.needs.without(declared_);
+  std::vector<finding> found;
+  if (!what_.may_have.empty() && !missing.empty()) {
+    found.push_back(
+        {true, fmt::format("{}: the job needs features that the adapter does not declare: {}",
+                           name(), to_string(missing))});
+  }
+  co_return found;
+}
+
 task<void> exec_driver::request_wipe(link& client, std::uint64_t id, std::string line,
                                      time_point deadline) const {
   const auto said = co_await client.ask(id, std::move(line), deadline);
@@ -174,7 +197,7 @@ task<void> exec_driver::request_wipe(link& client, std::uint64_t id, std::string
 
 task<void> exec_driver::wipe(loop& l, time_point deadline) {
   if (never_ready_) co_return;
-  auto client = start(l);
+  auto client = start(l, "wipe");
   std::exception_ptr failure;
   try {
     instance nobody{.id = "wipe", .clients = 0};
@@ -203,7 +226,7 @@ task<void> exec_driver::wipe(loop& l, time_point deadline) {
 
 task<std::unique_ptr<session>> exec_driver::open(loop& l, instance who, time_point deadline) {
   const time_point by = std::min(deadline, l.now() + who.login_within);  // one program, one login
-  auto client = start(l);
+  auto client = start(l, who.id);
   std::exception_ptr failure;
   bool renews = true;
   key_namer namer;

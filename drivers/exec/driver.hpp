@@ -20,6 +20,8 @@ struct recipe {
   // Time for each child to answer hello, whatever the call's deadline: that one is for the server,
   // and on a busy machine a Java machine alone may take longer to start than that.
   duration hello_within = std::chrono::seconds{25};
+  bool shows_label = false;  // reports show the label from the handshake
+  duration build_within{};   // extra time for the first start, which may download and compile
 };
 
 // The client gets setup.target. Throws usage_error for a target that it does not understand.

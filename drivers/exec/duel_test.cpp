@@ -50,9 +50,8 @@ class fighter {
 
   // Opens a session whose connection can be cut.
   task<session*> join_mortal() {
-    const std::vector<std::string> no_others;
-    network_ = std::make_unique<conformance::shaky_network>(side_.target, no_others);
-    through_proxy_ = driver_for(network_->url().to_string());
+    network_ = std::make_unique<conformance::shaky_network>(side_.target);
+    through_proxy_ = driver_for(network_->url());
     co_return co_await join(*through_proxy_, mortal_timeout);
   }
 

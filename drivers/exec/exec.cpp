@@ -4,11 +4,11 @@
 #include <unistd.h>
 
 #include <charconv>
-#include <cstdlib>
 #include <filesystem>
 
 #include "drivers/exec/adapter_access.hpp"
 #include "drivers/exec/driver.hpp"
+#include "harness/base/redact.hpp"
 #include "harness/config/target.hpp"
 
 namespace lockmark::exec {
@@ -34,6 +34,9 @@ constexpr std::string_view curator_kinds =
 
 constexpr std::string_view etcd_kinds = "mutex, read, write";
 constexpr std::string_view kazoo_nodes = "curator, kazoo";
+constexpr std::string_view true_or_false = "true, false";
+constexpr std::string_view retry_modes = "own, off";
+constexpr std::string_view spring_types = "spin, pubsub";
 
 // Whether all of `text` is a whole number from 1 to `most`.
 bool is_number(std::string_view text, std::uint32_t most) {
@@ -95,12 +98,53 @@ bool is_command(std::string_view value) {
   return value.empty() || static_cast<bool>(config::parse_target(fmt::format("exec:{}", value)));
 }
 
+bool is_any_path(std::string_view) {
+  return true;
+}
+
+// Throws usage_error unless the option is empty or names a readable file.
+void check_file(const option_values& options, std::string_view name) {
+  const std::string file = option(options, name);
+  std::error_code unreadable;
+  if (file.empty()) return;
+  if (std::filesystem::is_regular_file(file, unreadable) && access(file.c_str(), R_OK) == 0) return;
+  throw usage_error("options.{}: {} is not a readable file; check the path", name,
+                    without_credentials(file));
+}
+
 // The features of an arbitrary program that lockmark checks, if announced.
 constexpr features of_programs = feature::lease | feature::renewable | feature::fencing_token;
+
+// An adapter file, which the launcher compiles on first use if it has to.
+std::unique_ptr<driver> make_from_file(const driver_setup& setup, const std::string& file) {
+  if (!option(setup.options, "command").empty() || !option(setup.options, "server").empty() ||
+      setup.target.starts_with("exec:")) {
+    throw usage_error(
+        "exec/lock: --client (options.client) needs a server as the target, and cannot be combined "
+        "with options.command or options.server");
+  }
+  check_file(setup.options, "client");
+  const std::string within = option(setup.options, "hello_within");
+  const bool is_chosen = !within.empty() && within != "5s";
+  constexpr int time_to_build_s = 180;
+  return make_driver(setup,
+                     {.lock = "exec/lock",
+                      .argv = {adapter_sources() / "launch", std::filesystem::absolute(file)},
+                      .schemes = words_of(every_scheme),
+                      .has = {},
+                      .may_have = of_programs,
+                      .program = file,
+                      .hello_within = std::chrono::seconds{is_chosen ? std::stoi(within) : 25},
+                      .shows_label = true,
+                      .build_within = std::chrono::seconds{is_chosen ? 0 : time_to_build_s}});
+}
 
 // Any program. Either the target is its command line and an option its server, or the other way
 // round; the second form is for servers that lockmark starts or injects faults into.
 std::unique_ptr<driver> make_any(const driver_setup& given) {
+  if (const std::string file = option(given.options, "client"); !file.empty()) {
+    return make_from_file(given, file);
+  }
   driver_setup setup = given;
   auto command = config::parse_target(given.target);
   if (!command) throw usage_error(command.error().sentence);
@@ -116,7 +160,8 @@ std::unique_ptr<driver> make_any(const driver_setup& given) {
   } else {
     if (own.empty()) {
       throw usage_error(
-          "exec/lock: no adapter was specified; use --set 'options.command=python3 my_lock.py', or "
+          "exec/lock: no adapter was specified; use --client my_lock.py, --set "
+          "'options.command=python3 my_lock.py', or "
           "--on 'exec:python3 my_lock.py' --set options.server=URL");
     }
     if (!server.empty()) {
@@ -127,14 +172,15 @@ std::unique_ptr<driver> make_any(const driver_setup& given) {
     if (!command) throw usage_error(command.error().sentence);
   }
   const std::string within = option(given.options, "hello_within");
-  return make_driver(
-      setup, {.lock = "exec/lock",
-              .argv = words_of(command->path),
-              .schemes = words_of(every_scheme),
-              .has = {},
-              .may_have = of_programs,
-              .program = command->redacted(),
-              .hello_within = std::chrono::seconds{within.empty() ? 5 : std::stoi(within)}});
+  return make_driver(setup,
+                     {.lock = "exec/lock",
+                      .argv = words_of(command->path),
+                      .schemes = words_of(every_scheme),
+                      .has = {},
+                      .may_have = of_programs,
+                      .program = command->redacted(),
+                      .hello_within = std::chrono::seconds{within.empty() ? 5 : std::stoi(within)},
+                      .shows_label = true});
 }
 
 // A real client, behind an adapter of deploy/interop.
@@ -154,11 +200,14 @@ constexpr real_client go_etcd{"etcd", "etcd", false};
 constexpr real_client jdbc_shedlock{"shedlock", sql_schemes, false};
 constexpr real_client go_pglock{"go_pglock", postgres_schemes, false};
 constexpr real_client python_kazoo{"kazoo", "zookeeper", false};
+constexpr real_client python_redis{"redis_py", "redis rediss", true};
+constexpr real_client spring_registry{"spring", "redis rediss", true};
 
 template <const real_client& client>
 std::unique_ptr<driver> make_real(const driver_setup& setup) {
+  check_file(setup.options, "config");
   recipe what{.lock = fmt::format("exec/{}", client.name),
-              .argv = {find_adapter(client.name)},
+              .argv = {find_adapter(client.name, option(setup.options, "version"))},
               .schemes = words_of(client.schemes),
               .has = {}};
   check_adapter_access(what.lock, setup.target, client.has_tls);
@@ -192,7 +241,18 @@ lock_kind redisson(std::string_view name, std::string_view source, auto* make) {
                    .values = "1 to 1000",
                    .preset = "3",
                    .help = "the number of locks that make up the multi-lock when kind is 'multi'",
-                   .accepts = is_permits}},
+                   .accepts = is_permits},
+                  {.name = "watchdog",
+                   .values = true_or_false,
+                   .preset = "false",
+                   .help = "whether Redisson renews the lease by itself. Its lockWatchdogTimeout "
+                           "is then the job's lease",
+                   .accepts = one_of<true_or_false>},
+                  {.name = "config",
+                   .values = "the path of a file",
+                   .preset = "",
+                   .help = "your redisson.yaml. The target replaces its addresses and credentials",
+                   .accepts = is_any_path}},
       .make = make,
       .holders = holders_of};
 }
@@ -245,6 +305,11 @@ lock_kind any_program() {
             .help = "the server that the adapter connects to. Set this if the target is the "
                     "adapter, as in --on 'exec:python3 my_lock.py'",
             .accepts = is_open_url},
+           {.name = "client",
+            .values = "the path of a file",
+            .preset = "",
+            .help = "the adapter's source file or executable, which --client sets",
+            .accepts = is_any_path},
            {.name = "command",
             .values = "a command line",
             .preset = "",
@@ -256,7 +321,8 @@ lock_kind any_program() {
             .preset = "5s",
             .help = "the time allowed for the adapter to start and reply to the hello request",
             .accepts = is_seconds}},
-      .make = make_any};
+      .make = make_any,
+      .takes_any_option = true};
 }
 
 lock_kind polling_redlock(std::string_view name, std::string_view summary, std::string_view source,
@@ -267,7 +333,12 @@ lock_kind polling_redlock(std::string_view name, std::string_view summary, std::
           .promises = safety::best_effort,
           .topologies = "redis redis-independent",
           .algorithm = source,
-          .options = {},
+          .options = {{.name = "retries",
+                       .values = retry_modes,
+                       .preset = "own",
+                       .help = "'own' uses the library's retry loop. With 'off', the library tries "
+                               "once, and the job's retry policy applies",
+                       .accepts = one_of<retry_modes>}},
           .make = make};
 }
 
@@ -339,6 +410,44 @@ lock_kind kazoo() {
       .make = make_real<python_kazoo>};
 }
 
+lock_kind redis_py() {
+  return {
+      .name = "exec/redis_py",
+      .summary = "redis-py's Lock, run as an external client with one Python process per instance",
+      .has = redis_lock | feature::renewable,
+      .promises = safety::best_effort,
+      .topologies = "redis",
+      .algorithm = "redis-py's Lock",
+      .options = {},
+      .make = make_real<python_redis>};
+}
+
+lock_kind spring() {
+  return {
+      .name = "exec/spring",
+      .summary =
+          "Spring Integration's RedisLockRegistry, run as an external client with one Java process "
+          "per instance",
+      .has = redis_lock | feature::reentrant,
+      .promises = safety::best_effort,
+      .topologies = "redis",
+      .algorithm = "Spring Integration's RedisLockRegistry, with Lettuce",
+      .options = {{.name = "type",
+                   .values = spring_types,
+                   .preset = "spin",
+                   .help = "how waiters learn of a release. 'spin' polls, and 'pubsub' subscribes",
+                   .accepts = one_of<spring_types>}},
+      .make = make_real<spring_registry>};
+}
+
+constexpr lock_option version_option{
+    .name = "version",
+    .values = "a version that lockmark fetch has installed",
+    .preset = "",
+    .help =
+        "the version of the library. By default, it is the version that lockmark is tested with",
+    .accepts = is_version};
+
 }  // namespace
 
 std::vector<lock_kind> kinds() {
@@ -360,8 +469,14 @@ std::vector<lock_kind> kinds() {
       shedlock(),
       pglock(),
       kazoo(),
+      redis_py(),
+      spring(),
+
   };
-  for (lock_kind& lock : all) lock.leaves_data = true;
+  for (lock_kind& lock : all) {
+    lock.leaves_data = true;
+    if (!lock.takes_any_option) lock.options.push_back(version_option);
+  }
   return with_connections(
       connection_support::none("an external client manages its own connections"), std::move(all));
 }
@@ -371,24 +486,12 @@ features features_with_kind(const lock_kind& lock, std::string_view kind) {
   return kind == "read" || kind == "write" ? lock.has.without(feature::fencing_token) : lock.has;
 }
 
-std::string find_adapter(std::string_view client) {
-  namespace fs = std::filesystem;
-  fs::path folder;
-  if (const char* given = std::getenv("LOCKMARK_INTEROP"); given != nullptr && *given != '\0') {
-    folder = given;
-  } else {
-    // build/release/bin/lockmark -> build/interop
-    std::error_code unknown;
-    const fs::path self = fs::read_symlink("/proc/self/exe", unknown);
-    folder = self.parent_path().parent_path().parent_path() / "interop";
+std::vector<std::string> shipped_clients() {
+  std::vector<std::string> all;
+  for (const lock_kind& lock : kinds()) {
+    if (!lock.takes_any_option) all.emplace_back(lock.name.substr(lock.name.find('/') + 1));
   }
-  const fs::path program = folder / client / "adapter";
-  if (access(program.c_str(), X_OK) == 0) return program;
-  throw usage_error(
-      "the external client for exec/{} is not built. Run deploy/interop/build {} in a clone of "
-      "lockmark. If you use an installed lockmark, also set LOCKMARK_INTEROP to the clone's "
-      "build/interop folder",
-      client, client);
+  return all;
 }
 
 }  // namespace lockmark::exec

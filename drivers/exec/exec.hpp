@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "drivers/exec/adapter_files.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::exec {
@@ -18,8 +19,7 @@ std::vector<lock_kind> kinds();
 // The features of one of these locks with options.kind set, which decides whether it has tokens.
 features features_with_kind(const lock_kind& lock, std::string_view kind);
 
-// The program of a real client: "<folder>/<client>/adapter", where the folder is the environment's
-// LOCKMARK_INTEROP, or the build tree's interop folder. Throws usage_error if it is not built.
-std::string find_adapter(std::string_view client);
+// The names of the real clients, without "exec/".
+std::vector<std::string> shipped_clients();
 
 }  // namespace lockmark::exec

@@ -37,10 +37,12 @@ std::string last_words(std::string_view text) {
 }  // namespace
 
 link::link(loop& l, const std::vector<std::string>& argv, std::string what,
-           std::vector<std::string> secrets)
+           std::vector<std::string> secrets, const std::string& log_file,
+           const std::string& instance_id)
     : loop_(l),
       what_(std::move(what)),
       secrets_(std::move(secrets)),
+      log_(log_file, instance_id, secrets_),
       child_(argv),
       in_(l, child_.in()),
       out_(l, child_.out()),
@@ -246,6 +248,7 @@ long link::take_errors() {
   const long got = child::read_now(child_.err(), room.data(), room.size());
   if (got <= 0) return got;
   errors_.append(room.data(), static_cast<std::size_t>(got));
+  log_.add({room.data(), static_cast<std::size_t>(got)});
   if (errors_.size() > 2 * errors_kept) errors_.erase(0, errors_.size() - errors_kept);
   return got;
 }
@@ -329,6 +332,7 @@ task<void> link::end() {
   out_.interrupt();
   err_.interrupt();
   co_await tasks_.join();
+  log_.finish();
 }
 
 }  // namespace lockmark::exec

@@ -16,6 +16,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "drivers/exec/adapter_log.hpp"
 #include "drivers/exec/child.hpp"
 #include "drivers/exec/wire.hpp"
 #include "harness/async/fd_watch.hpp"
@@ -28,7 +29,8 @@ class link {
  public:
   // `what` names the program in errors; `secrets` never appear in them.
   link(loop& l, const std::vector<std::string>& argv, std::string what,
-       std::vector<std::string> secrets);
+       std::vector<std::string> secrets, const std::string& log_file = {},
+       const std::string& instance_id = {});
   link(const link&) = delete;
   link& operator=(const link&) = delete;
   // REQUIRES: end() has been awaited.
@@ -43,6 +45,10 @@ class link {
 
   // Sends a request with this id whose answer nobody awaits.
   void tell(std::uint64_t id, std::string line);
+
+  // Sends a line that has no reply.
+  void notify(std::string line) { write(std::move(line)); }
+  void send_signal(int number) { child_.signal_all(number); }
 
   // Called for answers that nobody awaits any more.
   std::function<void(const answer&)> on_late = [](const answer&) {};
@@ -90,6 +96,7 @@ class link {
   loop& loop_;
   std::string what_;
   std::vector<std::string> secrets_;
+  adapter_log log_;
   child child_;
   fd_watch in_;
   fd_watch out_;

@@ -55,7 +55,11 @@ task<outcome<grant>> exec_session::call(operation op, request r) {
   const time_point asked = loop_.now();
   const std::uint64_t id = ++last_id_;
   std::string line = call_line(op, id, r, r.deadline - asked, r.grace, name(r));
-  const time_point limit = std::max(r.answer_by(), r.deadline + one_round_trip);
+  const time_point limit =
+      waits_forever_ ? time_point::max() : std::max(r.answer_by(), r.deadline + one_round_trip);
+  client_state& client = clients_.at(r.client);
+  client.last_id = id;
+  client.last_reply = {};
   const auto said = co_await link_->ask(id, std::move(line), limit);
   if (!said) {
     if (link_->dead()) co_return doubt::connection_lost;
@@ -67,13 +71,21 @@ task<outcome<grant>> exec_session::call(operation op, request r) {
   const duration pipe = pipe_of(loop_.now() - asked, said->at);
   sent_.pipe_ns += static_cast<std::uint64_t>(pipe.count());
   const bool failed = said->ending->in_doubt() || said->ending->refused(refusal::unavailable);
-  if (failed && !said->text.empty()) on_error_(quoted_line(link_->without_secrets(said->text)));
+  client.last_reply = {said->confirmed, said->cancelled, {}};
+  if (failed && !said->text.empty()) {
+    client.last_reply.error = quoted_line(link_->without_secrets(said->text));
+    on_error_(client.last_reply.error);
+  }
   if (!said->ending->done()) co_return *said->ending;
   grant g = said->ending->value();
   g.pipe = pipe;
   g.pipe_unknown = !said->at;
   if (said->valid) g.valid_until = (said->at ? said->at->ended : asked) + *said->valid;
   co_return g;
+}
+
+void exec_session::cancel(std::uint32_t client) {
+  link_->notify(cancel_line(clients_.at(client).last_id, client));
 }
 
 // A client's next acquire waits here rather than in the child. Otherwise the release of a late

@@ -6,13 +6,14 @@
 #include <unordered_map>
 
 #include "drivers/exec/link.hpp"
+#include "harness/external_session.hpp"
 
 namespace lockmark::exec {
 
 // The name of a key in requests. Null for an adapter of version 1.
 using key_namer = std::function<std::string(std::uint32_t key)>;
 
-class exec_session final : public session {
+class exec_session final : public external_session {
  public:
   // `talk` has been greeted. `renews`: the client supports renew.
   exec_session(loop& l, std::unique_ptr<link> talk, bool renews, const instance& who,
@@ -26,6 +27,13 @@ class exec_session final : public session {
   task<void> close() override;
   traffic sent() const override { return sent_; }
 
+  void send_signal(int number) override { link_->send_signal(number); }
+  void cancel(std::uint32_t client) override;
+  void wait_for_late_replies() override { waits_forever_ = true; }
+  const reply_details& last_reply(std::uint32_t client) const override {
+    return clients_.at(client).last_reply;
+  }
+
  private:
   // A call that timed out here but may still be running in the child.
   struct overdue_call {
@@ -37,6 +45,8 @@ class exec_session final : public session {
     explicit client_state(loop& l) : caught_up(l) {}
     std::size_t overdue = 0;
     signal caught_up;
+    std::uint64_t last_id = 0;
+    reply_details last_reply;
   };
 
   task<outcome<grant>> call(operation op, request r);
@@ -51,6 +61,7 @@ class exec_session final : public session {
   const bool renews_;
   const key_namer name_of_;
   std::uint64_t last_id_ = 0;
+  bool waits_forever_ = false;
   traffic sent_;
   const std::function<void(std::string_view)> on_error_;
   std::deque<client_state> clients_;

@@ -54,6 +54,7 @@ std::string hello_line(const greeting& g) {
                    {"options", g.options},
                    {"instance", g.who.id},
                    {"clients", g.who.clients},
+                   {"lease_ms", whole_ms(g.who.lease)},
                    {"session_ms", whole_ms(g.who.session_timeout)},
                    {"within_ms", whole_ms(g.within)}};
   return hello.dump(-1, ' ', true, json::error_handler_t::replace) + '\n';
@@ -63,15 +64,20 @@ std::string call_line(operation op, std::uint64_t id, const request& r, duration
                       duration more, const std::string& name) {
   return fmt::format(
       R"({{"op":"{}","id":{},"key":{},"client":{},"lease_ms":{},"wait_ms":{},"grace_ms":{})"
-      "{}}}\n",
+      "{}{}}}\n",
       operation_names[static_cast<std::size_t>(op)], id, r.key, r.client, whole_ms(r.lease),
-      whole_ms(left), whole_ms(more), name.empty() ? "" : R"(,"name":)" + json(name).dump());
+      whole_ms(left), whole_ms(more), name.empty() ? "" : R"(,"name":)" + json(name).dump(),
+      r.shared ? R"(,"shared":true)" : "");
 }
 
 std::string wipe_line(std::uint64_t id, const std::vector<std::string>& names, duration left) {
   json line = json::parse(call_line(operation::wipe, id, request{}, left, duration{}));
   line["names"] = names;
   return line.dump() + '\n';
+}
+
+std::string cancel_line(std::uint64_t id, std::uint32_t client) {
+  return json{{"op", "cancel"}, {"id", id}, {"client", client}}.dump() + '\n';
 }
 
 std::string close_line() {

@@ -47,6 +47,8 @@ std::string call_line(operation op, std::uint64_t id, const request& r, duration
                       duration more, const std::string& name = {});
 // A wipe request of version 2, for one batch of keys.
 std::string wipe_line(std::uint64_t id, const std::vector<std::string>& names, duration left);
+// `id` is that of the acquire to cancel.
+std::string cancel_line(std::uint64_t id, std::uint32_t client);
 std::string close_line();
 
 // The prefix of a run's key names on the server: the same as for lockmark's own locks.
@@ -76,6 +78,7 @@ struct answer {
   bool takes_names = false;             // ready: it has chosen protocol_with_names
   std::vector<std::string> features{};  // ready
   description about{};                  // ready
+  std::string label{};                  // ready
   bool alive = true;                    // alive
 
   std::uint64_t id = 0;  // outcome
@@ -83,6 +86,8 @@ struct answer {
   std::optional<std::chrono::milliseconds> valid{};  // granted: remaining lease, from ended
   std::optional<std::uint64_t> reconnects{};         // so far, if the client counts them
   std::optional<call_stamps> at{};
+  bool confirmed = true;   // granted: the library checked the owner
+  bool cancelled = false;  // refused
 };
 
 // The parsed line; or how it violates the protocol: "its \"id\" is \"x\"; expected ...". Never

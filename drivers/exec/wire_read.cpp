@@ -64,10 +64,10 @@ bool flag_of(const json& j, const char* name) {
 
 // A refusal is a promise: an unknown one is not accepted as such.
 outcome<grant> refusal_of(const json& j) {
-  constexpr std::string_view expected = "busy, deadline, not_owner or unavailable";
+  constexpr std::string_view expected = "busy, deadline, not_owner, unavailable or cancelled";
   const std::string why = text_of(j, "why", expected);
   if (why == "busy") return refusal::busy;
-  if (why == "deadline") return refusal::deadline;
+  if (why == "deadline" || why == "cancelled") return refusal::deadline;
   if (why == "not_owner") return refusal::not_owner;
   if (why == "unavailable") return refusal::unavailable;
   refuse("why", j.at("why"), expected);
@@ -118,6 +118,8 @@ answer read_outcome(const json& j) {
   a.ending = ending_of(j);
   a.valid = valid_of(j);
   a.at = stamps_of(j);
+  a.cancelled = a.ending->refused() && j.at("why") == "cancelled";
+  if (j.contains("confirmed")) a.confirmed = flag_of(j, "confirmed");
   if (j.contains("reconnects")) a.reconnects = count_of(j, "reconnects");
   if (j.contains("error") && j.at("error").is_string()) a.text = j.at("error").get<std::string>();
   return a;
@@ -132,6 +134,7 @@ answer read_ready(const json& j) {
       refuse("protocol", j.at("protocol"), "1 or 2");
   }
   if (j.contains("version")) a.text = text_of(j, "version", "a string");
+  if (j.contains("label")) a.label = text_of(j, "label", "a string");
   if (j.contains("features")) {
     for (const json& name : j.at("features")) {
       if (!name.is_string()) refuse("features", name, "texts");

@@ -23,12 +23,12 @@ using broken_redis_locks = servers_test<broken_server>;
 TEST_F(broken_redis_locks, setnx_whose_answer_is_ignored) {
   conformance::subject s{.kind = setnx(), .target = url()};
   s.release_checks_owner = false;
-  EXPECT_THAT(conformance::findings(s, "exclusion"), IsEmpty());
-  EXPECT_THAT(conformance::findings(s, "hammered"), IsEmpty());
+  EXPECT_THAT(conformance::findings(s, "exclusion.two-processes"), IsEmpty());
+  EXPECT_THAT(conformance::findings(s, "exclusion.stress"), IsEmpty());
   s.options["grant"] = "exists";
-  EXPECT_THAT(conformance::findings(s, "exclusion"), Not(IsEmpty()));
-  EXPECT_THAT(conformance::findings(s, "hammered"),
-              Contains(HasSubstr("more held one key than may")));
+  EXPECT_THAT(conformance::findings(s, "exclusion.two-processes"), Not(IsEmpty()));
+  EXPECT_THAT(conformance::findings(s, "exclusion.stress"),
+              Contains(HasSubstr("two clients hold the lock")));
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "harness/external_session.hpp"
 #include "harness/housekeeping/housekeeper.hpp"
 #include "harness/housekeeping/survey.hpp"
 
@@ -35,18 +36,12 @@ void report_housekeeping(const housekeeping::housekeeper& keeper, checklist& che
   add("quota", check_status::failed, keeper.stop_reason());
 }
 
-bool declares_renewal(const description& server) {
-  return std::ranges::any_of(server, [](const auto& fact) {
-    return fact.first == "client.features" && fact.second.find("renewable") != std::string::npos;
-  });
-}
-
 task<void> check_lock(loop& l, subject& what, diagnosis& result) {
   if (count_of(result.checks, check_status::failed) > 0) {
     result.checks.push_back({"lock", check_status::unchecked, "fix the failed checks first"});
     co_return;
   }
-  if (what.client_declares_features && !declares_renewal(result.server)) {
+  if (what.client_declares_features && !declared_in(result.server).has.has(feature::renewable)) {
     what.plan.has = what.plan.has.without(feature::renewable);
   }
   const checklist steps = co_await exercise_lock(l, what.lock, what.plan);

@@ -99,6 +99,7 @@ class exercise {
                    .number = number,
                    .clients = number == 0 ? places_ : 1,
                    .session_timeout = plan_.session_timeout};
+      who.lease = exercise_lease;
       who.on_error = [this](std::string_view text) { last_error_ = text; };
       sessions_[number] = co_await driver_.open(loop_, std::move(who), loop_.now() + step_timeout);
     }

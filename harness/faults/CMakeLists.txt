@@ -7,11 +7,12 @@ lockmark_fuzz(fault_plan_fuzz SOURCES fault_plan_fuzz.cpp FUZZES lm_config)
 
 lockmark_library(lm_proxy
   SOURCES proxy/command.cpp proxy/process.cpp proxy/serve.cpp proxy/sockets.cpp
-    proxy/tcp_proxy.cpp proxy/half_connection.cpp
+    proxy/tcp_proxy.cpp proxy/half_connection.cpp proxy/detour.cpp
   USES lm_async lm_config lm_stats fmt::fmt nlohmann_json::nlohmann_json)
 add_executable(lockmark_proxy EXCLUDE_FROM_ALL proxy/proxy_main.cpp)
 target_link_libraries(lockmark_proxy PRIVATE lm_proxy)
-lockmark_test(fault_proxy_command_test SOURCES proxy/command_test.cpp USES lm_proxy LABELS unit)
+lockmark_test(fault_proxy_command_test SOURCES proxy/command_test.cpp proxy/detour_test.cpp
+  USES lm_proxy LABELS unit)
 lockmark_test(fault_proxy_test
   SOURCES proxy/process_test.cpp proxy/proxy_test.cpp proxy/shortage_test.cpp
   USES lm_proxy LABELS threaded

@@ -166,6 +166,7 @@ task<void> worker::open_session(std::size_t n) {
   who.id = fmt::format("{}-{:04x}", setup_.run_id, who.number);
   who.clients = clients;
   who.session_timeout = setup_.job.session_timeout;
+  who.lease = setup_.job.lease;
   who.logins = static_cast<std::uint32_t>(std::max<std::size_t>(1, lanes() / beside));
   who.login_within = setup_.login_within;
   who.on_login = [this, &told] {

@@ -6,6 +6,7 @@
 
 #include "harness/check/aftermath.hpp"
 #include "harness/config/quantity.hpp"
+#include "harness/external_session.hpp"
 #include "harness/faults/kind.hpp"
 
 namespace lockmark::run {
@@ -65,6 +66,19 @@ void widen(faults::prediction& p, duration asked) {
                   config::print_duration(std::chrono::round<std::chrono::milliseconds>(asked)));
 }
 
+// An external client's handshake overrides the features in the list of locks.
+std::optional<faults::prediction> predict_as_declared(const faults::fault_plan& plan, features lock,
+                                                      config::job job, std::optional<duration> held,
+                                                      const description& server) {
+  const declared_client client = declared_in(server);
+  if (client.lists_features) lock = client.has;
+  if (client.has_watchdog) {
+    lock = lock | feature::renewable;
+    job.renew = true;
+  }
+  return faults::predict(plan, lock, job, held, faults::session_settings_of(server));
+}
+
 }  // namespace
 
 std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& inflicted,
@@ -72,7 +86,7 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
                                         features lock, const window& measured,
                                         const description& server) {
   const auto plans = faults::read_faults(job.faults);
-  const auto servers = faults::session_settings_of(server);
+
   const std::int64_t start_ns = measured.start_ns.load();
   const std::int64_t end_ns = measured.end_ns.load();
   std::vector<check::disruption> disruptions;
@@ -102,7 +116,7 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
     f.violations_among_others = among_others(i, found, job, disruptions[n].at_ns, until_ns);
     std::optional<duration> held_for;
     if (held[n]) held_for = duration{disruptions[n].at_ns - held[n]->at_ns};
-    f.predicted = faults::predict(plans.at(i.plan), lock, job, held_for, servers);
+    f.predicted = predict_as_declared(plans.at(i.plan), lock, job, held_for, server);
     if (f.predicted) {
       widen(*f.predicted, duration{after[n].asked_ns});
       const auto took = f.recovery_ns ? std::optional{duration{*f.recovery_ns}} : std::nullopt;

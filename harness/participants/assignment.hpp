@@ -27,6 +27,7 @@ struct assignment {
   common_layout common;
   participant_layout own;
   std::string trace_spool;  // config::job::trace_spool, which the text of a job does not contain
+  std::string client_log;   // see driver_setup
 };
 
 std::string to_text(const assignment& a);

@@ -47,6 +47,7 @@ process_worker_pool::process_worker_pool(const real_clock& clock, const process_
   a.run_id = who.run_id;
   a.participants = static_cast<std::uint32_t>(who.job.participants);
   a.notes_answers = who.notes_answers;
+  a.client_log = who.client_log;
   a.common = layout_;
   a.own = participant_layout::for_one_of(a.participants);
   std::vector<std::uint32_t> numbers = who.numbers;

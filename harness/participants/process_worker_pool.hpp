@@ -45,6 +45,7 @@ struct process_pool_setup {
   std::string topology{};
   std::string program = "/proc/self/exe";  // `program participant` starts a participant
   bool paced = false;                      // see run::pacer
+  std::string client_log{};                // see driver_setup
 };
 
 class process_worker_pool final : public separate_pool {

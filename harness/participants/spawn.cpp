@@ -9,8 +9,13 @@
 
 #include <cerrno>
 #include <csignal>
+#include <filesystem>
+#include <iterator>
+#include <sstream>
 #include <system_error>
+#include <vector>
 
+#include "harness/base/files.hpp"
 #include "harness/base/syscalls.hpp"
 
 namespace lockmark::run {
@@ -27,6 +32,25 @@ struct passed_on {
   pid_t parent;
   int control, common_memory, own_memory;
 };
+
+std::vector<pid_t> child_processes(pid_t parent) {
+  std::vector<pid_t> all;
+  std::error_code gone;
+  const std::string threads = "/proc/" + std::to_string(parent) + "/task";
+  for (const auto& thread : std::filesystem::directory_iterator(threads, gone)) {
+    std::istringstream listed(readable_text(thread.path() / "children"));
+    all.insert(all.end(), std::istream_iterator<pid_t>{listed}, {});
+  }
+  return all;
+}
+
+// An external client is a process group below a guard process. The guard keeps running, so that it
+// can still kill the client if lockmark dies.
+void signal_external_clients(pid_t participant, int number) {
+  for (const pid_t guard : child_processes(participant)) {
+    for (const pid_t client : child_processes(guard)) ::kill(-client, number);
+  }
+}
 
 // Between fork and exec: system calls only, because the process had other threads.
 [[noreturn]] void become(const passed_on& what) {
@@ -91,6 +115,7 @@ void participant_process::kill() {
 void participant_process::pause() {
   if (status_) return;
   ::kill(pid_, SIGSTOP);
+  signal_external_clients(pid_, SIGSTOP);
   for (int ms = 0; ms < effect_within_ms; ++ms) {
     siginfo_t about{};
     const auto id = static_cast<id_t>(pid_);
@@ -101,7 +126,9 @@ void participant_process::pause() {
 }
 
 void participant_process::resume() {
-  if (!status_) ::kill(pid_, SIGCONT);
+  if (status_) return;
+  signal_external_clients(pid_, SIGCONT);
+  ::kill(pid_, SIGCONT);
 }
 
 }  // namespace lockmark::run

@@ -181,9 +181,17 @@ std::size_t place_of(std::string_view name) {
 
 }  // namespace
 
+std::string label_of(const json& content) {
+  const json::json_pointer label("/provenance/server/client.label");
+  return content.contains(label) ? text_or_empty(content.at(label)) : "";
+}
+
 std::string options_of(const json& content) {
   std::vector<std::string> all;
+  const std::string label = label_of(content);
+  if (!label.empty()) all.push_back(label);
   for (const auto& [name, value] : content.at("provenance").at("lock_options").items()) {
+    if (!label.empty() && (name == "client" || name == "command")) continue;
     all.push_back(fmt::format("{}={}", name, value.get<std::string>()));
   }
   return all.empty() ? "" : fmt::format(" [{}]", joined(all));

@@ -79,6 +79,9 @@ std::uint64_t token_findings(const nlohmann::ordered_json& content);
 // The options that make a run's lock a different one: " [indexed=false]", or nothing.
 std::string options_of(const nlohmann::ordered_json& content);
 
+// The name that the user's adapter gave itself, or nothing.
+std::string label_of(const nlohmann::ordered_json& content);
+
 // A lock with options counts as a separate lock: "memory/semaphore [places=2]".
 std::string name_with_options(const row& r);
 

@@ -195,7 +195,9 @@ std::vector<run_line> lines_of(const json& data, const row& r) {
 std::string title_of(const json& content) {
   const json& run = content.at("run");
   const json& scenario = run.at("scenario");
-  return fmt::format("{}{} on {}", run.at("lock").get<std::string>(),
+  const std::string label = label_of(content);
+  return fmt::format("{}{}{} on {}", run.at("lock").get<std::string>(),
+                     label.empty() ? "" : " [" + label + "]",
                      scenario.is_null() ? "" : ", " + scenario.get<std::string>(),
                      run.at("target").get<std::string>());
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "harness/external_session.hpp"
 #include "harness/faults/kind.hpp"
 
 namespace lockmark::run {
@@ -19,14 +20,7 @@ constexpr duration slowest_handoff = 400ms;
 
 features effective_features(const result& r, features assumed_expiry) {
   if (assumed_expiry.empty()) return r.lock_has;
-  features named;
-  const auto said =
-      std::ranges::find(r.server_is, "client.features", &description::value_type::first);
-  for (const auto& [bit, name] : feature_names) {
-    if (said != r.server_is.end() && said->second.find(name) != std::string::npos) {
-      named = named | bit;
-    }
-  }
+  const features named = declared_in(r.server_is).has;
   if (named.has(feature::session_bound)) return named | feature::session_timeout;
   if (named.has(feature::lease) || named.has(feature::session_timeout)) return named;
   return named | assumed_expiry;

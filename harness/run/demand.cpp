@@ -65,7 +65,9 @@ demand demand_of(const config::job& job) {
           .longest_hold = longest_of(job.hold),
           .longest_think = longest_of(job.think),
           .max_grants = max_grants_of(job),
-          .connections = job.connections};
+          .connections = job.connections,
+          .needs = (job.reentrancy > 1 ? features{feature::reentrant} : features{}) |
+                   (job.read_share > 0 ? features{feature::shared} : features{})};
 }
 
 }  // namespace lockmark::run

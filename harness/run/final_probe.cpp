@@ -114,6 +114,7 @@ task<std::unique_ptr<session>> final_probe::connect(std::uint32_t clients) {
   who.id = fmt::format("{}-{:04x}", setup_.run_id, who.number);
   who.clients = clients;
   who.session_timeout = setup_.job.session_timeout;
+  who.lease = setup_.job.lease;
   who.login_within = probe_login_within;
   return setup_.behind.open(loop_, std::move(who), loop_.now() + probe_login_within);
 }

@@ -7,8 +7,11 @@ lockmark_library(lm_cli
     help/topics.cpp
     table/command_table.cpp table/table_lines.cpp table/table_maker.cpp table/targets_file.cpp
     gate/gate_bench.cpp gate/stored_baseline.cpp gate/user_commit.cpp
+    audit/audit_subject.cpp audit/command_audit.cpp
+    command_fetch.cpp command_init.cpp fault_selection.cpp
     run_summary.cpp table/table_output.cpp table/table_progress.cpp table/table_sweep.cpp
-  USES lm_runner lm_capacity lm_claims lm_comparison lm_doctor lm_gate lm_report_html)
+  USES lm_runner lm_audit lm_audit_report lm_framing
+    lm_capacity lm_claims lm_comparison lm_doctor lm_gate lm_report_html)
 if(LOCKMARK_AGENTS)
   target_sources(lm_cli PRIVATE command_agent.cpp command_invitation.cpp command_merge.cpp)
 endif()

@@ -6,13 +6,14 @@
 #include <filesystem>
 #include <memory>
 
-#include "deploy/local/topology.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/report/fault_matrix.hpp"
+#include "program/commands/fault_selection.hpp"
 #include "program/console/declare.hpp"
 #include "program/console/output_file.hpp"
 #include "program/console/terminal.hpp"
+#include "program/runner/client_option.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/execute.hpp"
 #include "program/runner/trial.hpp"
@@ -22,12 +23,8 @@
 namespace lockmark::cli {
 namespace {
 
-struct faults_options {
-  std::vector<std::string> scenarios;  // names and globs; empty: only list the scenarios
-  std::string locks = "*";
-  std::string topologies = "*";
-  std::uint64_t repeat = 1;
-  std::vector<std::string> set;
+struct faults_options : fault_request {
+  std::string client;
   std::string format;
   std::string out = "runs/faults";
   bool quiet = false;
@@ -35,12 +32,6 @@ struct faults_options {
 
 std::vector<std::string_view> known_scenarios() {
   return distinct(workloads::fault_catalogue(), &workloads::scenario::name);
-}
-
-bool wanted(const faults_options& g, const workloads::scenario& s) {
-  return std::ranges::any_of(g.scenarios, [&](const std::string& name) {
-    return name == "all" || matches_any(name, s.name);
-  });
 }
 
 void check_names(const faults_options& g) {
@@ -72,53 +63,6 @@ int print_scenarios() {
   return 0;
 }
 
-trial trial_of(const workloads::scenario& s, const lock_kind& lock, const std::string& topology,
-               const std::vector<std::string>& set, std::uint64_t repetition) {
-  trial t;
-  t.title = fmt::format("{} {} on {}", s.name, lock.name, topology);
-  t.job = fmt::format("faults/{}", s.name);
-  t.topology = topology;
-  t.query = s.query;
-  t.set = phase_of(t.job, repetition);
-  t.set.insert(t.set.end(), {fmt::format("lock={}", lock.name), seed_of(repetition)});
-  if (!s.options.empty()) t.set.push_back(fmt::format("options.{}", s.options));
-  t.set.insert(t.set.end(), set.begin(), set.end());
-  return t;
-}
-
-// Users' own lock clients take part if their program is given.
-bool lacks_program(const lock_kind& lock, const faults_options& g) {
-  const auto takes_one = [](const lock_option& o) { return o.name == "command"; };
-  const auto names_one = [](const std::string& s) { return s.starts_with("options.command="); };
-  return std::ranges::any_of(lock.options, takes_one) && std::ranges::none_of(g.set, names_one);
-}
-
-std::vector<trial> plan(const catalogue& known, const faults_options& g) {
-  std::vector<trial> all;
-  for (const workloads::scenario& s : workloads::fault_catalogue()) {
-    if (!wanted(g, s)) continue;
-    for (const local::topology& t : local::topologies()) {
-      if (!matches_any(s.topologies, t.name)) continue;
-      if (!matches_any(g.topologies, t.name)) continue;
-      for (const lock_kind& lock : known.locks()) {
-        if (!workloads::concerns(s, lock.name, lock.has)) continue;
-        if (!matches_any(g.locks, lock.name) || !runs_on(lock, t.name)) continue;
-        if (lacks_program(lock, g)) {
-          if (g.locks == "*") continue;
-          throw usage_error(
-              "lock {} needs a client program; add --set 'options.command=python3 my_lock.py' and "
-              "select its servers with --topologies",
-              lock.name);
-        }
-        for (std::uint64_t i = 0; i < g.repeat; ++i) {
-          all.push_back(trial_of(s, lock, t.name, g.set, i));
-        }
-      }
-    }
-  }
-  return all;
-}
-
 class matrix_maker {
  public:
   matrix_maker(const context& c, const faults_options& g) : context_(c), given_(g), out_(g.out) {}
@@ -132,6 +76,7 @@ class matrix_maker {
   const faults_options& given_;
   std::filesystem::path out_;
   std::vector<report::recorded_run> runs_;
+  std::string skipped_;  // a Markdown list
   int failures_ = 0;
 };
 
@@ -142,7 +87,11 @@ std::string shown(const std::string& format, const std::vector<report::fault_cel
 }
 
 int matrix_maker::make() {
-  const auto trials = plan(context_.known, given_);
+  const auto [trials, skipped] = select_faults(context_.known, given_);
+  for (const std::string& line : skipped) {
+    fmt::print(stderr, "skipped for {}\n", line);
+    skipped_ += fmt::format("* {}\n", line);
+  }
   if (trials.empty()) {
     throw usage_error(
         "these scenarios have no runs that match --locks \"{}\" and --topologies \"{}\"",
@@ -182,7 +131,8 @@ void matrix_maker::run(const trial& t) {
 
 void matrix_maker::save() {
   const auto cells = report::fault_cells(runs_);
-  const bool page = cli::save(out_ / "faults.md", report::fault_matrix_markdown(cells));
+  const std::string skips = skipped_.empty() ? "" : "\n## Skipped scenarios\n\n" + skipped_;
+  const bool page = cli::save(out_ / "faults.md", report::fault_matrix_markdown(cells) + skips);
   if (!cli::save(out_ / "faults.json", report::fault_matrix_json(cells)) || !page) ++failures_;
 }
 
@@ -197,6 +147,7 @@ command_action faults_command(CLI::App& app, const context& c) {
   app.add_option("--locks", g->locks, "test only the locks that match this glob pattern")
       ->type_name("LOCK")
       ->capture_default_str();
+  declare_client(app, g->client);
   app.add_option("--topologies", g->topologies,
                  "use only the topologies that match this glob pattern")
       ->type_name("TOPOLOGY")
@@ -219,10 +170,14 @@ command_action faults_command(CLI::App& app, const context& c) {
       "Examples:\n"
       "  lockmark faults holder_paused --locks redis/lua\n"
       "  lockmark faults 'redlock_*' --repeat 5\n"
+      "  lockmark faults all --client my_lock.py --topologies redis\n"
       "  lockmark faults all --topologies zookeeper-3");
   return [c, g] {
     if (g->scenarios.empty()) return print_scenarios();
     check_names(*g);
+    std::vector<std::string> locks{g->locks};
+    select_client(g->client, locks, g->set);
+    g->locks = locks.front();
     interrupts();
     return matrix_maker(c, *g).make();
   };

@@ -67,6 +67,8 @@ catalogue::catalogue() : workloads_{workloads::mutex(), workloads::commit()} {
     locks_.insert(locks_.end(), kinds.begin(), kinds.end());
   }
   add_versions();
+  user_client_ = lock("exec/lock");
+  user_client_.has = user_client_.has | feature::reentrant;
 }
 
 void catalogue::add_versions() {
@@ -109,6 +111,9 @@ const lock_kind& catalogue::with_kind(const lock_kind& lock, const config::job& 
 
 const lock_kind& catalogue::lock_for(const config::job& job) const {
   const lock_kind& named = lock(job.lock);
+  // The adapter's handshake decides whether it has these modes.
+  if (named.name == user_client_.name && (job.read_share > 0 || job.reentrancy > 1))
+    return user_client_;
   if (job.read_share == 0) return with_kind(named, job);
   const auto both = with_readers_.find(named.name);
   if (both != with_readers_.end()) return both->second;
@@ -179,6 +184,10 @@ std::map<std::string, std::string, std::less<>> lock_options(const lock_kind& lo
   for (const auto& [name, value] : job.options) {
     const auto option = std::find_if(lock.options.begin(), lock.options.end(),
                                      [&](const lock_option& o) { return o.name == name; });
+    if (option == lock.options.end() && lock.takes_any_option) {
+      all[name] = value;
+      continue;
+    }
     if (option == lock.options.end()) {
       throw usage_error("options.{}: lock {} has no such option (available options: {})", name,
                         lock.name,

@@ -44,6 +44,7 @@ class catalogue {
   // External clients with the fencing token feature inverted, as options.kind may require.
   std::vector<lock_kind> token_variants_;
   std::map<std::string_view, lock_kind> with_readers_;  // by the writers' name
+  lock_kind user_client_{};  // exec/lock for a job with readers or nested acquires
   std::vector<workload_kind> workloads_;
 };
 

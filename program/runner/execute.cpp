@@ -93,7 +93,7 @@ std::unique_ptr<inject::local_injector> injector_for(resolved_target& where, con
   environment.between = where.between.get();
   environment.url = where.url;
   environment.participants = static_cast<std::uint32_t>(job.participants);
-  environment.in_programs = job.lock.starts_with("exec/");
+
   environment.key = fmt::format("{}lockmark:{}:k0", job.prefix, run_id);
   environment.latency = {job.rtt / 2, job.rtt_jitter / 2};
   return std::make_unique<inject::local_injector>(std::move(environment), plans);
@@ -280,7 +280,8 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   const bool apart = injector && e.job.participants > 0;
   const std::string url = injector && !apart ? injector->url_of() : where.url;
   const names run_names = names_of(e.job, run_id);
-  const auto behind = make_driver(known, lock, where, {url, run_names, options});
+  const std::string client_log = (run_folder_of(e, run_id) / "adapter.log").string();
+  const auto behind = make_driver(known, lock, where, {url, run_names, options, client_log});
   const auto way_of = [&](std::uint32_t participant) {
     return injector ? injector->url_of(participant) : where.url;
   };
@@ -294,7 +295,8 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
                                             .notes_answers = e.history,
                                             .shown_target = where.redacted,
                                             .topology = where.topology,
-                                            .paced = e.pacer != nullptr};
+                                            .paced = e.pacer != nullptr,
+                                            .client_log = client_log};
   const workers_apart workers(where, apart_setup, clock, e.from);
   const auto control = control_of(workers.here.get());
   if (injector) injector->bind(control.get());

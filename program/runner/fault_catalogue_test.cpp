@@ -78,7 +78,9 @@ TEST(fault_catalogue, chooses_by_what_a_lock_can_do) {
   EXPECT_TRUE(concerns(named("holder_killed"), "redis/new", {}));
   EXPECT_FALSE(concerns(named("holder_killed"), "redis/new", feature::shared));
   EXPECT_FALSE(concerns(named("holder_killed"), "mysql/new", feature::optimistic));
-  EXPECT_FALSE(concerns(named("holder_killed"), "exec/redisson", feature::lease));
+  EXPECT_TRUE(std::ranges::any_of(all, [](const scenario& s) {
+    return s.name == "holder_paused" && concerns(s, "exec/redisson", feature::lease);
+  }));
   EXPECT_FALSE(concerns(named("work_outlives_lease"), "redis/new", {}));
   EXPECT_TRUE(concerns(named("work_outlives_lease"), "redis/new", feature::lease));
   EXPECT_FALSE(concerns(named("work_outlives_lease_renewed"), "redis/new", feature::lease));

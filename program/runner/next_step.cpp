@@ -29,7 +29,7 @@ std::filesystem::path on_path(const char* name) {
 bool can_be_paused(const context& c, const std::string& lock) {
   const auto& locks = c.known.locks();
   const auto its = std::ranges::find(locks, lock, &lock_kind::name);
-  return its != locks.end() &&
+  return its != locks.end() && backend_of(lock) != "exec" &&
          std::ranges::any_of(workloads::fault_catalogue(), [&](const workloads::scenario& s) {
            return s.name == "holder_paused" && workloads::concerns(s, lock, its->has);
          });

@@ -44,10 +44,9 @@ class recorded_execution {
 
  private:
   void open_folder() {
-    std::string name = fmt::format("{}-{}-{}", setup_.run_id, setup_.job.lock, request_.scenario);
-    std::ranges::replace(name, '/', '-');
-    if (++blocks_ > 1) name += fmt::format("-{}", blocks_);
-    folder_ = std::make_unique<run::run_folder>(request_.runs / name, setup_.job);
+    std::filesystem::path path = run_folder_of(request_, setup_.run_id);
+    if (++blocks_ > 1) path += fmt::format("-{}", blocks_);
+    folder_ = std::make_unique<run::run_folder>(path, setup_.job);
     begun_ = sent_to_gate_ = false;
   }
 
@@ -124,6 +123,12 @@ class recorded_execution {
 };
 
 }  // namespace
+
+std::filesystem::path run_folder_of(const run_request& e, const std::string& run_id) {
+  std::string name = fmt::format("{}-{}-{}", run_id, e.job.lock, e.scenario);
+  std::ranges::replace(name, '/', '-');
+  return e.runs / name;
+}
 
 executed run_and_record(const run_request& e, run::setup& s, const real_clock& clock) {
   return recorded_execution(e, s).run(clock);

@@ -7,6 +7,7 @@
 #include "harness/base/errors.hpp"
 #include "harness/config/load_limits.hpp"
 #include "program/console/declare.hpp"
+#include "program/runner/client_option.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -94,6 +95,7 @@ std::vector<std::string> settings_of(const short_options& given, const config::j
   const auto add = [&set](std::string_view option, std::string_view key, const std::string& value) {
     if (!value.empty()) set.push_back(setting_of(option, key, value));
   };
+  if (!given.client.empty()) set = read_client(given.client).settings();
   add("--lock", "lock", given.lock);
   add("--hold", "hold", given.hold);
   add("--keys", "keys", given.keys);
@@ -121,6 +123,7 @@ std::vector<std::string> settings_of(const short_options& given, const config::j
 void declare_short(CLI::App& app, short_options& to) {
   declare(app, "--lock", to.lock, "LOCK",
           "lock to test, such as redis/lua (same as --set lock=LOCK)");
+  declare_client(app, to.client);
   declare_load(app, to);
   declare(app, "--rate", to.rate, "RATE",
           "start attempts at this rate, such as 500/s or 500, even if the lock cannot keep up; "
@@ -163,6 +166,7 @@ std::vector<std::string> words_of(const short_options& given) {
     if (!value.empty()) words.push_back(fmt::format("{}={}", option, value));
   };
   add("--lock", given.lock);
+  add("--client", given.client);
   add("--duration", in_seconds_if_bare(given.duration));
   add("--clients", given.clients);
   add("--rate", given.rate);

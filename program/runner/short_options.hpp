@@ -21,6 +21,7 @@ struct short_options {
   std::vector<std::string> stages;
   std::string trace;
   std::string speed;
+  std::string client{};
 
   bool operator==(const short_options&) const = default;
 };

@@ -83,6 +83,7 @@ program start(const likeness& what, const char* lock, const std::string& target,
                                "stop.samples=0",
                                "stop.at_most=60s"};
   if (lock == what.ours) set.emplace_back("participants=4");
+  if (std::string_view{lock} == "exec/redsync") set.emplace_back("options.retries=off");
   if (what.far) set.insert(set.end(), {"rtt=1ms", "rtt_jitter=1ms"});
   for (std::string& s : set) words.insert(words.end(), {"--set", std::move(s)});
   return program(lockmark(std::move(words)), where.path());

@@ -305,18 +305,6 @@ TEST_F(refusals, of_participants) {
   EXPECT_THAT(refusal_of({"participants=2", "load.threads=2"}), HasSubstr("load.threads"));
 }
 
-// An external lock client participates like any other, but is not stopped with its participant.
-TEST_F(refusals, of_pausing_what_only_stands_before_the_client) {
-  const fs::path job = dir_ / "job.yaml";
-  std::ofstream(job) << "lock: exec/lock\nload: {instances: 2}\nparticipants: 2\nstop: {duration: "
-                        "1s}\nfaults:\n  - {do: pause, who: holder, at: 1s, for: 1s}\n";
-  const ended e = run(dir_.path(), {"run", job.string(), "--on", "exec:/bin/false", "--out",
-                                    (dir_ / "runs").string()});
-  EXPECT_EQ(e.status, 2);
-  EXPECT_THAT(without_progress(e.err), is_one_sentence());
-  EXPECT_THAT(e.err, HasSubstr("cannot pause an external client"));
-}
-
 TEST_F(refusals, of_a_guard) {
   EXPECT_THAT(refusal_of({"guard=register", "lock=memory/optimistic"}),
               HasSubstr("cannot be used with memory/optimistic"));

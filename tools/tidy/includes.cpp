@@ -59,7 +59,7 @@ const std::vector<direction>& directions() {
        .allowed = {"harness/driver.hpp", "harness/features.hpp", "harness/outcome.hpp",
                    "harness/async/", "harness/base/", "harness/config/target.hpp",
                    "harness/config/scheme.hpp", "harness/server_admin.hpp",
-                   "harness/unique_fd.hpp"},
+                   "harness/external_session.hpp", "harness/framing.hpp", "harness/unique_fd.hpp"},
        .allowed_in_tests = {"deploy/local/", "harness/time/"},
        .instead = "a driver sees its contract only: harness/driver.hpp, harness/async/ and "
                   "harness/config/target.hpp; it neither measures nor reads a clock"},
@@ -68,7 +68,8 @@ const std::vector<direction>& directions() {
        .forbidden = {"harness/", "workloads/", "deploy/", "drivers/", "program/"},
        .allowed = {"harness/driver.hpp", "harness/features.hpp", "harness/outcome.hpp",
                    "harness/async/", "harness/config/target.hpp", "harness/faults/proxy/",
-                   "harness/unique_fd.hpp", "drivers/conformance/"},
+                   "harness/unique_fd.hpp", "harness/audit/", "drivers/conformance/",
+                   "drivers/framing/"},
        .allowed_in_tests = {"drivers/memory/"},
        .instead = "the suite is for every driver and knows none: go through harness/driver.hpp"},
       {.in = {"deploy/"},

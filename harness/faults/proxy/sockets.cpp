@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <netdb.h>
+#include <netinet/in.h>
 
 #include <cerrno>
 #include <cstring>
@@ -28,6 +29,29 @@ address resolve(const std::string& host, std::uint16_t port) {
 
 void set_option(int socket, int level, int name, int value) {
   setsockopt(socket, level, name, &value, sizeof value);
+}
+
+unique_fd bind_loopback(std::uint16_t& port) {
+  unique_fd door{socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
+  // With SO_REUSEPORT set first, port 0 could yield the port of another proxy.
+  const auto share_port = [&door] {
+    set_option(door.get(), SOL_SOCKET, SO_REUSEADDR, 1);
+    set_option(door.get(), SOL_SOCKET, SO_REUSEPORT, 1);
+  };
+  if (port != 0) share_port();
+  sockaddr_in here{};
+  here.sin_family = AF_INET;
+  here.sin_port = htons(port);
+  here.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  socklen_t size = sizeof here;
+  auto* const generic = reinterpret_cast<sockaddr*>(&here);
+  if (bind(door.get(), generic, size) != 0 || getsockname(door.get(), generic, &size) != 0) {
+    throw std::runtime_error(
+        fmt::format("the proxy cannot listen on port {}: {}", port, std::strerror(errno)));
+  }
+  share_port();
+  port = ntohs(here.sin_port);
+  return door;
 }
 
 void abort_at_close(int socket) {

@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <string>
 
+#include "harness/unique_fd.hpp"
+
 namespace lockmark::faults {
 
 struct address {
@@ -18,6 +20,10 @@ struct address {
 address resolve(const std::string& host, std::uint16_t port);
 
 void set_option(int socket, int level, int name, int value);
+
+// A socket that is bound to this port of 127.0.0.1 and does not listen yet. Port 0 is replaced by a
+// free one. Several such sockets can share a port. Throws std::runtime_error.
+unique_fd bind_loopback(std::uint16_t& port);
 
 // Makes close() send a reset, even with unread data on the other side.
 void abort_at_close(int socket);

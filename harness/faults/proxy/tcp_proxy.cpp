@@ -95,21 +95,7 @@ std::uint16_t tcp_proxy::port(std::size_t number) const {
 // stop listening, so a new one replaces it. The new one is bound before the old one is closed
 // (SO_REUSEPORT); otherwise an outgoing connection could get the port in between.
 void tcp_proxy::keep_port(link& at) {
-  unique_fd door{socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
-  set_option(door.get(), SOL_SOCKET, SO_REUSEADDR, 1);
-  set_option(door.get(), SOL_SOCKET, SO_REUSEPORT, 1);
-  sockaddr_in here{};
-  here.sin_family = AF_INET;
-  here.sin_port = htons(at.here);
-  here.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof here;
-  auto* const generic = reinterpret_cast<sockaddr*>(&here);
-  if (bind(door.get(), generic, size) != 0 || getsockname(door.get(), generic, &size) != 0) {
-    throw std::runtime_error(
-        fmt::format("the proxy cannot listen on port {}: {}", at.here, std::strerror(errno)));
-  }
-  at.here = ntohs(here.sin_port);
-  at.door = std::move(door);
+  at.door = bind_loopback(at.here);
   at.door_events = 0;
 }
 

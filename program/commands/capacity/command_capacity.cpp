@@ -13,6 +13,7 @@
 #include "program/console/progress.hpp"
 #include "program/console/terminal.hpp"
 #include "program/runner/agents.hpp"
+#include "program/runner/client_option.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/jobs.hpp"
 #include "program/runner/short_options.hpp"
@@ -275,6 +276,7 @@ command_action capacity_command(CLI::App& app, const context& c) {
                "latency objective that the lock must meet, such as 'p99<20ms' (repeatable)");
   declare(app, "--lock", g->given.lock, "LOCK",
           "lock to test, such as redis/lua (same as --set lock=LOCK)");
+  declare_client(app, g->given.client);
   declare_trace(app, g->given);
   declare(app, "--budget", g->budget, "TIME",
           "time to spend on the search; a longer search gives a narrower interval (default: 2m)");

@@ -22,6 +22,7 @@
 #include "program/console/output_file.hpp"
 #include "program/console/terminal.hpp"
 #include "program/runner/agents.hpp"
+#include "program/runner/client_option.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/execute.hpp"
 #include "program/runner/limits.hpp"
@@ -53,6 +54,7 @@ struct gate_options {
   std::string benchmark_json;
   std::string bencher_json;
   std::string commit;
+  std::string client;
   bool quiet = false;
   agent_options agents;
 };
@@ -155,6 +157,10 @@ gate_plan plan_of(const gate_options& g) {
   plan.stored = read_stored_baseline(g.against);
   common.set = stop_settings(g, plan);
   common.set.insert(common.set.end(), {g.quick ? "warmup=500ms" : "warmup=1s", "floor=50ms"});
+  if (!g.client.empty()) {
+    const std::vector<std::string> client = read_client(g.client).settings();
+    common.set.insert(common.set.end(), client.begin(), client.end());
+  }
   common.set.insert(common.set.end(), g.set.begin(), g.set.end());
   plan.job = g.job;
   plan.candidate = read_side(common, "candidate", g.candidate);
@@ -235,8 +241,10 @@ void declare_sides(CLI::App& app, gate_options& g) {
           "servers for both the baseline and the candidate: a URL, local:NAME or memory:");
   declare_set(app, g.set,
               "override a job key for both the baseline and the candidate (repeatable)");
+  declare_client(app, g.client);
   declare_each(app, "--baseline", g.baseline, "SIDE",
-               "settings for the baseline only: any of on=TARGET, lock=LOCK, a job's KEY=VALUE, "
+               "settings for the baseline only: any of on=TARGET, lock=LOCK, client=FILE, a job's "
+               "KEY=VALUE, "
                "and with=PATH to run another lockmark executable");
   declare_each(app, "--candidate", g.candidate, "SIDE",
                "settings for the candidate only, in the same form as --baseline");

@@ -11,6 +11,7 @@
 #include "harness/config/redaction.hpp"
 #include "harness/config/settings.hpp"
 #include "harness/config/target.hpp"
+#include "program/runner/client_option.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -36,7 +37,8 @@ std::string program_at(const std::string& name, const std::string& path) {
 
 bool is_side_key(const std::string& key) {
   const auto matches = [&key](const auto& option) { return matches_glob(option.name, key); };
-  return key == "on" || key == "with" || std::ranges::any_of(config::job_options(), matches);
+  return key == "on" || key == "with" || key == "client" ||
+         std::ranges::any_of(config::job_options(), matches);
 }
 
 }  // namespace
@@ -103,6 +105,9 @@ gate_side read_side(gate_side common, const std::string& name,
       }
       if (key == "with") {
         side.program = program_at(name, word.substr(equals + 1));
+      } else if (key == "client") {
+        const std::vector<std::string> client = read_client(word.substr(equals + 1)).settings();
+        side.set.insert(side.set.end(), client.begin(), client.end());
       } else if (const auto wrong = config::key_problem(key)) {
         throw usage_error("--{}: {}", name, wrong->sentence);
       } else {

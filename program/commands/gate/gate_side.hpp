@@ -3,8 +3,8 @@
 //   --baseline 'on=redis://old:6379 lock=redis/lua hold=1ms with=build/main/lockmark'
 //
 // Words are separated by blanks, except within quotes or parentheses. on=TARGET is the target,
-// with= the lockmark that runs it, and every other KEY=VALUE overrides the job. Anything left out
-// is the same as on the other side.
+// with= the lockmark that runs it, client= its adapter, and every other KEY=VALUE overrides the
+// job. Anything left out is the same as on the other side.
 #pragma once
 
 #include <memory>

@@ -4,6 +4,7 @@
 #include "program/commands/table/table_maker.hpp"
 #include "program/console/declare.hpp"
 #include "program/runner/agents.hpp"
+#include "program/runner/client_option.hpp"
 #include "program/runner/jobs.hpp"
 #include "program/runner/traces.hpp"
 
@@ -76,6 +77,8 @@ command_action table_command(CLI::App& app, const context& c) {
   declare_table_depth(app, *g);
   declare(app, "--locks", g->locks, "LOCK",
           "test only the locks that match these glob patterns, such as 'redis/*'");
+  const auto client = std::make_shared<std::string>();
+  declare_client(app, *client);
   declare(app, "--topologies", g->topologies, "TOPOLOGY",
           "use only the topologies that match these glob patterns");
   app.add_option("--scenarios", g->scenarios,
@@ -103,8 +106,9 @@ command_action table_command(CLI::App& app, const context& c) {
       "  lockmark table\n"
       "  lockmark table --on local:redis --sweep clients=4,16,64\n"
       "  lockmark table --on redis://10.0.0.1 --locks 'redis/*' --scenarios contended");
-  return [c, g] {
+  return [c, g, client] {
     interrupts();
+    select_client(*client, g->locks, g->set);
     complete_options(*g);
     table_maker(c, *g, nullptr, nullptr).check_jobs();  // before waiting for agents
     if (!g->load.trace.empty()) recording_of(g->load.trace);

@@ -1,0 +1,32 @@
+// Appends an adapter's standard error to a file, without secrets.
+#pragma once
+
+#include <cstddef>
+#include <filesystem>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace lockmark::exec {
+
+// Several processes may share one file. Write errors are ignored, because the log is optional.
+class adapter_log {
+ public:
+  // An empty `file` disables the log. Each line starts with `source`.
+  adapter_log(std::filesystem::path file, std::string source, std::vector<std::string> secrets);
+
+  // Writes the complete lines. A secret could be split between two calls, so the rest waits.
+  void add(std::string_view bytes);
+  void finish();
+
+ private:
+  void write_lines(std::string_view lines);
+
+  std::filesystem::path file_;
+  std::string source_;
+  std::vector<std::string> secrets_;
+  std::string unfinished_;
+  std::size_t written_ = 0;
+};
+
+}  // namespace lockmark::exec

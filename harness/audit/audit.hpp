@@ -1,0 +1,37 @@
+// Runs the cases of an audit in parallel, and repeats those that fail.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "harness/audit/catalogue.hpp"
+#include "harness/server_admin.hpp"
+
+namespace lockmark::audit {
+
+struct audit_plan {
+  std::vector<std::string> only{};  // globs of case ids; empty selects all cases
+  bool lists_only = false;          // the cases are found, but not run
+  std::uint32_t lanes = 12;
+  const std::atomic<int>* interrupts = nullptr;
+  // Marks the run as in progress on a user's server. May be empty.
+  std::function<std::unique_ptr<server_admin>(loop&, const std::string& run_id)> make_admin{};
+  std::function<void(std::size_t done, std::size_t all)> on_progress{};
+};
+
+// Fills in the fields of the result that describe the lock and the cases. Throws no_server if the
+// client cannot acquire a free lock, and usage_error if a glob matches no case.
+audit_result run_audit(const subject& s, const audit_plan& plan);
+
+// Every case that can be known without a server. Explored faults appear as PHASE.FAULT.N.
+std::vector<audit_case> all_cases(const subject& s);
+
+// One attempt on a run of its own, for tests. A lock in this process runs in simulated time. Data
+// that is left on the server afterwards is a failure.
+attempt attempt_once(const subject& s, const audit_case& which);
+
+}  // namespace lockmark::audit

@@ -1,0 +1,30 @@
+// The cases of an audit: their stable ids, and the locks that they apply to.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "harness/audit/stage.hpp"
+
+namespace lockmark::audit {
+
+enum class isolation : std::uint8_t {
+  none,
+  own_run,  // it wipes the run's data
+  alone,    // it disturbs the server, so it runs after all other cases
+};
+
+struct audit_case {
+  std::string id;
+  std::string title;
+  stage::script play{};
+  std::string skip_reason{};  // empty if the case applies
+  isolation needs = isolation::none;
+  bool is_slow = false;  // it waits for a lease or a session to expire under a fault
+};
+
+// Every scripted check, including those that do not apply to this lock.
+std::vector<audit_case> scripted_cases(const subject& s);
+
+}  // namespace lockmark::audit

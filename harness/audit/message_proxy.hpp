@@ -1,0 +1,93 @@
+// A proxy between one client and its servers that can stop at a chosen request or reply.
+//
+// It runs on the audit's event loop and listens on 127.0.0.1 only. It delays or drops traffic, and
+// never changes or adds any.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "harness/async/loop.hpp"
+#include "harness/faults/proxy/detour.hpp"
+#include "harness/framing.hpp"
+
+namespace lockmark::audit {
+
+enum class proxy_mode : std::uint8_t {
+  pass,
+  drop_replies,  // requests pass; the first reply is dropped, and then the mode is `cut`
+  silent,        // accepts connections and discards all traffic
+  cut,           // resets all connections and refuses new ones
+  hold,          // keeps all traffic until the mode changes
+};
+
+struct breakpoint {
+  std::function<bool(const wire_message& request)> matches{};
+  bool at_reply = false;  // stop before the reply instead of before the request
+};
+
+struct breakpoint_state {
+  bool matched = false;         // the client sent the request
+  bool stopped = false;         // the request or its reply is being held back
+  bool client_gave_up = false;  // it closed that connection, or sent the request again
+};
+
+class message_proxy {
+ public:
+  // Throws std::runtime_error if a host is unknown or no port is free.
+  message_proxy(loop& l, const std::vector<config::host_port>& servers, framer_factory framing);
+  ~message_proxy();
+  message_proxy(const message_proxy&) = delete;
+  message_proxy& operator=(const message_proxy&) = delete;
+  message_proxy(message_proxy&&) = delete;
+  message_proxy& operator=(message_proxy&&) = delete;
+
+  // The proxy's address for each server.
+  const faults::detours& addresses() const { return addresses_; }
+
+  void set(proxy_mode mode);
+  void set(std::size_t server, proxy_mode mode);
+
+  // Only one direction of one connection stops. Other connections are not affected.
+  void stop_at(breakpoint where);
+  const breakpoint_state& state() const { return state_; }
+  // Both remove the breakpoint. The first delivers what was held back, and the second drops it and
+  // resets the connection.
+  void resume();
+  void reset_stopped_connection();
+
+  // Called for a request when it is forwarded or stopped, and for other messages when they arrive.
+  std::function<void(std::uint64_t connection, const wire_message&)> on_message;
+
+ private:
+  struct door;
+  struct direction;
+  struct connection;
+
+  void accept_all(door& at);
+  void change_mode(door& at, proxy_mode mode);
+  void carry(connection& c);
+  bool receive(connection& c, direction& way);
+  bool forward(connection& c, direction& way);
+  bool stops_at(connection& c, const wire_message& message);
+  void drop(std::uint64_t number);
+
+  loop& loop_;
+  framer_factory framing_;
+  faults::detours addresses_;
+  std::vector<std::unique_ptr<door>> doors_;
+  std::map<std::uint64_t, std::unique_ptr<connection>> connections_;
+  std::uint64_t last_connection_ = 0;
+  bool cuts_all_ = false;  // drop_replies was set for all servers together
+
+  breakpoint breakpoint_;
+  breakpoint_state state_;
+  std::uint64_t stopped_connection_ = 0;
+  wire_message stopped_request_;
+};
+
+}  // namespace lockmark::audit

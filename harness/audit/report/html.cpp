@@ -1,0 +1,86 @@
+// The result of an audit as a page with a sequence diagram for each case.
+#include <algorithm>
+#include <array>
+
+#include "harness/audit/report/formats.hpp"
+#include "harness/base/lists.hpp"
+#include "harness/report/html/template.hpp"
+
+namespace lockmark::audit {
+
+extern const lockmark::templates::texts templates;
+
+namespace {
+
+using page_data = lockmark::templates::json;
+
+// A grid with the times in column 1, and one column to the right of each client's lifeline.
+page_data diagram_data(const std::vector<trace_event>& events) {
+  std::vector<std::string> clients = distinct(events, &trace_event::who);
+  std::ranges::sort(clients);
+  const auto column_of = [&clients](const std::string& who) {
+    return std::ranges::find(clients, who) - clients.begin() + 2;
+  };
+  page_data data{{"rows", events.size()}, {"lanes", clients.size()}};
+  for (const std::string& who : clients) {
+    data["clients"].push_back({{"who", who}, {"column", column_of(who)}});
+  }
+  std::size_t row = 1;
+  for (const trace_event& e : events) {
+    const bool is_request = e.kind == event_kind::request;
+    const bool is_from_server = e.kind == event_kind::from_server;
+    data["events"].push_back({{"row", ++row},
+                              {"column", column_of(e.who)},
+                              {"who", e.who},
+                              {"ms", std::to_string(e.at / std::chrono::milliseconds{1})},
+                              {"request", is_request ? e.text : ""},
+                              {"reply", is_from_server ? e.text : e.reply},
+                              {"remark", is_request || is_from_server ? "" : e.text},
+                              {"is_fault", e.kind == event_kind::intervention},
+                              {"repeats", e.repeats > 1 ? std::to_string(e.repeats) : ""}});
+  }
+  return data;
+}
+
+page_data group_data(const audit_result& r, const finding_group& g) {
+  constexpr std::array<const char*, 4> classes{"plain", "good", "doubtful", "bad"};
+  page_data data{
+      {"verdict", name_of(g.is)},
+      {"tone", g.is_accepted ? "doubtful" : classes.at(static_cast<std::size_t>(tone_of(g.is)))},
+      {"finding", g.finding},
+      {"accepted", g.is_accepted}};
+  for (const case_result* c : g.cases) {
+    page_data one{{"id", c->id},
+                  {"about", c->title},
+                  {"is_open", c == g.cases.front() && c->fails_audit()},
+                  {"is_skipped", g.is == verdict::skip},
+                  {"rerun", rerun_hint(r, *c)}};
+    if (!c->shown.events.empty()) one["diagram"] = diagram_data(c->shown.events);
+    data["cases"].push_back(std::move(one));
+  }
+  return data;
+}
+
+}  // namespace
+
+std::string audit_html(const audit_result& r) {
+  const bool fails = std::ranges::any_of(r.cases, &case_result::fails_audit);
+  page_data data{{"title", title_of(r)},
+                 {"summary", summary_of(r)},
+                 {"overall", fails           ? "bad"
+                             : r.is_complete ? "good"
+                                             : "doubtful"},
+                 {"method", method_of(r)},
+                 {"notes", r.notes},
+                 {"started", r.started_utc},
+                 {"report_css", report::html::assets.at("report_css")},
+                 {"lockmark_version", report::html::assets.at("lockmark_version")}};
+  for (const verdict v :
+       {verdict::fail, verdict::inconclusive, verdict::limit, verdict::pass, verdict::skip}) {
+    for (const finding_group& g : grouped(r, v)) data["groups"].push_back(group_data(r, g));
+  }
+  const lockmark::templates::kind markup{templates, lockmark::templates::in_markup};
+  return lockmark::templates::filled(markup, "audit", data) + "\n";
+}
+
+}  // namespace lockmark::audit

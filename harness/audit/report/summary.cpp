@@ -1,0 +1,62 @@
+// The sentences and groups that all formats share.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "harness/audit/report/formats.hpp"
+#include "harness/base/lists.hpp"
+#include "harness/config/quantity.hpp"
+
+namespace lockmark::audit {
+
+std::vector<finding_group> grouped(const audit_result& r, verdict is) {
+  std::vector<finding_group> groups;
+  for (const case_result& c : r.cases) {
+    if (c.shown.is != is) continue;
+    auto group = std::ranges::find_if(groups, [&c](const finding_group& g) {
+      return g.finding == c.shown.finding && g.is_accepted == c.is_accepted;
+    });
+    if (group == groups.end()) group = groups.insert(group, {is, c.shown.finding, c.is_accepted});
+    group->cases.push_back(&c);
+  }
+  return groups;
+}
+
+report::tone tone_of(verdict v) {
+  if (v == verdict::pass) return report::tone::good;
+  if (v == verdict::fail) return report::tone::bad;
+  return v == verdict::skip ? report::tone::plain : report::tone::doubtful;
+}
+
+std::string title_of(const audit_result& r) {
+  return fmt::format("{}{} on {}", r.lock, r.client.empty() ? "" : " (" + r.client + ")", r.target);
+}
+
+std::string summary_of(const audit_result& r) {
+  std::vector<std::string> parts;
+  for (const verdict v :
+       {verdict::fail, verdict::inconclusive, verdict::limit, verdict::pass, verdict::skip}) {
+    const auto count = std::ranges::count(r.cases, v, [](const auto& c) { return c.shown.is; });
+    if (count == 0 && v != verdict::fail) continue;
+    parts.push_back(fmt::format("{} {}", count, name_of(v)));
+  }
+  const auto accepted = std::ranges::count_if(r.cases, &case_result::is_accepted);
+  if (accepted > 0) parts.front() += fmt::format(" ({} accepted)", accepted);
+  return fmt::format("{} in {:.0f} s", joined(parts),
+                     std::chrono::duration<double>(r.took).count());
+}
+
+std::string method_of(const audit_result& r) {
+  return fmt::format(
+      "{}: {}. Cases that wait for expiry use a lease of {} and a session timeout of {}.",
+      r.features_are_assumed ? "Assumed features (the adapter declares none)" : "Features",
+      r.features, config::print_duration(r.lease), config::print_duration(r.session_timeout));
+}
+
+std::string rerun_hint(const audit_result& r, const case_result& c) {
+  const std::string command = fmt::format("Rerun: {} --case {}", r.rerun, c.id);
+  if (c.shown.is != verdict::fail) return command;
+  return fmt::format("Reproduced {} of {} times. {}", c.failures, c.attempts, command);
+}
+
+}  // namespace lockmark::audit

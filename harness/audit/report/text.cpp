@@ -1,0 +1,165 @@
+// The result of an audit for a terminal or a log.
+#include "harness/report/text.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+#include <span>
+#include <utility>
+
+#include "harness/audit/report/formats.hpp"
+#include "harness/base/lists.hpp"
+
+namespace lockmark::audit {
+namespace {
+
+constexpr std::size_t verdict_columns = 7;
+constexpr std::size_t usual_trace_events = 24;
+
+// "a.b.1, a.b.2, a.c.1" becomes "a.b.1-2, a.c.1".
+std::string id_list(std::span<const case_result* const> cases) {
+  const auto split = [](const std::string& id) {
+    const auto dot = id.rfind('.');
+    const bool is_numbered = id.find_first_not_of("0123456789", dot + 1) == std::string::npos;
+    return std::pair{id.substr(0, dot), is_numbered ? std::stoi(id.substr(dot + 1)) : -1};
+  };
+  std::vector<std::string> parts;
+  for (std::size_t first = 0; first < cases.size();) {
+    auto last = split(cases[first]->id);
+    std::size_t next = first + 1;
+    for (; next < cases.size() && split(cases[next]->id) == std::pair{last.first, last.second + 1};
+         ++next) {
+      ++last.second;
+    }
+    parts.push_back(cases[first]->id + (next > first + 1 ? fmt::format("-{}", last.second) : ""));
+    first = next;
+  }
+  return joined(parts);
+}
+
+class text_writer {
+ public:
+  text_writer(const audit_result& r, std::size_t width, const report::style& look)
+      : result_(r), width_(std::max<std::size_t>(width, 60)), look_(look) {}
+
+  std::string write(bool is_verbose) {
+    add_wrapped(title_of(result_), 0);
+    add_wrapped(method_of(result_), 0);
+    text_ += '\n';
+    if (is_verbose) {
+      for (const case_result& c : result_.cases) add_case(c);
+    } else {
+      add_groups();
+    }
+    text_ += '\n';
+    for (const std::string& note : result_.notes) add_wrapped("Note: " + note, 0);
+    const bool fails = std::ranges::any_of(result_.cases, &case_result::fails_audit);
+    return text_ +
+           look_.paint(summary_of(result_), fails ? report::tone::bad : report::tone::good) + '\n';
+  }
+
+ private:
+  void add_wrapped(const std::string& text, std::size_t indent) {
+    for (const std::string& line : report::wrapped(text, width_ - indent)) {
+      text_ += std::string(indent, ' ') + line + '\n';
+    }
+  }
+
+  void add_verdict(verdict v, const std::string& text) {
+    const std::string label = fmt::format("{:<{}} ", name_of(v), verdict_columns - 1);
+    std::string start = look_.paint(label, tone_of(v));
+    for (const std::string& line : report::wrapped(text, width_ - label.size())) {
+      text_ += std::exchange(start, std::string(verdict_columns, ' ')) + line + '\n';
+    }
+  }
+
+  // The command stays on one line, so that it can be copied.
+  void add_evidence(const case_result& c, std::size_t max_events) {
+    for (const std::string& line :
+         trace_lines(c.shown.events, width_ - verdict_columns, max_events)) {
+      text_ += std::string(verdict_columns, ' ') + line + '\n';
+    }
+    text_ += std::string(verdict_columns, ' ') + rerun_hint(result_, c) + '\n';
+  }
+
+  void add_case(const case_result& c) {
+    add_verdict(c.shown.is,
+                fmt::format("{}: {}{}", c.id, c.shown.finding.empty() ? c.title : c.shown.finding,
+                            c.is_accepted ? " (accepted)" : ""));
+    if (!c.shown.events.empty()) add_evidence(c, std::numeric_limits<std::size_t>::max());
+  }
+
+  void add_groups() {
+    for (const finding_group& g : grouped(result_, verdict::pass)) {
+      const auto areas =
+          distinct(g.cases, [](const case_result* c) { return c->id.substr(0, c->id.find('.')); });
+      add_verdict(g.is, fmt::format("{} {}: {}", g.cases.size(),
+                                    g.cases.size() == 1 ? "case" : "cases", joined(areas)));
+    }
+    for (const finding_group& g : grouped(result_, verdict::skip)) {
+      add_verdict(g.is, fmt::format("{} ({})", g.finding,
+                                    g.cases.size() > 2 ? fmt::format("{} cases", g.cases.size())
+                                                       : id_list(g.cases)));
+    }
+    for (const verdict v : {verdict::limit, verdict::inconclusive, verdict::fail}) {
+      for (const finding_group& g : grouped(result_, v)) add_finding(g);
+    }
+  }
+
+  void add_finding(const finding_group& g) {
+    const bool shows_trace = g.is == verdict::fail && !g.is_accepted;
+    if (shows_trace) text_ += '\n';
+    add_verdict(g.is, fmt::format("{}: {}{}", g.cases.front()->id, g.finding,
+                                  g.is_accepted ? " (accepted)" : ""));
+    if (shows_trace) add_evidence(*g.cases.front(), usual_trace_events);
+    if (g.cases.size() > 1) {
+      add_wrapped("Also in " + id_list(std::span(g.cases).subspan(1)), verdict_columns);
+    }
+  }
+
+  const audit_result& result_;
+  std::size_t width_;
+  const report::style& look_;
+  std::string text_;
+};
+
+std::string shortened(const std::string& text, std::size_t width) {
+  return text.size() <= width ? text : text.substr(0, width - 3) + "...";
+}
+
+std::string event_text(const trace_event& e, std::size_t width) {
+  const std::string repeats = e.repeats > 1 ? fmt::format(" ({} times)", e.repeats) : "";
+  if (e.kind == event_kind::intervention) return "** " + e.text;
+  width -= repeats.size();
+  if (e.kind == event_kind::call) return shortened(e.text, width) + repeats;
+  if (e.kind == event_kind::from_server) return shortened("  <- " + e.text, width) + repeats;
+  const std::string reply = e.reply.empty() ? "" : " -> " + shortened(e.reply, width / 3);
+  return shortened("  " + e.text, width - reply.size()) + reply + repeats;
+}
+
+}  // namespace
+
+std::vector<std::string> trace_lines(const std::vector<trace_event>& events, std::size_t width,
+                                     std::size_t max_events) {
+  constexpr std::size_t start_columns = 13;
+  const std::size_t left_out = events.size() - std::min(events.size(), max_events);
+  std::vector<std::string> lines;
+  for (std::size_t n = 0; n < events.size(); ++n) {
+    if (left_out > 0 && n == max_events / 2) {
+      lines.push_back(fmt::format("{:>{}}({} more events)", "", start_columns, left_out));
+      n += left_out;
+    }
+    const trace_event& e = events[n];
+    lines.push_back(fmt::format("{:>5} ms  {:<2} {}", e.at / std::chrono::milliseconds{1}, e.who,
+                                event_text(e, width - start_columns)));
+  }
+  return lines;
+}
+
+std::string audit_text(const audit_result& r, std::size_t width, const report::style& look,
+                       bool is_verbose) {
+  return text_writer(r, width, look).write(is_verbose);
+}
+
+}  // namespace lockmark::audit

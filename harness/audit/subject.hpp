@@ -1,0 +1,88 @@
+// The lock under audit, its servers, and the times that the cases use.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "harness/external_session.hpp"
+#include "harness/framing.hpp"
+
+namespace lockmark::audit {
+
+struct subject {
+  lock_kind kind{};
+  std::string target{};  // the URL, with its password
+
+  // Servers that the URL does not name, such as Sentinel's primary, as "host:port".
+  std::vector<std::string> hidden_servers{};
+
+  option_values options{};  // those that differ from their defaults
+  std::string label{};      // tells the variants of one lock apart in tests
+  std::string prefix{};     // see names::prefix
+
+  connection_mode connections{};
+  std::uint32_t min_clients = 1;  // in each session
+  bool large_key_space = false;
+
+  // The other half of a read-write lock. At most one of them has a `make` function.
+  lock_kind writer{};
+  lock_kind reader{};
+
+  // The lock is an external client, so lockmark's conventions for drivers do not apply to it. Its
+  // handshake adds to kind.has. If it declares no features, it is assumed to have `assumed`.
+  bool is_external = false;
+  features assumed{};
+  declared_client client{};
+
+  bool release_checks_owner = true;  // false: the tests expect the ownership cases to fail
+  bool renews_itself = false;        // a watchdog renews the lease
+  // False: acquire starts with a request that cannot take the lock, such as BEGIN.
+  bool first_request_takes = true;
+  bool quorum = false;  // a majority of the URL's hosts grants the lock
+  bool url_takes_password = true;
+  bool in_process = false;    // there is no connection that a proxy could carry
+  bool is_simulated = false;  // the loop has a simulated clock, which would outrun a thread
+
+  duration lease = std::chrono::milliseconds{400};  // for the cases in which it expires
+  duration session_timeout = std::chrono::seconds{4};
+  duration session_grace = std::chrono::seconds{2};  // a server may end a session this late
+  duration tolerance = std::chrono::seconds{5};      // a call may take this much too long
+
+  framer_factory framing{};
+  std::vector<std::string> secrets{};  // removed from traces
+  std::string client_log{};            // see driver_setup
+  std::function<std::string()> new_run_id{};
+
+  // Kills the server and starts it again. Empty if lockmark does not own the server.
+  std::function<void()> restart_server{};
+
+  // The number of leader elections so far. An election can leave calls in doubt.
+  std::function<std::uint64_t()> elections{};
+
+  // Lists the run's data on the server without using the driver.
+  std::function<std::vector<std::string>(const std::string& target, const names& run)> leftovers{};
+
+  bool has(feature f) const { return kind.has.has(f); }
+  bool has_writer() const { return writer.make != nullptr; }
+  bool has_reader() const { return reader.make != nullptr; }
+  // The lock ends when the connection closes.
+  bool is_connection_bound() const {
+    return has(feature::session_bound) && !has(feature::session_timeout);
+  }
+  // The lock ends when its holder is silent for long enough.
+  bool can_expire() const { return has(feature::lease) || has(feature::session_timeout); }
+};
+
+// The lock's defaults, overridden by those of `given` that it accepts.
+option_values options_of(const lock_kind& kind, const option_values& given);
+
+// The number of owners that may hold a key at once, or 0 for any number.
+std::uint32_t most_holders(const subject& s);
+
+// Applies an external client's handshake.
+void adopt_handshake(subject& s, const description& about);
+
+}  // namespace lockmark::audit

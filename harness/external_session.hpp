@@ -1,0 +1,68 @@
+// The additional contract of a lock client that runs in its own process.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "harness/driver.hpp"
+
+namespace lockmark {
+
+// The contents of an adapter's handshake, read from the description that prepare() returns.
+struct declared_client {
+  std::string version{};
+  std::string label{};
+  features has{};
+  bool lists_features = false;    // older adapters may declare nothing
+  bool has_watchdog = false;      // the library renews the lease by itself
+  bool can_cancel = false;        // an acquire in progress can be cancelled
+  bool reports_validity = false;  // grant::valid_until comes from the library
+  bool has_no_timeout = false;    // the library's acquire waits without a limit
+};
+
+inline declared_client declared_in(const description& about) {
+  const auto value_of = [&about](std::string_view name) {
+    const auto found = std::ranges::find(about, name, &description::value_type::first);
+    return found == about.end() ? std::string{} : found->second;
+  };
+  const std::string listed = value_of("client.features");
+  const auto lists = [padded = ", " + listed + ", "](std::string_view name) {
+    return padded.find(", " + std::string(name) + ", ") != std::string::npos;
+  };
+  declared_client client{.version = value_of("client.version"),
+                         .label = value_of("client.label"),
+                         .lists_features = !listed.empty(),
+                         .has_watchdog = lists("watchdog"),
+                         .can_cancel = lists("cancel"),
+                         .reports_validity = lists("validity"),
+                         .has_no_timeout = lists("no timeout")};
+  for (const auto& [bit, name] : feature_names) {
+    if (lists(name)) client.has = client.has | bit;
+  }
+  return client;
+}
+
+// The parts of a reply that an outcome does not carry.
+struct reply_details {
+  bool confirmed = true;   // false: the library does not report whether the caller owned the lock
+  bool cancelled = false;  // the acquire was refused because of cancel()
+  std::string error{};     // the library's exception, without secrets
+};
+
+class external_session : public session {
+ public:
+  // Sends a signal to the client's process group.
+  virtual void send_signal(int number) = 0;
+
+  // Asks the library to abandon this client's acquire. REQUIRES: declared_client::can_cancel.
+  virtual void cancel(std::uint32_t client) = 0;
+
+  // Makes every later call wait for the adapter's reply, however late it is.
+  virtual void wait_for_late_replies() = 0;
+
+  virtual const reply_details& last_reply(std::uint32_t client) const = 0;
+};
+
+}  // namespace lockmark

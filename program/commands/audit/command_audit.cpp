@@ -1,0 +1,227 @@
+// lockmark audit: checks one lock against the lock contract, with and without faults.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <memory>
+
+#include "harness/audit/audit.hpp"
+#include "harness/audit/report/accepted.hpp"
+#include "harness/audit/report/formats.hpp"
+#include "harness/base/files.hpp"
+#include "harness/base/input_file.hpp"
+#include "harness/config/quantity.hpp"
+#include "harness/config/redaction.hpp"
+#include "program/commands/audit/audit_subject.hpp"
+#include "program/console/declare.hpp"
+#include "program/console/output_file.hpp"
+#include "program/console/progress.hpp"
+#include "program/console/terminal.hpp"
+#include "program/runner/admins.hpp"
+#include "program/runner/client_option.hpp"
+#include "program/runner/commands.hpp"
+#include "program/runner/execute.hpp"
+#include "program/runner/next_step.hpp"
+#include "program/runner/short_options.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct audit_options {
+  std::string target;
+  short_options given;
+  std::vector<std::string> set;
+  std::string lease = "2s";
+  std::string session_timeout;
+  audit::audit_plan plan;
+  std::string accept;
+  std::string format = "text";
+  std::string out = "runs";
+  std::string junit;
+  bool verbose = false;
+  bool quiet = false;
+};
+
+duration read_expiry(std::string_view option, const std::string& text) {
+  const auto value = config::parse_duration(text);
+  if (!value) throw usage_error("{}: {}", option, value.error().sentence);
+  if (*value < 1s || *value > 10s) throw usage_error("{}: must be between 1s and 10s", option);
+  return *value;
+}
+
+// The audit has no load, so most job keys would be ignored.
+void check_settings(const std::vector<std::string>& set) {
+  for (const std::string& setting : set) {
+    const std::string key = setting.substr(0, setting.find('='));
+    if (key.starts_with("options.") || key == "lock" || key == "prefix" || key == "connections") {
+      continue;
+    }
+    throw usage_error(
+        "--set {}: audit accepts only lock, options.NAME, prefix and connections; see also --lease "
+        "and --session-timeout",
+        config::redacted_argument(setting));
+  }
+}
+
+std::string rerun_command(const context& c, const audit_options& g) {
+  std::string command = own_name(c) + " audit";
+  const auto add = [&command](std::string_view option, const std::string& value) {
+    if (value.empty()) return;
+    command += fmt::format(" {} {}", option, shell_word(value));
+  };
+  add("--on", g.target.starts_with("local:") ? g.target : config::redacted_argument(g.target));
+  add("--lock", g.given.lock);
+  add("--client", g.given.client);
+  for (const std::string& setting : g.set) add("--set", config::redacted_argument(setting));
+  add("--lease", g.lease == audit_options{}.lease ? "" : g.lease);
+  add("--session-timeout", g.session_timeout);
+  return command;
+}
+
+int list_cases(const audit::audit_result& found, const std::string& format) {
+  nlohmann::ordered_json all = nlohmann::ordered_json::array();
+  for (const audit::case_result& c : found.cases) {
+    const std::string& reason = c.shown.finding;
+    all.push_back({{"id", c.id}, {"title", c.title}, {"skip_reason", reason}});
+    if (format == "json") continue;
+    fmt::print("{:<29} {}\n", c.id, reason.empty() ? c.title : "(skipped: " + reason + ")");
+  }
+  if (format == "json") print_result(all.dump(2) + "\n");
+  return 0;
+}
+
+int list_without_server(const std::string& format) {
+  audit::audit_result all;
+  for (const audit::audit_case& c : audit::all_cases({})) all.cases.push_back({c.id, c.title});
+  return list_cases(all, format);
+}
+
+audit::audit_result audit_target(const context& c, const audit_options& g,
+                                 const std::filesystem::path& folder) {
+  config::job job = find_job("contended", g.given, g.set).job;
+  const duration lease = read_expiry("--lease", g.lease);
+  const duration session_timeout =
+      read_expiry("--session-timeout", g.session_timeout.empty() ? "4s" : g.session_timeout);
+  progress_display display("audit", g.quiet);
+  inject::fault_needs needs;
+  needs.own_servers = true;
+  needs.kept_data = true;
+  resolved_target where = resolve_target(g.target, needs);
+  audit::subject s = audit_subject(c.known, where, job);
+  s.lease = lease;
+  s.session_timeout = g.session_timeout.empty() && where.own ? 3s : session_timeout;
+  if (!g.plan.lists_only) {
+    create_private_folders(folder);
+    s.client_log = folder / "adapter.log";
+  }
+  audit::audit_plan plan = g.plan;
+  plan.interrupts = &interrupts();
+  plan.make_admin = [&where, &job](loop& l, const std::string& run_id) {
+    const admin_maker make = admin_for(where, job, run_id);
+    return make ? make(l) : nullptr;
+  };
+  if (screen_of(stderr).in_place) {
+    plan.on_progress = [&display](std::size_t done, std::size_t all) {
+      display.announce(fmt::format("{} of {} cases", done, all));
+    };
+  }
+  display.announce("recording the client's requests");
+  const std::string started = iso8601_utc(wall_time_ns());
+  audit::audit_result result = audit::run_audit(s, plan);
+  display.clear();
+  result.target = where.redacted;
+  result.started_utc = started;
+  result.rerun = rerun_command(c, g);
+  result.lock = printable(result.lock);
+  result.client = printable(result.client);
+  return result;
+}
+
+int audit_lock(const context& c, const audit_options& g) {
+  if (g.target.empty()) {
+    if (g.plan.lists_only) return list_without_server(g.format);
+    throw usage_error("--on is required; for example, --on local:redis starts a temporary server");
+  }
+  check_settings(g.set);
+  std::vector<std::string> accepted;
+  if (!g.accept.empty()) {
+    accepted = audit::read_accepted(read_input_file(g.accept, max_config_bytes), g.accept);
+  }
+  const output_file junit("--junit", g.junit);
+  interrupts();
+  const auto folder = std::filesystem::path(g.out) / (new_run_id() + "-audit");
+  audit::audit_result result;
+  try {
+    result = audit_target(c, g, folder);
+  } catch (...) {
+    std::error_code has_log;
+    std::filesystem::remove(folder, has_log);
+    throw;
+  }
+  if (g.plan.lists_only) return list_cases(result, g.format);
+
+  audit::apply_accepted(result, accepted);
+  const bool is_verbose = g.verbose || result.cases.size() == 1;
+  print_result(g.format == "json" ? audit::audit_json(result)
+                                  : audit::audit_text(result, width_of(stdout),
+                                                      style_of(screen_of(stdout)), is_verbose));
+  const bool is_saved = save(folder / "audit.json", audit::audit_json(result)) &&
+                        save(folder / "accept.txt", audit::accepted_text(result)) &&
+                        save(folder / "audit.html", audit::audit_html(result));
+  if (junit) junit.write(audit::audit_junit(result));
+  if (is_saved && !g.quiet) fmt::print(stderr, "report: {}\n", (folder / "audit.html").string());
+  if (std::ranges::any_of(result.cases, &audit::case_result::fails_audit)) return 1;
+  if (!result.is_complete) return 3;
+  return is_saved ? 0 : 2;
+}
+
+void declare_audit_outputs(CLI::App& app, audit_options& g) {
+  declare(app, "--accept", g.accept, "FILE",
+          "do not fail on the cases that this file lists, such as a copy of accept.txt from an "
+          "earlier audit");
+  declare_format(app, g.format, "output format", {"text", "json"});
+  declare(app, "--out", g.out, "DIR",
+          "parent of the folder for audit.html, audit.json, accept.txt and adapter.log");
+  declare(app, "--junit", g.junit, "FILE", "also write the results to this file as JUnit XML");
+  app.add_flag("--verbose", g.verbose, "print every case with its trace");
+  app.add_flag("--quiet", g.quiet, "suppress progress messages");
+}
+
+}  // namespace
+
+command_action audit_command(CLI::App& app, const context& c) {
+  const auto g = std::make_shared<audit_options>();
+  declare(app, "--on", g->target, "TARGET", "servers to use: a URL, local:NAME or memory:");
+  declare(app, "--lock", g->given.lock, "LOCK", "lock to audit, such as redis/lua");
+  declare_client(app, g->given.client);
+  declare_set(app, g->set, "set options.NAME, prefix or connections (repeatable)");
+  declare_each(app, "--case", g->plan.only, "ID",
+               "run only the cases that match this id or glob pattern (repeatable)");
+  app.add_flag("--list", g->plan.lists_only,
+               "list the cases instead of running them; with --on, list those for this lock");
+  declare(app, "--lease", g->lease, "TIME", "lease for the cases that let it expire");
+  declare(app, "--session-timeout", g->session_timeout, "TIME",
+          "session timeout for those cases (default: 3s on local: servers, otherwise 4s)");
+  app.add_option("--parallel", g->plan.lanes, "number of cases that run at the same time")
+      ->type_name("N")
+      ->check(CLI::Range(1, 64))
+      ->capture_default_str();
+  declare_audit_outputs(app, *g);
+  app.footer(
+      "Faults are injected only into lockmark's own connections and client processes. Only a "
+      "local: server is restarted.\n\n"
+      "Exit status:\n"
+      "  0  no case failed, apart from accepted ones\n"
+      "  1  a case failed\n"
+      "  2  usage error, or the client could not acquire a free lock\n"
+      "  3  interrupted\n\n"
+      "Examples:\n"
+      "  lockmark audit --on local:redis --client my_lock.py\n"
+      "  lockmark audit --on local:redis --client redisson --case 'acquire.*'\n"
+      "  lockmark audit --on local:zookeeper --junit audit.xml --accept known.txt");
+  return [c, g] { return audit_lock(c, *g); };
+}
+
+}  // namespace lockmark::cli

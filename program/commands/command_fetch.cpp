@@ -1,0 +1,75 @@
+// lockmark fetch: downloads a shipped client's library and builds its adapter.
+#include <fmt/format.h>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <memory>
+#include <system_error>
+
+#include "drivers/exec/adapter_files.hpp"
+#include "drivers/exec/exec.hpp"
+#include "harness/base/lists.hpp"
+#include "harness/config/redaction.hpp"
+#include "program/runner/commands.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+// Returns whether the script succeeded. It prints its own errors.
+bool run_build_script(std::vector<std::string> arguments) {
+  arguments.insert(arguments.begin(), exec::adapter_sources() / "build");
+  std::vector<char*> argv;
+  argv.reserve(arguments.size() + 1);
+  for (std::string& word : arguments) argv.push_back(word.data());
+  argv.push_back(nullptr);
+  pid_t script = 0;
+  const int error = posix_spawn(&script, argv.front(), nullptr, nullptr, argv.data(), environ);
+  if (error != 0) {
+    throw std::system_error(error, std::generic_category(), "cannot run " + arguments.front());
+  }
+  int status = 0;
+  while (waitpid(script, &status, 0) < 0 && errno == EINTR) continue;
+  return status == 0;
+}
+
+int fetch_clients(const std::vector<std::string>& wanted) {
+  if (wanted.empty()) return run_build_script({"--list"}) ? 0 : 2;
+  const std::vector<std::string> shipped = exec::shipped_clients();
+  std::vector<std::string> arguments{"--to", std::filesystem::absolute(exec::fetch_folder())};
+  for (const std::string& given : wanted) {
+    const std::string client = given.starts_with("exec/") ? given.substr(5) : given;
+    const std::string name = client.substr(0, client.find('@'));
+    const std::string version = client.substr(std::min(name.size() + 1, client.size()));
+    if (std::ranges::count(shipped, name) == 0 || !exec::is_version(version)) {
+      throw usage_error("cannot fetch {}; expected NAME or NAME@VERSION, where NAME is one of {}",
+                        config::redacted_argument(given), joined(shipped));
+    }
+    arguments.push_back(version.empty() ? name : client);
+  }
+  return run_build_script(arguments) ? 0 : 2;
+}
+
+}  // namespace
+
+command_action fetch_command(CLI::App& app, const context& /*c*/) {
+  const auto wanted = std::make_shared<std::vector<std::string>>();
+  app.add_option("clients", *wanted,
+                 "clients to fetch, as NAME or NAME@VERSION; omit this argument to list the "
+                 "clients and their default versions")
+      ->type_name("CLIENT");
+  app.footer(
+      "The library is downloaded with its language's package manager (mvn, pip, go or npm) into "
+      "~/.cache/lockmark/clients.\n\n"
+      "Exit status:\n"
+      "  0  the clients are ready\n"
+      "  2  usage error, or a download or build failed\n\n"
+      "Examples:\n"
+      "  lockmark fetch redisson@3.52.0\n"
+      "  lockmark audit --on local:redis --client redisson@3.52.0");
+  return [wanted] { return fetch_clients(*wanted); };
+}
+
+}  // namespace lockmark::cli
