@@ -10,7 +10,10 @@ require (
 	github.com/redis/go-redis/v9 v9.7.3
 	go.etcd.io/etcd/api/v3 v3.5.9
 	go.etcd.io/etcd/client/v3 v3.5.9
+	lockmark v0.0.0
 )
+
+replace lockmark => ../sdk/go
 
 require (
 	github.com/cespare/xxhash/v2 v2.2.0 // indirect

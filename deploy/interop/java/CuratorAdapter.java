@@ -1,8 +1,13 @@
-// Curator's lock recipes, newest and 5.4 alike.
-import java.util.HashMap;
+// Curator's lock recipes. A handle is an InterProcessLock, or a Lease of a semaphore.
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import lockmark.Adapter;
+import lockmark.Call;
+import lockmark.Setup;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.recipes.locks.InterProcessLock;
@@ -14,76 +19,96 @@ import org.apache.curator.framework.recipes.locks.Lease;
 import org.apache.curator.retry.ExponentialBackoffRetry;
 import org.apache.zookeeper.KeeperException;
 
-public final class CuratorAdapter extends Adapter {
+public final class CuratorAdapter extends Adapter<Object> {
+  private static final int LOCKS_PER_CLIENT = 256;
+
+  private Setup setup;
   private CuratorFramework curator;
   private String kind;
-  private String chroot;
 
-  public static void main(String[] args) throws Exception { new CuratorAdapter().run(); }
+  // A writer can take the read lock only through the same object. Each client keeps just its most
+  // recently used objects, because keys may never repeat.
+  private final ThreadLocal<Map<String, InterProcessReadWriteLock>> readWriteLocks =
+      ThreadLocal.withInitial(() -> new LinkedHashMap<>(16, 0.75f, true) {
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<String, InterProcessReadWriteLock> eldest) {
+          return size() > LOCKS_PER_CLIENT;
+        }
+      });
+
+  public static void main(String[] args) { new CuratorAdapter().run(); }
 
   @Override
-  String connect() throws Exception {
-    kind = hello.option("kind", "mutex");
-    chroot = hello.server.path;
+  public void connect(Setup setup) throws Exception {
+    this.setup = setup;
+    kind = setup.option("kind", "mutex");
+    int connectMillis = (int) Math.max(1000, setup.connectTimeout.toMillis());
     var builder = CuratorFrameworkFactory.builder()
-        .connectString(String.join(",", hello.server.hosts))
-        .sessionTimeoutMs(hello.session_ms > 0 ? hello.session_ms : 10_000)
-        .connectionTimeoutMs(Math.max(1000, hello.within_ms))
+        .connectString(String.join(",", setup.hosts))
+        .sessionTimeoutMs((int) setup.sessionTimeout.toMillis())
+        .connectionTimeoutMs(connectMillis)
         .retryPolicy(new ExponentialBackoffRetry(1000, 3));
-    if (!hello.server.password.isEmpty()) {
-      String login = hello.server.user + ":" + hello.server.password;
-      builder.authorization("digest", login.getBytes("UTF-8"));
+    if (!setup.password.isEmpty()) {
+      String login = setup.user + ":" + setup.password;
+      builder.authorization("digest", login.getBytes(StandardCharsets.UTF_8));
     }
     curator = builder.build();
     curator.getConnectionStateListenable().addListener((client, state) -> {
-      // Curator's own rule: what is suspended is to be taken for lost.
-      if (hello.clients > 0) sayAlive(state.isConnected());
+      // Curator advises treating a suspended connection as a lost lock.
+      if (setup.clients > 0) setup.alive(state.isConnected());
     });
     curator.start();
-    if (!curator.blockUntilConnected(Math.max(1000, hello.within_ms), TimeUnit.MILLISECONDS)) {
-      throw new IllegalStateException("cannot open a session with " + hello.server.hosts);
+    if (!curator.blockUntilConnected(connectMillis, TimeUnit.MILLISECONDS)) {
+      throw new IllegalStateException("cannot open a session with " + setup.hosts);
     }
-    return "Curator " + versionOf(InterProcessMutex.class) + ", " + kind;
-  }
-
-  private InterProcessLock lock(String path) {
-    switch (kind) {
-      case "semaphore_mutex": return new InterProcessSemaphoreMutex(curator, path);
-      case "read": return new InterProcessReadWriteLock(curator, path).readLock();
-      case "write": return new InterProcessReadWriteLock(curator, path).writeLock();
-      case "downgraded": return new Downgraded(new InterProcessReadWriteLock(curator, path));
-      default: return new InterProcessMutex(curator, path);
-    }
+    setup.version = "Curator " + versionOf(InterProcessMutex.class) + ", " + kind;
+    setup.features.add("cancel");
+    if (Set.of("mutex", "read", "write").contains(kind)) setup.features.add("reentrant");
+    if (kind.equals("mutex")) setup.features.add("fair");
+    if (kind.equals("write")) setup.features.add("shared mode");
   }
 
   @Override
-  Client client(int number) {
-    return kind.equals("semaphore") ? new SemaphoreClient() : new LockClient();
+  public Object acquire(Call call) throws Exception {
+    String path = setup.path + call.name;
+    if (kind.equals("semaphore")) {
+      int permits = Integer.parseInt(setup.option("permits", "3"));
+      var semaphore = new InterProcessSemaphoreV2(curator, path, permits);
+      return semaphore.acquire(call.wait.toMillis(), TimeUnit.MILLISECONDS);
+    }
+    var lock = call.handle instanceof InterProcessLock held ? held : lock(path, call.shared);
+    return lock.acquire(call.wait.toMillis(), TimeUnit.MILLISECONDS) ? lock : null;
   }
 
-  private final class LockClient implements Client {
-    private final Map<Integer, InterProcessLock> locks = recentLocks();
-
-    private InterProcessLock lockOf(Call c) {
-      return locks.computeIfAbsent(c.key(), key -> lock(chroot + hello.prefix + c.name()));
+  // Curator does not report whether the node still existed.
+  @Override
+  public Boolean release(Object handle, Call call) throws Exception {
+    if (handle instanceof Lease lease) {
+      lease.close();
+      return null;
     }
-
-    @Override
-    public Ending acquire(Call c) throws Exception {
-      boolean got = lockOf(c).acquire(c.waitMs(), TimeUnit.MILLISECONDS);
-      return got ? Ending.granted() : Ending.refused("deadline");
-    }
-
-    @Override
-    public Ending release(Call c) throws Exception {
-      InterProcessLock lock = lockOf(c);
-      if (!lock.isAcquiredInThisProcess()) return Ending.NOT_OWNER;
-      lock.release();
-      return Ending.granted();
-    }
+    InterProcessLock lock = (InterProcessLock) handle;
+    if (!lock.isAcquiredInThisProcess()) return false;
+    lock.release();
+    return null;
   }
 
-  // The read lock of who had the write lock: it takes both, and gives up the write lock.
+  private InterProcessLock lock(String path, boolean shared) {
+    return switch (shared ? "read" : kind) {
+      case "semaphore_mutex" -> new InterProcessSemaphoreMutex(curator, path);
+      case "read" -> readWriteLock(path).readLock();
+      case "write" -> readWriteLock(path).writeLock();
+      case "downgraded" -> new Downgraded(readWriteLock(path));
+      default -> new InterProcessMutex(curator, path);
+    };
+  }
+
+  private InterProcessReadWriteLock readWriteLock(String path) {
+    return readWriteLocks.get().computeIfAbsent(
+        path, unused -> new InterProcessReadWriteLock(curator, path));
+  }
+
+  // Acquires the write lock and the read lock, then releases the write lock.
   private static final class Downgraded implements InterProcessLock {
     private final InterProcessLock reading;
     private final InterProcessLock writing;
@@ -114,34 +139,9 @@ public final class CuratorAdapter extends Adapter {
     public boolean isAcquiredInThisProcess() { return reading.isAcquiredInThisProcess(); }
   }
 
-  private final class SemaphoreClient implements Client {
-    private final Map<Integer, InterProcessSemaphoreV2> semaphores = recentLocks();
-    private final Map<Integer, Lease> leases = new HashMap<>();
-
-    @Override
-    public Ending acquire(Call c) throws Exception {
-      int permits = Integer.parseInt(hello.option("permits", "3"));
-      var semaphore = semaphores.computeIfAbsent(
-          c.key(),
-          key -> new InterProcessSemaphoreV2(curator, chroot + hello.prefix + c.name(), permits));
-      Lease lease = semaphore.acquire(c.waitMs(), TimeUnit.MILLISECONDS);
-      if (lease == null) return Ending.refused("deadline");
-      leases.put(c.key(), lease);
-      return Ending.granted();
-    }
-
-    @Override
-    public Ending release(Call c) {
-      Lease lease = leases.remove(c.key());
-      if (lease == null) return Ending.NOT_OWNER;
-      semaphores.get(c.key()).returnLease(lease);
-      return Ending.granted();
-    }
-  }
-
   @Override
-  void wipe(List<String> names) throws Exception {
-    String run = chroot + hello.prefix.substring(0, hello.prefix.length() - 1);
+  public void wipe(List<String> names) throws Exception {
+    String run = setup.path + setup.prefix.substring(0, setup.prefix.length() - 1);
     try {
       curator.delete().guaranteed().deletingChildrenIfNeeded().forPath(run);
     } catch (KeeperException.NoNodeException e) {
@@ -150,7 +150,7 @@ public final class CuratorAdapter extends Adapter {
   }
 
   @Override
-  void close() {
-    if (curator != null) curator.close();
+  public void close() {
+    curator.close();
   }
 }

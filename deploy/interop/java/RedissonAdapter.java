@@ -1,127 +1,98 @@
-// Redisson's locks. Newest and 3.52 alike: their API for locks is the same.
+// Redisson's locks, from 3.16 on.
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import lockmark.Adapter;
+import lockmark.Call;
+import lockmark.Setup;
 import org.redisson.Redisson;
-// NatMapper is in one of these packages in 3.52 and in the other in 4.
-import org.redisson.api.*;
-import org.redisson.config.*;
-import org.redisson.misc.RedisURI;
+import org.redisson.api.RLock;
+import org.redisson.api.RedissonClient;
+import org.redisson.config.Config;
 
-public final class RedissonAdapter extends Adapter {
+public final class RedissonAdapter extends Adapter<RLock> {
+  private static final long NO_LEASE = -1;
+
+  private Setup setup;
   private RedissonClient redisson;
   private String kind;
+  private boolean watchdog;
 
-  public static void main(String[] args) throws Exception { new RedissonAdapter().run(); }
+  public static void main(String[] args) { new RedissonAdapter().run(); }
 
   @Override
-  String connect() {
-    kind = hello.option("kind", "lock");
-    redisson = Redisson.create(config());
-    redisson.getBucket(hello.prefix + "k0").isExists();
-    return "Redisson " + versionOf(Redisson.class) + ", " + kind;
+  public void connect(Setup setup) throws Exception {
+    this.setup = setup;
+    kind = setup.option("kind", "lock");
+    watchdog = Boolean.parseBoolean(setup.option("watchdog", "false"));
+    Config config = RedissonConfig.of(setup);
+    if (watchdog) config.setLockWatchdogTimeout(setup.lease.toMillis());
+    redisson = Redisson.create(config);
+    redisson.getBucket(setup.prefix + "k0").isExists();
+    lock(setup.prefix + "k0", false);  // fails if this version lacks the kind of lock
+    setup.version = "Redisson " + versionOf(Redisson.class) + ", " + kind;
+    setup.features.addAll(List.of("reentrant", "cancel"));
+    if (watchdog) setup.features.add("watchdog");
+    if (kind.equals("fair")) setup.features.add("fair");
+    if (kind.equals("fenced")) setup.features.add("fencing token");
+    if (kind.equals("write")) setup.features.add("shared mode");
   }
 
-  private Config config() {
-    Config config = new Config();
-    Server s = hello.server;
-    String scheme = s.tls ? "rediss://" : "redis://";
-    List<String> addresses = new ArrayList<>();
-    for (String host : s.hosts) addresses.add(scheme + host);
-    if (s.scheme.endsWith("+cluster")) {
-      ClusterServersConfig cluster = config.useClusterServers();
-      for (String address : addresses) cluster.addNodeAddress(address);
-      cluster.setNatMapper(nat());
-      login(cluster);
-    } else if (s.scheme.endsWith("+sentinel")) {
-      SentinelServersConfig sentinel = config.useSentinelServers().setMasterName(s.path);
-      for (String address : addresses) sentinel.addSentinelAddress(address);
-      sentinel.setCheckSentinelsList(addresses.size() > 1);
-      sentinel.setNatMapper(nat());
-      login(sentinel);
-    } else {
-      var single = config.useSingleServer().setAddress(addresses.get(0));
-      if (!s.path.isEmpty()) single.setDatabase(Integer.parseInt(s.path));
-      login(single);
+  @Override
+  public RLock acquire(Call call) throws Exception {
+    RLock lock = call.handle instanceof RLock held ? held : lock(call.name, call.shared);
+    long wait = call.wait.toMillis();
+    long lease = watchdog ? NO_LEASE : call.lease.toMillis();
+    if (!kind.equals("fenced")) return lock.tryLock(wait, lease, MILLISECONDS) ? lock : null;
+    Long token = (Long) lock.getClass()
+        .getMethod("tryLockAndGetToken", long.class, long.class, TimeUnit.class)
+        .invoke(lock, wait, lease, MILLISECONDS);
+    if (token == null) return null;
+    call.token = token;
+    return lock;
+  }
+
+  @Override
+  public Boolean release(RLock lock, Call call) {
+    try {
+      lock.unlock();
+      return true;
+    } catch (IllegalMonitorStateException notOwner) {
+      return false;
     }
-    return config;
   }
 
-  private void login(BaseConfig<?> c) {
-    if (!hello.server.user.isEmpty()) c.setUsername(hello.server.user);
-    if (!hello.server.password.isEmpty()) c.setPassword(hello.server.password);
-  }
-
-  private NatMapper nat() {
-    Map<String, String> reached = hello.server.nat;
-    return uri -> {
-      String at = reached.get(uri.getHost() + ":" + uri.getPort());
-      return at == null ? uri : new RedisURI(uri.getScheme() + "://" + at);
+  private RLock lock(String name, boolean shared) throws ReflectiveOperationException {
+    return switch (shared ? "read" : kind) {
+      case "fair" -> redisson.getFairLock(name);
+      case "spin" -> redisson.getSpinLock(name);
+      case "read" -> redisson.getReadWriteLock(name).readLock();
+      case "write" -> redisson.getReadWriteLock(name).writeLock();
+      // Older versions have no RFencedLock.
+      case "fenced" -> (RLock) RedissonClient.class.getMethod("getFencedLock", String.class)
+          .invoke(redisson, name);
+      case "multi" -> redisson.getMultiLock(
+          parts(name).stream().map(redisson::getLock).toArray(RLock[]::new));
+      default -> redisson.getLock(name);
     };
   }
 
-  private RLock lock(String name) {
-    switch (kind) {
-      case "fair": return redisson.getFairLock(name);
-      case "spin": return redisson.getSpinLock(name);
-      case "read": return redisson.getReadWriteLock(name).readLock();
-      case "write": return redisson.getReadWriteLock(name).writeLock();
-      case "fenced": return redisson.getFencedLock(name);
-      case "multi": return multi(name);
-      default: return redisson.getLock(name);
-    }
-  }
-
-  private RLock multi(String name) {
-    List<RLock> locks = new ArrayList<>();
-    for (String part : parts(name)) locks.add(redisson.getLock(part));
-    return redisson.getMultiLock(locks.toArray(new RLock[0]));
-  }
-
-  // As lockmark's own redis/redisson_multi calls them.
+  // The same names as in redis/redisson_multi.
   private List<String> parts(String name) {
     List<String> all = new ArrayList<>();
-    int count = Integer.parseInt(hello.option("parts", "3"));
+    int count = Integer.parseInt(setup.option("parts", "3"));
     for (int n = 1; n <= count; ++n) all.add(name + ":" + n);
     return all;
   }
 
+  // Deletes by name, without scanning. Unlock latches and reader timeouts expire by themselves.
   @Override
-  Client client(int number) {
-    Map<Integer, RLock> locks = recentLocks();
-    return new Client() {
-      private RLock lockOf(Call c) {
-        return locks.computeIfAbsent(c.key(), key -> lock(hello.prefix + c.name()));
-      }
-
-      @Override
-      public Ending acquire(Call c) throws Exception {
-        RLock lock = lockOf(c);
-        if (lock instanceof RFencedLock fenced) {
-          Long token = fenced.tryLockAndGetToken(c.waitMs(), c.leaseMs(), TimeUnit.MILLISECONDS);
-          return token == null ? Ending.refused("deadline") : Ending.granted(token, c.leaseMs());
-        }
-        boolean got = lock.tryLock(c.waitMs(), c.leaseMs(), TimeUnit.MILLISECONDS);
-        return got ? Ending.granted(0, c.leaseMs()) : Ending.refused("deadline");
-      }
-
-      @Override
-      public Ending release(Call c) {
-        lockOf(c).unlock();
-        return Ending.granted();
-      }
-    };
-  }
-
-  // By name, without a look at anybody else's keys. What has other names (latches, the timeouts of
-  // readers) ends by itself with its lease.
-  @Override
-  void wipe(List<String> names) {
+  public void wipe(List<String> names) {
     List<String> all = new ArrayList<>();
-    for (String key : names) {
-      String name = hello.prefix + key;
-      List<String> locks = new ArrayList<>(parts(name));
+    for (String name : names) {
+      List<String> locks = parts(name);
       locks.add(name);
       for (String lock : locks) {
         String tagged = lock.contains("{") ? lock : "{" + lock + "}";
@@ -138,7 +109,7 @@ public final class RedissonAdapter extends Adapter {
   }
 
   @Override
-  void close() {
-    if (redisson != null) redisson.shutdown(0, 500, TimeUnit.MILLISECONDS);
+  public void close() {
+    redisson.shutdown(0, 500, MILLISECONDS);
   }
 }

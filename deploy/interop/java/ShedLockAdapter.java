@@ -1,5 +1,5 @@
-// ShedLock on a pool of connections as an application has one: of MySQL by its plain JDBC provider and
-// this machine's clock, of PostgreSQL by Spring's JDBC template and the server's.
+// ShedLock on a connection pool. On MySQL it uses the plain JDBC provider and this machine's clock.
+// On PostgreSQL it uses Spring's JDBC template and the server's clock.
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import java.sql.Connection;
@@ -7,12 +7,13 @@ import java.sql.PreparedStatement;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.TimeZone;
 import javax.sql.DataSource;
+import lockmark.Adapter;
+import lockmark.Call;
+import lockmark.Setup;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
@@ -21,43 +22,48 @@ import net.javacrumbs.shedlock.provider.jdbctemplate.JdbcTemplateLockProvider;
 import org.mariadb.jdbc.MariaDbPoolDataSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-public final class ShedLockAdapter extends Adapter {
+public final class ShedLockAdapter extends Adapter<SimpleLock> {
+  private Setup setup;
   private DataSource pool;
   private LockProvider provider;
   private String table;
   private String rowPrefix;
   private boolean ours;  // the table is this run's alone
 
-  public static void main(String[] args) throws Exception { new ShedLockAdapter().run(); }
+  public static void main(String[] args) { new ShedLockAdapter().run(); }
 
   @Override
-  String connect() throws Exception {
-    ours = hello.option("table", "").isEmpty();
-    boolean postgres = hello.server.scheme.startsWith("postgres");
+  public void connect(Setup setup) throws Exception {
+    this.setup = setup;
+    ours = setup.option("table", "").isEmpty();
+    boolean postgres = setup.scheme.startsWith("postgres");
     String suffix = postgres ? "_lease_row" : "_shedlock";
-    String run = hello.prefix + "lockmark_" + hello.run;
+    String run = setup.prefix + "lockmark_" + setup.run;
     String quote = postgres ? "\"" : "`";
     if (ours && (run + suffix).length() > 63) {
       throw new IllegalArgumentException("the table name is too long; use a shorter prefix");
     }
-    table = hello.option("table", quote + run.replace(quote, quote + quote) + suffix + quote);
+    table = setup.option("table", quote + run.replace(quote, quote + quote) + suffix + quote);
     // Rows in the user's table carry the run's id, so that they cannot be the application's locks.
     rowPrefix = ours ? "" : run + "_";
-    String hosts = String.join(",", hello.server.hosts) + "/" + hello.server.path;
+    String hosts = String.join(",", setup.hosts) + "/" + setup.path;
     if (postgres) {
       usePostgres(hosts);
     } else {
       useMySql(hosts);
     }
-    return "ShedLock " + versionOf(JdbcLockProvider.class);
+    setup.features.add("lease");
+    setup.features.remove("server-side wait");
+    setup.version = "ShedLock " + versionOf(JdbcLockProvider.class);
   }
 
   private void useMySql(String hosts) throws Exception {
     MariaDbPoolDataSource mariadb = new MariaDbPoolDataSource();
     mariadb.setUrl("jdbc:mariadb://" + hosts + "?minPoolSize=1&maxPoolSize="
-        + Math.max(1, hello.clients) + "&connectTimeout=" + Math.max(500, hello.within_ms));
-    mariadb.setUser(hello.server.user);
-    mariadb.setPassword(hello.server.password);
+        + Math.max(1, setup.clients)
+        + "&connectTimeout=" + Math.max(500, setup.connectTimeout.toMillis()));
+    mariadb.setUser(setup.user);
+    mariadb.setPassword(setup.password);
     pool = mariadb;
     execute("CREATE TABLE IF NOT EXISTS " + table + "(name VARCHAR(64) NOT NULL PRIMARY KEY,"
         + " lock_until TIMESTAMP(3) NOT NULL,"
@@ -66,17 +72,17 @@ public final class ShedLockAdapter extends Adapter {
     provider = new JdbcLockProvider(pool, table);
   }
 
-  // ShedLock asks for the time in UTC, without saying so, and PostgreSQL reads that in the time zone
-  // of its session, which is this program's. The column token is that of postgres/lease_row.
+  // ShedLock uses UTC times without a zone, and PostgreSQL reads them in the session's time zone,
+  // which is this program's. The token column belongs to postgres/lease_row.
   private void usePostgres(String hosts) throws Exception {
     TimeZone.setDefault(TimeZone.getTimeZone("UTC"));
     HikariConfig config = new HikariConfig();
     config.setJdbcUrl("jdbc:postgresql://" + hosts + "?targetServerType=primary");
-    config.setUsername(hello.server.user);
-    config.setPassword(hello.server.password);
+    config.setUsername(setup.user);
+    config.setPassword(setup.password);
     config.setMinimumIdle(1);
-    config.setMaximumPoolSize(Math.max(1, hello.clients));
-    config.setConnectionTimeout(Math.max(500, hello.within_ms));
+    config.setMaximumPoolSize(Math.max(1, setup.clients));
+    config.setConnectionTimeout(Math.max(500, setup.connectTimeout.toMillis()));
     pool = new HikariDataSource(config);
     execute("CREATE TABLE IF NOT EXISTS " + table + "(name text COLLATE \"C\" PRIMARY KEY,"
         + " lock_until timestamptz NOT NULL, locked_at timestamptz NOT NULL,"
@@ -92,40 +98,35 @@ public final class ShedLockAdapter extends Adapter {
   }
 
   @Override
-  Client client(int number) {
-    Map<Integer, SimpleLock> held = new HashMap<>();
-    return new Client() {
-      @Override
-      public Ending acquire(Call c) {
-        Optional<SimpleLock> got = provider.lock(new LockConfiguration(
-            Instant.now(), rowPrefix + c.name(), Duration.ofMillis(c.leaseMs()), Duration.ZERO));
-        if (got.isEmpty()) return Ending.refused("busy");
-        held.put(c.key(), got.get());
-        return Ending.granted(0, c.leaseMs());
-      }
-
-      @Override
-      public Ending renew(Call c) {
-        SimpleLock lock = held.remove(c.key());
-        if (lock == null) return Ending.NOT_OWNER;
-        Optional<SimpleLock> more = lock.extend(Duration.ofMillis(c.leaseMs()), Duration.ZERO);
-        if (more.isEmpty()) return Ending.NOT_OWNER;
-        held.put(c.key(), more.get());
-        return Ending.granted(0, c.leaseMs());
-      }
-
-      @Override
-      public Ending release(Call c) {
-        SimpleLock lock = held.remove(c.key());
-        if (lock == null) return Ending.NOT_OWNER;
-        lock.unlock();
-        return Ending.granted();
-      }
-    };
+  public SimpleLock acquire(Call call) {
+    var wanted =
+        new LockConfiguration(Instant.now(), rowPrefix + call.key, call.lease, Duration.ZERO);
+    return provider.lock(wanted).orElse(null);
   }
 
   @Override
-  void wipe(List<String> names) throws Exception {
+  public Boolean renew(SimpleLock lock, Call call) {
+    try {
+      Optional<SimpleLock> extended = lock.extend(call.lease, Duration.ZERO);
+      call.handle = extended.orElse(lock);
+      return extended.isPresent();
+    } catch (IllegalStateException invalidatedByFailedRenewal) {
+      return false;
+    }
+  }
+
+  @Override
+  public Boolean release(SimpleLock lock, Call call) {
+    try {
+      lock.unlock();
+      return null;
+    } catch (IllegalStateException invalidatedByFailedRenewal) {
+      return false;
+    }
+  }
+
+  @Override
+  public void wipe(List<String> names) throws Exception {
     if (ours) {
       execute("DROP TABLE IF EXISTS " + table);
       return;
@@ -133,14 +134,14 @@ public final class ShedLockAdapter extends Adapter {
     try (Connection c = pool.getConnection();
          PreparedStatement s = c.prepareStatement("DELETE FROM " + table + " WHERE name=?")) {
       for (String name : names) {
-        s.setString(1, rowPrefix + name);
+        s.setString(1, rowPrefix + name.substring(setup.prefix.length()));
         s.execute();
       }
     }
   }
 
   @Override
-  void close() throws Exception {
+  public void close() throws Exception {
     if (pool instanceof AutoCloseable closing) closing.close();
   }
 }

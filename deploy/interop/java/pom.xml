@@ -1,7 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Which libraries the adapters beside this file are compiled and run with: one profile per
-     client. deploy/interop/build fetches them by `mvn -P<profile> dependency:copy-dependencies`;
-     Maven compiles nothing. -->
+<!-- The libraries of the Java adapters, with one profile per client. deploy/interop/build selects
+     the profile and sets client.version. Maven compiles nothing. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>lockmark</groupId>
@@ -10,6 +9,7 @@
   <packaging>pom</packaging>
 
   <dependencies>
+    <!-- For the stand-alone Java adapter in docs/reference/adapter-protocol.md. -->
     <dependency>
       <groupId>com.google.code.gson</groupId>
       <artifactId>gson</artifactId>
@@ -34,17 +34,25 @@
         <dependency>
           <groupId>org.redisson</groupId>
           <artifactId>redisson</artifactId>
-          <version>4.7.0</version>
+          <version>${client.version}</version>
         </dependency>
       </dependencies>
     </profile>
     <profile>
-      <id>redisson_3.52</id>
+      <id>spring</id>
+      <properties>
+        <lettuce>7.8.0.RELEASE</lettuce>
+      </properties>
       <dependencies>
         <dependency>
-          <groupId>org.redisson</groupId>
-          <artifactId>redisson</artifactId>
-          <version>3.52.0</version>
+          <groupId>org.springframework.integration</groupId>
+          <artifactId>spring-integration-redis</artifactId>
+          <version>${client.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.lettuce</groupId>
+          <artifactId>lettuce-core</artifactId>
+          <version>${lettuce}</version>
         </dependency>
       </dependencies>
     </profile>
@@ -57,20 +65,7 @@
         <dependency>
           <groupId>org.apache.curator</groupId>
           <artifactId>curator-recipes</artifactId>
-          <version>5.9.0</version>
-        </dependency>
-      </dependencies>
-    </profile>
-    <profile>
-      <id>curator_5.4</id>
-      <properties>
-        <slf4j>1.7.36</slf4j>
-      </properties>
-      <dependencies>
-        <dependency>
-          <groupId>org.apache.curator</groupId>
-          <artifactId>curator-recipes</artifactId>
-          <version>5.4.0</version>
+          <version>${client.version}</version>
         </dependency>
       </dependencies>
     </profile>
@@ -80,12 +75,12 @@
         <dependency>
           <groupId>net.javacrumbs.shedlock</groupId>
           <artifactId>shedlock-provider-jdbc</artifactId>
-          <version>6.9.2</version>
+          <version>${client.version}</version>
         </dependency>
         <dependency>
           <groupId>net.javacrumbs.shedlock</groupId>
           <artifactId>shedlock-provider-jdbc-template</artifactId>
-          <version>6.9.2</version>
+          <version>${client.version}</version>
         </dependency>
         <dependency>
           <groupId>com.zaxxer</groupId>

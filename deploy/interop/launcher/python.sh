@@ -5,7 +5,7 @@
 python_packages() {
   if "$python" "$here/launcher/has_requirements.py" "$folder/requirements.txt"; then return; fi
   echo "lockmark: installing the packages in $folder/requirements.txt"
-  rm -rf "$entry/lib"
+  rm -rf "${entry:?}/lib"
   cd "$folder/" || exit
   "$python" -m pip install --quiet --disable-pip-version-check --target "$entry/lib" \
     -r requirements.txt || fail "pip could not install the packages in $folder/requirements.txt"

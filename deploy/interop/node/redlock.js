@@ -1,144 +1,107 @@
-// node-redlock behind the line protocol of docs/reference/adapter-protocol.md. It tries once a
-// call: how to try again is the workload's affair.
+// node-redlock 4 and 5 with ioredis. With the option retries=off, each call makes one attempt.
 "use strict";
-const fs = require("fs");
-const readline = require("readline");
+const fs = require("node:fs");
 const Redis = require("ioredis");
-const { default: Redlock, ResourceLockedError } = require("redlock");
+const lockmark = require("lockmark");
+const library = require("redlock");
 
-const now = () => Number(process.hrtime.bigint());
-const say = (message) => process.stdout.write(JSON.stringify(message) + "\n");
-// Not by require(): redlock does not export its package.json.
-const version = (name) =>
-  JSON.parse(fs.readFileSync(`${__dirname}/node_modules/${name}/package.json`)).version.replace("v", "");
+const Redlock = library.default ?? library;
+const UNLIMITED = -1;
 
-let hello, nodes, redlock;
-const names = [];
-const held = new Map();  // by "client/key"
+let nodes, ownRetries;
 
-function connect() {
-  const { hosts, user, password, path, tls, tls_verify } = hello.server;
-  nodes = hosts.map((address) => {
-    const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(address);
-    const node = new Redis({
-      host,
-      port: Number(port),
-      username: user || undefined,
-      password: password || undefined,
-      db: Number(path || 0),
-      tls: tls ? { rejectUnauthorized: tls_verify } : undefined,
-    });
-    node.on("error", (e) => process.stderr.write(`${address}: ${e.message}\n`));
-    return node;
+// redlock does not export its package.json, so require() cannot load it.
+function versionOf(name) {
+  const manifest = fs.readFileSync(`${__dirname}/node_modules/${name}/package.json`);
+  return JSON.parse(manifest).version.replace("v", "");
+}
+
+function connectTo(address, setup) {
+  const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(address);
+  const node = new Redis({
+    host,
+    port: Number(port),
+    username: setup.user || undefined,
+    password: setup.password || undefined,
+    db: Number(setup.path),
+    tls: setup.tls ? { rejectUnauthorized: setup.tlsVerify } : undefined,
   });
-  redlock = new Redlock(nodes, { retryCount: 0, automaticExtensionThreshold: 0 });
-  redlock.on("error", () => {});  // every refusal is one, and is told to the caller anyway
+  return node.on("error", (error) => console.error(`${address}: ${error.message}`));
 }
 
-// The most of the nodes have to answer within the time.
-async function reach() {
-  const quorum = Math.floor(nodes.length / 2) + 1;
-  const late = new Promise((_, no) =>
-    setTimeout(() => no(new Error(`no reply from ${hello.server.hosts}`)), hello.within_ms));
-  let answered = 0;
-  const enough = new Promise((yes) =>
-    nodes.forEach((n) => n.ping().then(() => { if (++answered >= quorum) yes(); }, () => {})));
-  await Promise.race([enough, late]);
+function reachMajority(setup) {
+  return new Promise((resolve, reject) => {
+    setTimeout(() => reject(new Error(`no reply from ${setup.hosts}`)), setup.connectTimeout);
+    let replies = 0;
+    const count = () => ++replies > nodes.length / 2 && resolve();
+    for (const node of nodes) node.ping().then(count, () => {});
+  });
 }
 
-// Did a majority say that another holds it, or did it just not answer?
-async function wasHeld(error) {
-  if (error instanceof ResourceLockedError) return true;
-  const attempts = await Promise.all(error.attempts || []);
-  return attempts.some(({ votesAgainst }) =>
-    [...votesAgainst.values()].some((e) => e instanceof ResourceLockedError));
+// The library limits retries only by number. It reads these settings before each retry, so a getter
+// can end its loop at a deadline without changing its delays.
+function stopRetriesAfter(redlock, wait) {
+  const deadline = performance.now() + wait;
+  const isOver = () => performance.now() >= deadline;
+  const { retryCount, retryDelay } = redlock.settings ?? redlock;
+  if (!redlock.settings) {
+    Object.defineProperty(redlock, "retryCount", { get: () => (isOver() ? 0 : retryCount) });
+    return;
+  }
+  Object.defineProperty(redlock.settings, "retryDelay", {
+    get() {
+      if (isOver()) throw new library.ExecutionError("The wait has ended.", []);
+      return retryDelay;
+    },
+  });
 }
 
-const left = (lock) => Math.max(0, Math.floor(lock.expiration - Date.now()));
-
-async function acquire(call, place) {
+// Runs one library call. Returns false if the nodes refused it, and throws if they only failed.
+async function attempt(call, retryCount, operation) {
+  const redlock = new Redlock(nodes, { retryCount: ownRetries ? retryCount : 0 });
+  if (ownRetries) stopRetriesAfter(redlock, call.wait);
+  let refused = false;
+  let failure;
+  redlock.on(redlock.settings ? "error" : "clientError", (error) => {
+    if (error.name === "ResourceLockedError") refused = true;
+    else failure = error;
+  });
   try {
-    const lock = await redlock.acquire([names[call.key]], call.lease_ms);
-    held.set(place, lock);
-    return { outcome: "granted", valid_ms: left(lock) };
-  } catch (e) {
-    const busy = await wasHeld(e);
-    return busy ? { outcome: "refused", why: "busy" } : { outcome: "doubt", why: "lost" };
+    return await operation(redlock);
+  } catch (error) {
+    if (!["ExecutionError", "LockError"].includes(error.name)) throw error;
+    if (failure && !refused) throw failure;
+    return false;
   }
 }
 
-async function release(call, place) {
-  const lock = held.get(place);
-  if (!lock) return { outcome: "refused", why: "not_owner" };
-  held.delete(place);
-  try {
-    await redlock.release(lock);
-    return { outcome: "granted" };
-  } catch (e) {
-    return (await wasHeld(e)) || lock.expiration < Date.now()
-      ? { outcome: "refused", why: "not_owner" } : { outcome: "doubt", why: "lost" };
+function granted(lock, call) {
+  if (lock) {
+    call.handle = lock;
+    call.valid = lock.expiration - Date.now();
   }
+  return lock;
 }
 
-async function renew(call, place) {
-  const lock = held.get(place);
-  if (!lock) return { outcome: "refused", why: "not_owner" };
-  try {
-    const longer = await redlock.extend(lock, call.lease_ms);
-    held.set(place, longer);
-    return { outcome: "granted", valid_ms: left(longer) };
-  } catch (e) {
-    return (await wasHeld(e)) || lock.expiration < Date.now()
-      ? { outcome: "refused", why: "not_owner" } : { outcome: "doubt", why: "lost" };
-  }
-}
+lockmark.run({
+  async connect(setup) {
+    ownRetries = setup.options.retries !== "off";
+    nodes = setup.hosts.map((address) => connectTo(address, setup));
+    await reachMajority(setup);
+    setup.version = `node-redlock ${versionOf("redlock")}, ioredis ${versionOf("ioredis")}`;
+    setup.features.add("validity");
+    if (!ownRetries) setup.features.delete("server-side wait");
+  },
 
-async function wipe() {
-  for (const node of nodes) {
-    for (const name of names) await node.del(name);
-  }
-  return { outcome: "granted" };
-}
+  acquire: async (call) =>
+    granted(await attempt(call, UNLIMITED, (r) => r.acquire([call.name], call.lease)), call),
 
-const operations = { acquire, release, renew, wipe };
-const queues = new Map();  // of a client: the promise of its last call
+  renew: async (lock, call) =>
+    granted(await attempt(call, undefined, (r) => r.extend(lock, call.lease)), call),
 
-async function serve(call, received) {
-  const began = now();
-  let ending;
-  try {
-    ending = await operations[call.op](call, `${call.client}/${call.key}`);
-  } catch (e) {
-    process.stderr.write(`${call.op}: ${e.message}\n`);
-    ending = { outcome: "doubt", why: "lost", error: e.message };
-  }
-  const ended = now();
-  say({ id: call.id, ...ending, received, began, ended, sent: now() });
-}
+  release: (lock, call) => attempt(call, undefined, (r) => r.release(lock).then(() => true)),
 
-async function greet() {
-  for (const key of hello.keys) names.push(hello.prefix + key);
-  connect();
-  try {
-    await reach();
-    say({ ready: true, version: `node-redlock ${version("redlock")}, ioredis ${version("ioredis")}` });
-  } catch (e) {
-    say({ failed: e.message });
-  }
-}
-
-const lines = readline.createInterface({ input: process.stdin });
-lines.on("line", (line) => {
-  const received = now();
-  const call = JSON.parse(line);
-  if (!hello) {
-    hello = call;
-    greet();
-  } else if (call.op === "close") {
-    process.exit(0);
-  } else {
-    const before = queues.get(call.client) || Promise.resolve();
-    queues.set(call.client, before.then(() => serve(call, received)));
-  }
+  async wipe(names) {
+    if (names.length > 0) await Promise.all(nodes.map((node) => node.del(names)));
+  },
 });
-lines.on("close", () => process.exit(0));

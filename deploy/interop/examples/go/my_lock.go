@@ -57,9 +57,12 @@ func release(ctx context.Context, owner lockmark.Handle, call *lockmark.Call) (b
 
 func renew(ctx context.Context, owner lockmark.Handle, call *lockmark.Call) (bool, error) {
 	call.ValidUntil = time.Now().Add(call.Lease)
-	return client.Eval(ctx, renewScript, []string{call.Name}, owner, call.Lease.Milliseconds()).Bool()
+	lease := call.Lease.Milliseconds()
+	return client.Eval(ctx, renewScript, []string{call.Name}, owner, lease).Bool()
 }
 
 func main() {
-	lockmark.Run(lockmark.Adapter{Connect: connect, Acquire: acquire, Release: release, Renew: renew})
+	lockmark.Run(lockmark.Adapter{
+		Connect: connect, Acquire: acquire, Release: release, Renew: renew,
+	})
 }

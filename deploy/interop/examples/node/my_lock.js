@@ -1,5 +1,6 @@
 // A lease lock on one Redis server. Replace the function bodies with calls to your own lock.
 // Run it with: lockmark audit --on local:redis --client my_lock.js
+// @ts-nocheck: lockmark provides the modules when it starts this file.
 "use strict";
 const { randomUUID } = require("node:crypto");
 const { performance } = require("node:perf_hooks");
@@ -11,11 +12,8 @@ const IF_OWNER = "if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end ";
 const RELEASE = IF_OWNER + "return redis.call('DEL', KEYS[1])";
 const RENEW = IF_OWNER + "return redis.call('PEXPIRE', KEYS[1], ARGV[2])";
 
-/** @type {import("ioredis").RedisOptions} */
 let options;
-/** @type {Redis[]} */
 const connections = [];
-/** @param {number} client */
 const redis = (client) => (connections[client] ??= new Redis(options).on("error", () => {}));
 
 lockmark.run({

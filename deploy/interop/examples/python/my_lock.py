@@ -2,6 +2,7 @@
 
 Run it with: lockmark audit --on local:redis --client my_lock.py
 """
+# mypy: disable-error-code="import-not-found, import-untyped, misc"
 
 import time
 import uuid

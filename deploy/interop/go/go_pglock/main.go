@@ -1,25 +1,29 @@
-// go-pglock behind the line protocol of docs/reference/adapter-protocol.md: advisory locks of
-// sessions. An instance is one sql.DB; each logical client has a connection of its own for each of
-// its keys, as the library wants it.
+// go-pglock's session-level advisory locks. The process has one sql.DB, and each client has one
+// connection per key, as the library requires.
 package main
 
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"hash/fnv"
 	"net/url"
-	"time"
+	"sync"
 
 	"github.com/allisson/go-pglock/v3"
 	_ "github.com/lib/pq"
 
-	"lockmark/interop/adapter"
+	"lockmark"
 )
 
+type place struct {
+	client int
+	key    string
+}
+
 type library struct {
-	ids []int64
-	db  *sql.DB
+	setup *lockmark.Setup
+	db    *sql.DB
+	locks sync.Map // the connected *pglock.Lock of each place, held or not
 }
 
 // idOf is the number that postgres/advisory locks for this key: see advisory_id() in
@@ -33,92 +37,77 @@ func idOf(prefix, run, key string) int64 {
 	return int64(id ^ id>>33)
 }
 
-func (l *library) Connect(h *adapter.Hello) (string, error) {
-	for _, key := range h.Keys {
-		l.ids = append(l.ids, idOf(h.Prefix, h.Run, key))
+func (l *library) connect(setup *lockmark.Setup) (err error) {
+	l.setup = setup
+	setup.Version = "go-pglock " + lockmark.ModuleVersion("github.com/allisson/go-pglock/v3") +
+		", lib/pq " + lockmark.ModuleVersion("github.com/lib/pq")
+	for _, feature := range []string{"session-bound", "reentrant", "cancel"} {
+		setup.Features[feature] = true
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), h.Within())
+	server := url.URL{Scheme: "postgres", User: url.UserPassword(setup.User, setup.Password),
+		Host: setup.Hosts[0], Path: "/" + setup.Path, RawQuery: "sslmode=disable"}
+	if l.db, err = sql.Open("postgres", server.String()); err != nil {
+		return err
+	}
+	// The library's Close returns the connection to the pool with its locks. Without idle
+	// connections, the pool closes it.
+	l.db.SetMaxIdleConns(-1)
+	ctx, cancel := context.WithTimeout(context.Background(), setup.ConnectTimeout)
 	defer cancel()
-	var err error
-	server := url.URL{Scheme: "postgres", User: url.UserPassword(h.Server.User, h.Server.Password),
-		Host: h.Server.Hosts[0], Path: "/" + h.Server.Path, RawQuery: "sslmode=disable"}
-	l.db, err = sql.Open("postgres", server.String())
-	if err == nil {
-		// The library's Close gives the connection back to the pool, with whatever it holds; without
-		// idle connections that closes it.
-		l.db.SetMaxIdleConns(-1)
-		err = l.db.PingContext(ctx)
+	return l.db.PingContext(ctx)
+}
+
+func (l *library) lockOf(ctx context.Context, call *lockmark.Call) (*pglock.Lock, error) {
+	if lock, ok := l.locks.Load(place{call.Client, call.Key}); ok {
+		return lock.(*pglock.Lock), nil
 	}
-	return "go-pglock " + adapter.Version("github.com/allisson/go-pglock/v3") + ", lib/pq " +
-		adapter.Version("github.com/lib/pq"), err
-}
-
-// Wipe has nothing to remove: an advisory lock is no row.
-func (l *library) Wipe(adapter.Call) adapter.Answer { return adapter.Granted() }
-
-func (l *library) Close() { l.db.Close() }
-
-type client struct {
-	*library
-	locks map[int]*pglock.Lock // with a connection; held or not
-	held  map[int]bool
-}
-
-func (l *library) Client(int) adapter.Client {
-	return &client{l, map[int]*pglock.Lock{}, map[int]bool{}}
-}
-
-// drop ends the connection, and with it the lock.
-func (c *client) drop(key int) {
-	c.locks[key].Close()
-	delete(c.locks, key)
-	delete(c.held, key)
-}
-
-func (c *client) Acquire(r adapter.Call) adapter.Answer {
-	wait := time.Duration(r.WaitMs) * time.Millisecond
-	ctx, cancel := context.WithTimeout(context.Background(), wait)
-	defer cancel()
-	lock := c.locks[r.Key]
-	if lock == nil {
-		made, err := pglock.NewLock(ctx, c.ids[r.Key], c.db)
-		if err != nil {
-			return adapter.Refused("unavailable")
-		}
-		lock = &made
-		c.locks[r.Key] = lock
-	}
-	// A wait that is given up ends its connection, whatever the server has granted meanwhile. lib/pq
-	// closes it also where the lock was granted just at the end of the wait, and then says success.
-	err := lock.WaitAndLock(ctx)
-	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		c.drop(r.Key)
-		return adapter.Refused("deadline")
-	}
+	lock, err := pglock.NewLock(ctx, idOf(l.setup.Prefix, l.setup.Run, call.Key), l.db)
 	if err != nil {
-		c.drop(r.Key)
-		return adapter.Lost(err)
+		return nil, lockmark.Refused("unavailable")
 	}
-	c.held[r.Key] = true
-	return adapter.Granted()
+	l.locks.Store(place{call.Client, call.Key}, &lock)
+	return &lock, nil
 }
 
-func (c *client) Renew(adapter.Call) adapter.Answer {
-	return adapter.Refused("not_owner") // the connection keeps it
+// discard closes a lock whose connection is no longer usable.
+func (l *library) discard(lock *pglock.Lock, call *lockmark.Call) {
+	lock.Close()
+	at := place{call.Client, call.Key}
+	if current, _ := l.locks.Load(at); current == lock {
+		l.locks.Delete(at)
+	}
 }
 
-func (c *client) Release(r adapter.Call) adapter.Answer {
-	if !c.held[r.Key] {
-		return adapter.Refused("not_owner")
-	}
-	ctx, cancel := r.Answered()
+func (l *library) acquire(ctx context.Context, call *lockmark.Call) (lockmark.Handle, error) {
+	ctx, cancel := context.WithTimeout(ctx, call.Wait)
 	defer cancel()
-	if err := c.locks[r.Key].Unlock(ctx); err != nil {
-		c.drop(r.Key)
-		return adapter.Lost(err)
+	lock, err := l.lockOf(ctx, call)
+	if err != nil {
+		return nil, err
 	}
-	delete(c.held, r.Key)
-	return adapter.Granted()
+	// lib/pq closes the connection when the context ends, even if it then reports success.
+	if err = lock.WaitAndLock(ctx); err == nil && ctx.Err() == nil {
+		return lock, nil
+	}
+	if ctx.Err() != nil {
+		err = nil
+	}
+	l.discard(lock, call)
+	return nil, err
 }
 
-func main() { adapter.Run(&library{}) }
+func (l *library) release(ctx context.Context, h lockmark.Handle, c *lockmark.Call) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.Wait+c.Grace)
+	defer cancel()
+	lock := h.(*pglock.Lock)
+	err := lock.Unlock(ctx)
+	if err != nil {
+		l.discard(lock, c)
+	}
+	return c.Unconfirmed(err)
+}
+
+func main() {
+	l := &library{}
+	lockmark.Run(lockmark.Adapter{Connect: l.connect, Acquire: l.acquire, Release: l.release})
+}

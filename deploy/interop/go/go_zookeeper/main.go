@@ -1,37 +1,76 @@
-// A test client for exec/lock around the Lock recipe of go-zookeeper/zk. If the connection breaks
-// during Lock or Unlock, the recipe returns an error and leaves its node in the queue. The session
-// survives, so that node blocks the key until the process exits.
+// The Lock recipe of go-zookeeper/zk. If the connection breaks during Lock or Unlock, the recipe
+// returns an error and leaves its node in the queue. The session survives, so that node blocks the
+// key until the process exits.
 package main
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"time"
 
 	"github.com/go-zookeeper/zk"
 
-	"lockmark/interop/adapter"
+	"lockmark"
 )
 
 type library struct {
-	hello *adapter.Hello
+	setup *lockmark.Setup
 	conn  *zk.Conn
 }
 
-func (l *library) Connect(h *adapter.Hello) (string, error) {
-	l.hello = h
-	if h.Server.TLS || h.Server.Password != "" {
-		return "", errors.New("this test client supports neither TLS nor a login")
+func (l *library) connect(setup *lockmark.Setup) (err error) {
+	l.setup = setup
+	if setup.TLS || setup.Password != "" {
+		return errors.New("this client supports neither TLS nor a login")
 	}
-	timeout := 10 * time.Second
-	if h.SessionMs > 0 {
-		timeout = time.Duration(h.SessionMs) * time.Millisecond
-	}
-	var err error
-	if l.conn, _, err = zk.Connect(h.Server.Hosts, timeout, zk.WithLogInfo(false)); err == nil {
+	setup.Version = "go-zookeeper " + lockmark.ModuleVersion("github.com/go-zookeeper/zk")
+	setup.Features["no timeout"] = true
+	l.conn, _, err = zk.Connect(setup.Hosts, setup.SessionTimeout, zk.WithLogInfo(false),
+		zk.WithEventCallback(l.reportSession))
+	if err == nil {
 		_, _, err = l.conn.Exists("/")
 	}
-	return "go-zookeeper " + adapter.Version("github.com/go-zookeeper/zk"), err
+	return err
+}
+
+func (l *library) reportSession(event zk.Event) {
+	changed := event.State == zk.StateExpired || event.State == zk.StateHasSession
+	if event.Type == zk.EventSession && changed && l.setup.Clients > 0 {
+		l.setup.Alive(event.State == zk.StateHasSession)
+	}
+}
+
+// acquire adds a timeout, which the recipe lacks. A grant after the timeout is released at once.
+func (l *library) acquire(_ context.Context, call *lockmark.Call) (lockmark.Handle, error) {
+	lock := zk.NewLock(l.conn, l.setup.Path+call.Name, zk.WorldACL(zk.PermAll))
+	result := make(chan error, 1)
+	go func() { result <- lock.Lock() }()
+	timeout := time.NewTimer(call.Wait)
+	defer timeout.Stop()
+	select {
+	case err := <-result:
+		return lock, err
+	case <-timeout.C:
+		go func() {
+			if <-result == nil {
+				lock.Unlock()
+			}
+		}()
+		if l.conn.State() != zk.StateHasSession {
+			return nil, lockmark.Refused("unavailable")
+		}
+		return nil, nil
+	}
+}
+
+// release tries once, like the usual `defer lock.Unlock()`.
+func release(_ context.Context, lock lockmark.Handle, _ *lockmark.Call) (bool, error) {
+	err := lock.(*zk.Lock).Unlock()
+	if errors.Is(err, zk.ErrNoNode) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 func (l *library) deleteTree(path string) error {
@@ -48,75 +87,14 @@ func (l *library) deleteTree(path string) error {
 	return err
 }
 
-func (l *library) Wipe(adapter.Call) adapter.Answer {
-	if err := l.deleteTree(l.hello.Server.Path + strings.TrimSuffix(l.hello.Prefix, "/")); err != nil {
-		return adapter.Lost(err)
-	}
-	return adapter.Granted()
+func (l *library) wipe(context.Context, []string) error {
+	return l.deleteTree(l.setup.Path + strings.TrimSuffix(l.setup.Prefix, "/"))
 }
 
-func (l *library) Close() {
-	if l.conn != nil {
-		l.conn.Close()
-	}
+func main() {
+	l := &library{}
+	lockmark.Run(lockmark.Adapter{
+		Connect: l.connect, Acquire: l.acquire, Release: release, Wipe: l.wipe,
+		Close: func() { l.conn.Close() },
+	})
 }
-
-func (l *library) Client(int) adapter.Client {
-	return &client{l, map[int]*zk.Lock{}}
-}
-
-type client struct {
-	*library
-	held map[int]*zk.Lock // by key
-}
-
-// Acquire adds a timeout, which the recipe lacks. A grant after the timeout is released at once.
-func (c *client) Acquire(r adapter.Call) adapter.Answer {
-	lock := zk.NewLock(c.conn, c.hello.Server.Path+c.hello.Names[r.Key], zk.WorldACL(zk.PermAll))
-	result := make(chan error, 1)
-	go func() { result <- lock.Lock() }()
-	timeout := time.NewTimer(time.Duration(r.WaitMs) * time.Millisecond)
-	defer timeout.Stop()
-	select {
-	case err := <-result:
-		if err != nil {
-			return adapter.Lost(err)
-		}
-		c.held[r.Key] = lock
-		return adapter.Granted()
-	case <-timeout.C:
-		go func() {
-			if <-result == nil {
-				lock.Unlock()
-			}
-		}()
-		if c.conn.State() != zk.StateHasSession {
-			return adapter.Refused("unavailable")
-		}
-		return adapter.Refused("deadline")
-	}
-}
-
-func (c *client) Renew(r adapter.Call) adapter.Answer {
-	if c.held[r.Key] == nil {
-		return adapter.Refused("not_owner")
-	}
-	return adapter.Granted()
-}
-
-// Release tries once, like the usual `defer lock.Unlock()`.
-func (c *client) Release(r adapter.Call) adapter.Answer {
-	lock := c.held[r.Key]
-	if lock == nil {
-		return adapter.Refused("not_owner")
-	}
-	delete(c.held, r.Key)
-	if err := lock.Unlock(); errors.Is(err, zk.ErrNoNode) {
-		return adapter.Refused("not_owner")
-	} else if err != nil {
-		return adapter.Lost(err)
-	}
-	return adapter.Granted()
-}
-
-func main() { adapter.Run(&library{}) }

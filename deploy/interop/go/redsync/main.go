@@ -1,5 +1,4 @@
-// redsync behind the line protocol of docs/reference/adapter-protocol.md. It tries once a call: how
-// to try again is the workload's affair.
+// redsync 4 with go-redis. With the option retries=off, each acquire makes one attempt.
 package main
 
 import (
@@ -7,144 +6,140 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"math"
+	"regexp"
 	"strconv"
 	"time"
 
 	"github.com/go-redsync/redsync/v4"
 	redsyncredis "github.com/go-redsync/redsync/v4/redis"
-	"github.com/go-redsync/redsync/v4/redis/goredis/v9"
-	"github.com/redis/go-redis/v9"
 
-	"lockmark/interop/adapter"
+	"lockmark"
 )
 
+// Errors that mean that the nodes refused. Older versions of redsync lack their types.
+var refusal = regexp.MustCompile(
+	"lock already taken|failed to acquire lock|already expired|failed to extend lock")
+
+// Older versions of redsync do not expose the end of the lease.
+type expiring interface{ Until() time.Time }
+
 type library struct {
-	names []string
-	nodes []*redis.Client
-	locks *redsync.Redsync
+	nodes      []*redisClient
+	locks      *redsync.Redsync
+	ownRetries bool
 }
 
-func (l *library) Connect(h *adapter.Hello) (string, error) {
-	l.names = h.Names
-	db, _ := strconv.Atoi(h.Server.Path)
+func (l *library) connect(setup *lockmark.Setup) error {
+	db, _ := strconv.Atoi(setup.Path)
 	var pools []redsyncredis.Pool
-	for _, address := range h.Server.Hosts {
-		options := &redis.Options{Addr: address, Username: h.Server.User,
-			Password: h.Server.Password, DB: db, PoolSize: h.Clients + 1}
-		if h.Server.TLS {
-			options.TLSConfig = &tls.Config{InsecureSkipVerify: !h.Server.TLSVerify}
+	for _, address := range setup.Hosts {
+		options := &redisOptions{Addr: address, Username: setup.User, Password: setup.Password,
+			DB: db, PoolSize: setup.Clients + 1}
+		if setup.TLS {
+			options.TLSConfig = &tls.Config{InsecureSkipVerify: !setup.TLSVerify}
 		}
-		node := redis.NewClient(options)
+		node := newRedisClient(options)
 		l.nodes = append(l.nodes, node)
-		pools = append(pools, goredis.NewPool(node))
+		pools = append(pools, newPool(node))
 	}
 	l.locks = redsync.New(pools...)
-	version := "redsync " + adapter.Version("github.com/go-redsync/redsync/v4") +
-		", go-redis " + adapter.Version("github.com/redis/go-redis/v9")
-	return version, l.reachMost(h.Within())
+	l.ownRetries = setup.Options["retries"] != "off"
+	setup.Version = "redsync " + lockmark.ModuleVersion("github.com/go-redsync/redsync/v4") +
+		", go-redis " + lockmark.ModuleVersion(redisModule)
+	_, setup.Features["validity"] = any(&redsync.Mutex{}).(expiring)
+	setup.Features["cancel"] = true
+	setup.Features["server-side wait"] = l.ownRetries
+	return l.reachMajority(setup.ConnectTimeout)
 }
 
-func (l *library) reachMost(within time.Duration) error {
+func (l *library) reachMajority(within time.Duration) error {
 	ctx, cancel := context.WithTimeout(context.Background(), within)
 	defer cancel()
 	failures := make(chan error, len(l.nodes))
 	for _, node := range l.nodes {
-		go func(n *redis.Client) { failures <- n.Ping(ctx).Err() }(node)
+		go func(n *redisClient) { failures <- n.Ping(ctx).Err() }(node)
 	}
-	answered := 0
+	replies := 0
 	var last error
 	for range l.nodes {
 		if err := <-failures; err == nil {
-			answered++
+			replies++
 		} else {
 			last = err
 		}
 	}
-	if answered < len(l.nodes)/2+1 {
-		return fmt.Errorf("only %d of %d nodes replied: %w", answered, len(l.nodes), last)
+	if replies < len(l.nodes)/2+1 {
+		return fmt.Errorf("only %d of %d nodes replied: %w", replies, len(l.nodes), last)
 	}
 	return nil
 }
 
-func (l *library) Wipe(r adapter.Call) adapter.Answer {
-	ctx, cancel := r.Answered()
-	defer cancel()
+func unlessRefusal(err error) error {
+	if err != nil && refusal.MatchString(err.Error()) {
+		return nil
+	}
+	return err
+}
+
+func reportValidity(mutex *redsync.Mutex, call *lockmark.Call) {
+	if m, ok := any(mutex).(expiring); ok {
+		call.ValidUntil = m.Until()
+	}
+}
+
+func (l *library) acquire(ctx context.Context, call *lockmark.Call) (lockmark.Handle, error) {
+	tries := 1
+	if l.ownRetries && call.Wait > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, call.Wait)
+		defer cancel()
+		tries = math.MaxInt32
+	}
+	mutex := l.locks.NewMutex(call.Name, redsync.WithExpiry(call.Lease), redsync.WithTries(tries))
+	if err := mutex.LockContext(ctx); err != nil {
+		if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
+			return nil, nil
+		}
+		return nil, unlessRefusal(err)
+	}
+	reportValidity(mutex, call)
+	return mutex, nil
+}
+
+func renew(ctx context.Context, handle lockmark.Handle, call *lockmark.Call) (bool, error) {
+	mutex := handle.(*redsync.Mutex)
+	extended, err := mutex.ExtendContext(ctx)
+	if !extended {
+		return false, unlessRefusal(err)
+	}
+	reportValidity(mutex, call)
+	return true, nil
+}
+
+func release(ctx context.Context, handle lockmark.Handle, _ *lockmark.Call) (bool, error) {
+	released, err := handle.(*redsync.Mutex).UnlockContext(ctx)
+	if !released {
+		return false, unlessRefusal(err)
+	}
+	return true, nil
+}
+
+func (l *library) wipe(ctx context.Context, names []string) error {
+	if len(names) == 0 {
+		return nil
+	}
 	for _, node := range l.nodes {
-		for _, name := range l.names {
-			if err := node.Del(ctx, name).Err(); err != nil {
-				return adapter.Doubt("lost")
-			}
+		if err := node.Del(ctx, names...).Err(); err != nil {
+			return err
 		}
 	}
-	return adapter.Granted()
+	return nil
 }
 
-func (l *library) Close() {}
-
-func (l *library) Client(int) adapter.Client {
-	return &client{l, map[int]*redsync.Mutex{}}
+func main() {
+	l := &library{}
+	lockmark.Run(lockmark.Adapter{
+		Connect: l.connect, Acquire: l.acquire, Renew: renew, Release: release, Wipe: l.wipe,
+	})
 }
-
-type client struct {
-	*library
-	held map[int]*redsync.Mutex
-}
-
-func granted(m *redsync.Mutex) adapter.Answer {
-	left := time.Until(m.Until()).Milliseconds()
-	if left < 0 {
-		left = 0
-	}
-	return adapter.Answer{Outcome: "granted", ValidMs: &left}
-}
-
-// What a failed call means: somebody else's lock, or not known.
-func refusedOrDoubt(err error, why string) adapter.Answer {
-	var taken *redsync.ErrTaken
-	if err == nil || errors.As(err, &taken) || errors.Is(err, redsync.ErrFailed) ||
-		errors.Is(err, redsync.ErrLockAlreadyExpired) || errors.Is(err, redsync.ErrExtendFailed) {
-		return adapter.Refused(why)
-	}
-	return adapter.Lost(err)
-}
-
-func (c *client) Acquire(r adapter.Call) adapter.Answer {
-	ctx, cancel := r.Answered()
-	defer cancel()
-	lease := time.Duration(r.LeaseMs) * time.Millisecond
-	m := c.locks.NewMutex(c.names[r.Key], redsync.WithExpiry(lease), redsync.WithTries(1))
-	if err := m.LockContext(ctx); err != nil {
-		return refusedOrDoubt(err, "busy")
-	}
-	c.held[r.Key] = m
-	return granted(m)
-}
-
-func (c *client) Renew(r adapter.Call) adapter.Answer {
-	ctx, cancel := r.Answered()
-	defer cancel()
-	m, is := c.held[r.Key]
-	if !is {
-		return adapter.Refused("not_owner")
-	}
-	if ok, err := m.ExtendContext(ctx); !ok {
-		return refusedOrDoubt(err, "not_owner")
-	}
-	return granted(m)
-}
-
-func (c *client) Release(r adapter.Call) adapter.Answer {
-	ctx, cancel := r.Answered()
-	defer cancel()
-	m, is := c.held[r.Key]
-	if !is {
-		return adapter.Refused("not_owner")
-	}
-	delete(c.held, r.Key)
-	if ok, err := m.UnlockContext(ctx); !ok {
-		return refusedOrDoubt(err, "not_owner")
-	}
-	return adapter.Granted()
-}
-
-func main() { adapter.Run(&library{}) }

@@ -1,0 +1,56 @@
+# shellcheck shell=bash disable=SC2154  # build sets the variables
+# Builds the Go clients. The default version uses go/go.mod. Any other version gets a new module, so
+# that it is built with the dependencies that it asks for.
+
+version=${version#v}
+case "$name" in
+  redsync) title=redsync module=github.com/go-redsync/redsync/v4 ;;
+  etcd) title="etcd's Go client" module=go.etcd.io/etcd/client/v3 ;;
+  go_pglock) title=go-pglock module=github.com/allisson/go-pglock/v3 ;;
+  go_zookeeper) title=go-zookeeper module=github.com/go-zookeeper/zk ;;
+esac
+
+inputs() {
+  cat "$here"/go/{go.mod,go.sum} "$here/go/$name"/*.go "$here"/sdk/go/*
+}
+
+# etcd 3.4 has other import paths, and Go can download it only by pseudo-version.
+use_etcd_3_4() {
+  if [ "$version" = 3.4.3 ]; then module_version=0.0.0-20191023171146-3cf2f69b5738; fi
+  [[ $module_version = 0.* ]] || fail "specify etcd $version by its Go pseudo-version"
+  sed -i -e 's|etcd/client/v3/experimental/recipes|etcd/contrib/recipes|' \
+    -e 's|etcd/api/v3/|etcd/etcdserver/|' -e "s|= \"$module\"|= \"go.etcd.io/etcd\"|" \
+    -e 's|etcd/client/v3|etcd/clientv3|' ./*.go
+  module=go.etcd.io/etcd
+}
+
+build_other_version() {
+  local module_version=$version tags=
+  copy "$here/go/$name" "$to/source"
+  cd "$to/source" || exit
+  if [[ $name = etcd && ($version = 3.4.* || $version = 0.*) ]]; then use_etcd_3_4; fi
+  go mod init adapter
+  go mod edit -require=lockmark@v0.0.0 "-replace=lockmark=$here/sdk/go"
+  go get "$module@v$module_version" || fail "go could not download $title $version"
+  if [ "$name" = redsync ] && [ ! -d "$(go list -m -f '{{.Dir}}' "$module")/redis/goredis/v9" ]
+  then
+    tags=goredis8
+  fi
+  go build -mod=mod -tags "$tags" -o "$to/$name" . ||
+    fail "the adapter does not compile against $title $version"
+  [ "$(go list -mod=mod -m -f '{{.Version}}' "$module")" = "v$module_version" ] ||
+    fail "the adapter needs a later version of $title than $version"
+}
+
+make_client() {
+  need go
+  export GOFLAGS=-buildvcs=false GOWORK=off
+  if [ -z "${HOME:-}" ]; then export GOPATH=$out/go GOCACHE=$out/go/cache; fi
+  if [ "$version" = "${default_of[$name]}" ]; then
+    (cd "$here/go" && go build -o "$to/$name" "./$name")
+  else
+    build_other_version
+  fi
+  write_adapter <<<"exec \"\$here/$name\""
+  echo "$title $version" >"$to/version"
+}

@@ -1,0 +1,96 @@
+// Spring Integration's RedisLockRegistry with Lettuce's default settings. Each client has its own
+// registry, as separate applications would. Clients of one registry would queue for a local lock.
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.util.ConcurrentModificationException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import lockmark.Adapter;
+import lockmark.Call;
+import lockmark.Setup;
+import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
+import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
+import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.data.redis.core.StringRedisTemplate;
+import org.springframework.integration.redis.util.RedisLockRegistry;
+import org.springframework.integration.redis.util.RedisLockRegistry.RedisLockType;
+
+public final class SpringAdapter extends Adapter<SpringAdapter.Hold> {
+  record Hold(Lock lock, boolean nested) {}
+
+  private final ThreadLocal<RedisLockRegistry> registries = ThreadLocal.withInitial(this::registry);
+  private Setup setup;
+  private LettuceConnectionFactory connections;
+  private String type;
+  private Method renewLock;
+
+  public static void main(String[] args) { new SpringAdapter().run(); }
+
+  @Override
+  public void connect(Setup setup) {
+    this.setup = setup;
+    type = setup.option("type", "spin");
+    var server = new RedisStandaloneConfiguration(setup.host, setup.port);
+    if (!setup.path.isEmpty()) server.setDatabase(Integer.parseInt(setup.path));
+    if (!setup.user.isEmpty()) server.setUsername(setup.user);
+    if (!setup.password.isEmpty()) server.setPassword(setup.password);
+    var client = LettuceClientConfiguration.builder();
+    if (setup.tls) {
+      var tls = client.useSsl();
+      if (!setup.tlsVerify) tls.disablePeerVerification();
+    }
+    connections = new LettuceConnectionFactory(server, client.build());
+    connections.afterPropertiesSet();
+    new StringRedisTemplate(connections).hasKey(setup.prefix + "k0");
+    setup.version = "Spring Integration " + versionOf(RedisLockRegistry.class) + ", " + type;
+    setup.features.addAll(List.of("reentrant", "cancel"));
+    try {
+      renewLock = RedisLockRegistry.class.getMethod("renewLock", Object.class);
+    } catch (NoSuchMethodException olderVersion) {
+      setup.features.remove("renewable");
+    }
+  }
+
+  private RedisLockRegistry registry() {
+    // The registry puts a colon between its name and the key.
+    String name = setup.prefix.substring(0, setup.prefix.length() - 1);
+    var registry = new RedisLockRegistry(connections, name, setup.lease.toMillis());
+    registry.setRedisLockType(
+        type.equals("pubsub") ? RedisLockType.PUB_SUB_LOCK : RedisLockType.SPIN_LOCK);
+    return registry;
+  }
+
+  @Override
+  public Hold acquire(Call call) throws InterruptedException {
+    Lock lock = registries.get().obtain(call.key);
+    if (!lock.tryLock(call.wait.toMillis(), TimeUnit.MILLISECONDS)) return null;
+    return new Hold(lock, call.handle != null);
+  }
+
+  @Override
+  public Boolean release(Hold hold, Call call) {
+    try {
+      hold.lock.unlock();
+      return hold.nested ? null : true;  // a nested unlock does not ask the server
+    } catch (IllegalStateException | ConcurrentModificationException notOwner) {
+      return false;
+    }
+  }
+
+  @Override
+  public Boolean renew(Hold hold, Call call) throws ReflectiveOperationException {
+    try {
+      renewLock.invoke(registries.get(), call.key);
+      return true;
+    } catch (InvocationTargetException error) {
+      if (error.getCause() instanceof IllegalStateException) return false;
+      throw error;
+    }
+  }
+
+  @Override
+  public void wipe(List<String> names) {
+    new StringRedisTemplate(connections).delete(names);
+  }
+}

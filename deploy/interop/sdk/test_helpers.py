@@ -1,0 +1,205 @@
+#!/usr/bin/env python3
+"""Drive the helper libraries through the protocol, with the in-memory locks in testing/.
+
+Usage: test_helpers.py [python|node|go|java|all]...   (default: python)
+"""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+LAUNCH = HERE.parent / "launch"
+FILES = {
+    "python": ["memory_lock.py", "async_memory_lock.py"],
+    "node": ["memory_lock.cjs", "memory_lock.mjs"],
+    "go": ["memory_lock.go"],
+    "java": ["MemoryLock.java"],
+}
+HANG_SECONDS = 120
+PASSWORD = 'pass"word'
+
+
+class Process:
+    """A running adapter."""
+
+    def __init__(self, file, scheme, options):
+        pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
+        self.child = subprocess.Popen([LAUNCH, file], text=True, **pipes)
+        self.killer = threading.Timer(HANG_SECONDS, self.child.kill)
+        self.killer.start()
+        self.last_id = 0
+        server = dict(scheme=scheme, hosts=["[::1]:1"], user="", password=PASSWORD, path="")
+        self.write(op="hello", server=server, options=options, prefix="p:", clients=32)
+        self.ready = self.read()
+
+    def write(self, **message):
+        print(json.dumps(message), file=self.child.stdin, flush=True)
+
+    def read(self):
+        line = self.child.stdout.readline()
+        assert line, f"the adapter exited: {self.child.stderr.read()}"
+        return json.loads(line)
+
+    def start(self, op, name, client=0, **more):
+        self.last_id += 1
+        times = dict(lease_ms=700, wait_ms=0, grace_ms=0)
+        self.write(op=op, id=self.last_id, key=0, name=name, client=client, **times, **more)
+        return self.last_id
+
+    def call(self, op, name, client=0, **more):
+        number = self.start(op, name, client, **more)
+        reply = self.read()
+        assert reply["id"] == number, reply
+        return reply
+
+    def result(self, op, name, client=0, **more):
+        reply = self.call(op, name, client, **more)
+        return reply.get("why", reply["outcome"])
+
+    def wait_for_log(self, text):
+        assert any(text in line for line in self.child.stderr), f"no {text!r} on standard error"
+
+    def stop(self):
+        self.killer.cancel()
+        with self.child:
+            self.child.kill()
+
+
+class Cases:
+    """The locks behave according to the key's name; see testing/memory_lock.py."""
+
+    file: Path
+
+    def adapter(self, scheme="redis", **options):
+        process = Process(self.file, scheme, options)
+        self.addCleanup(process.stop)
+        return process
+
+    def test_handshake(self):
+        ready = self.adapter().ready
+        ready["features"].sort()
+        features = ["cancel", "lease", "renewable", "server-side wait"]
+        expected = dict(ready=True, protocol=2, features=features, version="lease 30000")
+        self.assertEqual(ready, {**expected, "label": "memory"})
+
+    def test_session_lock_has_no_validity(self):
+        lock = self.adapter("zookeeper")
+        self.assertLess({"session-bound", "session timeout"}, set(lock.ready["features"]))
+        self.assertNotIn("valid_ms", lock.call("acquire", "a"))
+
+    def test_failed_connection_hides_the_password(self):
+        self.assertRegex(self.adapter(fail="yes").ready["failed"], r"rejected \*\*\*$")
+
+    def test_exclusion_and_ownership(self):
+        lock = self.adapter()
+        reply = lock.call("acquire", "a")
+        self.assertEqual((reply["token"], reply["valid_ms"]), (1, 700))
+        times = [reply[name] for name in ("received", "began", "ended", "sent")]
+        self.assertEqual(times, sorted(times))
+        self.assertEqual(lock.result("acquire", "a", 31), "deadline")
+        self.assertEqual(lock.result("release", "a", 31), "not_owner")
+        self.assertEqual(lock.result("renew", "a", 31), "not_owner")
+        self.assertEqual(lock.result("renew", "a"), "granted")
+        self.assertNotIn("confirmed", lock.call("release", "a"))
+        self.assertEqual(lock.result("acquire", "a", 31), "granted")
+        self.assertEqual(lock.result("wipe", "", names=["a"]), "granted")
+        self.assertEqual(lock.result("renew", "a", 31), "not_owner")
+        self.assertEqual(lock.result("release", "a", 31), "not_owner")
+
+    def test_reentrant_handles_form_a_stack(self):
+        lock = self.adapter(feature="reentrant")
+        self.assertEqual([lock.call("acquire", "a")["token"] for _ in range(2)], [1, 2])
+        self.assertEqual(lock.call("renew", "a")["token"], 2)
+        self.assertEqual(lock.result("release", "a"), "granted")
+        self.assertEqual(lock.call("renew", "a")["token"], 1)
+        self.assertEqual(lock.result("release", "a"), "granted")
+        self.assertEqual(lock.result("release", "a"), "not_owner")
+
+    def test_other_locks_keep_one_handle(self):
+        lock = self.adapter()
+        self.assertEqual([lock.call("acquire", "a")["token"] for _ in range(2)], [1, 2])
+        self.assertEqual([lock.result("release", "a") for _ in range(2)], ["granted", "not_owner"])
+
+    def test_shared_mode(self):
+        lock = self.adapter(feature="shared mode")
+        for client in (0, 1):
+            self.assertEqual(lock.result("acquire", "a", client, shared=True), "granted")
+        self.assertEqual(lock.result("acquire", "a", 2), "deadline")
+        self.assertEqual(lock.result("release", "a"), "not_owner")
+        self.assertEqual(lock.result("release", "a", shared=True), "granted")
+
+    def test_cancel(self):
+        lock = self.adapter()
+        number = lock.start("acquire", "waits")
+        lock.wait_for_log("acquiring p:waits")
+        self.assertEqual(lock.result("acquire", "a", 1), "granted")
+        lock.write(op="cancel", id=number, client=0)
+        reply = lock.read()
+        self.assertEqual((reply["id"], reply["why"]), (number, "cancelled"))
+        lock.write(op="cancel", id=number, client=0)
+        self.assertEqual(lock.result("acquire", "b"), "granted")
+
+    def test_unconfirmed_release(self):
+        lock = self.adapter()
+        lock.call("acquire", "silent")
+        reply = lock.call("release", "silent")
+        self.assertEqual((reply["outcome"], reply["confirmed"]), ("granted", False))
+
+    def test_exception_is_a_doubt(self):
+        reply = self.adapter().call("acquire", "throws")
+        self.assertEqual((reply["outcome"], reply["why"]), ("doubt", "lost"))
+        self.assertIn("broken", reply["error"])
+
+    def test_exits_despite_a_stuck_call(self):
+        for ending in ("close", "end of input"):
+            with self.subTest(ending):
+                lock = self.adapter()
+                lock.start("acquire", "waits")
+                lock.wait_for_log("acquiring p:waits")
+                if ending == "close":
+                    lock.write(op="close")
+                else:
+                    lock.child.stdin.close()
+                self.assertEqual(lock.child.wait(), 0)
+
+
+class Launcher(unittest.TestCase):
+    def test_file_named_like_the_helper(self):
+        with tempfile.TemporaryDirectory(suffix=" with spaces") as folder:
+            file = shutil.copy(HERE / "testing/memory_lock.py", Path(folder, "lockmark.py"))
+            process = Process(file, "redis", {})
+            process.stop()
+        self.assertTrue(process.ready["ready"])
+
+    def test_unusable_files(self):
+        for file, message in ((HERE / "go/go.mod", "expected an executable"), ("-", "no such")):
+            result = subprocess.run([LAUNCH, file], capture_output=True, text=True, check=False)
+            self.assertEqual((result.returncode, result.stdout), (2, ""))
+            self.assertIn(message, result.stderr)
+
+
+def main():
+    languages = list(FILES) if "all" in sys.argv else sys.argv[1:] or ["python"]
+    if not set(languages) <= set(FILES):
+        sys.exit(__doc__)
+    load = unittest.defaultTestLoader.loadTestsFromTestCase
+    suite = load(Launcher)
+    for name in (name for language in languages for name in FILES[language]):
+        cases = type(name, (Cases, unittest.TestCase), {"file": HERE / "testing" / name})
+        suite.addTest(load(cases))
+    with tempfile.TemporaryDirectory(suffix=" cache") as cache:
+        os.environ["LOCKMARK_CACHE"] = cache
+        # A version manager's shim would double the time to start an adapter.
+        os.environ.setdefault("LOCKMARK_PYTHON", sys.executable)
+        return 0 if unittest.TextTestRunner().run(suite).wasSuccessful() else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

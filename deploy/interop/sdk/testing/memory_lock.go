@@ -1,0 +1,74 @@
+// The lock of memory_lock.py in Go.
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"lockmark"
+)
+
+// The number of holds of each client, by key. The tests never change a key concurrently.
+var holds = map[string]map[int]int64{}
+
+func connect(setup *lockmark.Setup) error {
+	if setup.Options["fail"] != "" {
+		return errors.New("rejected " + setup.Password)
+	}
+	setup.Features["cancel"] = true
+	setup.Features[setup.Options["feature"]] = setup.Options["feature"] != ""
+	setup.Version, setup.Label = fmt.Sprint("lease ", setup.Lease.Milliseconds()), "memory"
+	return nil
+}
+
+func acquire(ctx context.Context, call *lockmark.Call) (lockmark.Handle, error) {
+	fmt.Println("acquiring", call.Name)
+	switch call.Key {
+	case "waits":
+		<-ctx.Done()
+		return nil, ctx.Err()
+	case "throws":
+		return nil, errors.New("broken")
+	}
+	if holds[call.Name] == nil {
+		holds[call.Name] = map[int]int64{}
+	}
+	for client, count := range holds[call.Name] {
+		if count > 0 && client != call.Client && !call.Shared {
+			return nil, nil
+		}
+	}
+	holds[call.Name][call.Client]++
+	call.Token = holds[call.Name][call.Client]
+	return call.Token, nil
+}
+
+func renew(_ context.Context, handle lockmark.Handle, call *lockmark.Call) (bool, error) {
+	call.Token = handle.(int64)
+	return holds[call.Name][call.Client] > 0, nil
+}
+
+func release(_ context.Context, _ lockmark.Handle, call *lockmark.Call) (bool, error) {
+	if holds[call.Name][call.Client] == 0 {
+		return false, nil
+	}
+	holds[call.Name][call.Client]--
+	if call.Key == "silent" {
+		return call.Unconfirmed(nil)
+	}
+	return true, nil
+}
+
+func wipe(_ context.Context, names []string) error {
+	for _, name := range names {
+		delete(holds, name)
+	}
+	return nil
+}
+
+func main() {
+	lockmark.Run(lockmark.Adapter{
+		Connect: connect, Acquire: acquire, Renew: renew, Release: release, Wipe: wipe,
+	})
+}

@@ -1,0 +1,48 @@
+"""An in-memory lock for test_helpers.py. The locks in the other languages behave in the same way.
+
+It prints to standard output, and lets a holder acquire again. The handle and the token are the
+number of holds. Acquiring "waits" blocks until cancelled, acquiring "throws" fails, and releasing
+"silent" returns nothing.
+"""
+
+import lockmark
+
+
+class MemoryLock(lockmark.Adapter):
+    def connect(self, setup):
+        if "fail" in setup.options:
+            raise OSError(f"rejected {setup.password}")
+        self.holders = {}
+        setup.features |= {"cancel", setup.options.get("feature", "cancel")}
+        setup.version, setup.label = f"lease {setup.lease * 1000:.0f}", "memory"
+
+    def acquire(self, call):
+        print("acquiring", call.name, flush=True)
+        if call.key == "waits":
+            call.cancelled.wait()
+            return None
+        if call.key == "throws":
+            raise OSError("broken")
+        holders = self.holders.setdefault(call.name, [])
+        if holders and not call.shared and call.client not in holders:
+            return None
+        holders.append(call.client)
+        call.token = len(holders)
+        return call.token
+
+    def renew(self, handle, call):
+        call.token = handle
+        return call.client in self.holders[call.name]
+
+    def release(self, handle, call):
+        if call.client not in self.holders[call.name]:
+            return False
+        self.holders[call.name].remove(call.client)
+        return None if call.key == "silent" else True
+
+    def wipe(self, names):
+        self.holders.update({name: [] for name in names})
+
+
+if __name__ == "__main__":
+    lockmark.run(MemoryLock())
