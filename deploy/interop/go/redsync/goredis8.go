@@ -5,8 +5,8 @@
 package main
 
 import (
-	"github.com/go-redsync/redsync/v4/redis/goredis/v8"
 	"github.com/go-redis/redis/v8"
+	"github.com/go-redsync/redsync/v4/redis/goredis/v8"
 )
 
 const redisModule = "github.com/go-redis/redis/v8"
