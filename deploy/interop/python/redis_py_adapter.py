@@ -26,8 +26,8 @@ class RedisPy(lockmark.Adapter):
         setup.version = f"redis-py {redis.__version__}"
 
     def acquire(self, call: lockmark.Call) -> Lock | None:
-        lock = self.redis.lock(call.name, timeout=call.lease, blocking_timeout=call.wait)
-        return lock if lock.acquire() else None
+        lock = self.redis.lock(call.name, timeout=call.lease)
+        return lock if lock.acquire(blocking_timeout=call.wait) else None
 
     def release(self, lock: Lock, call: lockmark.Call) -> bool:
         try:
