@@ -35,9 +35,19 @@ task<void> attempt_on_own_run(loop& l, subject s, stage::script play, attempt& r
   if (!left.empty()) result = {verdict::fail, "left on the server: " + joined(left)};
 }
 
-task<void> acquire_free_lock(stage& s) {
-  const party a = co_await s.join();
-  co_await a.take();
+// Also finds out whether a waiting client blocks the other clients of its process.
+task<void> try_client(stage& s) {
+  const party holder = co_await s.join_rival();
+  co_await holder.take();
+  if (!s.about().is_external) co_return;
+  constexpr duration wait = std::chrono::seconds{1};
+  const party waiter = co_await s.join({.clients = 2});
+  const party neighbor = waiter.other_client(1);
+  const call_ptr waiting = waiter.start(operation::acquire, wait, s.about().tolerance);
+  const call_ptr other = neighbor.start(operation::acquire, wait, s.about().tolerance, 2);
+  const bool has_returned = co_await neighbor.finish(other, wait + s.about().tolerance);
+  const bool has_waited = !waiting->is_running() && waiting->ended - waiting->began > wait / 2;
+  if (!has_returned || (has_waited && other->ended >= waiting->ended)) s.run().treat_as_serial();
 }
 
 // PHASE.FAULT.N stands for every number.
@@ -110,8 +120,9 @@ class auditor {
 
   task<void> check_client() {
     stage on(bench_);
-    const attempt first = co_await on.play(acquire_free_lock);
+    const attempt first = co_await on.play(try_client);
     if (first.is != verdict::pass) throw no_server("the audit cannot start: " + first.finding);
+    if (bench_.about().is_serial) co_await bench_.close_sessions();
   }
 
   task<void> record_phase(phase in, std::vector<audit_case>& cases) {

@@ -111,7 +111,8 @@ task<borrowed_client> bench::borrow(session_profile profile, std::uint32_t clien
   const auto unused = std::ranges::find_if(
       pool_, [](const auto& other) { return !other->profile.is_shared && !other->taken.front(); });
   const auto is_exclusive = [](const auto& other) { return !other->profile.is_shared; };
-  if (unused != pool_.end() && std::ranges::count_if(pool_, is_exclusive) >= lanes_)
+  const std::uint32_t enough = about_.is_serial ? 4 * lanes_ : lanes_;
+  if (unused != pool_.end() && std::ranges::count_if(pool_, is_exclusive) >= enough)
     retire(*unused);
 
   ++opening_;
@@ -134,7 +135,8 @@ task<borrowed_client> bench::borrow(session_profile profile, std::uint32_t clien
 }
 
 task<std::shared_ptr<actor>> bench::open(session_profile profile, std::uint32_t clients) {
-  if (about_.is_external) clients = clients_per_session + (profile.is_shared ? lanes_ : 0);
+  if (about_.is_external && !about_.is_serial)
+    clients = clients_per_session + (profile.is_shared ? lanes_ : 0);
   auto made = std::make_shared<actor>();
   made->profile = profile;
   made->taken.resize(profile.is_shared ? clients : 1);
@@ -162,6 +164,7 @@ task<std::shared_ptr<actor>> bench::open(session_profile profile, std::uint32_t 
 task<void> bench::give_back(borrowed_client used, bool is_reusable) {
   actor& in = *used.in;
   in.observers.erase(used.client);
+  if (!in.profile.is_shared) in.observers.clear();
   if (in.external == nullptr) {
     std::erase(pool_, used.in);
     co_await close(used.in);

@@ -70,6 +70,9 @@ class bench {
   const description& server() const { return server_; }
   scope& background() { return background_; }
 
+  // From now on, every party has a process of its own.
+  void treat_as_serial() { about_.is_serial = true; }
+
   // Keys are handed out in turn, so that no two attempts meet.
   std::uint32_t next_keys(std::uint32_t count);
 

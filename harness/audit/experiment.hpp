@@ -5,6 +5,14 @@
 
 namespace lockmark::audit {
 
+// The timeouts of A's call, which are the same in the recording and under a fault.
+inline constexpr duration usual_wait = std::chrono::seconds{1};
+inline constexpr duration timeout_wait = std::chrono::milliseconds{700};
+
+// Releases while the waiter's traffic is on hold, so that its next request is certainly the first
+// after the release. The caller ends the hold.
+task<void> release_unseen(party holder, party waiter);
+
 struct experiment {
   stage& s;
   request_point at;

@@ -38,8 +38,8 @@ duration time_to_expire(const stage& s) {
 
 // A waiter must still be waiting when the fault ends.
 duration wait_of(const experiment& e) {
-  if (e.at.in == phase::timeout) return 700ms;
-  if (e.at.in != phase::wait) return 1s;
+  if (e.at.in == phase::timeout) return timeout_wait;
+  if (e.at.in != phase::wait) return usual_wait;
   const duration tolerance = e.s.about().tolerance;
   if (e.outlasts_lease()) return time_to_expire(e.s) + tolerance + 1s;
   if (e.what == fault::late_reply) return longest_lateness + 2s;
@@ -57,7 +57,8 @@ void arm(experiment& e) {
   const bool at_reply = e.what == fault::lost_reply || e.what == fault::late_reply ||
                         e.what == fault::delayed_reply || e.what == fault::kill ||
                         e.what == fault::cancel;
-  const auto matches = [at = e.at, seen = 0U](const wire_message& request) mutable {
+  const auto matches = [&s = e.s, at = e.at, seen = 0U](const wire_message& request) mutable {
+    if (s.is_for_other_key(request)) return false;
     return (at.name.empty() || request.name == at.name) && ++seen == at.occurrence;
   };
   e.a.network().stop_at({matches, at_reply});
@@ -97,8 +98,10 @@ task<void> start_operation(experiment& e) {
   e.faulted = e.a.start(what, wait_of(e), grace_of(e));
   if (!e.at.follows_release) co_return;
   co_await e.a.finish(e.faulted, a_moment);
+  co_await release_unseen(e.b, e.a);
+  e.b_holds = false;
   arm(e);
-  co_await release_by_b(e);
+  e.a.network().set(proxy_mode::pass);
 }
 
 task<void> reach_point(experiment& e) {

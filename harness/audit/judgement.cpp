@@ -7,7 +7,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr const char* lease_leftover_limit =
-    "after an error or a cancellation, the lock can stay taken until its lease expires";
+    "after an error, the lock can stay taken until its lease expires";
 
 bool has_short_lease(const experiment& e) {
   return e.a.lease() < long_lease;
@@ -103,9 +103,9 @@ task<void> judge_unknown_outcome(experiment& e) {
                              : e.faulted->details.cancelled
                                  ? "a cancelled acquire leaves the lock held beyond its lease"
                                  : "a failed call leaves the lock held beyond its lease");
+      co_return;
     }
-    if (e.what != fault::kill) s.note_limit(lease_leftover_limit);
-    co_return;
+    co_return s.note_limit(lease_leftover_limit);
   }
   if (!s.has(feature::session_bound)) {
     co_return s.note_limit("the lock has no lease or session, so a failed call can block it");

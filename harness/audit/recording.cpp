@@ -6,7 +6,7 @@
 #include <set>
 #include <tuple>
 
-#include "harness/audit/exploration.hpp"
+#include "harness/audit/experiment.hpp"
 
 namespace lockmark::audit {
 namespace {
@@ -65,12 +65,7 @@ std::vector<request_point> distinct_points(const recording& seen) {
   std::set<std::tuple<bool, std::string, std::string, std::string>> known;
   std::string previous;
   for (const recorded_request& r : seen.requests) {
-    // Whether a poll falls between B's release and its effect is a matter of chance.
-    const bool is_stray = r.point.follows_release &&
-                          known.contains({false, previous, r.point.name, r.reply_kind}) &&
-                          &r != &seen.requests.back();
     const bool is_new =
-        !is_stray &&
         known.emplace(r.point.follows_release, previous, r.point.name, r.reply_kind).second;
     if (is_new && points.size() < max_points) points.push_back(r.point);
     previous = r.point.name;
@@ -85,17 +80,19 @@ task<void> perform_recorded(stage& s, party a, party b, std::shared_ptr<recordin
     co_await s.wait_for(std::move(has_renewed), a.lease());
   } else if (seen->in == phase::renew || seen->in == phase::release) {
     const operation what = seen->in == phase::renew ? operation::renew : operation::release;
-    co_await a.make_call(what, 1s, grace);
+    co_await a.make_call(what, usual_wait, grace);
   } else if (seen->in == phase::wait) {
     const call_ptr waiting = a.start(operation::acquire, patience, grace);
     const bool has_returned = co_await a.finish(waiting, 700ms);
     if (has_returned) stage::skip("acquire does not wait");
+    co_await release_unseen(b, a);
     seen->follows_release = true;
-    co_await b.give_up();
+    a.network().set(proxy_mode::pass);
     co_await a.finish(waiting, 2 * grace);
     if (!waiting->succeeded()) stage::give_up("a waiter did not get the released lock");
   } else {
-    co_await a.make_call(operation::acquire, 700ms, grace);
+    co_await a.make_call(operation::acquire, seen->in == phase::timeout ? timeout_wait : usual_wait,
+                         grace);
   }
   co_await s.l().sleep_for(100ms);  // for requests that the call did not wait for
 }
@@ -114,6 +111,11 @@ std::string_view name_of(phase p) {
   return names.at(static_cast<std::size_t>(p));
 }
 
+task<void> release_unseen(party holder, party waiter) {
+  waiter.network().set(proxy_mode::hold);
+  co_await holder.give_up();
+}
+
 task<void> record(stage& s, phase in, std::vector<request_point>& points) {
   const bool is_watchdog = in == phase::renew && s.about().renews_itself;
   const role victim = is_watchdog ? s.short_lived_victim() : role{.is_victim = true};
@@ -126,8 +128,10 @@ task<void> record(stage& s, phase in, std::vector<request_point>& points) {
   }
   const auto seen = std::make_shared<recording>();
   seen->in = in;
-  a.process().observers[clients_per_session] =
-      [seen](std::uint64_t connection, const wire_message& m) { seen->add(connection, m); };
+  a.process().observers[clients_per_session] = [&s, seen](std::uint64_t connection,
+                                                          const wire_message& m) {
+    if (m.role == wire_role::reply || !s.is_for_other_key(m)) seen->add(connection, m);
+  };
   co_await perform_recorded(s, a, b, seen);
   a.process().observers.erase(clients_per_session);
   points = distinct_points(*seen);

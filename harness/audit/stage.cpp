@@ -30,6 +30,19 @@ std::vector<std::string> common_prefixes(const names& run) {
           fmt::format("lockmark/{}/", run.run), run.run};
 }
 
+// The words of the form "k17".
+std::vector<std::string_view> key_names_in(std::string_view text) {
+  const auto is_alphanumeric = [](unsigned char c) { return std::isalnum(c) != 0; };
+  std::vector<std::string_view> found;
+  while (!text.empty()) {
+    const std::string_view word(text.begin(), std::ranges::find_if_not(text, is_alphanumeric));
+    text.remove_prefix(std::min(word.size() + 1, text.size()));
+    const bool has_number = word.find_first_not_of("0123456789", 1) == std::string_view::npos;
+    if (word.size() > 1 && word.front() == 'k' && has_number) found.push_back(word);
+  }
+  return found;
+}
+
 }  // namespace
 
 task<void> together(loop& l, task<void> one, task<void> other) {
@@ -68,9 +81,9 @@ task<void> stage::clean_up(bool is_reusable) {
   std::vector<const actor*> unusable;
   for (const auto& first : firsts_) {
     const actor& in = *first->place.in;
-    if (!in.proxy || in.profile.is_shared || in.is_spoiled) continue;
+    if (!in.proxy || in.profile.is_shared) continue;
     in.proxy->reset_stopped_connection();
-    party(*this, first).resume();
+    if (!in.is_spoiled) party(*this, first).resume();
   }
   for (const auto& s : seats_) {
     const party who(*this, s);
@@ -100,26 +113,25 @@ std::uint32_t stage::key(std::uint32_t number) {
 }
 
 bool stage::names_key(const wire_message& message) const {
-  const std::string& text = message.text;
-  const auto is_in_word = [&text](std::size_t at) {
-    return at < text.size() && std::isalnum(static_cast<unsigned char>(text[at])) != 0;
-  };
+  const std::vector<std::string_view> named = key_names_in(message.text);
   return std::ranges::any_of(keys_, [&](const auto& used) {
-    const std::string name = bench_.run_names().keys.name(used.second);
-    for (auto at = text.find(name); at != std::string::npos; at = text.find(name, at + 1)) {
-      if (!is_in_word(at - 1) && !is_in_word(at + name.size())) return used.first != warm_up_key;
-    }
-    return false;
+    return used.first != warm_up_key &&
+           std::ranges::count(named, bench_.run_names().keys.name(used.second)) > 0;
   });
 }
 
+bool stage::is_for_other_key(const wire_message& message) const {
+  return !key_names_in(message.text).empty() && !names_key(message);
+}
+
 task<party> stage::join_as(const lock_kind& kind, role as, bool is_reader) {
+  if (about().is_serial && as.clients > 1) skip("the adapter handles one request at a time");
   const session_profile profile{
       .kind = &kind,
       .lease = as.lease,
       .session_timeout =
           about().session_timeout * (as.lease < long_lease ? 1 : long_session_factor),
-      .is_shared = about().is_external && !as.is_victim && as.clients == 1};
+      .is_shared = about().is_external && !about().is_serial && !as.is_victim && as.clients == 1};
   const std::string name(1, static_cast<char>('A' + joined_++ % 26));
   for (int tries = 1;; ++tries) {
     std::vector<const actor*> others;
@@ -141,7 +153,8 @@ task<party> stage::join_as(const lock_kind& kind, role as, bool is_reader) {
     }
     joined.process().observers[state->place.client] =
         [this, name, profile](std::uint64_t connection, const wire_message& m) {
-          const bool is_ours = !profile.is_shared || m.role == wire_role::reply || names_key(m);
+          const bool is_ours = m.role == wire_role::reply ||
+                               (profile.is_shared ? names_key(m) : !is_for_other_key(m));
           if (is_ours) trace_->add(name, connection, m);
         };
     joined_at_ = l().now();
@@ -155,7 +168,9 @@ task<bool> stage::warm_up(party who) {
   const auto visible = std::exchange(trace_, std::make_shared<trace>(*trace_));
   bool works = false;
   try {
-    works = co_await who.gets_lock_within(about().tolerance, warm_up_key);
+    // No case uses this timeout, so a client that sends each new timeout to the server always does.
+    constexpr duration wait = 1300ms;
+    works = co_await who.tries_for(about().tolerance, wait, warm_up_key);
     if (works) {
       const call_ptr released = co_await who.release(warm_up_key);
       works = released->succeeded();

@@ -43,6 +43,8 @@ class stage {
   // The run's key for this case's key `number`.
   std::uint32_t key(std::uint32_t number);
   bool names_key(const wire_message& message) const;
+  // True for a request from an earlier case, such as a last renewal by a watchdog.
+  bool is_for_other_key(const wire_message& message) const;
 
   role short_lived() const { return {.lease = about().lease}; }
   role short_lived_victim() const { return {.lease = about().lease, .is_victim = true}; }

@@ -36,6 +36,7 @@ struct subject {
   bool is_external = false;
   features assumed{};
   declared_client client{};
+  bool is_serial = false;  // the adapter handles one request at a time
 
   bool release_checks_owner = true;  // false: the tests expect the ownership cases to fail
   bool renews_itself = false;        // a watchdog renews the lease

@@ -18,6 +18,10 @@ hammering stress_load(stage& s, hammering how) {
     how.limit = 4s;
     how.grace = s.about().tolerance;
   }
+  if (s.about().is_serial) {
+    how.sessions *= how.clients;
+    how.clients = 1;
+  }
   return how;
 }
 

@@ -97,11 +97,11 @@ class text_writer {
       add_verdict(g.is, fmt::format("{} {}: {}", g.cases.size(),
                                     g.cases.size() == 1 ? "case" : "cases", joined(areas)));
     }
-    for (const finding_group& g : grouped(result_, verdict::skip)) {
-      add_verdict(g.is, fmt::format("{} ({})", g.finding,
-                                    g.cases.size() > 2 ? fmt::format("{} cases", g.cases.size())
-                                                       : id_list(g.cases)));
-    }
+    const std::vector<finding_group> skipped = grouped(result_, verdict::skip);
+    const auto reason = [](const finding_group& g) {
+      return fmt::format("{} ({})", g.finding, g.cases.size());
+    };
+    if (!skipped.empty()) add_verdict(verdict::skip, joined(skipped, reason, "; "));
     for (const verdict v : {verdict::limit, verdict::inconclusive, verdict::fail}) {
       for (const finding_group& g : grouped(result_, v)) add_finding(g);
     }

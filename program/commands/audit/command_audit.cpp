@@ -71,7 +71,11 @@ std::string rerun_command(const context& c, const audit_options& g) {
     if (value.empty()) return;
     command += fmt::format(" {} {}", option, shell_word(value));
   };
-  add("--on", g.target.starts_with("local:") ? g.target : config::redacted_argument(g.target));
+  if (g.target.starts_with("local:")) {
+    command += " --on " + g.target;
+  } else {
+    add("--on", config::redacted_argument(g.target));
+  }
   add("--lock", g.given.lock);
   add("--client", g.given.client);
   for (const std::string& setting : g.set) add("--set", config::redacted_argument(setting));

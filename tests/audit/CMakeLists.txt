@@ -1,0 +1,5 @@
+end_to_end_test(audit_cli_test SOURCES cli_audit_test.cpp DEFINES AUDIT_TIER=1 LABELS server LONG)
+end_to_end_test(audit_backends_test SOURCES cli_audit_test.cpp
+  DEFINES AUDIT_TIER=2 LABELS extended LONG)
+end_to_end_test(audit_examples_test SOURCES cli_audit_test.cpp
+  DEFINES AUDIT_TIER=3 LABELS interop LONG)

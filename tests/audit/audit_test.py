@@ -1,0 +1,245 @@
+"""Runs lockmark audit, init and --client as a user does. Usage: audit_test.py LOCKMARK CLASS"""
+
+import json
+import os
+import re
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from xml.etree import ElementTree
+
+HERE = Path(__file__).resolve().parent
+FLAWED = ["--client", str(HERE / "flawed_lock.py")]
+LOCKMARK = os.path.abspath(sys.argv.pop(1))
+
+# The defect, the case that must fail, and a part of its finding.
+DEFECTS = [
+    ("watchdog_gives_up", "watchdog.survives-failure", "after one failed renewal"),
+    ("watchdog_outlives_cancel", "acquire.cancel.1", "cancelled acquire leaves the lock held"),
+    ("expiry_comes_second", "acquire.reset.2", "leaves the lock held beyond its lease"),
+    ("expiry_comes_second", "acquire.kill.1", "never expires"),
+    ("release_hides_errors", "release.lost-request.1", "reports success but leaves the lock"),
+    ("blind_retry", "acquire.lost-reply.1", "reports failure but leaves the lock taken"),
+    ("retry_counts_twice", "acquire.late-reply.1", "one release leaves the lock taken"),
+    ("gets_then_deletes", "release.delayed-reply.1", "delete another client's lock"),
+    ("gets_then_deletes", "release.pause.2", "delete another client's lock"),
+    ("checks_then_sets", "acquire.race.2", "two clients hold the lock"),
+    ("misses_wakeup", "wait.race.2", "misses a release"),
+    ("misses_wakeup", "holder.killed", "does not notice"),
+    ("no_owner_check", "release.after-takeover", "delete another client's lock"),
+    ("always_succeeds", "release.after-takeover", "release reports success"),
+    ("always_succeeds", "renew.after-expiry", "renew reports success"),
+    ("renew_releases", "renew.keeps", "renew releases the lock"),
+    ("renew_does_nothing", "renew.extends", "does not extend"),
+    ("ignores_timeout", "timeout.kept", "ignores its timeout"),
+    ("validity_from_start", "validity.after-wait", "already expired"),
+    ("watchdog_never_stops", "watchdog.stops", "keeps renewing"),
+    ("same_token", "tokens.increase", "not greater"),
+]
+
+
+class InFolder(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.folder = Path(folder.name)
+
+    def lockmark(self, *words):
+        return subprocess.run(
+            [LOCKMARK, *words], cwd=self.folder, capture_output=True, text=True, check=False
+        )
+
+    def audit(self, *words, on="local:redis"):
+        """Return the cases by id. A stalled machine makes cases inconclusive, so it tries again."""
+        for _ in range(4):
+            done = self.lockmark("audit", "--on", on, "--format", "json", *words)
+            self.assertIn(done.returncode, (0, 1), done.stderr)
+            cases = {case["id"]: case for case in json.loads(done.stdout)["cases"]}
+            if not any("stalled" in case["finding"] for case in cases.values()):
+                break
+        fails = any(case["result"] == "FAIL" and not case["accepted"] for case in cases.values())
+        self.assertEqual(done.returncode, int(fails))
+        return cases
+
+    def assert_no_failure(self, cases, at_least):
+        self.assertEqual([case for case in cases.values() if case["result"] == "FAIL"], [])
+        passed = [case for case in cases.values() if case["result"] == "PASS"]
+        self.assertGreaterEqual(len(passed), at_least)
+
+
+class BrokenClients(InFolder):
+    def test_each_defect_fails_its_case(self):
+        def play(row):
+            return self.audit(*FLAWED, "--set", f"options.defect={row[0]}", "--case", row[1])
+
+        with ThreadPoolExecutor(6) as pool:
+            for (defect, name, finding), cases in zip(DEFECTS, pool.map(play, DEFECTS)):
+                with self.subTest(defect=defect, case=name):
+                    self.assertEqual(cases[name]["result"], "FAIL", cases[name])
+                    self.assertIn(finding, cases[name]["finding"])
+                    self.assertEqual(cases[name]["failures"], 3)
+
+
+class CorrectClients(InFolder):
+    def test_a_correct_lease_has_only_limits(self):
+        cases = self.audit(*FLAWED, "--parallel", "24")
+        self.assert_no_failure(cases, 60)
+        self.assertEqual(cases["holder.paused"]["result"], "LIMIT")
+        self.assertEqual(cases["tokens.increase"]["finding"], "the lock has no fencing tokens")
+        self.assertEqual(cases["driver.release-free"]["result"], "SKIP")
+        self.assertNotEqual(cases["recovery.server-restart"]["result"], "SKIP")
+
+    def test_a_correct_watchdog_passes(self):
+        watchdog = ["--set", "options.defect=correct_watchdog"]
+        cases = self.audit(*FLAWED, *watchdog, "--case", "watchdog.*", "--case", "acquire.cancel.*")
+        self.assert_no_failure(cases, 4)
+
+    def test_a_version_1_adapter_that_serves_one_client(self):
+        command = f"options.command=/usr/bin/python3 {HERE.parent / 'exec/redis_py_adapter.py'}"
+        cases = self.audit("--lock", "exec/lock", "--set", command, "--case", "exclusion.*")
+        self.assert_no_failure(cases, 2)
+        self.assertIn("one request at a time", cases["exclusion.one-process"]["finding"])
+
+    def test_a_lock_in_this_process(self):
+        self.assert_no_failure(self.audit("--case", "exclusion.*", on="memory:"), 4)
+
+
+class Outputs(InFolder):
+    def start_redis(self, password):
+        with socket.socket() as unused:
+            unused.bind(("127.0.0.1", 0))
+            port = unused.getsockname()[1]
+        server = subprocess.Popen(
+            ["redis-server", "--port", str(port), "--bind", "127.0.0.1", "--requirepass", password],
+            cwd=self.folder, stdout=subprocess.PIPE, text=True,
+        )
+        self.addCleanup(server.communicate)
+        self.addCleanup(server.kill)
+        self.assertTrue(any("Ready to accept" in line for line in server.stdout))
+        return port
+
+    def test_a_users_server_is_left_clean_and_its_password_is_not_shown(self):
+        port = self.start_redis("s3cr3t-word")
+        cases = self.audit(
+            *FLAWED, "--case", "recovery.*", "--case", "acquire.reset.*", "--junit", "junit.xml",
+            on=f"redis://:s3cr3t-word@127.0.0.1:{port}",
+        )
+        self.assert_no_failure(cases, 2)
+        self.assertEqual(cases["recovery.server-restart"]["result"], "SKIP")
+        files = {path.name: path.read_text() for path in self.folder.rglob("*.*")}
+        self.assertIn("connected with redis://", files["adapter.log"])
+        for name, text in files.items():
+            self.assertNotIn("s3cr3t", text, name)
+        size = ["redis-cli", "-p", str(port), "--no-auth-warning", "-a", "s3cr3t-word", "DBSIZE"]
+        self.assertEqual(subprocess.check_output(size, text=True).strip(), "0")
+
+    def test_an_accepted_failure_does_not_fail(self):
+        broken = [*FLAWED, "--set", "options.defect=renew_releases", "--case", "renew.keeps"]
+        self.audit(*broken, "--junit", "junit.xml")
+        failure = ElementTree.parse(self.folder / "junit.xml").find(".//failure")
+        self.assertEqual(failure.get("message"), "renew releases the lock")
+        known = max(self.folder.glob("runs/*/accept.txt"))
+        self.assertIn("class=sequence", known.with_name("audit.html").read_text())
+        self.assertTrue(self.audit(*broken, "--accept", str(known))["renew.keeps"]["accepted"])
+
+    def test_the_list_names_the_recorded_requests(self):
+        self.assertIn("release.delayed-reply.N", self.lockmark("audit", "--list").stdout)
+        two_steps = [*FLAWED, "--set", "options.defect=gets_then_deletes", "--case", "release.*"]
+        listed = self.lockmark("audit", "--list", "--on", "local:redis", *two_steps).stdout
+        self.assertRegex(listed, r"release\.delayed-reply\.2 .*\(DEL\)")
+
+    def test_bad_input_is_a_usage_error(self):
+        (self.folder / "bad.txt").write_text("FAIL renew.keeps\n")
+        for words, message in [
+            (["audit"], "--on is required"),
+            (["audit", "--on", "memory:", "--case", "nothing"], "no case matches nothing"),
+            (["audit", "--on", "memory:", "--set", "hold=1s"], "audit accepts only"),
+            (["audit", "--on", "memory:", "--lease", "1ms"], "between 1s and 10s"),
+            (["audit", "--on", "memory:", "--accept", "bad.txt"], "bad.txt, line 1"),
+            (["audit", "--on", "exec:python3 x.py"], "the target must be the server"),
+            (["audit", "--on", "local:redis", "--client", "no.py"], "neither a file nor"),
+            (["audit", "--on", "local:redis", "--client", "spring@0.0"], "fetch spring@0.0"),
+            (["fetch", "redisson@../x"], "expected NAME or NAME@VERSION"),
+        ]:
+            with self.subTest(words):
+                done = self.lockmark(*words)
+                self.assertEqual(done.returncode, 2)
+                self.assertIn(message, done.stderr)
+
+
+class ClientOption(InFolder):
+    def test_init_never_overwrites(self):
+        self.assertIn("--client my_lock.py", self.lockmark("init", "python").stdout)
+        (self.folder / "my_lock.py").write_text("mine")
+        self.assertIn("already exists", self.lockmark("init", "python").stderr)
+        self.assertEqual((self.folder / "my_lock.py").read_text(), "mine")
+
+    def test_a_run_keeps_the_label_and_the_log(self):
+        done = self.lockmark(
+            "run", "contended", "--on", "local:redis", *FLAWED, "--duration", "1s",
+            "--set", "participants=2",
+        )
+        self.assertIn("exec/lock [flawed none]", done.stdout, done.stderr)
+        log = next(self.folder.glob("runs/*/adapter.log")).read_text()
+        self.assertGreaterEqual(log.count("connected with"), 4)
+
+    def test_a_job_needs_the_features_that_it_uses(self):
+        for setting, feature in [("reentrancy=2", "reentrant"), ("read_share=0.5", "shared mode")]:
+            done = self.lockmark("run", "contended", "--on", "local:redis", *FLAWED, "--set", setting)
+            self.assertEqual(done.returncode, 2)
+            self.assertIn(f"does not declare: {feature}", done.stderr)
+
+    def test_every_command_that_takes_a_lock_takes_a_client(self):
+        for command in ("run", "table", "capacity", "gate", "faults", "doctor", "job", "audit"):
+            self.assertRegex(self.lockmark(command, "--help").stdout, r"--client FILE", command)
+        self.assertEqual(self.lockmark("doctor", "local:redis", *FLAWED).returncode, 0)
+
+    def test_faults_pause_the_adapter_and_list_the_skips(self):
+        # The watchdog would keep the lock if only the participant in front of it were paused.
+        done = self.lockmark(
+            "faults", "holder_paused", "killed_half_way", *FLAWED, "--topologies", "redis",
+            "--set", "options.defect=correct_watchdog", "--format", "json",
+        )
+        (cell,) = json.loads(done.stdout)
+        self.assertEqual((cell["scenario"], cell["violated"]), ("holder_paused", 1))
+        self.assertRegex(done.stderr, r"skipped for exec/lock: killed_half_way: depends on")
+
+
+class Backends(InFolder):
+    def test_a_correct_lock_of_each_backend_has_no_failure(self):
+        for backend in ("redis", "zookeeper", "etcd", "mysql", "postgres"):
+            with self.subTest(backend):
+                cases = self.audit(on=f"local:{backend}")
+                self.assert_no_failure(cases, 50)
+                self.assertEqual(cases["acquire.kill.1"]["result"], "PASS")
+
+    def test_stalls_never_cause_a_failure(self):
+        command = [LOCKMARK, "audit", "--on", "local:redis", *FLAWED, "--case", "[rlv]*"]
+        audit = subprocess.Popen(command, cwd=self.folder, stdout=subprocess.PIPE, text=True)
+        for _ in range(8):
+            time.sleep(1.5)
+            audit.send_signal(signal.SIGSTOP)
+            time.sleep(3.5)
+            audit.send_signal(signal.SIGCONT)
+        report = audit.communicate()[0]
+        self.assertTrue(re.search(r"^0 FAIL", report, re.MULTILINE), report)
+
+
+class Examples(InFolder):
+    def test_the_example_of_each_language_passes(self):
+        mains = {"python": "my_lock.py", "java": "MyLock.java", "go": "my_lock.go",
+                 "node": "my_lock.js"}
+        for language, main in mains.items():
+            with self.subTest(language):
+                self.assertEqual(self.lockmark("init", language, language).returncode, 0)
+                self.assert_no_failure(self.audit("--client", f"{language}/{main}"), 55)
+
+
+if __name__ == "__main__":
+    unittest.main()

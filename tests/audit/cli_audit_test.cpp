@@ -1,0 +1,64 @@
+// Runs the Python tests of lockmark audit and of the adapter helpers. AUDIT_TIER selects them.
+#include <gtest/gtest.h>
+
+#include "tests/support/test_program.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+void expect_script_passes(const char* script, const std::vector<std::string>& arguments) {
+  const scratch dir;
+  std::vector<std::string> command{"/usr/bin/env", "python3", "-B",
+                                   std::filesystem::absolute(script)};
+  command.insert(command.end(), arguments.begin(), arguments.end());
+  program python(command, dir.path());
+  const ended e = python.wait(std::chrono::minutes{15});
+  EXPECT_EQ(e.status, 0) << e.err;
+}
+
+void expect_class_passes(const char* name) {
+  expect_script_passes("tests/audit/audit_test.py", {lockmark({}).front(), name});
+}
+
+#if AUDIT_TIER == 1
+
+TEST(audit, fails_each_broken_client) {
+  expect_class_passes("BrokenClients");
+}
+
+TEST(audit, passes_correct_clients) {
+  expect_class_passes("CorrectClients");
+}
+
+TEST(audit, writes_its_reports) {
+  expect_class_passes("Outputs");
+}
+
+TEST(client_option, works_in_other_commands) {
+  expect_class_passes("ClientOption");
+}
+
+TEST(adapter_helpers, speak_the_protocol_in_python) {
+  expect_script_passes("deploy/interop/sdk/test_helpers.py", {});
+}
+
+#elif AUDIT_TIER == 2
+
+TEST(audit, passes_the_built_in_locks) {
+  expect_class_passes("Backends");
+}
+
+#else
+
+TEST(audit, passes_the_examples) {
+  expect_class_passes("Examples");
+}
+
+TEST(adapter_helpers, speak_the_protocol_in_other_languages) {
+  expect_script_passes("deploy/interop/sdk/test_helpers.py", {"java", "go", "node"});
+}
+
+#endif
+
+}  // namespace
+}  // namespace lockmark::cli

@@ -1,0 +1,153 @@
+"""A Redis lock with the one defect that options.defect names, or with none.
+
+It uses only the standard library, so that no client library adds retries of its own.
+"""
+# mypy: ignore-errors
+
+import socket
+import sys
+import threading
+import time
+import uuid
+
+import lockmark
+
+IF_OWNER = "if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end "
+RELEASE = IF_OWNER + "return redis.call('DEL', KEYS[1])"
+RENEW = IF_OWNER + "return redis.call('PEXPIRE', KEYS[1], ARGV[2])"
+ENTER = """if redis.call('EXISTS', KEYS[1]) == 1 and redis.call('HEXISTS', KEYS[1], ARGV[1]) == 0
+then return 0 end
+redis.call('HINCRBY', KEYS[1], ARGV[1], 1) return redis.call('PEXPIRE', KEYS[1], ARGV[2])"""
+LEAVE = """if redis.call('HINCRBY', KEYS[1], ARGV[1], -1) < 1 then redis.call('DEL', KEYS[1]) end
+return 1"""
+
+
+class Connection(threading.local):
+    def __init__(self, setup, timeout):
+        self.setup, self.timeout, self.stream = setup, timeout, None
+
+    def ask(self, *words, retry=False):
+        try:
+            if not self.stream:
+                address = (self.setup.host, self.setup.port)
+                self.stream = socket.create_connection(address, self.timeout).makefile("rwb")
+                if self.setup.password:
+                    self.exchange("AUTH", self.setup.password)
+            return self.exchange(*words)
+        except OSError:
+            self.stream = None
+            if retry:
+                return self.ask(*words)
+            raise
+
+    def exchange(self, *words):
+        body = "".join(f"${len(word)}\r\n{word}\r\n" for word in map(str, words))
+        self.stream.write(f"*{len(words)}\r\n{body}".encode())
+        self.stream.flush()
+        return self.read()
+
+    def read(self):
+        line = self.stream.readline().decode().strip()
+        if not line or line[0] == "-":
+            raise ConnectionError(line or "connection closed")
+        if line[0] == "+":
+            return line[1:]
+        number = int(line[1:])
+        if line[0] == ":":
+            return number
+        if number < 0:
+            return None
+        if line[0] == "*":
+            return [self.read() for _ in range(number)]
+        return self.stream.readline().decode().strip()
+
+
+class FlawedLock(lockmark.Adapter):
+    def connect(self, setup):
+        self.defect = setup.options.get("defect", "none")
+        self.has_watchdog = "watchdog" in self.defect
+        self.times_out = self.defect in ("retry_counts_twice", "release_hides_errors")
+        self.redis = Connection(setup, 1 if self.times_out else None)
+        self.redis.ask("PING")
+        self.released = set()
+        setup.label = f"flawed {self.defect}"
+        setup.features |= {"cancel", "watchdog"} if self.has_watchdog else {"cancel", "validity"}
+        if self.defect == "same_token":
+            setup.features.add("fencing token")
+        print(f"connected with {setup.url}", file=sys.stderr)
+
+    def try_once(self, name, owner, lease_ms):
+        ask = self.redis.ask
+        if self.defect == "expiry_comes_second":
+            return ask("SETNX", name, owner) and ask("PEXPIRE", name, lease_ms)
+        if self.defect == "checks_then_sets":
+            return not ask("EXISTS", name) and ask("SET", name, owner, "PX", lease_ms)
+        if self.defect == "retry_counts_twice":
+            return ask("EVAL", ENTER, 1, name, owner, lease_ms, retry=True)
+        return ask("SET", name, owner, "NX", "PX", lease_ms, retry=self.defect == "blind_retry")
+
+    def acquire(self, call):
+        owner, began = uuid.uuid4().hex, time.monotonic()
+        while True:
+            sent = began if self.defect == "validity_from_start" else time.monotonic()
+            if self.try_once(call.name, owner, round(call.lease * 1000)):
+                break
+            left = began + call.wait - time.monotonic()
+            if call.cancelled.is_set() or (left <= 0 and self.defect != "ignores_timeout"):
+                return None
+            if self.defect == "misses_wakeup":
+                self.redis.ask("BLPOP", call.name + ":signal", max(left, 0.01))
+            else:
+                time.sleep(0.02)
+        call.token = 7 if self.defect == "same_token" else None
+        if not self.has_watchdog:
+            call.valid = sent + call.lease - time.monotonic()
+            return owner
+        threading.Thread(target=self.watch, args=(owner, call), daemon=True).start()
+        forgets = self.defect == "watchdog_outlives_cancel" and call.cancelled.is_set()
+        return None if forgets else owner
+
+    def watch(self, owner, call):
+        while owner not in self.released or self.defect == "watchdog_never_stops":
+            time.sleep(call.lease / 3)
+            try:
+                self.redis.ask("EVAL", RENEW, 1, call.name, owner, round(call.lease * 1000))
+            except OSError:
+                if self.defect == "watchdog_gives_up":
+                    return
+
+    def release(self, owner, call):
+        ask = self.redis.ask
+        self.released.add(owner)
+        if self.defect == "no_owner_check":
+            return ask("DEL", call.name)
+        if self.defect == "gets_then_deletes":
+            return ask("GET", call.name) == owner and ask("DEL", call.name)
+        if self.defect == "retry_counts_twice":
+            return ask("EVAL", LEAVE, 1, call.name, owner)
+        try:
+            was_owner = ask("EVAL", RELEASE, 1, call.name, owner)
+        except OSError:
+            if self.defect == "release_hides_errors":
+                return True
+            raise
+        if self.defect == "misses_wakeup":
+            ask("LPUSH", call.name + ":signal", 1)
+            ask("DEL", call.name + ":signal")
+        return was_owner or self.defect == "always_succeeds"
+
+    def renew(self, owner, call):
+        sent = time.monotonic()
+        if self.defect == "renew_releases":
+            return self.release(owner, call)
+        if self.defect == "renew_does_nothing":
+            return True
+        renewed = self.redis.ask("EVAL", RENEW, 1, call.name, owner, round(call.lease * 1000))
+        call.valid = sent + call.lease - time.monotonic()
+        return renewed or self.defect == "always_succeeds"
+
+    def wipe(self, names):
+        self.redis.ask("DEL", *names)
+
+
+lockmark.run(FlawedLock())
