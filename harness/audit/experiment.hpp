@@ -26,6 +26,7 @@ struct experiment {
   time_point b_granted_at{};
   bool b_released_after_fault = false;
   bool c_holds = false;
+  bool has_probed_progress = false;
 
   bool is_acquiring() const { return at.in != phase::renew && at.in != phase::release; }
   bool is_watchdog() const { return at.in == phase::renew && s.about().renews_itself; }

@@ -1,4 +1,7 @@
 // Decides whether the state after an explored fault is a bug, or inherent in the kind of lock.
+#include <algorithm>
+#include <utility>
+
 #include "harness/audit/experiment.hpp"
 
 namespace lockmark::audit {
@@ -78,19 +81,28 @@ task<void> judge_other_holder(experiment& e) {
   co_await holder.give_up();
 }
 
-// Earlier attempts by B or C may still be queued, and take the lock first.
+// An earlier attempt by B may still be queued, and would get the lock first. Only the first attempt
+// is traced, because the others look the same.
 task<bool> is_free_within(experiment& e, duration within) {
-  if (e.b.is_waiting()) {
-    const bool has_it = co_await e.b.gets_lock_within(within);
-    co_return has_it || e.c.last_call_succeeded();
+  const party& prober = e.b.is_waiting() ? e.b : e.c;
+  const time_point end = e.s.in(within);
+  const bool was_probed = std::exchange(e.has_probed_progress, true);
+  if (!was_probed) {
+    const bool is_free = co_await prober.tries_for(0s, 1s);
+    if (is_free) co_return true;
   }
-  co_return co_await e.c.gets_lock_within(within);
+  e.s.log()->mute(true);
+  const bool has_it =
+      co_await prober.gets_lock_within(std::max<duration>(end - e.s.l().now(), 300ms));
+  e.s.log()->mute(false);
+  e.s.note(prober, has_it ? "gets the lock in a later attempt" : "still cannot get the lock");
+  co_return has_it || (e.b.is_waiting() && e.c.last_call_succeeded());
 }
 
 // A's last call ended with an error, so A cannot know whether it holds the lock.
 task<void> judge_unknown_outcome(experiment& e) {
   stage& s = e.s;
-  const bool is_free = co_await is_free_within(e, 1s);
+  const bool is_free = co_await is_free_within(e, 500ms);
   if (is_free) co_return;
   if (s.has(feature::lease) && !s.has(feature::session_bound)) {
     if (has_short_lease(e)) {

@@ -165,7 +165,7 @@ task<party> stage::join_as(const lock_kind& kind, role as, bool is_reader) {
 // Opens connections and loads scripts, so that later calls send the same requests every time. It
 // also shows whether a reused process has recovered from its last fault.
 task<bool> stage::warm_up(party who) {
-  const auto visible = std::exchange(trace_, std::make_shared<trace>(*trace_));
+  trace_->mute(true);
   bool works = false;
   try {
     // No case uses this timeout, so a client that sends each new timeout to the server always does.
@@ -178,7 +178,7 @@ task<bool> stage::warm_up(party who) {
   } catch (const early_verdict&) {
     works = false;
   }
-  trace_ = visible;
+  trace_->mute(false);
   if (!works) keys_.erase(warm_up_key);
   co_await l().sleep_for(50ms);  // for requests that the release did not wait for
   co_return works;

@@ -14,6 +14,19 @@ constexpr std::size_t longest_polling_round = 12;
 // A reply that takes longer was waiting for something, and gets a line of its own.
 constexpr duration prompt_reply = std::chrono::milliseconds{100};
 
+// Shortens UUIDs and other long hexadecimal owner ids to their first characters.
+std::string with_short_ids(std::string text) {
+  constexpr const char* hexadecimal = "0123456789abcdef-";
+  constexpr std::size_t long_id = 24;
+  constexpr std::size_t kept = 6;
+  for (auto at = text.find_first_of(hexadecimal); at != std::string::npos;) {
+    const std::size_t size = std::min(text.find_first_not_of(hexadecimal, at), text.size()) - at;
+    if (size >= long_id) text.replace(at + kept, size - kept, "..");
+    at = text.find_first_of(hexadecimal, at + (size >= long_id ? kept : size));
+  }
+  return text;
+}
+
 bool is_same_step(const trace_event& a, const trace_event& b) {
   if (a.who != b.who || a.kind != b.kind) return false;
   if (a.kind != event_kind::request) return a.text == b.text;
@@ -47,16 +60,17 @@ std::string trace::cleaned(std::string text) const {
       text.erase(at, part.size());
     }
   }
-  return without_logins(without_secrets(text, secrets_));
+  return with_short_ids(without_logins(without_secrets(text, secrets_)));
 }
 
 void trace::add(const std::string& who, event_kind kind, const std::string& text) {
-  if (events_.size() >= max_trace_events) return;
+  if (is_muted_ || events_.size() >= max_trace_events) return;
   events_.push_back({loop_.now().time_since_epoch(), who, kind, cleaned(text)});
 }
 
 void trace::add(const std::string& who, std::uint64_t connection, const wire_message& message) {
-  if (events_.size() >= max_trace_events || message.role == wire_role::background) return;
+  if (is_muted_ || events_.size() >= max_trace_events) return;
+  if (message.role == wire_role::background) return;
   if (message.role == wire_role::push) return add(who, event_kind::from_server, message.text);
   if (message.role == wire_role::request) {
     unanswered_[{who, connection, message.exchange}] = events_.size();

@@ -37,6 +37,11 @@ TEST_F(traces, merge_the_rounds_of_a_polling_loop) {
   EXPECT_EQ(events[2].reply, "OK");
 }
 
+TEST_F(traces, shorten_long_ids) {
+  exchange("SET k1 b71caac9-1e97-4a81-9aac-93bfa9bf05aa:30 60000", "OK");
+  EXPECT_EQ(log.events().at(0).text, "SET k1 b71caa..:30 60000");
+}
+
 TEST_F(traces, keep_different_results_apart) {
   exchange("DEL k1", "1");
   exchange("DEL k1", "0");

@@ -131,7 +131,8 @@ task<void> readers_after_lost_writer(stage& s) {
     co_await reader.give_up();
   }
   if (of_writer.has(feature::session_bound)) {
-    const party writer = co_await s.join_writer(s.short_lived_victim());
+    const party writer =
+        co_await s.join_writer(s.about().is_external ? s.short_lived_victim() : role{});
     co_await writer.take();
     co_await writer.close();
     const duration allowed = s.about().is_external ? s.until_freed() : s.about().tolerance;

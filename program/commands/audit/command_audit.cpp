@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <memory>
 
@@ -154,6 +155,8 @@ int audit_lock(const context& c, const audit_options& g) {
     accepted = audit::read_accepted(read_input_file(g.accept, max_config_bytes), g.accept);
   }
   const output_file junit("--junit", g.junit);
+  // The audit starts many short-lived clients and does not measure their speed.
+  setenv("LOCKMARK_QUICK_START", "1", 0);
   interrupts();
   const auto folder = std::filesystem::path(g.out) / (new_run_id() + "-audit");
   audit::audit_result result;
