@@ -48,10 +48,13 @@ function stopRetriesAfter(redlock, wait) {
     Object.defineProperty(redlock, "retryCount", { get: () => (isOver() ? 0 : retryCount) });
     return;
   }
+  // Throw only once, because the library reads the settings again to undo a failed acquire.
+  let stopped = false;
   Object.defineProperty(redlock.settings, "retryDelay", {
     get() {
-      if (isOver()) throw new library.ExecutionError("The wait has ended.", []);
-      return retryDelay;
+      if (stopped || !isOver()) return retryDelay;
+      stopped = true;
+      throw new library.ExecutionError("The wait has ended.", []);
     },
   });
 }
