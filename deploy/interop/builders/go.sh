@@ -19,7 +19,7 @@ use_etcd_3_4() {
   if [ "$version" = 3.4.3 ]; then module_version=0.0.0-20191023171146-3cf2f69b5738; fi
   [[ $module_version = 0.* ]] || fail "specify etcd $version by its Go pseudo-version"
   sed -i -e 's|etcd/client/v3/experimental/recipes|etcd/contrib/recipes|' \
-    -e 's|etcd/api/v3/|etcd/etcdserver/|' -e "s|= \"$module\"|= \"go.etcd.io/etcd\"|" \
+    -e "s|= \"$module\"|= \"go.etcd.io/etcd\"|" \
     -e 's|etcd/client/v3|etcd/clientv3|' ./*.go
   module=go.etcd.io/etcd
 }

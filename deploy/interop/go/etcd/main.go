@@ -5,8 +5,8 @@ package main
 import (
 	"context"
 	"errors"
+	"reflect"
 
-	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
 	recipe "go.etcd.io/etcd/client/v3/experimental/recipes"
@@ -82,9 +82,9 @@ func (l *library) lock(
 	if err := mutex.Lock(ctx); err != nil {
 		return nil, err
 	}
-	// The revision that created the mutex's key orders its holders. It has no other accessor.
-	order := etcdserverpb.Compare(mutex.IsOwner())
-	call.Token = order.GetCreateRevision()
+	// The revision that created the mutex's key orders its holders. IsOwner exposes it, but in a
+	// type that changed in version 3.7.
+	call.Token = reflect.ValueOf(mutex).Elem().FieldByName("myRev").Int()
 	return mutex.Unlock, nil
 }
 
