@@ -6,7 +6,7 @@ case "$profile" in
   redisson) title=Redisson class=RedissonAdapter server=redis ;;
   spring) title='Spring Integration' class=SpringAdapter server=redis ;;
   curator) title=Curator class=CuratorAdapter server=zookeeper ;;
-  shedlock) title=ShedLock class=ShedLockAdapter server= ;;
+  shedlock) title=ShedLock class=ShedLockAdapter server=mysql ;;
 esac
 sources=("$here"/sdk/java/lockmark/*.java "$here/java/${class%Adapter}"*.java)
 
@@ -50,11 +50,14 @@ archive=\$here/classes.jsa
 if [ -f "\$archive" ] && [ "\$(wc -c <"\$archive")" = "\$(cat "\$here/classes.size")" ]; then
   set -- "-XX:SharedArchiveFile=\$archive"
 fi
-case "\$LOCKMARK_JAVA_OPTIONS\$JAVA_TOOL_OPTIONS" in
-  *+Use*GC*) ;;
-  *) set -- "\$@" -XX:+UseSerialGC ;;
-esac
-exec java "\$@" -XX:+VerifySharedSpaces -XX:TieredStopAtLevel=1 -XX:-UsePerfData \\
+if [ "\$LOCKMARK_QUICK_START" = 1 ]; then
+  set -- "\$@" -XX:TieredStopAtLevel=1 -XX:-UsePerfData
+  case "\$LOCKMARK_JAVA_OPTIONS\$JAVA_TOOL_OPTIONS" in
+    *+Use*GC*) ;;
+    *) set -- "\$@" -XX:+UseSerialGC ;;
+  esac
+fi
+exec java "\$@" -XX:+VerifySharedSpaces \\
   -Xlog:disable '-Xlog:all=warning,cds*=off:stderr' \\
   -Dorg.slf4j.simpleLogger.defaultLogLevel=warn \$LOCKMARK_JAVA_OPTIONS \\
   -cp "\$here/adapter.jar:\$here/lib/*" $class
@@ -65,7 +68,7 @@ END
 # Creates the class archive, which contains absolute paths. This is tried once for each JVM.
 finish() {
   local java log=$out/logs/${folder##*/}.archive
-  [ -n "$server" ] && java=$(java -version 2>&1) || return 0
+  java=$(java -version 2>&1) || return 0
   if [ "$(cat "$folder/archive_of" 2>/dev/null)" = "$java" ]; then return 0; fi
   "$here/java/archive" "$folder" "$server" >"$log" 2>&1 </dev/null ||
     echo "$name: could not create the Java class archive, so this client will start more slowly;" \

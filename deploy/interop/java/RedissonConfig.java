@@ -1,4 +1,4 @@
-// Redisson's configuration: the user's redisson.yaml or a small default, with the target's
+// Redisson's configuration: the user's redisson.yaml or Redisson's defaults, with the target's
 // addresses and credentials.
 import java.io.File;
 import java.lang.reflect.Method;
@@ -14,7 +14,7 @@ final class RedissonConfig {
   private static final List<String> MODES = List.of(
       "SingleServer", "ReplicatedServers", "ClusterServers", "SentinelServers",
       "MasterSlaveServers");
-  // Redisson's defaults of 48 threads and 24 idle connections make it slow to start.
+  // For a quick start. Redisson's defaults are 48 threads and 24 idle connections.
   private static final int THREADS = 2;
   private static final int NETTY_THREADS = 4;
   private static final int IDLE_CONNECTIONS = 4;
@@ -22,13 +22,12 @@ final class RedissonConfig {
   static Config of(Setup setup) throws ReflectiveOperationException {
     String file = setup.option("config", "");
     Config config = file.isEmpty() ? preset(setup) : load(file);
-    Config defaults = new Config();
-    if (config.getThreads() == defaults.getThreads()) config.setThreads(THREADS);
-    if (config.getNettyThreads() == defaults.getNettyThreads()) {
-      config.setNettyThreads(NETTY_THREADS);
-    }
     BaseConfig<?> servers = serversOf(config);
     setAddresses(servers, setup);
+    // Redisson 4 logs a warning for some of these setters, so call them only if necessary.
+    boolean anonymous =
+        (setup.user + setup.password + setup.sentinelUser + setup.sentinelPassword).isEmpty();
+    if (anonymous && file.isEmpty()) return config;
     for (Object level : List.of(config, servers)) {
       setIfPresent(level, "setUsername", setup.user);
       setIfPresent(level, "setPassword", setup.password);
@@ -38,21 +37,28 @@ final class RedissonConfig {
     return config;
   }
 
-  private static Config preset(Setup setup) {
-    Config config = new Config().setCodec(StringCodec.INSTANCE);
+  private static Config preset(Setup setup) throws ReflectiveOperationException {
+    Config config = new Config();
     if (setup.scheme.endsWith("+cluster")) {
-      keepFewIdle(config.useClusterServers());
+      config.useClusterServers();
     } else if (setup.scheme.endsWith("+sentinel")) {
-      keepFewIdle(config.useSentinelServers().setCheckSentinelsList(setup.hosts.size() > 1));
+      config.useSentinelServers().setCheckSentinelsList(setup.hosts.size() > 1);
     } else {
-      config.useSingleServer().setConnectionMinimumIdleSize(IDLE_CONNECTIONS);
+      config.useSingleServer();
     }
+    if ("1".equals(System.getenv("LOCKMARK_QUICK_START"))) shortenStartUp(config);
     return config;
   }
 
-  private static void keepFewIdle(BaseMasterSlaveServersConfig<?> servers) {
-    servers.setMasterConnectionMinimumIdleSize(IDLE_CONNECTIONS);
-    servers.setSlaveConnectionMinimumIdleSize(IDLE_CONNECTIONS);
+  private static void shortenStartUp(Config config) throws ReflectiveOperationException {
+    config.setCodec(StringCodec.INSTANCE).setThreads(THREADS).setNettyThreads(NETTY_THREADS);
+    BaseConfig<?> servers = serversOf(config);
+    if (servers instanceof SingleServerConfig single) {
+      single.setConnectionMinimumIdleSize(IDLE_CONNECTIONS);
+    } else if (servers instanceof BaseMasterSlaveServersConfig<?> several) {
+      several.setMasterConnectionMinimumIdleSize(IDLE_CONNECTIONS);
+      several.setSlaveConnectionMinimumIdleSize(IDLE_CONNECTIONS);
+    }
   }
 
   private static Config load(String file) {

@@ -26,9 +26,12 @@ java_classes() {
 
 need java
 read -ra user_options <<<"${LOCKMARK_JAVA_OPTIONS:-}"
-java=(java -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Xlog:disable '-Xlog:all=warning:stderr')
-if [[ ${LOCKMARK_JAVA_OPTIONS:-}${JAVA_TOOL_OPTIONS:-} != *+Use*GC* ]]; then
-  java+=(-XX:+UseSerialGC)
+java=(java -Xlog:disable '-Xlog:all=warning:stderr')
+if [ "${LOCKMARK_QUICK_START:-}" = 1 ]; then
+  java+=(-XX:TieredStopAtLevel=1 -XX:-UsePerfData)
+  if [[ ${LOCKMARK_JAVA_OPTIONS:-}${JAVA_TOOL_OPTIONS:-} != *+Use*GC* ]]; then
+    java+=(-XX:+UseSerialGC)
+  fi
 fi
 java+=("${user_options[@]}")
 if [[ $name = *.jar ]]; then start "${java[@]}" -jar "$file"; fi
