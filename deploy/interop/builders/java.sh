@@ -8,6 +8,8 @@ case "$profile" in
   curator) title=Curator class=CuratorAdapter server=zookeeper ;;
   shedlock) title=ShedLock class=ShedLockAdapter server=mysql ;;
 esac
+# ShedLock 7 is built without its plain JDBC provider.
+if [ "$profile" = shedlock ] && [[ $version = [1-6].* ]]; then profile+=,shedlock_jdbc; fi
 sources=("$here"/sdk/java/lockmark/*.java "$here/java/${class%Adapter}"*.java)
 
 inputs() {

@@ -17,7 +17,6 @@ import lockmark.Setup;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
-import net.javacrumbs.shedlock.provider.jdbc.JdbcLockProvider;
 import net.javacrumbs.shedlock.provider.jdbctemplate.JdbcTemplateLockProvider;
 import org.mariadb.jdbc.MariaDbPoolDataSource;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -54,7 +53,7 @@ public final class ShedLockAdapter extends Adapter<SimpleLock> {
     }
     setup.features.add("lease");
     setup.features.remove("server-side wait");
-    setup.version = "ShedLock " + versionOf(JdbcLockProvider.class);
+    setup.version = "ShedLock " + versionOf(JdbcTemplateLockProvider.class);
   }
 
   private void useMySql(String hosts) throws Exception {
@@ -69,7 +68,13 @@ public final class ShedLockAdapter extends Adapter<SimpleLock> {
         + " lock_until TIMESTAMP(3) NOT NULL,"
         + " locked_at TIMESTAMP(3) NOT NULL DEFAULT CURRENT_TIMESTAMP(3),"
         + " locked_by VARCHAR(255) NOT NULL)");
-    provider = new JdbcLockProvider(pool, table);
+    try {
+      provider = (LockProvider) Class
+          .forName("net.javacrumbs.shedlock.provider.jdbc.JdbcLockProvider")
+          .getConstructor(DataSource.class, String.class).newInstance(pool, table);
+    } catch (ClassNotFoundException notBuiltForVersion7) {
+      provider = new JdbcTemplateLockProvider(pool, table);
+    }
   }
 
   // ShedLock uses UTC times without a zone, and PostgreSQL reads them in the session's time zone,

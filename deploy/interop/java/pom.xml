@@ -74,11 +74,6 @@
       <dependencies>
         <dependency>
           <groupId>net.javacrumbs.shedlock</groupId>
-          <artifactId>shedlock-provider-jdbc</artifactId>
-          <version>${client.version}</version>
-        </dependency>
-        <dependency>
-          <groupId>net.javacrumbs.shedlock</groupId>
           <artifactId>shedlock-provider-jdbc-template</artifactId>
           <version>${client.version}</version>
         </dependency>
@@ -96,6 +91,16 @@
           <groupId>org.mariadb.jdbc</groupId>
           <artifactId>mariadb-java-client</artifactId>
           <version>3.5.11</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>shedlock_jdbc</id>
+      <dependencies>
+        <dependency>
+          <groupId>net.javacrumbs.shedlock</groupId>
+          <artifactId>shedlock-provider-jdbc</artifactId>
+          <version>${client.version}</version>
         </dependency>
       </dependencies>
     </profile>
