@@ -71,8 +71,8 @@ std::string exec_driver::name() const {
 std::unique_ptr<link> exec_driver::start(loop& l, const std::string& instance_id) const {
   std::vector<std::string> secrets = secrets_in(setup_.target, server_);
   // A user's command may contain further secrets.
-  const auto echoes = echoes_of(
-      what_.build_within > duration{} ? "" : fmt::format("{}", fmt::join(what_.argv, " ")));
+  const auto echoes =
+      echoes_of(what_.has_public_argv ? "" : fmt::format("{}", fmt::join(what_.argv, " ")));
   secrets.insert(secrets.end(), echoes.begin(), echoes.end());
   for (const auto& [option, value] : setup_.options) {
     if (names_a_secret(option)) secrets.push_back(value);

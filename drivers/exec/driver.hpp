@@ -21,6 +21,7 @@ struct recipe {
   // and on a busy machine a Java machine alone may take longer to start than that.
   duration hello_within = std::chrono::seconds{25};
   bool shows_label = false;  // reports show the label from the handshake
+  bool has_public_argv = false;  // lockmark built the command, so it contains no secrets
   duration build_within{};   // extra time for the first start, which may download and compile
 };
 

@@ -136,6 +136,7 @@ std::unique_ptr<driver> make_from_file(const driver_setup& setup, const std::str
                       .program = file,
                       .hello_within = std::chrono::seconds{is_chosen ? std::stoi(within) : 25},
                       .shows_label = true,
+                      .has_public_argv = true,
                       .build_within = std::chrono::seconds{is_chosen ? 0 : time_to_build_s}});
 }
 
@@ -210,6 +211,7 @@ std::unique_ptr<driver> make_real(const driver_setup& setup) {
               .argv = {find_adapter(client.name, option(setup.options, "version"))},
               .schemes = words_of(client.schemes),
               .has = {}};
+  what.has_public_argv = true;
   check_adapter_access(what.lock, setup.target, client.has_tls);
   return make_driver(setup, std::move(what));
 }

@@ -39,6 +39,8 @@ duration time_to_expire(const stage& s) {
 // A waiter must still be waiting when the fault ends.
 duration wait_of(const experiment& e) {
   if (e.at.in == phase::timeout) return timeout_wait;
+  // A client that starts no request after its timeout must still be willing to continue.
+  if (!e.is_acquiring() && e.outlasts_lease()) return e.s.until_freed();
   if (e.at.in != phase::wait) return usual_wait;
   const duration tolerance = e.s.about().tolerance;
   if (e.outlasts_lease()) return time_to_expire(e.s) + tolerance + 1s;
@@ -138,21 +140,32 @@ task<void> outlast_lease(experiment& e) {
   if (!e.b_holds) {
     auto attempt = e.b.gets_lock_within(e.s.until_freed());
     co_await note_grant_to_b(e, std::move(attempt));
-    stage::expect(e.b_holds || e.s.has(feature::fair),
-                  "the lock stays taken after its lease if the holder stalls at this point");
+    if (!e.b_holds) {
+      e.s.note_limit(
+          "a client that stalls between the steps of an operation blocks the lock until it resumes "
+          "or dies");
+    }
   }
   co_await e.s.l().sleep_until(expired);
 }
 
+// B's call can block on the server until A's request arrives, for example behind a row lock.
 task<void> race(experiment& e) {
   e.s.note(e.a, "this request is held back");
+  call_ptr release;
   if (e.b_holds) {
-    co_await release_by_b(e);
+    release = e.b.start(operation::release, patience, 0s);
+    co_await e.b.finish(release, e.s.about().tolerance / 2);
   } else {
-    auto attempt = e.b.is_admitted();
+    auto attempt = e.b.tries_for(0s, 300ms);
     co_await note_grant_to_b(e, std::move(attempt));
   }
   e.s.note(e.a, "the request is delivered");
+  e.a.network().resume();
+  if (!release) co_return;
+  co_await e.b.finish(release, patience);
+  if (!release->succeeded()) stage::give_up("B could not release its lock: " + release->text());
+  e.b_holds = false;
 }
 
 task<void> inject(experiment& e) {

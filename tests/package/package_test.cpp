@@ -62,6 +62,17 @@ TEST_F(installed, has_documents_dashboards_and_rules) {
   }
 }
 
+TEST_F(installed, audits_an_adapter_without_a_checkout) {
+  const std::string program = root_ / "bin/lockmark";
+  EXPECT_THAT(output_of({program, "init", "go"}, dir_.path()), HasSubstr("Wrote my_lock.go"));
+  EXPECT_THAT(output_of({program, "fetch"}, dir_.path()), HasSubstr("redisson"));
+  const std::string adapter = std::filesystem::absolute("tests/audit/flawed_lock.py");
+  EXPECT_THAT(output_of({program, "audit", "--on", "local:redis", "--client", adapter, "--case",
+                         "renew.keeps"},
+                        dir_.path()),
+              HasSubstr("0 FAIL"));
+}
+
 // A library that lockmark is built with has a row in the table, whose licences the package names.
 TEST(libraries, are_all_in_the_table) {
   const std::string shell = read_text("deploy/shell.sh");

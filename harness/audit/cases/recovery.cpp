@@ -46,6 +46,7 @@ task<void> recovers_after_restart(stage& s) {
   co_await a.take();
   s.note(a, "the server is killed and started again");
   co_await s.in_thread(s.about().restart_server);
+  s.note(b, "tries a key that no client has used");
   const bool works = co_await b.gets_lock_within(s.about().session_timeout + patience, 2);
   stage::expect(works, "the client does not work after the server restarts");
   co_await b.release(2);

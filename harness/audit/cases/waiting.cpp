@@ -85,6 +85,8 @@ task<void> timeout_is_kept(stage& s) {
     stage::expect(has_returned, "acquire ignores its timeout and keeps waiting");
     stage::expect(!waiting->succeeded(), "two clients hold the lock at the same time");
     if (s.about().is_external) break;
+    // The shorter timeout can pass before a request is sent.
+    if (wait == 1ms && waiting->was_refused(refusal::unavailable)) break;
     stage::expect(waiting->was_refused(refusal::deadline), "a timeout is not reported as one");
     stage::expect(waiting->ended - waiting->began >= wait, "acquire gives up before its timeout");
   }
