@@ -192,6 +192,7 @@ task<void> inject(experiment& e) {
     s.note(e.a, "the delayed traffic is delivered");
     network.set(proxy_mode::pass);
   } else if (e.what == fault::pause) {
+    s.note(e.a, "this request is held back until the caller resumes");
     e.a.pause();
     co_await outlast_lease(e);
     e.a.resume();

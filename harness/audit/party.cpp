@@ -172,6 +172,7 @@ task<void> party::must_get_lock(const char* finding, std::uint32_t key) const {
 
 task<void> party::must_be_kept_out(const char* finding, std::uint32_t key) const {
   const bool admitted = co_await is_admitted(key);
+  if (admitted) on_->note(*this, "holds the lock, although another client still holds it");
   stage::expect(!admitted, finding);
 }
 

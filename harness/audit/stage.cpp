@@ -71,9 +71,31 @@ task<attempt> stage::play(script the_case) {
     bug = std::current_exception();
   }
   result.events = trace_->events();
+  if (result.is == verdict::fail || result.is == verdict::inconclusive) {
+    const bool are_working = co_await check_shared_clients();
+    if (!are_working)
+      result = {verdict::inconclusive, "an undisturbed client stopped working", result.events};
+  }
   co_await clean_up(!bug && result.is != verdict::fail && result.is != verdict::inconclusive);
   if (bug) std::rethrow_exception(bug);
   co_return result;
+}
+
+// A shared process that has lost its session would make every attempt fail in the same way.
+task<bool> stage::check_shared_clients() {
+  bool are_working = true;
+  for (const auto& s : firsts_) {
+    const party who(*this, s);
+    const bool is_busy =
+        (s->last_call && s->last_call->is_running()) || s->is_waiting ||
+        std::ranges::any_of(s->holds, [](const auto& held) { return held.second > 0; });
+    if (!who.process().profile.is_shared || !has(feature::session_bound) || is_busy) continue;
+    keys_.erase(warm_up_key);
+    const bool works = co_await warm_up(who);
+    who.process().is_spoiled = who.process().is_spoiled || !works;
+    are_working = are_working && works;
+  }
+  co_return are_working;
 }
 
 // A watchdog or a session would keep a lock that the case left held.

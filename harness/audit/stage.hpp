@@ -86,6 +86,7 @@ class stage {
  private:
   task<party> join_as(const lock_kind& kind, role as, bool is_reader);
   task<bool> warm_up(party who);
+  task<bool> check_shared_clients();
   task<void> clean_up(bool is_reusable);
 
   bench& bench_;

@@ -66,9 +66,8 @@ command_action fetch_command(CLI::App& app, const context& /*c*/) {
       "Exit status:\n"
       "  0  the clients are ready\n"
       "  2  usage error, or a download or build failed\n\n"
-      "Examples:\n"
-      "  lockmark fetch redisson@3.52.0\n"
-      "  lockmark audit --on local:redis --client redisson@3.52.0");
+      "Example:\n"
+      "  lockmark fetch redisson@3.52.0 kazoo");
   return [wanted] { return fetch_clients(*wanted); };
 }
 

@@ -40,6 +40,8 @@ DEFECTS = [
     ("ignores_timeout", "timeout.kept", "ignores its timeout"),
     ("validity_from_start", "validity.after-wait", "already expired"),
     ("watchdog_never_stops", "watchdog.stops", "keeps renewing"),
+    ("watchdog_for_all", "watchdog.after-takeover", "lost to another client"),
+    ("renew_drops_expiry", "renew.expires", "no longer expires"),
     ("same_token", "tokens.increase", "not greater"),
 ]
 

@@ -110,8 +110,9 @@ class FlawedLock(lockmark.Adapter):
     def watch(self, owner, call):
         while owner not in self.released or self.defect == "watchdog_never_stops":
             time.sleep(call.lease / 3)
+            script = RENEW.replace(IF_OWNER, "") if self.defect == "watchdog_for_all" else RENEW
             try:
-                self.redis.ask("EVAL", RENEW, 1, call.name, owner, round(call.lease * 1000))
+                self.redis.ask("EVAL", script, 1, call.name, owner, round(call.lease * 1000))
             except OSError:
                 if self.defect == "watchdog_gives_up":
                     return
@@ -140,6 +141,8 @@ class FlawedLock(lockmark.Adapter):
         sent = time.monotonic()
         if self.defect == "renew_releases":
             return self.release(owner, call)
+        if self.defect == "renew_drops_expiry":
+            return self.redis.ask("SET", call.name, owner, "XX")
         if self.defect == "renew_does_nothing":
             return True
         renewed = self.redis.ask("EVAL", RENEW, 1, call.name, owner, round(call.lease * 1000))

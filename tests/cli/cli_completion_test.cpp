@@ -242,7 +242,7 @@ TEST_F(self_description, man_page_is_without_warnings) {
                            "redis/redlock", "EXIT STATUS", "NO_COLOR", "redis-sentinel"}) {
     EXPECT_THAT(text, HasSubstr(part));
   }
-  EXPECT_THAT(text, testing::ContainsRegex("Test correctness\n +faults +inject"));
+  EXPECT_THAT(text, testing::ContainsRegex("Test correctness\n +audit +find"));
   // Proof that the check can fail.
   std::ofstream(page, std::ios::app) << ".nosuchrequest\n";
   EXPECT_THAT(output_of({"bash", "-c", "groff -man -ww -Tutf8 -z \"$0\" 2>&1", page}, dir_.path()),

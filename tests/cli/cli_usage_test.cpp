@@ -141,9 +141,9 @@ TEST_F(usage, groups_the_commands_under_headings) {
     outline += fmt::format("{}{} ", it->str(1), it->str(2));
   }
   EXPECT_EQ(outline,
-            "Usage: Get started: try list job "
+            "Usage: Get started: try list job init fetch "
             "Measure performance: run table capacity gate report "
-            "Test correctness: faults claims "
+            "Test correctness: audit faults claims "
             "Manage servers: doctor clean up down status "
             "Generate load from several machines: agent invitation merge "
             "Get help: help man completion Options: ");

@@ -15,7 +15,7 @@ script nested_acquires, no_nested_acquires, tokens_increase;
 
 // waiting.cpp
 script waiter_is_woken, waiters_in_order, timeout_is_kept, timeout_leaves_nothing;
-script cancel_leaves_nothing, tries_once;
+script queue_survives_timeout, cancel_leaves_nothing, tries_once;
 
 // expiry.cpp
 script lease_expires, release_after_expiry, release_after_takeover, validity_after_wait;
@@ -23,13 +23,14 @@ script holder_killed, holder_paused, close_frees;
 
 // renewal.cpp
 script renewal_keeps_lock, renewal_extends_lease, renewal_by_stranger;
-script renewal_after_expiry, renewal_after_takeover;
+script renewed_lease_expires, renewal_after_expiry, renewal_after_takeover;
 script watchdog_keeps_lock, watchdog_stops, watchdog_survives_failure;
+script watchdog_survives_inner_release, watchdog_after_takeover;
 
 // sharing.cpp
 script holders_share, holders_are_limited;
 script readers_keep_writer_out, writer_keeps_readers_out, readers_after_writer;
-script readers_after_lost_writer;
+script readers_after_lost_writer, reader_outlives_other_reader;
 
 // stress.cpp
 script stress, stress_on_two_threads, read_write_stress, read_write_stress_on_two_threads;

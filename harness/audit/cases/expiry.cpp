@@ -73,7 +73,7 @@ task<void> validity_after_wait(stage& s) {
 // The waiter has the same lease as the holder, because some libraries sleep for their own lease.
 task<void> holder_killed(stage& s) {
   const party a = co_await s.join(s.short_lived_victim());
-  const party b = co_await s.join_rival(s.short_lived());
+  const party b = co_await s.join_rival(s.has(feature::lease) ? s.short_lived() : role{});
   const party c = co_await s.join_rival();
   const duration allowed = s.until_freed() + (s.has(feature::lease) ? b.lease() : 0s);
   co_await a.take();

@@ -37,6 +37,9 @@ task<void> reconnects(stage& s) {
   if (!s.about().is_external) co_await a.settle();
   if (s.about().is_external && last->succeeded()) co_await a.release();
   co_await expect_recovery(a, b, "the client does not reconnect after it lost its connection");
+  co_await a.give_up(1);
+  const bool has_first_key = co_await a.gets_lock_within(s.until_freed());
+  stage::expect(has_first_key, "after a failed acquire, the client cannot acquire that free lock");
   s.expect_convention(a.process().open->sent().reconnects > 0, "the reconnect is not counted");
 }
 

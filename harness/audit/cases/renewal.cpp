@@ -60,6 +60,16 @@ task<void> renewal_extends_lease(stage& s) {
   }
 }
 
+// Some libraries add the new lease to the rest of the old one.
+task<void> renewed_lease_expires(stage& s) {
+  const party a = co_await s.join(s.short_lived());
+  const party b = co_await s.join_rival();
+  co_await a.take();
+  co_await a.renew();
+  const bool has_it = co_await b.gets_lock_within(2 * a.lease() + s.about().tolerance);
+  stage::expect(has_it, "after a renewal, the lock no longer expires");
+}
+
 task<void> renewal_by_stranger(stage& s) {
   const party a = co_await s.join();
   const party b = co_await s.join();
@@ -104,9 +114,38 @@ task<void> renewal_after_takeover(stage& s) {
 task<void> watchdog_keeps_lock(stage& s) {
   const party a = co_await s.join({.lease = std::max<duration>(s.about().lease, 2s)});
   const party b = co_await s.join_rival();
+  // The watchdog must also start again for a key that it has stopped renewing.
+  co_await a.take();
+  co_await a.give_up();
   co_await a.take();
   co_await s.l().sleep_for(a.lease() * 5 / 2);
   co_await b.must_be_kept_out("the watchdog lets the lease of a held lock expire");
+}
+
+task<void> watchdog_survives_inner_release(stage& s) {
+  const party a = co_await s.join({.lease = std::max<duration>(s.about().lease, 2s)});
+  const party b = co_await s.join_rival();
+  co_await a.take();
+  co_await a.take();
+  co_await a.give_up();
+  co_await s.l().sleep_for(a.lease() * 5 / 2);
+  co_await b.must_be_kept_out("the inner release of a nested lock stops the watchdog");
+}
+
+// After B has died, only A's watchdog could keep B's lock alive.
+task<void> watchdog_after_takeover(stage& s) {
+  const party a = co_await s.join(s.short_lived_victim());
+  const party b = co_await s.join_rival(s.short_lived_victim());
+  const party c = co_await s.join();
+  co_await a.take();
+  a.pause();
+  const bool is_taken_over = co_await b.gets_lock_within(s.until_freed());
+  if (!is_taken_over) stage::give_up("the lease of the paused holder did not expire");
+  a.resume();
+  co_await s.l().sleep_for(a.lease() / 2);
+  b.kill();
+  const bool has_it = co_await c.gets_lock_within(s.until_freed());
+  stage::expect(has_it, "the watchdog renews a lock that it has lost to another client");
 }
 
 // One renewal may already be scheduled at the release.

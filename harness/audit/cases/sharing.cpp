@@ -118,6 +118,16 @@ task<void> readers_after_writer(stage& s) {
   co_await writer.give_up();
 }
 
+task<void> reader_outlives_other_reader(stage& s) {
+  const party lasting = co_await s.join_reader();
+  const party brief = co_await s.join_reader(s.short_lived());
+  const party writer = co_await s.join_writer();
+  co_await lasting.take();
+  co_await brief.take();
+  co_await s.l().sleep_for(brief.lease() * 3 / 2);
+  co_await writer.must_be_kept_out("a reader with a short lease ends the lease of another reader");
+}
+
 task<void> readers_after_lost_writer(stage& s) {
   const features of_writer = s.writer_kind().has;
   const party reader = co_await s.join_reader();

@@ -1,4 +1,6 @@
 // Waiting for a lock: wake-ups, order, timeouts and cancellation.
+#include <algorithm>
+#include <array>
 #include <vector>
 
 #include "harness/audit/cases/cases.hpp"
@@ -13,6 +15,11 @@ task<void> wait_for_lock(party who, time_point& granted_at) {
   const bool has_it = co_await who.tries_for(patience, patience);
   stage::expect(has_it, "a waiter is not woken when the lock is released");
   granted_at = who.last_call().ended;
+}
+
+task<void> wait_and_release(party who, time_point& granted_at) {
+  co_await wait_for_lock(who, granted_at);
+  co_await who.release();
 }
 
 task<void> stand_in_line(party who, std::uint32_t place, duration delay,
@@ -105,6 +112,28 @@ task<void> timeout_leaves_nothing(stage& s) {
   co_await s.l().sleep_for(200ms);  // for an abandoned waiter to take the lock
   co_await c.must_get_lock("an acquire that timed out still blocks other clients");
   co_await c.give_up();
+}
+
+// B is the first waiter and times out. C and D wait behind it.
+task<void> queue_survives_timeout(stage& s) {
+  const party a = co_await s.join();
+  const party b = co_await s.join_rival();
+  const party c = co_await s.join_rival();
+  const party d = co_await s.join_rival();
+  co_await a.take();
+  b.start(operation::acquire, 300ms, s.about().tolerance);
+  co_await s.l().sleep_for(100ms);
+  time_point released_at{};
+  std::array<time_point, 2> granted_at{};
+  scope everybody{s.l()};
+  everybody.spawn(wait_and_release(c, granted_at[0]));
+  everybody.spawn(wait_and_release(d, granted_at[1]));
+  everybody.spawn(give_up_later(a, s.about().is_external ? 1500ms : 400ms, released_at));
+  co_await everybody.join();
+  const auto [first, last] = std::ranges::minmax(granted_at);
+  stage::expect(first >= released_at, "a waiter is granted a held lock when another waiter leaves");
+  stage::expect(last - released_at <= 2 * s.about().tolerance,
+                "a waiter is not woken after another waiter has left");
 }
 
 task<void> cancel_leaves_nothing(stage& s) {
