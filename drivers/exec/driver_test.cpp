@@ -17,7 +17,7 @@ TEST(Driver, NamesWhatToRunForAClientThatIsNotBuilt) {
     find_adapter("redisson");
     FAIL();
   } catch (const usage_error& e) {
-    EXPECT_NE(std::string{e.what()}.find("deploy/interop/build redisson"), std::string::npos);
+    EXPECT_NE(std::string{e.what()}.find("lockmark fetch redisson"), std::string::npos);
   }
   unsetenv("LOCKMARK_INTEROP");
 }

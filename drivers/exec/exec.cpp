@@ -470,9 +470,9 @@ std::vector<lock_kind> kinds() {
       etcd_client(),
       shedlock(),
       pglock(),
-      kazoo(),
       redis_py(),
       spring(),
+      kazoo(),
 
   };
   for (lock_kind& lock : all) {

@@ -134,7 +134,7 @@ answer read_ready(const json& j) {
       refuse("protocol", j.at("protocol"), "1 or 2");
   }
   if (j.contains("version")) a.text = text_of(j, "version", "a string");
-  if (j.contains("label")) a.label = text_of(j, "label", "a string");
+  if (j.contains("label") && j.at("label").is_string()) a.label = j.at("label").get<std::string>();
   if (j.contains("features")) {
     for (const json& name : j.at("features")) {
       if (!name.is_string()) refuse("features", name, "texts");

@@ -107,11 +107,19 @@ TEST(Wire, WhatIsNoKnownEndingIsNoRefusal) {
   EXPECT_EQ(why_not(R"({"id":1,"outcome":"denied"})"),
             "\"outcome\" is \"denied\"; expected granted, refused or doubt");
   EXPECT_EQ(why_not(R"({"id":1,"outcome":"refused","why":"tired"})"),
-            "\"why\" is \"tired\"; expected busy, deadline, not_owner or unavailable");
+            "\"why\" is \"tired\"; expected busy, deadline, not_owner, unavailable or cancelled");
   EXPECT_EQ(why_not(R"({"id":1,"outcome":"refused"})"),
-            "\"why\" is missing; expected busy, deadline, not_owner or unavailable");
+            "\"why\" is missing; expected busy, deadline, not_owner, unavailable or cancelled");
   EXPECT_EQ(why_not(R"({"id":1,"outcome":"doubt","why":"fog"})"),
             "\"why\" is \"fog\"; expected lost or deadline");
+}
+
+TEST(Wire, CancelledAndUnconfirmedReplies) {
+  const auto cancelled = read_line(R"({"id":1,"outcome":"refused","why":"cancelled"})");
+  EXPECT_TRUE(cancelled->cancelled && cancelled->ending->refused());
+  EXPECT_FALSE(read_line(R"({"id":1,"outcome":"granted","confirmed":false})")->confirmed);
+  EXPECT_TRUE(read_line(R"({"id":1,"outcome":"granted"})")->confirmed);
+  EXPECT_FALSE(read_line(R"({"id":1,"outcome":"granted","confirmed":0})"));
 }
 
 TEST(Wire, OtherLines) {

@@ -175,10 +175,9 @@ task<void> bench::give_back(borrowed_client used, bool is_reusable) {
   }
 }
 
-void bench::retire(const std::shared_ptr<actor>& which) {
-  const std::shared_ptr<actor> kept = which;  // `which` may refer to an element of the pool
-  std::erase(pool_, kept);
-  background_.spawn(close(kept));
+void bench::retire(std::shared_ptr<actor> which) {
+  std::erase(pool_, which);
+  background_.spawn(close(std::move(which)));
 }
 
 task<void> bench::close(std::shared_ptr<actor> which) {

@@ -91,7 +91,7 @@ class bench {
  private:
   borrowed_client find_idle(const session_profile& profile, const std::vector<const actor*>& avoid);
   task<std::shared_ptr<actor>> open(session_profile profile, std::uint32_t clients);
-  void retire(const std::shared_ptr<actor>& which);
+  void retire(std::shared_ptr<actor> which);
 
   loop& loop_;
   subject about_;

@@ -19,7 +19,7 @@ bool has_short_lease(const experiment& e) {
 // A was told that it holds the lock, and the other client got it at `granted_at`.
 void judge_overlap(experiment& e, const grant& other, time_point granted_at) {
   const subject& about = e.s.about();
-  const grant& of_a = e.faulted->granted();
+  const grant of_a = e.faulted->granted();
   if (of_a.valid_until <= std::max(granted_at, e.faulted->ended)) return;  // A knows
   if (e.is_watchdog() && !e.outlasts_lease()) {
     stage::expect(e.what == fault::lost_request || e.what == fault::late_reply,
@@ -36,9 +36,9 @@ void judge_overlap(experiment& e, const grant& other, time_point granted_at) {
   }
   stage::expect(!e.b_released_after_fault,
                 "a waiter whose lease or session has expired is still granted the lock");
-  const bool states_validity = about.is_external ? about.client.reports_validity : false;
-  stage::expect(!states_validity || of_a.valid_until == time_point::max() || e.is_watchdog(),
-                "the reported validity ignores a delay, so an expired grant looks valid");
+  stage::expect(
+      !about.client.reports_validity || of_a.valid_until == time_point::max() || e.is_watchdog(),
+      "the reported validity ignores a delay, so an expired grant looks valid");
   const bool is_fenced = about.has(feature::fencing_token) && of_a.token < other.token;
   if (!is_fenced) e.s.note_limit(pause_limit);
 }

@@ -28,8 +28,7 @@ struct call {
   bool was_refused(refusal why) const { return ending && ending->refused(why); }
   // The library returned success, and it is a library that can tell.
   bool reported_success() const { return succeeded() && details.confirmed; }
-  // REQUIRES: succeeded().
-  const grant& granted() const { return ending->value(); }
+  grant granted() const { return ending && ending->done() ? ending->value() : grant{}; }
   // "granted", "refused (busy)" or "error: ...", for traces and messages.
   std::string text() const;
 

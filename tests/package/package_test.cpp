@@ -63,14 +63,16 @@ TEST_F(installed, has_documents_dashboards_and_rules) {
 }
 
 TEST_F(installed, audits_an_adapter_without_a_checkout) {
-  const std::string program = root_ / "bin/lockmark";
-  EXPECT_THAT(output_of({program, "init", "go"}, dir_.path()), HasSubstr("Wrote my_lock.go"));
-  EXPECT_THAT(output_of({program, "fetch"}, dir_.path()), HasSubstr("redisson"));
-  const std::string adapter = std::filesystem::absolute("tests/audit/flawed_lock.py");
-  EXPECT_THAT(output_of({program, "audit", "--on", "local:redis", "--client", adapter, "--case",
-                         "renew.keeps"},
-                        dir_.path()),
-              HasSubstr("0 FAIL"));
+  const auto output = [this](std::vector<std::string> words) {
+    words.insert(words.begin(), {"env", root_ / "bin/lockmark"});
+    return output_of(words, dir_.path());
+  };
+  EXPECT_THAT(output({"init", "go"}), HasSubstr("Wrote my_lock.go"));
+  EXPECT_THAT(output({"fetch"}), HasSubstr("redisson"));
+  const std::string adapter = fs::absolute("tests/audit/flawed_lock.py");
+  EXPECT_THAT(
+      output({"audit", "--on", "local:redis", "--client", adapter, "--case", "renew.keeps"}),
+      HasSubstr("0 FAIL"));
 }
 
 // A library that lockmark is built with has a row in the table, whose licences the package names.

@@ -54,7 +54,7 @@ std::string method_of(const audit_result& r) {
 }
 
 std::string rerun_hint(const audit_result& r, const case_result& c) {
-  const std::string command = fmt::format("Rerun: {} --case {}", r.rerun, c.id);
+  std::string command = fmt::format("Rerun: {} --case {}", r.rerun, c.id);
   if (c.shown.is != verdict::fail) return command;
   return fmt::format("Reproduced {} of {} times. {}", c.failures, c.attempts, command);
 }
