@@ -192,9 +192,12 @@ task<bool> stage::warm_up(party who) {
   try {
     // No case uses this timeout, so a client that sends each new timeout to the server always does.
     constexpr duration wait = 1300ms;
-    works = co_await who.tries_for(about().tolerance, wait, warm_up_key);
+    // A built-in driver connects only to the server of the key that it uses. A library gets another
+    // key, so that the case also sees how it creates a new one.
+    const std::uint32_t number = about().is_external ? warm_up_key : 0;
+    works = co_await who.tries_for(about().tolerance, wait, number);
     if (works) {
-      const call_ptr released = co_await who.release(warm_up_key);
+      const call_ptr released = co_await who.release(number);
       works = released->succeeded();
     }
   } catch (const early_verdict&) {

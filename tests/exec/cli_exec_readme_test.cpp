@@ -86,7 +86,7 @@ TEST_F(readme_commands, of_faults_find_what_applies) {
               HasSubstr("| exec/lock [command=python3 my_lock.py] | redis | **1/1 violated"));
   const ended without = shell(line);
   EXPECT_EQ(without.status, 2);
-  EXPECT_THAT(without.err, HasSubstr("needs a client program; add --set 'options.command="));
+  EXPECT_THAT(without.err, HasSubstr("needs a client program; use --client"));
 }
 
 }  // namespace

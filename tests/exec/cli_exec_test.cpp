@@ -77,7 +77,7 @@ constexpr odd_end in_mid_run[] = {
     {"garbage",
      "the line is not valid JSON (line: INFO \\x1b[1mlocked\\x09k0, request: {\"op\":\""},
     {"unknown_outcome", "\"outcome\" is \"locked\"; expected granted, refused or doubt"},
-    {"unknown_reason", "\"why\" is \"tired\"; expected busy, deadline, not_owner or unav"},
+    {"unknown_reason", "\"why\" is \"tired\"; expected busy, deadline, not_owner, unav"},
     {"text_for_an_id", "expected a non-negative integer"},
     {"closes_stdout", "closed its standard output after the request {\"op\":\""},
     {"closes_stdin", "closed its standard input after the request {\"op\":\""},

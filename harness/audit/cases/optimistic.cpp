@@ -49,12 +49,13 @@ task<void> one_commit_per_read(stage& s) {
 
 task<void> lost_reply_to_commit(stage& s) {
   const party a = co_await s.join({.is_victim = true});
+  const std::uint64_t before = co_await stored_commits(s);
   co_await a.take();
   lose_replies(a);
   const call_ptr commit = co_await a.make_call(operation::release, soon, no_grace);
   stage::expect(commit->is_in_doubt(), "a commit without a reply is not in doubt");
   const std::uint64_t stored = co_await stored_commits(s);
-  stage::expect(stored <= 1, "a commit is stored twice");
+  stage::expect(stored <= before + 1, "a commit is stored twice");
 }
 
 }  // namespace lockmark::audit::cases
