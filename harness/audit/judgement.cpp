@@ -81,22 +81,30 @@ task<void> judge_other_holder(experiment& e) {
   co_await holder.give_up();
 }
 
-// An earlier attempt by B may still be queued, and would get the lock first. Only the first attempt
-// is traced, because the others look the same.
+// An earlier attempt by B or C may still be queued, and would get the lock first. Only the first
+// attempt is traced, because the others look the same.
 task<bool> is_free_within(experiment& e, duration within) {
-  const party& prober = e.b.is_waiting() ? e.b : e.c;
+  const subject& about = e.s.about();
+  const party& prober = e.b.is_waiting() && !e.c.is_waiting() ? e.b : e.c;
+  const auto is_granted_meanwhile = [&e] {
+    return e.b.has_unseen_grant() || e.c.has_unseen_grant();
+  };
   const time_point end = e.s.in(within);
-  const bool was_probed = std::exchange(e.has_probed_progress, true);
-  if (!was_probed) {
+  if (!std::exchange(e.has_probed_progress, true)) {
+    // See party::gets_lock_within.
+    if (about.client.has_no_timeout && about.has(feature::lease) && has_short_lease(e)) {
+      co_await e.s.l().sleep_for(e.a.lease() + 500ms);
+    }
     const bool is_free = co_await prober.tries_for(0s, 1s);
-    if (is_free) co_return true;
+    if (is_free || is_granted_meanwhile()) co_return true;
   }
   e.s.log()->mute(true);
-  const bool has_it =
-      co_await prober.gets_lock_within(std::max<duration>(end - e.s.l().now(), 300ms));
+  const duration left = std::max<duration>(end - e.s.l().now(), 300ms);
+  const bool is_granted = co_await prober.gets_lock_within(left);
+  const bool has_it = is_granted || is_granted_meanwhile();
   e.s.log()->mute(false);
   e.s.note(prober, has_it ? "gets the lock in a later attempt" : "still cannot get the lock");
-  co_return has_it || (e.b.is_waiting() && e.c.last_call_succeeded());
+  co_return has_it;
 }
 
 // A's last call ended with an error, so A cannot know whether it holds the lock.

@@ -112,7 +112,13 @@ task<bool> party::tries_for(duration within, duration wait, std::uint32_t key) c
   loop& l = on_->l();
   const time_point end = on_->in(within);
   // A built-in driver always returns. A library may overrun its timeout, or have none.
-  const duration overrun = on_->about().is_external ? 1s : 2 * on_->about().tolerance;
+  const subject& about = on_->about();
+  const duration overrun = !about.is_external            ? 2 * about.tolerance
+                           : about.client.has_no_timeout ? 1s
+                                                         : 2s;
+  if (seat_->is_waiting && last_call().key != key) {
+    stage::give_up(fmt::format("an earlier call by {} did not return in time", name()));
+  }
   while (true) {
     if (!seat_->is_waiting) start(operation::acquire, wait, on_->about().tolerance, key);
     const call_ptr attempt = seat_->last_call;
@@ -126,7 +132,13 @@ task<bool> party::tries_for(duration within, duration wait, std::uint32_t key) c
 }
 
 task<bool> party::gets_lock_within(duration within, std::uint32_t key) const {
-  return tries_for(within, std::min<duration>(within, 1s), key);
+  const subject& about = on_->about();
+  const time_point end = on_->in(within);
+  // A library without a timeout gets only one attempt, and may sleep in it for its own long lease.
+  if (about.client.has_no_timeout && about.has(feature::lease) && within > about.tolerance) {
+    co_await on_->l().sleep_for(std::min(within - about.tolerance, 2 * about.lease) + 500ms);
+  }
+  co_return co_await tries_for(end - on_->l().now(), std::min<duration>(within, 1s), key);
 }
 
 task<bool> party::is_admitted(std::uint32_t key) const {

@@ -69,7 +69,7 @@ class party {
   const call& last_call() const { return *seat_->last_call; }
   // An acquire by tries_for() has not returned yet, or has returned unseen.
   bool is_waiting() const { return seat_->is_waiting; }
-  bool last_call_succeeded() const { return seat_->last_call && seat_->last_call->succeeded(); }
+  bool has_unseen_grant() const { return is_waiting() && last_call().succeeded(); }
   // Another owner in the same session. REQUIRES: the party joined with enough clients.
   party other_client(std::uint32_t number) const;
 

@@ -102,6 +102,10 @@ class CorrectClients(InFolder):
         cases = self.audit(*FLAWED, *watchdog, "--case", "watchdog.*", "--case", "acquire.cancel.*")
         self.assert_no_failure(cases, 4)
 
+    def test_a_library_that_rounds_its_timeout_up_passes(self):
+        coarse = ["--set", "options.defect=long_minimum_wait"]
+        self.assert_no_failure(self.audit(*FLAWED, *coarse, "--case", "re*.race.*"), 2)
+
     def test_a_version_1_adapter_that_serves_one_client(self):
         command = f"options.command=/usr/bin/python3 {HERE.parent / 'exec/redis_py_adapter.py'}"
         cases = self.audit("--lock", "exec/lock", "--set", command, "--case", "exclusion.*")

@@ -92,7 +92,8 @@ class FlawedLock(lockmark.Adapter):
             sent = began if self.defect == "validity_from_start" else time.monotonic()
             if self.try_once(call.name, owner, round(call.lease * 1000)):
                 break
-            left = began + call.wait - time.monotonic()
+            wait = max(call.wait, 1.2) if self.defect == "long_minimum_wait" else call.wait
+            left = began + wait - time.monotonic()
             if call.cancelled.is_set() or (left <= 0 and self.defect != "ignores_timeout"):
                 return None
             if self.defect == "misses_wakeup":

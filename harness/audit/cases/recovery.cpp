@@ -46,6 +46,7 @@ task<void> reconnects(stage& s) {
 task<void> recovers_after_restart(stage& s) {
   const party a = co_await s.join({.is_victim = true});
   const party b = co_await s.join_rival({.is_victim = true});
+  const party c = co_await s.join_rival({.is_victim = true});
   co_await a.take();
   s.note(a, "the server is killed and started again");
   co_await s.in_thread(s.about().restart_server);
@@ -53,13 +54,15 @@ task<void> recovers_after_restart(stage& s) {
   const bool works = co_await b.gets_lock_within(s.about().session_timeout + patience, 2);
   stage::expect(works, "the client does not work after the server restarts");
   co_await b.release(2);
-  const bool is_forgotten = co_await b.is_admitted();
+  // C's first attempt may only notice that its connection is gone.
+  bool is_forgotten = co_await c.tries_for(0s, soon);
+  if (!is_forgotten) is_forgotten = co_await c.gets_lock_within(1s);
   if (is_forgotten) {
     s.note_limit("two holders after a restart, because the server does not keep its locks");
-    co_await b.release();
+    co_await c.release();
   }
   co_await a.release();
-  if (b.last_call().is_running()) co_await b.gets_lock_within(s.about().tolerance);
+
   co_await expect_recovery(a, b, "the client does not work after the server restarts");
 }
 

@@ -22,6 +22,12 @@ task<void> wait_and_release(party who, time_point& granted_at) {
   co_await who.release();
 }
 
+task<void> release_after_timeout(party holder, call_ptr leaving, time_point& released_at) {
+  const bool has_left = co_await holder.finish(leaving, holder.on().about().tolerance);
+  co_await give_up_later(holder, 200ms, released_at);
+  if (!has_left) stage::give_up("the first waiter did not time out");
+}
+
 task<void> stand_in_line(party who, std::uint32_t place, duration delay,
                          std::vector<std::uint32_t>& served) {
   co_await who.on().l().sleep_for(delay);
@@ -121,14 +127,14 @@ task<void> queue_survives_timeout(stage& s) {
   const party c = co_await s.join_rival();
   const party d = co_await s.join_rival();
   co_await a.take();
-  b.start(operation::acquire, 300ms, s.about().tolerance);
+  const call_ptr leaving = b.start(operation::acquire, 300ms, s.about().tolerance);
   co_await s.l().sleep_for(100ms);
   time_point released_at{};
   std::array<time_point, 2> granted_at{};
   scope everybody{s.l()};
   everybody.spawn(wait_and_release(c, granted_at[0]));
   everybody.spawn(wait_and_release(d, granted_at[1]));
-  everybody.spawn(give_up_later(a, s.about().is_external ? 1500ms : 400ms, released_at));
+  everybody.spawn(release_after_timeout(a, leaving, released_at));
   co_await everybody.join();
   const auto [first, last] = std::ranges::minmax(granted_at);
   stage::expect(first >= released_at, "a waiter is granted a held lock when another waiter leaves");
