@@ -64,7 +64,7 @@ TEST_F(installed, has_documents_dashboards_and_rules) {
 
 TEST_F(installed, audits_an_adapter_without_a_checkout) {
   const auto output = [this](std::vector<std::string> words) {
-    words.insert(words.begin(), {"env", root_ / "bin/lockmark"});
+    words.insert(words.begin(), {"env", "-C", dir_.path(), root_ / "bin/lockmark"});
     return output_of(words, dir_.path());
   };
   EXPECT_THAT(output({"init", "go"}), HasSubstr("Wrote my_lock.go"));
