@@ -53,7 +53,8 @@ class Lockmark:
             words = re.sub(r"HOST(\d)", rf"127.0.0.\1:{port}", arguments).split()
             error = self.call("run", "small.yaml", "--out", "small.yaml/runs", *words).stderr
         # A third-party client need not be built: it is looked up after its options are checked.
-        accepted = "lockmark: run folder" in error or "deploy/interop/build" in error
+        signs = ("lockmark: run folder", "deploy/interop/build", "run lockmark fetch")
+        accepted = any(sign in error for sign in signs)
         return None if accepted else error
 
     def read(self, pattern):
