@@ -36,6 +36,15 @@ QUERIES = ("password-env=PASSWORD password-file=password tls=yes tls=no tls=yes&
 LIMITS = ("p50>1s p90>1s p95>=1s p99>1s p99.9>1s p99.99>1s max>1s tps<5 tps<=5/s success_rate<99% "
           "handoff_p50>1s handoff_p99>1s commands>9 round_trips>9 violations>0").split()
 
+# More results to store, if the release has the command. `results` holds one folder for each.
+RESULTS = {
+    "table": "--on local:redis --locks redis/lua --locks redis/setnx --repeats 1",
+    "capacity": "hot_lock --on local:redis --slo p90<100ms --set hold=2ms --budget 20s --cell 4s",
+    "faults": "holder_killed --locks redis/lua --topologies redis --set stop.duration=5s",
+    "claims": "3a",
+    "audit": "--on local:redis --lock redis/setnx --case acquire.*",
+}
+
 
 def candidate_arguments(lockmark):
     """Yields URL forms, limits and lock options to try. Those that the release accepts are kept."""
@@ -61,13 +70,22 @@ def shipped_jobs(lockmark, source):
     return {name: re.sub(r"(?m)^ *#.*\n| +#.*", "", text) for name, text in jobs.items()}
 
 
+def write_results(lockmark):
+    for command, arguments in RESULTS.items():
+        if f"\n  {command} " in lockmark.output("--help"):
+            done = lockmark.call(command, *arguments.split(), "--out", f"results/{command}")
+            assert done.returncode != 2, done.stderr
+
+
 def store_files(lockmark, release):
     host = json.loads(lockmark.read("run/*/run.json"))["provenance"]["host"]
     for pattern in ("run/*/*", "table/*/*", "table/table_runs.json", "gate/*/gate.json",
-                    "gate/*/*/run.json", "faults/*/run.json", "history.jsonl"):
+                    "gate/*/*/run.json", "faults/*/run.json", "history.jsonl",
+                    "results/**/*.json", "results/**/*.csv", "results/**/accept.txt"):
         for file in lockmark.directory.glob(pattern):
             text = file.read_text(encoding="utf-8")
-            assert file.name != "run.json" or json.loads(text)["verdict"]["valid"], file
+            must_be_valid = file.name == "run.json" and not pattern.startswith("results")
+            assert not must_be_valid or json.loads(text)["verdict"]["valid"], file
             for key in ("name", "kernel", "cpu_model"):
                 text = text.replace(json.dumps(host[key]), '"example"')
             stored = release / file.relative_to(lockmark.directory)
@@ -81,6 +99,7 @@ def record(name, binary, source):
     with tempfile.TemporaryDirectory() as directory:
         lockmark = interface.Lockmark(binary, directory)
         found = interface.outputs(lockmark)
+        write_results(lockmark)
         store_files(lockmark, release)
         found["names"] = interface.names(lockmark)
         found["metrics"] = interface.documented_metrics(source)
