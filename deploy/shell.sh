@@ -33,7 +33,7 @@ test_packages=(
   tmux libxml2-utils groff-base fish zsh mold git
   haproxy nutcracker stunnel4 python3-redis
 )
-# What fetches, builds and runs the real lock clients of deploy/interop and the checkers of
+# What fetches, builds and runs the real lock clients in clients/ and the checkers of
 # deploy/schema, as package:program. Where the program is on PATH, the package is not missing: a
 # newer node, go or java may be there.
 interop_packages=(

@@ -52,7 +52,7 @@ function(install_component name program shims zsh)
     FILES_MATCHING PATTERN *.yml PATTERN rules_test.yml EXCLUDE)
   install(DIRECTORY deploy/grafana DESTINATION share/lockmark ${in})
   # The adapter helpers, and the sources that lockmark init and lockmark fetch use.
-  install(DIRECTORY deploy/interop/ DESTINATION share/lockmark/clients ${in} USE_SOURCE_PERMISSIONS
+  install(DIRECTORY clients/ DESTINATION share/lockmark/clients ${in} USE_SOURCE_PERMISSIONS
     PATTERN README.md EXCLUDE PATTERN test_* EXCLUDE PATTERN __pycache__ EXCLUDE
     PATTERN node_modules EXCLUDE PATTERN .*_cache EXCLUDE)
 endfunction()

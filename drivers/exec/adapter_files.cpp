@@ -37,7 +37,7 @@ std::filesystem::path cache_folder() {
 
 std::filesystem::path adapter_sources() {
   const auto installed = install_prefix() / "share" / "lockmark" / "clients";
-  const auto checkout = install_prefix().parent_path().parent_path() / "deploy" / "interop";
+  const auto checkout = install_prefix().parent_path().parent_path() / "clients";
   for (const auto& folder : {installed, checkout}) {
     if (access((folder / "launch").c_str(), X_OK) == 0) return folder;
   }

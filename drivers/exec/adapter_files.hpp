@@ -7,7 +7,7 @@
 
 namespace lockmark::exec {
 
-// deploy/interop of the source tree, or its installed copy. Throws usage_error if it is missing.
+// The source tree's clients/ folder, or its installed copy. Throws usage_error if it is missing.
 std::filesystem::path adapter_sources();
 
 // The folder that `lockmark fetch` builds into: LOCKMARK_INTEROP, or the user's cache. Throws

@@ -184,7 +184,7 @@ std::unique_ptr<driver> make_any(const driver_setup& given) {
                       .shows_label = true});
 }
 
-// A real client, behind an adapter of deploy/interop.
+// A real client, behind an adapter in clients/.
 struct real_client {
   std::string_view name;
   std::string_view schemes;

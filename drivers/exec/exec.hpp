@@ -2,7 +2,7 @@
 // speaks the line protocol of docs/reference/adapter-protocol.md.
 //
 // `exec/lock` is the program named by the target; the others are real lock libraries behind the
-// adapters of deploy/interop.
+// adapters in clients/.
 #pragma once
 
 #include <string>

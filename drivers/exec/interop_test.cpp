@@ -1,5 +1,5 @@
 // Real clients and our locks must exclude each other: every pair below, on real servers, with the
-// driver contract on both sides. Needs the clients of deploy/interop: ./check --interop.
+// driver contract on both sides. Needs the adapters in clients/: ./check --interop.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 

@@ -39,7 +39,11 @@ TEST(client_option, works_in_other_commands) {
 }
 
 TEST(adapter_helpers, speak_the_protocol_in_python) {
-  expect_script_passes("deploy/interop/sdk/test_helpers.py", {});
+  expect_script_passes("clients/sdk/test_helpers.py", {});
+}
+
+TEST(adapter_helpers, keep_their_released_paths) {
+  expect_script_passes("clients/test_paths.py", {"Scripts"});
 }
 
 #elif AUDIT_TIER == 2
@@ -55,7 +59,11 @@ TEST(audit, passes_the_examples) {
 }
 
 TEST(adapter_helpers, speak_the_protocol_in_other_languages) {
-  expect_script_passes("deploy/interop/sdk/test_helpers.py", {"java", "go", "node"});
+  expect_script_passes("clients/sdk/test_helpers.py", {"java", "go", "node"});
+}
+
+TEST(adapter_helpers, keep_their_released_paths_in_other_languages) {
+  expect_script_passes("clients/test_paths.py", {"OtherLanguages"});
 }
 
 #endif

@@ -1,6 +1,6 @@
 // Our locks beside the real clients that they imitate, under contention: the same load on a server
 // each, at holds and pauses so long that neither the speed of a language nor the pipe to it
-// matters. Needs the clients of deploy/interop: ./check --interop.
+// matters. Needs the adapters in clients/: ./check --interop.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 

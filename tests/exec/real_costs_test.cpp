@@ -1,5 +1,5 @@
 // What a cycle of the real Redisson and Curator costs and what one of ours does, by the server's
-// counts. Needs the clients of deploy/interop.
+// counts. Needs the adapters in clients/.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// Real ZooKeeper clients, as built by deploy/interop/build.
+// Real ZooKeeper clients, as built by clients/build.
 #include <cstdlib>
 #include <fstream>
 

@@ -20,4 +20,4 @@ require (
 	gopkg.in/yaml.v2 v2.4.0 // indirect
 )
 
-replace lockmark => ../../../../../deploy/interop/sdk/go
+replace lockmark => ../../../../../clients/sdk/go

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The libraries of the Java adapters, with one profile per client. deploy/interop/build selects
+<!-- The libraries of the Java adapters, with one profile per client. clients/build selects
      the profile and sets client.version. Maven compiles nothing. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
