@@ -38,7 +38,8 @@ struct event {
   bool lasted = false;
   // Of a reader's attempt: beside its hold, other readers may hold the key.
   bool shared = false;
-  bool cut = false;           // of an end: the client's process died before it
+  bool cut : 1 = false;       // of an end: the client's process died before it
+  bool guarded : 1 = false;   // of a grant or a release: the holder accessed the guarded register
   std::uint32_t pipe_ns = 0;  // of a grant: taken out of its response
 };
 

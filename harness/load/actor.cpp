@@ -75,7 +75,7 @@ void actor::end() {
 void actor::give_up() {
   if (!in_attempt_) return;
   const time_point now = stage_.where.now();
-  if (holding_) note_release(now);
+  if (holding_) note_release(now, false);
   if (ending_ != ending::granted) missed(doubt::connection_lost);
   if (stage_.lock_has.has(feature::optimistic)) note(check::event_kind::doubtful, now, token_);
   finish(now);
@@ -96,17 +96,18 @@ void actor::note(check::event_kind kind, time_point at, std::uint64_t token) {
   stage_.journal.note({to_ns(at), token, plan_.key, number_, kind, false, plan_.shared});
 }
 
-void actor::note_grant(duration pipe) {
+void actor::note_grant(duration pipe, bool guarded) {
   check::event e{to_ns(granted_), token_, plan_.key, number_, check::event_kind::granted};
   e.shared = plan_.shared;
+  e.guarded = guarded;
   constexpr std::int64_t most_ns = std::numeric_limits<std::uint32_t>::max();
   e.pipe_ns = static_cast<std::uint32_t>(std::min<std::int64_t>(pipe.count(), most_ns));
   stage_.journal.note(e);
 }
 
-void actor::note_release(time_point at) {
+void actor::note_release(time_point at, bool guarded) {
   stage_.journal.note({to_ns(at), token_, plan_.key, number_, check::event_kind::released,
-                       stage_.where.turn() != turn_of_grant_, plan_.shared});
+                       stage_.where.turn() != turn_of_grant_, plan_.shared, false, guarded});
 }
 
 void actor::note(check::event_kind kind, time_point at, check::answer how) {
@@ -152,11 +153,10 @@ bool actor::answered(const outcome<grant>& answer) {
     turn_of_grant_ = stage_.where.turn();
     holding_ = true;
     gauges::add(stage_.gauges.holding, 1);
-    note_grant(answer.value().pipe);
+    const bool reads = stage_.guard != nullptr && !must_stop(granted_);
+    note_grant(answer.value().pipe, reads);
     promise(granted_);
-    if (stage_.guard != nullptr && !must_stop(granted_)) {
-      had_read_ = stage_.guard->read(plan_.key, token_);
-    }
+    if (reads) had_read_ = stage_.guard->read(plan_.key, token_);
     return true;
   }
   return missed(answer);
@@ -291,11 +291,10 @@ void actor::broke(std::string_view) {
 
 request actor::giving_back() {
   release_sent_ = stage_.where.now();
-  if (stage_.guard != nullptr && !must_stop(release_sent_)) {
-    stage_.guard->write(plan_.key, token_, had_read_);
-  }
+  const bool writes = stage_.guard != nullptr && !must_stop(release_sent_);
+  if (writes) stage_.guard->write(plan_.key, token_, had_read_);
   record(series::hold, release_sent_ - granted_);
-  note_release(release_sent_);
+  note_release(release_sent_, writes);
   leave();
   return prompt_request(release_sent_);
 }

@@ -93,8 +93,8 @@ class actor final : public client {
   void draw_plan(stats::random_source& from);
   void note(check::event_kind kind, time_point at, std::uint64_t token = 0);
   void note(check::event_kind kind, time_point at, check::answer how);
-  void note_grant(duration pipe);
-  void note_release(time_point at);
+  void note_grant(duration pipe, bool guarded);
+  void note_release(time_point at, bool guarded);
   void promise(time_point at);
   bool must_stop(time_point now) const;
   task<void> renew(time_point due);

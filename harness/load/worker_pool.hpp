@@ -17,6 +17,10 @@
 #include "harness/load/worker.hpp"
 #include "harness/measure/local_findings.hpp"
 
+namespace lockmark::faults {
+class participant_control;
+}
+
 namespace lockmark::run {
 
 struct result;
@@ -64,6 +68,8 @@ class worker_pool {
   // about to; that of the others has not.
   virtual std::exception_ptr failure() = 0;
   virtual bool all_ready() = 0;
+  // Members are still receiving files or building a client. The pool limits how long that takes.
+  virtual bool is_preparing() const { return false; }
   // No client is running any more.
   virtual bool all_quiet() = 0;
   virtual void go(time_point start) = 0;
@@ -109,6 +115,8 @@ class worker_pool {
 class separate_pool : public worker_pool {
  public:
   virtual run::window& measured() = 0;
+  // The interface for faults that target participants. It lives as long as the pool.
+  virtual faults::participant_control* control() { return nullptr; }
 };
 
 }  // namespace lockmark::run

@@ -71,6 +71,7 @@ struct load_host {
   stats::histogram clock_error;    // after each exchange, ns
   std::int64_t late_ns = 0;        // by how much an order came too late; the most
   bool lost = false;
+  bool relayed = false;  // its clients reached the servers through the coordinator
 };
 
 // The harness's performance with the memory lock instead of a server.

@@ -118,7 +118,8 @@ json hosts_section(const result& r) {
                      {"error_p99_ns", error(0.99)},
                      {"error_max_ns", error(1)}}},
                    {"late_ns", h.late_ns},
-                   {"lost", h.lost}});
+                   {"lost", h.lost},
+                   {"relayed", h.relayed}});
   }
   return all;
 }
