@@ -67,42 +67,7 @@ if(LOCKMARK_SANITIZE)
   endif()
 endif()
 
-# In Debug only what computes a lot is optimised, a little: elsewhere that costs more than it saves.
-# Of tests, only simulations are.
-set(lm_hot harness/time harness/stats harness/check harness/pace harness/async harness/run
-  harness/load harness/measure harness/participants harness/result
-  harness/gate harness/capacity drivers/memory)
-# What no run executes while it measures is optimised a little in Release too.
-set(lm_cold program/commands program/console program/runner
-  workloads deploy/local deploy/inject harness/capacity harness/claims
-  harness/config harness/gate harness/report harness/report/html harness/templates
-  harness/audit harness/doctor harness/housekeeping)
-foreach(folder IN LISTS lm_hot lm_cold)
-  if(NOT EXISTS ${PROJECT_SOURCE_DIR}/${folder}/CMakeLists.txt)
-    message(FATAL_ERROR "lm_hot or lm_cold lists ${folder}, which has no CMakeLists.txt")
-  endif()
-endforeach()
-function(is_in result folders)
-  cmake_path(RELATIVE_PATH CMAKE_CURRENT_SOURCE_DIR BASE_DIRECTORY ${PROJECT_SOURCE_DIR}
-    OUTPUT_VARIABLE folder)
-  if(folder IN_LIST ${folders})
-    set(${result} TRUE PARENT_SCOPE)
-  else()
-    set(${result} FALSE PARENT_SCOPE)
-  endif()
-endfunction()
-
-# lockmark_library(NAME [SOURCES...] [USES libs...]): one folder's code.
-function(lockmark_library name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;USES")
-  add_library(${name} STATIC ${arg_SOURCES})
-  target_link_libraries(${name} PUBLIC lm_flags ${arg_USES})
-  is_in(hot lm_hot)
-  is_in(cold lm_cold)
-  target_compile_options(${name} PRIVATE
-    $<$<AND:$<CONFIG:Debug>,$<BOOL:${hot}>>:-O1> $<$<AND:$<CONFIG:Release>,$<BOOL:${cold}>>:-O1>)
-endfunction()
-
+include(deploy/compile.cmake)
 include(tests/targets.cmake)
 include(deploy/fuzz.cmake)
 include(deploy/package/libraries.cmake)

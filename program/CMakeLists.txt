@@ -5,8 +5,7 @@ add_subdirectory(runner)
 add_subdirectory(commands)
 
 target_sources(lm_cli PRIVATE program.cpp)
-add_executable(lockmark main.cpp)
-target_link_libraries(lockmark PRIVATE lm_cli)
+lockmark_program(lockmark)
 add_dependencies(lockmark lockmark_clock lockmark_links)
 
 lockmark_test(cli_unit_test

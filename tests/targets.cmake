@@ -16,20 +16,9 @@ add_custom_target(benchmarks)
 set(lm_tier_labels
   "unit|server|threaded|extended|simulation|interop|schema|contention|launchers|versions")
 
-# In a unity build, the first test precompiles GoogleTest's headers for the others. g++ rejects a
-# precompiled header if a definition is missing, so every test gets the definitions of {fmt}.
-function(share_test_headers name)
-  if(LOCKMARK_UNITY LESS 2)
-    return()
-  endif()
-  target_link_libraries(${name} PRIVATE fmt::fmt)
-  get_property(first GLOBAL PROPERTY lm_test_headers)
-  if(first)
-    target_precompile_headers(${name} REUSE_FROM ${first})
-  else()
-    set_property(GLOBAL PROPERTY lm_test_headers ${name})
-    target_precompile_headers(${name} PRIVATE <gmock/gmock.h> <gtest/gtest.h>)
-  endif()
+function(compile_as_test name)
+  target_compile_options(${name} PRIVATE -O0)
+  share_headers(${name} test -O0 GTest::gmock)
 endfunction()
 
 # lockmark_test(NAME SOURCES files... LABELS labels... [USES libraries...] [DEFINES macros...]
@@ -49,8 +38,7 @@ function(lockmark_test name)
   if("simulation" IN_LIST arg_LABELS)
     target_compile_options(${name} PRIVATE -O2)
   else()
-    target_compile_options(${name} PRIVATE -O0)
-    share_test_headers(${name})
+    compile_as_test(${name})
   endif()
   add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   # A label such as /drivers/redis/ lets `./check --area` select tests by folder.
@@ -71,8 +59,10 @@ endfunction()
 # lockmark_test_library(NAME SOURCES files... [USES libraries...])
 # Declares helpers that several test programs share.
 function(lockmark_test_library name)
-  lockmark_library(${name} ${ARGN} USES GTest::gmock)
-  target_compile_options(${name} PRIVATE -O0)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;USES")
+  add_library(${name} STATIC ${arg_SOURCES})
+  target_link_libraries(${name} PUBLIC lm_flags ${arg_USES} GTest::gmock)
+  compile_as_test(${name})
 endfunction()
 
 # starts_lockmark(TARGET): defines LOCKMARK_BINARY as the path of this build's lockmark.

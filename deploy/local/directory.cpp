@@ -20,7 +20,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::string_view prefix = "lockmark-local-";
+constexpr std::string_view directory_prefix = "lockmark-local-";
 
 unique_fd open_directory(const fs::path& directory) {
   return unique_fd{open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
@@ -28,7 +28,7 @@ unique_fd open_directory(const fs::path& directory) {
 
 bool is_ours(const fs::path& directory) {
   struct stat status {};
-  if (!directory.filename().string().starts_with(prefix)) return false;
+  if (!directory.filename().string().starts_with(directory_prefix)) return false;
   return lstat(directory.c_str(), &status) == 0 && S_ISDIR(status.st_mode) &&
          status.st_uid == geteuid();
 }
@@ -47,7 +47,7 @@ temporary_directory::temporary_directory(std::string_view name) {
   // A bare @ would end the login of a URL that names a file in here.
   std::string named(name);
   std::ranges::replace(named, '@', '-');
-  path_ = parent / fmt::format("{}{}-{}", prefix, named, suffix);
+  path_ = parent / fmt::format("{}{}-{}", directory_prefix, named, suffix);
   lock_ = open_directory(born);
   if (!lock_ || flock(lock_.get(), LOCK_EX | LOCK_NB) != 0 ||
       rename(born.c_str(), path_.c_str()) != 0) {
@@ -79,7 +79,8 @@ void remove_if_abandoned(const fs::path& directory) noexcept {
 void remove_abandoned_directories() noexcept {
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(fs::temp_directory_path(error), error)) {
-    if (entry.path().filename().string().starts_with(prefix)) remove_if_abandoned(entry.path());
+    if (entry.path().filename().string().starts_with(directory_prefix))
+      remove_if_abandoned(entry.path());
   }
 }
 

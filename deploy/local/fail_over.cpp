@@ -20,7 +20,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr duration limit = 10s;
+constexpr duration fail_over_limit = 10s;
 constexpr duration order_again = 2s;
 
 const server_info* find(const cluster_info& cluster, const std::string& name) {
@@ -46,7 +46,7 @@ promotion see_another(const std::string& from, time_point ordered,
         done.to = leader();
         return !done.to.empty() && done.to != from;
       },
-      limit);
+      fail_over_limit);
   if (!replaced) {
     throw start_error(fmt::format("the failover did not finish within 10 s (current master: {})",
                                   done.to.empty() ? "none" : done.to));
@@ -63,7 +63,7 @@ void see_it_follow(const cluster_info& cluster, const std::string& old) {
         const auto info = answer_of({"INFO replication\r\n", judge_info}, server->port, patience);
         return info.find("role:master") == info.npos;
       },
-      limit);
+      fail_over_limit);
   if (!follows) throw start_error(fmt::format("{} is still a master 10 s after the failover", old));
 }
 
@@ -95,7 +95,7 @@ promotion by_sentinel(const cluster_info& cluster) {
         said = order_failover(cluster);
         return !said.starts_with("-NOGOODSLAVE");
       },
-      limit);
+      fail_over_limit);
   if (!is_under_way(said)) {
     throw start_error(
         fmt::format("no sentinel started the failover; the last reply was {}", spoken(said)));
@@ -126,7 +126,7 @@ int some_replica_of(const cluster_info& cluster, int master_port) {
         }
         return port != 0;
       },
-      limit);
+      fail_over_limit);
   return port;
 }
 
@@ -186,7 +186,7 @@ void catch_up(const cluster_info& cluster, const server_info& replica,
         return ask_mariadb(cluster, replica, "SHOW SLAVE STATUS").find("has read all relay log") !=
                std::string::npos;
       },
-      limit);
+      fail_over_limit);
   if (!done)
     throw start_error(
         fmt::format("{} did not finish applying its relay log in time", replica.name));
@@ -216,7 +216,7 @@ promotion of_mariadb(const cluster_info& cluster) {
 void shut_down(const server_info& primary) {
   const unique_fd process = hold_process(primary.pid);
   if (process) send_signal(process, SIGINT);
-  if (!wait_until_ended(primary.pid, limit)) {
+  if (!wait_until_ended(primary.pid, fail_over_limit)) {
     throw start_error(fmt::format("{} did not shut down in time", primary.name));
   }
 }

@@ -8,7 +8,8 @@ lockmark_library(lm_postgres
           proxy_checks.cpp cleanup.cpp admin.cpp
   USES lm_async lm_config fmt::fmt PkgConfig::libpq)
 # <linux/tcp.h> and <netinet/tcp.h> exclude each other.
-set_source_files_properties(wire_bytes.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(wire_bytes.cpp PROPERTIES
+  SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 lockmark_test(postgres_test
   SOURCES servers_test.cpp tables_test.cpp errors_test.cpp options_test.cpp
   USES lm_postgres LABELS unit)

@@ -7,7 +7,8 @@ lockmark_library(lm_zookeeper
     preflight.cpp driver.cpp persistent.cpp ephemeral.cpp sequential.cpp semaphore.cpp multi.cpp
   USES lm_async lm_config fmt::fmt ${ZOOKEEPER_ST})
 # <linux/tcp.h> and <netinet/tcp.h> exclude each other.
-set_source_files_properties(session_socket.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(session_socket.cpp PROPERTIES
+  SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 target_include_directories(lm_zookeeper PRIVATE ${ZOOKEEPER_INCLUDE})
 lockmark_test(zookeeper_unit_test
   SOURCES frames_test.cpp paths_test.cpp servers_test.cpp preflight_test.cpp quota_test.cpp

@@ -21,6 +21,7 @@ add_custom_command(OUTPUT ${generated_files}
   DEPENDS agents.proto VERBATIM)
 add_library(lm_agents_wire STATIC ${generated_files})
 set_target_properties(lm_agents_wire PROPERTIES UNITY_BUILD OFF)
+set_source_files_properties(${generated}/agents.grpc.pb.cc PROPERTIES COMPILE_OPTIONS -O0)
 target_include_directories(lm_agents_wire SYSTEM PUBLIC ${generated})
 target_link_libraries(lm_agents_wire PUBLIC ${grpc} Threads::Threads)
 
