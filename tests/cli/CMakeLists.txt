@@ -1,6 +1,6 @@
-end_to_end_test(cli_test
-  SOURCES cli_failover_test.cpp cli_secrets_test.cpp cli_test.cpp cli_usage_test.cpp
-  LABELS server LONG)
+end_to_end_test(cli_test SOURCES cli_test.cpp LABELS server LONG)
+end_to_end_test(cli_usage_test
+  SOURCES cli_failover_test.cpp cli_secrets_test.cpp cli_usage_test.cpp LABELS server LONG)
 end_to_end_test(cli_hostile_test SOURCES cli_hostile_test.cpp USES lm_redis LABELS server)
 end_to_end_test(secrets_cli_test SOURCES cli_leaks_test.cpp LABELS extended LONG)
 # Checks the output with the programs that read it: tmux, shells, man and xmllint.
