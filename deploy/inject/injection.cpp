@@ -11,6 +11,7 @@
 #include "deploy/local/shell.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/driver.hpp"
 
 namespace lockmark::inject {
 namespace {
@@ -19,6 +20,10 @@ using namespace std::chrono_literals;
 using faults::link_mode;
 
 constexpr duration command_limit = 60s;
+constexpr duration holder_within = 5s;
+constexpr duration look_again = 500us;
+// If holds are too short to hit one within this time, the latest holder gets the signal anyway.
+constexpr duration insist_on_hold_for = 1s;
 
 class local_injection final : public injection {
  public:
@@ -33,7 +38,7 @@ class local_injection final : public injection {
 
  private:
   task<void> for_each_server(loop& l, std::function<void(const std::string&)> act);
-  void signal_participant(std::uint32_t which, int number);
+  task<void> signal_participants(loop& l, faults::participant_signal what);
 
   reach& reach_;
 };
@@ -47,18 +52,32 @@ task<void> local_injection::for_each_server(loop& l, std::function<void(const st
 }
 
 task<void> local_injection::signal(loop& l, int number) {
-  for (const std::uint32_t p : participants) signal_participant(p, number);
-  return for_each_server(
+  using faults::participant_signal;
+  const auto ending = number == SIGKILL ? participant_signal::kill : participant_signal::pause;
+  co_await signal_participants(l, number == SIGCONT ? participant_signal::resume : ending);
+  task<void> done = for_each_server(
       l, [this, number](const std::string& server) { reach_.own->kill(server, number); });
+  co_await std::move(done);
 }
 
-void local_injection::signal_participant(std::uint32_t which, int number) {
-  faults::participant_control& all = *reach_.participants;
-  if (number == SIGCONT) {
-    if (all.lives(which)) all.resume(which);
-    return;
+// The holder may release its key before the signal reaches its machine. The next holder is then
+// the target.
+task<void> local_injection::signal_participants(loop& l, faults::participant_signal what) {
+  const bool resumes = what == faults::participant_signal::resume;
+  const bool wants_holder = !resumes && plan.who == "holder" && plan.on.empty();
+  const time_point insist_until = l.now() + insist_on_hold_for;
+  time_point first = time_point::max();
+  for (std::uint32_t& p : participants) {
+    faults::participant_control& all = *reach_.participants;
+    if (resumes && !all.lives(p)) continue;
+    std::optional<time_point> sent = co_await all.send(l, p, what, wants_holder);
+    while (!sent && wants_holder) {
+      p = co_await find_holder(l, all);
+      sent = co_await all.send(l, p, what, l.now() < insist_until);
+    }
+    if (sent && !resumes) first = std::min(first, *sent);
   }
-  began = std::min(began, number == SIGKILL ? all.kill(which) : all.pause(which));
+  if (first != time_point::max()) began = first;
 }
 
 task<void> local_injection::restart(loop& l, bool keeps_data) {
@@ -112,6 +131,18 @@ task<void> local_injection::shell(loop& l, std::string command) {
 }
 
 }  // namespace
+
+task<std::uint32_t> find_holder(loop& l, faults::participant_control& all) {
+  const time_point deadline = l.now() + holder_within;
+  while (l.now() < deadline) {
+    co_await all.refresh(l);
+    for (std::uint32_t p = 0; p < all.count(); ++p) {
+      if (all.lives(p) && all.holding(p) > 0) co_return p;
+    }
+    co_await l.sleep_for(look_again);
+  }
+  throw no_server("no holder was found, because no client held a lock within 5 s");
+}
 
 std::unique_ptr<injection> new_injection(reach& what, faults::fault_plan plan) {
   return std::make_unique<local_injection>(what, std::move(plan));

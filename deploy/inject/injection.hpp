@@ -36,6 +36,9 @@ class injection : public faults::targets {
   network::link_list between{};  // from servers to servers
 };
 
+// A participant that holds a key. Throws no_server if there is none for 5 s.
+task<std::uint32_t> find_holder(loop& l, faults::participant_control& all);
+
 // `what` outlives it.
 std::unique_ptr<injection> new_injection(reach& what, faults::fault_plan plan);
 

@@ -17,9 +17,6 @@ using namespace std::chrono_literals;
 using faults::active_fault;
 using faults::fault_plan;
 
-constexpr duration holder_within = 5s;
-constexpr duration look_again = 500us;
-
 // Clients reach a proxy by TCP, where servers apply other login rules than on a Unix socket.
 void check_proxies_can_reach(const config::target& target) {
   if (std::ranges::any_of(target.hosts, &config::host_port::is_unix_socket)) {
@@ -130,15 +127,10 @@ task<std::vector<std::uint32_t>> local_injector::find_participants(loop& l, std:
   if (who == "holder" && held >= 0) {
     found.push_back(network_->owner_of(static_cast<std::size_t>(held)));
   }
-  const time_point deadline = l.now() + holder_within;
-  while (found.empty() && l.now() < deadline) {
-    for (std::uint32_t p = 0; found.empty() && p < reach_.participants->count(); ++p) {
-      if (reach_.participants->lives(p) && reach_.participants->holding(p) > 0) found.push_back(p);
-    }
-    if (found.empty()) co_await l.sleep_for(look_again);
+  if (found.empty()) {
+    const std::uint32_t holder = co_await find_holder(l, *reach_.participants);
+    found.push_back(holder);
   }
-  if (found.empty())
-    throw no_server("no holder was found, because no client held a lock within 5 s");
   co_return found;
 }
 
@@ -160,6 +152,7 @@ task<bool> local_injector::awaited(loop& l, fault_plan plan, time_point deadline
     const std::ptrdiff_t hit = co_await std::move(answer);
     if (hit < 0) break;
     const auto link = static_cast<std::size_t>(hit);
+    if (of_holder && reach_.participants != nullptr) co_await reach_.participants->refresh(l);
     if (!of_holder || !others_hold(network_->owner_of(link))) --left;
     if (left == 0) {
       held_.emplace_back(plan, link);

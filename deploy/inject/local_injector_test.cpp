@@ -304,9 +304,11 @@ class pretenders final : public faults::participant_control {
   std::uint32_t count() const override { return 2; }
   bool lives(std::uint32_t) const override { return true; }
   std::int64_t holding(std::uint32_t which) const override { return which == 1 && held ? 1 : 0; }
-  time_point kill(std::uint32_t which) override { return note("kill", which); }
-  time_point pause(std::uint32_t which) override { return note("pause", which); }
-  void resume(std::uint32_t which) override { note("resume", which); }
+  task<std::optional<time_point>> send(loop&, std::uint32_t which, faults::participant_signal what,
+                                       bool) override {
+    using enum faults::participant_signal;
+    co_return note(what == kill ? "kill" : what == pause ? "pause" : "resume", which);
+  }
   std::atomic<bool> held{true};
   std::vector<std::string> notes;
 

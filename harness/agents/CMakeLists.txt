@@ -25,13 +25,19 @@ set_source_files_properties(${generated}/agents.grpc.pb.cc PROPERTIES COMPILE_OP
 target_include_directories(lm_agents_wire SYSTEM PUBLIC ${generated})
 target_link_libraries(lm_agents_wire PUBLIC ${grpc} Threads::Threads)
 
+lockmark_library(lm_agent_files
+  SOURCES adapter_dependencies.cpp file_store.cpp run_inputs.cpp source_references.cpp
+  USES lm_base lm_config fmt::fmt)
+lockmark_fuzz(source_references_fuzz SOURCES source_references_fuzz.cpp FUZZES lm_agent_files)
+
 lockmark_library(lm_agents
-  SOURCES agent.cpp agent_link.cpp agent_run.cpp agent_worker_pool.cpp coordinator.cpp
+  SOURCES agent.cpp agent_inputs.cpp agent_link.cpp agent_run.cpp agent_worker_pool.cpp
+    assignment_writer.cpp coordinator.cpp
     coordinator_line.cpp event_codec.cpp far_member.cpp findings_codec.cpp host_clock.cpp
-    invitation.cpp local_check.cpp merge_parts.cpp part.cpp
-  USES lm_agents_wire lm_participants lm_base fmt::fmt OpenSSL::Crypto)
+    invitation.cpp local_check.cpp locality.cpp merge_parts.cpp part.cpp relay.cpp
+  USES lm_agents_wire lm_agent_files lm_proxy lm_participants lm_base fmt::fmt OpenSSL::Crypto)
 lockmark_test(agents_unit_test
   SOURCES event_codec_test.cpp host_clock_test.cpp invitation_test.cpp merging_test.cpp
-    overlaps_test.cpp wire_test.cpp
+    overlaps_test.cpp relay_test.cpp sent_files_test.cpp wire_test.cpp
   USES lm_agents lm_workloads lm_memory LABELS unit)
 lockmark_benchmark(agents_bench SOURCES agents_bench.cpp USES lm_agents lm_workloads lm_memory)

@@ -8,8 +8,10 @@
 
 #include "harness/agents/agent_run.hpp"
 #include "harness/agents/coordinator_line.hpp"
+#include "harness/agents/locality.hpp"
 #include "harness/agents/wire.hpp"
 #include "harness/async/scope.hpp"
+#include "harness/async/signal.hpp"
 #include "harness/measure/host.hpp"
 
 namespace lockmark::agents {
@@ -27,25 +29,32 @@ constexpr duration flush_within = 2s;
 class agent {
  public:
   agent(loop& l, const real_clock& clock, const agent_setup& s)
-      : loop_(l), clock_(clock), setup_(s), line_(clock, s.join, s.guests, hello_of(s)) {}
+      : loop_(l),
+        clock_(clock),
+        setup_(s),
+        news_(l),
+        line_(clock, s.join, s.guests, hello_of(s),
+              [this] { loop_.post([this] { news_.set(); }); }) {}
 
   task<void> live() {
     co_await join();
     while (!dismissed_) {
-      co_await loop_.sleep_for(look_every);
+      co_await news_.wait_until(clock_.now() + look_every);
       look();
       if (assigned_) co_await work();
     }
   }
 
  private:
-  static wire::Hello hello_of(const agent_setup& s) {
+  wire::Hello hello_of(const agent_setup& s) const {
     wire::Hello h;
     h.set_protocol(protocol);
     h.set_build(s.build);
     h.set_name(s.name);
     h.set_host(run::describe_host().host_name);
     h.set_cores(run::usable_cores());
+    h.set_network_mark(mark_.name());
+    h.set_file_view(file_view());
     return h;
   }
 
@@ -105,7 +114,7 @@ class agent {
   task<void> work() {
     const wire::Assignment a = std::move(*assigned_);
     assigned_.reset();
-    agent_run running(loop_, clock_, setup_, line_, hello_of(setup_), a);
+    agent_run running(loop_, clock_, setup_, line_, files_, hello_of(setup_), a);
     std::string gone;
     while (!running.over()) {
       for (wire::ToAgent& message : line_.take()) hear(message);
@@ -113,7 +122,7 @@ class agent {
       if (!gone.empty()) end_alone(a.run());
       if (orders_.run() == a.run()) running.obey(orders_);
       running.step();
-      co_await loop_.sleep_for(look_every);
+      co_await news_.wait_until(clock_.now() + look_every);
     }
     const bool delivered = line_.flush(clock_.now() + flush_within);
     if (gone.empty() && !delivered)
@@ -149,6 +158,9 @@ class agent {
   loop& loop_;
   const real_clock& clock_;
   const agent_setup& setup_;
+  const network_mark mark_;
+  file_store files_;
+  signal news_;
   coordinator_line line_;
   std::optional<wire::Assignment> assigned_;
   wire::Orders orders_;

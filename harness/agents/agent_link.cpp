@@ -24,6 +24,11 @@ constexpr std::size_t most_unread = 2'000'000;
 
 }  // namespace
 
+std::string host_facts::label() const {
+  if (host.empty() || host == name) return fmt::format("agent {}", name);
+  return fmt::format("agent {} on {}", name, host);
+}
+
 agent_link::agent_link(const real_clock& clock, host_facts facts, std::string session)
     : clock_(clock),
       facts_(std::move(facts)),
@@ -35,12 +40,13 @@ bool agent_link::knows_clock() const {
   return host_clock_.known();
 }
 
-std::vector<far_member*> agent_link::assign(wire::Assignment a, const run_shape& shape) {
+std::vector<far_member*> agent_link::assign(wire::Assignment a, const run_shape& shape,
+                                            run_access access) {
   const std::lock_guard guard(mutex_);
   std::vector<far_member*> made;
   members_.clear();
   for (const std::uint32_t number : a.numbers()) {
-    members_.push_back(std::make_unique<far_member>(number, shape));
+    members_.push_back(std::make_unique<far_member>(number, shape, facts_.label()));
     made.push_back(members_.back().get());
   }
   assignment_ = std::move(a);
@@ -48,11 +54,15 @@ std::vector<far_member*> agent_link::assign(wire::Assignment a, const run_shape&
   findings_.reset();
   orders_ = {};
   ++orders_version_;
-  run_over_ = false;
+  access_ = std::move(access);
+  signals_.clear();
+  signal_results_.clear();
+  run_over_ = preparing_ = false;
   trouble_.clear();
   cpu_ns_ = late_ns_ = 0;
   longest_silence_ = {};
   clock_errors_ = stats::histogram();
+  changed_.notify_all();
   return made;
 }
 
@@ -72,6 +82,22 @@ void agent_link::order(const orders& o) {
   orders_ = o;
   ++orders_version_;
   changed_.notify_all();
+}
+
+std::uint64_t agent_link::send_signal(wire::Signal signal) {
+  const std::lock_guard guard(mutex_);
+  signal.set_id(++last_signal_);
+  signals_.push_back(std::move(signal));
+  ++orders_version_;
+  changed_.notify_all();
+  return last_signal_;
+}
+
+std::optional<std::int64_t> agent_link::take_signal_result(std::uint64_t id) {
+  const std::lock_guard guard(mutex_);
+  const auto result = signal_results_.extract(id);
+  if (result.empty()) return std::nullopt;
+  return result.mapped();
 }
 
 void agent_link::dismiss() {
@@ -139,6 +165,21 @@ bool agent_link::run_is_over() const {
 std::string agent_link::trouble() const {
   const std::lock_guard guard(mutex_);
   return lost_ ? std::string() : trouble_;
+}
+
+bool agent_link::is_preparing() const {
+  const std::lock_guard guard(mutex_);
+  return preparing_ && !lost_;
+}
+
+bool agent_link::is_relayed() const {
+  const std::lock_guard guard(mutex_);
+  return assignment_.relayed_size() > 0;
+}
+
+std::string agent_link::take_client_log() {
+  const std::lock_guard guard(mutex_);
+  return std::exchange(client_log_, {});
 }
 
 std::int64_t agent_link::cpu_ns() const {
@@ -236,6 +277,7 @@ wire::Orders agent_link::orders_for_agent() const {
   out.set_kill(orders_.kill);
   out.set_paced(orders_.speed >= 0);
   out.set_speed(std::max(0.0, orders_.speed));
+  for (const wire::Signal& signal : signals_) *out.add_signals() = signal;
   return out;
 }
 
@@ -273,10 +315,17 @@ void agent_link::take_report(std::uint64_t number, const std::string& bytes) {
         read_findings(report.findings(), std::size_t{shape_.instances} * shape_.clients,
                       shape_.keys, [this](std::int64_t ns) { return host_clock_.to_ours(ns); });
   }
+  for (const wire::SignalResult& result : report.signals()) {
+    std::erase_if(signals_, [&](const wire::Signal& s) { return s.id() == result.id(); });
+    signal_results_[result.id()] = result.at_ns() == 0 ? 0 : host_clock_.to_ours(result.at_ns());
+  }
+  preparing_ = report.preparing();
+  client_log_ += report.client_log();
   cpu_ns_ = report.cpu_ns();
   late_ns_ = std::max(late_ns_, report.late_ns());
   if (trouble_.empty()) trouble_ = report.trouble();
   run_over_ = run_over_ || report.over();
+  if (run_over_) changed_.notify_all();
 }
 
 void agent_link::learn(const exchange& e) {
@@ -289,6 +338,21 @@ void agent_link::learn(const exchange& e) {
 std::uint64_t agent_link::received() const {
   const std::lock_guard guard(mutex_);
   return received_;
+}
+
+bool agent_link::is_running(std::uint32_t run) const {
+  return run == begun_ && run == assignment_.run() && !run_over_ && !lost_ && !dismissed_;
+}
+
+std::optional<run_access> agent_link::access(std::uint32_t run) const {
+  const std::lock_guard guard(mutex_);
+  if (!is_running(run)) return std::nullopt;
+  return access_;
+}
+
+void agent_link::wait_for_end_of(std::uint32_t run) {
+  std::unique_lock lock(mutex_);
+  changed_.wait(lock, [&] { return !is_running(run); });
 }
 
 }  // namespace lockmark::agents

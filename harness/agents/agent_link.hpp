@@ -7,6 +7,7 @@
 
 #include <condition_variable>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -16,6 +17,7 @@
 #include "agents.pb.h"
 #include "harness/agents/far_member.hpp"
 #include "harness/agents/host_clock.hpp"
+#include "harness/agents/run_inputs.hpp"
 #include "harness/measure/local_findings.hpp"
 #include "harness/stats/histogram.hpp"
 #include "harness/time/clock.hpp"
@@ -39,6 +41,17 @@ struct host_facts {
   std::string name;
   std::string host;
   double cores = 0;
+  bool shares_network = false;  // its loopback interface is the coordinator's
+  bool shares_files = false;
+
+  // "agent NAME on HOST", for errors.
+  std::string label() const;
+};
+
+// What the agent may ask of the coordinator's machine during its current run.
+struct run_access {
+  std::vector<file_set> files;  // by attachment
+  std::vector<endpoint> endpoints;
 };
 
 // How an agent's clock was, in a run.
@@ -58,9 +71,14 @@ class agent_link {
   bool knows_clock() const;
   // Makes the members that the assignment names. They live until the next one. The agent hears of
   // it by begin().
-  std::vector<far_member*> assign(wire::Assignment a, const run_shape& shape);
+  std::vector<far_member*> assign(wire::Assignment a, const run_shape& shape,
+                                  run_access access = {});
   void begin();
   void order(const orders& o);
+  // Sends the signal, and returns the id that it was given.
+  std::uint64_t send_signal(wire::Signal signal);
+  // Nothing until the agent has replied. Then the time of the signal, or 0 if it was not sent.
+  std::optional<std::int64_t> take_signal_result(std::uint64_t id);
   void dismiss();
   // The agent may go on reporting: what has come so far was read.
   void have_read();
@@ -69,6 +87,10 @@ class agent_link {
   bool lost() const;
   bool run_is_over() const;
   std::string trouble() const;
+  bool is_preparing() const;
+  bool is_relayed() const;
+  // The lines that its adapters have logged since the last call.
+  std::string take_client_log();
   std::int64_t cpu_ns() const;
   std::int64_t late_ns() const;
   // The latest findings of the agent's own checks, if it runs any.
@@ -102,11 +124,15 @@ class agent_link {
   bool take(std::uint64_t connection, const wire::FromAgent& message);
   void learn(const exchange& e);
   std::uint64_t received() const;
+  // Nothing unless `run` is in progress.
+  std::optional<run_access> access(std::uint32_t run) const;
+  void wait_for_end_of(std::uint32_t run);
 
  private:
   void take_report(std::uint64_t number, const std::string& bytes);
   wire::Orders orders_for_agent() const;
   void lose(std::string why);
+  bool is_running(std::uint32_t run) const;
 
   const real_clock& clock_;
   const host_facts facts_;
@@ -130,6 +156,10 @@ class agent_link {
   std::uint32_t begun_ = 0;  // the run that the agent may hear of
   orders orders_;
   std::uint64_t orders_version_ = 0;
+  run_access access_;
+  std::uint64_t last_signal_ = 0;
+  std::vector<wire::Signal> signals_;  // without a result yet
+  std::map<std::uint64_t, std::int64_t> signal_results_;
   // Of the latest connection: what it was told.
   struct {
     std::uint32_t run = 0;
@@ -142,6 +172,8 @@ class agent_link {
   std::uint64_t received_ = 0;  // the number of the last report
   std::size_t unread_ = 0;      // events that came since have_read()
   bool run_over_ = false;
+  bool preparing_ = false;
+  std::string client_log_;
   run_shape shape_;
   std::optional<run::local_findings> findings_;
   std::string trouble_;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <fstream>
 
 #include "harness/agents/event_codec.hpp"
 #include "harness/agents/findings_codec.hpp"
@@ -16,7 +17,13 @@ using namespace std::chrono_literals;
 using state = wire::ParticipantReport;
 
 constexpr duration report_every = 100ms;
+// A rate search waits only briefly for the last attempts of each step.
+constexpr duration paced_report_every = 20ms;
 constexpr duration closing_within = 15s;
+// Longer than the exec driver allows for a build, so that its own error is the one reported.
+constexpr duration adapter_build_within = 4min;
+constexpr std::size_t max_sent_log_bytes = std::size_t{16} << 20U;
+constexpr const char* log_name = "adapter.log";
 
 void set_gauges(const run::gauges& from, wire::Gauges& to) {
   const auto of = [](const std::atomic<std::int64_t>& gauge) {
@@ -60,24 +67,28 @@ state::State state_of(run::standing s) {
 }  // namespace
 
 agent_run::agent_run(loop& l, const real_clock& clock, const agent_setup& s, coordinator_line& line,
-                     const wire::Hello& agent, const wire::Assignment& a)
+                     file_store& files, const wire::Hello& agent, const wire::Assignment& a)
     : loop_(l),
       clock_(clock),
       setup_(s),
       line_(line),
-      run_(a.run()),
+      assignment_(a),
       numbers_(a.numbers().begin(), a.numbers().end()),
       cpu_before_ns_(process_cpu_ns()),
       ending_(l) {
   open_part(a, agent);
   try {
-    start(a);
+    if (a.lock().find("exec/") != std::string::npos) log_folder_ = files.new_folder();
+    inputs_ = std::make_unique<agent_inputs>(line, files, a);
   } catch (const std::exception&) {
     failure_ = as_failure(std::current_exception());
   }
 }
 
-agent_run::~agent_run() = default;
+agent_run::~agent_run() {
+  std::error_code ignored;
+  if (!log_folder_.empty()) std::filesystem::remove_all(log_folder_, ignored);
+}
 
 // A machine without a place for it carries its load all the same.
 void agent_run::open_part(const wire::Assignment& a, const wire::Hello& agent) {
@@ -105,28 +116,88 @@ std::string agent_run::keep_part() {
                      whole ? "" : " (incomplete, because the disk was full)");
 }
 
-void agent_run::start(const wire::Assignment& a) {
-  const config::job job = config::parse_job(a.job(), "the coordinator's job");
-  run::process_pool_setup who{.job = job,
-                              .lock = setup_.lock(job),
-                              .workload = setup_.workload(a.workload()),
-                              .options = {a.options().begin(), a.options().end()},
-                              .holders = a.holders(),
-                              .run_id = a.run_id(),
-                              .target_of = [target = a.target()](std::uint32_t) { return target; },
-                              .notes_answers = a.notes_answers(),
-                              .numbers = numbers_};
+void agent_run::start_when_ready() {
+  if (pool_ != nullptr || failure_ || ended_) return;
+  try {
+    if (const local_inputs* const inputs = inputs_->result()) start(*inputs);
+  } catch (const std::exception&) {
+    failure_ = as_failure(std::current_exception());
+    local_.reset();
+    pool_.reset();
+  }
+}
+
+void agent_run::start(const local_inputs& inputs) {
+  const wire::Assignment& a = assignment_;
+  config::job job = config::parse_job(a.job(), "the coordinator's job");
+  job.trace_spool = inputs.trace_spool;
+  const run::process_pool_setup who{
+      .job = job,
+      .lock = setup_.lock(job),
+      .workload = setup_.workload(a.workload()),
+      .options = {inputs.options.begin(), inputs.options.end()},
+      .holders = a.holders(),
+      .run_id = a.run_id(),
+      .target_of = [&inputs](std::uint32_t number) { return inputs.targets.at(number); },
+      .notes_answers = a.notes_answers(),
+      .numbers = numbers_,
+      .client_log = log_folder_.empty() ? "" : (log_folder_ / log_name).string(),
+      .folder = inputs.adapter_folder,
+      .prepares_client = inputs.has_new_adapter};
   pool_ = std::make_unique<run::process_worker_pool>(clock_, who);
   if (a.checks_locally()) local_.emplace(who, pool_->measured());
+  if (inputs.has_new_adapter) build_deadline_ = clock_.now() + adapter_build_within;
   pool_->start();
+}
+
+bool agent_run::is_preparing() const {
+  if (pool_ == nullptr) return !failure_ && !ended_;
+  for (std::size_t i = 0; i < numbers_.size() && clock_.now() < build_deadline_; ++i) {
+    if (pool_->state(i) == run::standing::starting) return true;
+  }
+  return false;
+}
+
+void agent_run::send_signals(const wire::Orders& o) {
+  using faults::participant_signal;
+  for (const wire::Signal& s : o.signals()) {
+    if (s.id() <= last_signal_) continue;
+    last_signal_ = s.id();
+    wire::SignalResult& result = signal_results_.emplace_back();
+    result.set_id(s.id());
+    const auto member = std::ranges::find(numbers_, s.participant());
+    if (pool_ == nullptr || s.action() == wire::Signal::NONE || member == numbers_.end()) continue;
+    participant_signal what = participant_signal::resume;
+    if (s.action() == wire::Signal::KILL) what = participant_signal::kill;
+    if (s.action() == wire::Signal::PAUSE) what = participant_signal::pause;
+    const auto position = static_cast<std::uint32_t>(member - numbers_.begin());
+    if (const auto at = pool_->send_now(position, what, s.only_if_holding())) {
+      result.set_at_ns(to_ns(*at));
+    }
+  }
+}
+
+// The next complete lines.
+std::string agent_run::read_client_log() {
+  if (log_folder_.empty() || log_read_ >= max_sent_log_bytes) return {};
+  std::ifstream file(log_folder_ / log_name, std::ios::binary | std::ios::ate);
+  if (!file || static_cast<std::size_t>(file.tellg()) <= log_read_) return {};
+  const auto size = std::min(static_cast<std::size_t>(file.tellg()), max_sent_log_bytes);
+  std::string text(size - log_read_, '\0');
+  file.seekg(static_cast<std::streamoff>(log_read_));
+  file.read(text.data(), static_cast<std::streamsize>(text.size()));
+  if (size < max_sent_log_bytes) text.resize(text.rfind('\n') + 1);
+  log_read_ += text.size();
+  return text;
 }
 
 void agent_run::obey(const wire::Orders& o) {
   if (part_ && o.SerializeAsString() != done_.SerializeAsString()) {
     part_->add(o, to_ns(clock_.now()));
   }
+  send_signals(o);
   if (pool_ == nullptr) {
-    ended_ = ended_ || o.close();
+    ended_ = ended_ || o.stop() || o.close();
     done_ = o;
     return;
   }
@@ -145,7 +216,11 @@ void agent_run::obey(const wire::Orders& o) {
     told(o.window_end_ns());
     pool_->measured().end_ns.store(o.window_end_ns());
   }
-  if (o.stop() && !done_.stop()) pool_->stop();
+  if (o.stop() && !done_.stop()) {
+    // A participant that is building an adapter does not read orders.
+    if (is_preparing()) pool_->kill_the_stuck();
+    pool_->stop();
+  }
   if (o.hurry() && !done_.hurry()) pool_->hurry();
   if (o.kill() && !done_.kill()) pool_->kill_the_stuck();
   if (o.close()) close();
@@ -178,11 +253,13 @@ task<void> agent_run::end() {
 
 void agent_run::step() {
   if (over_) return;
+  start_when_ready();
   if (pool_ != nullptr && !is_full_ && line_.kept_bytes() > setup_.buffer_bytes) end_load();
   if (ended_) {
     report(true);
     over_ = true;
-  } else if (clock_.now() - last_report_ >= report_every) {
+  } else if (!signal_results_.empty() ||
+             clock_.now() - last_report_ >= (done_.paced() ? paced_report_every : report_every)) {
     report(false);
   }
 }
@@ -191,15 +268,20 @@ void agent_run::report(bool last) {
   last_report_ = clock_.now();
   wire::Report& out = report_;
   out.Clear();
-  out.set_run(run_);
+  out.set_run(assignment_.run());
   out.set_over(last);
   out.set_late_ns(late_ns_);
   std::int64_t cpu_ns = process_cpu_ns() - cpu_before_ns_;
   if (pool_ != nullptr) {
     pool_->fetch();
     cpu_ns += pool_->cpu_elsewhere_ns();
-    out.set_trouble(pool_->trouble());
+    const std::string of_relay = inputs_->trouble();
+    out.set_trouble(of_relay.empty() ? pool_->trouble() : of_relay);
   }
+  out.set_preparing(is_preparing());
+  out.set_client_log(read_client_log());
+  for (const wire::SignalResult& result : signal_results_) *out.add_signals() = result;
+  signal_results_.clear();
   if (is_full_) {
     out.set_trouble(
         fmt::format("the coordinator did not read results fast enough, and the agent's buffer of "
@@ -212,9 +294,9 @@ void agent_run::report(bool last) {
     one.set_number(numbers_[i]);
     if (pool_ != nullptr) {
       report_on(i, one);
-    } else {
+    } else if (failure_ || last) {
       one.set_state(state::READY);
-      *one.mutable_failure() = *failure_;
+      if (failure_) *one.mutable_failure() = *failure_;
       one.set_complete_until_ns(run::window::never);
     }
     if (last) one.set_state(state::OVER);
@@ -263,6 +345,7 @@ void agent_run::report_on(std::size_t member, wire::ParticipantReport& to) {
     to.mutable_death()->set_wait_status(d.wait_status);
     to.mutable_death()->set_at_ns(d.at_ns);
     to.mutable_death()->set_measured_until_ns(d.measured_until_ns);
+    to.mutable_death()->set_expected(d.expected);
   }
 }
 

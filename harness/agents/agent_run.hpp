@@ -8,6 +8,7 @@
 
 #include "agents.pb.h"
 #include "harness/agents/agent.hpp"
+#include "harness/agents/agent_inputs.hpp"
 #include "harness/agents/coordinator_line.hpp"
 #include "harness/agents/local_check.hpp"
 #include "harness/agents/part.hpp"
@@ -18,7 +19,7 @@ namespace lockmark::agents {
 class agent_run {
  public:
   agent_run(loop& l, const real_clock& clock, const agent_setup& s, coordinator_line& line,
-            const wire::Hello& agent, const wire::Assignment& a);
+            file_store& files, const wire::Hello& agent, const wire::Assignment& a);
   ~agent_run();
 
   // What holds from now on; may be told again and again.
@@ -31,10 +32,13 @@ class agent_run {
   std::string keep_part();
 
  private:
-  void start(const wire::Assignment& a);
+  void start_when_ready();
+  void start(const local_inputs& inputs);
+  void send_signals(const wire::Orders& o);
+  bool is_preparing() const;
+  std::string read_client_log();
   void open_part(const wire::Assignment& a, const wire::Hello& agent);
   void note_exchanges();
-  void fail(std::string why);
   void report(bool last);
   void report_on(std::size_t member, wire::ParticipantReport& to);
   void report_findings(wire::Report& out);
@@ -46,14 +50,20 @@ class agent_run {
   const real_clock& clock_;
   const agent_setup& setup_;
   coordinator_line& line_;
-  const std::uint32_t run_;
+  const wire::Assignment assignment_;
   const std::vector<std::uint32_t> numbers_;
   const std::int64_t cpu_before_ns_;
-  std::unique_ptr<run::process_worker_pool> pool_;  // null: it could not be made
+  std::filesystem::path log_folder_;
+  std::size_t log_read_ = 0;  // bytes
+  std::unique_ptr<agent_inputs> inputs_;
+  time_point build_deadline_{};                     // for a new adapter
+  std::unique_ptr<run::process_worker_pool> pool_;  // null until the inputs are ready
   std::optional<local_check> local_;                // if this agent checks its own keys
   std::optional<wire::Failure> failure_;            // why not
   wire::Orders done_;                               // the orders carried out so far
   std::int64_t late_ns_ = 0;
+  std::uint64_t last_signal_ = 0;
+  std::vector<wire::SignalResult> signal_results_;  // not reported yet
   time_point last_report_{};
   std::vector<check::event> events_;
   wire::Report report_;                // the last one, whose memory the next one uses

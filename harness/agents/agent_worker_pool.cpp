@@ -4,7 +4,8 @@
 
 #include <algorithm>
 
-#include "harness/agents/local_check.hpp"
+#include "harness/agents/assignment_writer.hpp"
+#include "harness/base/files.hpp"
 #include "harness/participants/deaths.hpp"
 #include "harness/result/result.hpp"
 
@@ -17,43 +18,29 @@ using state = wire::ParticipantReport;
 constexpr duration look_again_after = 5ms;
 // Several times what a message takes to another continent.
 constexpr duration ahead = 500ms;
+constexpr duration reply_check_every = 200us;
 
-wire::Assignment assignment_of(const run::process_pool_setup& who, std::uint32_t run) {
-  wire::Assignment a;
-  a.set_run(run);
-  a.set_run_id(who.run_id);
-  a.set_job(config::print_job(who.job));
-  a.set_lock(std::string(who.lock.name));
-  a.set_workload(std::string(who.workload.name));
-  for (const auto& [name, value] : who.options) (*a.mutable_options())[name] = value;
-  a.set_holders(who.holders);
-  a.set_participants(static_cast<std::uint32_t>(who.job.participants));
-  a.set_notes_answers(who.notes_answers);
-  a.set_target(who.target_of(0));
-  a.set_shown_target(who.shown_target);
-  a.set_topology(who.topology);
-  a.set_checks_locally(can_check_locally(who));
-  return a;
+std::vector<agent_link*> occupied(std::vector<agent_link*> links, std::size_t participants) {
+  links.resize(std::min(links.size(), participants));
+  return links;
+}
+
+wire::Signal::Action action_of(faults::participant_signal what) {
+  if (what == faults::participant_signal::kill) return wire::Signal::KILL;
+  return what == faults::participant_signal::pause ? wire::Signal::PAUSE : wire::Signal::RESUME;
 }
 
 }  // namespace
 
 agent_worker_pool::agent_worker_pool(const real_clock& clock, std::vector<agent_link*> links,
-                                     const run::process_pool_setup& who, std::uint32_t run,
-                                     teller tell)
-    : clock_(clock), links_(std::move(links)), run_(run), tell_(std::move(tell)) {
-  if (who.job.guard != config::guard_kind::none) {
-    throw usage_error(
-        "'guard: register' cannot be used with agents, because it needs shared memory on one "
-        "machine");
-  }
-  if (who.job.participants < links_.size()) {
-    throw usage_error(
-        "participants: {} is too few for {} agents; each agent needs at least one participant",
-        who.job.participants, links_.size());
-  }
+                                     const run::process_pool_setup& who, const run_inputs& inputs,
+                                     std::uint32_t run, teller tell)
+    : clock_(clock),
+      links_(occupied(std::move(links), who.job.participants)),
+      client_log_(who.client_log),
+      tell_(std::move(tell)) {
   for (const agent_link* l : links_) {
-    if (l->lost()) throw no_server(fmt::format("agent {} is lost", l->facts().name));
+    if (l->lost()) throw no_server(fmt::format("{} is lost", l->facts().label()));
   }
   shape_ = {static_cast<std::uint32_t>(who.job.participants),
             static_cast<std::uint32_t>(who.job.instances),
@@ -62,12 +49,16 @@ agent_worker_pool::agent_worker_pool(const real_clock& clock, std::vector<agent_
             who.lock.has.has(feature::optimistic),
             who.notes_answers};
   members_.resize(shape_.participants);
+  assignment_writer writer(who, inputs, run);
   for (std::size_t i = 0; i < links_.size(); ++i) {
-    wire::Assignment a = assignment_of(who, run);
+    std::vector<std::uint32_t> numbers;
     for (std::size_t p = i; p < members_.size(); p += links_.size()) {
-      a.add_numbers(static_cast<std::uint32_t>(p));
+      numbers.push_back(static_cast<std::uint32_t>(p));
     }
-    for (far_member* m : links_[i]->assign(std::move(a), shape_)) members_[m->number()] = m;
+    auto [a, access] = writer.write(links_[i]->facts(), numbers);
+    for (far_member* m : links_[i]->assign(std::move(a), shape_, std::move(access))) {
+      members_[m->number()] = m;
+    }
   }
   std::vector<agent_link*> of_participant;
   for (std::size_t p = 0; p < members_.size(); ++p) {
@@ -144,18 +135,13 @@ std::exception_ptr agent_worker_pool::failure() {
   std::exception_ptr why;
   each_member([&](const far_member& m) {
     if (!why) why = m.failure();
-    const auto& death = m.death();
-    if (!why && death && death->measured_until_ns == 0 && m.known_until_ns() == 0) {
-      why = std::make_exception_ptr(
-          std::runtime_error(fmt::format("participant {} died before it was ready", m.number())));
-    }
     return true;
   });
   if (why || orders_.go_ns != 0) return why;
   for (const agent_link* l : links_) {
     if (!l->lost()) continue;
     return std::make_exception_ptr(
-        no_server(fmt::format("agent {} was lost before the load began", l->facts().name)));
+        no_server(fmt::format("{} was lost before the load began", l->facts().label())));
   }
   return nullptr;
 }
@@ -163,6 +149,10 @@ std::exception_ptr agent_worker_pool::failure() {
 bool agent_worker_pool::all_ready() {
   fetch();
   return each_member([](const far_member& m) { return m.state() >= state::READY; });
+}
+
+bool agent_worker_pool::is_preparing() const {
+  return std::ranges::any_of(links_, &agent_link::is_preparing);
 }
 
 bool agent_worker_pool::all_quiet() {
@@ -184,6 +174,7 @@ task<bool> agent_worker_pool::join(loop& controller, duration patience) {
     }
     co_await controller.sleep_for(look_again_after);
   }
+  fetch();
   co_return true;
 }
 
@@ -196,7 +187,76 @@ void agent_worker_pool::fetch() {
   for (agent_link* l : links_) {
     l->have_read();
     if (const auto news = l->look(now)) tell_(*news);
+    save_client_log(*l);
   }
+}
+
+// The log is optional, so a write error does not end the run.
+void agent_worker_pool::save_client_log(agent_link& link) const {
+  const std::string lines = link.take_client_log();
+  if (lines.empty() || client_log_.empty()) return;
+  std::string text;
+  for (std::string_view rest = lines; !rest.empty();) {
+    const std::string_view line = rest.substr(0, rest.find('\n'));
+    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+    text += fmt::format("[{}] {}\n", link.facts().label(), line);
+  }
+  try {
+    append_to_file(client_log_, text);
+  } catch (const file_error&) {
+    return;
+  }
+}
+
+agent_link& agent_worker_pool::link_of(std::uint32_t participant) const {
+  return *links_[participant % links_.size()];
+}
+
+bool agent_worker_pool::lives(std::uint32_t which) const {
+  return !members_.at(which)->gone();
+}
+
+std::int64_t agent_worker_pool::holding(std::uint32_t which) const {
+  return members_.at(which)->gauges().holding.load(std::memory_order_relaxed);
+}
+
+// Nothing if the agent is lost or has ended the run.
+task<std::optional<std::int64_t>> agent_worker_pool::result_of(loop& l, agent_link& link,
+                                                               std::uint64_t signal) {
+  while (true) {
+    const bool is_over = link.run_is_over();
+    const std::optional<std::int64_t> result = link.take_signal_result(signal);
+    if (result || is_over) co_return result;
+    co_await l.sleep_for(reply_check_every);
+    link.have_read();
+    if (const auto news = link.look(clock_.now())) tell_(*news);
+  }
+}
+
+task<void> agent_worker_pool::refresh(loop& l) {
+  std::vector<std::uint64_t> requests(links_.size());
+  for (std::size_t i = 0; i < links_.size(); ++i) {
+    if (!links_[i]->run_is_over()) requests[i] = links_[i]->send_signal({});
+  }
+  for (std::size_t i = 0; i < links_.size(); ++i) co_await result_of(l, *links_[i], requests[i]);
+}
+
+task<std::optional<time_point>> agent_worker_pool::send(loop& l, std::uint32_t which,
+                                                        faults::participant_signal what,
+                                                        bool only_if_holding) {
+  wire::Signal request;
+  request.set_action(action_of(what));
+  request.set_participant(which);
+  request.set_only_if_holding(only_if_holding);
+  agent_link& link = link_of(which);
+  const std::uint64_t id = link.send_signal(request);
+  const std::optional<std::int64_t> at_ns = co_await result_of(l, link, id);
+  if (!at_ns && what != faults::participant_signal::resume) {
+    throw no_server(fmt::format("{} has left the run", link.facts().label()));
+  }
+  std::optional<time_point> sent;
+  if (at_ns && *at_ns != 0) sent = from_ns(*at_ns);
+  co_return sent;
 }
 
 std::int64_t agent_worker_pool::cpu_elsewhere_ns() const {
@@ -222,11 +282,13 @@ double agent_worker_pool::cores() const {
 std::string agent_worker_pool::trouble() const {
   for (const agent_link* l : links_) {
     if (std::string why = l->trouble(); !why.empty()) {
-      return fmt::format("agent {}: {}", l->facts().name, why);
+      return fmt::format("{}: {}", l->facts().label(), why);
     }
   }
   const auto lost = [](const agent_link* l) { return l->lost(); };
-  return std::ranges::all_of(links_, lost) ? "all agents were lost" : "";
+  if (std::ranges::all_of(links_, lost)) return "all agents were lost";
+  const bool all_dead = each_member([](const far_member& m) { return m.lost() || m.death(); });
+  return all_dead ? "every participant has died" : "";
 }
 
 std::int64_t link_clocks::between(std::uint32_t client, std::uint32_t other,
@@ -243,13 +305,22 @@ run::load_host host_of(const agent_link& link, std::vector<std::uint32_t> partic
   const clock_record clock = link.record();
   return {link.facts().name, link.facts().host, link.facts().cores, std::move(participants),
           clock.offset_ns,   clock.exchanges,   clock.breaks,       clock.error,
-          link.late_ns(),    link.lost()};
+          link.late_ns(),    link.lost(),       link.is_relayed()};
 }
 
 std::vector<far_member*> agent_worker_pool::of_agent(std::size_t i) const {
   std::vector<far_member*> all;
   for (std::size_t p = i; p < members_.size(); p += links_.size()) all.push_back(members_[p]);
   return all;
+}
+
+void agent_worker_pool::tell_of_relays(run::result& r) const {
+  const auto relayed = std::ranges::count_if(links_, &agent_link::is_relayed);
+  if (relayed == 0) return;
+  r.preflight.push_back(fmt::format(
+      "the traffic of {} of {} agent{} was relayed through the coordinator, because the servers or "
+      "lockmark's proxies are local to its machine; latency and throughput include this detour",
+      relayed, links_.size(), links_.size() == 1 ? "" : "s"));
 }
 
 void agent_worker_pool::tell(run::result& r) const {
@@ -284,6 +355,7 @@ void agent_worker_pool::tell(run::result& r) const {
     }
     r.hosts.push_back(std::move(host));
   }
+  tell_of_relays(r);
   run::mark_deaths(r, deaths, members_.size());
   missing.insert(missing.end(), deaths.begin(), deaths.end());
   run::count_absent(r, missing, members_.size());

@@ -34,23 +34,34 @@ class link_clocks final : public check::clock_errors {
 // What run.json says of a host and its clock.
 run::load_host host_of(const agent_link& link, std::vector<std::uint32_t> participants);
 
-class agent_worker_pool final : public run::separate_pool {
+class agent_worker_pool final : public run::separate_pool, public faults::participant_control {
  public:
   using teller = std::function<void(const std::string& sentence)>;
 
-  // The links outlive it. `run` counts the runs of the coordinator, from 1. Throws usage_error for
-  // fewer participants than agents and for a job whose guard is in the memory of one machine, and
-  // no_server for agents that are lost.
+  // The links outlive it. With fewer participants than links, the last links stay idle. `run`
+  // counts the runs of the coordinator, from 1. Throws usage_error for inputs that an agent cannot
+  // get, and no_server for agents that are lost.
   agent_worker_pool(const real_clock& clock, std::vector<agent_link*> links,
-                    const run::process_pool_setup& who, std::uint32_t run, teller tell);
+                    const run::process_pool_setup& who, const run_inputs& inputs, std::uint32_t run,
+                    teller tell);
   ~agent_worker_pool() override;
 
   // separate_pool
   run::window& measured() override { return window_; }
+  faults::participant_control* control() override { return this; }
+  // participant_control
+  std::uint32_t count() const override { return shape_.participants; }
+  bool lives(std::uint32_t which) const override;
+  std::int64_t holding(std::uint32_t which) const override;
+  task<void> refresh(loop& l) override;
+  task<std::optional<time_point>> send(loop& l, std::uint32_t which,
+                                       faults::participant_signal what,
+                                       bool only_if_holding) override;
   // worker_pool
   void start() override;
   std::exception_ptr failure() override;
   bool all_ready() override;
+  bool is_preparing() const override;
   bool all_quiet() override;
   void go(time_point start) override;
   duration notice() const override;
@@ -75,10 +86,14 @@ class agent_worker_pool final : public run::separate_pool {
   template <class F>
   bool each_member(F is_so) const;
   std::vector<far_member*> of_agent(std::size_t i) const;
+  agent_link& link_of(std::uint32_t participant) const;
+  task<std::optional<std::int64_t>> result_of(loop& l, agent_link& link, std::uint64_t signal);
+  void save_client_log(agent_link& link) const;
+  void tell_of_relays(run::result& r) const;
 
   const real_clock& clock_;
   const std::vector<agent_link*> links_;
-  const std::uint32_t run_;
+  const std::string client_log_;
   const teller tell_;
   run_shape shape_;
   run::window window_;

@@ -4,12 +4,15 @@
 #include <grpcpp/grpcpp.h>
 
 #include <algorithm>
+#include <fstream>
 #include <mutex>
 #include <random>
 #include <thread>
 
 #include "agents.grpc.pb.h"
 #include "harness/agents/agent_worker_pool.hpp"
+#include "harness/agents/locality.hpp"
+#include "harness/agents/relay.hpp"
 #include "harness/agents/wire.hpp"
 #include "harness/base/errors.hpp"
 
@@ -20,6 +23,43 @@ using namespace std::chrono_literals;
 
 using work_stream = grpc::ServerReaderWriter<wire::ToAgent, wire::FromAgent>;
 using stamp_stream = grpc::ServerReaderWriter<wire::CoordinatorStamp, wire::AgentStamp>;
+using frame_stream = grpc::ServerReaderWriter<wire::Frames, wire::Frames>;
+
+grpc::Status not_in_run() {
+  return {grpc::StatusCode::PERMISSION_DENIED, "the agent is not part of the current run"};
+}
+
+grpc::Status send_files(const file_set& set, grpc::ServerWriter<wire::Chunk>& to) {
+  std::string buffer(std::size_t{256} << 10U, '\0');
+  wire::Chunk chunk;
+  for (std::uint32_t i = 0; i < set.files.size(); ++i) {
+    std::ifstream file(set.files[i].source, std::ios::binary);
+    if (!file) return {grpc::StatusCode::NOT_FOUND, "a file is no longer readable"};
+    while (file.read(buffer.data(), static_cast<std::streamsize>(buffer.size())).gcount() > 0) {
+      chunk.set_file(i);
+      chunk.set_data(buffer.data(), static_cast<std::size_t>(file.gcount()));
+      if (!to.Write(chunk)) return grpc::Status::CANCELLED;
+    }
+  }
+  return grpc::Status::OK;
+}
+
+// If the stream breaks, the connections to the servers stay open until the agent has ended its run
+// or is lost. Otherwise a server could hand on a lock whose holder is still being recorded.
+void relay_for(agent_link& link, std::uint32_t run, const run_access& access,
+               grpc::ServerContext& context, frame_stream& stream) {
+  relay servers;
+  for (const endpoint& each : access.endpoints) servers.allow(each);
+  if (!stream.Write(wire::Frames{})) return;
+  const std::jthread reader([&] {
+    for (wire::Frames frames; stream.Read(&frames);) servers.receive(frames);
+  });
+  const std::jthread writer(
+      [&] { servers.serve([&](const wire::Frames& batch) { return stream.Write(batch); }); });
+  link.wait_for_end_of(run);
+  servers.stop();
+  context.TryCancel();
+}
 
 std::string random_session() {
   std::random_device random;
@@ -122,6 +162,27 @@ class coordinator::service final : public wire::Coordinator::Service {
     return grpc::Status::OK;
   }
 
+  grpc::Status Download(grpc::ServerContext*, const wire::DownloadRequest* request,
+                        grpc::ServerWriter<wire::Chunk>* stream) override {
+    const agent_link* const link = link_of(request->caller());
+    const auto access = link == nullptr ? std::nullopt : link->access(request->caller().run());
+    if (!access || request->attachment() >= access->files.size()) return not_in_run();
+    return send_files(access->files[request->attachment()], *stream);
+  }
+
+  grpc::Status Relay(grpc::ServerContext* context, frame_stream* stream) override {
+    wire::Frames first;
+    agent_link* const link = stream->Read(&first) ? link_of(first.caller()) : nullptr;
+    const auto access = link == nullptr ? std::nullopt : link->access(first.caller().run());
+    if (!access) return not_in_run();
+    try {
+      relay_for(*link, first.caller().run(), *access, *context, *stream);
+    } catch (const std::exception& e) {
+      return {grpc::StatusCode::RESOURCE_EXHAUSTED, e.what()};
+    }
+    return grpc::Status::OK;
+  }
+
  private:
   void serve(grpc::ServerContext& context, work_stream& stream, agent_link& link,
              std::uint64_t connection) {
@@ -171,6 +232,9 @@ class coordinator::service final : public wire::Coordinator::Service {
       return fmt::format("all expected agents have already joined (--agents {})", setup_.agents);
     }
     host_facts facts{hello.name(), hello.host(), hello.cores()};
+    facts.shares_network = network_mark::exists_here(hello.network_mark());
+    facts.shares_files =
+        facts.shares_network && !hello.file_view().empty() && hello.file_view() == file_view();
     links_.push_back(std::make_unique<agent_link>(clock_, std::move(facts), random_session()));
     link = links_.back().get();
     return {};
@@ -185,6 +249,10 @@ class coordinator::service final : public wire::Coordinator::Service {
   agent_link* link_of(const std::string& session) const {
     const std::lock_guard guard(mutex_);
     return find(&agent_link::session, session);
+  }
+  agent_link* link_of(const wire::Caller& caller) const {
+    return same_token(caller.token(), setup_.who.guests.token) ? link_of(caller.session())
+                                                               : nullptr;
   }
   void refused(std::string why) {
     const std::lock_guard guard(mutex_);
@@ -253,8 +321,9 @@ double coordinator::cores() const {
   return sum;
 }
 
-std::unique_ptr<run::separate_pool> coordinator::make_pool(const run::process_pool_setup& who) {
-  return std::make_unique<agent_worker_pool>(clock_, links(), who, ++runs_, setup_.tell);
+std::unique_ptr<run::separate_pool> coordinator::make_pool(const run::process_pool_setup& who,
+                                                           const run_inputs& inputs) {
+  return std::make_unique<agent_worker_pool>(clock_, links(), who, inputs, ++runs_, setup_.tell);
 }
 
 }  // namespace lockmark::agents

@@ -45,7 +45,8 @@ class coordinator {
   // Of the agents still here.
   double cores() const;
   // Makes the pool of one run. REQUIRES: wait(); one at a time.
-  std::unique_ptr<run::separate_pool> make_pool(const run::process_pool_setup& who);
+  std::unique_ptr<run::separate_pool> make_pool(const run::process_pool_setup& who,
+                                                const run_inputs& inputs);
 
  private:
   class service;

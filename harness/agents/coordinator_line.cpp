@@ -25,24 +25,34 @@ constexpr duration burst_every = 250ms;
 constexpr int burst = 3;
 constexpr std::size_t most_exchanges = 100'000;
 
+}  // namespace
+
 // Each call has a connection of its own: gRPC would share one.
-std::shared_ptr<grpc::Channel> dial(const std::string& address, const invitation& i) {
+std::shared_ptr<grpc::Channel> coordinator_line::dial() const {
   grpc::SslCredentialsOptions tls;
-  tls.pem_root_certs = i.certificate;
+  tls.pem_root_certs = invitation_.certificate;
   grpc::ChannelArguments how;
   how.SetSslTargetNameOverride(coordinators_name);
   how.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   how.SetMaxReceiveMessageSize(largest_message);
-  return grpc::CreateCustomChannel(address, grpc::SslCredentials(tls), how);
+  return grpc::CreateCustomChannel(address_, grpc::SslCredentials(tls), how);
 }
 
-}  // namespace
+wire::Caller coordinator_line::caller(std::uint32_t run) const {
+  const std::lock_guard guard(mutex_);
+  wire::Caller who;
+  who.set_token(invitation_.token);
+  who.set_session(hello_.session());
+  who.set_run(run);
+  return who;
+}
 
 coordinator_line::coordinator_line(const real_clock& clock, std::string address, invitation i,
-                                   wire::Hello hello)
+                                   wire::Hello hello, std::function<void()> on_message)
     : clock_(clock),
       address_(std::move(address)),
       invitation_(std::move(i)),
+      on_message_(std::move(on_message)),
       hello_(std::move(hello)),
       heard_at_(clock.now()) {
   silence_grpc();
@@ -136,7 +146,7 @@ void coordinator_line::keep_connected() {
 
 // One connection, to its end.
 void coordinator_line::converse() {
-  const auto channel = dial(address_, invitation_);
+  const auto channel = dial();
   if (!channel->WaitForConnected(deadline_after(dialled_within))) return;
   const auto stub = wire::Coordinator::NewStub(channel);
   grpc::ClientContext context;
@@ -207,7 +217,7 @@ void coordinator_line::hear(const wire::ToAgent& message) {
       received = message.welcome().received();
       break;
     case wire::ToAgent::kReceived: received = message.received().number(); break;
-    default: heard_.push_back(message);
+    default: heard_.push_back(message); on_message_();
   }
   while (!kept_.empty() && kept_.front().number <= received) {
     kept_bytes_ -= kept_.front().report.size();
@@ -231,7 +241,7 @@ void coordinator_line::note(const exchange& e) {
 // One connection, to its end.
 void coordinator_line::exchange_stamps() {
   punctual_thread();
-  const auto channel = dial(address_, invitation_);
+  const auto channel = dial();
   if (!channel->WaitForConnected(deadline_after(dialled_within))) return;
   const auto stub = wire::Coordinator::NewStub(channel);
   grpc::ClientContext context;

@@ -6,6 +6,7 @@
 #include <condition_variable>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -19,15 +20,18 @@
 #include "harness/time/clock.hpp"
 
 namespace grpc {
+class Channel;
 class ClientContext;
-}
+}  // namespace grpc
 
 namespace lockmark::agents {
 
 class coordinator_line {
  public:
-  // `hello` says who the agent is; token and session are filled in here.
-  coordinator_line(const real_clock& clock, std::string address, invitation i, wire::Hello hello);
+  // `hello` says who the agent is; token and session are filled in here. `on_message` is called on
+  // another thread whenever take() has something new.
+  coordinator_line(const real_clock& clock, std::string address, invitation i, wire::Hello hello,
+                   std::function<void()> on_message);
   ~coordinator_line();
   coordinator_line(const coordinator_line&) = delete;
   coordinator_line& operator=(const coordinator_line&) = delete;
@@ -45,6 +49,10 @@ class coordinator_line {
   bool flush(time_point by);
   // The run that it has, for the hello of a new connection.
   void has_run(std::uint32_t run);
+
+  // A new connection to the coordinator, and the credentials for calls on it.
+  std::shared_ptr<grpc::Channel> dial() const;
+  wire::Caller caller(std::uint32_t run) const;
 
   bool welcomed() const;
   // The coordinator's refusal, or why TLS failed; empty: none.
@@ -72,6 +80,7 @@ class coordinator_line {
   const real_clock& clock_;
   const std::string address_;
   const invitation invitation_;
+  const std::function<void()> on_message_;
 
   mutable std::mutex mutex_;
   std::condition_variable changed_;

@@ -10,11 +10,11 @@ using check::event;
 using check::event_kind;
 
 constexpr std::uint32_t kinds = 15;  // the lowest four bits
-constexpr std::uint32_t lasted = 16, shared = 32, cut = 64;
+constexpr std::uint32_t lasted = 16, shared = 32, cut = 64, guarded = 128;
 
 std::uint32_t kind_of(const event& e) {
   return static_cast<std::uint32_t>(e.kind) | (e.lasted ? lasted : 0) | (e.shared ? shared : 0) |
-         (e.cut ? cut : 0);
+         (e.cut ? cut : 0) | (e.guarded ? guarded : 0);
 }
 
 // Few events have one. REQUIRES: the other columns are complete.
@@ -76,6 +76,7 @@ std::vector<event> read_events(const wire::Events& from,
     e.lasted = (kind & lasted) != 0;
     e.shared = (kind & shared) != 0;
     e.cut = (kind & cut) != 0;
+    e.guarded = (kind & guarded) != 0;
     if (has_pipes) e.pipe_ns = from.pipe_ns(i);
     all.push_back(e);
   }

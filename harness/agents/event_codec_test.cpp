@@ -15,7 +15,7 @@ std::int64_t as_it_is(std::int64_t ns) {
 bool same(const event& a, const event& b) {
   return a.at_ns == b.at_ns && a.token == b.token && a.key == b.key && a.client == b.client &&
          a.kind == b.kind && a.lasted == b.lasted && a.shared == b.shared && a.cut == b.cut &&
-         a.pipe_ns == b.pipe_ns;
+         a.guarded == b.guarded && a.pipe_ns == b.pipe_ns;
 }
 
 std::vector<event> some_of_each_kind() {
@@ -30,6 +30,7 @@ std::vector<event> some_of_each_kind() {
     e.lasted = k % 2 == 1;
     e.shared = k % 3 == 1;
     e.cut = k % 5 == 1;
+    e.guarded = k % 4 == 0;
     e.pipe_ns = 100U * k;
     all.push_back(e);
   }

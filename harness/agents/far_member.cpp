@@ -10,19 +10,21 @@
 namespace lockmark::agents {
 namespace {
 
-std::exception_ptr as_exception(const wire::Failure& f) {
+std::exception_ptr as_exception(const wire::Failure& f, const std::string& machine) {
+  const std::string message = fmt::format("{}: {}", machine, f.sentence());
   switch (f.kind()) {
-    case wire::Failure::USAGE: return std::make_exception_ptr(usage_error(f.sentence()));
-    case wire::Failure::NO_SERVER: return std::make_exception_ptr(no_server(f.sentence()));
-    default: return std::make_exception_ptr(std::runtime_error(f.sentence()));
+    case wire::Failure::USAGE: return std::make_exception_ptr(usage_error(message));
+    case wire::Failure::NO_SERVER: return std::make_exception_ptr(no_server(message));
+    default: return std::make_exception_ptr(std::runtime_error(message));
   }
 }
 
 }  // namespace
 
-far_member::far_member(std::uint32_t number, const run_shape& shape)
+far_member::far_member(std::uint32_t number, const run_shape& shape, std::string machine)
     : number_(number),
       shape_(shape),
+      machine_(std::move(machine)),
       history_(shape.participants, shape.clients, shape.optimistic, shape.notes_answers) {}
 
 void far_member::take(const wire::ParticipantReport& report, host_clock& clock) {
@@ -30,11 +32,15 @@ void far_member::take(const wire::ParticipantReport& report, host_clock& clock) 
   take_events(report, clock);
   for (const std::string& bytes : report.intervals()) take_interval(bytes, clock);
   if (report.has_gauges()) take_gauges(report.gauges(), clock);
-  if (report.has_failure() && !failure_) failure_ = as_exception(report.failure());
-  if (report.has_death()) {
-    death_ =
-        run::death{number_, report.death().wait_status(), clock.to_ours(report.death().at_ns()),
-                   clock.to_ours(report.death().measured_until_ns())};
+  if (report.has_failure() && !failure_) failure_ = as_exception(report.failure(), machine_);
+  if (report.has_death() && !death_) {
+    const wire::Death& d = report.death();
+    death_ = run::death{number_,
+                        d.wait_status(),
+                        clock.to_ours(d.at_ns()),
+                        d.measured_until_ns() == 0 ? 0 : clock.to_ours(d.measured_until_ns()),
+                        d.expected(),
+                        machine_};
   }
   state_ = std::max(state_, report.state());
   if (state_ == wire::ParticipantReport::OVER) gone_ = true;

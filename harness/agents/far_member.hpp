@@ -30,7 +30,8 @@ struct run_shape {
 
 class far_member final : public run::pool_member {
  public:
-  far_member(std::uint32_t number, const run_shape& shape);
+  // `machine` names its agent in errors.
+  far_member(std::uint32_t number, const run_shape& shape, std::string machine);
 
   // The next report on it. Throws std::runtime_error for one that cannot be.
   void take(const wire::ParticipantReport& report, host_clock& clock);
@@ -61,6 +62,7 @@ class far_member final : public run::pool_member {
 
   const std::uint32_t number_;
   const run_shape shape_;
+  const std::string machine_;
   wire::ParticipantReport::State state_ = wire::ParticipantReport::STARTING;
   bool lost_ = false;
   std::atomic<bool> gone_{false};

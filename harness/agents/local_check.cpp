@@ -27,11 +27,12 @@ run::history_checker::shape local_shape(const run::process_pool_setup& who, key_
 
 }  // namespace
 
-// The coordinator needs every event to analyze faults, stages and commits, and to clean up after a
-// lock that leaves data for each key.
+// The coordinator needs every event to analyze faults, stages, commits and the guarded register,
+// and to clean up after a lock that leaves data for each key.
 bool can_check_locally(const run::process_pool_setup& who) {
   return who.job.keys.is_private() && who.job.faults.empty() && who.job.stages.empty() &&
-         !who.notes_answers && !who.paced && !who.lock.has.has(feature::optimistic) &&
+         who.job.guard == config::guard_kind::none && !who.notes_answers && !who.paced &&
+         !who.lock.has.has(feature::optimistic) &&
          !(who.lock.leaves_data && has_large_key_space(who.job));
 }
 

@@ -7,6 +7,7 @@
 
 #include "harness/agents/agent_worker_pool.hpp"
 #include "harness/agents/part.hpp"
+#include "harness/check/guard_replay.hpp"
 #include "harness/participants/deaths.hpp"
 #include "harness/result/progress_rules.hpp"
 #include "harness/run/collector.hpp"
@@ -94,6 +95,7 @@ struct parts::all {
   void find_members();
   void find_window();
   void drop_later_intervals();
+  std::int64_t last_known_ns() const;
   void tell(run::result& r) const;
 };
 
@@ -176,6 +178,16 @@ void parts::all::drop_later_intervals() {
   }
 }
 
+std::int64_t parts::all::last_known_ns() const {
+  std::int64_t end_ns = window.end_ns;
+  for (const far_member* m : members) {
+    if (m != nullptr && m->known_until_ns() != run::window::never) {
+      end_ns = std::max(end_ns, m->known_until_ns());
+    }
+  }
+  return end_ns;
+}
+
 void parts::all::tell(run::result& r) const {
   std::vector<run::death> deaths, missing;
   for (const part& p : parts) {
@@ -255,16 +267,13 @@ run::result parts::merge(
   }
   ended_pool pool(known);
   const auto shape = run::shape_of({lock, a.job, told.holders(), &*a.clocks});
-  run::collector all_of_it(pool, shape, a.window, on_interval);
+  check::guard_replay guard(clients, lock.has.has(feature::fencing_token), &*a.clocks);
+  run::collector all_of_it(pool, shape, a.window, on_interval,
+                           [&guard](const check::event& e) { guard.see(e); });
   all_of_it.collect();
-  std::int64_t end_ns = a.window.end_ns;
-  for (const far_member* m : a.members) {
-    if (m != nullptr && m->known_until_ns() != run::window::never) {
-      end_ns = std::max(end_ns, m->known_until_ns());
-    }
-  }
-  all_of_it.finish(end_ns);
+  all_of_it.finish(a.last_known_ns());
   all_of_it.fill(r);
+  if (a.job.guard != config::guard_kind::none) r.found.guard = guard.counts();
   a.add_local_findings(r);
   r.grants_in_all = static_cast<std::uint64_t>(all_of_it.sum(&run::gauges::granted));
   for (const run::pool_member* m : known) r.sent += m->sent();

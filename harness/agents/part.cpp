@@ -38,7 +38,8 @@ part_writer::part_writer(std::filesystem::path folder, const wire::Hello& agent,
   if (!out_) throw file_error(folder_ / part_name, "cannot be written", "failed to open the file");
   ::chmod((folder_ / part_name).c_str(), 0600);
   // Nothing that would let its reader in: neither here nor at the servers.
-  assignment.clear_target();
+  assignment.clear_targets();
+  assignment.clear_options();
   const config::job job = config::parse_job(assignment.job(), "the coordinator's job");
   assignment.set_job(config::print_job(config::redacted(job)));
   wire::PartRecord record;

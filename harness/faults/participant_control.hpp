@@ -4,10 +4,18 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
+#include "harness/async/task.hpp"
 #include "harness/time/clock.hpp"
 
+namespace lockmark {
+class loop;
+}
+
 namespace lockmark::faults {
+
+enum class participant_signal : std::uint8_t { kill, pause, resume };
 
 class participant_control {
  public:
@@ -15,13 +23,15 @@ class participant_control {
 
   virtual std::uint32_t count() const = 0;  // they are numbered from 0
   virtual bool lives(std::uint32_t which) const = 0;
-  // The number of keys it holds now.
+  // The number of keys it holds. For a participant on another machine, call refresh() first.
   virtual std::int64_t holding(std::uint32_t which) const = 0;
+  virtual task<void> refresh(loop&) { co_return; }
 
-  // In force on return. Both return a time just before the signal.
-  virtual time_point kill(std::uint32_t which) = 0;
-  virtual time_point pause(std::uint32_t which) = 0;
-  virtual void resume(std::uint32_t which) = 0;
+  // The signal is in force on return. Returns a time just before it, on this machine's clock, or
+  // nothing if `only_if_holding` is set and the participant no longer holds a key. Throws no_server
+  // if the participant's machine is lost.
+  virtual task<std::optional<time_point>> send(loop& l, std::uint32_t which,
+                                               participant_signal what, bool only_if_holding) = 0;
 };
 
 }  // namespace lockmark::faults

@@ -25,7 +25,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(common_layout, registers)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(participant_layout, events, interval_bytes)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(assignment, job, lock, workload, options, target, run_id, number,
                                    participants, notes_answers, common, own, trace_spool,
-                                   client_log)
+                                   client_log, folder, prepares_client)
 
 namespace {
 

@@ -28,6 +28,9 @@ struct assignment {
   participant_layout own;
   std::string trace_spool;  // config::job::trace_spool, which the text of a job does not contain
   std::string client_log;   // see driver_setup
+  std::string folder;       // of an agent's copy of the adapter, and the working directory
+  // Start the external client once before the sessions open, so that it has time to compile.
+  bool prepares_client = false;
 };
 
 std::string to_text(const assignment& a);

@@ -23,14 +23,16 @@ void count_absent(result& r, std::span<const death> deaths, std::size_t particip
 
 void mark_deaths(result& r, std::span<const death> deaths, std::size_t participants) {
   for (const death& d : deaths) {
+    if (d.expected) continue;
     mark m;
     m.at_s = static_cast<double>(d.at_ns - r.window_start_ns) / 1e9;
     m.kind = "participant_died";
     m.is_of_job = false;
     m.text = fmt::format(
-        "participant {} of {} {} unexpectedly; the run continued without it, and its last half "
+        "participant {} of {}{} {} unexpectedly; the run continued without it, and its last half "
         "second of measurements was lost",
-        d.participant, participants, describe_status(d.wait_status));
+        d.participant, participants, d.machine.empty() ? "" : fmt::format(" ({})", d.machine),
+        describe_status(d.wait_status));
     r.marks.push_back(std::move(m));
   }
   std::ranges::stable_sort(r.marks, {}, &mark::at_s);

@@ -7,6 +7,8 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdlib>
+#include <filesystem>
 
 #include "harness/async/fd_watch.hpp"
 #include "harness/async/scope.hpp"
@@ -137,10 +139,18 @@ void go_between::hand_over() {
   own_.state.store(now, std::memory_order_release);
 }
 
+task<void> prepare_client(loop& l, driver& client) {
+  co_await client.prepare(l, l.now() + 10s);
+}
+
 void work_as(const assignment& a, const outfitter& equip, std::byte* common_memory,
              std::byte* own_memory) {
   common_block& common = a.common.block(common_memory);
   participant_block& own = a.own.block(own_memory);
+  if (!a.folder.empty()) {
+    std::filesystem::current_path(a.folder);
+    setenv("LOCKMARK_ADAPTER_COPY", a.folder.c_str(), 1);  // for clients/launch
+  }
   const equipment with = equip(a);
   const auto what = with.workload.make();
   const config::key_sampler keys(a.job.keys, a.job.clients_in_all());
@@ -159,6 +169,7 @@ void work_as(const assignment& a, const outfitter& equip, std::byte* common_memo
   check::event_writer events(own.events, a.own.event_room(own_memory));
   const real_clock clock;
   loop l{clock};
+  if (a.prepares_client) run_to_end(l, prepare_client(l, *with.behind));
   worker work(l, roles, {a.number, a.participants}, {&own.gauges, &events});
   go_between between(l, work, common, own, a.own.interval_room(own_memory));
   punctual_thread();

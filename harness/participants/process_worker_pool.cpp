@@ -31,6 +31,7 @@ common_layout common_layout_for(const config::job& job) {
 process_worker_pool::process_worker_pool(const real_clock& clock, const process_pool_setup& who)
     : clock_(clock),
       program_(who.program),
+      participants_(who.job.participants),
       layout_(common_layout_for(who.job)),
       memory_(layout_.bytes()) {
   check_guard(who.job, who.lock, who.holders);
@@ -48,6 +49,8 @@ process_worker_pool::process_worker_pool(const real_clock& clock, const process_
   a.participants = static_cast<std::uint32_t>(who.job.participants);
   a.notes_answers = who.notes_answers;
   a.client_log = who.client_log;
+  a.folder = who.folder;
+  a.prepares_client = who.prepares_client;
   a.common = layout_;
   a.own = participant_layout::for_one_of(a.participants);
   std::vector<std::uint32_t> numbers = who.numbers;
@@ -97,13 +100,8 @@ void process_worker_pool::fetch() {
 
 std::exception_ptr process_worker_pool::failure() {
   look_for_the_dead();
-  for (const auto& m : members_) {
-    if (auto why = m->failure()) return why;
-    if (m->died() && !m->was_ready() && !m->death_was_expected()) {
-      return std::make_exception_ptr(
-          std::runtime_error(fmt::format("participant {} {} before it was ready", m->number(),
-                                         describe_status(m->wait_status()))));
-    }
+  for (std::size_t i = 0; i < members_.size(); ++i) {
+    if (auto why = failure_of(i)) return why;
   }
   if (ended_by_force_.empty()) return nullptr;
   return std::make_exception_ptr(std::runtime_error(ended_by_force_));
@@ -202,7 +200,6 @@ std::int64_t process_worker_pool::cpu_elsewhere_ns() const {
 }
 
 std::string process_worker_pool::trouble() const {
-  const auto all = members_.size();
   std::size_t dead = 0;
   for (const auto& m : members_) {
     if (m->overflowed()) {
@@ -213,7 +210,7 @@ std::string process_worker_pool::trouble() const {
     }
     dead += m->died() ? 1 : 0;
   }
-  return dead == all ? "every participant has died" : "";
+  return dead == participants_ ? "every participant has died" : "";
 }
 
 standing process_worker_pool::state(std::size_t member) const {
@@ -221,14 +218,19 @@ standing process_worker_pool::state(std::size_t member) const {
 }
 
 std::exception_ptr process_worker_pool::failure_of(std::size_t member) const {
-  return members_.at(member)->failure();
+  const remote& m = *members_.at(member);
+  if (auto why = m.failure()) return why;
+  if (!m.died() || m.was_ready() || m.death_was_expected()) return nullptr;
+  return std::make_exception_ptr(std::runtime_error(fmt::format(
+      "participant {} {} before it was ready", m.number(), describe_status(m.wait_status()))));
 }
 
 std::vector<death> process_worker_pool::deaths() const {
   std::vector<death> all;
   for (const auto& m : members_) {
     if (!m->died()) continue;
-    all.push_back({m->number(), m->wait_status(), m->died_ns(), m->measured_until_ns()});
+    all.push_back({m->number(), m->wait_status(), m->died_ns(), m->measured_until_ns(),
+                   m->death_was_expected()});
   }
   return all;
 }
@@ -236,13 +238,7 @@ std::vector<death> process_worker_pool::deaths() const {
 void process_worker_pool::tell(result& r) const {
   const auto all = deaths();
   count_absent(r, all, members_.size());
-  std::vector<death> unasked;
-  for (const death& d : all) {
-    const auto is_it = [&](const auto& m) { return m->number() == d.participant; };
-    const auto& m = *std::ranges::find_if(members_, is_it);
-    if (!m->death_was_expected()) unasked.push_back(d);
-  }
-  mark_deaths(r, unasked, members_.size());
+  mark_deaths(r, all, members_.size());
   const std::string why = trouble();
   if (!why.empty()) r.end_as(ending::failed, why);
 }
@@ -285,6 +281,23 @@ time_point process_worker_pool::pause(std::uint32_t participant) {
 
 void process_worker_pool::resume(std::uint32_t participant) {
   members_.at(participant)->process().resume();
+}
+
+task<std::optional<time_point>> process_worker_pool::send(loop&, std::uint32_t participant,
+                                                          faults::participant_signal what,
+                                                          bool only_if_holding) {
+  co_return send_now(participant, what, only_if_holding);
+}
+
+std::optional<time_point> process_worker_pool::send_now(std::uint32_t participant,
+                                                        faults::participant_signal what,
+                                                        bool only_if_holding) {
+  if (only_if_holding && holding(participant) == 0) return std::nullopt;
+  if (what == faults::participant_signal::kill) return kill(participant);
+  if (what == faults::participant_signal::pause) return pause(participant);
+  const time_point before = clock_.now();
+  resume(participant);
+  return before;
 }
 
 }  // namespace lockmark::run

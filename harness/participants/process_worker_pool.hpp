@@ -18,6 +18,7 @@
 #include <string>
 #include <vector>
 
+#include "harness/faults/participant_control.hpp"
 #include "harness/load/worker_pool.hpp"
 #include "harness/participants/assignment.hpp"
 #include "harness/participants/deaths.hpp"
@@ -46,9 +47,11 @@ struct process_pool_setup {
   std::string program = "/proc/self/exe";  // `program participant` starts a participant
   bool paced = false;                      // see run::pacer
   std::string client_log{};                // see driver_setup
+  std::string folder{};                    // these two as in assignment
+  bool prepares_client = false;
 };
 
-class process_worker_pool final : public separate_pool {
+class process_worker_pool final : public separate_pool, public faults::participant_control {
  public:
   // Starts no process yet. Throws usage_error as own_guard does.
   process_worker_pool(const real_clock& clock, const process_pool_setup& who);
@@ -57,6 +60,7 @@ class process_worker_pool final : public separate_pool {
 
   // separate_pool
   run::window& measured() override;
+  faults::participant_control* control() override { return this; }
   void start() override;
   std::exception_ptr failure() override;
   bool all_ready() override;
@@ -83,18 +87,24 @@ class process_worker_pool final : public separate_pool {
 
   // For faults. Participants count from 0 in the order of the pool, which has all of them:
   // instance i lives in participant i mod count().
-  std::uint32_t count() const;
+  std::uint32_t count() const override;
   // REQUIRES for these: start() was called.
   pid_t pid(std::uint32_t participant) const;
-  bool lives(std::uint32_t participant) const;
+  bool lives(std::uint32_t participant) const override;
   // The number of keys it holds now.
-  std::int64_t holding(std::uint32_t participant) const;
+  std::int64_t holding(std::uint32_t participant) const override;
   // SIGKILL; in effect on return. Returns the moment before it: everything the participant still
   // does is later.
   time_point kill(std::uint32_t participant);
   // SIGSTOP; in effect on return. Returns the moment before it.
   time_point pause(std::uint32_t participant);
   void resume(std::uint32_t participant);
+  task<std::optional<time_point>> send(loop& l, std::uint32_t participant,
+                                       faults::participant_signal what,
+                                       bool only_if_holding) override;
+  // The same as send(), which never has to wait here.
+  std::optional<time_point> send_now(std::uint32_t participant, faults::participant_signal what,
+                                     bool only_if_holding);
 
  private:
   time_point kill(remote& m);
@@ -104,6 +114,7 @@ class process_worker_pool final : public separate_pool {
 
   const real_clock& clock_;
   const std::string program_;
+  const std::uint64_t participants_;  // of the whole run
   const common_layout layout_;
   shared_memory memory_;
   std::optional<check::guard> guard_;

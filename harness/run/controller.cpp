@@ -48,8 +48,15 @@ run_controller::run_controller(const setup& s, loop& l, worker_pool& workers, wi
 
 void run_controller::start_collecting() {
   collector::event_sink events;
-  if (setup_.on_event) {
-    events = [this](const check::event& e) { pass_on([&] { setup_.on_event(e); }); };
+  if (job_.guard != config::guard_kind::none && pool_.guard() == nullptr) {
+    guard_replay_.emplace(job_.clients_in_all(), setup_.lock.has.has(feature::fencing_token),
+                          pool_.clocks());
+  }
+  if (setup_.on_event || guard_replay_) {
+    events = [this](const check::event& e) {
+      if (guard_replay_) guard_replay_->see(e);
+      if (setup_.on_event) pass_on([&] { setup_.on_event(e); });
+    };
   }
   collector_ = std::make_unique<collector>(
       pool_, checked_shape(), window_,
@@ -146,13 +153,15 @@ bool run_controller::must_stop_warming_up() const {
 }
 
 // At least as long as requested, and then until the throughput has settled. Stages and traces have
-// a fixed timeline, so their window is announced before the load starts.
+// a fixed timeline, so their window is announced before the load starts. The same goes for a job
+// on agents that has no warm-up, because its load would otherwise start before its window.
 task<void> run_controller::warm_up(result& r) {
   load_began_ = true;
   went_ = loop_.now() + pool_.notice();
   watch_->begin(went_, server_before_);
   if (setup_.pacer != nullptr) set_rate(setup_.pacer->warmup_rate());
-  const bool is_fixed = job_.has_timeline() && setup_.pacer == nullptr;
+  const bool starts_at_once = job_.warmup == duration{} && pool_.notice() > duration{};
+  const bool is_fixed = (job_.has_timeline() || starts_at_once) && setup_.pacer == nullptr;
   if (is_fixed) open_window(r, went_ + job_.warmup);
   pool_.go(went_);
   std::vector<double> rates;
@@ -239,10 +248,10 @@ std::int64_t run_controller::proxies_cpu_ns() const {
 // Also called if no window ever began: ends the load too.
 task<void> run_controller::end_window(result& r) {
   const time_point end = loop_.now() + pool_.notice();
-  faults_.stop();
   window_.end_ns.store(to_ns(end));
   pool_.announce();
   co_await wait_until(end, phase::measuring, from_ns(r.window_start_ns));
+  faults_.stop();
   if (!job_.cooldown) pool_.stop();
   r.window_ns = to_ns(end) - r.window_start_ns;
   const host_sample host_after = sample_host();

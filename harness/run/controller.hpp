@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "harness/check/guard_replay.hpp"
 #include "harness/faults/schedule.hpp"
 #include "harness/housekeeping/housekeeper.hpp"
 #include "harness/load/driver_calls.hpp"
@@ -93,6 +94,7 @@ class run_controller {
   faults::schedule faults_;
   housekeeping::housekeeper housekeeper_;
   stage_meter stages_;
+  std::optional<check::guard_replay> guard_replay_;  // if the pool has no register for the job
   std::unique_ptr<collector> collector_;
   std::unique_ptr<watch> watch_;
   stats::random_source jitter_{0x6a09e667};

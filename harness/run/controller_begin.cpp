@@ -92,7 +92,7 @@ task<void> run_controller::open() {
     if (const auto why = pool_.failure()) throw_with_count(why, loop_.now() - since);
     if (interrupts() > 0) co_return;  // a measurement without a window reports it
     const std::int64_t now_connected = collector_->sum(&gauges::connected);
-    if (std::exchange(connected, now_connected) != now_connected) {
+    if (std::exchange(connected, now_connected) != now_connected || pool_.is_preparing()) {
       without_login.restart(loop_.now());
     }
     if (without_login.passed(loop_.now()) > first_contact_within + calls_.patience()) {

@@ -158,6 +158,7 @@ void run_controller::draw_conclusions(result& r) {
   r.faults = judge_faults(faults_.all(), r.found, with_presets(job_, setup_.lock), setup_.lock.has,
                           window_, r.server_is);
   if (pool_.guard() != nullptr) r.found.guard = pool_.guard()->counts();
+  if (guard_replay_) r.found.guard = guard_replay_->counts();
   pool_.tell(r);
   judge_freezes(r, faults_.all());
   if (!job_.has_timeline() && setup_.pacer == nullptr) r.steady = stability_of(r.timeline);

@@ -6,8 +6,9 @@ lockmark_library(lm_runner
     lm_exec lm_memory lm_faulty lm_redis lm_zookeeper lm_etcd lm_mysql lm_postgres
     lm_connection_string)
 if(LOCKMARK_AGENTS)
-  target_sources(lm_runner PRIVATE agents.cpp launched.cpp)
+  target_sources(lm_runner PRIVATE agents.cpp agents_inputs.cpp agents_placement.cpp launched.cpp)
   target_link_libraries(lm_runner PUBLIC lm_agents)
+  lockmark_test(runner_agents_test SOURCES agents_test.cpp USES lm_runner LABELS unit)
 else()
   target_sources(lm_runner PRIVATE agents_absent.cpp)
 endif()

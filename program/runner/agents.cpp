@@ -10,6 +10,7 @@
 #include <optional>
 
 #include "harness/agents/coordinator.hpp"
+#include "harness/agents/locality.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/redact.hpp"
@@ -17,6 +18,8 @@
 #include "harness/config/quantity.hpp"
 #include "program/console/build_text.hpp"
 #include "program/console/declare.hpp"
+#include "program/runner/agents_inputs.hpp"
+#include "program/runner/agents_placement.hpp"
 #include "program/runner/execute.hpp"
 #include "program/runner/launched.hpp"
 
@@ -32,10 +35,6 @@ std::vector<std::string> split(const std::string& list) {
     rest.remove_prefix(std::min(comma + 1, rest.size()));
   }
   return all;
-}
-
-bool is_loopback(const std::string& host) {
-  return host == "localhost" || host == "127.0.0.1" || host == "::1" || host.starts_with("127.");
 }
 
 std::string this_program() {
@@ -67,18 +66,19 @@ class gathered final : public agent_group {
     wait_for(launched_);
   }
 
-  std::uint64_t participants_for(const config::job& job) const override {
+  void place(config::job& job, const lock_kind& lock) const override {
     const auto links = coordinator_->links();
-    std::uint64_t each = 1'000;
+    double fewest_cores = 1'000;
     for (const agents::agent_link* l : links) {
-      const double cores = std::floor(l->facts().cores);
-      each = std::min(each, static_cast<std::uint64_t>(std::max(1.0, cores - 1)));
+      fewest_cores = std::min(fewest_cores, std::floor(l->facts().cores));
     }
-    return std::max<std::uint64_t>(links.size(), std::min(job.instances, each * links.size()));
+    const auto load_cores = static_cast<std::uint64_t>(std::max(1.0, fewest_cores - 1));
+    place_on_agents(job, lock, {.agents = links.size(), .load_cores = load_cores});
   }
 
-  std::unique_ptr<run::separate_pool> make_pool(const run::process_pool_setup& who) override {
-    return coordinator_->make_pool(who);
+  std::unique_ptr<run::separate_pool> make_pool(const run::process_pool_setup& who,
+                                                const resolved_target& where) override {
+    return coordinator_->make_pool(who, inputs_for_agents(who, where));
   }
 
  private:
@@ -190,7 +190,7 @@ void check(agent_options& asked) {
         "--listen: expected ADDRESS:PORT, such as 10.0.0.5:7070 or 10.0.0.5:0, not '{}'",
         asked.listen);
   }
-  const bool all_here = std::ranges::all_of(split(asked.hosts), is_loopback);
+  const bool all_here = std::ranges::all_of(split(asked.hosts), agents::is_loopback);
   if (hosts > 0 && !all_here && asked.listen.empty()) {
     throw usage_error(
         "--hosts: remote agents need an address at which they can reach this machine; add --listen "

@@ -9,9 +9,19 @@
 #include <vector>
 
 #include "harness/config/job.hpp"
-#include "harness/participants/process_worker_pool.hpp"
+
+namespace lockmark {
+struct lock_kind;
+}
+
+namespace lockmark::run {
+class separate_pool;
+struct process_pool_setup;
+}  // namespace lockmark::run
 
 namespace lockmark::cli {
+
+struct resolved_target;
 
 struct agent_options {
   std::uint32_t agents = 0;
@@ -39,10 +49,13 @@ std::string text_of(const std::string& option, const std::string& file);
 class agent_group {
  public:
   virtual ~agent_group() = default;
-  // How many participants a job has that does not say so: one for each core but one of each agent.
-  virtual std::uint64_t participants_for(const config::job& job) const = 0;
-  // Throws as agent_worker_pool does.
-  virtual std::unique_ptr<run::separate_pool> make_pool(const run::process_pool_setup& who) = 0;
+  // Divides the job's clients among participants, so that as many agents as possible have some.
+  // The total load stays the same.
+  virtual void place(config::job& job, const lock_kind& lock) const = 0;
+  // Throws usage_error for files or servers that an agent cannot get, and no_server if an agent is
+  // lost.
+  virtual std::unique_ptr<run::separate_pool> make_pool(const run::process_pool_setup& who,
+                                                        const resolved_target& where) = 0;
 };
 
 // Waits for them, and tells on stderr whom it waits for. Null: none are asked for. Throws

@@ -120,47 +120,23 @@ void show(const run_request& e, run::setup& s, std::atomic<bool>& seen_enough) {
   };
 }
 
-// What agents cannot do, and the participants of a job that does not say how many.
-void prepare_for_agents(const resolved_target& where, const agent_group& from, config::job& job) {
+void prepare_for_agents(const resolved_target& where, const agent_group& from,
+                        const lock_kind& lock, config::job& job) {
   if (where.form == "memory") {
     throw usage_error(
-        "--agents: the target {} exists inside one process only; use a server that all agents can "
-        "reach",
+        "--agents: the target {} exists inside one process only; use a server, such as local:redis",
         where.redacted);
   }
-  if (!job.trace_file.empty()) {
-    throw usage_error(
-        "--trace: cannot be used with agents, because they cannot read a file on this machine");
-  }
-  if (job.rtt > 0s)
-    throw usage_error(
-        "rtt: cannot be used with agents, because their traffic does not pass through lockmark's "
-        "proxies");
-  for (const faults::fault_plan& plan : faults::read_faults(job.faults)) {
-    if (!faults::hits_participants(plan)) continue;
-    throw usage_error(
-        "faults: {} cannot be used with agents, because it affects only participants on this "
-        "machine",
-        faults::name_of(plan));
-  }
-  if (job.participants == 0) job.participants = from.participants_for(job);
+  from.place(job, lock);
 }
 
-// The participants of a job: processes of this machine, or agents' on others; or neither.
-struct workers_apart {
-  workers_apart(const resolved_target& where, const run::process_pool_setup& who,
-                const real_clock& clock, agent_group* from) {
-    if (from == nullptr) {
-      here = make_participants(where, who, clock);
-    } else {
-      elsewhere = from->make_pool(who);
-    }
-  }
-  run::separate_pool* pool() const { return elsewhere ? elsewhere.get() : here.get(); }
-
-  std::unique_ptr<run::process_worker_pool> here;
-  std::unique_ptr<run::separate_pool> elsewhere;
-};
+// The participants of a job, on this machine or on agents. Null if it runs in threads.
+std::unique_ptr<run::separate_pool> participants_of(const resolved_target& where,
+                                                    const run::process_pool_setup& who,
+                                                    const real_clock& clock, agent_group* from) {
+  if (from != nullptr) return from->make_pool(who, where);
+  return make_participants(where, who, clock);
+}
 
 // A command hidden when the job was stored must not be run.
 void refuse_hidden(const config::job& job) {
@@ -211,7 +187,7 @@ struct resolved_job {
         needs_rows(lock.needs_rows != nullptr && lock.needs_rows(options)) {
     e.job.workload = workload.name;
     for (auto& [name, value] : e.job.options) value = options.at(name);  // TRUE is stored as true
-    if (e.from != nullptr) prepare_for_agents(where, *e.from, e.job);
+    if (e.from != nullptr) prepare_for_agents(where, *e.from, lock, e.job);
     if (!e.job.trace_file.empty()) trace = attach_trace(e.job, needs_rows);
     if (e.pacer != nullptr) e.job.stop_duration = e.job.stop_at_most = config::longest_duration;
     if (needs_rows) check_rows(lock, e.job);
@@ -297,9 +273,8 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
                                             .topology = where.topology,
                                             .paced = e.pacer != nullptr,
                                             .client_log = client_log};
-  const workers_apart workers(where, apart_setup, clock, e.from);
-  const auto control = control_of(workers.here.get());
-  if (injector) injector->bind(control.get());
+  const auto workers = participants_of(where, apart_setup, clock, e.from);
+  if (injector && workers) injector->bind(workers->control());
 
   run::setup s{.job = e.job,
                .lock = lock,
@@ -315,7 +290,7 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   s.needs_rows = needs_rows;
   s.trace = trace;
   s.injector = injector.get();
-  s.participants = workers.pool();
+  s.participants = workers.get();
   s.make_admin = admin_for(where, e.job, run_id);
   connect_to_user(e, s);
   std::atomic<bool> seen_enough{false};

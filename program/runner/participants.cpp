@@ -6,24 +6,6 @@
 #include "program/runner/execute.hpp"
 
 namespace lockmark::cli {
-namespace {
-
-class pool_control final : public faults::participant_control {
- public:
-  explicit pool_control(run::process_worker_pool& workers) : pool_(workers) {}
-
-  std::uint32_t count() const override { return pool_.count(); }
-  bool lives(std::uint32_t which) const override { return pool_.lives(which); }
-  std::int64_t holding(std::uint32_t which) const override { return pool_.holding(which); }
-  time_point kill(std::uint32_t which) override { return pool_.kill(which); }
-  time_point pause(std::uint32_t which) override { return pool_.pause(which); }
-  void resume(std::uint32_t which) override { pool_.resume(which); }
-
- private:
-  run::process_worker_pool& pool_;
-};
-
-}  // namespace
 
 std::unique_ptr<run::process_worker_pool> make_participants(const resolved_target& where,
                                                             const run::process_pool_setup& who,
@@ -36,11 +18,6 @@ std::unique_ptr<run::process_worker_pool> make_participants(const resolved_targe
         who.job.participants, who.lock.name);
   }
   return std::make_unique<run::process_worker_pool>(clock, who);
-}
-
-std::unique_ptr<faults::participant_control> control_of(run::process_worker_pool* workers) {
-  if (workers == nullptr) return nullptr;
-  return std::make_unique<pool_control>(*workers);
 }
 
 int be_participant(const catalogue& known) {

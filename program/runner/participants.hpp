@@ -3,7 +3,6 @@
 
 #include <memory>
 
-#include "harness/faults/participant_control.hpp"
 #include "harness/participants/process_worker_pool.hpp"
 #include "program/runner/catalogue.hpp"
 #include "program/runner/resolved_target.hpp"
@@ -14,9 +13,6 @@ namespace lockmark::cli {
 std::unique_ptr<run::process_worker_pool> make_participants(const resolved_target& where,
                                                             const run::process_pool_setup& who,
                                                             const real_clock& clock);
-
-// The interface for faults; null for null. `workers` must outlive it.
-std::unique_ptr<faults::participant_control> control_of(run::process_worker_pool* workers);
 
 // The body of `lockmark participant`, an internal command; returns the exit status.
 int be_participant(const catalogue& known);

@@ -26,16 +26,13 @@ constexpr duration delay = 100us;  // each way
 
 class on_hosts : public testing::Test {
  protected:
-  // The agents of this coordinator, each on a host, with links to it and to the servers.
-  void start_agents(const program& coordinator, const local::cluster& servers) {
+  // The agents of this coordinator, each on a host, with a link to it.
+  void start_agents(const program& coordinator) {
     const std::string join = address_of(coordinator);
     const auto port = static_cast<std::uint16_t>(std::stoi(join.substr(join.rfind(':') + 1)));
     for (int n = 0; n < 3; ++n) {
       test_host& host = *hosts_.emplace_back(std::make_unique<test_host>(1'000s * (n + 1)));
       host.link(port, delay);
-      for (const local::server_info& s : servers.servers()) {
-        host.link(static_cast<std::uint16_t>(s.port), delay);
-      }
       const auto command = agent_command(dir_, join, fmt::format("host-{}", n + 1));
       agents_.push_back(std::make_unique<program>(host.run_there(command), dir_.path()));
     }
@@ -88,7 +85,7 @@ TEST_P(every_server, is_pressed_from_three_hosts) {
   // Nobody gives up: each attempt that the server sees is a grant.
   program c = start_coordinator(dir_, servers.target(), 3,
                                 {"--lock", GetParam().lock, "--set", "wait=30s"});
-  start_agents(c, servers);
+  start_agents(c);
   const ended e = c.wait(90s);
   EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err << what_agents_said();
   const auto r = result();
@@ -116,7 +113,7 @@ TEST_F(on_hosts, two_holders_on_different_hosts_are_found) {
   program c =
       start_coordinator(dir_, servers.target(), 3,
                         {"--lock", "redis/set_nx_px", "--hold", "60ms", "--set", "lease=20ms"});
-  start_agents(c, servers);
+  start_agents(c);
   const ended e = c.wait(90s);
   EXPECT_EQ(e.status, 1) << e.out << e.err << what_agents_said();
   const auto r = result();
@@ -131,7 +128,7 @@ TEST_F(on_hosts, a_host_that_vanishes_is_noticed_and_given_up) {
   const auto servers = local::cluster::start("redis");
   program c = start_coordinator(dir_, servers.target(), 3,
                                 {"--duration", "15s", "--set", "give_up_after=60s"});
-  start_agents(c, servers);
+  start_agents(c);
   ASSERT_TRUE(c.says("measuring", 2)) << c.err() << what_agents_said();
   hosts_[1]->vanish();
   ASSERT_TRUE(c.says("agent host-2 is not responding"));

@@ -252,7 +252,8 @@ TEST_F(lost_agents, more_than_an_agent_may_keep_ends_the_run) {
   way.set(faults::link_mode::pass);
   const ended e = c.wait(run_limit);
   EXPECT_EQ(e.status, 2) << e.out << e.err;
-  const std::string why = "agent two: the coordinator did not read results fast enough";
+  const std::string why = ": the coordinator did not read results fast enough";
+  EXPECT_THAT(e.err, HasSubstr("agent two on "));
   EXPECT_THAT(e.err, HasSubstr(why));
   const auto r = result();
   EXPECT_EQ(r["run"]["status"], "failed");

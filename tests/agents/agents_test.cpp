@@ -39,6 +39,7 @@ TEST_F(agents, every_grant_that_the_server_counted_is_in_the_result) {
     shares.push_back(h["participants"]);
     EXPECT_GT(h["clock"]["exchanges"].get<int>(), 10);
     EXPECT_EQ(h["late_ns"], 0);
+    EXPECT_EQ(h["relayed"], false);
     EXPECT_LT(std::abs(h["clock"]["offset_ns"].get<std::int64_t>()),
               h["clock"]["error_max_ns"].get<std::int64_t>());
   }

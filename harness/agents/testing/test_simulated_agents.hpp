@@ -42,7 +42,10 @@ class simulated_agents {
                                       .options = {},
                                       .run_id = "simulated",
                                       .target_of = [](std::uint32_t) { return "memory:"; }};
-    pool_ = std::make_unique<agent_worker_pool>(clock_, all, who, 1, [](const std::string&) {});
+    run_inputs inputs;
+    inputs.targets.resize(count);
+    pool_ =
+        std::make_unique<agent_worker_pool>(clock_, all, who, inputs, 1, [](const std::string&) {});
     run::history_checker::shape shape;
     shape.keys = keys;
     shape.clients = shape.competitors = count;

@@ -1,0 +1,45 @@
+// An agent's private temporary folder, which holds the files that its coordinator has sent.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "harness/agents/run_inputs.hpp"
+
+namespace lockmark::agents {
+
+// Not thread-safe. All methods throw std::runtime_error with a message for the user.
+class file_store {
+ public:
+  // Takes the next bytes of the listing's n-th file.
+  using chunk_sink = std::function<void(std::uint32_t file, std::string_view bytes)>;
+
+  file_store() = default;
+  // Removes the folder and everything in it.
+  ~file_store();
+  file_store(const file_store&) = delete;
+  file_store& operator=(const file_store&) = delete;
+  file_store(file_store&&) = delete;
+  file_store& operator=(file_store&&) = delete;
+
+  // Creates an empty folder with mode 0700.
+  std::filesystem::path new_folder();
+
+  bool has(const file_listing& listing) const { return received_.contains(listing.version); }
+  // Returns the path of the listing's first file. Calls `download` unless this version is stored
+  // already. Rejects unsafe names, too many or too large files, and sizes that differ from the
+  // listing.
+  std::filesystem::path receive(const file_listing& listing,
+                                const std::function<void(const chunk_sink&)>& download);
+
+ private:
+  std::filesystem::path root_;  // empty until it is needed
+  std::size_t folders_ = 0;
+  std::map<std::string, std::filesystem::path> received_;
+};
+
+}  // namespace lockmark::agents
