@@ -7,9 +7,9 @@ lockmark_library(lm_audit
     cases/waiting.cpp
   USES lm_async lm_base lm_config lm_housekeeping lm_proxy fmt::fmt)
 lockmark_library(lm_audit_report
-  SOURCES report/accepted.cpp report/html.cpp report/machine_formats.cpp report/summary.cpp
-    report/text.cpp
-  USES lm_async lm_config lm_report_html)
+  SOURCES report/accepted.cpp report/html.cpp report/machine_formats.cpp report/output.cpp
+    report/summary.cpp report/text.cpp
+  USES lm_async lm_config lm_report)
 lockmark_templates(lm_audit_report lockmark::audit report)
 
 lockmark_test(audit_test
@@ -17,3 +17,5 @@ lockmark_test(audit_test
   USES lm_audit lm_audit_report LABELS unit)
 lockmark_fuzz(accepted_fuzz SOURCES report/accepted_fuzz.cpp report/accepted.cpp
   SEEDS report/accepted_fuzz.seeds USES lm_async lm_base fmt::fmt LONGEST 256)
+lockmark_fuzz(audit_fuzz SOURCES report/audit_fuzz.cpp SEEDS report/audit_fuzz.seeds
+  FUZZES lm_audit_report LONGEST 2048)

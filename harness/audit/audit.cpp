@@ -232,6 +232,7 @@ class auditor {
                       ? std::string(about.kind.name)
                       : fmt::format("{} [{}]", about.kind.name, about.client.label);
     result.client = about.client.version == "unknown" ? "" : about.client.version;
+    if (about.options.contains("client")) result.client_file = about.options.at("client");
     result.features = to_string(about.kind.has) + (about.renews_itself ? ", watchdog" : "");
     result.features_are_assumed = about.kind.takes_any_option && !about.client.lists_features;
     result.lease = about.lease;

@@ -53,6 +53,13 @@ struct audit_result {
   bool is_complete = true;  // false: interrupted
   std::vector<case_result> cases{};
   std::vector<std::string> notes{};
+  std::string client_file{};  // options.client
+  // Empty if unknown.
+  std::string cpu{};
+  std::string server_version{};  // "Redis 7.0.15"
+  std::string lockmark_version{};
+  // The document that read_audit() read, which the JSON format returns unchanged.
+  std::string saved_json{};
 };
 
 }  // namespace lockmark::audit

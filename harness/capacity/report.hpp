@@ -4,12 +4,15 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "harness/capacity/objective.hpp"
 #include "harness/capacity/observation.hpp"
 #include "harness/capacity/rate_search.hpp"
 #include "harness/capacity/usl.hpp"
+#include "harness/report/output.hpp"
+#include "harness/report/read.hpp"
 #include "harness/trace/summary.hpp"
 
 namespace lockmark::capacity {
@@ -118,7 +121,7 @@ struct findings {
   std::uint64_t clients = 0;   // that carried the search
   std::string bottleneck;      // of the saturated lock, with advice
   std::optional<replayed_trace> trace;
-  bool nothing_failed = false;  // the highest allowed rate passed
+  bool nothing_failed = false;       // the highest allowed rate passed
   bool limited_by_harness = false;   // it lagged in the steps that missed the objectives
   bool generator_saturated = false;  // it reached its own limit near the rate found
   std::vector<comparison> model;
@@ -128,11 +131,16 @@ struct findings {
   std::vector<std::string> notes;  // sentences
 };
 
+// capacity.json, without the fields that output_of() takes from the runs.
 nlohmann::ordered_json to_json(const findings& r);
-// The result in a few sentences, the most important first.
-std::vector<std::string> answer_of(const findings& r);
-std::string to_text(const findings& r, std::size_t width);
-std::string to_markdown(const findings& r);
-std::string to_html(const findings& r);
+
+// `runs` are the runs of the study, which give its date, its versions and the name of its client.
+// They may be empty.
+report::output output_of(const findings& r, const std::vector<report::recorded_run>& runs);
+
+// The same from a saved capacity.json, of any 1.x version. `runs` matter only for versions before
+// 1.3. Throws usage_error, which names `file`.
+report::output read_output(std::string_view json_text, const std::string& file,
+                           const std::vector<report::recorded_run>& runs);
 
 }  // namespace lockmark::capacity

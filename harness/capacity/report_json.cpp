@@ -150,12 +150,14 @@ json plan_json(const std::vector<plan_line>& plan) {
 
 json to_json(const findings& r) {
   json j;
-  j["capacity_schema_version"] = "1.2";
+  j["capacity_schema_version"] = "1.3";
   j["lock"] = r.what.lock;
   j["topology"] = r.what.topology;
   j["target"] = r.what.target;
   j["scenario"] = r.what.scenario;
   j["measures_the_harness"] = r.what.in_memory;
+  j["fair"] = r.what.fair;
+  j["optimistic"] = r.what.optimistic;
   j["objectives"] = json::array();
   for (const objective& o : r.objectives) j["objectives"].push_back(print_objective(o));
   j["arguments"] = r.arguments;

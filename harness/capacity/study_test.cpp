@@ -9,6 +9,7 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/capacity/testing/simulated_runs.hpp"
+#include "harness/report/testing/rendered.hpp"
 
 namespace lockmark::capacity {
 namespace {
@@ -137,12 +138,47 @@ TEST_F(a_study, makes_no_two_runs_alike) {
   EXPECT_EQ(std::ranges::adjacent_find(seeds), seeds.end());
 }
 
+std::string shown_as(const char* format, const findings& found, std::size_t width = 200) {
+  return report::render(output_of(found, {}), format, {width});
+}
+
+TEST_F(a_study, is_the_same_after_it_was_saved) {
+  study all = make(usual("p99<50ms"));
+  all.find_rate();
+  all.plan();
+  all.sweep();
+  all.found().what.lock = "exec/lock";
+  all.found().probes.front().quantiles.front().value.censored = true;
+  report::recorded_run run{"run", report::sample_origin()};
+  run.content["run"]["lock"] = "exec/lock";
+  run.content["provenance"]["lock_options"]["client"] = "src/mine.py";
+  const report::output result = output_of(all.found(), {run});
+  report::expect_same_formats(result, read_output(report::render(result, "json"), "", {}));
+  report::expect_in_every_format(result, report::sample_origin_texts());
+  report::expect_in_every_format(result, {"mine.py"});
+  EXPECT_THAT(report::render(result, "html"),
+              AllOf(HasSubstr(">&gt; "), testing::Not(HasSubstr("&amp;"))));
+
+  auto old = to_json(all.found());
+  old["capacity_schema_version"] = "1.0";
+  for (const char* name : {"fair", "optimistic", "clients", "estimated_limit_per_s", "trace"})
+    old.erase(name);
+  const report::output read = read_output(old.dump(), "", {run});
+  EXPECT_EQ(report::render(read, "json"), old.dump());
+  EXPECT_THAT(report::render(read, "md"), AllOf(HasSubstr("mine.py sustains"), HasSubstr("EPYC"),
+                                                HasSubstr("The limit is in the range of")));
+
+  report::expect_survives_damage(report::render(result, "json"), [](const std::string& text) {
+    return read_output(text, "saved.json", {});
+  });
+}
+
 TEST_F(a_study, is_written_for_people_and_for_programs) {
   study all = make(usual("p99<50ms"));
   all.find_rate();
   all.plan();
   all.sweep();
-  const std::string text = to_markdown(all.found());
+  const std::string text = shown_as("md", all.found());
   EXPECT_THAT(text, AllOf(HasSubstr("# Capacity of memory/lock"), HasSubstr("## Plan"),
                           HasSubstr("| target rate |"), HasSubstr("| headroom |"),
                           HasSubstr("## Basic measurements"), HasSubstr("## Search"),
@@ -152,13 +188,13 @@ TEST_F(a_study, is_written_for_people_and_for_programs) {
   EXPECT_EQ(j.at("probes").size(), all.found().probes.size());
   EXPECT_FALSE(j.at("plan").empty());
   EXPECT_TRUE(j.at("replayed").is_null());
-  const std::string terminal = to_text(all.found(), 80);
+  const std::string terminal = shown_as("text", all.found(), 80);
   EXPECT_THAT(terminal, testing::StartsWith("memory/lock sustains "));
   EXPECT_LT(terminal.find("* p99  o p50"), terminal.find("Plan"));
   EXPECT_THAT(terminal, testing::Not(testing::ContainsRegex("[^\n]{81}")));
-  EXPECT_THAT(to_html(all.found()),
-              AllOf(HasSubstr(answer_of(all.found()).at(1)), HasSubstr("<circle class=tail"),
-                    HasSubstr("p99&lt;50ms")));
+  EXPECT_THAT(shown_as("html", all.found()),
+              AllOf(HasSubstr("The limit is about"), HasSubstr("<circle"),
+                    testing::Not(HasSubstr("&amp;")), HasSubstr("p99&lt;50ms")));
 }
 
 TEST_F(a_study, refuses_an_objective_that_a_lone_client_breaks) {
@@ -218,10 +254,10 @@ TEST_F(a_study, reports_headroom_and_escapes_the_keys_of_a_trace) {
   all.find_rate();
   EXPECT_DOUBLE_EQ(to_json(all.found())["trace"]["headroom"]["value"].get<double>(),
                    all.found().rate->value / 50);
-  EXPECT_THAT(to_text(all.found(), 100),
-              AllOf(HasSubstr("times the traffic"), HasSubstr("<b>|order: 100 %")));
-  EXPECT_THAT(to_html(all.found()), testing::Not(HasSubstr("<b>")));
-  EXPECT_THAT(to_markdown(all.found()), testing::Not(HasSubstr("<b>|")));
+  EXPECT_THAT(shown_as("text", all.found(), 100),
+              AllOf(HasSubstr("times the traffic"), HasSubstr("<b>|order      3000  100 %")));
+  EXPECT_THAT(shown_as("html", all.found()), testing::Not(HasSubstr("<b>")));
+  EXPECT_THAT(shown_as("md", all.found()), testing::Not(HasSubstr("<b>|")));
 }
 
 }  // namespace

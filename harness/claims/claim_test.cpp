@@ -5,6 +5,7 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/claims/report.hpp"
+#include "harness/report/testing/rendered.hpp"
 #include "workloads/jobs.hpp"
 
 namespace lockmark::claims {
@@ -191,11 +192,20 @@ TEST(claims_table, has_all_thirteen_each_with_a_prediction_and_its_condition) {
   EXPECT_EQ(last, 13);
 }
 
+TEST(claims_report, has_its_provenance_in_every_format) {
+  const claim c = read_claims(workloads::shipped_claims(), "claims.yaml").front();
+  report::recorded_run run = report::read_run("harness/report/sample_run.json");
+  run.content.merge_patch(report::sample_origin());
+  const evidence found({{c.experiments.front().label, {run}}});
+  report::expect_in_every_format(output_of({{c, found, judge(c, found)}}, "lockmark"),
+                                 report::sample_origin_texts());
+}
+
 // For a terminal: no markup, no line beyond the width, and the command as the user types it.
 TEST(claims_report, on_a_terminal) {
   for (const claim& c : read_claims(workloads::shipped_claims(), "claims.yaml")) {
     const std::vector<tested> all{{c, evidence({}), judge(c, evidence({}))}};
-    const std::string text = to_text(all, 80, "./lockmark");
+    const std::string text = report::render(output_of(all, "./lockmark"), "text", {80});
     EXPECT_THAT(text, testing::Not(testing::HasSubstr("**")));
     EXPECT_THAT(text, testing::EndsWith("To reproduce: ./lockmark claims " + c.id + "\n"));
     EXPECT_THAT(text, testing::HasSubstr("inconclusive, based on 0 runs of each experiment."));

@@ -4,18 +4,30 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
+#include <memory>
 
-#include "harness/report/text.hpp"
-#include "harness/templates/fill.hpp"
+#include "harness/report/record.hpp"
+#include "harness/report/sheet/sheet.hpp"
 
 namespace lockmark::claims {
-
-extern const lockmark::templates::texts templates;
-
 namespace {
 
 using json = nlohmann::ordered_json;
+using report::medium;
+
+constexpr std::array shown_figures{"tps", "success_rate", "p50", "p99"};
+
+// Of one experiment, or of all if `label` is empty.
+report::provenance origin_of(const evidence& e, const std::string& label = "") {
+  std::vector<report::provenance> all;
+  for (const auto& [its_label, runs] : e.all()) {
+    if (!label.empty() && its_label != label) continue;
+    for (const auto& run : runs) all.push_back(report::provenance_of_run(run.content));
+  }
+  return report::combined(all);
+}
 
 json json_of(const experiment& x, const evidence& e) {
   json runs = json::array();
@@ -23,8 +35,10 @@ json json_of(const experiment& x, const evidence& e) {
   if (found != e.all().end()) {
     for (const auto& r : found->second) runs.push_back(r.name);
   }
-  return {{"label", x.label}, {"lock", x.lock}, {"topology", x.topology},
-          {"job", x.job},     {"set", x.set},   {"runs", std::move(runs)}};
+  json all{{"label", x.label}, {"lock", x.lock}, {"topology", x.topology},
+           {"job", x.job},     {"set", x.set},   {"runs", std::move(runs)}};
+  report::set_fields(report::provenance_fields(origin_of(e, x.label)), all);
+  return all;
 }
 
 json json_of(const tested& t) {
@@ -53,14 +67,115 @@ std::string runs_text(const tested& t) {
   return fmt::format("{} to {} runs of each experiment", least, most);
 }
 
-// Adds what a reader wants to see of the runs.
-void add_figures(json& shown, const std::string& label, const evidence& e) {
-  for (const char* name : {"tps", "success_rate", "p50", "p99"}) {
-    const report::figure& of = report::known_figure(name);
-    const auto f = e.of(label, of);
-    shown[name] = f ? show(*f, of) : "-";
+report::sheet_table verdicts_table(const std::vector<tested>& all) {
+  report::sheet_table table{"",
+                            {{"", "claim", false},
+                             {"", "statement", false, true},
+                             {"", "verdict", false},
+                             {"", "evidence", false, true}}};
+  for (const tested& t : all) {
+    const std::string verdict(name_of(t.verdict.is));
+    const report::tone shade =
+        t.verdict.is == answer::inconclusive ? report::tone::doubtful : report::tone::plain;
+    table.rows.push_back(
+        {{t.what.id}, {t.what.says}, {verdict, shade, verdict}, {t.verdict.because}});
   }
-  shown["violated"] = fmt::format("{} of {}", e.violated_runs(label), e.runs(label));
+  return table;
+}
+
+report::sheet_table experiments_table(const tested& t) {
+  report::sheet_table table{"",
+                            {{"", "experiment", false},
+                             {"", "lock", false, true},
+                             {"", "job", false, true},
+                             {"", "throughput"},
+                             {"", "success"},
+                             {"", "p50"},
+                             {"", "p99"},
+                             {"", "runs with violations"}}};
+  for (const experiment& x : t.what.experiments) {
+    table.rows.push_back(
+        {{x.label},
+         {x.lock + " on " + x.topology},
+         {fmt::format("{}{}{}", x.job, x.set.empty() ? "" : " ", fmt::join(x.set, " "))}});
+    for (const char* name : shown_figures) {
+      const report::figure& of = report::known_figure(name);
+      const auto f = t.found.of(x.label, of);
+      table.rows.back().push_back({f ? show(*f, of) : "-"});
+    }
+    table.rows.back().push_back(
+        {fmt::format("{} of {}", t.found.violated_runs(x.label), t.found.runs(x.label))});
+  }
+  return table;
+}
+
+std::string verdict_sentence(const tested& t) {
+  return fmt::format("Verdict: {}, based on {}. Evidence: {}.", name_of(t.verdict.is), runs_text(t),
+                     t.verdict.because);
+}
+
+void add_claim(const tested& t, const std::string& program, report::sheet& to) {
+  constexpr std::size_t indent = 2;
+  const bool is_terminal = to.made_for == medium::terminal;
+  report::sheet_section& section =
+      to.add_section(is_terminal ? fmt::format("Claim {}: {}.", t.what.id, t.what.says)
+                                 : fmt::format("{}. {}", t.what.id, t.what.says));
+  section.add({.text = verdict_sentence(t), .emphasis = std::string(name_of(t.verdict.is))});
+  section.add({.text = "Prediction: " + t.what.predicts, .indent = indent});
+  section.add({.text = "Explanation: " + t.what.mind, .indent = indent});
+  if (!t.verdict.explanation.empty()) {
+    const std::string explained(name_of(t.verdict.explained));
+    section.add({.text = fmt::format("This explanation is {}. Evidence: {}.", explained,
+                                     t.verdict.explanation),
+                 .indent = indent,
+                 .emphasis = explained});
+  }
+  section.add_table(experiments_table(t));
+  section.add_all(report::provenance_lines(origin_of(t.found)), report::text_role::line);
+  // Pages are shared, so they do not have the path of this user's program.
+  section.add({.text = "To reproduce:",
+               .command = is_terminal ? command_for(t.what, program) : command_for(t.what)});
+}
+
+report::record experiment_record(const tested& t, const experiment& x) {
+  report::record fields{{"claim", t.what.id},
+                        {"says", t.what.says},
+                        {"verdict", name_of(t.verdict.is)},
+                        {"because", t.verdict.because},
+                        {"experiment", x.label},
+                        {"lock", x.lock},
+                        {"topology", x.topology},
+                        {"job", x.job},
+                        {"set", x.set},
+                        {"runs", t.found.runs(x.label)},
+                        {"violated_runs", t.found.violated_runs(x.label)}};
+  for (const char* name : shown_figures) {
+    const report::figure& of = report::known_figure(name);
+    const auto f = t.found.of(x.label, of);
+    fields.emplace_back(of.csv, f ? report::value_json(of, {f->median()}) : json());
+  }
+  report::append_fields(report::provenance_fields(origin_of(t.found, x.label)), fields);
+  return fields;
+}
+
+std::string claims_csv(const std::vector<tested>& all) {
+  std::vector<report::record> records;
+  for (const tested& t : all) {
+    for (const experiment& x : t.what.experiments) records.push_back(experiment_record(t, x));
+  }
+  const tested none{claim{}, evidence({}), judgement{}};
+  return report::csv_document(experiment_record(none, experiment{}), records);
+}
+
+report::test_case claim_case(const tested& t) {
+  report::test_case c;
+  c.scenario = "claims";
+  c.name = fmt::format("{}. {}", t.what.id, t.what.says);
+  c.message = c.report = verdict_sentence(t);
+  c.properties = {{"verdict", std::string(name_of(t.verdict.is))}};
+  report::add_provenance(origin_of(t.found), c);
+  if (t.verdict.is == answer::inconclusive) c.how = report::test_case::outcome::skipped;
+  return c;
 }
 
 }  // namespace
@@ -69,55 +184,22 @@ std::string command_for(const claim& c, const std::string& program) {
   return fmt::format("{} claims {}", program, c.id);
 }
 
-std::string to_markdown(const std::vector<tested>& all) {
-  json data;
-  for (const tested& t : all) {
-    json& shown = data["claims"].emplace_back(json_of(t));
-    shown["again"] = command_for(t.what);
-    shown["runs"] = runs_text(t);
-    for (json& x : shown.at("experiments")) add_figures(x, x.at("label"), t.found);
-  }
-  return templates::filled({templates, templates::unchanged}, "claims", data);
-}
-
-std::string to_text(const std::vector<tested>& all, std::size_t width, const std::string& program) {
-  std::string text;
-  const auto add = [&](std::size_t indent, const std::string& paragraph) {
-    for (const std::string& line : report::wrapped(paragraph, width - indent)) {
-      text += fmt::format("{:{}}{}\n", "", indent, line);
-    }
+report::output output_of(const std::vector<tested>& all, const std::string& program) {
+  const auto shared = std::make_shared<const std::vector<tested>>(all);
+  const auto fill = [shared, program](report::sheet& to) {
+    to.title = "Claims about distributed locks";
+    if (to.made_for != medium::terminal) to.add_section().add_table(verdicts_table(*shared));
+    for (const tested& t : *shared) add_claim(t, program, to);
   };
-  for (const tested& t : all) {
-    if (!text.empty()) text += "\n";
-    add(0, fmt::format("Claim {}: {}.", t.what.id, t.what.says));
-    add(0, fmt::format("Verdict: {}, based on {}. Evidence: {}.", name_of(t.verdict.is),
-                       runs_text(t), t.verdict.because));
-    add(2, fmt::format("Prediction: {}", t.what.predicts));
-    add(2, fmt::format("Explanation: {}", t.what.mind));
-    if (!t.verdict.explanation.empty()) {
-      add(2, fmt::format("This explanation is {}. Evidence: {}.", name_of(t.verdict.explained),
-                         t.verdict.explanation));
-    }
-    for (const experiment& x : t.what.experiments) {
-      json figures;
-      add_figures(figures, x.label, t.found);
-      add(2, fmt::format("{}: {} on {}, job {}{}{}", x.label, x.lock, x.topology, x.job,
-                         x.set.empty() ? "" : " ", fmt::join(x.set, " ")));
-      add(4, fmt::format(
-                 "runs with violations: {}; throughput {}, success rate {}, acquire p50 {}, p99 {}",
-                 figures["violated"].get<std::string>(), figures["tps"].get<std::string>(),
-                 figures["success_rate"].get<std::string>(), figures["p50"].get<std::string>(),
-                 figures["p99"].get<std::string>()));
-    }
-    add(0, fmt::format("To reproduce: {}", command_for(t.what, program)));
-  }
-  return text;
-}
-
-std::string to_json(const std::vector<tested>& all) {
-  json list = json::array();
-  for (const tested& t : all) list.push_back(json_of(t));
-  return list.dump(2) + "\n";
+  const auto document = [shared] {
+    json list = json::array();
+    for (const tested& t : *shared) list.push_back(json_of(t));
+    return report::json_document(list);
+  };
+  report::output result{
+      .fill = fill, .json = document, .csv = [shared] { return claims_csv(*shared); }};
+  for (const tested& t : all) result.cases.push_back(claim_case(t));
+  return result;
 }
 
 }  // namespace lockmark::claims

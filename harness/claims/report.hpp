@@ -1,11 +1,11 @@
 // The verdicts on the claims, as a page that people can check.
 #pragma once
 
-#include <cstddef>
 #include <string>
 #include <vector>
 
 #include "harness/claims/claim.hpp"
+#include "harness/report/output.hpp"
 
 namespace lockmark::claims {
 
@@ -15,12 +15,11 @@ struct tested {
   judgement verdict;
 };
 
-// A table of verdicts, then each claim with its prediction, when it holds, the figures of every
-// experiment and the command that repeats it.
-std::string to_markdown(const std::vector<tested>& all);
-// The same for a terminal; `program`: what the user types for lockmark.
-std::string to_text(const std::vector<tested>& all, std::size_t width, const std::string& program);
-std::string to_json(const std::vector<tested>& all);
+// A table of verdicts, then each claim with its prediction, its explanation, the results of every
+// experiment and the command that repeats it. `program` is what the user types for lockmark. CSV
+// has one row per experiment. The JUnit case of a claim is skipped if it is inconclusive, and
+// passes otherwise, because a refuted claim is a finding and not a failure.
+report::output output_of(const std::vector<tested>& all, const std::string& program);
 
 // "lockmark claims 7c"
 std::string command_for(const claim& c, const std::string& program = "lockmark");

@@ -1,8 +1,7 @@
 lockmark_library(lm_gate
   SOURCES decision.cpp metrics.cpp outcome.cpp outcome_data.cpp rank_shift.cpp session.cpp
     exports.cpp history.cpp hypothesis.cpp threshold.cpp trend.cpp
-  USES lm_stats lm_report lm_run lm_sheet)
-lockmark_templates(lm_gate lockmark::gate)
+  USES lm_stats lm_report lm_run)
 lockmark_test(gate_test
   SOURCES decision_test.cpp history_test.cpp hypothesis_test.cpp
     metrics_test.cpp outcome_test.cpp rank_shift_test.cpp
@@ -11,3 +10,4 @@ lockmark_test(gate_test
 lockmark_test(gate_simulation_test
   SOURCES session_simulation_test.cpp USES lm_gate LABELS simulation)
 lockmark_fuzz(history_fuzz SOURCES history_fuzz.cpp FUZZES lm_gate LONGEST 512)
+lockmark_fuzz(outcome_fuzz SOURCES outcome_fuzz.cpp USES lm_gate LONGEST 2048)

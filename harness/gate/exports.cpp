@@ -19,7 +19,7 @@ std::string otava_field(std::string text) {
     return std::string_view(",\"'\n\r").find(c) != std::string_view::npos;
   };
   std::ranges::replace_if(text, is_special, ' ');
-  return report::csv_cell(text);
+  return report::csv_text(text);
 }
 
 bool is_latency(const metric& m) {
@@ -36,7 +36,7 @@ std::string otava_csv(const std::vector<history_record>& history) {
   const std::vector<metric> metrics = known_metrics(true);
   std::string csv = "time,commit,job,candidate,verdict";
   for (const metric& m : metrics) csv += "," + m.name;
-  csv += "\n";
+  csv += ",cpu,server_version,client_version,lockmark_version\n";
   std::map<std::string, double> latest;
   for (const history_record& r : history) {
     latest.insert(r.candidate_values.begin(), r.candidate_values.end());
@@ -48,6 +48,11 @@ std::string otava_csv(const std::vector<history_record>& history) {
                        otava_field(r.job), otava_field(r.candidate), otava_field(r.verdict));
     for (const metric& m : metrics) {
       csv += "," + (latest.contains(m.name) ? ordered_json(latest.at(m.name)).dump() : "nan");
+    }
+    const report::provenance& p = r.origin;
+    for (const std::string& fact :
+         {p.cpu, p.server_version, p.client_version, p.lockmark_version}) {
+      csv += "," + (fact.empty() ? "unknown" : otava_field(fact));
     }
     csv += "\n";
   }

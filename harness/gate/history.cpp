@@ -4,6 +4,7 @@
 
 #include "harness/gate/metrics.hpp"
 #include "harness/report/formats.hpp"
+#include "harness/report/record.hpp"
 
 namespace lockmark::gate {
 namespace {
@@ -51,6 +52,8 @@ std::string history_line(const outcome& o) {
                     {"candidate_values", ordered_json::object()},
                     {"worsening", ordered_json::object()},
                     {"host", member_or_null(member_or_null(o.provenance, "host"), "name")}};
+  report::set_fields(report::provenance_fields(provenance_of(o)), line);
+  line.erase("started_utc");  // the same as "time"
   for (const finding& f : o.found.metrics) {
     line["baseline_values"][f.of.name] = f.baseline;
     line["candidate_values"][f.of.name] = f.candidate;
@@ -69,11 +72,12 @@ std::vector<history_record> parse_history(std::string_view text) {
     const auto line = ordered_json::parse(text.substr(0, end), is_shallow, false);
     text.remove_prefix(std::min(end + 1, text.size()));
     if (!line.is_object() || !line.contains("candidate_values") || !line.contains("time")) continue;
-    records.push_back({text_member(line, "time"), text_member(line, "commit"),
-                       text_member(line, "job"), text_member(line, "candidate"),
-                       text_member(line, "verdict"),
-                       metric_values(member_or_null(line, "baseline_values")),
-                       metric_values(line.at("candidate_values"))});
+    records.push_back(
+        {text_member(line, "time"), text_member(line, "commit"), text_member(line, "job"),
+         text_member(line, "candidate"), text_member(line, "verdict"),
+         metric_values(member_or_null(line, "baseline_values")),
+         metric_values(line.at("candidate_values")), report::provenance_of_fields(line)});
+    records.back().origin.started_utc = records.back().time;
   }
   return records;
 }

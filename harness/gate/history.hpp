@@ -19,6 +19,7 @@ struct history_record {
   // By metric, in nanoseconds, grants per second, shares or counts. All are positive.
   std::map<std::string, double> baseline_values;
   std::map<std::string, double> candidate_values;
+  report::provenance origin{};  // older records have only the time
 };
 
 // Ends with a line break.

@@ -12,11 +12,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto history = gate::parse_history(std::string(data, data + size));
   [[maybe_unused]] const std::string csv = gate::otava_csv(history);
   assert(csv.find(",\n") == std::string::npos);
-  gate::trend_json(history);
-  const report::sheet trend = gate::trend_sheet(history);
-  [[maybe_unused]] const std::string text = report::sheet_terminal(trend, 40);
+  const report::output trend = gate::output_of(history);
+  report::render(trend, "json");
+  [[maybe_unused]] const std::string text = report::render(trend, "text", {40});
   assert(text.find('\033') == std::string::npos);
-  [[maybe_unused]] const std::string page = report::sheet_html(trend);
+  [[maybe_unused]] const std::string page = report::render(trend, "html");
   assert(page.find("<script") == std::string::npos);
   return 0;
 }

@@ -6,6 +6,7 @@
 
 #include "harness/gate/exports.hpp"
 #include "harness/gate/trend.hpp"
+#include "harness/report/testing/rendered.hpp"
 #include "harness/stats/random.hpp"
 
 namespace lockmark::gate {
@@ -49,7 +50,7 @@ TEST(gate_history, keeps_its_records_among_damaged_lines) {
     ASSERT_FALSE(records.empty());
     EXPECT_EQ(records.back().commit, "a\n\"b");
     EXPECT_EQ(records.back().candidate_values.at("acquire_p50"), value);
-    EXPECT_THAT(report::sheet_html(trend_sheet(records)), HasSubstr("acquire_p50"));
+    EXPECT_THAT(report::render(output_of(records), "text"), HasSubstr("acquire_p50"));
   }
 }
 
@@ -82,17 +83,25 @@ TEST(gate_exports, have_the_fields_that_their_tools_read) {
       "contended/throughput": {"throughput": {"value": 200}}})"));
 }
 
+TEST(gate_trend, has_its_provenance_in_every_format) {
+  outcome o = session_with("a", {{"acquire_p50", 1e6}});
+  o.provenance = report::sample_origin().at("provenance");
+  const report::output trend = output_of(parse_history(history_line(o)));
+  report::expect_in_every_format(trend, report::sample_origin_texts());
+  report::expect_lines_fit(report::render(trend, "text", {80}), 80);
+}
+
 TEST(gate_trend, follows_a_lock_across_ports_and_escapes_its_text) {
   outcome slower = session_with("<b>\033[2J", {{"acquire_p50", 2e6}});
   slower.candidate = "exec/lock on redis://127.0.0.1:7000";
   slower.found.how = decision::regression;
-  const report::sheet trend = trend_sheet(
+  const report::output trend = output_of(
       parse_history(history_line(session_with("0123456789abcdef", {{"acquire_p50", 1e6}})) +
                     history_line(slower)));
-  EXPECT_THAT(report::sheet_terminal(trend, 100),
+  EXPECT_THAT(report::render(trend, "text", {100}),
               AllOf(HasSubstr("acquire_p50  1.0 ms  2.0 ms  +100.0 %  ▄█"), HasSubstr("0123456 "),
                     HasSubstr("1 of 2 sessions found a regression"), Not(HasSubstr("\033"))));
-  EXPECT_THAT(report::sheet_html(trend), AllOf(HasSubstr("<circle"), Not(HasSubstr("<b>"))));
+  EXPECT_THAT(report::render(trend, "html"), AllOf(HasSubstr("<circle"), Not(HasSubstr("<b>"))));
 }
 
 }  // namespace

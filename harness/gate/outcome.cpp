@@ -4,19 +4,18 @@
 
 #include <algorithm>
 #include <cmath>
+#include <memory>
 
 #include "harness/base/lists.hpp"
 #include "harness/gate/metrics.hpp"
-#include "harness/report/markdown.hpp"
-#include "harness/templates/fill.hpp"
+#include "harness/report/record.hpp"
+#include "harness/report/sheet/sheet.hpp"
 
 namespace lockmark::gate {
 
-extern const lockmark::templates::texts templates;
-
 namespace {
 
-using json = nlohmann::ordered_json;
+using report::text_role;
 using report::tone;
 
 // The change of the figure itself, not of its worsening: "+12.3 %".
@@ -81,22 +80,69 @@ std::string control_text(const outcome& o) {
                      has_bounds(a) ? range_text(control, a) : "no confidence interval");
 }
 
-std::string row_text(const finding& f, const conclusion& c, const report::style& look) {
-  return fmt::format("  {:<24}{:>12}{:>12} {:>10}  {:<22}{:>18}  {}\n", f.of.name,
-                     value_text(f.of.name, f.baseline), value_text(f.of.name, f.candidate),
-                     change_text(f.of, f.shown.effect), bounds_text(f, c), blind_spot_text(f, c),
-                     look.paint(name_of(f.how), tone_of(f.how)));
+report::sheet_table findings_table(const conclusion& c) {
+  report::sheet_table table{"",
+                            {{"", "metric", false},
+                             {"", "baseline"},
+                             {"", "candidate"},
+                             {"", "change"},
+                             {"", "95 % interval", false},
+                             {"", "detectable"},
+                             {"", "verdict", false}}};
+  for (const finding& f : c.metrics) {
+    const std::string verdict(name_of(f.how));
+    table.rows.push_back({{f.of.name},
+                          {value_text(f.of.name, f.baseline)},
+                          {value_text(f.of.name, f.candidate)},
+                          {change_text(f.of, f.shown.effect)},
+                          {bounds_text(f, c)},
+                          {blind_spot_text(f, c)},
+                          {verdict, tone_of(f.how), f.how == decision::pass ? "" : verdict}});
+  }
+  return table;
 }
 
-json row_json(const finding& f, const conclusion& c) {
-  return {{"name", f.of.name},
-          {"baseline", value_text(f.of.name, f.baseline)},
-          {"candidate", value_text(f.of.name, f.candidate)},
-          {"change", change_text(f.of, f.shown.effect)},
-          {"bounds", bounds_text(f, c)},
-          {"detectable", blind_spot_text(f, c)},
-          {"passed", f.how == decision::pass},
-          {"verdict", name_of(f.how)}};
+void add_verdict(const outcome& o, report::sheet& to) {
+  const std::string headline = fmt::format("gate {}: {}", o.job, verdict_of(o));
+  to.verdict = o.only_warns ? tone::doubtful : tone_of(o.found.how);
+  const char* const sign = to.verdict == tone::good  ? "✅"
+                           : to.verdict == tone::bad ? "❌"
+                                                     : "⚠️";
+  to.title = "Regression gate";
+  to.markdown_title = fmt::format("{} lockmark {}", sign, headline);
+  to.is_comment = true;
+  to.starts_with_conclusion = true;
+  if (to.made_for != report::medium::markdown) {
+    to.conclusion.add({headline, text_role::headline, tone_of(o.found.how)});
+  }
+  for (const std::string& reason : o.found.reasons) {
+    to.conclusion.add({reason, text_role::item, tone::plain, 2});
+  }
+  const text_role of_notes =
+      to.made_for == report::medium::terminal ? text_role::paragraph : text_role::item;
+  for (const std::string& note : o.found.notes) {
+    to.conclusion.add({"note: " + note, of_notes, tone::plain, 2});
+  }
+}
+
+void fill_outcome(const outcome& o, report::sheet& to) {
+  const bool is_terminal = to.made_for == report::medium::terminal;
+  add_verdict(o, to);
+  to.method = {"baseline: " + o.baseline, "candidate: " + o.candidate};
+  if (is_terminal) {
+    to.method.push_back(pairs_text(o) + "; in-memory control lock " + control_text(o));
+  }
+  to.add_method(report::provenance_lines(provenance_of(o)));
+  if (!o.found.metrics.empty()) to.add_section().add_table(findings_table(o.found));
+  if (is_terminal) return;
+  report::sheet_section& how =
+      to.add_section("How this was measured", to.made_for == report::medium::markdown);
+  how.add({fmt::format("Measured {}. Change in the in-memory control lock: {}.", pairs_text(o),
+                       control_text(o))});
+  how.add(
+      {"The change column compares the candidate with the baseline, using the Hodges-Lehmann "
+       "estimate over all pairs. A regression of the size in the detectable column would pass "
+       "the gate at most 5 % of the time."});
 }
 
 report::test_case case_for(const outcome& o, const std::string& name, decision how,
@@ -105,9 +151,9 @@ report::test_case case_for(const outcome& o, const std::string& name, decision h
   report::test_case c;
   c.scenario = fmt::format("gate {}", o.job);
   c.name = name;
-  c.started_utc = o.started_utc;
   c.properties = {
       {"baseline", o.baseline}, {"candidate", o.candidate}, {"seed", fmt::format("{}", o.seed)}};
+  report::add_provenance(provenance_of(o), c);
   if (how == decision::pass) return c;
   const bool fails = how == decision::regression && !o.only_warns;
   c.how = fails ? outcome_of_case::failed : outcome_of_case::skipped;
@@ -128,46 +174,29 @@ std::string verdict_of(const outcome& o) {
   return std::string(name_of(o.found.how));
 }
 
-std::string outcome_text(const outcome& o, const report::style& look) {
-  std::string text =
-      fmt::format("gate {}: {}\n", o.job, look.paint(verdict_of(o), tone_of(o.found.how)));
-  for (const std::string& reason : o.found.reasons) text += fmt::format("  - {}\n", reason);
-  for (const std::string& note : o.found.notes) text += fmt::format("  note: {}\n", note);
-  text += fmt::format("\n  baseline   {}\n  candidate  {}\n  {}; in-memory control lock {}\n\n",
-                      o.baseline, o.candidate, pairs_text(o), control_text(o));
-  if (o.found.metrics.empty()) return text;
-  text += fmt::format("  {:<24}{:>12}{:>12}{:>11}  {:<22}{:>18}  {}\n", "metric", "baseline",
-                      "candidate", "change", "95 % interval", "detectable", "verdict");
-  for (const finding& f : o.found.metrics) text += row_text(f, o.found, look);
-  return text;
+report::provenance provenance_of(const outcome& o) {
+  report::provenance p = report::provenance_of_section(o.provenance);
+  p.started_utc = o.started_utc;
+  return p;
 }
 
-std::string outcome_markdown(const outcome& o) {
-  const tone sign = o.only_warns ? tone::doubtful : tone_of(o.found.how);
-  json data{{"good", sign == tone::good},
-            {"bad", sign == tone::bad},
-            {"doubtful", sign == tone::doubtful},
-            {"verdict", verdict_of(o)},
-            {"job", o.job},
-            {"baseline", o.baseline},
-            {"candidate", o.candidate},
-            {"reasons", o.found.reasons},
-            {"notes", o.found.notes},
-            {"pairs", pairs_text(o)},
-            {"control", control_text(o)}};
-  for (const finding& f : o.found.metrics) data["metrics"].push_back(row_json(f, o.found));
-  const auto safe = [](const std::string& text) { return report::markdown_text(text); };
-  return report::markdown_cut(templates::filled({templates, safe}, "gate", data) + "\n");
-}
-
-std::vector<report::test_case> outcome_cases(const outcome& o) {
-  std::vector<report::test_case> all;
-  for (const finding& f : o.found.metrics) all.push_back(case_for(o, f.of.name, f.how, f.why));
+report::output output_of(const outcome& o) {
+  const auto shared = std::make_shared<const outcome>(o);
+  const auto document = [shared] {
+    return shared->saved_json.empty() ? report::json_document(outcome_json(*shared))
+                                      : shared->saved_json;
+  };
+  report::output result{.fill = [shared](report::sheet& to) { fill_outcome(*shared, to); },
+                        .json = document,
+                        .csv = [shared] { return outcome_csv(*shared); }};
+  for (const finding& f : o.found.metrics) {
+    result.cases.push_back(case_for(o, f.of.name, f.how, f.why));
+  }
   report::test_case whole = case_for(o, "session", o.found.how, joined(o.found.reasons, {}, "; "));
   whole.seconds = o.took_s;
-  whole.report = outcome_text(o);
-  all.push_back(std::move(whole));
-  return all;
+  whole.report = report::render(result, "text");
+  result.cases.push_back(std::move(whole));
+  return result;
 }
 
 }  // namespace lockmark::gate

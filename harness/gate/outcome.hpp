@@ -4,12 +4,14 @@
 #include <cstdint>
 #include <nlohmann/json.hpp>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "harness/gate/session.hpp"
 #include "harness/report/junit.hpp"
-#include "harness/report/style.hpp"
+#include "harness/report/output.hpp"
+#include "harness/report/provenance.hpp"
 
 namespace lockmark::gate {
 
@@ -31,6 +33,9 @@ struct outcome {
 
   // The stored baseline is from another machine: regressions warn and do not fail.
   bool only_warns = false;
+
+  // The document that read_outcome() read, which the JSON format returns unchanged.
+  std::string saved_json;
 };
 
 // The exit status of the process: 0, 1 or 3.
@@ -39,16 +44,20 @@ int exit_status(const outcome& o);
 // "PASS", "REGRESSION", "INCONCLUSIVE"; "WARNING" for a regression that only warns.
 std::string verdict_of(const outcome& o);
 
-std::string outcome_text(const outcome& o, const report::style& look = {});
+// Text and Markdown start with the verdict, and the Markdown fits a comment on a pull request. CSV
+// and JUnit have one entry per metric. A JUnit case fails for a regression and is skipped if it is
+// inconclusive, and one more case covers the whole session.
+report::output output_of(const outcome& o);
 
-// For a pull request: the verdict first, below report::most_markdown_bytes.
-std::string outcome_markdown(const outcome& o);
+// Reads a gate.json of any 1.x version. Throws usage_error, which names `file`.
+outcome read_outcome(std::string_view json_text, const std::string& file);
 
 // With schema_version; includes figures that the text leaves out.
 nlohmann::ordered_json outcome_json(const outcome& o);
 
-// A suite with one case per metric: failure for a regression, skipped if inconclusive. One more
-// case covers what concerns them all.
-std::vector<report::test_case> outcome_cases(const outcome& o);
+std::string outcome_csv(const outcome& o);
+
+// The date of the session, and the CPU and versions of the candidate.
+report::provenance provenance_of(const outcome& o);
 
 }  // namespace lockmark::gate

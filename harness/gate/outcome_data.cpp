@@ -1,6 +1,13 @@
-// The outcome as JSON.
+// The outcome as JSON and CSV, and from JSON.
+#include <algorithm>
+#include <cmath>
+#include <limits>
 
+#include "harness/gate/metrics.hpp"
 #include "harness/gate/outcome.hpp"
+#include "harness/report/formats.hpp"
+#include "harness/report/record.hpp"
+#include "harness/report/text.hpp"
 
 namespace lockmark::gate {
 namespace {
@@ -32,6 +39,99 @@ json metric_json(const finding& f) {
   return j;
 }
 
+report::record metric_record(const outcome& o, const json& found) {
+  report::record fields{{"job", o.job},
+                        {"session_verdict", verdict_of(o)},
+                        {"baseline_name", o.baseline},
+                        {"candidate_name", o.candidate},
+                        {"commit", report::text_or_null(o.commit)},
+                        {"metric", report::look(found, {"name"})}};
+  for (const char* name : {"verdict", "baseline", "candidate", "pairs", "tolerated", "why"}) {
+    fields.emplace_back(name, report::look(found, {name}));
+  }
+  for (const char* name : {"worsening", "least", "most", "p_value", "smallest_detectable"}) {
+    const json& value = report::look(found, {"assessment", name});
+    fields.emplace_back(name, std::isfinite(report::real_of(value)) ? value : json());
+  }
+  report::append_fields(report::provenance_fields(provenance_of(o)), fields);
+  return fields;
+}
+
+std::string optional_text(const json& value) {
+  return value.is_null() ? "" : value.get<std::string>();
+}
+
+double number_or(const json& value, double if_null) {
+  return value.is_null() ? if_null : value.get<double>();
+}
+
+assessment assessment_in(const json& j) {
+  constexpr double infinite = std::numeric_limits<double>::infinity();
+  return {.effect = number_or(j.at("worsening"), infinite),
+          .least = number_or(j.at("least"), -infinite),
+          .most = number_or(j.at("most"), infinite),
+          .blind_spot = number_or(j.at("smallest_detectable"), infinite),
+          .p_value = number_or(j.at("p_value"), 1)};
+}
+
+decision decision_in(const json& verdict, const std::string& file) {
+  const auto name = verdict.get<std::string>();
+  for (const decision d :
+       {decision::pass, decision::warning, decision::inconclusive, decision::regression}) {
+    if (name == name_of(d)) return d;
+  }
+  report::refuse_result(file, "unknown verdict " + name);
+}
+
+finding finding_in(const json& j, const std::string& file) {
+  finding f;
+  f.of = {j.at("name"), j.at("higher_is_better"), j.at("tolerated"), j.at("exact")};
+  if (std::ranges::count(known_metrics(true), f.of.name, &metric::name) == 0) {
+    report::refuse_result(file, "unknown metric " + f.of.name);
+  }
+  f.how = decision_in(j.at("verdict"), file);
+  f.why = optional_text(j.at("why"));
+  f.baseline = j.at("baseline");
+  f.candidate = j.at("candidate");
+  f.pairs = report::whole_count(j.at("pairs"));
+  f.suspicious = j.at("suspicious");
+  f.shown = assessment_in(j.at("assessment"));
+  return f;
+}
+
+outcome outcome_in(const json& j, const std::string& file) {
+  outcome o;
+  o.job = j.at("job");
+  o.baseline = j.at("baseline");
+  o.candidate = j.at("candidate");
+  o.commit = optional_text(report::look(j, {"commit"}));
+  o.started_utc = j.at("started_utc");
+  o.took_s = j.at("took_s");
+  o.seed = report::whole_count(j.at("seed"));
+  o.order = j.at("order");
+  for (const json& both : j.at("runs")) {
+    o.runs.emplace_back(optional_text(both.at("baseline")), optional_text(both.at("candidate")));
+  }
+  o.provenance = j.at("provenance");
+  o.stored = optional_text(j.at("stored_baseline"));
+  conclusion& c = o.found;
+  c.how = decision_in(j.at("verdict"), file);
+  for (const json& reason : j.at("reasons")) c.reasons.push_back(reason.get<std::string>());
+  for (const json& note : j.at("notes")) c.notes.push_back(note.get<std::string>());
+  for (const json& one : j.at("metrics")) c.metrics.push_back(finding_in(one, file));
+  if (!j.at("control").is_null()) c.control = assessment_in(j.at("control"));
+  c.violations = report::whole_count(j.at("violations"));
+  c.pairs = report::whole_count(j.at("pairs"));
+  c.stored = report::count_of(report::look(j, {"stored_runs"}));
+  // The verdict WARNING also stands for a regression that only warns.
+  const bool hides_regression =
+      c.how == decision::warning &&
+      std::ranges::count(c.metrics, decision::regression, &finding::how) > 0;
+  if (hides_regression) c.how = decision::regression;
+  o.only_warns = hides_regression || report::is_true(report::look(j, {"only_warns"}));
+  return o;
+}
+
 }  // namespace
 
 json outcome_json(const outcome& o) {
@@ -43,7 +143,7 @@ json outcome_json(const outcome& o) {
         {{"baseline", baseline.empty() ? json() : json(baseline)}, {"candidate", candidate}});
   }
   json j;
-  j["schema_version"] = "1.2";
+  j["schema_version"] = "1.3";
   j["verdict"] = verdict_of(o);
   j["exit_status"] = exit_status(o);
   j["reasons"] = o.found.reasons;
@@ -64,7 +164,29 @@ json outcome_json(const outcome& o) {
   j["metrics"] = std::move(metrics);
   j["runs"] = std::move(runs);
   j["provenance"] = o.provenance;
+  j["only_warns"] = o.only_warns;
+  report::set_fields(report::provenance_fields(provenance_of(o)), j);
+  j["started_utc"] = o.started_utc;  // never null
   return j;
+}
+
+std::string outcome_csv(const outcome& o) {
+  std::vector<report::record> records;
+  records.reserve(o.found.metrics.size());
+  for (const finding& f : o.found.metrics) records.push_back(metric_record(o, metric_json(f)));
+  if (records.empty()) records.push_back(metric_record(o, json()));
+  return report::csv_document(records.front(), records);
+}
+
+outcome read_outcome(std::string_view json_text, const std::string& file) {
+  const json saved = report::parse_result(json_text, file, "schema_version", "a gate.json");
+  try {
+    outcome o = outcome_in(saved, file);
+    o.saved_json = json_text;
+    return o;
+  } catch (const json::exception& e) {
+    report::refuse_result(file, e.what());
+  }
 }
 
 }  // namespace lockmark::gate

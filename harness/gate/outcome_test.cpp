@@ -5,9 +5,12 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <filesystem>
 
+#include "harness/base/input_file.hpp"
 #include "harness/gate/metrics.hpp"
 #include "harness/report/markdown.hpp"
+#include "harness/report/testing/rendered.hpp"
 
 namespace lockmark::gate {
 namespace {
@@ -17,6 +20,14 @@ using testing::HasSubstr;
 using testing::Not;
 using testing::StartsWith;
 using how = report::test_case::outcome;
+
+std::string outcome_text(const outcome& o) {
+  return report::render(output_of(o), "text");
+}
+
+std::vector<report::test_case> outcome_cases(const outcome& o) {
+  return output_of(o).cases;
+}
 
 // A session of ten pairs without a difference, or with a third command per acquire.
 outcome made(double commands = 2) {
@@ -86,7 +97,7 @@ TEST(gate_outcome, that_warns_is_no_failure) {
 TEST(gate_markdown, is_short_and_no_name_is_taken_for_markup) {
   outcome o = made(3);
   o.candidate = "a|b <script>";
-  const std::string text = outcome_markdown(o);
+  const std::string text = report::render(output_of(o), "md");
   EXPECT_THAT(text, AllOf(HasSubstr("lockmark gate contended: REGRESSION"),
                           HasSubstr("| commands_per_acquire | 2.000 | 3.000 | +50.0 % | exact |"),
                           Not(HasSubstr("<script>"))));
@@ -102,6 +113,46 @@ TEST(gate_junit, fails_for_a_regression_and_skips_what_is_inconclusive) {
   EXPECT_EQ(cases[6].how, how::passed);
   EXPECT_EQ(cases.back().how, how::failed);
   for (const auto& c : outcome_cases(made())) EXPECT_EQ(c.how, how::passed) << c.name;
+}
+
+TEST(gate_output, fits_80_columns_with_all_its_numbers) {
+  const std::string text = report::render(output_of(made(3)), "text", {80});
+  report::expect_lines_fit(text, 80);
+  EXPECT_THAT(text, AllOf(HasSubstr("15000/s"), HasSubstr("+50.0 %"), HasSubstr("detectable"),
+                          HasSubstr("exact")));
+}
+
+TEST(gate_output, is_the_same_after_it_was_saved) {
+  std::vector<outcome> all{made(), made(3), made(3), made(), outcome{}};
+  all[2].only_warns = all[3].only_warns = true;
+  for (outcome& o : all) {
+    o.started_utc = "2026-11-21T10:00:00Z";
+    o.provenance = report::sample_origin().at("provenance");
+    outcome read = read_outcome(report::render(output_of(o), "json"), "gate.json");
+    read.saved_json.clear();
+    report::expect_same_formats(output_of(o), output_of(read));
+    report::expect_in_every_format(output_of(read), report::sample_origin_texts());
+  }
+}
+
+TEST(gate_output, reads_the_files_of_every_release) {
+  int files = 0;
+  for (const auto& entry :
+       std::filesystem::recursive_directory_iterator("tests/compatibility/releases")) {
+    if (entry.path().filename() != "gate.json") continue;
+    ++files;
+    const std::string saved = read_input_file(entry.path(), max_result_bytes);
+    const report::output result = output_of(read_outcome(saved, entry.path()));
+    report::expect_in_every_format(result, {"commands_per_acquire", "2026-12"});
+    EXPECT_EQ(report::render(result, "json"), saved);
+  }
+  EXPECT_GE(files, 2);
+}
+
+TEST(gate_output, survives_a_damaged_file) {
+  report::expect_survives_damage(
+      report::render(output_of(made(3)), "json"),
+      [](const std::string& text) { return output_of(read_outcome(text, "saved.json")); });
 }
 
 TEST(gate_json, holds_every_figure) {

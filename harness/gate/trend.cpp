@@ -3,10 +3,15 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <memory>
 #include <span>
 
+#include "harness/base/lists.hpp"
+#include "harness/gate/exports.hpp"
 #include "harness/gate/metrics.hpp"
 #include "harness/report/figures.hpp"
+#include "harness/report/record.hpp"
+#include "harness/report/sheet/sheet.hpp"
 #include "harness/report/text.hpp"
 
 namespace lockmark::gate {
@@ -22,23 +27,16 @@ sessions latest(sessions all, std::size_t count) {
   return all.last(std::min(count, all.size()));
 }
 
-// A history is a user's file, so its text could contain terminal escape sequences.
-std::string without_controls(std::string text) {
-  std::ranges::replace_if(
-      text, [](unsigned char c) { return c < ' ' || c == 0x7f; }, '?');
-  return text;
-}
-
 // The rest of the candidate's description can have a port or a path that differs in every session.
 std::string subject_of(const history_record& r) {
-  return without_controls(r.job + ", " + r.candidate.substr(0, r.candidate.find(" on ")));
+  return r.job + ", " + r.candidate.substr(0, r.candidate.find(" on "));
 }
 
 std::string commit_label(const history_record& r) {
   constexpr std::size_t short_hash = 7;
   if (r.commit.empty()) return "-";
   const bool is_hash = r.commit.find_first_not_of("0123456789abcdef") == std::string::npos;
-  return is_hash ? r.commit.substr(0, short_hash) : without_controls(r.commit);
+  return is_hash ? r.commit.substr(0, short_hash) : r.commit;
 }
 
 std::vector<double> values_in(sessions all, const std::string& metric) {
@@ -78,8 +76,7 @@ report::sheet_table sessions_table(sessions shown) {
     const report::tone shade = r.verdict == "REGRESSION" ? report::tone::bad
                                : r.verdict == "PASS"     ? report::tone::good
                                                          : report::tone::doubtful;
-    table.rows.push_back(
-        {{without_controls(r.time)}, {commit_label(r)}, {without_controls(r.verdict), shade}});
+    table.rows.push_back({{r.time}, {commit_label(r)}, {r.verdict, shade}});
     for (const std::string& name : metrics) {
       const auto value = r.candidate_values.find(name);
       table.rows.back().push_back(
@@ -110,46 +107,85 @@ report::sheet_chart metric_chart(sessions shown, const std::string& metric) {
   return chart;
 }
 
+std::string trend_summary(sessions all) {
+  return fmt::format("{}: {} of {} sessions found a regression. The latest verdict is {}.",
+                     subject_of(all.back()),
+                     std::ranges::count(all, "REGRESSION", &history_record::verdict), all.size(),
+                     all.back().verdict);
+}
+
 void add_subject(sessions all, report::sheet& to) {
-  to.tables.push_back(metrics_table(latest(all, sessions_in_sparkline)));
-  to.tables.push_back(sessions_table(latest(all, sessions_in_list)));
-  for (const metric& m : known_metrics(true)) {
-    to.charts.push_back(metric_chart(latest(all, sessions_in_chart), m.name));
-  }
   const history_record& last = all.back();
-  to.conclusion.push_back(
-      fmt::format("{}: {} of {} sessions found a regression. The latest verdict is {}.",
-                  subject_of(last), std::ranges::count(all, "REGRESSION", &history_record::verdict),
-                  all.size(), without_controls(last.verdict)));
+  report::sheet_section& section = to.add_section();
+  section.add_table(metrics_table(latest(all, sessions_in_sparkline)));
+  section.add_table(sessions_table(latest(all, sessions_in_list)));
+  const std::vector<std::string> origin = report::provenance_lines(last.origin);
+  if (!origin.empty()) {
+    section.add({"latest session: " + joined(origin, {}, "; "), report::text_role::line});
+  }
+  if (to.made_for == report::medium::html) {
+    for (const metric& m : known_metrics(true)) {
+      section.add_chart(metric_chart(latest(all, sessions_in_chart), m.name));
+    }
+  }
+  to.conclusion.add({trend_summary(all), report::text_role::line});
   if (last.verdict != "PASS") {
     to.verdict = std::max(
         to.verdict, last.verdict == "REGRESSION" ? report::tone::bad : report::tone::doubtful);
   }
 }
 
-}  // namespace
-
-report::sheet trend_sheet(const std::vector<history_record>& history) {
-  report::sheet s{.title = "Gate history"};
-  std::map<std::string, std::vector<history_record>> by_subject;
-  for (const history_record& r : history) by_subject[subject_of(r)].push_back(r);
-  for (const auto& [subject, records] : by_subject) add_subject(records, s);
-  return s;
+std::map<std::string, std::vector<history_record>> by_subject(sessions history) {
+  std::map<std::string, std::vector<history_record>> all;
+  for (const history_record& r : history) all[subject_of(r)].push_back(r);
+  return all;
 }
 
-std::string trend_json(const std::vector<history_record>& history) {
-  nlohmann::ordered_json all = nlohmann::ordered_json::array();
+std::string trend_json(sessions history) {
+  std::vector<report::record> all;
   for (const history_record& r : history) {
-    all.push_back(
-        {{"time", r.time},
-         {"commit", r.commit.empty() ? nlohmann::ordered_json() : nlohmann::ordered_json(r.commit)},
-         {"job", r.job},
-         {"candidate", r.candidate},
-         {"verdict", r.verdict},
-         {"baseline_values", r.baseline_values},
-         {"candidate_values", r.candidate_values}});
+    all.push_back({{"time", r.time},
+                   {"commit", report::text_or_null(r.commit)},
+                   {"job", r.job},
+                   {"candidate", r.candidate},
+                   {"verdict", r.verdict},
+                   {"baseline_values", r.baseline_values},
+                   {"candidate_values", r.candidate_values}});
+    report::append_fields(report::provenance_fields(r.origin), all.back());
   }
-  return all.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n";
+  return report::json_document(report::objects_of(all));
+}
+
+report::test_case latest_case(sessions all) {
+  report::test_case c;
+  c.scenario = "gate history";
+  c.name = subject_of(all.back());
+  c.message = c.report = trend_summary(all);
+  report::add_provenance(all.back().origin, c);
+  if (all.back().verdict == "REGRESSION") {
+    c.how = report::test_case::outcome::failed;
+    c.type = "regression";
+  } else if (all.back().verdict != "PASS") {
+    c.how = report::test_case::outcome::skipped;
+  }
+  return c;
+}
+
+}  // namespace
+
+report::output output_of(const std::vector<history_record>& history) {
+  const auto shared = std::make_shared<const std::vector<history_record>>(history);
+  const auto fill = [shared](report::sheet& to) {
+    to.title = "Gate history";
+    for (const auto& [subject, records] : by_subject(*shared)) add_subject(records, to);
+  };
+  report::output result{.fill = fill,
+                        .json = [shared] { return trend_json(*shared); },
+                        .csv = [shared] { return otava_csv(*shared); }};
+  for (const auto& [subject, records] : by_subject(history)) {
+    result.cases.push_back(latest_case(records));
+  }
+  return result;
 }
 
 }  // namespace lockmark::gate

@@ -3,25 +3,15 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <iterator>
 
-#include "harness/base/lists.hpp"
-#include "harness/report/markdown.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/text.hpp"
-#include "harness/templates/fill.hpp"
 
 namespace lockmark::report {
-
-extern const lockmark::templates::texts templates;
 
 namespace {
 
 using json = nlohmann::ordered_json;
-
-std::string lock_of(const json& content) {
-  return content.at("run").at("lock").get<std::string>() + options_of(content);
-}
 
 std::string theory_of(const json& predicted) {
   if (predicted.is_null()) return "";
@@ -86,145 +76,34 @@ void add_run(fault_cell& cell, const json& content) {
   if (!cell.theory.empty() && last.at("agrees").is_null()) ++cell.not_observed;
 }
 
-// Not every version of nlohmann can compare JSON with text.
-bool says(const json& value, const std::string& text) {
-  return value.is_string() && value.get_ref<const std::string&>() == text;
-}
-
-bool is_one(const fault_cell& cell, const json& content) {
-  const json& run = content.at("run");
-  return says(run.at("scenario"), cell.scenario) && says(run.at("topology"), cell.topology) &&
-         cell.lock == lock_of(content);
-}
-
-std::string recovery_text(const fault_cell& cell) {
-  if (cell.recoveries_ns.empty()) return "";
-  const auto& all = cell.recoveries_ns;
-  if (std::any_of(all.begin(), all.end(), [](const auto& r) { return !r; })) return "never";
-  return duration_text(**std::max_element(all.begin(), all.end()));
-}
-
-// "**2/3 violated**, 1.5 s": a cell of the matrix.
-std::string cell_markdown(const fault_cell& cell) {
-  std::string text = cell.violated > 0 ? fmt::format("**{}/{} violated**", cell.violated, cell.runs)
-                     : cell.stuck > 0  ? fmt::format("**{}/{} STUCK**", cell.stuck, cell.runs)
-                     : cell.safe > 0   ? "safe"
-                                       : not_safe_text(cell);
-  const std::string recovery = recovery_text(cell);
-  if (!recovery.empty()) text += fmt::format(", {}", recovery);
-  if (cell.stuck_expected > 0) text += " (expected)";
-  if (cell.incomplete > 0) text += fmt::format(", {} incomplete", cell.incomplete);
-  return text;
-}
-
-std::string row_name(const fault_cell& c) {
-  return fmt::format("{} | {}", c.lock, c.topology);
-}
-std::string backend_name(const fault_cell& c) {
-  return c.lock.substr(0, c.lock.find('/'));
-}
-
-std::string matrix(const std::vector<fault_cell>& cells) {
-  const auto columns = distinct(cells, &fault_cell::scenario);
-  std::string text =
-      fmt::format("| lock | topology | {} |\n| --- | --- |", joined(columns, {}, " | "));
-  for (std::size_t i = 0; i < columns.size(); ++i) text += " --- |";
-  text += "\n";
-  for (const std::string& row : distinct(cells, row_name)) {
-    text += fmt::format("| {} |", row);
-    for (const std::string& column : columns) {
-      const auto cell = std::find_if(cells.begin(), cells.end(), [&](const fault_cell& c) {
-        return row_name(c) == row && c.scenario == column;
-      });
-      text += fmt::format(" {} |", cell == cells.end() ? "-" : cell_markdown(*cell));
-    }
-    text += "\n";
-  }
-  return text;
-}
-
-json cell_json(const fault_cell& c) {
-  json recoveries = json::array();
-  for (const auto& r : c.recoveries_ns) recoveries.push_back(r ? json(*r) : json());
-  return {{"scenario", c.scenario},
-          {"lock", c.lock},
-          {"topology", c.topology},
-          {"runs", c.runs},
-          {"violated", c.violated},
-          {"incomplete", c.incomplete},
-          {"violations", c.violations},
-          {"among_others", c.among_others},
-          {"stale_accesses", c.stale_accesses},
-          {"fenced", c.fenced},
-          {"recoveries_ns", std::move(recoveries)},
-          {"theory", c.theory.empty() ? json() : json(c.theory)},
-          {"agreeing", c.agreeing},
-          {"not_observed", c.not_observed},
-          {"stale_tokens", c.stale_tokens},
-          {"stuck", c.stuck},
-          {"stuck_expected", c.stuck_expected},
-          {"reasons", c.reasons}};
-}
-
-json scenario_json(const std::vector<fault_cell>& cells, const std::string& scenario) {
-  json all{{"scenario", scenario}};
-  for (const fault_cell& c : cells) {
-    if (c.scenario != scenario) continue;
-    json& shown = all["cells"].emplace_back(cell_json(c));
-    shown["recovery"] = recovery_text(c);
-    shown["recovered"] = c.recoveries_ns.size();
-    for (const std::string& reason : c.reasons) {
-      all["notes"].push_back(
-          markdown_text(fmt::format("{} on {}: {}", c.lock, c.topology, reason)));
-    }
-  }
-  return all;
-}
-
 }  // namespace
 
 std::vector<fault_cell> fault_cells(const std::vector<recorded_run>& runs) {
+  std::vector<row> locks;
+  locks.reserve(runs.size());
+  for (const recorded_run& run : runs) locks.push_back(from_content(run, lock_in));
+  locks = named(std::move(locks));
   std::vector<fault_cell> cells;
-  for (const recorded_run& run : runs) {
-    from_content(run, [&](const json& content) {
-      auto cell = std::find_if(cells.begin(), cells.end(),
-                               [&](const fault_cell& c) { return is_one(c, content); });
+  for (std::size_t i = 0; i < runs.size(); ++i) {
+    from_content(runs[i], [&](const json& content) {
+      const row& lock = locks[i];
+      fault_cell fresh;
+      fresh.scenario = content.at("run").at("scenario");
+      fresh.lock = lock.lock + lock.implementation.substr(implementation_summary(lock).size());
+      fresh.name = name_with_options(lock);
+      fresh.client_file = lock.client_file;
+      fresh.topology = content.at("run").at("topology");
+      auto cell = std::ranges::find_if(cells, [&fresh](const fault_cell& c) {
+        return c.scenario == fresh.scenario && c.name == fresh.name && c.topology == fresh.topology;
+      });
       if (cell == cells.end()) {
-        fault_cell fresh;
-        fresh.scenario = content.at("run").at("scenario");
-        fresh.lock = lock_of(content);
-        fresh.topology = content.at("run").at("topology");
+        fresh.origin = provenance_of_run(content);
         cell = cells.insert(cells.end(), std::move(fresh));
       }
       add_run(*cell, content);
     });
   }
   return cells;
-}
-
-std::string not_safe_text(const fault_cell& cell) {
-  return cell.untested == cell.runs ? "not tested" : "not fully tested";
-}
-
-std::string fault_matrix_markdown(const std::vector<fault_cell>& cells) {
-  std::string text;
-  for (const std::string& backend : distinct(cells, backend_name)) {
-    std::vector<fault_cell> its;
-    std::copy_if(cells.begin(), cells.end(), std::back_inserter(its),
-                 [&](const fault_cell& c) { return backend_name(c) == backend; });
-    text += fmt::format("{}{}", text.empty() ? "" : "\n", matrix(its));
-  }
-  json data;
-  for (const std::string& scenario : distinct(cells, &fault_cell::scenario)) {
-    data["scenarios"].push_back(scenario_json(cells, scenario));
-  }
-  return text + templates::filled({templates, templates::unchanged}, "fault_scenarios", data);
-}
-
-std::string fault_matrix_json(const std::vector<fault_cell>& cells) {
-  json all = json::array();
-  for (const fault_cell& c : cells) all.push_back(cell_json(c));
-  return all.dump(2, ' ', false, json::error_handler_t::replace) + "\n";
 }
 
 }  // namespace lockmark::report

@@ -9,8 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "harness/report/output.hpp"
+#include "harness/report/provenance.hpp"
 #include "harness/report/read.hpp"
-#include "harness/report/style.hpp"
 
 namespace lockmark::report {
 
@@ -18,7 +19,10 @@ namespace lockmark::report {
 struct fault_cell {
   std::string scenario;
   std::string lock;  // with its options: "NAME [release=del]"
+  std::string name;  // the same for people, with the name of an external client
+  std::string client_file;
   std::string topology;
+  provenance origin;
   std::uint64_t runs = 0;
   std::uint64_t violated = 0;        // runs with a violation of any kind
   std::uint64_t incomplete = 0;      // runs that could not be finished
@@ -47,15 +51,11 @@ std::vector<fault_cell> fault_cells(const std::vector<recorded_run>& runs);
 // again": for people, with the longest recovery.
 std::string verdict_text(const fault_cell& cell);
 
-// Why a lock without a violation is not called safe. REQUIRES: no run was safe.
-std::string not_safe_text(const fault_cell& cell);
-
-// One matrix per backend, with a row per lock and topology, then a table per scenario with theory
-// beside measurement.
-std::string fault_matrix_markdown(const std::vector<fault_cell>& cells);
-// The same for a terminal: a paragraph per scenario and lock, every figure with its name.
-std::string fault_matrix_text(const std::vector<fault_cell>& cells, std::size_t width,
-                              const style& look = {});
-std::string fault_matrix_json(const std::vector<fault_cell>& cells);
+// The result of `lockmark faults`. Markdown and HTML have one matrix per backend, and a table per
+// scenario that compares the predicted and the measured recovery. A terminal gets a paragraph per
+// scenario and lock. JSON, CSV and JUnit have one entry per cell. `skipped` says which scenarios
+// were not run and why. Throws usage_error if a run.json is incomplete.
+output faults_output(const std::vector<recorded_run>& runs,
+                     const std::vector<std::string>& skipped);
 
 }  // namespace lockmark::report

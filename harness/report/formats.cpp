@@ -6,6 +6,18 @@
 
 namespace lockmark::report {
 
+const json& look(const json& from, std::initializer_list<const char*> path) {
+  static const json unknown;
+  const json* at = &from;
+  for (const char* key : path) {
+    if (!at->is_object()) return unknown;
+    const auto found = at->find(key);
+    if (found == at->end()) return unknown;
+    at = &*found;
+  }
+  return *at;
+}
+
 bool is_true(const json& value) {
   return value.is_boolean() && value.get<bool>();
 }

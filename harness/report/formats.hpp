@@ -16,6 +16,7 @@
 #pragma once
 
 #include <cstdint>
+#include <initializer_list>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
@@ -25,6 +26,9 @@
 namespace lockmark::report {
 
 using json = nlohmann::ordered_json;
+
+// The value at the end of the path, or null. The reference lives as long as `from`.
+const json& look(const json& from, std::initializer_list<const char*> path);
 
 bool is_true(const json& value);
 std::uint64_t count_of(const json& value);  // 0 unless it is a count

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
+#include <set>
 
 #include "harness/base/lists.hpp"
 #include "harness/report/formats.hpp"
@@ -20,7 +22,7 @@ namespace {
 using outcome = test_case::outcome;
 using properties = std::vector<std::pair<std::string, std::string>>;
 
-properties provenance_of(const recorded_run& run) {
+properties properties_of(const recorded_run& run) {
   const json& p = run.content.at("provenance");
   properties all{{"run", run.name}};
   const auto add = [&all](const std::string& name, const json& value) {
@@ -124,6 +126,22 @@ json suite_json(const std::string& name, const std::vector<test_case>& cases) {
   return suite;
 }
 
+std::string client_of(const test_case& c) {
+  for (const auto& [name, value] : c.properties) {
+    if (name == "options.client" || name == "options.command") return value;
+  }
+  return "";
+}
+
+void tell_clients_apart(std::vector<test_case>& cases) {
+  std::map<std::string, std::set<std::string>> clients;
+  for (const test_case& c : cases) clients[c.name].insert(client_of(c));
+  for (test_case& c : cases) {
+    const std::string client = client_of(c);
+    if (clients.at(c.name).size() > 1 && !client.empty()) c.name += " (" + client + ")";
+  }
+}
+
 }  // namespace
 
 test_case test_case_of(const recorded_run& run) {
@@ -135,7 +153,7 @@ test_case test_case_of(const recorded_run& run) {
     const json& about = content.at("run");
     c.seconds = real_of(about.at("window_s")) + real_of(about.at("warmup_s"));
     c.started_utc = shown(about.at("started_utc"), "");
-    c.properties = provenance_of(run);
+    c.properties = properties_of(run);
     judge(run, r, c);
   });
   if (r.progress_note) c.properties.emplace_back("progress", r.progress);
@@ -163,9 +181,10 @@ std::string junit_xml(const std::vector<test_case>& cases) {
     std::vector<test_case> its;
     std::ranges::copy_if(cases, std::back_inserter(its),
                          [&](const test_case& c) { return suite_of(c) == name; });
+    tell_clients_apart(its);
     all["suites"].push_back(suite_json(name, its));
   }
-  return templates::filled({templates, xml_text}, "junit", all) + "\n";
+  return templates::filled({templates, markup_text}, "junit", all) + "\n";
 }
 
 }  // namespace lockmark::report

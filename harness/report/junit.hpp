@@ -8,28 +8,13 @@
 // Provenance is in <properties>: of the suite where all its cases agree, else of the case.
 #pragma once
 
-#include <cstdint>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "harness/report/read.hpp"
+#include "harness/report/test_case.hpp"
 
 namespace lockmark::report {
-
-struct test_case {
-  enum class outcome : std::uint8_t { passed, failed, error, skipped };
-
-  std::string scenario;
-  std::string name;  // "LOCK on TOPOLOGY"
-  outcome how = outcome::passed;
-  std::string type;     // unless passed: one word, such as "violation"
-  std::string message;  // unless passed: one sentence
-  std::string report;   // the text shown to a person
-  double seconds = 0;
-  std::string started_utc;
-  std::vector<std::pair<std::string, std::string>> properties;
-};
 
 // Throws usage_error if run.json is incomplete.
 test_case test_case_of(const recorded_run& run);
@@ -37,7 +22,8 @@ test_case test_case_of(const recorded_run& run);
 // A run that was requested but could not be measured.
 test_case unmeasured(std::string scenario, std::string name, std::string why);
 
-// Well-formed whatever the names contain. Suites in the order of their first case.
+// Well-formed whatever the names contain. Suites in the order of their first case. Cases of
+// different clients that share a name get the paths of those clients.
 std::string junit_xml(const std::vector<test_case>& cases);
 
 }  // namespace lockmark::report

@@ -161,14 +161,14 @@ TEST(junit, is_well_formed_whatever_it_holds) {
 
 // Character by character: XML 1.0 characters stay, all others are replaced.
 TEST(xml, escapes_and_replaces) {
-  EXPECT_EQ(xml_text("<a b=\"c\">&'"), "&lt;a b=&quot;c&quot;&gt;&amp;&apos;");
-  EXPECT_EQ(xml_text("tab\tline\n"), "tab\tline\n");
-  EXPECT_EQ(xml_text(std::string("\0", 1)), "\xef\xbf\xbd");
-  EXPECT_EQ(xml_text("\xe9t\xe9"), "\xef\xbf\xbdt\xef\xbf\xbd");
-  EXPECT_EQ(xml_text("\xe9\x94\x81"), "\xe9\x94\x81");
-  EXPECT_EQ(xml_text("\xe9\x94"), "\xef\xbf\xbd");
-  EXPECT_THAT(xml_text("\xf4\x90\x80\x80"), testing::MatchesRegex("(\xef\xbf\xbd)+"));
-  EXPECT_EQ(xml_text("\xef\xbf\xbe\xef\xbf\xbf"), "\xef\xbf\xbd\xef\xbf\xbd");
+  EXPECT_EQ(markup_text("<a b=\"c\">&'"), "&lt;a b=&quot;c&quot;&gt;&amp;&apos;");
+  EXPECT_EQ(markup_text("tab\tline\n"), "tab\tline\n");
+  EXPECT_EQ(markup_text(std::string("\0", 1)), "\xef\xbf\xbd");
+  EXPECT_EQ(markup_text("\xe9t\xe9"), "\xef\xbf\xbdt\xef\xbf\xbd");
+  EXPECT_EQ(markup_text("\xe9\x94\x81"), "\xe9\x94\x81");
+  EXPECT_EQ(markup_text("\xe9\x94"), "\xef\xbf\xbd");
+  EXPECT_THAT(markup_text("\xf4\x90\x80\x80"), testing::MatchesRegex("(\xef\xbf\xbd)+"));
+  EXPECT_EQ(markup_text("\xef\xbf\xbe\xef\xbf\xbf"), "\xef\xbf\xbd\xef\xbf\xbd");
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
+#include "harness/report/escape.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -21,30 +22,50 @@ std::string text_in(const fs::path& file) {
       file.string());
 }
 
-json parse(std::string_view text, const fs::path& file) {
-  try {
-    return json::parse(text);
-  } catch (const json::parse_error& e) {
-    throw usage_error("{}: invalid JSON at byte {}", file.string(), e.byte);
-  } catch (const json::out_of_range&) {
-    throw usage_error("{}: contains a number that is too large", file.string());
+// Copying or printing a deeply nested value would overflow the stack.
+bool is_too_deep(std::string_view text) {
+  constexpr int deepest = 64;
+  int depth = 0;
+  bool is_in_string = false;
+  for (std::size_t i = 0; i < text.size() && depth <= deepest; ++i) {
+    const char c = text[i];
+    if (c == '\\') ++i;
+    if (c == '"') is_in_string = !is_in_string;
+    if (!is_in_string) depth += c == '[' || c == '{' ? 1 : c == ']' || c == '}' ? -1 : 0;
   }
+  return depth > deepest;
 }
 
-void check_version(const fs::path& file, const json& content) {
-  const json version = content.is_object() ? content.value("schema_version", json()) : json();
-  if (!version.is_string()) {
-    throw usage_error("{}: has no schema_version; expected a run.json file written by lockmark",
-                      file.string());
+json parse(std::string_view text, const std::string& file) {
+  json content;
+  try {
+    content = json::parse(text);
+  } catch (const json::parse_error& e) {
+    throw usage_error("{}: invalid JSON at byte {}", file, e.byte);
+  } catch (const json::out_of_range&) {
+    throw usage_error("{}: contains a number that is too large", file);
   }
-  const auto text = version.get<std::string>();
-  if (text.substr(0, text.find('.')) != known_major) {
-    throw usage_error("{}: has schema_version {}, but this version of lockmark reads only {}.x",
-                      file.string(), text, known_major);
-  }
+  if (is_too_deep(text)) throw usage_error("{}: its JSON is nested too deeply", file);
+  return content;
 }
 
 }  // namespace
+
+json parse_result(std::string_view text, const std::string& file, const char* version_field,
+                  std::string_view kind) {
+  json content = parse(text, file);
+  const json version = content.is_object() ? content.value(version_field, json()) : json();
+  if (!version.is_string()) {
+    throw usage_error("{}: has no {}; expected {} file written by lockmark", file, version_field,
+                      kind);
+  }
+  const auto number = version.get<std::string>();
+  if (number.substr(0, number.find('.')) != known_major) {
+    throw usage_error("{}: has {} {}, but this version of lockmark reads only {}.x", file,
+                      version_field, terminal_text(number), known_major);
+  }
+  return content;
+}
 
 recorded_run read_run(const fs::path& path) {
   const fs::path file = fs::is_directory(path) ? path / "run.json" : path;
@@ -53,10 +74,15 @@ recorded_run read_run(const fs::path& path) {
 
 recorded_run run_in(std::string_view text, const fs::path& file) {
   recorded_run run;
-  run.content = parse(text, file);
-  check_version(file, run.content);
+  run.content = parse_result(text, file.string(), "schema_version", "a run.json");
   run.name = fs::weakly_canonical(file).parent_path().filename().string();
   return run;
+}
+
+void refuse_result(const std::string& file, std::string_view why) {
+  // The library's messages start with a code, such as "[json.exception.type_error.302] ".
+  if (why.starts_with("[json.")) why.remove_prefix(why.find(' ') + 1);
+  throw usage_error("{}: is damaged: {}", file, terminal_text(why));
 }
 
 void refuse_content(const recorded_run& run, const char* why) {

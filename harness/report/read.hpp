@@ -21,6 +21,14 @@ recorded_run read_run(const std::filesystem::path& path);
 // The same from the text of a run.json; `file` only names it and is not read.
 recorded_run run_in(std::string_view text, const std::filesystem::path& file);
 
+// Parses a saved result whose `version_field` must be 1.x. `kind` is what the file should be, such
+// as "a gate.json". Throws usage_error, which names `file`.
+nlohmann::ordered_json parse_result(std::string_view text, const std::string& file,
+                                    const char* version_field, std::string_view kind);
+
+// Throws usage_error for a saved result with a missing or malformed field.
+[[noreturn]] void refuse_result(const std::string& file, std::string_view why);
+
 [[noreturn]] void refuse_content(const recorded_run& run, const char* why);
 
 // What `read` makes of a run's content. Throws usage_error if it lacks something.

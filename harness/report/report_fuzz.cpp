@@ -97,6 +97,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   tell([&] { assert(!run_summary_terminal(run).empty()); });
   tell([&] { assert(run_markdown(run).size() <= most_markdown_bytes); });
   tell([&] { junit_xml({test_case_of(run)}); });
-  tell([&] { fault_matrix_markdown(fault_cells({run})); });
+  tell([&] { render(faults_output({run}, {}), "md"); });
+  tell([&] {
+    const output table = output_of_runs({row_of(run)}, language::english, false);
+    assert(render(table, "text", {80}).find('\033') == std::string::npos);
+  });
   return 0;
 }

@@ -149,10 +149,9 @@ void read_progress_and_errors(const json& verdict, row& r) {
 row read_row(const json& content) {
   const json& run = content.at("run");
   const json& verdict = content.at("verdict");
-  row r;
-  r.lock = run.at("lock");
+  row r = lock_in(content);
+  r.origin = provenance_of_run(content);
   r.topology = topology_of(run);
-  r.implementation = text_or_empty(run.at("implementation")) + options_of(content);
   r.scenario = text_or_empty(run.at("scenario"));
   for (std::size_t i = 0; i < r.values.size(); ++i) {
     r.values[i] = read_figure(figures()[i], content);
@@ -180,27 +179,6 @@ std::size_t place_of(std::string_view name) {
 }
 
 }  // namespace
-
-std::string label_of(const json& content) {
-  const json::json_pointer label("/provenance/server/client.label");
-  return content.contains(label) ? text_or_empty(content.at(label)) : "";
-}
-
-std::string options_of(const json& content) {
-  std::vector<std::string> all;
-  const std::string label = label_of(content);
-  if (!label.empty()) all.push_back(label);
-  for (const auto& [name, value] : content.at("provenance").at("lock_options").items()) {
-    if (!label.empty() && (name == "client" || name == "command")) continue;
-    all.push_back(fmt::format("{}={}", name, value.get<std::string>()));
-  }
-  return all.empty() ? "" : fmt::format(" [{}]", joined(all));
-}
-
-std::string name_with_options(const row& r) {
-  const auto options = r.implementation.rfind(" [");
-  return options == std::string::npos ? r.lock : r.lock + r.implementation.substr(options);
-}
 
 const std::optional<interval>& row::interval_of(const figure& f) const {
   static const std::optional<interval> none;
@@ -255,11 +233,12 @@ std::vector<row> by_backend(std::vector<row> rows, std::span<const std::string_v
   const auto group = [](const row& r) { return std::pair(r.scenario, r.sweep); };
   const auto scenarios = distinct(rows, group);
   const auto topologies = distinct(rows, &row::topology);
-  const auto locks = distinct(rows, &row::lock);
+  const auto lock = [](const row& r) { return std::pair(r.lock, r.client_source()); };
+  const auto locks = distinct(rows, lock);
   const auto place = [&](const row& r) {
     const std::string_view backend = std::string_view(r.lock).substr(0, r.lock.find('/'));
     return std::tuple(std::ranges::find(scenarios, group(r)), std::ranges::find(backends, backend),
-                      std::ranges::find(locks, r.lock), std::ranges::find(topologies, r.topology));
+                      std::ranges::find(locks, lock(r)), std::ranges::find(topologies, r.topology));
   };
   std::stable_sort(rows.begin(), rows.end(),
                    [&](const row& a, const row& b) { return place(a) < place(b); });

@@ -14,6 +14,7 @@
 #include "harness/base/messages.hpp"
 #include "harness/report/caveats.hpp"
 #include "harness/report/figures.hpp"
+#include "harness/report/provenance.hpp"
 #include "harness/report/read.hpp"
 
 namespace lockmark::report {
@@ -29,9 +30,15 @@ struct interval {
 struct row {
   std::string run;                // the folder's name
   std::vector<std::string> runs;  // of several that were made one row; else empty
-  std::string lock;
+  std::string lock;               // "exec/lock" for the user's own client
+  // Of the user's own client.
+  std::string client_file;     // options.client
+  std::string client_command;  // if a command started it instead
+  std::string client_label;    // the name that it reported, if any
+  std::string name;            // set by named(); read it with name_of_lock()
+  provenance origin;
   std::string topology;
-  std::string implementation;
+  std::string implementation;  // ends with the options, as in "two scripts [release=del]"
   std::string scenario;
   std::string sweep;         // "hold=5ms" in a table with --sweep; otherwise empty
   std::string connections;   // empty if no mode applies
@@ -40,9 +47,9 @@ struct row {
   std::string durability;  // of its servers' data, as these are set; empty: not known
   bool at_rate = false;  // attempts arrived by a rate: the speed is in the waits, not in the grants
   bool complete = false;
-  bool valid = false;  // false for an incomplete run
-  bool bound = false;  // the harness was the limit: rates are lower, times upper bounds
-  affected_metrics affected;        // by `bound`
+  bool valid = false;         // false for an incomplete run
+  bool bound = false;         // the harness was the limit: rates are lower, times upper bounds
+  affected_metrics affected;  // by `bound`
   std::optional<message> untested;  // why the lock's verdict could not have been another one
   std::vector<message> reasons;     // of both verdicts
   std::string progress;  // "ok", "unconfirmed", "expected" or "stuck"; empty: not recorded
@@ -68,6 +75,13 @@ struct row {
   std::string cell(std::string_view name) const;
   // The row has no run, and its reasons say why.
   bool is_unmeasured() const { return run.empty() && !complete; }
+  bool is_own_client() const { return lock == "exec/lock"; }
+  const std::string& client_source() const {
+    return client_file.empty() ? client_command : client_file;
+  }
+  // The adapter protocol has no safety class, so that of the user's own client is only a default.
+  bool declares_safety() const { return !is_own_client(); }
+  std::string shown_safety() const { return declares_safety() ? safety_class : "undeclared"; }
   bool stuck() const { return progress == "stuck"; }
   // A violation was found, or the lock was stuck.
   bool failed() const;
@@ -76,14 +90,25 @@ struct row {
 // The number of a run's violations that are stale fencing tokens without an overlap of holds.
 std::uint64_t token_findings(const nlohmann::ordered_json& content);
 
-// The options that make a run's lock a different one: " [indexed=false]", or nothing.
-std::string options_of(const nlohmann::ordered_json& content);
+// A row with only the members that identify the lock of a run. Throws json's exception.
+row lock_in(const nlohmann::ordered_json& content);
 
-// The name that the user's adapter gave itself, or nothing.
-std::string label_of(const nlohmann::ordered_json& content);
+// The name for people. The user's own client is named by its label, or else by its file. A shipped
+// client includes the chosen version, as in "exec/redisson@3.52.0".
+std::string name_of_lock(const recorded_run& run);
+std::string name_of_lock(const row& r);
+
+// The options that make a lock a different one: " [indexed=false]", or nothing.
+std::string options_text(const row& r);
 
 // A lock with options counts as a separate lock: "memory/semaphore [places=2]".
 std::string name_with_options(const row& r);
+
+// `implementation` without the options.
+std::string implementation_summary(const row& r);
+
+// Sets the `name` of each row. Different clients that share a name are told apart by their paths.
+std::vector<row> named(std::vector<row> rows);
 
 // Throws usage_error if run.json is incomplete.
 row row_of(const recorded_run& run);

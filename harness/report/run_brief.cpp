@@ -5,6 +5,7 @@
 #include <array>
 #include <cmath>
 #include <fstream>
+#include <utility>
 
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
@@ -100,18 +101,20 @@ std::string run_brief(const recorded_run& run, const std::filesystem::path& fold
     copy_lines(full, label, label, lines);
   }
   copy_lines(full, "figures", "measurement", lines);
+  copy_lines(full, "setup", "setup", lines);
 
-  std::string text = run_title(run) + "\n";
+  std::string text = joined(terminal_lines(run_title(run), width), {}, "\n") + "\n";
   for (run_line& line : lines) {
-    for (const std::string& part : wrapped(line.text, room)) {
+    for (const std::string& part : terminal_lines(line.text, room)) {
       text += fmt::format("  {:<{}}{}\n", line.label, brief_label_width - 2,
                           look.paint(part, line.shade));
       line.label.clear();
     }
   }
-  // A command is never wrapped, so that it can be copied.
-  if (!next_command.empty()) {
-    text += fmt::format("  {:<{}}{}\n", "next", brief_label_width - 2, next_command);
+  if (next_command.empty()) return text;
+  std::string label = "next";
+  for (const std::string& part : command_lines("", next_command, room)) {
+    text += fmt::format("  {:<{}}{}\n", std::exchange(label, ""), brief_label_width - 2, part);
   }
   return text;
 }

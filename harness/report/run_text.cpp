@@ -160,6 +160,8 @@ json data_of(const json& content, const row& r) {
   }
   data["examples"] = std::move(examples);
   if (content.contains("marks") && !content.at("marks").empty()) data["marks"][0]["first"] = true;
+  data["safety_is"] = r.declares_safety() ? r.safety_class : "the client declares no safety class";
+  data["origin"] = joined(provenance_lines(r.origin), {}, "; ");
   data["cause"] = fault_at_violation(content);
   data["success"] = success_text(content, r);
   data["rate"] = rate_text_of(content, r);
@@ -171,10 +173,7 @@ json data_of(const json& content, const row& r) {
 
 // A line of the template is one of the text.
 std::string on_one_line(const std::string& text) {
-  std::string line = text;
-  std::ranges::replace_if(
-      line, [](char c) { return c == '\n' || c == '\t'; }, ' ');
-  return line;
+  return terminal_text(text);
 }
 
 std::vector<run_line> lines_of(const json& data, const row& r) {
@@ -195,9 +194,7 @@ std::vector<run_line> lines_of(const json& data, const row& r) {
 std::string title_of(const json& content) {
   const json& run = content.at("run");
   const json& scenario = run.at("scenario");
-  const std::string label = label_of(content);
-  return fmt::format("{}{}{} on {}", run.at("lock").get<std::string>(),
-                     label.empty() ? "" : " [" + label + "]",
+  return fmt::format("{}{} on {}", name_of_lock(lock_in(content)),
                      scenario.is_null() ? "" : ", " + scenario.get<std::string>(),
                      run.at("target").get<std::string>());
 }
@@ -224,14 +221,14 @@ std::string run_summary_terminal(const recorded_run& run, std::size_t width, con
   const row r = row_of(run);
   return from_content(run, [&](const json& content) {
     constexpr std::size_t indent = 11;
-    std::string text = title_of(content) + "\n";
+    std::string text = joined(terminal_lines(title_of(content), width), {}, "\n") + "\n";
     std::vector<run_line> lines = lines_of(data_of(content, r), r);
     // What scrolled away is what matters most.
     const auto verdict = std::ranges::find(lines, "verdict", &run_line::label);
     if (verdict != lines.end()) lines.push_back(*verdict);
     for (const run_line& l : lines) {
       std::string label = l.label;
-      for (const std::string& part : wrapped(l.text, width - indent)) {
+      for (const std::string& part : terminal_lines(l.text, width - indent)) {
         text += fmt::format("{:<{}}{}\n", label, indent, look.paint(part, l.shade));
         label.clear();
       }

@@ -6,6 +6,7 @@
 
 #include "harness/report/run_text.hpp"
 #include "harness/report/table/table.hpp"
+#include "harness/report/testing/rendered.hpp"
 #include "harness/report/testing/sample_rows.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"
@@ -55,7 +56,7 @@ TEST(style, of_the_verdict) {
 // The table: violations and invalid rows. The columns do not move.
 TEST(style, of_the_table) {
   const std::string painted = table_terminal(all_kinds(), 200, language::english, marks);
-  EXPECT_THAT(painted, HasSubstr("    3<end>  <doubtful>INVALID"));
+  EXPECT_THAT(painted, HasSubstr("    <bad>3<end>  <doubtful>INVALID"));
   EXPECT_THAT(painted, Not(HasSubstr("0<end>")));
   std::string plain = table_terminal(all_kinds(), 200);
   std::string stripped = without_marks(painted);

@@ -7,8 +7,6 @@
 #include <cmath>
 #include <stdexcept>
 
-#include "harness/report/table/language.hpp"
-
 namespace lockmark::report {
 namespace {
 
@@ -25,12 +23,6 @@ std::string three_digits(double value) {
   const std::string shown = value.is_structured() ? value.type_name() : value.dump();
   throw nlohmann::ordered_json::type_error::create(302, fmt::format("{} is not a {}", shown, what),
                                                    &value);
-}
-
-// Spreadsheets evaluate such a cell even if it is quoted; a leading apostrophe keeps it text.
-bool looks_like_formula(std::string_view text) {
-  const auto first = text.find_first_not_of(" \t\r\n");
-  return first != text.npos && text.find_first_of("=+-@") == first;
 }
 
 // Means have fractions of nanoseconds.
@@ -105,12 +97,9 @@ std::string time_text(const nlohmann::ordered_json& value, bool bound) {
 
 std::string csv_cell(const nlohmann::ordered_json& value) {
   if (value.is_null()) return "";
-  std::string text = value.is_string() ? value.get<std::string>() : value.dump();
-  if (value.is_string() && looks_like_formula(text)) text.insert(text.begin(), '\'');
-  if (text.find_first_of(",\"\r\n") == std::string::npos) return text;
-  std::string quoted = "\"";
-  for (const char c : text) quoted += c == '"' ? std::string("\"\"") : std::string(1, c);
-  return quoted + "\"";
+  // A number stays a number, even if it is negative.
+  if (value.is_primitive() && !value.is_string()) return value.dump();
+  return csv_text(value.is_string() ? value.get<std::string>() : value.dump());
 }
 
 std::string sparkline(const std::vector<double>& values) {
@@ -121,23 +110,6 @@ std::string sparkline(const std::vector<double>& values) {
     line += blocks.at(static_cast<std::size_t>(std::ceil(share * (blocks.size() - 1))));
   }
   return line;
-}
-
-std::vector<std::string> wrapped(std::string_view text, std::size_t width) {
-  std::vector<std::string> lines;
-  while (display_width(text) > width) {
-    std::size_t at = text.find(' ', 1);
-    for (std::size_t next = at;
-         next != std::string_view::npos && display_width(text.substr(0, next)) <= width;
-         next = text.find(' ', next + 1)) {
-      at = next;
-    }
-    if (at == std::string_view::npos) break;
-    lines.emplace_back(text.substr(0, at));
-    text.remove_prefix(at + 1);
-  }
-  lines.emplace_back(text);
-  return lines;
 }
 
 }  // namespace lockmark::report

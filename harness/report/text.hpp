@@ -8,6 +8,9 @@
 #include <string_view>
 #include <vector>
 
+#include "harness/report/escape.hpp"
+#include "harness/report/wrap.hpp"
+
 namespace lockmark::report {
 
 // Nanoseconds; if `censored`, a lower bound.
@@ -42,12 +45,5 @@ std::string csv_cell(const nlohmann::ordered_json& value);
 
 // One block character per value, from 0 to the largest value. Values of 0 or less are blank.
 std::string sparkline(const std::vector<double>& values);
-
-// Lines of at most `width` columns, broken at spaces; longer words stay whole.
-std::vector<std::string> wrapped(std::string_view text, std::size_t width);
-
-// Untrusted text inside XML 1.0, for element content and for attributes in double quotes: markup is
-// escaped; control characters and invalid UTF-8, which XML cannot hold, become U+FFFD.
-std::string xml_text(const std::string& text);
 
 }  // namespace lockmark::report

@@ -6,6 +6,7 @@
 #include "harness/report/run_text.hpp"
 #include "harness/report/table/closing.hpp"
 #include "harness/report/table/table.hpp"
+#include "harness/report/testing/rendered.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"
 
@@ -41,13 +42,13 @@ TEST(verdict_outputs, a_stale_token_is_not_called_an_overlap) {
   run::sample_run s;
   s.r.found.stale_tokens = 2;
   const recorded_run one{"one", run::to_json(s.r)};
-  for (const std::string& text : {fault_matrix_text(fault_cells({one}), 200),
+  for (const std::string& text : {render(faults_output({one}, {}), "text"),
                                   runs_markdown({row_of(one)}), run_summary_terminal(one)}) {
     EXPECT_THAT(text, HasSubstr("fencing token"));
     EXPECT_THAT(text, Not(HasSubstr("overlapped")));
   }
   s.r.found.certain_violations = 2;
-  EXPECT_THAT(fault_matrix_text(fault_cells({{"two", run::to_json(s.r)}}), 200),
+  EXPECT_THAT(render(faults_output({{"two", run::to_json(s.r)}}, {}), "text"),
               HasSubstr("2 holds overlapped with another client's hold"));
 }
 

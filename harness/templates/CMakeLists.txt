@@ -7,9 +7,9 @@ set(lm_embed ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake CACHE INTERNAL "")
 # lockmark_templates(LIBRARY NAMESPACE [SUBFOLDER]): the *.mustache of the folder as
 # NAMESPACE::templates (see fill.hpp), compiled into the library.
 function(lockmark_templates library namespace)
-  set(output ${CMAKE_CURRENT_BINARY_DIR}/generated/templates.cpp)
+  set(output ${CMAKE_CURRENT_BINARY_DIR}/generated/${ARGN}templates.cpp)
   string(JOIN / folder ${CMAKE_CURRENT_SOURCE_DIR} ${ARGN})
-  file(GLOB texts CONFIGURE_DEPENDS ${folder}/*.mustache)
+  file(GLOB texts CONFIGURE_DEPENDS ${folder}/*.mustache ${folder}/*.css)
   add_custom_command(
     OUTPUT ${output}
     COMMAND ${CMAKE_COMMAND} -DSOURCE=${folder} -DNAMESPACE=${namespace}

@@ -126,10 +126,6 @@ std::string filled(const kind& of, std::string_view name, const json& content) {
   return lines;
 }
 
-std::string in_markup(const std::string& text) {
-  return kainjow::mustache::html_escape(text);
-}
-
 std::string unchanged(const std::string& text) {
   return text;
 }

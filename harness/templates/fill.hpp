@@ -41,8 +41,6 @@ struct kind {
 // Throws std::logic_error for a template with mistakes, std::out_of_range if there is none.
 std::string filled(const kind& of, std::string_view name, const json& data);
 
-// For HTML and XML.
-std::string in_markup(const std::string& text);
 // For templates whose formats escape.
 std::string unchanged(const std::string& text);
 

@@ -30,6 +30,12 @@ std::optional<std::string> shouted(const std::string& format, const json& value,
   return value.is_null() ? "?" : value.is_string() ? value.get<std::string>() + "!" : value.dump();
 }
 
+std::string in_markup(const std::string& text) {
+  std::string safe;
+  for (const char c : text) safe += c == '<' ? "&lt;" : c == '>' ? "&gt;" : std::string(1, c);
+  return safe;
+}
+
 const kind page{samples, in_markup, shouted};
 
 TEST(fill, escapes_values_unless_the_template_says_otherwise) {

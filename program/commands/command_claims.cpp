@@ -96,15 +96,14 @@ claims::evidence gather(const context& c, const claims_options& g, const claims:
 
 bool save_claims(const std::filesystem::path& out, const std::vector<claims::tested>& all) {
   create_private_folders(out);
-  const bool page = save(out / "claims.md", claims::to_markdown(all));
-  return save(out / "claims.json", claims::to_json(all)) && page;
+  const report::output result = claims::output_of(all, "lockmark");
+  const bool page = save(out / "claims.md", report::render(result, "md"));
+  return save(out / "claims.json", report::render(result, "json")) && page;
 }
 
 std::string shown(const context& c, const std::string& format,
                   const std::vector<claims::tested>& all) {
-  if (format == "json") return claims::to_json(all);
-  if (format == "md") return claims::to_markdown(all);
-  return claims::to_text(all, width_of(stdout), own_name(c));
+  return report::render(claims::output_of(all, own_name(c)), format, {width_of(stdout)});
 }
 
 int put_to_the_test(const context& c, const claims_options& g) {

@@ -76,21 +76,15 @@ class matrix_maker {
   const faults_options& given_;
   std::filesystem::path out_;
   std::vector<report::recorded_run> runs_;
-  std::string skipped_;  // a Markdown list
+  std::vector<std::string> skipped_;
   int failures_ = 0;
 };
-
-std::string shown(const std::string& format, const std::vector<report::fault_cell>& cells) {
-  if (format == "json") return report::fault_matrix_json(cells);
-  if (format == "md") return report::fault_matrix_markdown(cells);
-  return report::fault_matrix_text(cells, width_of(stdout), style_of(screen_of(stdout)));
-}
 
 int matrix_maker::make() {
   const auto [trials, skipped] = select_faults(context_.known, given_);
   for (const std::string& line : skipped) {
     fmt::print(stderr, "skipped for {}\n", line);
-    skipped_ += fmt::format("* {}\n", line);
+    skipped_.push_back(line);
   }
   if (trials.empty()) {
     throw usage_error(
@@ -101,7 +95,8 @@ int matrix_maker::make() {
     if (interrupts() == 0) run(t);
   }
   const auto cells = report::fault_cells(runs_);
-  print_result(shown(page_format(given_.format), cells));
+  print_result(report::render(report::faults_output(runs_, {}), page_format(given_.format),
+                              {width_of(stdout), style_of(screen_of(stdout))}));
   fmt::print(stderr, "matrix and run folders: {}\n", out_.string());
   if (failures_ > 0) return 2;
   if (interrupts() > 0) return 3;
@@ -130,10 +125,9 @@ void matrix_maker::run(const trial& t) {
 }
 
 void matrix_maker::save() {
-  const auto cells = report::fault_cells(runs_);
-  const std::string skips = skipped_.empty() ? "" : "\n## Skipped scenarios\n\n" + skipped_;
-  const bool page = cli::save(out_ / "faults.md", report::fault_matrix_markdown(cells) + skips);
-  if (!cli::save(out_ / "faults.json", report::fault_matrix_json(cells)) || !page) ++failures_;
+  const report::output result = report::faults_output(runs_, skipped_);
+  const bool page = cli::save(out_ / "faults.md", report::render(result, "md"));
+  if (!cli::save(out_ / "faults.json", report::render(result, "json")) || !page) ++failures_;
 }
 
 }  // namespace

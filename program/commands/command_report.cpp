@@ -67,12 +67,8 @@ int print_trend(const std::vector<gate::history_record>& history, const std::str
     throw usage_error(
         "--format {} does not apply to a gate history; use text, md, csv, json or html", format);
   }
-  const report::sheet trend = gate::trend_sheet(history);
-  print_result(format == "md"    ? report::sheet_markdown(trend)
-               : format == "csv" ? gate::otava_csv(history)
-               : format == "json"
-                   ? gate::trend_json(history)
-                   : report::sheet_terminal(trend, width_of(stdout), style_of(screen_of(stdout))));
+  print_result(report::render(gate::output_of(history), format,
+                              {width_of(stdout), style_of(screen_of(stdout))}));
   return 0;
 }
 
@@ -81,7 +77,7 @@ int write_html(const report_options& g) {
   const std::vector<std::filesystem::path> runs(g.runs.begin(), g.runs.end());
   const auto history = history_in(g);
   const std::string page =
-      history.empty() ? report::html::page(runs) : report::sheet_html(gate::trend_sheet(history));
+      history.empty() ? report::html::page(runs) : report::render(gate::output_of(history), "html");
   if (file) {
     file.write(page);
   } else {
@@ -96,7 +92,7 @@ int print_report(const context& c, const report_options& g) {
   std::vector<report::recorded_run> runs;
   for (const std::string& path : g.runs) runs.push_back(report::read_run(path));
   if (g.format == "faults") {
-    fmt::print("{}", report::fault_matrix_markdown(report::fault_cells(runs)));
+    fmt::print("{}", report::render(report::faults_output(runs, {}), "md"));
     return 0;
   }
   if (runs.size() == 1 && (g.format == "md" || g.format == "text")) {
@@ -115,12 +111,8 @@ int print_report(const context& c, const report_options& g) {
   std::vector<report::row> rows;
   for (const auto& r : runs) rows.push_back(with_backend_labels(report::row_of(r)));
   rows = report::ranked(std::move(rows));
-  fmt::print("{}", g.format == "md"    ? report::runs_markdown(rows)
-                   : g.format == "csv" ? report::table_csv(rows)
-                   : g.format == "json"
-                       ? report::table_json(rows)
-                       : report::table_terminal(rows, width_of(stdout), language::english,
-                                                style_of(screen_of(stdout))));
+  fmt::print("{}", report::render(report::output_of_runs(rows, language::english, false), g.format,
+                                  {width_of(stdout), style_of(screen_of(stdout))}));
   return 0;
 }
 

@@ -1,10 +1,11 @@
 // The result of an audit as a page with a sequence diagram for each case.
 #include <algorithm>
-#include <array>
 
 #include "harness/audit/report/formats.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/report/html/template.hpp"
+#include "harness/report/escape.hpp"
+#include "harness/report/sheet/shell.hpp"
+#include "harness/templates/fill.hpp"
 
 namespace lockmark::audit {
 
@@ -43,10 +44,9 @@ page_data diagram_data(const std::vector<trace_event>& events) {
 }
 
 page_data group_data(const audit_result& r, const finding_group& g) {
-  constexpr std::array<const char*, 4> classes{"plain", "good", "doubtful", "bad"};
   page_data data{
       {"verdict", name_of(g.is)},
-      {"tone", g.is_accepted ? "doubtful" : classes.at(static_cast<std::size_t>(tone_of(g.is)))},
+      {"tone", report::box_class(g.is_accepted ? report::tone::doubtful : tone_of(g.is))},
       {"finding", g.finding},
       {"accepted", g.is_accepted}};
   for (const case_result* c : g.cases) {
@@ -54,7 +54,7 @@ page_data group_data(const audit_result& r, const finding_group& g) {
                   {"about", c->title},
                   {"is_open", c == g.cases.front() && c->fails_audit()},
                   {"is_skipped", g.is == verdict::skip},
-                  {"rerun", rerun_hint(r, *c)}};
+                  {"rerun", rerun_hint(r, *c) + " " + rerun_command(r, *c)}};
     if (!c->shown.events.empty()) one["diagram"] = diagram_data(c->shown.events);
     data["cases"].push_back(std::move(one));
   }
@@ -64,23 +64,19 @@ page_data group_data(const audit_result& r, const finding_group& g) {
 }  // namespace
 
 std::string audit_html(const audit_result& r) {
-  const bool fails = std::ranges::any_of(r.cases, &case_result::fails_audit);
-  page_data data{{"title", title_of(r)},
-                 {"summary", summary_of(r)},
-                 {"overall", fails           ? "bad"
-                             : r.is_complete ? "good"
-                                             : "doubtful"},
+  page_data data{{"summary", summary_of(r)},
+                 {"overall", report::box_class(overall_tone(r))},
                  {"method", method_of(r)},
-                 {"notes", r.notes},
-                 {"started", r.started_utc},
-                 {"report_css", report::html::assets.at("report_css")},
-                 {"lockmark_version", report::html::assets.at("lockmark_version")}};
+                 {"notes", r.notes}};
   for (const verdict v :
        {verdict::fail, verdict::inconclusive, verdict::limit, verdict::pass, verdict::skip}) {
     for (const finding_group& g : grouped(r, v)) data["groups"].push_back(group_data(r, g));
   }
-  const lockmark::templates::kind markup{templates, lockmark::templates::in_markup};
-  return lockmark::templates::filled(markup, "audit", data) + "\n";
+  const lockmark::templates::kind markup{templates, report::markup_text};
+  return report::html_document({.title = "Audit of " + title_of(r),
+                                .footer = report::provenance_lines(provenance_of(r)),
+                                .style = lockmark::templates::filled(markup, "audit_style", {}),
+                                .main = lockmark::templates::filled(markup, "audit", data)});
 }
 
 }  // namespace lockmark::audit

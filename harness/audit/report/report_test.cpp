@@ -7,6 +7,7 @@
 #include "harness/audit/report/accepted.hpp"
 #include "harness/audit/report/formats.hpp"
 #include "harness/base/errors.hpp"
+#include "harness/report/testing/rendered.hpp"
 
 namespace lockmark::audit {
 namespace {
@@ -28,8 +29,61 @@ audit_result sample_audit() {
   return r;
 }
 
+std::string audit_junit(const audit_result& r) {
+  return report::render(output_of(r, false), "junit");
+}
+
+audit_result audit_of_a_client() {
+  audit_result r = sample_audit();
+  r.lock = "exec/lock";
+  r.client_file = "src/mine.py";
+  r.rerun = "lockmark audit --client src/mine.py --on redis://127.0.0.1:6379 --accept known.txt";
+  r.started_utc = "2026-11-21T10:00:00Z";
+  r.cpu = "EPYC (2 cores)";
+  r.server_version = "Redis 7.0.15";
+  r.lockmark_version = "0.9.9";
+  r.took = std::chrono::microseconds{2'500'400};
+  r.cases.back().is_accepted = true;
+  r.cases[2].shown.events.back().text = "\033[2J" + std::string(100, 'x');
+  return r;
+}
+
+TEST(audit_report, is_the_same_after_it_was_saved) {
+  const report::output result = output_of(audit_of_a_client(), true);
+  audit_result read = read_audit(report::render(result, "json"), "audit.json");
+  read.saved_json.clear();
+  report::expect_same_formats(result, output_of(read, true));
+  report::expect_in_every_format(result, report::sample_origin_texts());
+  report::expect_in_every_format(result, {"mine.py"});
+}
+
+TEST(audit_report, reads_version_1_0) {
+  auto old = nlohmann::ordered_json::parse(audit_json(audit_of_a_client()));
+  old["schema"] = "1.0";
+  old["lock"] = "exec/lock [orders]";
+  for (const char* name :
+       {"name", "client_file", "rerun", "cpu", "server_version", "lockmark_version"})
+    old.erase(name);
+  const report::output result = output_of(read_audit(old.dump(), "audit.json"), false);
+  EXPECT_EQ(report::render(result, "json"), old.dump());
+  EXPECT_THAT(report::render(result, "text"), testing::StartsWith("orders on memory:"));
+  EXPECT_THAT(report::render(result, "text"), HasSubstr("Rerun with: --case release.reset.1"));
+}
+
+TEST(audit_report, survives_a_damaged_file) {
+  report::expect_survives_damage(audit_json(audit_of_a_client()), [](const std::string& text) {
+    return output_of(read_audit(text, "saved.json"), false);
+  });
+}
+
+TEST(audit_report, fits_80_columns) {
+  const std::string text = report::render(output_of(audit_of_a_client(), true), "text", {80});
+  report::expect_lines_fit(text, 80);
+  EXPECT_THAT(text, Not(HasSubstr("\033")));
+}
+
 TEST(audit_report, shows_one_trace_for_each_finding) {
-  const std::string text = audit_text(sample_audit(), 100, {}, false);
+  const std::string text = report::render(output_of(sample_audit(), false), "text", {100});
   EXPECT_THAT(text, HasSubstr("FAIL   release.reset.1: deletes a lock\n"
                               "           0 ms  A    GET <script> -> \"a\"\n"
                               "         402 ms  A  ** paused\n"

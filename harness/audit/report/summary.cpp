@@ -6,6 +6,7 @@
 #include "harness/audit/report/formats.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/quantity.hpp"
+#include "harness/report/row.hpp"
 
 namespace lockmark::audit {
 
@@ -28,8 +29,30 @@ report::tone tone_of(verdict v) {
   return v == verdict::skip ? report::tone::plain : report::tone::doubtful;
 }
 
+std::string lock_name_of(const audit_result& r) {
+  // `lock` is "exec/lock [LABEL]" if the client has a label.
+  const std::size_t bracket = r.lock.find(" [");
+  report::row lock;
+  lock.lock = r.lock.substr(0, bracket);
+  lock.client_file = r.client_file;
+  if (bracket != std::string::npos) {
+    lock.client_label = r.lock.substr(bracket + 2, r.lock.size() - bracket - 3);
+  }
+  return report::name_of_lock(lock);
+}
+
+report::provenance provenance_of(const audit_result& r) {
+  return {r.started_utc, r.cpu, r.server_version, r.client, r.lockmark_version};
+}
+
+report::tone overall_tone(const audit_result& r) {
+  if (std::ranges::any_of(r.cases, &case_result::fails_audit)) return report::tone::bad;
+  return r.is_complete ? report::tone::good : report::tone::doubtful;
+}
+
 std::string title_of(const audit_result& r) {
-  return fmt::format("{}{} on {}", r.lock, r.client.empty() ? "" : " (" + r.client + ")", r.target);
+  return fmt::format("{}{} on {}", lock_name_of(r), r.client.empty() ? "" : " (" + r.client + ")",
+                     r.target);
 }
 
 std::string summary_of(const audit_result& r) {
@@ -43,7 +66,7 @@ std::string summary_of(const audit_result& r) {
   const auto accepted = std::ranges::count_if(r.cases, &case_result::is_accepted);
   if (accepted > 0) parts.front() += fmt::format(" ({} accepted)", accepted);
   return fmt::format("{} in {:.0f} s", joined(parts),
-                     std::chrono::duration<double>(r.took).count());
+                     static_cast<double>(r.took / std::chrono::milliseconds{1}) / 1000);
 }
 
 std::string method_of(const audit_result& r) {
@@ -53,10 +76,15 @@ std::string method_of(const audit_result& r) {
       r.features, config::print_duration(r.lease), config::print_duration(r.session_timeout));
 }
 
+// Version 1.0 of audit.json does not have the command.
 std::string rerun_hint(const audit_result& r, const case_result& c) {
-  std::string command = fmt::format("Rerun: {} --case {}", r.rerun, c.id);
-  if (c.shown.is != verdict::fail) return command;
-  return fmt::format("Reproduced {} of {} times. {}", c.failures, c.attempts, command);
+  const char* const hint = r.rerun.empty() ? "Rerun with:" : "Rerun:";
+  if (c.shown.is != verdict::fail) return hint;
+  return fmt::format("Reproduced {} of {} times. {}", c.failures, c.attempts, hint);
+}
+
+std::string rerun_command(const audit_result& r, const case_result& c) {
+  return fmt::format("{}{}--case {}", r.rerun, r.rerun.empty() ? "" : " ", c.id);
 }
 
 }  // namespace lockmark::audit

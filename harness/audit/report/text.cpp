@@ -21,7 +21,9 @@ constexpr std::size_t usual_trace_events = 24;
 std::string id_list(std::span<const case_result* const> cases) {
   const auto split = [](const std::string& id) {
     const auto dot = id.rfind('.');
-    const bool is_numbered = id.find_first_not_of("0123456789", dot + 1) == std::string::npos;
+    const std::size_t digits = id.size() - (dot + 1);
+    const bool is_numbered = digits > 0 && digits < 9 &&
+                             id.find_first_not_of("0123456789", dot + 1) == std::string::npos;
     return std::pair{id.substr(0, dot), is_numbered ? std::stoi(id.substr(dot + 1)) : -1};
   };
   std::vector<std::string> parts;
@@ -41,11 +43,13 @@ std::string id_list(std::span<const case_result* const> cases) {
 class text_writer {
  public:
   text_writer(const audit_result& r, std::size_t width, const report::style& look)
-      : result_(r), width_(std::max<std::size_t>(width, 60)), look_(look) {}
+      : result_(r), width_(std::max<std::size_t>(width, 40)), look_(look) {}
 
   std::string write(bool is_verbose) {
     add_wrapped(title_of(result_), 0);
     add_wrapped(method_of(result_), 0);
+    for (const std::string& line : report::provenance_lines(provenance_of(result_)))
+      add_wrapped(line, 0);
     text_ += '\n';
     if (is_verbose) {
       for (const case_result& c : result_.cases) add_case(c);
@@ -55,13 +59,15 @@ class text_writer {
     text_ += '\n';
     for (const std::string& note : result_.notes) add_wrapped("Note: " + note, 0);
     const bool fails = std::ranges::any_of(result_.cases, &case_result::fails_audit);
-    return text_ +
-           look_.paint(summary_of(result_), fails ? report::tone::bad : report::tone::good) + '\n';
+    for (const std::string& line : report::terminal_lines(summary_of(result_), width_)) {
+      text_ += look_.paint(line, fails ? report::tone::bad : report::tone::good) + '\n';
+    }
+    return text_;
   }
 
  private:
   void add_wrapped(const std::string& text, std::size_t indent) {
-    for (const std::string& line : report::wrapped(text, width_ - indent)) {
+    for (const std::string& line : report::terminal_lines(text, width_ - indent)) {
       text_ += std::string(indent, ' ') + line + '\n';
     }
   }
@@ -69,18 +75,20 @@ class text_writer {
   void add_verdict(verdict v, const std::string& text) {
     const std::string label = fmt::format("{:<{}} ", name_of(v), verdict_columns - 1);
     std::string start = look_.paint(label, tone_of(v));
-    for (const std::string& line : report::wrapped(text, width_ - label.size())) {
+    for (const std::string& line : report::terminal_lines(text, width_ - label.size())) {
       text_ += std::exchange(start, std::string(verdict_columns, ' ')) + line + '\n';
     }
   }
 
-  // The command stays on one line, so that it can be copied.
   void add_evidence(const case_result& c, std::size_t max_events) {
     for (const std::string& line :
          trace_lines(c.shown.events, width_ - verdict_columns, max_events)) {
       text_ += std::string(verdict_columns, ' ') + line + '\n';
     }
-    text_ += std::string(verdict_columns, ' ') + rerun_hint(result_, c) + '\n';
+    for (const std::string& line : report::command_lines(
+             rerun_hint(result_, c), rerun_command(result_, c), width_ - verdict_columns)) {
+      text_ += std::string(verdict_columns, ' ') + line + '\n';
+    }
   }
 
   void add_case(const case_result& c) {
@@ -125,17 +133,21 @@ class text_writer {
 };
 
 std::string shortened(const std::string& text, std::size_t width) {
-  return text.size() <= width ? text : text.substr(0, width - 3) + "...";
+  const std::string line = report::terminal_text(text);
+  if (report::display_width(line) <= width) return line;
+  return std::string(report::leading_columns(line, width - std::min<std::size_t>(width, 3))) +
+         "...";
 }
 
 std::string event_text(const trace_event& e, std::size_t width) {
   const std::string repeats = e.repeats > 1 ? fmt::format(" ({} times)", e.repeats) : "";
   if (e.kind == event_kind::intervention) return "** " + e.text;
-  width -= repeats.size();
+  width -= std::min(width, repeats.size());
   if (e.kind == event_kind::call) return shortened(e.text, width) + repeats;
   if (e.kind == event_kind::from_server) return shortened("  <- " + e.text, width) + repeats;
   const std::string reply = e.reply.empty() ? "" : " -> " + shortened(e.reply, width / 3);
-  return shortened("  " + e.text, width - reply.size()) + reply + repeats;
+  return shortened("  " + e.text, width - std::min(width, report::display_width(reply))) + reply +
+         repeats;
 }
 
 }  // namespace
@@ -151,15 +163,20 @@ std::vector<std::string> trace_lines(const std::vector<trace_event>& events, std
       n += left_out;
     }
     const trace_event& e = events[n];
-    lines.push_back(fmt::format("{:>5} ms  {:<2} {}", e.at / std::chrono::milliseconds{1}, e.who,
-                                event_text(e, width - start_columns)));
+    std::string start = shortened(
+        fmt::format("{:>5} ms  {:<2} ", e.at / std::chrono::milliseconds{1}, e.who), width / 2);
+    const std::size_t indent = report::display_width(start);
+    // Only the description of a fault is long enough to wrap.
+    for (const std::string& line :
+         report::terminal_lines(event_text(e, width - indent), width - indent)) {
+      lines.push_back(std::exchange(start, std::string(indent, ' ')) + line);
+    }
   }
   return lines;
 }
 
-std::string audit_text(const audit_result& r, std::size_t width, const report::style& look,
-                       bool is_verbose) {
-  return text_writer(r, width, look).write(is_verbose);
+std::string audit_text(const audit_result& r, const report::terminal& on, bool is_verbose) {
+  return text_writer(r, on.width, on.look).write(is_verbose);
 }
 
 }  // namespace lockmark::audit

@@ -1,3 +1,6 @@
 lockmark_library(lm_comparison
-  SOURCES comparison.cpp findings.cpp overview.cpp sweep.cpp topologies.cpp USES lm_sheet)
-lockmark_test(comparison_test SOURCES comparison_test.cpp USES lm_comparison LABELS unit)
+  SOURCES changes.cpp comparison.cpp findings.cpp overview.cpp side_by_side.cpp sweep.cpp
+    topologies.cpp
+  USES lm_report)
+lockmark_test(comparison_test SOURCES comparison_test.cpp side_by_side_test.cpp
+  USES lm_comparison LABELS unit)

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <memory>
 #include <set>
 
 #include "harness/base/lists.hpp"
@@ -10,6 +11,7 @@
 #include "harness/report/comparison/layouts.hpp"
 #include "harness/report/table/closing.hpp"
 #include "harness/report/table/columns.hpp"
+#include "harness/report/table/table.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -68,75 +70,97 @@ void add_method(const comparison& c, sheet& to) {
   }
   if (c.repeats > 1)
     to.method.push_back(text_of({"table_medians", {std::to_string(c.repeats)}}, to.in));
+  to.add_method(provenance_lines(provenance_of_rows(c.rows), to.in));
 }
 
-// The same cells as in table_terminal() and table_markdown().
-void add_all_metrics(const comparison& c, std::vector<sheet_table>& tables,
-                     std::vector<std::string>& notes, language in) {
-  std::vector<column> shown = columns(c.rows, in);
-  std::erase_if(shown, [in](const column& each) {
-    return each.head == translated("scenario", in) || each.head == translated("implementation", in);
-  });
-  const auto lock = std::ranges::find(shown, translated("lock", in), &column::head);
-  lock->text = name_with_options;
-  std::rotate(shown.begin(), lock, lock + 1);
-  footnotes numbered(in);
-  for (const row& r : c.rows) {
-    if (tables.empty() || tables.back().title != scenario_text(r, in)) {
-      tables.push_back({scenario_text(r, in), {}});
-      for (const column& each : shown)
-        tables.back().columns.push_back({"", each.head, !each.left_aligned});
-    }
-    std::vector<sheet_cell>& cells = tables.back().rows.emplace_back();
-    for (const column& each : shown) {
-      cells.push_back(
-          {each.text(r) + (each.has_notes ? numbered.mark(r.reasons) : ""), shade_of(each, r)});
-    }
+// The scenarios in which a holder dies are ranked by their recovery time, in closing_text().
+void add_fastest(const findings& found, const row_refs& rows, bool names_scenario,
+                 layout_parts& to) {
+  if (std::ranges::any_of(rows, [](const row* r) { return (*r)["recovery"].value.has_value(); })) {
+    return;
   }
-  for (const std::string_view legend : legends_of(c.rows, intervals::all)) {
-    notes.push_back(translated(legend, in));
-  }
-  std::size_t number = 0;
-  for (const std::string& note : numbered.all())
-    notes.push_back(fmt::format("[{}] {}", ++number, note));
+  const bool at_rate = std::ranges::any_of(rows, &row::at_rate);
+  message subject{at_rate ? "table_wait" : "table_throughput", {}};
+  if (names_scenario) subject = {subject.id + "_in", {scenario_text(*rows.front(), to.in)}};
+  found.add_best(rows, at_rate ? "p99" : "tps", subject, to);
 }
 
-void add_by_scenario(const comparison& c, sheet& to) {
+// Its table is the one with all metrics.
+void add_by_scenario(const comparison& c, layout_parts& to) {
   const findings found(c.rows, to.in);
   to.title = translated("Lock comparison", to.in);
-  add_all_metrics(c, to.tables, to.notes, to.in);
-  if (std::string text = closing_text(c.rows, to.in); !text.empty())
-    to.conclusion = {std::move(text)};
-  for (const std::string& scenario : distinct(c.rows, &row::scenario)) {
-    const message title{
-        "closing_in",
-        {translated("Throughput versus latency", to.in), translated(scenario, to.in)}};
+  const auto scenario_of = [&to](const row& r) { return scenario_text(r, to.in); };
+  const std::vector<std::string> scenarios = distinct(c.rows, scenario_of);
+  for (const std::string& scenario : scenarios) {
+    const message title{"closing_in", {translated("Throughput versus latency", to.in), scenario}};
     sheet_chart chart{
         text_of(title, to.in), {"TPS", unit::rate}, {translated("p99 wait", to.in), unit::time}};
+    row_refs rows;
     for (const row& r : c.rows) {
-      if (r.scenario != scenario) continue;
+      if (scenario_of(r) != scenario) continue;
+      rows.push_back(&r);
       chart.series.push_back({found.name(r)});
       add_throughput_point(&r, &r, "p99", chart.series.back());
     }
     to.charts.push_back(std::move(chart));
+    add_fastest(found, rows, scenarios.size() > 1, to);
   }
+  if (std::string text = closing_text(c.rows, to.in); !text.empty()) {
+    to.conclusion.push_back(std::move(text));
+  }
+  row_refs undeclared;
+  for (const row& r : c.rows) {
+    if (!r.declares_safety()) undeclared.push_back(&r);
+  }
+  found.add_list(undeclared, "closing_undeclared", to);
+}
+
+void fill_comparison(const comparison& c, bool wide, sheet& to) {
+  layout_parts parts{.in = to.in};
+  switch (c.shape) {
+    case layout::overview: add_overview(c, parts); break;
+    case layout::topologies: add_topologies(c, parts); break;
+    case layout::sweep: add_sweep(c, parts); break;
+    case layout::by_scenario: add_by_scenario(c, parts); break;
+  }
+  to.title = parts.title;
+  to.conclusion.add_all(parts.conclusion, text_role::line);
+  if (!std::ranges::all_of(c.rows, &row::valid)) to.verdict = tone::doubtful;
+  if (std::ranges::any_of(c.rows, &row::failed)) to.verdict = tone::bad;
+  add_method(c, to);
+
+  const bool is_html = to.made_for == medium::html;
+  const bool shows_all_metrics = c.shape == layout::by_scenario || (wide && !is_html);
+  if (shows_all_metrics) {
+    to.sections.push_back(metrics_section(c.rows, to.made_for, to.in, wide));
+  } else {
+    sheet_section& tables = to.add_section();
+    for (sheet_table& table : parts.tables) tables.add_table(std::move(table));
+    tables.add_all(parts.notes, text_role::note);
+  }
+  if (c.full && to.made_for != medium::terminal) {
+    to.sections.push_back(tps_by_topology(c.rows, to.in));
+  }
+  if (!is_html) return;
+  sheet_section& charts = to.add_section();
+  for (sheet_chart& chart : parts.charts) charts.add_chart(std::move(chart));
+  if (shows_all_metrics) return;
+  to.add_section(translated("All metrics", to.in), true).blocks =
+      metrics_section(c.rows, to.made_for, to.in, false).blocks;
 }
 
 }  // namespace
 
-sheet sheet_of(const comparison& c, language in) {
-  sheet s{.in = in};
-  add_method(c, s);
-  switch (c.shape) {
-    case layout::overview: add_overview(c, s); break;
-    case layout::topologies: add_topologies(c, s); break;
-    case layout::sweep: add_sweep(c, s); break;
-    case layout::by_scenario: add_by_scenario(c, s); break;
-  }
-  if (c.shape != layout::by_scenario) add_all_metrics(c, s.details, s.detail_notes, in);
-  if (!std::ranges::all_of(c.rows, &row::valid)) s.verdict = tone::doubtful;
-  if (std::ranges::any_of(c.rows, &row::failed)) s.verdict = tone::bad;
-  return s;
+output output_of(const comparison& c, language in, bool wide) {
+  const auto shared = std::make_shared<comparison>(c);
+  shared->rows = named(std::move(shared->rows));
+  const auto fill = [shared, in, wide](sheet& to) {
+    to.in = in;
+    fill_comparison(*shared, wide, to);
+  };
+  return {.fill = fill,
+          .json = [shared] { return table_json(shared->rows); },
+          .csv = [shared] { return table_csv(shared->rows); }};
 }
 
 }  // namespace lockmark::report

@@ -1,12 +1,12 @@
-// The result of `lockmark table` as a sheet. CSV and JSON are written from the same rows.
+// The result of `lockmark table`. All formats are made from the same rows.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
+#include "harness/report/output.hpp"
 #include "harness/report/row.hpp"
-#include "harness/report/sheet/sheet.hpp"
 
 namespace lockmark::report {
 
@@ -36,8 +36,16 @@ struct comparison {
   // Of a sweep. A row's `sweep` is KEY=VALUE.
   std::string sweep_key{};
   std::vector<std::string> sweep_values{};
+  bool full = false;  // adds tables of TPS by lock and cluster mode to Markdown and HTML
 };
 
-sheet sheet_of(const comparison& c, language in);
+// With `wide`, text and Markdown show all metrics whatever the layout is. `cases` is empty.
+output output_of(const comparison& c, language in, bool wide);
+
+// The rows that both tables have, with the change from `a` to `b`, and then the other rows. A
+// change counts as real only if the ranges of the runs do not overlap. A JUnit case fails if `b` is
+// really worse, or if its lock failed.
+output side_by_side(const comparison& a, const std::string& name_a, const comparison& b,
+                    const std::string& name_b, language in);
 
 }  // namespace lockmark::report

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "harness/report/testing/rendered.hpp"
 #include "harness/report/testing/sample_rows.hpp"
 
 namespace lockmark::report {
@@ -33,6 +34,24 @@ comparison two_locks() {
   return c;
 }
 
+sheet sheet_of(const comparison& c, language in, medium made_for = medium::terminal) {
+  sheet s{.made_for = made_for};
+  output_of(c, in, false).fill(s);
+  return s;
+}
+
+const sheet_table& table_in(const sheet& s) {
+  return std::get<sheet_table>(s.sections.at(0).blocks.at(0));
+}
+
+std::vector<std::string> texts_in(const sheet_section& section) {
+  std::vector<std::string> texts;
+  for (const sheet_block& block : section.blocks) {
+    if (const auto* text = std::get_if<sheet_text>(&block)) texts.push_back(text->text);
+  }
+  return texts;
+}
+
 std::vector<std::string> texts_in(const std::vector<sheet_cell>& cells) {
   std::vector<std::string> texts;
   texts.reserve(cells.size());
@@ -42,15 +61,15 @@ std::vector<std::string> texts_in(const std::vector<sheet_cell>& cells) {
 
 TEST(overview, has_one_row_per_lock_with_the_fastest_first) {
   const sheet s = sheet_of(two_locks(), language::english);
-  ASSERT_EQ(s.tables.at(0).rows.size(), 2U);
-  EXPECT_THAT(texts_in(s.tables[0].rows[0]),
+  ASSERT_EQ(table_in(s).rows.size(), 2U);
+  EXPECT_THAT(texts_in(table_in(s).rows[0]),
               ElementsAre("redis/redisson*", "123456", "1.2 ms", "99.98 %", "12.3 ms", "0.88",
                           "held, best-effort"));
-  EXPECT_THAT(s.notes,
+  EXPECT_THAT(texts_in(s.sections.at(0)),
               ElementsAre(HasSubstr("reimplementation, not the original code (Redisson)")));
-  EXPECT_THAT(s.conclusion,
-              Contains("Highest throughput on many keys: redis/redisson with 123456 TPS."));
-  EXPECT_EQ(s.conclusion.back(), "No safety violation was observed.");
+  EXPECT_THAT(texts_in(s.conclusion), Contains("Highest throughput on many keys with a safety "
+                                               "guarantee: redis/redisson with 123456 TPS."));
+  EXPECT_EQ(texts_in(s.conclusion).back(), "No safety violation was observed.");
 }
 
 TEST(overview, fits_100_columns_with_bounds_and_notes) {
@@ -61,7 +80,7 @@ TEST(overview, fits_100_columns_with_bounds_and_notes) {
   }
   const sheet s = sheet_of(c, language::english);
   EXPECT_EQ(sheet_terminal(s, 100), sheet_terminal(s, 1000));
-  EXPECT_EQ(s.notes.size(), 3U);
+  EXPECT_EQ(texts_in(s.sections.at(0)).size(), 3U);
 }
 
 TEST(overview, says_nothing_about_a_caveat_that_no_column_has) {
@@ -78,10 +97,10 @@ TEST(overview, never_praises_a_lock_that_failed) {
   c.rows.back()["violations"] = {2};
   const sheet s = sheet_of(c, language::english);
   EXPECT_EQ(s.verdict, tone::bad);
-  EXPECT_EQ(s.conclusion.front(), "DID NOT HOLD: redis/redisson.");
-  EXPECT_THAT(texts_in(s.tables.at(0).rows.at(0)), Contains("NOT HELD, best-effort"));
-  EXPECT_THAT(s.conclusion, AllOf(Not(Contains(HasSubstr("No safety violation"))),
-                                  Not(Contains(HasSubstr("redisson with")))));
+  EXPECT_EQ(texts_in(s.conclusion).front(), "DID NOT HOLD: redis/redisson.");
+  EXPECT_THAT(texts_in(table_in(s).rows.at(0)), Contains("NOT HELD, best-effort"));
+  EXPECT_THAT(texts_in(s.conclusion), AllOf(Not(Contains(HasSubstr("No safety violation"))),
+                                            Not(Contains(HasSubstr("redisson with")))));
 }
 
 TEST(sweep, has_one_line_per_lock) {
@@ -94,10 +113,63 @@ TEST(sweep, has_one_line_per_lock) {
     c.rows[i]["tps"] = {800.0 / static_cast<double>(1U << (i % 3))};
   }
   const sheet s = sheet_of(c, language::english);
-  EXPECT_THAT(texts_in(s.tables.at(0).rows.at(1)),
+  EXPECT_THAT(texts_in(table_in(s).rows.at(1)),
               ElementsAre("redis/redisson*", "800", "400", "200", "██▄▄▂▂", "held"));
-  ASSERT_EQ(s.charts.at(1).series.size(), 2U);
-  EXPECT_EQ(s.charts[1].series[1].points.size(), 3U);
+  const sheet page = sheet_of(c, language::english, medium::html);
+  const auto& chart = std::get<sheet_chart>(page.sections.at(1).blocks.at(1));
+  ASSERT_EQ(chart.series.size(), 2U);
+  EXPECT_EQ(chart.series[1].points.size(), 3U);
+}
+
+comparison with_unguaranteed_locks(layout shape) {
+  comparison c = two_locks();
+  c.shape = shape;
+  add_lock(c, "redis/setnx", "", 200'000);
+  add_lock(c, "exec/lock", "", 150'000);
+  c.sweep_key = "hold";
+  c.sweep_values = {"1ms"};
+  for (row& r : c.rows) {
+    if (r.lock == "redis/setnx") r.safety_class = "none";
+    if (r.is_own_client()) r.client_file = "src/mine.py";
+    if (shape == layout::sweep) r.sweep = "hold=1ms";
+    r.origin = provenance_of_run(sample_origin());
+  }
+  return c;
+}
+
+TEST(conclusion, names_the_fastest_lock_with_a_guarantee_in_every_layout) {
+  for (const layout shape :
+       {layout::overview, layout::topologies, layout::sweep, layout::by_scenario}) {
+    const auto sentences =
+        texts_in(sheet_of(with_unguaranteed_locks(shape), language::english).conclusion);
+    ASSERT_GE(sentences.size(), 3U);
+    EXPECT_THAT(sentences[0],
+                HasSubstr("with a safety guarantee: redis/redisson with 123456 TPS."));
+    EXPECT_EQ(sentences[1], "redis/setnx reached 200000 TPS, but it has no safety guarantee.");
+    EXPECT_EQ(sentences[2], "mine.py reached 150000 TPS, but it declares no safety class.");
+  }
+}
+
+TEST(conclusion, gives_no_guarantee_for_locks_that_were_not_tested) {
+  comparison c = two_locks();
+  for (row& r : c.rows) r.untested = message{"untested_one_client", {}};
+  EXPECT_EQ(texts_in(sheet_of(c, language::english).conclusion).at(0),
+            "Highest throughput on many keys: redis/redisson with 123456 TPS, but its mutual "
+            "exclusion was not tested.");
+}
+
+TEST(comparison_output, fits_80_columns_and_has_its_provenance_in_every_layout) {
+  for (const layout shape :
+       {layout::overview, layout::topologies, layout::sweep, layout::by_scenario}) {
+    for (const language in : {language::english, language::chinese}) {
+      output result = output_of(with_unguaranteed_locks(shape), in, false);
+      add_provenance(provenance_of_run(sample_origin()), result.cases.emplace_back());
+      expect_in_every_format(result, sample_origin_texts());
+      const std::string text = render(result, "text", {80});
+      expect_lines_fit(text, 80);
+      EXPECT_THAT(text, AllOf(HasSubstr("mine.py"), Not(HasSubstr("exec/lock"))));
+    }
+  }
 }
 
 TEST(topologies, has_the_same_numbers_in_chinese) {

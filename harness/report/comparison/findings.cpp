@@ -4,9 +4,11 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
 #include <utility>
 
 #include "harness/base/lists.hpp"
+#include "harness/report/table/columns.hpp"
 #include "harness/report/table/language.hpp"
 
 namespace lockmark::report {
@@ -36,17 +38,24 @@ row_refs rows_where(const std::vector<row>& rows, Predicate wanted) {
   return found;
 }
 
-std::string with_full_stop(const message& m, language in) {
-  return text_of(m, in) + (in == language::chinese ? "。" : ".");
+std::string value_with_unit(const row& r, const figure& f) {
+  return r.cell(f.name) + (f.in == unit::rate ? " TPS" : "");
 }
 
 }  // namespace
 
+std::string sentence_of(const message& m, language in) {
+  return text_of(m, in) + (in == language::chinese ? "。" : ".");
+}
+
 std::vector<row_refs> rows_by_lock(const std::vector<row>& rows) {
-  const auto key = [](const row& r) { return std::pair(name_with_options(r), r.topology); };
+  std::map<std::pair<std::string, std::string>, std::size_t> places;
   std::vector<row_refs> groups;
-  for (const auto& each : distinct(rows, key)) {
-    groups.push_back(rows_where(rows, [&](const row* r) { return key(*r) == each; }));
+  for (const row& r : rows) {
+    const auto [place, is_new] =
+        places.emplace(std::pair(name_with_options(r), r.topology), groups.size());
+    if (is_new) groups.emplace_back();
+    groups[place->second].push_back(&r);
   }
   return groups;
 }
@@ -54,9 +63,14 @@ std::vector<row_refs> rows_by_lock(const std::vector<row>& rows) {
 findings::findings(const std::vector<row>& rows, language in)
     : rows_(rows),
       in_(in),
-      several_topologies_(rows_by_lock(rows).size() > distinct(rows, name_with_options).size()),
+      several_topologies_(report::has_several_topologies(rows)),
       numbered_(in),
-      bound_causes_(in) {}
+      bound_causes_(in) {
+  for (const row& r : rows) {
+    if (r.failed()) failed_.insert(name(r));
+    if (was_tested(&r)) tested_.insert(name(r));
+  }
+}
 
 std::string findings::name(const row& r) const {
   return name_with_options(r) + (several_topologies_ ? fmt::format(" ({})", r.topology) : "");
@@ -68,8 +82,13 @@ std::string findings::names(const row_refs& rows) const {
 }
 
 bool findings::has_failed(const row& r) const {
-  return std::ranges::any_of(
-      rows_, [&](const row& other) { return other.failed() && name(other) == name(r); });
+  return failed_.contains(name(r));
+}
+
+std::string_view findings::missing_guarantee(const row& r) const {
+  if (!r.declares_safety()) return "table_no_class";
+  if (r.safety_class == "none") return "table_no_guarantee";
+  return tested_.contains(name(r)) ? "" : "table_not_tested";
 }
 
 sheet_cell findings::metric_cell(const row* r, std::string_view metric) {
@@ -108,26 +127,40 @@ sheet_cell findings::lock_cell(const row_refs& rows, const std::string& name) {
   return {name + (library.empty() ? "" : "*") + numbered_.mark(messages)};
 }
 
-void findings::add_notes(sheet& to) const {
+void findings::add_notes(layout_parts& to) const {
   if (!libraries_.empty()) {
     const std::string list =
         joined(distinct(libraries_), {}, in_ == language::chinese ? "、" : ", ");
-    to.notes.push_back(with_full_stop({"table_reimplemented", {list}}, in_));
+    to.notes.push_back(sentence_of({"table_reimplemented", {list}}, in_));
   }
   if (has_bounds_) {
     const std::string causes =
         joined(bound_causes_.all(), {}, in_ == language::chinese ? "；" : "; ");
-    to.notes.push_back(with_full_stop({"table_bounds", {causes}}, in_));
+    to.notes.push_back(sentence_of({"table_bounds", {causes}}, in_));
   }
-  if (has_timeouts_) to.notes.push_back(with_full_stop({"table_timeouts", {}}, in_));
+  if (has_timeouts_) to.notes.push_back(sentence_of({"table_timeouts", {}}, in_));
   std::size_t number = 0;
   for (const std::string& note : numbered_.all()) {
     to.notes.push_back(fmt::format("[{}] {}", ++number, note));
   }
 }
 
-void findings::add_best(const row_refs& rows, std::string_view metric, message sentence,
-                        sheet& to) const {
+std::string findings::best_text(const row_refs& sorted, const figure& f) const {
+  const row& best = *sorted.front();
+  // A row is level with the best one if its median is within the range of that row's runs.
+  const interval range = best.interval_of(f).value_or(interval{});
+  row_refs level(sorted.begin() + 1, sorted.end());
+  std::erase_if(level, [&](const row* r) {
+    const double value = coordinate(r, f.name).value_or(0);
+    return value < range.low || value > range.high;
+  });
+  const std::string value = value_with_unit(best, f);
+  return level.empty() ? text_of({"table_best", {name(best), value}}, in_)
+                       : text_of({"table_level", {name(best), value, names(level)}}, in_);
+}
+
+void findings::add_best(const row_refs& rows, std::string_view metric, const message& subject,
+                        layout_parts& to) const {
   const figure& f = known_figure(metric);
   const double sign = f.is == better::more ? -1 : 1;
   row_refs sorted = rows;
@@ -135,26 +168,44 @@ void findings::add_best(const row_refs& rows, std::string_view metric, message s
     return !coordinate(r, metric) || (*r)[metric].censored || has_failed(*r);
   });
   if (sorted.empty() || rows.size() < 2) return;
-  std::ranges::stable_sort(sorted, {}, [&](const row* r) { return sign * *coordinate(r, metric); });
-  const row& best = *sorted.front();
-  // A row is level with the best one if its median is within the range of that row's runs.
-  const interval range = best.interval_of(f).value_or(interval{});
-  row_refs level(sorted.begin() + 1, sorted.end());
-  std::erase_if(level, [&](const row* r) {
-    return *coordinate(r, metric) < range.low || *coordinate(r, metric) > range.high;
-  });
-  const std::string value = best.cell(metric) + (f.in == unit::rate ? " TPS" : "");
-  sentence.values.push_back(level.empty()
-                                ? text_of({"table_best", {name(best), value}}, in_)
-                                : text_of({"table_level", {name(best), value, names(level)}}, in_));
-  to.conclusion.push_back(with_full_stop(sentence, in_));
+  std::ranges::stable_sort(sorted, {},
+                           [&](const row* r) { return sign * coordinate(r, metric).value_or(0); });
+  const auto caveat = [this](const row* r) {
+    return text_of({std::string(missing_guarantee(*r)), {}}, in_);
+  };
+  const auto add = [&](const char* id, std::vector<std::string> values) {
+    to.conclusion.push_back(sentence_of({id, std::move(values)}, in_));
+  };
+  row_refs guaranteed = sorted;
+  std::erase_if(guaranteed, [this](const row* r) { return !missing_guarantee(*r).empty(); });
+  if (guaranteed.empty()) {
+    const row* const best = sorted.front();
+    add("table_unguaranteed", {text_of(subject, in_), best_text({best}, f), caveat(best)});
+    return;
+  }
+  add("table_guaranteed", {text_of(subject, in_), best_text(guaranteed, f)});
+  std::set<std::string_view> mentioned;
+  for (const row* r : sorted) {
+    if (r == guaranteed.front()) break;
+    if (!mentioned.insert(missing_guarantee(*r)).second) continue;
+    add("table_faster", {name(*r), value_with_unit(*r, f), caveat(r)});
+  }
 }
 
-void findings::add_list(const row_refs& rows, const char* id, sheet& to) const {
-  if (!rows.empty()) to.conclusion.push_back(with_full_stop({id, {names(rows)}}, in_));
+void findings::add_unguaranteed(layout_parts& to) const {
+  const auto with_caveat = [this](std::string_view id) {
+    return rows_where(rows_, [&](const row* r) { return missing_guarantee(*r) == id; });
+  };
+  add_list(with_caveat("table_no_guarantee"), "closing_no_safety", to);
+  add_list(with_caveat("table_no_class"), "closing_undeclared", to);
 }
 
-void findings::add_verdicts(sheet& to) const {
+void findings::add_list(const row_refs& rows, const char* id, layout_parts& to) const {
+  if (!rows.empty()) to.conclusion.push_back(sentence_of({id, {names(rows)}}, in_));
+}
+
+void findings::add_verdicts(layout_parts& to) const {
+  add_unguaranteed(to);
   const std::vector<std::string> rest = std::exchange(to.conclusion, {});
   add_list(rows_where(rows_, is_violated), "closing_violated", to);
   add_list(rows_where(rows_, std::mem_fn(&row::stuck)), "closing_stuck", to);
@@ -164,7 +215,7 @@ void findings::add_verdicts(sheet& to) const {
            "closing_invalid", to);
   to.conclusion.insert(to.conclusion.end(), rest.begin(), rest.end());
   if (!has_failures && !rows_where(rows_, was_tested).empty()) {
-    to.conclusion.push_back(with_full_stop({"table_held", {}}, in_));
+    to.conclusion.push_back(sentence_of({"table_held", {}}, in_));
   }
 }
 

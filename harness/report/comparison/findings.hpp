@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,6 +14,18 @@
 namespace lockmark::report {
 
 using row_refs = std::vector<const row*>;
+
+struct layout_parts {
+  language in = language::english;
+  std::string title{};
+  std::vector<sheet_table> tables{};
+  std::vector<std::string> notes{};
+  std::vector<sheet_chart> charts{};
+  std::vector<std::string> conclusion{};  // sentences
+};
+
+// Adds a full stop.
+std::string sentence_of(const message& m, language in);
 
 // The rows of each lock and topology, in the order of their first row.
 std::vector<row_refs> rows_by_lock(const std::vector<row>& rows);
@@ -33,20 +46,29 @@ class findings {
   sheet_cell metric_cell(const row* r, std::string_view metric);
   sheet_cell exclusion_cell(const row_refs& rows) const;
 
-  void add_notes(sheet& to) const;
+  void add_notes(layout_parts& to) const;
 
-  // Adds a sentence of the message `id`, whose last value names the best rows by the metric.
-  void add_best(const row_refs& rows, std::string_view metric, message sentence, sheet& to) const;
-  void add_list(const row_refs& rows, const char* id, sheet& to) const;
-  // Puts failures before the other sentences, or says at the end that there was no violation.
-  void add_verdicts(sheet& to) const;
+  // Names the best rows by the metric among the locks that held and have a safety guarantee, and
+  // then the other locks that beat them. `subject` is like "Highest throughput".
+  void add_best(const row_refs& rows, std::string_view metric, const message& subject,
+                layout_parts& to) const;
+  void add_list(const row_refs& rows, const char* id, layout_parts& to) const;
+  // Lists the locks without a safety guarantee. Puts failures before the other sentences, or says
+  // at the end that there was no violation.
+  void add_verdicts(layout_parts& to) const;
 
  private:
   std::string names(const row_refs& rows) const;
+  // The id of the message that says why the lock has no safety guarantee; empty if it has one.
+  std::string_view missing_guarantee(const row& r) const;
+  void add_unguaranteed(layout_parts& to) const;
+  std::string best_text(const row_refs& sorted, const figure& f) const;
 
   const std::vector<row>& rows_;
   language in_;
   bool several_topologies_ = false;
+  std::set<std::string> failed_;  // names
+  std::set<std::string> tested_;
   footnotes numbered_;
   footnotes bound_causes_;
   bool has_bounds_ = false;

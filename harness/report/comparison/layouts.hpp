@@ -1,12 +1,13 @@
-// Each layout adds its title, tables, charts, notes and conclusion to a sheet.
+// Each layout describes a comparison with a title, tables, charts, notes and a conclusion.
 #pragma once
 
 #include "harness/report/comparison/comparison.hpp"
+#include "harness/report/comparison/findings.hpp"
 
 namespace lockmark::report {
 
-void add_overview(const comparison& c, sheet& to);
-void add_topologies(const comparison& c, sheet& to);
-void add_sweep(const comparison& c, sheet& to);
+void add_overview(const comparison& c, layout_parts& to);
+void add_topologies(const comparison& c, layout_parts& to);
+void add_sweep(const comparison& c, layout_parts& to);
 
 }  // namespace lockmark::report

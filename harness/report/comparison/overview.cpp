@@ -47,7 +47,7 @@ sheet_table overview_table(const std::vector<row_refs>& locks, findings& found, 
                                   found.metric_cell(hot, "fairness"),
                                   found.exclusion_cell(lock)};
     if (!std::ranges::all_of(lock, &row::is_unmeasured))
-      cells.back().text += ", " + t(first.safety_class);
+      cells.back().text += ", " + t(first.shown_safety());
     if (found.has_several_topologies()) cells.insert(cells.begin() + 1, {first.topology});
     table.rows.push_back(std::move(cells));
   }
@@ -74,7 +74,7 @@ sheet_chart overview_chart(const std::vector<row_refs>& locks, const findings& f
 
 }  // namespace
 
-void add_overview(const comparison& c, sheet& to) {
+void add_overview(const comparison& c, layout_parts& to) {
   std::vector<row_refs> locks = rows_by_lock(c.rows);
   if (c.fastest_first) {
     std::ranges::stable_sort(locks, std::greater{}, [](const row_refs& lock) {
@@ -95,9 +95,6 @@ void add_overview(const comparison& c, sheet& to) {
     return !r->valid || found.has_failed(*r) || waits_of(*r) != waits::even;
   });
   found.add_list(even, "table_even", to);
-  row_refs unsafe = column_of(locks, hot_key_scenario);
-  std::erase_if(unsafe, [](const row* r) { return r->safety_class != "none"; });
-  found.add_list(unsafe, "closing_no_safety", to);
   found.add_verdicts(to);
 }
 

@@ -11,7 +11,7 @@ namespace {
 
 class sweep_layout {
  public:
-  sweep_layout(const comparison& c, sheet& to)
+  sweep_layout(const comparison& c, layout_parts& to)
       : sweep_(c), to_(to), locks_(rows_by_lock(c.rows)), found_(c.rows, to.in) {}
 
   void add() {
@@ -94,14 +94,14 @@ class sweep_layout {
   }
 
   const comparison& sweep_;
-  sheet& to_;
+  layout_parts& to_;
   std::vector<row_refs> locks_;
   findings found_;
 };
 
 }  // namespace
 
-void add_sweep(const comparison& c, sheet& to) {
+void add_sweep(const comparison& c, layout_parts& to) {
   sweep_layout(c, to).add();
 }
 

@@ -5,7 +5,7 @@
 
 namespace lockmark::report {
 
-void add_topologies(const comparison& c, sheet& to) {
+void add_topologies(const comparison& c, layout_parts& to) {
   const auto t = [&to](std::string_view english) { return translated(english, to.in); };
   findings found(c.rows, to.in);
   sheet_table table{.title = "",
@@ -23,10 +23,10 @@ void add_topologies(const comparison& c, sheet& to) {
   row_refs all;
   for (const row& r : c.rows) {
     const std::string name = name_with_options(r);
-    const std::size_t slash = name.find('/');
-    table.rows.push_back({{name.substr(0, slash)},
+    const std::size_t slash = r.lock.find('/');
+    table.rows.push_back({{r.lock.substr(0, slash)},
                           {r.topology},
-                          found.lock_cell({&r}, name.substr(slash + 1)),
+                          found.lock_cell({&r}, r.is_own_client() ? name : name.substr(slash + 1)),
                           found.metric_cell(&r, "success_rate"),
                           found.metric_cell(&r, "tps"),
                           found.metric_cell(&r, "samples"),

@@ -4,7 +4,7 @@ find_file(LOCKMARK_CHART_JS
   PATHS /usr/share/javascript/chart.js /usr/share/nodejs/chart.js/dist
   NO_DEFAULT_PATH REQUIRED)
 set(lm_report_assets ${CMAKE_CURRENT_BINARY_DIR}/generated/assets.cpp)
-set(lm_report_texts report.css format.js charts.js heatmap.js report.js)
+set(lm_report_texts format.js charts.js heatmap.js report.js)
 list(TRANSFORM lm_report_texts PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 add_custom_command(
   OUTPUT ${lm_report_assets}

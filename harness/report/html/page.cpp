@@ -1,9 +1,13 @@
 #include "harness/report/html/page.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
+#include "harness/report/escape.hpp"
 #include "harness/report/html/page_data.hpp"
 #include "harness/report/html/template.hpp"
+#include "harness/report/sheet/shell.hpp"
 
 namespace lockmark::report::html {
 namespace {
@@ -39,6 +43,18 @@ void rank(std::vector<subject>& subjects) {
   subjects = std::move(sorted);
 }
 
+std::vector<std::string> footer_of(const std::vector<subject>& subjects) {
+  std::vector<provenance> origins;
+  origins.reserve(subjects.size());
+  for (const subject& s : subjects) origins.push_back(s.in_table.origin);
+  std::vector<std::string> lines = provenance_lines(combined(origins));
+  lines.push_back(
+      fmt::format("Written by lockmark {}. This file includes Chart.js {} (MIT license, © Chart.js "
+                  "contributors).",
+                  assets.at("lockmark_version"), assets.at("chart_js_version")));
+  return lines;
+}
+
 }  // namespace
 
 std::string page(const std::vector<fs::path>& runs, order in) {
@@ -46,23 +62,30 @@ std::string page(const std::vector<fs::path>& runs, order in) {
   if (in == order::ranked) rank(subjects);
   name_apart(subjects);
   chart_sheet sheet;
-  json data;
+  html_page shell;
   if (subjects.size() == 1) {
-    data["alone"] = run_data(subjects[0], true, sheet);
+    const json data = run_data(subjects[0], true, sheet);
+    shell.title = data.at("title");
+    shell.header = filled("about", data);
+    shell.main = filled("run", data);
   } else {
     json each = json::array();
     const bool in_full = subjects.size() <= most_in_full;
     for (const subject& s : subjects) each.push_back(run_data(s, in_full, sheet));
-    data = overview_data(subjects, sheet);
+    json data = overview_data(subjects, sheet);
     data["runs"] = std::move(each);
+    shell.title = fmt::format("{} runs", subjects.size());
+    shell.main = filled("overview", data);
   }
-  data["chart_data"] = sheet.data();
-  for (const auto& [name, text] : assets) data[std::string(name)] = text;
-  return filled("page", data) + "\n";
+  json scripts{{"chart_data", sheet.data()}};
+  for (const auto& [name, text] : assets) scripts[std::string(name)] = text;
+  shell.scripts = filled("scripts", scripts);
+  shell.footer = footer_of(subjects);
+  return html_document(shell);
 }
 
 std::string filled(std::string_view name, const json& data) {
-  return templates::filled({templates, templates::in_markup, formatted}, name, data);
+  return templates::filled({templates, markup_text, formatted}, name, data);
 }
 
 }  // namespace lockmark::report::html

@@ -78,11 +78,6 @@ void read_latency_of(const fs::path& folder, subject& s) {
   }
 }
 
-std::string options_of(const row& r) {
-  const auto at = r.implementation.rfind(" [");
-  return at == std::string::npos ? "" : r.implementation.substr(at);
-}
-
 // As lockmark prints it: two levels, a line each.
 std::vector<std::string> settings_in(const fs::path& folder) {
   std::vector<std::string> all;
@@ -102,7 +97,7 @@ std::vector<std::string> settings_in(const fs::path& folder) {
 }
 
 std::string plain_name(const row& r) {
-  return r.topology.empty() ? r.lock : fmt::format("{} on {}", r.lock, r.topology);
+  return name_of_lock(r) + (r.topology.empty() ? "" : " on " + r.topology);
 }
 
 // Runs that would be named alike, and how many of them have each setting.
@@ -149,7 +144,7 @@ std::vector<std::string> names_of(const subject& s, const all_namesakes& all) {
   const row& r = s.in_table;
   std::vector<std::string> names;
   names.push_back(plain_name(r));
-  names.push_back(names.back() + options_of(r));
+  names.push_back(names.back() + options_text(r));
   names.push_back(names.back() + differing_settings(s, all));
   names.push_back(fmt::format("{}, {}", names.back(), r.run));
   names.push_back(fmt::format("{} ({})", names.back(), s.id));
@@ -180,6 +175,10 @@ subject read_subject(const fs::path& path, std::size_t stretches) {
 
 void name_apart(std::vector<subject>& subjects) {
   using place = std::tuple<std::string, std::size_t, std::string>;  // scenario, how long, name
+  std::vector<row> rows;
+  for (const subject& s : subjects) rows.push_back(s.in_table);
+  rows = named(std::move(rows));
+  for (std::size_t i = 0; i < subjects.size(); ++i) subjects[i].in_table.name = rows[i].name;
   const all_namesakes all = namesakes_among(subjects);
   std::map<place, int> times;
   std::vector<std::vector<std::string>> names;

@@ -1,5 +1,5 @@
 // Fills the page's templates (*.mustache of this folder) with data; formats.hpp has their formats.
-// Only page.mustache takes some values as they are: style, scripts and the data of the charts.
+// Only scripts.mustache takes some values as they are: scripts and the data of the charts.
 #pragma once
 
 #include <map>
@@ -13,8 +13,8 @@ namespace lockmark::report::html {
 
 extern const lockmark::templates::texts templates;
 
-// What page.mustache takes as it is, by its name there, embedded at build time (embed.cmake): style
-// and scripts of this folder, safe inside <style> and <script>; Chart.js from the system's package,
+// What scripts.mustache takes as it is, by its name there, embedded at build time (embed.cmake):
+// the scripts of this folder, safe inside <script>; Chart.js from the system's package,
 // which is under the MIT licence; and the versions of Chart.js and lockmark.
 extern const std::map<std::string_view, std::string_view> assets;
 

@@ -39,21 +39,19 @@ TEST(templates, escape_text) {
 // A run's data cannot stand in for a template, nor for a style or script.
 TEST(templates, are_only_our_own) {
   const json run = {{"verdict", "<b>"}, {"about", "<b>"}, {"report_css", "<b>"}, {"row", "<b>"}};
-  const std::string html = filled("page", {{"alone", run}, {"report_css", "p {}"}});
-  EXPECT_THAT(html, AllOf(HasSubstr("<style>\np {}</style>"), HasSubstr("verdict &lt;b&gt;"),
-                          Not(HasSubstr("<b>"))));
+  EXPECT_THAT(filled("run", run), AllOf(HasSubstr("verdict &lt;b&gt;"), Not(HasSubstr("<b>"))));
 }
 
-// {{{x}}} and {{&x}} take a value as it is: the page's own style, scripts and chart data, which
+// {{{x}}} and {{&x}} take a value as it is: the page's own scripts and chart data, which
 // safe_json made safe; never inside a part about a run, whose values may have any name.
 TEST(templates, take_only_assets_as_they_are) {
   for (const auto& [name, text] : templates) {
     SCOPED_TRACE(name);
     EXPECT_THAT(text, Not(HasSubstr("{{&")));
-    if (name == "page") continue;
+    if (name == "scripts") continue;
     EXPECT_THAT(text, Not(HasSubstr("{{{")));
   }
-  const std::string_view page = templates.at("page");
+  const std::string_view page = templates.at("scripts");
   for (auto at = page.find("{{{"); at != page.npos; at = page.find("{{{", at + 3)) {
     const std::string_view name = page.substr(at + 3, page.find("}}}", at) - at - 3);
     EXPECT_TRUE(assets.contains(name) || name == "chart_data") << name;

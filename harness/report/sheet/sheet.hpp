@@ -1,9 +1,15 @@
-// A page of tables and charts whose cells are already formatted. The terminal, Markdown and HTML
-// versions are all rendered from one sheet, so they show the same numbers.
+// A page of text, tables and charts whose numbers are already formatted. Every command describes
+// its result as a sheet, and the renderers turn it into terminal text, Markdown or HTML.
+//
+// All text in a sheet is untrusted. The renderers escape it.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <optional>
 #include <string>
+#include <utility>
+#include <variant>
 #include <vector>
 
 #include "harness/base/messages.hpp"
@@ -12,15 +18,40 @@
 
 namespace lockmark::report {
 
+enum class medium : std::uint8_t { terminal, markdown, html };
+
+enum class text_role : std::uint8_t {
+  paragraph,
+  headline,
+  item,  // of a bulleted list
+  line,  // a short fact; only Markdown gives it a bullet
+  note,  // a legend or a footnote
+};
+
+struct sheet_text {
+  std::string text;
+  text_role role = text_role::paragraph;
+  tone shade = tone::plain;
+  std::size_t indent = 0;  // on a terminal
+  std::string emphasis{};  // a part of `text` that is bold in Markdown
+  std::string command{};   // follows `text`, and can be copied into a shell
+};
+
 struct sheet_column {
   std::string group;  // a heading above adjacent columns; may be empty
   std::string name;
   bool is_number = true;
+  // The other members apply if a table is wider than the terminal.
+  bool is_prose = false;    // its cells may wrap
+  int drop_order = 0;       // above 0, the column may be left out; the lowest goes first
+  bool may_factor = false;  // a note may replace the column if all its cells are equal
 };
 
 struct sheet_cell {
   std::string text;
   tone shade = tone::plain;
+  std::string emphasis{};  // a part of `text` that is bold in Markdown
+  std::string range{};     // follows `text`, unless the terminal is too narrow
 };
 
 struct sheet_table {
@@ -28,12 +59,20 @@ struct sheet_table {
   std::vector<sheet_column> columns;
   std::size_t key_columns = 1;  // the first columns, which identify a row
   std::vector<std::vector<sheet_cell>> rows{};
+  // Empty, or one per row. Adjacent rows with the same heading are shown below it. Markdown has no
+  // such headings, so a table for it needs a column instead.
+  std::vector<std::string> row_headings{};
+  std::string range_note{};   // explains the ranges, if any are shown
+  bool keeps_ranges = false;  // even on a narrow terminal
 };
+
+enum class axis_kind : std::uint8_t { automatic, linear, logarithmic };
 
 struct chart_axis {
   std::string title;
   unit in = unit::number;
   std::vector<std::string> categories{};  // if there are any, coordinates are indexes into them
+  axis_kind kind = axis_kind::automatic;
 };
 
 struct chart_point {
@@ -44,31 +83,72 @@ struct chart_point {
 
 struct chart_series {
   std::string name;
-  std::vector<chart_point> points{};  // joined by a line; coordinates are above 0
+  std::vector<chart_point> points{};  // points that the axes cannot show are left out
 };
 
+struct chart_limit {
+  std::string name;
+  double y = 0;
+};
+
+struct chart_band {
+  std::string name;  // of its left edge, which is all that a terminal shows
+  double low_x = 0;
+  double high_x = 0;
+};
+
+// HTML draws a chart as SVG. The other media draw it with characters.
 struct sheet_chart {
   std::string title;
   chart_axis x;
   chart_axis y;
   std::vector<chart_series> series{};
+  bool joins_points = true;
+  std::optional<chart_limit> limit{};
+  std::optional<chart_band> band{};
+};
+
+using sheet_block = std::variant<sheet_text, sheet_table, sheet_chart>;
+
+struct sheet_section {
+  std::string title{};     // may be empty
+  bool is_folded = false;  // in Markdown and HTML
+  std::vector<sheet_block> blocks{};
+
+  void add(sheet_text text) { blocks.emplace_back(std::move(text)); }
+  void add_table(sheet_table table) { blocks.emplace_back(std::move(table)); }
+  void add_chart(sheet_chart chart) { blocks.emplace_back(std::move(chart)); }
+  void add_all(const std::vector<std::string>& texts, text_role role) {
+    for (const std::string& text : texts) add({text, role});
+  }
 };
 
 struct sheet {
+  medium made_for = medium::html;
   language in = language::english;
-  std::string title{};
-  std::vector<std::string> method{};  // lines above the tables
-  std::vector<sheet_table> tables{};
-  std::vector<std::string> conclusion{};  // sentences
+  std::string title{};           // of the HTML page
+  std::string markdown_title{};  // may be empty
+  // A comment on a pull request has small headings and at most most_markdown_bytes.
+  bool is_comment = false;
+  // HTML always shows the conclusion first, in the color of the verdict.
+  sheet_section conclusion{};
+  bool starts_with_conclusion = false;
   tone verdict = tone::good;
-  std::vector<std::string> notes{};
-  // Only the HTML page has these.
-  std::vector<sheet_chart> charts{};
-  std::vector<sheet_table> details{};
-  std::vector<std::string> detail_notes{};
+  std::vector<std::string> method{};  // lines above the sections, with the provenance
+  std::vector<sheet_section> sections{};
+
+  // The reference is valid until the next call.
+  sheet_section& add_section(std::string heading = "", bool is_folded = false) {
+    sections.push_back({std::move(heading), is_folded});
+    return sections.back();
+  }
+  void add_method(const std::vector<std::string>& lines) {
+    method.insert(method.end(), lines.begin(), lines.end());
+  }
 };
 
-// A table that is wider than `width` is split into several, each with the key columns.
+// No line is wider than `width`. A table that is too wide loses the columns that allow it, and is
+// then split into several, each with the key columns.
 std::string sheet_terminal(const sheet& s, std::size_t width, const style& look = {});
 std::string sheet_markdown(const sheet& s);
 // One self-contained file without scripts.

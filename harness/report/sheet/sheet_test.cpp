@@ -4,6 +4,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <random>
+
+#include "harness/report/testing/rendered.hpp"
+
 namespace lockmark::report {
 namespace {
 
@@ -11,7 +15,7 @@ using testing::AllOf;
 using testing::HasSubstr;
 using testing::Not;
 
-sheet small_sheet(const std::string& name) {
+sheet small_sheet(const std::string& name, bool has_chart = false) {
   const sheet_table table{
       "",
       {{"", "lock", false}, {"hot key", "p50"}, {"hot key", "p99"}, {"peak", "TPS"}},
@@ -21,11 +25,11 @@ sheet small_sheet(const std::string& name) {
                           {"TPS", unit::rate},
                           {"p99", unit::time},
                           {{name, {{10, 1e3, name}, {500, 1e3, name}}}}};
-  return {.title = name,
-          .method = {"method"},
-          .tables = {table},
-          .conclusion = {name},
-          .charts = {chart}};
+  sheet s{.title = name, .method = {"method"}};
+  s.conclusion.add({name});
+  s.add_section().add_table(table);
+  if (has_chart) s.add_section().add_chart(chart);
+  return s;
 }
 
 TEST(sheet, aligns_columns_below_their_groups) {
@@ -43,13 +47,58 @@ TEST(sheet, splits_a_table_that_is_too_wide) {
 }
 
 TEST(sheet, keeps_text_from_becoming_markup) {
-  const sheet s = small_sheet("\"><script>|x");
+  const sheet s = small_sheet("\"><script>|x", true);
   EXPECT_THAT(sheet_html(s), AllOf(HasSubstr("&lt;script&gt;"), Not(HasSubstr("<script"))));
   EXPECT_THAT(sheet_markdown(s), AllOf(Not(HasSubstr("<script")), HasSubstr("\\|x | 1 ms |")));
 }
 
+TEST(sheet, escapes_html_only_once) {
+  EXPECT_THAT(sheet_html(small_sheet("> 1 s", true)),
+              AllOf(HasSubstr("&gt; 1 s"), Not(HasSubstr("&amp;"))));
+}
+
+TEST(sheet, wraps_prose_instead_of_splitting_its_table) {
+  sheet s;
+  s.add_section().add_table({"",
+                             {{"", "item", false}, {"", "why", false, true}},
+                             1,
+                             {{{"lease"}, {"long enough for the slowest hold of the search"}}}});
+  EXPECT_EQ(sheet_terminal(s, 36),
+            "item   why\n"
+            "lease  long enough for the slowest\n"
+            "       hold of the search\n");
+}
+
+TEST(sheet, fits_any_text_into_any_width_and_keeps_every_number) {
+  std::mt19937 random(61);  // NOLINT(cert-msc51-cpp)
+  const auto any_text = [&random] {
+    constexpr std::array pieces{"a",  "word",     " ",    "锁",        "\033[2J",
+                                "\n", "\xc2\x9b", "\xff", "/usr/lib/x"};
+    std::string text;
+    for (auto n = random() % 25; n > 0; --n) text += pieces.at(random() % pieces.size());
+    return text;
+  };
+  for (int round = 0; round < 100; ++round) {
+    sheet s = small_sheet(any_text(), true);
+    sheet_table table{any_text(), {{"", any_text(), false}}, 1, {{sheet_cell{any_text()}}}};
+    const std::size_t numbers = 1 + random() % 12;
+    for (std::size_t c = 0; c < numbers; ++c) {
+      table.columns.push_back({c % 4 == 0 ? "" : "group", "n"});
+      table.rows[0].push_back({std::to_string(7'000'000 + c)});
+    }
+    s.add_section(any_text()).add_table(table);
+    const std::size_t width = 30 + random() % 70;
+    const std::string text = sheet_terminal(s, width);
+    expect_lines_fit(text, width);
+    EXPECT_THAT(text, AllOf(Not(HasSubstr("\033")), Not(HasSubstr("\xc2\x9b"))));
+    for (std::size_t c = 0; c < numbers; ++c) {
+      EXPECT_THAT(text, HasSubstr(std::to_string(7'000'000 + c)));
+    }
+  }
+}
+
 TEST(sheet, draws_every_point_inside_its_chart) {
-  const std::string page = sheet_html(small_sheet("lua"));
+  const std::string page = sheet_html(small_sheet("lua", true));
   EXPECT_THAT(page,
               AllOf(HasSubstr("<circle cx=\"6.19%\" cy=\"9.09%\""),
                     HasSubstr("<circle cx=\"93.81%\" cy=\"9.09%\""), HasSubstr(">100</text>")));

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "harness/base/lists.hpp"
+#include "harness/report/table/columns.hpp"
 #include "harness/report/text.hpp"
 
 namespace lockmark::report {
@@ -59,7 +60,7 @@ std::string_view place_of(const row& r, bool ranks_differ, bool dies) {
   if (r.untested) return "closing_untested";
   if (r.safety_class == "none") return "closing_no_safety";
   if (r.is_bound(known_figure("tps"))) return "closing_bounds";
-  const bool fast = ranks_differ && r.rank == 1U;
+  const bool fast = ranks_differ && r.rank == 1U && r.declares_safety();
   if (dies) return fast ? "closing_soonest" : "";
   switch (waits_of(r)) {
     case waits::even: return fast ? "closing_fast_even" : "closing_even";
@@ -150,7 +151,7 @@ waits waits_of(const row& r) {
 
 bool is_sound(const row& r) {
   return r.valid && !r.untested && !r.is_bound(known_figure("tps")) && !r.failed() &&
-         r.safety_class != "none";
+         r.safety_class != "none" && r.declares_safety();
 }
 
 std::string closing_text(const std::vector<row>& rows, language in) {
@@ -163,9 +164,7 @@ std::string closing_text(const std::vector<row>& rows, language in) {
   }
   const auto is_empty = [](const auto& g) { return tells_nothing(g.second); };
   if (!std::ranges::all_of(groups, is_empty)) std::erase_if(groups, is_empty);
-  const auto place = [](const row& r) { return std::pair(name_with_options(r), r.topology); };
-  // A lock on two topologies is two rows of one name.
-  const bool on_many = distinct(rows, place).size() > distinct(rows, name_with_options).size();
+  const bool on_many = has_several_topologies(rows);
   std::vector<std::string> all;
   for (const auto& [scenario, its] : groups) {
     std::vector<std::string> its_sentences = sentences_of(its, on_many, in);

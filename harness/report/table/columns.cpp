@@ -2,7 +2,13 @@
 
 #include <fmt/format.h>
 
-#include "harness/report/text.hpp"
+#include <algorithm>
+#include <functional>
+#include <map>
+
+#include "harness/base/lists.hpp"
+#include "harness/report/table/footnotes.hpp"
+#include "harness/report/table/table.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -17,15 +23,22 @@ constexpr std::string_view legend_of_recovery =
     "Next grant is the time from the fault until another client acquires the lock. In that column, "
     "\"> T\" means that the run ended first.";
 
-constexpr std::string_view legend_without_ranks =
-    "Each row shows the median of its runs, with the range in parentheses.";
-constexpr std::string_view legend_with_ranks =
-    "Each row shows the median of its runs, with the range in parentheses. Rows share a rank if "
-    "their ranges overlap too much to order them.";
 constexpr std::string_view legend_of_medians = "Each row shows the median of its runs.";
-constexpr std::string_view legend_of_hidden_intervals =
+constexpr std::string_view legend_of_ranks =
     "Each row shows the median of its runs. Rows share a rank if their difference is within the "
     "run-to-run variation.";
+
+// Columns that are at least this important stay, even if a terminal then has to split the table.
+constexpr int essential_keep = 10;
+
+struct metric_column {
+  sheet_column head;
+  std::function<sheet_cell(const row&)> cell;
+};
+
+std::string or_dash(const std::string& text) {
+  return text.empty() ? "-" : text;
+}
 
 // JSON and CSV keep the stored values.
 std::string durability_text(const row& r) {
@@ -42,34 +55,6 @@ std::string state_text(const row& r) {
   return r.valid ? "yes" : "INVALID";
 }
 
-// " (165–180)" for a row of several runs.
-std::string interval_text(const figure& f, const row& r) {
-  const std::optional<interval>& all = r.interval_of(f);
-  if (!all || r.is_bound(f)) return "";
-  return fmt::format(" ({}–{})", cell_text(f, {all->low}), cell_text(f, {all->high}));
-}
-
-// Those that a reader compares rows by, or the first of them.
-bool has_interval(const figure& f, intervals with) {
-  if (with != intervals::all) return with == intervals::of_speed && f.name == "tps";
-  return !f.column.head.empty() && (f.in == unit::rate || f.in == unit::time);
-}
-
-void add_figures(std::vector<column>& columns, const std::vector<row>& rows, bool of_verdict,
-                 language in, intervals with) {
-  for (const figure& f : figures()) {
-    if (f.column.head.empty() || f.of_verdict != of_verdict) continue;
-    const auto is_known = [&f](const row& r) { return r[f.name].value.has_value(); };
-    if (f.column.if_known && std::ranges::none_of(rows, is_known)) continue;
-    const std::string_view head = in == language::chinese ? f.column.chinese : f.column.head;
-    columns.push_back({std::string(head), f.column.keep, false,
-                       [&f, shows = has_interval(f, with)](const row& r) {
-                         return r.cell(f.name) + (shows ? interval_text(f, r) : "");
-                       },
-                       &f});
-  }
-}
-
 bool has_ranks(const std::vector<row>& rows) {
   return std::ranges::any_of(rows, [](const row& r) { return r.rank.has_value(); });
 }
@@ -84,7 +69,7 @@ std::string paused_holder_text(const std::vector<row>& rows, const row& of, lang
     return of_paused_holder(r) && r.topology == of.topology &&
            name_with_options(r) == name_with_options(of);
   });
-  const std::string promised = translated(of.safety_class, in);
+  const std::string promised = translated(of.shown_safety(), in);
   if (its == rows.end() || its->untested) return promised;
   const bool two = *(*its)["violations"].value > 0;
   const char* const found = its->only_stale_tokens ? "stale token"
@@ -94,74 +79,178 @@ std::string paused_holder_text(const std::vector<row>& rows, const row& of, lang
   return fmt::format("{} ({})", translated(found, in), promised);
 }
 
+class metrics_layout {
+ public:
+  metrics_layout(const std::vector<row>& rows, medium made_for, language in, bool wide)
+      : rows_(rows), made_for_(made_for), in_(in), wide_(wide), numbered_(in) {}
+
+  sheet_section section() {
+    sheet_table table{"", {}, add_columns()};
+    table.range_note = translated("Parentheses show the range of the runs.", in_);
+    table.keeps_ranges = wide_;
+    for (const metric_column& c : columns_) table.columns.push_back(c.head);
+    for (const row& r : rows_) {
+      table.row_headings.push_back(scenario_text(r, in_));
+      std::vector<sheet_cell>& cells = table.rows.emplace_back();
+      for (const metric_column& c : columns_) cells.push_back(c.cell(r));
+    }
+    sheet_section all;
+    all.add_table(std::move(table));
+    all.add_all(notes(), text_role::note);
+    return all;
+  }
+
+ private:
+  void add_text(std::string_view head, int drop_order,
+                std::function<std::string(const row&)> text) {
+    const bool may_go = drop_order > 0 && !wide_;
+    columns_.push_back({{.group = "",
+                         .name = translated(head, in_),
+                         .is_number = head == "rank",
+                         .is_prose = head == "implementation" && wide_,
+                         .drop_order = may_go && drop_order < essential_keep ? drop_order : 0,
+                         .may_factor = may_go},
+                        [text = std::move(text)](const row& r) { return sheet_cell{text(r)}; }});
+  }
+
+  void add_figure(const figure& f) {
+    const bool is_terminal = made_for_ == medium::terminal;
+    const std::string_view head = in_ == language::chinese                  ? f.column.chinese
+                                  : is_terminal && !f.column.narrow.empty() ? f.column.narrow
+                                                                            : f.column.head;
+    const bool has_range =
+        is_terminal && !wide_ ? f.name == "tps" : f.in == unit::rate || f.in == unit::time;
+    const auto cell = [&f, has_range](const row& r) {
+      const bool alarms = f.of_verdict && r[f.name].value.value_or(0) > 0;
+      return sheet_cell{.text = r.cell(f.name),
+                        .shade = alarms ? tone::bad : tone::plain,
+                        .range = has_range ? range_text(r, f) : ""};
+    };
+    columns_.push_back({{.group = "",
+                         .name = std::string(head),
+                         .drop_order = !wide_ && f.column.keep < essential_keep ? f.column.keep : 0,
+                         .may_factor = !wide_ && f.q == 0 && f.name != "tps"},
+                        cell});
+  }
+
+  void add_figures(bool of_verdict) {
+    for (const figure& f : figures()) {
+      if (f.column.head.empty() || f.of_verdict != of_verdict) continue;
+      const auto is_known = [&f](const row& r) { return r[f.name].value.has_value(); };
+      if (!f.column.if_known || std::ranges::any_of(rows_, is_known)) add_figure(f);
+    }
+  }
+
+  // Returns the number of key columns.
+  std::size_t add_columns() {
+    if (has_ranks(rows_)) {
+      add_text("rank", 0, [](const row& r) { return r.rank ? std::to_string(*r.rank) : "-"; });
+    }
+    add_text("lock", 0, name_with_options);
+    const std::size_t keys = columns_.size() + (has_several_topologies(rows_) ? 1 : 0);
+    add_text("cluster mode", 2, [](const row& r) { return or_dash(r.topology); });
+    if (made_for_ != medium::html) {
+      add_text("implementation", 1,
+               [](const row& r) { return or_dash(implementation_summary(r)); });
+    }
+    if (made_for_ == medium::markdown) {
+      add_text("scenario", 0, [this](const row& r) { return scenario_text(r, in_); });
+    }
+    add_figures(false);
+    if (made_for_ == medium::terminal && std::ranges::any_of(rows_, of_paused_holder)) {
+      add_text("holder paused", essential_keep,
+               [this](const row& r) { return paused_holder_text(rows_, r, in_); });
+    } else {
+      add_text("safety", essential_keep,
+               [this](const row& r) { return translated(r.shown_safety(), in_); });
+    }
+    add_text("durability", 2, [this](const row& r) { return translated(durability_text(r), in_); });
+    add_figures(true);
+    const auto state = [this](const row& r) {
+      const tone shade = r.valid && !r.unexpected_errors ? tone::plain : tone::doubtful;
+      return sheet_cell{translated(state_text(r), in_) + numbered_.mark(r.reasons),
+                        r.stuck() ? tone::bad : shade};
+    };
+    columns_.push_back({{"", translated("valid", in_), false}, state});
+    return keys;
+  }
+
+  std::vector<std::string> notes() const {
+    std::vector<std::string> all{translated(legend, in_)};
+    if (std::ranges::any_of(rows_, [](const row& r) { return r["recovery"].value.has_value(); })) {
+      all.push_back(translated(legend_of_recovery, in_));
+    }
+    if (std::ranges::any_of(rows_, [](const row& r) { return !r.runs.empty(); })) {
+      all.push_back(translated(has_ranks(rows_) ? legend_of_ranks : legend_of_medians, in_));
+    }
+    std::size_t number = 0;
+    for (const std::string& note : numbered_.all()) {
+      all.push_back(fmt::format("[{}] {}", ++number, note));
+    }
+    return all;
+  }
+
+  const std::vector<row>& rows_;
+  medium made_for_;
+  language in_;
+  bool wide_;
+  footnotes numbered_;
+  std::vector<metric_column> columns_;
+};
+
+sheet_table tps_table(const std::vector<row>& rows, const std::string& scenario, language in) {
+  const std::vector<std::string> topologies = distinct(rows, &row::topology);
+  sheet_table table{text_of({"tps_by_lock", {translated(scenario, in)}}, in),
+                    {{"", translated("lock", in), false}}};
+  for (const std::string& topology : topologies) table.columns.push_back({"", topology});
+  for (const row& r : rows) {
+    if (r.scenario != scenario) continue;
+    const std::string name = name_with_options(r);
+    auto line =
+        std::ranges::find(table.rows, name, [](const auto& cells) { return cells[0].text; });
+    if (line == table.rows.end()) {
+      line = table.rows.emplace(line, table.columns.size(), sheet_cell{"-"});
+      line->front().text = name;
+    }
+    const auto column = std::ranges::find(topologies, r.topology) - topologies.begin();
+    (*line)[static_cast<std::size_t>(column) + 1].text = r.cell("tps");
+  }
+  return table;
+}
+
 }  // namespace
 
-std::vector<column> columns(const std::vector<row>& rows, language in, intervals with) {
-  const auto head = [in](std::string_view english) { return translated(english, in); };
-  std::vector<column> all{
-      {head("lock"), always_shown, true, [](const row& r) { return r.lock; }},
-      {head("cluster mode"), 2, true, [](const row& r) { return or_dash(r.topology); }},
-      {head("implementation"), 1, true, [](const row& r) { return or_dash(r.implementation); }},
-      {head("scenario"), always_shown, true, [in](const row& r) { return scenario_text(r, in); }}};
-  if (has_ranks(rows)) {
-    all.insert(all.begin(), {head("rank"), always_shown, false, [](const row& r) {
-                               return r.rank ? fmt::format("{}", *r.rank) : "-";
-                             }});
-  }
-  add_figures(all, rows, false, in, with);
-  all.push_back(
-      {head("safety"), 11, true, [in](const row& r) { return translated(r.safety_class, in); }});
-  all.push_back({head("durability"), 2, true,
-                 [in](const row& r) { return translated(durability_text(r), in); }});
-  add_figures(all, rows, true, in, with);
-  all.push_back({head("valid"), always_shown, true,
-                 [in](const row& r) { return translated(state_text(r), in); }, nullptr, true});
-  return all;
+sheet_section metrics_section(const std::vector<row>& rows, medium made_for, language in,
+                              bool wide) {
+  if (rows.empty()) return {};
+  return metrics_layout(rows, made_for, in, wide && made_for == medium::terminal).section();
 }
 
-std::vector<column> columns_for_terminal(const std::vector<row>& rows, language in,
-                                         intervals with) {
-  std::vector<column> all = columns(rows, in, with);
-  std::erase_if(all, [in](const column& c) { return c.head == translated("scenario", in); });
-  const auto safety =
-      std::ranges::find(all, translated("safety", in), [](const column& c) { return c.head; });
-  if (std::ranges::any_of(rows, of_paused_holder)) {
-    safety->head = translated("holder paused", in);
-    safety->text = [&rows, in](const row& r) { return paused_holder_text(rows, r, in); };
+sheet_section tps_by_topology(const std::vector<row>& rows, language in) {
+  sheet_section section;
+  for (const std::string& scenario : distinct(rows, &row::scenario)) {
+    section.add_table(tps_table(rows, scenario, in));
   }
-  for (column& c : all) {
-    const bool is_short = c.of != nullptr && !c.of->column.narrow.empty();
-    if (is_short && in == language::english) c.head = c.of->column.narrow;
-  }
-  return all;
-}
-
-tone shade_of(const column& c, const row& r) {
-  if (c.has_notes && r.stuck()) return tone::bad;
-  if (c.has_notes) return r.valid && !r.unexpected_errors ? tone::plain : tone::doubtful;
-  const bool alarms = c.of != nullptr && c.of->of_verdict && r[c.of->name].value.value_or(0) > 0;
-  return alarms ? tone::bad : tone::plain;
+  section.add({translated("\"-\" means that the lock was not run in that cluster mode.", in),
+               text_role::note});
+  return section;
 }
 
 std::string scenario_text(const row& r, language in) {
   return translated(or_dash(r.scenario), in) + (r.sweep.empty() ? "" : ", " + r.sweep);
 }
 
-std::string or_dash(const std::string& text) {
-  return text.empty() ? "-" : text;
+std::string range_text(const row& r, const figure& f) {
+  const std::optional<interval>& all = r.interval_of(f);
+  if (!all || r.is_bound(f)) return "";
+  return fmt::format(" ({}–{})", cell_text(f, {all->low}), cell_text(f, {all->high}));
 }
 
-std::vector<std::string_view> legends_of(const std::vector<row>& rows, intervals with) {
-  const bool repeats = std::ranges::any_of(rows, [](const row& r) { return !r.runs.empty(); });
-  const bool dies =
-      std::ranges::any_of(rows, [](const row& r) { return r["recovery"].value.has_value(); });
-  std::vector<std::string_view> all{legend};
-  if (dies) all.push_back(legend_of_recovery);
-  if (!repeats) return all;
-  const bool shown = with != intervals::none;
-  all.push_back(has_ranks(rows) ? (shown ? legend_with_ranks : legend_of_hidden_intervals)
-                                : (shown ? legend_without_ranks : legend_of_medians));
-  return all;
+bool has_several_topologies(const std::vector<row>& rows) {
+  std::map<std::string, std::string> first_topology;
+  return std::ranges::any_of(rows, [&](const row& r) {
+    return first_topology.emplace(name_with_options(r), r.topology).first->second != r.topology;
+  });
 }
 
 }  // namespace lockmark::report

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <clocale>
-#include <cwchar>
 
 namespace lockmark::report {
 namespace {
@@ -68,6 +66,12 @@ constexpr std::array phrases{
     phrase{"peak TPS on many keys", "多键峰值 TPS"},
     phrase{"p99 wait on one hot key", "单热点键 p99 等待"},
     phrase{"p50 latency with one client", "单客户端 p50 延迟"},
+    phrase{"Changes between two tables", "两张表之间的变化"},
+    phrase{"change", "变化"},
+    phrase{"better", "更好"},
+    phrase{"worse", "更差"},
+    phrase{"next grant", "下次获取"},
+    phrase{"undeclared", "未声明"},
     phrase{"none", "无"},
     phrase{"best-effort", "尽力而为"},
     phrase{"lease+token", "租约+令牌"},
@@ -89,11 +93,7 @@ constexpr std::array phrases{
            "that column, \"> T\" means that the run ended first.",
            "下次获取是从故障发生到另一客户端获得锁的时间。"
            "该列中的“> T”表示直到运行结束都未获得。"},
-    phrase{"Each row shows the median of its runs, with the range in parentheses.",
-           "每行为多次运行的中位数，括号内为最低与最高值。"},
-    phrase{"Each row shows the median of its runs, with the range in parentheses. Rows share a"
-           " rank if their ranges overlap too much to order them.",
-           "每行为多次运行的中位数，括号内为最低与最高值。区间重叠而无法排序的行名次相同。"},
+    phrase{"Parentheses show the range of the runs.", "括号内为各次运行的最低与最高值。"},
     phrase{"Each row shows the median of its runs.", "每行为多次运行的中位数。"},
     phrase{"Each row shows the median of its runs. Rows share a rank if their difference is "
            "within the run-to-run variation.",
@@ -107,26 +107,6 @@ std::string translated(std::string_view english, language to) {
   if (to == language::english) return std::string{english};
   const auto found = std::ranges::find(phrases, english, &phrase::english);
   return std::string{found == phrases.end() ? english : found->chinese};
-}
-
-std::size_t display_width(std::string_view utf8) {
-  // Output is UTF-8 whatever the user's locale is. If this locale is missing, the null handle
-  // leaves the C locale in place, and widths are estimated.
-  static const auto unicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
-  const auto previous = uselocale(unicode);
-  std::size_t width = 0;
-  for (; !utf8.empty(); utf8.remove_prefix(1)) {
-    const auto byte = static_cast<unsigned char>(utf8.front());
-    if ((byte & 0xc0U) == 0x80U) continue;  // a code point's later bytes
-    std::mbstate_t state{};
-    wchar_t character = 0;
-    const bool decoded = std::mbrtowc(&character, utf8.data(), utf8.size(), &state) <= utf8.size();
-    const int columns = decoded ? wcwidth(character) : -1;
-    const int estimate = byte >= 0xe3U ? 2 : 1;  // from U+3000 on: wide
-    width += static_cast<std::size_t>(columns >= 0 ? columns : estimate);
-  }
-  uselocale(previous);
-  return width;
 }
 
 }  // namespace lockmark::report

@@ -8,13 +8,11 @@
 #include <string_view>
 
 #include "harness/base/messages.hpp"
+#include "harness/report/wrap.hpp"
 
 namespace lockmark::report {
 
 // A heading, a state or a legend in `to`. Text without a translation stays English.
 std::string translated(std::string_view english, language to);
-
-// Columns that a terminal needs for the text: Chinese characters take two.
-std::size_t display_width(std::string_view utf8);
 
 }  // namespace lockmark::report

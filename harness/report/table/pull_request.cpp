@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 
 #include "harness/report/markdown.hpp"
@@ -28,12 +29,15 @@ std::string title(const std::vector<row>& rows) {
   return fmt::format("{}, {}", runs(rows.size()), all_known ? "all held" : "none failed");
 }
 
-// "- 2 INVALID: do not use their figures", for each count above 0.
-std::string counts(const std::vector<row>& rows) {
-  std::string text;
+// "2 INVALID: do not use the results", for each count above 0.
+sheet_section row_counts(const std::vector<row>& rows) {
+  sheet_section list;
   const auto tell = [&](const char* what, auto matches) {
     const auto n = std::count_if(rows.begin(), rows.end(), matches);
-    if (n > 0) text += fmt::format("- **{}** {}\n", n, what);
+    if (n == 0) return;
+    list.add({.text = fmt::format("{} {}", n, what),
+              .role = text_role::item,
+              .emphasis = std::to_string(n)});
   };
   tell("not held: two clients held the same key at once, or an update was lost",
        [](const row& r) { return not_held(r) && !r.only_stale_tokens; });
@@ -49,44 +53,29 @@ std::string counts(const std::vector<row>& rows) {
        [](const row& r) { return r.bound; });
   tell("valid",
        [](const row& r) { return r.valid && !r.bound && !r.stuck() && !r.unexpected_errors; });
-  return text;
+  return list;
 }
 
 // The first `shown` rows as a table, and the number of rows left out.
-std::string table_of(const std::vector<row>& rows, std::size_t shown) {
+sheet_section first_rows(const std::vector<row>& rows, std::size_t shown, language in) {
   const std::vector<row> part(rows.begin(), rows.begin() + static_cast<std::ptrdiff_t>(shown));
-  std::string text = shown > 0 ? table_markdown(part) : "";
+  sheet_section section = metrics_section(part, medium::markdown, in, false);
   if (shown < rows.size()) {
-    text += fmt::format(
-        "\n{} of {} rows are omitted to keep this report short. Use `lockmark report --format csv` "
-        "to see all rows.\n",
-        rows.size() - shown, rows.size());
+    section.add({.text = fmt::format("{} of {} rows are omitted to keep this report short. To see "
+                                     "all rows, use",
+                                     rows.size() - shown, rows.size()),
+                 .command = "lockmark report --format csv"});
   }
-  return text;
+  return section;
 }
 
-struct page {
-  const std::vector<row>& all;
-  std::vector<row> to_look_at;  // the most serious first
-
-  std::string text(std::size_t looked_at, std::size_t shown) const {
-    std::string t = fmt::format("### lockmark: {}\n\n{}", title(all), counts(all));
-    if (!to_look_at.empty()) {
-      t += fmt::format("\n### Runs that need attention\n\n{}", table_of(to_look_at, looked_at));
-    }
-    t += fmt::format("\n<details><summary>Full table: {}</summary>\n\n{}\n</details>\n",
-                     runs(all.size()), table_of(all, shown));
-    return t;
-  }
-};
-
-// The largest number up to `most` for which the text is short enough, or 0.
-template <class Text>
-std::size_t most_that_fit(std::size_t most, Text text) {
+// The largest number up to `most` that fits, or 0.
+std::size_t most_that_fit(std::size_t most, const std::function<bool(std::size_t)>& is_short) {
+  if (is_short(most)) return most;
   std::size_t fits = 0;
   while (fits < most) {
     const std::size_t middle = fits + (most - fits + 1) / 2;
-    if (text(middle).size() <= most_markdown_bytes) {
+    if (is_short(middle)) {
       fits = middle;
     } else {
       most = middle - 1;
@@ -97,16 +86,27 @@ std::size_t most_that_fit(std::size_t most, Text text) {
 
 }  // namespace
 
-std::string runs_markdown(const std::vector<row>& rows) {
-  page p{rows, {}};
+void fill_comment(const std::vector<row>& rows, sheet& to) {
+  std::vector<row> to_look_at;  // the most serious first
   const auto odd = [](const row& r) { return r.failed() || !r.valid || r.unexpected_errors; };
-  std::ranges::copy_if(rows, std::back_inserter(p.to_look_at), odd);
-  std::ranges::stable_partition(p.to_look_at, &row::failed);
+  std::ranges::copy_if(rows, std::back_inserter(to_look_at), odd);
+  std::ranges::stable_partition(to_look_at, &row::failed);
+  to.markdown_title = "lockmark: " + title(rows);
+  to.conclusion = row_counts(rows);
+  to.starts_with_conclusion = true;
+  // `is_comment` is set last, because it would truncate the text that is measured here.
+  const auto fill = [&](std::size_t looked_at, std::size_t shown) {
+    to.sections = {first_rows(to_look_at, looked_at, to.in), first_rows(rows, shown, to.in)};
+    to.sections[0].title = "Runs that need attention";
+    to.sections[1].title = "Full table: " + runs(rows.size());
+    to.sections[1].is_folded = true;
+    constexpr std::size_t longer_headings = 3;
+    return sheet_markdown(to).size() + longer_headings <= most_markdown_bytes;
+  };
   const std::size_t looked_at =
-      most_that_fit(p.to_look_at.size(), [&](std::size_t n) { return p.text(n, 0); });
-  const std::size_t shown =
-      most_that_fit(rows.size(), [&](std::size_t n) { return p.text(looked_at, n); });
-  return markdown_cut(p.text(looked_at, shown));
+      most_that_fit(to_look_at.size(), [&](std::size_t n) { return fill(n, 0); });
+  fill(looked_at, most_that_fit(rows.size(), [&](std::size_t n) { return fill(looked_at, n); }));
+  to.is_comment = true;
 }
 
 }  // namespace lockmark::report

@@ -6,6 +6,7 @@
 #include "harness/report/markdown.hpp"
 #include "harness/report/run_text.hpp"
 #include "harness/report/table/table.hpp"
+#include "harness/report/testing/rendered.hpp"
 #include "harness/report/testing/sample_rows.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"

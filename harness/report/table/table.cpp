@@ -3,23 +3,19 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <functional>
 #include <iterator>
+#include <memory>
 #include <utility>
 
 #include "harness/base/lists.hpp"
-#include "harness/report/markdown.hpp"
-#include "harness/report/table/columns.hpp"
-#include "harness/report/text.hpp"
+#include "harness/report/record.hpp"
 
 namespace lockmark::report {
 namespace {
 
 using json = nlohmann::ordered_json;
 
-using field = std::pair<std::string_view, json>;
-
-void add_csv(std::vector<field>& fields, const row& r, bool of_verdict) {
+void add_csv(record& fields, const row& r, bool of_verdict) {
   for (const figure& f : figures()) {
     if (f.csv.empty() || f.of_verdict != of_verdict) continue;
     fields.emplace_back(f.csv, value_json(f, r[f.name]));
@@ -27,7 +23,7 @@ void add_csv(std::vector<field>& fields, const row& r, bool of_verdict) {
 }
 
 // Null for runs from before these were recorded.
-std::vector<field> progress_and_error_fields(const row& r) {
+record progress_and_error_fields(const row& r) {
   const bool known = !r.progress.empty();
   return {{"progress", known ? json(r.progress) : json()},
           {"errors", known ? json(r.errors) : json()},
@@ -44,18 +40,23 @@ std::vector<std::string_view> bound_metrics(const row& r) {
   return names;
 }
 
-std::vector<field> setup_fields(const row& r) {
-  return {{"connections", r.connections.empty() ? json() : json(r.connections)},
-          {"reimplementation", !r.reimplements.empty()},
-          {"sweep", r.sweep.empty() ? json() : json(r.sweep)},
-          {"measured", !r.is_unmeasured()}};
+record setup_fields(const row& r) {
+  record fields{{"connections", text_or_null(r.connections)},
+                {"reimplementation", !r.reimplements.empty()},
+                {"sweep", text_or_null(r.sweep)},
+                {"measured", !r.is_unmeasured()},
+                {"name", name_with_options(r)},
+                {"client_file", text_or_null(r.client_file)},
+                {"safety_declared", r.declares_safety()}};
+  append_fields(provenance_fields(r.origin), fields);
+  return fields;
 }
 
-std::vector<field> csv_fields(const row& r) {
-  std::vector<field> fields{{"lock", r.lock},
-                            {"topology", r.topology},
-                            {"implementation", r.implementation},
-                            {"scenario", r.scenario}};
+record csv_fields(const row& r) {
+  record fields{{"lock", r.lock},
+                {"topology", r.topology},
+                {"implementation", r.implementation},
+                {"scenario", r.scenario}};
   add_csv(fields, r, false);
   fields.emplace_back("safety_class", r.safety_class);
   fields.emplace_back("durability", r.durability.empty() ? json() : json(r.durability));
@@ -93,60 +94,13 @@ void add_repeats(json& one, const row& r) {
   }
 }
 
-std::string overview_lines(const std::vector<row>& rows, const std::string& scenario,
-                           const std::vector<std::string>& topologies) {
-  std::vector<row> its;
-  std::ranges::copy_if(rows, std::back_inserter(its),
-                       [&](const row& r) { return r.scenario == scenario; });
-  const figure& tps = known_figure("tps");
-  std::string text;
-  for (const std::string& lock : distinct(its, name_with_options)) {
-    text += fmt::format("| {} |", markdown_text(lock));
-    for (const std::string& topology : topologies) {
-      const auto cell = std::ranges::find_if(its, [&](const row& r) {
-        return r.topology == topology && name_with_options(r) == lock;
-      });
-      text += fmt::format(" {} |", cell == its.end() ? "-" : cell->cell(tps.name));
-    }
-    text += "\n";
-  }
-  return text;
-}
-
 }  // namespace
 
-std::string table_markdown(const std::vector<row>& rows, language in) {
-  footnotes notes(in);
-  const std::vector<column> shown = columns(rows, in);
-  std::string head = "|", rule = "|", body;
-  for (const column& c : shown) {
-    head += fmt::format(" {} |", c.head);
-    rule += c.left_aligned ? " --- |" : " ---: |";
-  }
-  for (const row& r : rows) {
-    body += "|";
-    for (const column& c : shown) {
-      body += fmt::format(" {}{} |", markdown_text(c.text(r)),
-                          c.has_notes ? notes.mark(r.reasons) : "");
-    }
-    body += "\n";
-  }
-  std::string text = fmt::format("{}\n{}\n{}\n", head, rule, body);
-  for (const std::string_view line : legends_of(rows, intervals::all)) {
-    text += fmt::format("{}\n", translated(line, in));
-  }
-  if (!notes.all().empty()) text += "\n";
-  for (std::size_t n = 0; n < notes.all().size(); ++n) {
-    text += fmt::format("{}. {}\n", n + 1, markdown_text(notes.all()[n]));
-  }
-  return text;
-}
-
 std::string table_csv(const std::vector<row>& rows) {
-  std::string text = joined(csv_fields(row{}), &field::first, ",") + "\r\n";
-  const auto cell = [](const field& f) { return csv_cell(f.second); };
-  for (const row& r : rows) text += joined(csv_fields(r), cell, ",") + "\r\n";
-  return text;
+  std::vector<record> records;
+  records.reserve(rows.size());
+  for (const row& r : rows) records.push_back(csv_fields(r));
+  return csv_document(csv_fields(row{}), records);
 }
 
 std::string table_json(const std::vector<row>& rows) {
@@ -161,28 +115,37 @@ std::string table_json(const std::vector<row>& rows) {
     one["reasons"] = texts_of(r.reasons);
     one["bound"] = r.bound;
     one["run"] = r.run;
-    for (const auto& [name, value] : progress_and_error_fields(r)) one[std::string(name)] = value;
+    set_fields(progress_and_error_fields(r), one);
     one["bound_metrics"] = bound_metrics(r);
-    for (const auto& [name, value] : setup_fields(r)) one[std::string(name)] = value;
+    set_fields(setup_fields(r), one);
     if (!r.runs.empty()) add_repeats(one, r);
     all.push_back(std::move(one));
   }
-  return all.dump(2, ' ', false, json::error_handler_t::replace) + "\n";
+  return json_document(all);
 }
 
-std::string overview_markdown(const std::vector<row>& rows, language in) {
-  const auto topologies = distinct(rows, &row::topology);
-  std::string text;
-  for (const std::string& scenario : distinct(rows, &row::scenario)) {
-    const std::string title = text_of({"tps_by_lock", {translated(scenario, in)}}, in);
-    text += fmt::format("**{}**\n\n| {} |", title, translated("lock", in));
-    for (const std::string& t : topologies) text += fmt::format(" {} |", t);
-    text += "\n| --- |";
-    for (std::size_t i = 0; i < topologies.size(); ++i) text += " ---: |";
-    text += "\n" + overview_lines(rows, scenario, topologies) + "\n";
-  }
-  return text + translated("\"-\" means that the lock was not run in that cluster mode.", in) +
-         "\n";
+provenance provenance_of_rows(const std::vector<row>& rows) {
+  std::vector<provenance> all;
+  all.reserve(rows.size());
+  for (const row& r : rows) all.push_back(r.origin);
+  return combined(all);
+}
+
+output output_of_runs(const std::vector<row>& ranked_rows, language in, bool wide) {
+  const auto rows = std::make_shared<const std::vector<row>>(named(ranked_rows));
+  const auto fill = [rows, in, wide](sheet& to) {
+    to.in = in;
+    to.title = translated("Lock comparison", in);
+    to.method = provenance_lines(provenance_of_rows(*rows), in);
+    if (to.made_for == medium::markdown) {
+      fill_comment(*rows, to);
+    } else {
+      to.sections.push_back(metrics_section(*rows, to.made_for, in, wide));
+    }
+  };
+  return {.fill = fill,
+          .json = [rows] { return table_json(*rows); },
+          .csv = [rows] { return table_csv(*rows); }};
 }
 
 }  // namespace lockmark::report

@@ -4,21 +4,35 @@
 // bound are footnotes below the table.
 #pragma once
 
-#include <cstddef>
 #include <string>
 #include <vector>
 
+#include "harness/report/output.hpp"
 #include "harness/report/row.hpp"
-#include "harness/report/style.hpp"
+#include "harness/report/sheet/sheet.hpp"
 #include "harness/report/table/language.hpp"
 
 namespace lockmark::report {
 
-std::string table_markdown(const std::vector<row>& rows, language in = language::english);
+// Several runs as a table. The Markdown is a comment on a pull request: the verdict first, then the
+// runs that need attention, and the whole table folded. Rows are omitted if it gets too long. With
+// `wide`, a narrow terminal splits the table instead of leaving columns out. `cases` is empty.
+output output_of_runs(const std::vector<row>& ranked_rows, language in, bool wide);
 
-// TPS by lock and topology, one table per scenario, a dash if a lock does not run on a topology.
-// For rows on more than one topology.
-std::string overview_markdown(const std::vector<row>& rows, language in = language::english);
+// The functions below expect rows from named().
+
+// A table with all metrics, followed by its legend and footnotes. If a fault paused a holder, a
+// terminal shows the outcome of that in the safety column.
+sheet_section metrics_section(const std::vector<row>& rows, medium made_for, language in,
+                              bool wide);
+
+// TPS by lock and topology, with one table per scenario.
+sheet_section tps_by_topology(const std::vector<row>& rows, language in);
+
+// Fills the comment that output_of_runs() describes.
+void fill_comment(const std::vector<row>& rows, sheet& to);
+
+provenance provenance_of_rows(const std::vector<row>& rows);
 
 // RFC 4180 with a header; nanoseconds and shares as numbers, "> N" for censored times, empty if
 // unknown, reasons separated by "; ".
@@ -26,18 +40,5 @@ std::string table_csv(const std::vector<row>& rows);
 
 // An array of objects; the keys are the contract of `lockmark table --format json`.
 std::string table_json(const std::vector<row>& rows);
-
-// Aligned text under a heading per scenario. Columns that do not fit are left out and named: first
-// what is the same in every row, then the least important; lock, speed and validity always stay.
-// Fairness and safety are worth more than the intervals of the speed, and than p50. If a fault
-// paused a holder in some row, safety is what that showed. `wide`: all stay.
-std::string table_terminal(const std::vector<row>& rows, std::size_t width,
-                           language in = language::english, const style& look = {},
-                           bool wide = false);
-
-// Many runs as a comment on a pull request: the verdict first, then the runs that need a look, and
-// the whole table folded. Under most_markdown_bytes, however many rows there are.
-// Shows rows in the order given. If not all fit, a sentence says how many were left out.
-std::string runs_markdown(const std::vector<row>& rows);
 
 }  // namespace lockmark::report

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
+#include "harness/report/testing/rendered.hpp"
 #include "harness/report/testing/sample_rows.hpp"
 
 namespace lockmark::report {
@@ -30,7 +31,7 @@ std::vector<std::string> lines_of(const std::string& text) {
 // Every cell of the four kinds of rows; each reason appears once below.
 TEST(table, markdown) {
   const auto lines = lines_of(table_markdown(all_kinds()));
-  ASSERT_EQ(lines.size(), 12U);
+  ASSERT_EQ(lines.size(), 14U);
   EXPECT_EQ(
       lines[0],
       "| lock | cluster mode | implementation | scenario | success | TPS | samples | p50 | p99 "
@@ -53,9 +54,9 @@ TEST(table, markdown) {
       "| redis/setnx | redis | - | contended | - | - | 0 | - | - | - | - | - | - | - | - | none "
       "| - | - | "
       "incomplete [2,3] |");
-  EXPECT_EQ(lines[9], "1. a load thread used 97 % of its core (limit 80 %)");
-  EXPECT_EQ(lines[10], "2. debug build");
-  EXPECT_EQ(lines[11], "3. incomplete: the run has not ended yet, or was killed");
+  EXPECT_EQ(lines[9], "[1] a load thread used 97 % of its core (limit 80 %)");
+  EXPECT_EQ(lines[11], "[2] debug build");
+  EXPECT_EQ(lines[13], "[3] incomplete: the run has not ended yet, or was killed");
 }
 
 // A bar in a name does not end its cell.
@@ -70,7 +71,7 @@ TEST(table, in_chinese) {
   EXPECT_THAT(lines[0], HasSubstr("| 锁 | 集群模式 | 实现方式 | 场景 | 获取成功率 | TPS |"));
   EXPECT_THAT(lines[2], HasSubstr("| redis/lua | redis | two scripts | 竞争 | 99.98 % | 1234 |"));
   EXPECT_THAT(lines[4], HasSubstr("无效 [2]"));
-  EXPECT_EQ(lines[9], "1. 一个负载线程用了其核心的 97 %（上限 80 %）");
+  EXPECT_EQ(lines[9], "[1] 一个负载线程用了其核心的 97 %（上限 80 %）");
   EXPECT_THAT(table_terminal(all_kinds(), 200, language::chinese), HasSubstr("获取成功率"));
 }
 
@@ -80,7 +81,8 @@ TEST(table, overview) {
   other.topology = "redis-cluster";
   other.implementation += " [release=del]";
   other["tps"] = {200};
-  const auto lines = lines_of(overview_markdown({measured_row(), other}));
+  const auto lines = lines_of(
+      sheet_markdown({.sections = {tps_by_topology({measured_row(), other}, language::english)}}));
   EXPECT_EQ(lines[0], "**TPS by lock and cluster mode: contended**");
   EXPECT_EQ(lines[2], "| lock | redis | redis-cluster |");
   EXPECT_EQ(lines[4], "| redis/lua | 1234 | - |");
@@ -112,19 +114,22 @@ TEST(table, csv) {
             "complete,reasons,"
             "run,runs,"
             "tps_low,tps_high,rank,progress,errors,top_error,top_error_count,"
-            "bound_metrics,connections,reimplementation,sweep,measured\r");
+            "bound_metrics,connections,reimplementation,sweep,measured,"
+            "name,client_file,safety_declared,started_utc,cpu,server_version,client_version,"
+            "lockmark_version\r");
   EXPECT_EQ(lines[1],
             "redis/lua,redis,two scripts,contended,0.9998,1234.4,20000,1200000,3456000,12340000,,> "
             "1000000000,853000,0.876,0.94,> 1000000000,2.0,3.0,,best-effort,each "
             "change,0,true,false,true,,first,1,"
-            ",,,,,,,,,false,,true\r");
+            ",,,,,,,,,false,,true,redis/lua,,true,,,,,\r");
   EXPECT_THAT(lines[2], HasSubstr("\"the \"\"first\"\", and best\""));
   EXPECT_THAT(lines[2], HasSubstr(",true,true,true,a load thread"));
   EXPECT_EQ(
       lines[3],
       "redis/setnx,redis,,contended,,,0,,,,,,,,,,,,,none,,,false,false,false,\"incomplete: the "
       "run has "
-      "not ended yet, or was killed; debug build\",fourth,1,,,,,,,,,,false,,true\r");
+      "not ended yet, or was killed; debug build\",fourth,1,,,,,,,,,,false,,true,"
+      "redis/setnx,,true,,,,,\r");
 }
 
 // The keys are a contract: exactly these, in every row.
@@ -134,13 +139,15 @@ TEST(table, json_keys) {
   for (const json& r : rows) {
     std::vector<std::string> keys;
     for (const auto& item : r.items()) keys.push_back(item.key());
-    EXPECT_THAT(
-        keys, ElementsAre("lock", "topology", "scenario", "success_rate", "tps", "samples",
-                          "acquire_ns", "handoff_ns", "fairness", "worst_client",
-                          "commands_per_acquire", "server_commands_per_acquire", "recovery_ns",
-                          "safety_class", "durability", "violations", "valid", "reasons", "bound",
-                          "run", "progress", "errors", "top_error", "top_error_count",
-                          "bound_metrics", "connections", "reimplementation", "sweep", "measured"));
+    EXPECT_THAT(keys,
+                ElementsAre("lock", "topology", "scenario", "success_rate", "tps", "samples",
+                            "acquire_ns", "handoff_ns", "fairness", "worst_client",
+                            "commands_per_acquire", "server_commands_per_acquire", "recovery_ns",
+                            "safety_class", "durability", "violations", "valid", "reasons", "bound",
+                            "run", "progress", "errors", "top_error", "top_error_count",
+                            "bound_metrics", "connections", "reimplementation", "sweep", "measured",
+                            "name", "client_file", "safety_declared", "started_utc", "cpu",
+                            "server_version", "client_version", "lockmark_version"));
     EXPECT_EQ(r["acquire_ns"].size(), 5U);
   }
   EXPECT_EQ(json::parse(table_json({})), json::array());
@@ -192,6 +199,8 @@ TEST(table, all_columns_of_a_narrow_terminal) {
   const auto text = table_terminal(all_kinds(), 80, language::english, {}, true);
   EXPECT_THAT(text, AllOf(HasSubstr("implementation"), HasSubstr("durability"),
                           Not(HasSubstr("Use --wide"))));
+  expect_lines_fit(text, 80);
+  expect_lines_fit(table_terminal(all_kinds(), 80, language::chinese, {}, true), 80);
 }
 
 // At 200 columns nothing is left out; columns line up.
@@ -347,9 +356,9 @@ TEST(ranking, on_a_narrow_terminal_stands_for_the_intervals) {
   rows[0]["fairness"] = {0.97};
   rows[0].lock = "mysql/optimistic_version";
   const std::string wide = table_terminal(rows, 200), narrow = table_terminal(rows, 80);
-  EXPECT_THAT(wide, AllOf(HasSubstr("19000 (18000–19100)"), HasSubstr("with the range")));
+  EXPECT_THAT(wide, AllOf(HasSubstr("19000 (18000–19100)"), HasSubstr("show the range")));
   EXPECT_THAT(narrow, AllOf(HasSubstr("  19000  "), HasSubstr(" fair "), Not(HasSubstr("18000")),
-                            Not(HasSubstr("with the range"))));
+                            Not(HasSubstr("show the range"))));
 }
 
 // At a given rate all grant the same, and the waits tell who is faster.

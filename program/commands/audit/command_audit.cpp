@@ -171,13 +171,13 @@ int audit_lock(const context& c, const audit_options& g) {
 
   audit::apply_accepted(result, accepted);
   const bool is_verbose = g.verbose || result.cases.size() == 1;
-  print_result(g.format == "json" ? audit::audit_json(result)
-                                  : audit::audit_text(result, width_of(stdout),
-                                                      style_of(screen_of(stdout)), is_verbose));
+  const report::output shown = audit::output_of(result, is_verbose);
+  print_result(report::render(shown, g.format == "json" ? "json" : "text",
+                              {width_of(stdout), style_of(screen_of(stdout))}));
   const bool is_saved = save(folder / "audit.json", audit::audit_json(result)) &&
                         save(folder / "accept.txt", audit::accepted_text(result)) &&
                         save(folder / "audit.html", audit::audit_html(result));
-  if (junit) junit.write(audit::audit_junit(result));
+  if (junit) junit.write(report::render(shown, "junit"));
   if (is_saved && !g.quiet) fmt::print(stderr, "report: {}\n", (folder / "audit.html").string());
   if (std::ranges::any_of(result.cases, &audit::case_result::fails_audit)) return 1;
   if (!result.is_complete) return 3;

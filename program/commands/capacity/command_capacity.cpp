@@ -163,19 +163,17 @@ void add_notes(capacity::findings& f) {
 
 bool save_study(const capacity::findings& f, const std::filesystem::path& out) {
   create_private_folders(out);
-  const bool page = save(out / "capacity.md", capacity::to_markdown(f)) &&
-                    save(out / "capacity.html", capacity::to_html(f));
-  return save(out / "capacity.json", capacity::to_json(f).dump(2) + "\n") && page;
+  const report::output result = capacity::output_of(f, {});
+  const bool page = save(out / "capacity.md", report::render(result, "md")) &&
+                    save(out / "capacity.html", report::render(result, "html"));
+  return save(out / "capacity.json", report::render(result, "json")) && page;
 }
 
 int finish(const capacity_options& g, const capacity::findings& f, int status) {
   const bool saved = save_study(f, g.out);
   const std::string format = page_format(g.format);
-  if (format == "text") {
-    print_result((g.quiet ? "" : "\n") + capacity::to_text(f, width_of(stdout)));
-  } else {
-    print_result(format == "json" ? capacity::to_json(f).dump(2) + "\n" : capacity::to_markdown(f));
-  }
+  print_result((format == "text" && !g.quiet ? "\n" : "") +
+               report::render(capacity::output_of(f, {}), format, {width_of(stdout)}));
   if (!g.quiet) fmt::print(stderr, "report and run folders: {} (open capacity.html)\n", g.out);
   if (status != 0) return status;
   if (!saved) return 2;

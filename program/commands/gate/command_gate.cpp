@@ -181,9 +181,8 @@ gate_plan plan_of(const gate_options& g) {
 }
 
 std::string printed(const gate::outcome& o, const std::string& format) {
-  if (format == "md") return gate::outcome_markdown(o);
-  if (format == "json") return run::dump(gate::outcome_json(o));
-  return gate::outcome_text(o, style_of(screen_of(stdout)));
+  return report::render(gate::output_of(o), format,
+                        {width_of(stdout), style_of(screen_of(stdout))});
 }
 
 void append(const std::string& file, const std::string& line) {
@@ -215,12 +214,12 @@ int run(const gate_options& g) {
   }
   o->commit = g.commit.empty() ? detect_user_commit(plan.out) : g.commit;
   output_file("--out", plan.out / "gate.json").write(run::dump(gate::outcome_json(*o)));
-  output_file("--out", plan.out / "gate.md").write(gate::outcome_markdown(*o));
+  output_file("--out", plan.out / "gate.md").write(printed(*o, "md"));
   output_file("--out", plan.out / "benchmark.json").write(gate::benchmark_action_json(*o));
   output_file("--out", plan.out / "bencher.json").write(gate::bencher_json(*o));
   if (benchmark) benchmark.write(gate::benchmark_action_json(*o));
   if (bencher) bencher.write(gate::bencher_json(*o));
-  if (junit) junit.write(report::junit_xml(gate::outcome_cases(*o)));
+  if (junit) junit.write(printed(*o, "junit"));
   if (!g.history.empty()) append(g.history, gate::history_line(*o));
   if (otava) {
     // The limit was checked before the session, whose own line must not make the export fail.

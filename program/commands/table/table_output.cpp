@@ -47,33 +47,10 @@ std::vector<message> workload_clauses(const config::job& job, const std::string&
   return clauses;
 }
 
-bool shows_all_metrics(const report::comparison& c, const table_options& g) {
-  return g.wide || c.shape == report::layout::by_scenario;
-}
-
-// The method and the conclusion, which surround a table with all metrics.
-std::pair<report::sheet, report::sheet> frame_of(const report::sheet& s) {
-  return {{.method = s.method}, {.conclusion = s.conclusion}};
-}
-
-std::string markdown_page(const report::comparison& c, const table_options& g, language in) {
-  const report::sheet s = report::sheet_of(c, in);
-  if (!shows_all_metrics(c, g)) return report::sheet_markdown(s);
-  const auto [above, below] = frame_of(s);
-  return fmt::format("{}\n{}\n{}{}", report::sheet_markdown(above),
-                     report::table_markdown(c.rows, in), report::sheet_markdown(below),
-                     g.full ? "\n" + report::overview_markdown(c.rows, in) : "");
-}
-
-std::string terminal_page(const report::comparison& c, const table_options& g) {
-  const report::sheet s = report::sheet_of(c, language_of(g));
-  const std::size_t width = width_of(stdout);
-  const report::style look = style_of(screen_of(stdout));
-  if (!shows_all_metrics(c, g)) return report::sheet_terminal(s, width, look);
-  const auto [above, below] = frame_of(s);
-  return fmt::format("{}\n{}\n{}", report::sheet_terminal(above, width),
-                     report::table_terminal(c.rows, width, s.in, look, g.wide),
-                     report::sheet_terminal(below, width));
+std::string rendered(const report::comparison& c, const table_options& g, language in,
+                     std::string_view format) {
+  return report::render(report::output_of(c, in, g.wide), format,
+                        {width_of(stdout), style_of(screen_of(stdout))});
 }
 
 }  // namespace
@@ -81,6 +58,7 @@ std::string terminal_page(const report::comparison& c, const table_options& g) {
 report::comparison empty_comparison(const table_options& g) {
   report::comparison c{
       .shape = g.layout(), .repeats = g.runs_a_row(), .fastest_first = g.order == "speed"};
+  c.full = g.full;
   c.sweep_key = g.sweep.key;
   for (const sweep_point& point : g.sweep.points) c.sweep_values.push_back(point.value);
   for (const std::string& scenario : scenarios_of(g)) {
@@ -93,23 +71,20 @@ report::comparison empty_comparison(const table_options& g) {
 
 bool save_tables(const report::comparison& c, const table_options& g) {
   const std::filesystem::path out = g.out;
-  bool saved = save(out / "table.md", markdown_page(c, g, language::english));
-  saved &= save(out / "table.zh.md", markdown_page(c, g, language::chinese));
-  saved &= save(out / "table.csv", report::table_csv(c.rows));
-  saved &= save(out / "table.json", report::table_json(c.rows));
+  bool saved = save(out / "table.md", rendered(c, g, language::english, "md"));
+  saved &= save(out / "table.zh.md", rendered(c, g, language::chinese, "md"));
+  saved &= save(out / "table.csv", rendered(c, g, language::english, "csv"));
+  saved &= save(out / "table.json", rendered(c, g, language::english, "json"));
   return saved;
 }
 
 void save_page(const report::comparison& c, const table_options& g) {
   output_file("--out", std::filesystem::path(g.out) / "report.html")
-      .write(report::sheet_html(report::sheet_of(c, language_of(g))));
+      .write(rendered(c, g, language_of(g), "html"));
 }
 
 void print_table(const report::comparison& c, const table_options& g) {
-  print_result(g.format == "md"     ? markdown_page(c, g, language_of(g))
-               : g.format == "csv"  ? report::table_csv(c.rows)
-               : g.format == "json" ? report::table_json(c.rows)
-                                    : terminal_page(c, g));
+  print_result(rendered(c, g, language_of(g), g.format));
 }
 
 void print_next_steps(const context& program, const report::comparison& c, const table_options& g) {

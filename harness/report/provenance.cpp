@@ -1,0 +1,106 @@
+#include "harness/report/provenance.hpp"
+
+#include <fmt/core.h>
+
+#include "harness/base/lists.hpp"
+#include "harness/report/formats.hpp"
+#include "harness/report/record.hpp"
+
+namespace lockmark::report {
+namespace {
+
+std::string known_text(const json& value) {
+  return value.is_string() && value != "unknown" ? value.get<std::string>() : "";
+}
+
+std::string cpu_of(const json& host) {
+  const std::string model = known_text(look(host, {"cpu_model"}));
+  const std::uint64_t cores = count_of(look(host, {"cores"}));
+  if (cores == 0) return model;
+  const std::string count = fmt::format("{} core{}", cores, cores == 1 ? "" : "s");
+  return model.empty() ? count : fmt::format("{} ({})", model, count);
+}
+
+// Independent servers are numbered, as in "server.2.version". Old runs do not name the product.
+std::string server_versions(const json& facts, const std::string& default_product) {
+  constexpr std::string_view suffix = ".version";
+  if (!facts.is_object()) return "";
+  std::vector<std::string> all;
+  for (const auto& [key, value] : facts.items()) {
+    if (!key.starts_with("server.") || !key.ends_with(suffix)) continue;
+    std::string version = known_text(value);
+    if (version.empty()) continue;
+    version.erase(std::min({version.find("-MariaDB"), version.find(" ("), version.size()}));
+    const std::string server = key.substr(0, key.size() - suffix.size());
+    std::string product = known_text(look(facts, {(server + ".name").c_str()}));
+    if (product.empty()) product = known_text(look(facts, {(server + ".flavour").c_str()}));
+    if (product.empty()) product = default_product;
+    all.push_back(product.empty() ? version : product + " " + version);
+  }
+  return joined(distinct(all));
+}
+
+provenance read_section(const json& section, const std::string& default_product) {
+  return {.cpu = cpu_of(look(section, {"host"})),
+          .server_version = server_versions(look(section, {"server"}), default_product),
+          .client_version = known_text(look(section, {"server", "client.version"})),
+          .lockmark_version = known_text(look(section, {"lockmark_version"}))};
+}
+
+}  // namespace
+
+provenance provenance_of_run(const json& content) {
+  const std::string topology = known_text(look(content, {"run", "topology"}));
+  provenance p =
+      read_section(look(content, {"provenance"}), topology.substr(0, topology.find('-')));
+  p.started_utc = known_text(look(content, {"run", "started_utc"}));
+  return p;
+}
+
+provenance provenance_of_section(const json& section) {
+  return read_section(section, "");
+}
+
+provenance provenance_of_fields(const json& object) {
+  const auto text = [&object](const char* name) { return known_text(look(object, {name})); };
+  return {text("started_utc"), text("cpu"), text("server_version"), text("client_version"),
+          text("lockmark_version")};
+}
+
+provenance combined(const std::vector<provenance>& all) {
+  const auto values = [&all](std::string provenance::*member) {
+    std::vector<std::string> found = distinct(all, member);
+    std::erase(found, "");
+    std::ranges::sort(found);
+    return found;
+  };
+  const std::vector<std::string> dates = values(&provenance::started_utc);
+  return {dates.empty() ? "" : dates.front(), joined(values(&provenance::cpu)),
+          joined(values(&provenance::server_version)), joined(values(&provenance::client_version)),
+          joined(values(&provenance::lockmark_version))};
+}
+
+std::vector<std::string> provenance_lines(const provenance& p, language in) {
+  std::vector<std::string> lines;
+  const auto add = [&](std::initializer_list<std::pair<const char*, std::string>> facts) {
+    std::vector<std::string> parts;
+    for (const auto& [id, value] : facts) {
+      if (!value.empty()) parts.push_back(text_of({id, {value}}, in));
+    }
+    if (!parts.empty()) lines.push_back(joined(parts, {}, in == language::chinese ? "；" : "; "));
+  };
+  add({{"origin_date", p.started_utc.substr(0, p.started_utc.find('T'))},
+       {"origin_cpu", p.cpu},
+       {"origin_lockmark", p.lockmark_version}});
+  add({{"origin_servers", p.server_version}, {"origin_clients", p.client_version}});
+  return lines;
+}
+
+void add_provenance(const provenance& p, test_case& to) {
+  to.started_utc = p.started_utc;
+  for (const auto& [name, value] : provenance_fields(p)) {
+    if (value.is_string()) to.properties.emplace_back(name, value.get<std::string>());
+  }
+}
+
+}  // namespace lockmark::report
