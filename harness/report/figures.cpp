@@ -16,7 +16,7 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
-constexpr std::string_view responses = "/quantiles/response/quantiles";
+constexpr std::string_view response_quantiles = "/quantiles/response/quantiles";
 constexpr std::string_view commands_path = "/cost_per_acquire/client_commands_per_grant";
 
 // The value at the pointer; null if a value on the way is null, or a list is too short.
@@ -104,7 +104,7 @@ constexpr std::array registry{
            .words = "p50 acquire latency",
            .in = unit::time,
            .is = better::less,
-           .path = responses,
+           .path = response_quantiles,
            .q = 0.5,
            .column = {"p50", "p50", "", 10},
            .csv = "p50_ns",
@@ -114,7 +114,7 @@ constexpr std::array registry{
            .words = "p90 acquire latency",
            .in = unit::time,
            .is = better::less,
-           .path = responses,
+           .path = response_quantiles,
            .q = 0.9,
            .csv = "p90_ns",
            .json = "/acquire_ns/p90"},
@@ -122,13 +122,13 @@ constexpr std::array registry{
            .words = "p95 acquire latency",
            .in = unit::time,
            .is = better::less,
-           .path = responses,
+           .path = response_quantiles,
            .q = 0.95},
     figure{.name = "p99",
            .words = "p99 acquire latency",
            .in = unit::time,
            .is = better::less,
-           .path = responses,
+           .path = response_quantiles,
            .q = 0.99,
            .column = {"p99", "p99", "", 12},
            .csv = "p99_ns",
@@ -138,7 +138,7 @@ constexpr std::array registry{
            .words = "p99.9 acquire latency",
            .in = unit::time,
            .is = better::less,
-           .path = responses,
+           .path = response_quantiles,
            .q = 0.999,
            .column = {"p99.9", "p99.9", "", 4},
            .csv = "p999_ns",
@@ -147,7 +147,7 @@ constexpr std::array registry{
            .words = "p99.99 acquire latency",
            .in = unit::time,
            .is = better::less,
-           .path = responses,
+           .path = response_quantiles,
            .q = 0.9999},
     figure{.name = "max",
            .words = "maximum acquire latency",

@@ -104,7 +104,7 @@ std::string name_of_lock(const recorded_run& run) {
 }
 
 std::string name_of_lock(const row& r) {
-  return r.name.empty() ? short_name(r) : r.name;
+  return r.shown_name.empty() ? short_name(r) : r.shown_name;
 }
 
 std::string options_text(const row& r) {
@@ -137,13 +137,13 @@ std::vector<row> named(std::vector<row> rows) {
     if (r.is_unmeasured() && r.client_label.empty() && measured.contains(r.client_file)) {
       r.client_label = measured.at(r.client_file)->client_label;
     }
-    r.name = short_name(r);
-    sources[r.name].insert(r.client_source());
+    r.shown_name = short_name(r);
+    sources[r.shown_name].insert(r.client_source());
   }
   for (row& r : rows) {
     const std::string& source = r.client_source();
-    if (sources.at(r.name).size() == 1 || source.empty()) continue;
-    r.name = r.client_label.empty() ? source : fmt::format("{} ({})", r.name, source);
+    if (sources.at(r.shown_name).size() == 1 || source.empty()) continue;
+    r.shown_name = r.client_label.empty() ? source : fmt::format("{} ({})", r.shown_name, source);
   }
   return rows;
 }

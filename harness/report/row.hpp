@@ -35,7 +35,7 @@ struct row {
   std::string client_file;     // options.client
   std::string client_command;  // if a command started it instead
   std::string client_label;    // the name that it reported, if any
-  std::string name;            // set by named(); read it with name_of_lock()
+  std::string shown_name;      // set by named(); read it with name_of_lock()
   provenance origin;
   std::string topology;
   std::string implementation;  // ends with the options, as in "two scripts [release=del]"
@@ -107,7 +107,8 @@ std::string name_with_options(const row& r);
 // `implementation` without the options.
 std::string implementation_summary(const row& r);
 
-// Sets the `name` of each row. Different clients that share a name are told apart by their paths.
+// Sets the `shown_name` of each row. Different clients that share a name are told apart by their
+// paths.
 std::vector<row> named(std::vector<row> rows);
 
 // Throws usage_error if run.json is incomplete.

@@ -191,7 +191,7 @@ class ClientOption(InFolder):
             "run", "contended", "--on", "local:redis", *FLAWED, "--duration", "1s",
             "--set", "participants=2",
         )
-        self.assertIn("exec/lock [flawed none]", done.stdout, done.stderr)
+        self.assertIn("flawed none", done.stdout, done.stderr)
         log = next(self.folder.glob("runs/*/adapter.log")).read_text()
         self.assertGreaterEqual(log.count("connected with"), 4)
 

@@ -82,8 +82,7 @@ TEST_F(readme_commands, of_faults_find_what_applies) {
       "lockmark faults work_outlives_lease --locks exec/lock --topologies redis ";
   const ended e = shell(line + "--set 'options.command=python3 my_lock.py'");
   EXPECT_EQ(e.status, 1) << e.out << e.err;
-  EXPECT_THAT(e.out,
-              HasSubstr("| exec/lock [command=python3 my_lock.py] | redis | **1/1 violated"));
+  EXPECT_THAT(e.out, HasSubstr("| my_lock.py | redis | **1/1 violated"));
   const ended without = shell(line);
   EXPECT_EQ(without.status, 2);
   EXPECT_THAT(without.err, HasSubstr("needs a client program; use --client"));

@@ -12,7 +12,7 @@ namespace {
 constexpr int match_levels = 3;
 
 std::vector<std::string> match_key(row r, int level) {
-  r.name.clear();
+  r.shown_name.clear();
   std::vector<std::string> key{r.scenario, r.sweep, r.lock, options_text(r)};
   if (r.is_own_client() || level == 0) key.push_back(name_of_lock(r));
   if (level == 0) key.push_back(r.client_source());

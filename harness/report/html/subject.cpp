@@ -178,7 +178,8 @@ void name_apart(std::vector<subject>& subjects) {
   std::vector<row> rows;
   for (const subject& s : subjects) rows.push_back(s.in_table);
   rows = named(std::move(rows));
-  for (std::size_t i = 0; i < subjects.size(); ++i) subjects[i].in_table.name = rows[i].name;
+  for (std::size_t i = 0; i < subjects.size(); ++i)
+    subjects[i].in_table.shown_name = rows[i].shown_name;
   const all_namesakes all = namesakes_among(subjects);
   std::map<place, int> times;
   std::vector<std::vector<std::string>> names;
