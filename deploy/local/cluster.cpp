@@ -3,13 +3,13 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <csignal>
 #include <cstring>
 #include <filesystem>
+#include <system_error>
 
 #include "deploy/local/ask.hpp"
 #include "deploy/local/directory.hpp"
@@ -22,7 +22,7 @@ namespace {
 using namespace std::chrono_literals;
 
 // More than the keeper's own two grace periods.
-constexpr duration stop_time_limit = 20s;
+constexpr std::chrono::seconds stop_time_limit = 20s;
 constexpr std::size_t largest_reply = 256 * 1024;
 
 // Ends a process of a cluster whose keeper has died, and waits for it. Its id may have been reused:
@@ -52,7 +52,7 @@ void end_survivors(const cluster_info& cluster) noexcept {
 
 struct cluster::state {
   unique_fd control;
-  pid_t keeper = 0;
+  child_process keeper;
   std::string name;
   cluster_info info;
 
@@ -94,11 +94,8 @@ void cluster::state::stop() noexcept {
   // Closing is not enough: a copy of the descriptor in a forked child would keep it open.
   shutdown(control.get(), SHUT_RDWR);
   control.reset();
-  if (!wait_until_ended(keeper, stop_time_limit)) {
-    ::kill(keeper, SIGKILL);  // the servers die with it
-    wait_until_ended(keeper, stop_time_limit);
-  }
-  while (waitpid(keeper, nullptr, 0) < 0 && errno == EINTR) continue;
+  if (!keeper.exits_within(stop_time_limit)) keeper.signal(SIGKILL);  // the servers die with it
+  keeper.wait();
   if (info.directory.empty()) return;
   end_survivors(info);
   // The start of another cluster may be removing it already.
@@ -135,20 +132,14 @@ cluster cluster::start(const topology& what, options with) {
   }
   unique_fd ours{ends[0]}, keepers{ends[1]};
 
-  sigset_t all, before;
-  sigfillset(&all);
-  pthread_sigmask(SIG_SETMASK, &all, &before);
-  const pid_t pid = fork();
-  if (pid == 0) run_keeper(what, with, keepers.get());
-  pthread_sigmask(SIG_SETMASK, &before, nullptr);
-  if (pid < 0) {
-    throw start_error(fmt::format("cannot start the supervisor process for {}: {}", what.name,
-                                  std::strerror(errno)));
-  }
-
   auto running = std::make_unique<state>();
+  try {
+    running->keeper = child_process::forked([&] { run_keeper(what, with, keepers.get()); });
+  } catch (const std::system_error& error) {
+    throw start_error(fmt::format("cannot start the supervisor process for {}: {}", what.name,
+                                  error.code().message()));
+  }
   running->control = std::move(ours);
-  running->keeper = pid;
   running->name = what.name;
   keepers.reset();
   cluster result{std::move(running)};  // from here on its destructor cleans up
@@ -185,6 +176,7 @@ void cluster::jump_clock(std::string_view server, duration ahead) {
 
 void cluster::detach() {
   state_->request("detach");
+  state_->keeper.release();
   state_.reset();
 }
 

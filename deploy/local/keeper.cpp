@@ -33,13 +33,6 @@ std::vector<pid_t> children_of(pid_t parent) {
   return {std::istream_iterator<pid_t>{listed}, {}};
 }
 
-// Whether all threads of a child stand, or it has ended.
-bool has_stopped(pid_t child) {
-  siginfo_t seen{};
-  const int wanted = WSTOPPED | WEXITED | WNOHANG | WNOWAIT;
-  return waitid(P_PID, static_cast<id_t>(child), &seen, wanted) != 0 || seen.si_pid == child;
-}
-
 unique_fd watch_signals() {
   sigset_t watched;
   sigemptyset(&watched);
@@ -146,7 +139,7 @@ void keeper::kill_server(server& which, int signal) {
 void keeper::suspend(const server& which) {
   const time_point deadline = clock_.now() + grace;
   kill(-which.pid, SIGSTOP);
-  wait_until([&] { return has_stopped(which.pid); }, deadline);
+  wait_until([&] { return child_has_stopped(which.pid); }, deadline);
   const std::vector<pid_t> others = children_of(which.pid);
   for (const pid_t child : others) kill(child, SIGSTOP);
   const auto stands = [](pid_t pid) { return state_of(pid) == 'T' || state_of(pid) == 'Z'; };

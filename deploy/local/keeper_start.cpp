@@ -151,7 +151,7 @@ void keeper::run_command(const command& what) {
 pid_t keeper::launch_in(const std::filesystem::path& folder, const std::filesystem::path& log,
                         const std::vector<std::string>& argv,
                         const std::vector<std::string>& environment) {
-  const pid_t pid = spawn({argv, folder, log, environment});
+  const pid_t pid = spawn({argv, folder, log, environment}).release();  // see reap()
   living_[pid] = true;
   ended_.erase(pid);
   return pid;

@@ -3,10 +3,8 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
-#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -14,10 +12,10 @@
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
+#include <system_error>
 
 #include "deploy/local/error.hpp"
 #include "harness/base/files.hpp"
-#include "harness/base/syscalls.hpp"
 
 extern "C" {  // missing in the header of glibc 2.36
 #include <sys/pidfd.h>
@@ -30,35 +28,12 @@ namespace {
 // hard limit: containers set it to a thousand million, and some servers allocate that many entries.
 constexpr rlim_t open_files_wanted = 65'536;
 
-void raise_open_files() {
+void set_server_limits() {
+  umask(077);
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
   limit.rlim_cur = std::max(limit.rlim_cur, std::min(limit.rlim_max, open_files_wanted));
   setrlimit(RLIMIT_NOFILE, &limit);
-}
-
-[[noreturn]] void become(const launch& what, std::vector<char*>& argv, pid_t parent) {
-  setpgid(0, 0);
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid() != parent) _exit(127);  // the parent died before prctl took effect
-  restore_signals();
-  raise_open_files();
-  umask(077);
-  const int in = what.input >= 0 ? what.input : open("/dev/null", O_RDONLY);
-  const int out = open(what.log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
-  if (in < 0 || out < 0) _exit(127);
-  dup2(in, STDIN_FILENO);
-  dup2(out, STDOUT_FILENO);
-  dup2(out, STDERR_FILENO);
-  for (const std::string& name : postgres_variables()) unsetenv(name.c_str());
-  for (const std::string& each : what.environment) putenv(const_cast<char*>(each.c_str()));
-  if (chdir(what.working_directory.c_str()) == 0) {
-    // A server inherits only the three standard streams, whatever else is open.
-    close_on_exec_from(3);
-    execv(argv[0], argv.data());
-  }
-  dprintf(STDERR_FILENO, "cannot execute %s: %s\n", argv[0], std::strerror(errno));
-  _exit(127);
 }
 
 // Debian keeps the programs of PostgreSQL apart by version; the newest comes first.
@@ -116,20 +91,30 @@ std::vector<std::string> postgres_variables() {
   return names;
 }
 
-pid_t spawn(const launch& what) {
-  std::vector<std::string> words = what.argv;
-  std::vector<char*> argv;
-  for (std::string& word : words) argv.push_back(word.data());
-  argv.push_back(nullptr);
-
-  const pid_t parent = getpid();
-  const pid_t pid = fork();
-  if (pid < 0) {
-    throw start_error(fmt::format("cannot start {}: {}", words[0], std::strerror(errno)));
+child_process spawn(const launch& what) {
+  const unique_fd log{open(what.log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600)};
+  if (!log) {
+    throw start_error(fmt::format("cannot write {}: {}", what.log.string(), std::strerror(errno)));
   }
-  if (pid == 0) become(what, argv, parent);
-  setpgid(pid, pid);  // also here, so that the group exists whichever side runs first
-  return pid;
+  child_options options{.program = what.argv.at(0),
+                        .arguments = {what.argv.begin() + 1, what.argv.end()},
+                        .directory = what.working_directory,
+                        .environment = postgres_variables(),
+                        .descriptors = {{STDIN_FILENO, what.input},
+                                        {STDOUT_FILENO, log.get()},
+                                        {STDERR_FILENO, log.get()}},
+                        .before_exec = set_server_limits};
+  options.environment.insert(options.environment.end(), what.environment.begin(),
+                             what.environment.end());
+  return start_child(options);
+}
+
+child_process start_child(const child_options& options) {
+  try {
+    return child_process(options);
+  } catch (const std::system_error& error) {
+    throw start_error(error.what());
+  }
 }
 
 std::string find_program(std::string_view name, std::string_view debian_package) {

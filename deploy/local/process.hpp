@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "harness/base/child_process.hpp"
 #include "harness/base/process.hpp"
 #include "harness/time/clock.hpp"
 #include "harness/unique_fd.hpp"
@@ -20,14 +21,15 @@ struct launch {
   std::filesystem::path working_directory;
   std::filesystem::path log;                  // standard output and error are appended here
   std::vector<std::string> environment = {};  // "NAME=value", besides the caller's
-  int input = -1;  // a descriptor for standard input, instead of /dev/null
+  int input = child_options::null_device;     // the descriptor for standard input
 };
 
-// Starts a program as the leader of its own process group, with empty standard input, a raised soft
-// limit of open files, and SIGKILL when the calling process dies. A program that cannot be executed
-// ends with status 127 and an error in its log. The caller must be single-threaded: the kernel ties
-// that SIGKILL to the calling thread. Throws start_error if no process can be made.
-pid_t spawn(const launch& what);
+// Starts a program as the leader of its own process group, with a raised soft limit of open files,
+// private files, no PG* variables, and SIGKILL when the calling thread ends. Throws start_error.
+child_process spawn(const launch& what);
+
+// Like the constructor of child_process, but throws start_error.
+child_process start_child(const child_options& options);
 
 // The absolute path of a program, looked up in PATH and then in the folders of the system's
 // daemons and of Debian's versions of PostgreSQL, which an ordinary user's PATH lacks. Throws

@@ -1,9 +1,6 @@
 #include "deploy/local/shell.hpp"
 
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <signal.h>
-#include <spawn.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -15,8 +12,6 @@
 
 #include "deploy/local/error.hpp"
 #include "deploy/local/process.hpp"
-
-extern char** environ;  // NOLINT: POSIX has no header for it
 
 namespace lockmark::local {
 namespace {
@@ -49,32 +44,16 @@ unique_fd script_of(const std::string& command) {
   return script;
 }
 
-pid_t start_shell(const unique_fd& script, const unique_fd& output) {
-  posix_spawn_file_actions_t files;
-  posix_spawn_file_actions_init(&files);
-  posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-  posix_spawn_file_actions_adddup2(&files, output.get(), STDOUT_FILENO);
-  posix_spawn_file_actions_adddup2(&files, output.get(), STDERR_FILENO);
-  posix_spawn_file_actions_adddup2(&files, script.get(), script_fd);
-  posix_spawnattr_t attributes;
-  posix_spawnattr_init(&attributes);
-  // The caller may block or ignore signals; the command starts with the defaults, as in a terminal.
-  sigset_t none, usual;
-  sigemptyset(&none);
-  sigfillset(&usual);
-  posix_spawnattr_setsigmask(&attributes, &none);
-  posix_spawnattr_setsigdefault(&attributes, &usual);
-  posix_spawnattr_setflags(&attributes,
-                           POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
-  posix_spawnattr_setpgroup(&attributes, 0);
-  std::string shell = "sh", file = fmt::format("/dev/fd/{}", script_fd);
-  char* const argv[] = {shell.data(), file.data(), nullptr};
-  pid_t pid = -1;
-  const int error = posix_spawn(&pid, "/bin/sh", &files, &attributes, argv, environ);
-  posix_spawnattr_destroy(&attributes);
-  posix_spawn_file_actions_destroy(&files);
-  if (error != 0) throw start_error(fmt::format("cannot start /bin/sh: {}", strerror(error)));
-  return pid;
+child_process start_shell(const unique_fd& script, const unique_fd& output) {
+  return start_child({.program = "/bin/sh",
+                      .arguments = {fmt::format("/dev/fd/{}", script_fd)},
+                      .name = "sh",
+                      .descriptors = {{STDIN_FILENO, child_options::null_device},
+                                      {STDOUT_FILENO, output.get()},
+                                      {STDERR_FILENO, output.get()},
+                                      {script_fd, script.get()}},
+                      .inherit_descriptors = true,
+                      .parent_death_signal = 0});
 }
 
 }  // namespace
@@ -83,12 +62,11 @@ ran run_shell(const std::string& command, duration time_limit) {
   const unique_fd output{memfd_create("output", MFD_CLOEXEC)};
   if (!output)
     throw start_error(fmt::format("cannot capture the output of /bin/sh: {}", strerror(errno)));
-  const pid_t pid = start_shell(script_of(command), output);
+  child_process shell = start_shell(script_of(command), output);
   ran result;
-  result.in_time = wait_until_ended(pid, time_limit);
-  if (!result.in_time) kill(-pid, SIGKILL);
-  int status = 0;
-  while (waitpid(pid, &status, 0) < 0 && errno == EINTR) continue;
+  result.in_time = shell.exits_within(std::chrono::ceil<std::chrono::milliseconds>(time_limit));
+  if (!result.in_time) shell.signal_group(SIGKILL);
+  const int status = shell.wait();
   result.status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
   result.output = end_of(output);
   return result;

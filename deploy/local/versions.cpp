@@ -63,9 +63,9 @@ start_error incomplete(const server_version& which, std::string_view what) {
 
 // The look-ups of `where`, from now on in the folder of that version.
 void look_in(const fs::path& root, const server_version& which, site& where) {
-  where.program = [root, which, system = where.program](std::string_view name,
-                                                        std::string_view package) {
-    if (std::ranges::count(of_the_system, package) > 0) return system(name, package);
+  where.program = [root, which, installed = where.program](std::string_view name,
+                                                           std::string_view package) {
+    if (std::ranges::count(of_the_system, package) > 0) return installed(name, package);
     const std::string own = own_name(which.product, name);
     for (const fs::path& folder : program_folders(root)) {
       const std::string program = (folder / own).string();

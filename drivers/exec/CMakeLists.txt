@@ -1,5 +1,5 @@
 lockmark_library(lm_exec
-  SOURCES exec.cpp driver.cpp session.cpp link.cpp wire.cpp wire_read.cpp child.cpp guard.cpp
+  SOURCES exec.cpp driver.cpp session.cpp link.cpp wire.cpp wire_read.cpp child.cpp
     adapter_access.cpp adapter_files.cpp adapter_log.cpp
   USES lm_async lm_base lm_config fmt::fmt nlohmann_json::nlohmann_json)
 

@@ -1,21 +1,15 @@
-// A program that runs as a child, in a process group of its own, and never outlives its parent.
-//
-//   lockmark ---- socket ---- guard ---- the program (and what it starts, in its group)
-//
-// The guard is a fork of this process that only waits. When this process ends in whatever way, the
-// kernel closes its end of the socket and the guard kills the whole group; if the guard dies, the
-// kernel kills the program (PR_SET_PDEATHSIG, which is tied to a thread and therefore not used
-// between lockmark and the guard). Knows no protocol and no event loop: its descriptors can be
-// watched, and nothing here blocks, except the destructor, which waits for the processes it kills.
+// An adapter's process and its three standard streams. It runs under a guard, so it never outlives
+// lockmark. Knows no protocol and no event loop: its descriptors can be watched, and nothing here
+// blocks, except the destructor, which waits for the processes it kills.
 #pragma once
 
 #include <sys/types.h>
 
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
+#include "harness/base/child_process.hpp"
 #include "harness/unique_fd.hpp"
 
 namespace lockmark::exec {
@@ -26,17 +20,13 @@ class child {
   // its standard error and ends with status 127. Callable from any thread. Throws std::system_error
   // if the system has no process or descriptor left.
   explicit child(const std::vector<std::string>& argv);
-  child(const child&) = delete;
-  child& operator=(const child&) = delete;
-  // Kills what is still running, and reaps it.
-  ~child();
 
   // Non-blocking descriptors: the program's input, its two outputs, and one that becomes readable
   // when all of it has ended.
   int in() const { return in_.get(); }
   int out() const { return out_.get(); }
   int err() const { return err_.get(); }
-  int ended() const { return ended_ ? ended_.get() : life_.get(); }
+  int ended() const { return process_.ended_fd(); }
 
   // Writes as much as it can without waiting and returns the number of bytes; -1 if there is no
   // reader any more.
@@ -47,20 +37,17 @@ class child {
   // Ends the program's input.
   void close_in();
   // Sends a signal to the program and everything it has started.
-  void signal_all(int number);
+  void signal_all(int number) { process_.signal_group(number); }
 
   // The status as waitpid gives it; none while it runs.
-  std::optional<int> status();
-  pid_t guard() const { return guard_; }
+  std::optional<int> status() { return process_.status(); }
+  pid_t guard() const { return process_.pid(); }
 
  private:
   unique_fd in_;
   unique_fd out_;
   unique_fd err_;
-  unique_fd life_;  // closing it kills the group
-  unique_fd ended_;
-  pid_t guard_ = 0;
-  std::optional<int> status_;
+  child_process process_;  // last, so that it is killed before its input ends
 };
 
 }  // namespace lockmark::exec

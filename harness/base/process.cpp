@@ -4,17 +4,9 @@
 #include <sys/resource.h>
 #include <sys/wait.h>
 
-#include <csignal>
 #include <limits>
 
 namespace lockmark {
-
-void restore_signals() {
-  for (int number = 1; number < SIGRTMIN; ++number) std::signal(number, SIG_DFL);
-  sigset_t none;
-  sigemptyset(&none);
-  sigprocmask(SIG_SETMASK, &none, nullptr);
-}
 
 std::string describe_status(int wait_status) {
   if (WIFSIGNALED(wait_status)) {

@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -38,6 +39,12 @@ void for_each_descriptor_from(int first, void (*action)(int)) {
   close(directory);
 }
 
+bool child_is_in_state(pid_t child, int states) {
+  siginfo_t info{};
+  return waitid(P_PID, static_cast<id_t>(child), &info, states | WNOHANG | WNOWAIT) != 0 ||
+         info.si_pid == child;
+}
+
 }  // namespace
 
 int wait_for_events(int epoll, std::span<epoll_event> events, const timespec& timeout) {
@@ -63,10 +70,16 @@ void close_on_exec_from(int first) {
   for_each_descriptor_from(first, [](int fd) { fcntl(fd, F_SETFD, FD_CLOEXEC); });
 }
 
+int open_pidfd(pid_t process) {
+  return static_cast<int>(syscall(SYS_pidfd_open, process, 0));
+}
+
 bool child_has_exited(pid_t child) {
-  siginfo_t info{};
-  return waitid(P_PID, static_cast<id_t>(child), &info, WEXITED | WNOHANG | WNOWAIT) != 0 ||
-         info.si_pid == child;
+  return child_is_in_state(child, WEXITED);
+}
+
+bool child_has_stopped(pid_t child) {
+  return child_is_in_state(child, WSTOPPED | WEXITED);
 }
 
 }  // namespace lockmark

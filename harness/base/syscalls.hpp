@@ -19,7 +19,12 @@ void close_descriptors_from(int first);
 // CLOSE_RANGE_CLOEXEC (Linux 5.11): marks every descriptor from `first` up close-on-exec.
 void close_on_exec_from(int first);
 
-// Whether a child has exited, without reaping it. For callers that get no pidfd (Linux 5.3).
+// pidfd_open (Linux 5.3): a descriptor that is readable once the process has ended, or -1.
+int open_pidfd(pid_t process);
+
+// Whether a child has exited, without reaping it. For callers that get no pidfd.
 bool child_has_exited(pid_t child);
+// Whether all threads of a child have stopped, or it has exited.
+bool child_has_stopped(pid_t child);
 
 }  // namespace lockmark

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "harness/base/child_process.hpp"
 #include "harness/time/clock.hpp"
 #include "harness/unique_fd.hpp"
 
@@ -21,22 +22,18 @@ inline constexpr int own_memory_fd = 5;
 
 class participant_process {
  public:
-  // Executes `program participant`. Throws std::system_error when the system has no process or
-  // descriptor left; if the program cannot be executed, the process exits with status 127.
+  // Executes `program participant`. Throws std::system_error if it cannot. The destructor kills the
+  // process if it is still running, and reaps it.
   participant_process(const std::string& program, int common_memory, int own_memory);
-  participant_process(const participant_process&) = delete;
-  participant_process& operator=(const participant_process&) = delete;
-  // Kills the process if it is still running, and reaps it.
-  ~participant_process();
 
-  pid_t pid() const { return pid_; }
+  pid_t pid() const { return process_.pid(); }
   // This side of its control_fd, a socket.
   int control() const { return control_.get(); }
   // Readable once it has ended; -1 if the kernel has no pidfds.
-  int ended_fd() const { return ended_.get(); }
+  int ended_fd() const { return process_.ended_fd(); }
 
   // Its status as waitpid gives it, once it has ended; reaps it. Does not wait.
-  std::optional<int> status();
+  std::optional<int> status() { return process_.status(); }
   // Sends SIGKILL and waits until it has taken effect, 200 ms at most.
   void kill();
   // The same with SIGSTOP.
@@ -44,10 +41,8 @@ class participant_process {
   void resume();
 
  private:
-  pid_t pid_ = 0;
   unique_fd control_;
-  unique_fd ended_;
-  std::optional<int> status_;
+  child_process process_;  // last, so that it is killed before its socket closes
 };
 
 }  // namespace lockmark::run

@@ -1,16 +1,12 @@
 // lockmark fetch: downloads a shipped client's library and builds its adapter.
 #include <fmt/format.h>
-#include <spawn.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <memory>
-#include <system_error>
 
 #include "drivers/exec/adapter_files.hpp"
 #include "drivers/exec/exec.hpp"
+#include "harness/base/child_process.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/redaction.hpp"
 #include "program/runner/commands.hpp"
@@ -20,19 +16,12 @@ namespace {
 
 // Returns whether the script succeeded. It prints its own errors.
 bool run_build_script(std::vector<std::string> arguments) {
-  arguments.insert(arguments.begin(), exec::adapter_sources() / "build");
-  std::vector<char*> argv;
-  argv.reserve(arguments.size() + 1);
-  for (std::string& word : arguments) argv.push_back(word.data());
-  argv.push_back(nullptr);
-  pid_t script = 0;
-  const int error = posix_spawn(&script, argv.front(), nullptr, nullptr, argv.data(), environ);
-  if (error != 0) {
-    throw std::system_error(error, std::generic_category(), "cannot run " + arguments.front());
-  }
-  int status = 0;
-  while (waitpid(script, &status, 0) < 0 && errno == EINTR) continue;
-  return status == 0;
+  child_process script({.program = exec::adapter_sources() / "build",
+                        .arguments = std::move(arguments),
+                        .inherit_descriptors = true,
+                        .own_group = false,
+                        .parent_death_signal = 0});
+  return script.wait() == 0;
 }
 
 int fetch_clients(const std::vector<std::string>& wanted) {

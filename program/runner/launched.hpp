@@ -1,21 +1,20 @@
 // Programs that start agents elsewhere: ssh, mpirun, srun, or any other. Ended with this object.
 #pragma once
 
-#include <sys/types.h>
-
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "harness/base/child_process.hpp"
+
 namespace lockmark::cli {
 
 class launched {
  public:
   // `name` is what messages call it. `words` is the program, found by PATH, and its arguments.
-  // `input` is what it reads from stdin. Throws std::system_error where the system has no process
-  // or no memory left.
+  // `input` is what it reads from stdin. Throws std::system_error if the program cannot be started.
   launched(std::string name, std::vector<std::string> words,
            const std::map<std::string, std::string>& environment, const std::string& input);
   launched(const launched&) = delete;
@@ -32,8 +31,7 @@ class launched {
 
  private:
   const std::string name_;
-  pid_t pid_ = 0;
-  std::optional<int> status_;
+  child_process process_;
 };
 
 // Returns once all have ended, or after five seconds. For those whose agents were dismissed: a

@@ -97,7 +97,7 @@ const std::vector<direction>& directions_at_the_edges() {
       {.in = {"harness/base/"},
        .except = {},
        .forbidden = {"harness/", "asio"},
-       .allowed = {"harness/base/"},
+       .allowed = {"harness/base/", "harness/unique_fd.hpp"},
        .allowed_in_tests = {},
        .instead = "everybody uses harness/base, so it uses nobody"},
       {.in = {"harness/", "drivers/", "workloads/", "deploy/"},

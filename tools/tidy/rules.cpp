@@ -1,4 +1,4 @@
-// The rules about text, size and clocks; includes.cpp has those about includes.
+// The rules about text, size, clocks and processes; includes.cpp has those about includes.
 #include "tools/tidy/rules.hpp"
 
 #include <fmt/format.h>
@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 
+#include "tools/tidy/graph.hpp"
 #include "tools/tidy/text.hpp"
 
 namespace lockmark::tidy {
@@ -74,6 +75,38 @@ void check_clocks(std::string_view path, std::string_view code, std::vector<viol
   }
 }
 
+// Whether the line calls this free function, rather than a member with the same name.
+bool calls_function(std::string_view line, std::string_view name) {
+  for (auto at = find_word(line, name); at != line.npos; at = find_word(line, name, at + 1)) {
+    const std::string_view before = line.substr(0, at);
+    const bool is_member = before.ends_with('.') || before.ends_with("->");
+    if (!is_member && line.substr(at + name.size()).starts_with('(')) return true;
+  }
+  return false;
+}
+
+// Code between fork and exec is easy to get wrong in a program with threads.
+void check_process_starts(std::string_view path, std::string_view code,
+                          std::vector<violation>& found) {
+  const bool is_exempt = path == "harness/base/child_process.cpp" || is_for_tests(path) ||
+                         path.starts_with("drivers/conformance/");  // linked only into tests
+  if (is_exempt) return;
+  constexpr auto starters = std::to_array<std::string_view>(
+      {"fork", "vfork", "forkpty", "clone", "daemon", "execl", "execle", "execlp", "execv",
+       "execve", "execveat", "execvp", "execvpe", "fexecve", "posix_spawn", "posix_spawnp", "popen",
+       "system"});
+  int number = 0;
+  for (const std::string_view line : lines_of(code)) {
+    ++number;
+    for (const std::string_view starter : starters) {
+      if (!calls_function(line, starter)) continue;
+      found.push_back(
+          {std::string{path}, number,
+           fmt::format("calls {}; start processes with harness/base/child_process.hpp", starter)});
+    }
+  }
+}
+
 // g++ 12 skips such a condition where the body says `continue`, and goes round for ever.
 void check_conditions(std::string_view path, std::string_view code, std::vector<violation>& found) {
   int number = 0;
@@ -126,6 +159,7 @@ std::vector<violation> check_code(std::string_view path, std::string_view text) 
   check_opening(path, text, found);
   check_sizes(path, code, found);
   check_clocks(path, code, found);
+  check_process_starts(path, code, found);
   check_conditions(path, code, found);
   return found;
 }

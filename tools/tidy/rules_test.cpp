@@ -155,6 +155,22 @@ TEST(clocks, only_time_reads_them) {
               IsEmpty());
 }
 
+TEST(processes, only_child_process_starts_them) {
+  const std::string forks = "// About.\nconst pid_t pid = fork();\n";
+  EXPECT_THAT(code("deploy/local/x.cpp", forks),
+              ElementsAre(HasSubstr("deploy/local/x.cpp:2: calls fork; start processes with")));
+  for (const char* allowed : {"harness/base/child_process.cpp", "deploy/local/x_test.cpp",
+                              "deploy/local/testing/x.cpp"}) {
+    EXPECT_THAT(code(allowed, forks), IsEmpty());
+  }
+  for (const std::string call :
+       {"std::system(c)", "::popen(c, r)", "posix_spawnp(&p)", "execl(c)"}) {
+    EXPECT_THAT(code("program/x.cpp", "// A.\n" + call + ";\n"), SizeIs(1)) << call;
+  }
+  EXPECT_THAT(code("program/x.cpp", "// fork()\nint system = a.clone() + b->fork() + forked();\n"),
+              IsEmpty());
+}
+
 // The limit itself is allowed.
 TEST(conditions, of_do_loops_await_nothing) {
   const std::string opening = "// About.\n";

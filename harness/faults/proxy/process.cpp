@@ -1,10 +1,7 @@
 #include "harness/faults/proxy/process.hpp"
 
 #include <fmt/format.h>
-#include <signal.h>
-#include <spawn.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -15,12 +12,11 @@
 #include <map>
 #include <mutex>
 #include <nlohmann/json.hpp>
+#include <system_error>
 #include <thread>
 
 #include "harness/async/signal.hpp"
 #include "harness/unique_fd.hpp"
-
-extern char** environ;  // NOLINT: POSIX has no header for it
 
 namespace lockmark::faults {
 namespace {
@@ -30,24 +26,17 @@ using nlohmann::json;
 
 constexpr duration answer_within = 5s;
 
-// The child has the other end of `control` as standard input and output, and our standard error.
-pid_t spawn(const std::vector<std::string>& argv, int its_end) {
-  std::vector<std::string> words = argv;
-  std::vector<char*> pointers;
-  for (std::string& word : words) pointers.push_back(word.data());
-  pointers.push_back(nullptr);
-  posix_spawn_file_actions_t files;
-  posix_spawn_file_actions_init(&files);
-  posix_spawn_file_actions_adddup2(&files, its_end, STDIN_FILENO);
-  posix_spawn_file_actions_adddup2(&files, its_end, STDOUT_FILENO);
-  pid_t pid = -1;
-  const int error =
-      posix_spawn(&pid, words.at(0).c_str(), &files, nullptr, pointers.data(), environ);
-  posix_spawn_file_actions_destroy(&files);
-  if (error != 0) {
-    throw proxy_error(fmt::format("cannot start the proxy process: {}", std::strerror(error)));
+// The process has `socket` as standard input and output, and ends when that closes.
+child_process start_proxy_process(const std::vector<std::string>& argv, int socket) {
+  try {
+    return child_process({.program = argv.at(0),
+                          .arguments = {argv.begin() + 1, argv.end()},
+                          .descriptors = {{STDIN_FILENO, socket}, {STDOUT_FILENO, socket}},
+                          .own_group = false,
+                          .parent_death_signal = 0});
+  } catch (const std::system_error& error) {
+    throw proxy_error(fmt::format("cannot start the proxy process: {}", error.what()));
   }
-  return pid;
 }
 
 }  // namespace
@@ -193,15 +182,11 @@ proxy_process::proxy_process(const std::vector<std::string>& argv) {
   }
   unique_fd ours{ends[0]};
   const unique_fd its{ends[1]};
-  pid_ = spawn(argv, its.get());
+  process_ = start_proxy_process(argv, its.get());
   state_ = std::make_unique<state>(std::move(ours));
 }
 
-proxy_process::~proxy_process() {
-  state_.reset();
-  kill(pid_, SIGKILL);
-  while (waitpid(pid_, nullptr, 0) < 0 && errno == EINTR) continue;
-}
+proxy_process::~proxy_process() = default;
 
 bool proxy_process::lives() const {
   const std::lock_guard guard(state_->lock);

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "harness/async/loop.hpp"
+#include "harness/base/child_process.hpp"
 #include "harness/config/target.hpp"
 #include "harness/faults/proxy/tcp_proxy.hpp"
 
@@ -40,7 +41,7 @@ class proxy_process {
   proxy_process(const proxy_process&) = delete;
   proxy_process& operator=(const proxy_process&) = delete;
 
-  pid_t pid() const { return pid_; }
+  pid_t pid() const { return process_.pid(); }
   // False once it has died.
   bool lives() const;
 
@@ -61,7 +62,7 @@ class proxy_process {
  private:
   struct state;
 
-  pid_t pid_ = -1;
+  child_process process_;
   std::unique_ptr<state> state_;
 };
 

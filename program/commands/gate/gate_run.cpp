@@ -7,6 +7,7 @@
 #include <csignal>
 #include <sstream>
 
+#include "deploy/local/error.hpp"
 #include "deploy/local/process.hpp"
 #include "harness/base/files.hpp"
 #include "harness/config/redaction.hpp"
@@ -120,14 +121,18 @@ void side_process::start(std::uint64_t seed) {
     what.input = theirs.descriptor();
     what.environment.push_back(fmt::format("{}=1", gate_channel::variable));
   }
-  child_ = local::spawn(what);
+  try {
+    child_ = local::spawn(what);
+  } catch (const local::start_error& error) {
+    throw run_failure(fmt::format("the {}'s run failed: {}", request_.side.name, error.what()));
+  }
   channel_ = std::move(ours);
   interrupts_passed_on_ = 0;
 }
 
 // Lets a waiting process clean up its servers, and prints any warning about that.
 void side_process::stop() {
-  if (child_ < 0) return;
+  if (child_.pid() == 0) return;
   interrupts_passed_on_ = interrupts();
   reap({});
   const std::string warning = last_after(readable_text(log_), "lockmark: ");
@@ -139,25 +144,24 @@ void side_process::stop() {
 void side_process::pass_on_interrupts() {
   if (interrupts() <= interrupts_passed_on_) return;
   interrupts_passed_on_ = interrupts();
-  kill(child_, SIGINT);
+  child_.signal(SIGINT);
 }
 
 // Returns the status as waitpid gives it.
 int side_process::reap(const std::function<void()>& meanwhile) {
   channel_.reset();
-  while (!local::wait_until_ended(child_, 200ms)) {
+  while (!child_.exits_within(200ms)) {
     if (meanwhile) meanwhile();
     pass_on_interrupts();
   }
-  int status = 0;
-  waitpid(std::exchange(child_, -1), &status, 0);
+  const int status = std::exchange(child_, {}).wait();
   job_.reset();
   return status;
 }
 
 report::recorded_run side_process::measure(std::uint64_t seed,
                                            const std::function<void()>& meanwhile) {
-  if (child_ < 0) {
+  if (child_.pid() == 0) {
     start(seed);
   } else {
     const auto is_seed = [](const std::string& text) { return text.starts_with("seed="); };
@@ -165,7 +169,7 @@ report::recorded_run side_process::measure(std::uint64_t seed,
     channel_->send(
         std::to_string(is_fixed ? find_job(request_.job, request_.side.set).job.seed : seed));
   }
-  while (channel_->is_open() && !local::wait_until_ended(child_, 0ms)) {
+  while (channel_->is_open() && !child_.exits_within(0ms)) {
     const std::optional<std::string> message = channel_->receive(200ms);
     if (message && *message != gate_channel::greeting) return report::read_run(*message);
     can_stay_running_ = can_stay_running_ || message.has_value();

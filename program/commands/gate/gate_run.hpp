@@ -2,8 +2,6 @@
 // that its connections and clients remain warm. Otherwise, each block starts a new process.
 #pragma once
 
-#include <sys/types.h>
-
 #include <filesystem>
 #include <functional>
 #include <memory>
@@ -12,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "harness/base/child_process.hpp"
 #include "harness/report/read.hpp"
 #include "program/commands/gate/gate_side.hpp"
 #include "program/runner/gate_channel.hpp"
@@ -58,7 +57,7 @@ class side_process {
   std::filesystem::path log_;
   std::unique_ptr<private_job> job_;
   std::optional<gate_channel> channel_;
-  pid_t child_ = -1;
+  child_process child_;  // its pid is 0 between processes
   int interrupts_passed_on_ = 0;
   bool offers_channel_ = true;
   bool can_stay_running_ = false;

@@ -1,7 +1,5 @@
 #include "program/commands/gate/user_commit.hpp"
 
-#include <sys/wait.h>
-
 #include <array>
 #include <csignal>
 #include <cstdlib>
@@ -24,17 +22,16 @@ constexpr std::array commit_variables{
     "TRAVIS_COMMIT",        // Travis CI
     "GIT_COMMIT",           // Jenkins
 };
-constexpr duration git_time_limit = std::chrono::seconds{10};
+constexpr std::chrono::seconds git_time_limit{10};
 
 std::string head_of_working_directory(const std::filesystem::path& scratch) {
   local::launch git;
   git.argv = {local::find_program("git", "git"), "rev-parse", "--verify", "--quiet", "HEAD"};
   git.working_directory = std::filesystem::current_path();
   git.log = scratch / "git.log";
-  const pid_t child = local::spawn(git);
-  if (!local::wait_until_ended(child, git_time_limit)) kill(child, SIGKILL);
-  int status = 0;
-  waitpid(child, &status, 0);
+  child_process child = local::spawn(git);
+  if (!child.exits_within(git_time_limit)) child.signal_group(SIGKILL);
+  const int status = child.wait();
   std::string output = readable_text(git.log);
   std::filesystem::remove(git.log);
   if (status != 0 || output.empty()) return "";

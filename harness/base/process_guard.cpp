@@ -1,42 +1,19 @@
-#include "drivers/exec/guard.hpp"
+#include "harness/base/process_guard.hpp"
 
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <csignal>
-#include <cstring>
 
-#include "harness/base/process.hpp"
 #include "harness/base/syscalls.hpp"
 
-namespace lockmark::exec {
+namespace lockmark {
 namespace {
-
-void say(const char* text) {
-  [[maybe_unused]] const auto written = write(STDERR_FILENO, text, std::strlen(text));
-}
-
-[[noreturn]] void become(const guarded& what, pid_t guard) {
-  setpgid(0, 0);
-  std::signal(SIGHUP, SIG_DFL);
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid() != guard) _exit(127);  // the guard died before prctl took effect
-  dup2(what.in, STDIN_FILENO);
-  dup2(what.out, STDOUT_FILENO);
-  dup2(what.err, STDERR_FILENO);
-  close_on_exec_from(3);
-  execvp(what.argv[0], what.argv);
-  say("cannot execute ");
-  say(what.argv[0]);
-  say(errno == ENOENT ? ": program not found\n" : ": permission denied, or not an executable\n");
-  _exit(127);
-}
 
 // The guard must not hold open descriptors whose closing others wait for. It has no standard
 // output: what a runtime library still flushes there at its end must not reach the program's input.
@@ -71,22 +48,18 @@ bool obey(int life, pid_t group) {
 
 }  // namespace
 
-void be_guard(const guarded& what) {
-  setpgid(0, 0);
+void become_guard() {
   prctl(PR_SET_NAME, "lockmark-guard");
-  restore_signals();
   // If the guard is stopped when its parent dies, the kernel sends it SIGHUP and SIGCONT. It must
   // survive that to kill the program's group.
   std::signal(SIGHUP, SIG_IGN);
   prctl(PR_SET_CHILD_SUBREAPER, 1);  // orphans of the program become our children
-  const pid_t guard = getpid();
-  const pid_t program = fork();
-  if (program == 0) become(what, guard);
-  if (program < 0) _exit(127);
+}
+
+void guard_program(pid_t program, int socket, int held) {
   setpgid(program, program);  // also here, so that the group exists whichever side runs first
-  const int life = drop_all_but(what.life, what.feed);
-  pollfd watched[2] = {{life, POLLIN, 0},
-                       {static_cast<int>(syscall(SYS_pidfd_open, program, 0)), POLLIN, 0}};
+  const int life = drop_all_but(socket, held);
+  pollfd watched[2] = {{life, POLLIN, 0}, {open_pidfd(program), POLLIN, 0}};
   const int timeout_ms = watched[1].fd < 0 ? 20 : -1;  // without a pidfd, check periodically
   while (!child_has_exited(program)) {
     if (poll(watched, 2, timeout_ms) < 0) continue;
@@ -100,4 +73,4 @@ void be_guard(const guarded& what) {
   end_like(status);
 }
 
-}  // namespace lockmark::exec
+}  // namespace lockmark
