@@ -6,7 +6,6 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/base/redact.hpp"
-#include "harness/base/url_text.hpp"
 #include "harness/config/scheme.hpp"
 
 namespace lockmark::connection_string {
@@ -69,10 +68,11 @@ std::string* field_for(draft& d, const parameter& p) {
   return nullptr;
 }
 
-std::string host_text(const config::host_port& h) {
-  const bool is_ipv6 = !h.is_unix_socket() && h.host.find(':') != h.host.npos;
-  const std::string host = is_ipv6 ? fmt::format("[{}]", h.host) : percent_encoded(h.host);
-  return h.port == 0 ? host : fmt::format("{}:{}", host, h.port);
+// A misplaced separator leaves a password inside another value, which would be shown and stored.
+void refuse_embedded_password(const std::string& value) {
+  if (find_secret_value(value) == value.npos) return;
+  throw usage_error(
+      "has a password inside another value; check the separators between its parameters");
 }
 
 }  // namespace
@@ -172,33 +172,20 @@ void draft::settle_tls(std::optional<tls_level> by_default) {
   if (*level == tls_level::require) query["verify"] = "no";
 }
 
-std::string draft::url(bool with_secrets) const {
-  // A misplaced separator leaves a password inside another value, which would be shown and stored.
-  const auto open = [](const std::string& value) {
-    if (find_secret_value(value) == value.npos) return value;
-    throw usage_error(
-        "has a password inside another value; check the separators between its parameters");
-  };
-  const auto secret = [with_secrets](const std::string& value) {
-    return with_secrets ? percent_encoded(value) : std::string(hidden);
-  };
-  std::string text = scheme + "://" + percent_encoded(open(user));
-  if (!password.empty()) text.append(":").append(secret(password));
-  if (!user.empty() || !password.empty()) text += '@';
-  const char* separator = "";
-  for (const config::host_port& h : servers()) {
-    text.append(separator).append(host_text({open(h.host), h.port}));
-    separator = ",";
-  }
-  if (!path.empty()) text.append("/").append(percent_encoded(open(path), "-._~/"));
-  separator = "?";
+config::url draft::to_url() const {
+  refuse_embedded_password(user);
+  config::url url{.scheme = scheme,
+                  .user = user,
+                  .password = password,
+                  .hosts = servers(),
+                  .path = path,
+                  .query = {query.begin(), query.end()}};
+  for (const config::host_port& h : url.hosts) refuse_embedded_password(h.host);
+  refuse_embedded_password(path);
   for (const auto& [name, value] : query) {
-    text += fmt::format(
-        "{}{}={}", separator, name,
-        names_a_secret(name) ? secret(value) : percent_encoded(open(value), "-._~/:,>"));
-    separator = "&";
+    if (!names_a_secret(name)) refuse_embedded_password(value);
   }
-  return text;
+  return url;
 }
 
 }  // namespace lockmark::connection_string

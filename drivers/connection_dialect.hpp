@@ -26,8 +26,10 @@ struct draft {
   bool has_certificates() const;
   // Writes the TLS level into the query. `by_default` applies if no parameter has decided.
   void settle_tls(std::optional<tls_level> by_default = std::nullopt);
-  // Without secrets, the password is "***".
-  std::string url(bool with_secrets) const;
+  // The parts of the target URL. Throws if a password has ended up in another value.
+  config::url to_url() const;
+  // The URL for a message, with "***" for secrets.
+  std::string suggestion() const { return config::format_url(to_url(), false); }
 
   std::string scheme;
   std::string user;

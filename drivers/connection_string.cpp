@@ -11,6 +11,7 @@
 #include "harness/base/redact.hpp"
 #include "harness/base/url_text.hpp"
 #include "harness/config/scheme.hpp"
+#include "harness/config/target_reader.hpp"
 
 namespace lockmark::connection_string {
 namespace {
@@ -43,15 +44,10 @@ std::string_view unwrapped(std::string_view text) {
   return unquoted(value && is_variable ? *value : text);
 }
 
-translation from_url(const std::string& url) {
-  const auto target = config::parse_target(url);
-  if (!target) throw usage_error("{}", target.error().sentence);
-  return {url, *target};
-}
-
 translation interpreted(const dialect& backend, const parts& given) {
   const draft d = backend.interpret(given);
-  translation result = from_url(d.url(true));
+  const config::url url = d.to_url();
+  translation result{config::format_url(url, true), value_or_throw(config::read_target(url))};
   if (given.scheme.empty() || is_one_of(given.scheme, transports) ||
       given.scheme.starts_with("http")) {
     result.notes.push_back("reading the target as " + result.target.redacted());
@@ -103,8 +99,8 @@ translation without_backend_name(const parts& given) {
     if (!given.is_url && backend.keys.empty()) continue;
     try {
       const draft d = backend.interpret(given);
-      from_url(d.url(true));
-      urls.push_back(d.url(false));
+      value_or_throw(config::read_target(d.to_url()));
+      urls.push_back(d.suggestion());
     } catch (const usage_error& e) {
       reason = e.what();
     }
@@ -130,37 +126,40 @@ translation from_foreign_syntax(std::string_view text) {
   }
   const std::string scheme = url_scheme(text);
   for (const dialect& backend : dialects()) {
-    if (is_one_of(scheme, backend.schemes)) return interpreted(backend, split_url(text));
+    if (is_one_of(scheme, backend.schemes)) return interpreted(backend, read_urls(text));
   }
   if (pair_separator(text) == ';')
     return without_backend_name({.parameters = split_pairs(text, ';')});
   const bool short_socket = scheme.empty() && text.starts_with("unix:/");
   if (scheme == "unix" || short_socket || text.starts_with('/')) {
-    parts given = split_url(text.substr(short_socket ? 5 : 0));
+    parts given = read_urls(text.substr(short_socket ? 5 : 0));
     if (!given.hosts.empty()) throw usage_error("has a relative socket path; use unix:///PATH");
     given.hosts = {{"/" + given.path, 0}};
     given.path.clear();
     return without_backend_name(given);
   }
   if (scheme.empty() ? looks_like_address(text) : is_one_of(scheme, transports)) {
-    return without_backend_name(split_url(text));
+    return without_backend_name(read_urls(text));
   }
-  return from_url(std::string(text));
+  return {std::string(text), value_or_throw(config::parse_target(text))};
 }
 
-// True if the text needs no translation, whether or not it is valid.
-bool is_target_url(std::string_view text) {
+// The target if the text needs no translation. Throws if it is invalid and no dialect can read it.
+std::optional<config::target> as_target_url(std::string_view text) {
   const config::scheme* const rule = config::find_scheme(text.substr(0, text.find(':')));
-  if (rule == nullptr) return false;
-  if (rule->form != config::target_form::network) return true;
+  if (rule == nullptr) return std::nullopt;
   const auto target = config::parse_target(text);
-  if (!target) return false;
+  if (rule->form != config::target_form::network) return value_or_throw(target);
+  if (!target) return std::nullopt;
   const auto hides_password = [](const std::string& part) {
     return find_secret_value(part) != part.npos;
   };
-  if (hides_password(target->path) || hides_password(target->user)) return false;
+  if (hides_password(target->path) || hides_password(target->user)) return std::nullopt;
   // The NAME of NAME@host may be a password.
-  return rule->passwordless_users || target->user.empty() || !target->password.empty();
+  if (!rule->passwordless_users && !target->user.empty() && target->password.empty()) {
+    return std::nullopt;
+  }
+  return *target;
 }
 
 }  // namespace
@@ -170,7 +169,7 @@ config::parsed<translation> translate(std::string_view text) {
     text = unwrapped(text);
     const auto colon = std::min(text.find(':'), text.size());
     const std::string url = lower_case(text.substr(0, colon)).append(text.substr(colon));
-    if (is_target_url(url)) return from_url(url);
+    if (const auto target = as_target_url(url)) return translation{url, *target};
     if (text.size() > longest_string) throw usage_error("is longer than {} bytes", longest_string);
     if (text.find('\0') != text.npos) throw usage_error("contains a NUL byte");
     return from_foreign_syntax(text);

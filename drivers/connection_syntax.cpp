@@ -3,81 +3,40 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
-#include <cctype>
-#include <charconv>
 
-#include "harness/base/errors.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/base/url_text.hpp"
 
 namespace lockmark::connection_string {
 namespace {
 
-constexpr std::string_view whitespace = " \t\r\n";
-
 void skip(std::string_view& text, std::string_view characters) {
   text.remove_prefix(std::min(text.find_first_not_of(characters), text.size()));
 }
 
-std::string decoded(std::string_view text) {
-  auto plain = percent_decoded(text);
-  if (!plain) throw usage_error("has an invalid %XX sequence; write a literal '%' as %25");
-  return std::move(*plain);
+// JDBC drivers and SQLAlchemy decode values as form data; MariaDB's driver decodes nothing.
+config::value_encoding encoding_for(std::string_view scheme) {
+  if (scheme.starts_with("jdbc:mariadb")) return config::value_encoding::none;
+  return is_one_of(scheme, "jdbc:* postgresql+*") ? config::value_encoding::form
+                                                  : config::value_encoding::percent;
 }
 
-[[noreturn]] void refuse_late_at_sign() {
-  throw usage_error(
-      "has an '@' after its hosts; write '/', '?' and '@' in a user, password, path or query as "
-      "%2F, %3F and %40");
-}
-
-config::host_port split_host(std::string_view text) {
-  if (text.starts_with('/')) return {std::string(text), 0};
-  in6_addr address{};
-  if (inet_pton(AF_INET6, std::string(text).c_str(), &address) == 1) return {std::string(text), 0};
-  const auto colon = text.ends_with(']') ? text.npos : text.rfind(':');
-  const std::string_view host = text.substr(0, colon);
-  const std::uint16_t port = port_number(colon == text.npos ? "" : text.substr(colon + 1));
-  if (is_one_of(host, "%2[Ff]*")) return {decoded(host), port};
-  if (host.starts_with('[') && host.ends_with(']')) {
-    const std::string_view inner = host.substr(1, host.size() - 2);
-    if (all_of(inner, ":.%")) return {std::string(inner), port};
+parts read_one_url(std::string_view text) {
+  const config::url url = value_or_throw(
+      config::split_url(text, {.lenient = true, .query_values = encoding_for(url_scheme(text))}));
+  parts given{.scheme = url.scheme,
+              .user = url.user,
+              .password = url.password,
+              .login_has_colon = url.login_has_colon,
+              .hosts = url.hosts,
+              .path = url.path,
+              .is_url = true};
+  bool follows_password = false;
+  for (const auto& [name, value] : url.query) {
+    given.parameters.emplace_back(name, value).follows_password = follows_password;
+    follows_password = names_a_secret(name);
   }
-  if (!all_of(host, "-._")) throw usage_error("has an invalid character in a host name");
-  return {std::string(host), port};
-}
-
-parts split_one_url(std::string_view text) {
-  parts url{.scheme = url_scheme(text), .is_url = true};
-  if (!url.scheme.empty()) text.remove_prefix(url.scheme.size() + 3);
-  const std::string_view query = cut_at(text, '?').value_or("");
-  const std::string_view path = cut_at(text, '/').value_or("");
-  // A late '@' usually means that a '/' or '?' has cut a password in two.
-  if (path.find('@') != path.npos) refuse_late_at_sign();
-  for (std::string_view pair : split(query, '&')) {
-    if (pair.find('@') == pair.npos) continue;
-    const std::string name = lower_case(pair.substr(0, pair.find('=')));
-    if (!all_of(name, "-_;") || !is_one_of(name, "*user *username *password app*name"))
-      refuse_late_at_sign();
-  }
-  if (const auto at = text.rfind('@'); at != text.npos) {
-    std::string_view login = text.substr(0, at);
-    const auto password = cut_at(login, ':');
-    if (find_secret_value(login) != login.npos) refuse_late_at_sign();
-    url.user = decoded(login);
-    url.password = decoded(password.value_or(""));
-    url.login_has_colon = password.has_value();
-    text.remove_prefix(at + 1);
-  }
-  for (const std::string_view host : split(text, ',')) {
-    if (std::ranges::count(host, ':') > 1 && host.find('[') == host.npos) {
-      throw usage_error("has a host with several colons; put an IPv6 address in brackets");
-    }
-  }
-  url.hosts = split_hosts(text);
-  url.path = decoded(path);
-  url.parameters = split_query(query, url.scheme);
-  return url;
+  return given;
 }
 
 // The position of the comma that ends the first URL of a list.
@@ -94,7 +53,7 @@ std::string take_value(std::string_view& text, char separator, char quote) {
   while (!text.empty()) {
     const char c = text.front();
     text.remove_prefix(1);
-    const bool separates = separator == ' ' ? whitespace.find(c) != text.npos : c == separator;
+    const bool separates = separator == ' ' ? white_space.find(c) != text.npos : c == separator;
     if (separator == ' ' ? c == '\\' && !text.empty() : c == quote && text.starts_with(quote)) {
       value += text.front();
       text.remove_prefix(1);
@@ -115,27 +74,6 @@ char closing_quote(std::string_view value, char separator) {
 
 }  // namespace
 
-std::string lower_case(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return lower;
-}
-
-std::string_view trimmed(std::string_view text) {
-  skip(text, whitespace);
-  return text.substr(0, text.find_last_not_of(whitespace) + 1);
-}
-
-std::vector<std::string_view> split(std::string_view text, char separator) {
-  std::vector<std::string_view> pieces;
-  while (!text.empty()) {
-    const std::string_view rest = cut_at(text, separator).value_or("");
-    pieces.push_back(text);
-    text = rest;
-  }
-  return pieces;
-}
-
 parameter::parameter(std::string_view written_name, std::string_view decoded_value)
     : name(written_name), key(lower_case(written_name)), value(decoded_value) {
   std::erase_if(key, [](char c) { return c == ' ' || c == '-' || c == '_' || c == '.'; });
@@ -153,19 +91,13 @@ bool parts::has(std::string_view keys) const {
   return std::ranges::any_of(parameters, [keys](const parameter& p) { return p.is(keys); });
 }
 
-std::string url_scheme(std::string_view text) {
-  const auto end = text.find("://");
-  if (end == text.npos || !all_of(text.substr(0, end), "+-._:")) return {};
-  return lower_case(text.substr(0, end));
-}
-
-parts split_url(std::string_view text) {
+parts read_urls(std::string_view text) {
   auto end = end_of_first_url(text);
-  parts all = split_one_url(trimmed(text.substr(0, end)));
+  parts all = read_one_url(trimmed(text.substr(0, end)));
   while (end != text.npos) {
     text = trimmed(text.substr(end + 1));
     end = end_of_first_url(text);
-    const parts next = split_one_url(trimmed(text.substr(0, end)));
+    const parts next = read_one_url(trimmed(text.substr(0, end)));
     const bool has_login = next.login_has_colon || !next.user.empty();
     if (next.scheme != all.scheme || next.path != all.path ||
         (has_login && (next.user != all.user || next.password != all.password))) {
@@ -175,24 +107,6 @@ parts split_url(std::string_view text) {
     }
     all.hosts.insert(all.hosts.end(), next.hosts.begin(), next.hosts.end());
     all.parameters = next.parameters;
-  }
-  return all;
-}
-
-std::vector<parameter> split_query(std::string_view query, std::string_view scheme) {
-  std::vector<parameter> all;
-  bool follows_password = false;
-  for (std::string_view name : split(query, '&')) {
-    if (name.starts_with("amp;")) name.remove_prefix(4);  // copied from an XML file
-    if (name.empty()) continue;
-    std::string value(cut_at(name, '=').value_or("true"));
-    // JDBC drivers and SQLAlchemy decode values as form data; MariaDB's driver decodes nothing.
-    if (!scheme.starts_with("jdbc:mariadb")) {
-      if (is_one_of(scheme, "jdbc:* postgresql+*")) std::ranges::replace(value, '+', ' ');
-      value = decoded(value);
-    }
-    all.emplace_back(decoded(name), value).follows_password = follows_password;
-    follows_password = names_a_secret(all.back().name);
   }
   return all;
 }
@@ -213,7 +127,7 @@ char pair_separator(std::string_view text) {
 
 std::vector<parameter> split_pairs(std::string_view text, char separator) {
   std::vector<parameter> all;
-  const std::string gaps = std::string(whitespace) + separator;
+  const std::string gaps = std::string(white_space) + separator;
   bool follows_password = false;
   for (skip(text, gaps); !text.empty(); skip(text, gaps)) {
     std::string_view name = text;
@@ -225,7 +139,7 @@ std::vector<parameter> split_pairs(std::string_view text, char separator) {
                         separator == ',' ? "the URL form" : "single quotes");
     }
     text = *rest;
-    skip(text, whitespace);
+    skip(text, white_space);
     const char quote = closing_quote(text, separator);
     if (quote != 0) text.remove_prefix(1);
     const std::string value = take_value(text, separator, quote);
@@ -240,18 +154,22 @@ std::vector<parameter> split_pairs(std::string_view text, char separator) {
 
 std::vector<config::host_port> split_hosts(std::string_view text) {
   std::vector<config::host_port> hosts;
-  for (const std::string_view one : split(text, ',')) hosts.push_back(split_host(trimmed(one)));
+  for (const std::string_view piece : split(text, ',')) {
+    const std::string one(trimmed(piece));
+    in6_addr address{};
+    if (one.starts_with('/') || inet_pton(AF_INET6, one.c_str(), &address) == 1) {
+      hosts.push_back({one, 0});
+    } else {
+      hosts.push_back(value_or_throw(config::split_host(one, hosts.size() + 1, {.lenient = true})));
+    }
+  }
   return hosts;
 }
 
 std::uint16_t port_number(std::string_view text) {
-  std::uint16_t port = 0;
-  if (text.empty()) return port;
-  const auto [stop, status] = std::from_chars(text.begin(), text.end(), port);
-  if (status != std::errc{} || stop != text.end() || port == 0) {
-    throw usage_error("has a port that is not a number from 1 to 65535");
-  }
-  return port;
+  const auto port = config::read_port(text);
+  if (!port && !text.empty()) throw usage_error("has a port that is not a number from 1 to 65535");
+  return port.value_or(0);
 }
 
 }  // namespace lockmark::connection_string

@@ -1,5 +1,6 @@
-// Splits connection strings into their parts, without interpreting them. Malformed text throws
-// usage_error, whose message continues "the target ..." and quotes no value.
+// The parts of a connection string, not yet interpreted. harness/config/url.hpp splits URLs, and
+// this file adds lists of URLs and name=value lists. Malformed text throws usage_error, whose
+// message continues "the target ..." and quotes no value.
 #pragma once
 
 #include <cstdint>
@@ -7,14 +8,22 @@
 #include <string_view>
 #include <vector>
 
+#include "harness/base/errors.hpp"
 #include "harness/base/glob.hpp"
-#include "harness/config/target.hpp"
+#include "harness/base/strings.hpp"
+#include "harness/config/url.hpp"
 
 namespace lockmark::connection_string {
 
-std::string lower_case(std::string_view text);
-std::string_view trimmed(std::string_view text);
-std::vector<std::string_view> split(std::string_view text, char separator);
+using config::url_scheme;
+
+// The value, or a usage_error with the problem.
+template <class T>
+T value_or_throw(const config::parsed<T>& result) {
+  if (!result) throw usage_error(result.error().sentence);
+  return *result;
+}
+
 // `patterns` are globs separated by spaces.
 inline bool is_one_of(std::string_view word, std::string_view patterns) {
   return matches_any(patterns, word);
@@ -48,14 +57,8 @@ struct parts {
   bool has(std::string_view keys) const;
 };
 
-// The lower-case text before "://"; empty if `text` does not start like a URL.
-std::string url_scheme(std::string_view text);
-
-// [SCHEME://][user[:password]@][hosts][/path][?query], or a comma-separated list of URLs that
-// differ only in their hosts.
-parts split_url(std::string_view text);
-// name=value&name=value. The scheme decides how values are decoded.
-std::vector<parameter> split_query(std::string_view query, std::string_view scheme);
+// A URL, or a comma-separated list of URLs that differ only in their hosts.
+parts read_urls(std::string_view text);
 
 // ';' for a list like ADO.NET's, ' ' for one like libpq's, 0 if `text` does not start with name=.
 char pair_separator(std::string_view text);

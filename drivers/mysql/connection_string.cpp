@@ -48,7 +48,7 @@ std::optional<parts> split_go_dsn(std::string_view text) {
     return std::nullopt;
   const std::string_view rest = text.substr(has_address ? close + 1 : open);
   if (rest.substr(0, rest.find('?')).find('@') != rest.npos) return std::nullopt;
-  parts given = split_url(rest);
+  parts given = read_urls(rest);
   given.hosts = split_hosts(has_address ? text.substr(open + 1, close - open - 1) : "");
   if (network == "unix" && (given.hosts.empty() || !given.hosts[0].is_unix_socket())) {
     throw usage_error("has a socket path that is not absolute");

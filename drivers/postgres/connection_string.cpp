@@ -51,7 +51,7 @@ void reread_with_libpq(parts& given, const std::string& text) {
 std::optional<parts> split_postgres_syntax(std::string_view text) {
   const std::string scheme = url_scheme(text);
   if (is_one_of(scheme, "postgres postgresql")) {
-    parts given = split_url(text);
+    parts given = read_urls(text);
     // libpq would cut a password at its first '@', and drop all but one of SQLAlchemy's host=.
     const bool has_login = given.login_has_colon || !given.user.empty();
     if (std::ranges::count(text, '@') == (has_login ? 1 : 0) &&

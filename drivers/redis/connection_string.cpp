@@ -46,7 +46,7 @@ std::optional<parts> split_redis_syntax(std::string_view text) {
   const std::string_view fragment = text.substr(hash + 1);
   const bool names_master = scheme.ends_with("-sentinel") && all_of(fragment, unreserved);
   if (!names_master && fragment != "insecure") return std::nullopt;
-  parts given = split_url(text.substr(0, hash));
+  parts given = read_urls(text.substr(0, hash));
   if (!given.parameters.empty() && given.parameters.back().is("*password")) return std::nullopt;
   given.parameters.push_back(names_master ? parameter("sentinelMasterId", fragment)
                                           : parameter("verify", "no"));
@@ -109,7 +109,7 @@ void settle_redis_topology(draft& d, const parts& given, const std::string& mast
   if (d.query.erase("tls") > 0) d.scheme.replace(0, 5, "rediss");
   if (is_one_of(d.scheme, "redis rediss") && servers.size() > 1) {
     d.path.clear();
-    const std::string rest = d.url(false).substr(d.scheme.size());
+    const std::string rest = d.suggestion().substr(d.scheme.size());
     throw usage_error(
         "has several hosts; use {0}+cluster{1} for a Redis Cluster or {0}+independent{1} for "
         "independent servers, or list only the primary",
@@ -122,12 +122,12 @@ void settle_redis_topology(draft& d, const parts& given, const std::string& mast
   const std::string database = std::exchange(d.path, master);
   if (d.scheme.ends_with("+sentinel") && master.empty()) {
     d.path = "MASTER";
-    throw usage_error("does not name the Sentinel master; use {}", d.url(false));
+    throw usage_error("does not name the Sentinel master; use {}", d.suggestion());
   }
   if (!database.empty() && database != "0") {
     throw usage_error(
         "selects a database, but lockmark uses only database 0 with Sentinel and Cluster; use {}",
-        d.url(false));
+        d.suggestion());
   }
 }
 

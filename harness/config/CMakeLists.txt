@@ -2,15 +2,16 @@ lockmark_library(lm_config
   SOURCES
     access.cpp call.cpp distribution.cpp job.cpp key_choice.cpp option.cpp
     parsed.cpp quantity.cpp redaction.cpp retry_policy.cpp settings.cpp target.cpp
-    connections.cpp pasted_yaml.cpp stages.cpp
+    connections.cpp pasted_yaml.cpp stages.cpp target_reader.cpp url.cpp
   USES lm_base lm_time lm_schemes lm_faults fmt::fmt yaml-cpp)
 lockmark_test(config_test
   SOURCES
     access_test.cpp distribution_test.cpp job_test.cpp key_choice_test.cpp
     quantity_test.cpp redaction_test.cpp retry_policy_test.cpp target_test.cpp
-    settings_test.cpp stages_test.cpp
+    settings_test.cpp stages_test.cpp url_test.cpp
   USES lm_config LABELS unit)
 lockmark_fuzz(target_fuzz SOURCES target_fuzz.cpp FUZZES lm_config)
+lockmark_fuzz(url_fuzz SOURCES url_fuzz.cpp FUZZES lm_config LONGEST 256)
 lockmark_fuzz(quantity_fuzz SOURCES quantity_fuzz.cpp FUZZES lm_config LONGEST 64)
 # Jobs that lockmark ships are seeds.
 file(GLOB lm_jobs ${PROJECT_SOURCE_DIR}/workloads/jobs/*.yaml)

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdlib>
 #include <fstream>
 
 #include "harness/config/scheme.hpp"
 #include "harness/config/target.hpp"
+#include "harness/config/url.hpp"
 
 namespace lockmark::config {
 namespace {
@@ -106,16 +106,13 @@ outcome check_sslmode(std::string_view value) {
 std::optional<host_port> read_address(std::string_view text) {
   const auto colon = text.rfind(':');
   if (colon == std::string_view::npos || colon == 0) return std::nullopt;
-  const std::string_view digits = text.substr(colon + 1);
-  std::uint16_t port = 0;
-  const char* const end = digits.data() + digits.size();
-  const auto [stop, status] = std::from_chars(digits.data(), end, port);
-  if (status != std::errc{} || stop != end || port == 0) return std::nullopt;
+  const auto port = read_port(text.substr(colon + 1));
+  if (!port) return std::nullopt;
   std::string_view host = text.substr(0, colon);
   if (host.size() > 2 && host.front() == '[' && host.back() == ']') {
     host = host.substr(1, host.size() - 2);
   }
-  return host_port{std::string{host}, port};
+  return host_port{std::string{host}, *port};
 }
 
 outcome read_nat(std::string_view text, std::map<host_port, host_port>& to) {

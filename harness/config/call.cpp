@@ -1,15 +1,8 @@
 #include "harness/config/call.hpp"
 
+#include "harness/base/strings.hpp"
+
 namespace lockmark::config {
-namespace {
-
-std::string_view trimmed(std::string_view text) {
-  const auto first = text.find_first_not_of(' ');
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(' ') - first + 1);
-}
-
-}  // namespace
 
 std::optional<call> split_call(std::string_view text) {
   const auto open = text.find('(');
@@ -20,7 +13,7 @@ std::optional<call> split_call(std::string_view text) {
   if (inside.find_first_of("()") != std::string_view::npos) return std::nullopt;
   for (;;) {
     const auto comma = inside.find(',');
-    const std::string_view argument = trimmed(inside.substr(0, comma));
+    const std::string_view argument = trimmed(inside.substr(0, comma), " ");
     if (argument.empty()) return std::nullopt;
     result.arguments.push_back(argument);
     if (comma == std::string_view::npos) return result;

@@ -68,6 +68,9 @@ TEST(target, says_what_is_wrong) {
   const std::string no_target =
       "is not a valid URL: expected memory:, local:NAME or SCHEME://HOST with one of the schemes " +
       schemes;
+  const std::string bad_percent =
+      "has a '%' in its path that is not followed by two hexadecimal digits; write a literal '%' "
+      "as %25";
   const std::string redis_form = "expected redis://[user:pass@]host[:port][/db]";
   const std::pair<const char*, std::string> cases[] = {
       {"", no_target},
@@ -86,7 +89,9 @@ TEST(target, says_what_is_wrong) {
       {"redis://[::1", "has no ']' after the address of host 1"},
       {"redis://[a%b]", "has no IPv6 address in the brackets of host 1"},
       {"redis://[::1]6379", "has an invalid port for host 1; use a number from 1 to 65535"},
-      {"redis://::1", "has no name for host 1; expected redis://[user:pass@]host[:port][/db]"},
+      {"redis://::1",
+       "has an invalid port for host 1; use a number from 1 to 65535 (put an IPv6 address in "
+       "brackets)"},
       {"redis://fe80::1",
        "has an invalid port for host 1; use a number from 1 to 65535 (put an IPv6 address in "
        "brackets)"},
@@ -102,8 +107,8 @@ TEST(target, says_what_is_wrong) {
       {"redis+sentinel://a", "has an invalid path; expected redis+sentinel://h1,h2,h3/NAME"},
       {"redis+cluster://a/1", "has an invalid path; expected redis+cluster://h1,h2"},
       {"mysql://h/a/b", "has an invalid path; expected mysql://[user:pass@]host[:port][/db]"},
-      {"mysql://h/%zz", "has a '%' in its path that is not followed by two hexadecimal digits"},
-      {"mysql://h/%0", "has a '%' in its path that is not followed by two hexadecimal digits"},
+      {"mysql://h/%zz", bad_percent},
+      {"mysql://h/%0", bad_percent},
       {"mysql://h/?x", "has a malformed query; expected ?name=value&name=value"},
       {"mysql://h/?x=1&x=2", "has a duplicate query parameter"},
       {"memory://h", "has unexpected text after 'memory:'; use 'memory:' alone"},

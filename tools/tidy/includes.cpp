@@ -58,7 +58,8 @@ const std::vector<direction>& directions() {
        .forbidden = {"harness/", "workloads/", "deploy/", "program/"},
        .allowed = {"harness/driver.hpp", "harness/features.hpp", "harness/outcome.hpp",
                    "harness/async/", "harness/base/", "harness/config/target.hpp",
-                   "harness/config/scheme.hpp", "harness/server_admin.hpp",
+                   "harness/config/scheme.hpp", "harness/config/url.hpp",
+                   "harness/config/target_reader.hpp", "harness/server_admin.hpp",
                    "harness/external_session.hpp", "harness/framing.hpp", "harness/unique_fd.hpp"},
        .allowed_in_tests = {"deploy/local/", "harness/time/"},
        .instead = "a driver sees its contract only: harness/driver.hpp, harness/async/ and "
