@@ -11,6 +11,7 @@
 #include "drivers/mysql/quotas.hpp"
 #include "drivers/mysql/survey.hpp"
 #include "drivers/mysql/table_lifecycle.hpp"
+#include "harness/base/strings.hpp"
 
 namespace lockmark::mysql {
 namespace {

@@ -8,6 +8,7 @@
 #include "drivers/mysql/errors.hpp"
 #include "drivers/mysql/inspector.hpp"
 #include "drivers/mysql/privileges.hpp"
+#include "harness/base/strings.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -108,7 +109,7 @@ task<description> table_driver::describe(loop& l, time_point deadline) {
                   literal(table_.bare_name())),
       deadline);
   if (engine.scalar().empty()) co_return said;
-  if (lower_case(std::string{engine.scalar()}) != "innodb") {
+  if (lower_case(engine.scalar()) != "innodb") {
     throw no_server(
         fmt::format("{}: the server did not create table {} with the InnoDB engine, which is "
                     "required for row locks",

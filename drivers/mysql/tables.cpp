@@ -57,12 +57,6 @@ std::string identifier(std::string_view name) {
   return quoted + '`';
 }
 
-std::string lower_case(std::string text) {
-  std::ranges::transform(text, text.begin(),
-                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return text;
-}
-
 std::string run_stem(std::string_view prefix, std::string_view run) {
   return fmt::format("{}lockmark_{}", prefix, run);
 }

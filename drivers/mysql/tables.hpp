@@ -16,8 +16,6 @@ std::string literal(std::string_view text);
 // A name as a quoted SQL identifier.
 std::string identifier(std::string_view name);
 
-std::string lower_case(std::string text);
-
 // "<prefix>lockmark_<run>", the start of the names of a run's tables and user locks.
 std::string run_stem(std::string_view prefix, std::string_view run);
 
