@@ -101,6 +101,24 @@ TEST(tree, the_harness_names_no_backend) {
   }
 }
 
+// A new backend must be registered wherever an existing one is.
+TEST(tree, the_guide_lists_every_file_that_registers_a_backend) {
+  const std::string guide = read("docs/add-a-lock.md");
+  for (const std::filesystem::path& file : source_files()) {
+    const std::string path = file.lexically_normal().generic_string();
+    if (!is_code(file) || is_for_tests(path) || path.find("etcd") != path.npos) continue;
+    const std::string text = read(file);
+    const bool names_backend = std::ranges::any_of(
+        lines_of(text), [](std::string_view line) { return line.find("etcd") < line.find("//"); });
+    EXPECT_TRUE(!names_backend || guide.find(fmt::format("`{}`", path)) != guide.npos)
+        << "add " << path << " to docs/add-a-lock.md";
+  }
+  const std::regex quoted_path{R"(`([a-z]+/[\w/]+\.\w+)`)"};
+  for (std::sregex_iterator at{guide.begin(), guide.end(), quoted_path}, end; at != end; ++at) {
+    EXPECT_TRUE(std::filesystem::exists(at->str(1))) << "docs/add-a-lock.md names " << at->str(1);
+  }
+}
+
 // Prints the structure for readers: each folder's parts, and what each uses.
 TEST(tree, has_no_cycles) {
   include_graph graph;
