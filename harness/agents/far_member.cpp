@@ -82,6 +82,7 @@ void far_member::take_interval(const std::string& bytes, host_clock& clock) {
     f.from_ns = clock.to_ours(f.from_ns);
     f.worker = number_;
   }
+  for (auto& error : whole->errors.texts) error.text = fmt::format("{}: {}", machine_, error.text);
   sent_ += whole->sent;
   measured_until_ns_ = whole->end_ns;
   recorder_.deliver(std::move(whole));

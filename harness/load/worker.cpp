@@ -252,6 +252,8 @@ task<void> worker::call_clients() {
 // Each client starts its next attempt when the last one has ended and its think time is over.
 task<void> worker::closed_loop(client_slot& s) {
   const bool thinks = !setup_.job.think.always_zero();
+  // Workers on agents are told about the start in advance.
+  if (start_ > loop_.now() && !stopping_) co_await s.who.pause_until(start_);
   time_point intended = loop_.now();
   while (!stopping_) {
     const std::uint64_t turn = loop_.turn();

@@ -8,7 +8,7 @@ lockmark_library(lm_runner
 if(LOCKMARK_AGENTS)
   target_sources(lm_runner PRIVATE agents.cpp agents_inputs.cpp agents_placement.cpp launched.cpp)
   target_link_libraries(lm_runner PUBLIC lm_agents)
-  lockmark_test(runner_agents_test SOURCES agents_test.cpp USES lm_runner LABELS unit)
+  lockmark_test(runner_agents_test SOURCES agents_test.cpp USES lm_cli LABELS unit)
 else()
   target_sources(lm_runner PRIVATE agents_absent.cpp)
 endif()

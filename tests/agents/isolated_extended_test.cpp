@@ -100,6 +100,7 @@ TEST_F(isolated, an_outage_stops_all_agents) {
                          "--set faults.1.at=1s --set faults.1.for=1s --set faults.1.do=cut");
   EXPECT_GE(r["faults"][0]["recovery_ns"], 900'000'000);
   EXPECT_GE(r["longest_gap"]["length_ns"], 900'000'000);
+  EXPECT_THAT(r["verdict"]["errors"].dump(), HasSubstr("agent agent-2 on host-2: "));
 }
 
 // The agents' clocks are thousands of seconds ahead, so a time that is not converted stands out.
@@ -110,6 +111,7 @@ TEST_F(isolated, a_paused_holder_breaks_a_lease_lock) {
       1);
   EXPECT_GT(r["safety"]["certain_violations"], 0);
   EXPECT_GT(r["safety"]["guard"]["lost_updates"], 0);
+  EXPECT_GE(r["safety"]["examples"][0]["first"]["granted_ns"], 0) << "the load began early";
   const auto& fault = r["faults"][0];
   EXPECT_GE(fault["at_s"], 0.45);
   EXPECT_LT(fault["at_s"], 1.4);
