@@ -7,6 +7,7 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/config/connections.hpp"
+#include "harness/config/job_file.hpp"
 #include "harness/config/load_limits.hpp"
 #include "harness/config/redaction.hpp"
 
@@ -371,11 +372,13 @@ job default_job() {
   return made;
 }
 
-job parse_job(const std::string& yaml, const std::string& file,
-              const std::vector<std::string>& assignments) {
-  job result = default_job();
-  places where;
-  read_file_into(result, where, yaml, file);
+job_file::job_file(const std::string& yaml, std::string name) : name_(std::move(name)) {
+  read_file_into(draft_, places_, yaml, name_);
+}
+
+job job_file::resolve(const std::vector<std::string>& assignments) const {
+  job result = draft_;
+  places where = places_;
   for (const std::string& assignment : assignments) {
     const std::string key = apply_assignment(result, assignment);
     where[key] = assigned;
@@ -391,16 +394,18 @@ job parse_job(const std::string& yaml, const std::string& file,
   follow_timeline(result);
   if (const auto wrong = find_misfit(result)) {
     throw config_error(
-        fmt::format("{}{}: {}", place_of(where, wrong->key, file), wrong->key, wrong->sentence));
+        fmt::format("{}{}: {}", place_of(where, wrong->key, name_), wrong->key, wrong->sentence));
   }
   return result;
 }
 
+job parse_job(const std::string& yaml, const std::string& file,
+              const std::vector<std::string>& assignments) {
+  return job_file(yaml, file).resolve(assignments);
+}
+
 job draft_job(const std::string& yaml, const std::string& file) {
-  job result = default_job();
-  places where;
-  read_file_into(result, where, yaml, file);
-  return result;
+  return job_file(yaml, file).draft();
 }
 
 std::string read_job_file(const std::string& path) {
