@@ -2,6 +2,7 @@ find_package(CLI11 REQUIRED)
 
 add_subdirectory(console)
 add_subdirectory(runner)
+add_subdirectory(options)
 add_subdirectory(commands)
 
 target_sources(lm_cli PRIVATE program.cpp)
@@ -12,5 +13,5 @@ lockmark_test(cli_unit_test
   SOURCES commands/explain_test.cpp commands/gate/gate_side_test.cpp
     commands/help/command_line_test.cpp commands/table/table_lines_test.cpp
     console/progress_test.cpp console/wrap_test.cpp runner/exit_status_test.cpp
-    runner/fault_catalogue_test.cpp runner/real_clients_test.cpp
+    runner/fault_catalogue_test.cpp runner/real_clients_test.cpp runner/result_index_test.cpp
   USES lm_cli LABELS unit)

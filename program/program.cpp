@@ -9,6 +9,7 @@
 #include <csignal>
 #include <cstdio>
 #include <iterator>
+#include <sstream>
 #include <utility>
 
 #include "deploy/local/error.hpp"
@@ -22,6 +23,9 @@
 #include "harness/result/build_info.hpp"
 #include "program/commands/help/help_page.hpp"
 #include "program/console/about.hpp"
+#include "program/console/terminal.hpp"
+#include "program/options/resume.hpp"
+#include "program/options/similar_option.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/execute.hpp"
 #include "program/runner/participants.hpp"
@@ -64,7 +68,7 @@ constexpr row commands[] = {
      "find the highest rate at which a lock meets a latency objective", capacity_command},
     {heading::performance, "gate", "detect regressions between two client builds, locks or servers",
      gate_command},
-    {heading::performance, "report", "print a report from saved runs or a gate history",
+    {heading::performance, "report", "print a saved result again, or compare two tables",
      report_command},
     {heading::correctness, "audit", "find bugs in a lock client with contract checks and faults",
      audit_command},
@@ -148,6 +152,15 @@ int fail_to_parse(std::string sentence, const std::vector<std::string>& words) {
                           command == nullptr ? "" : command->name, command == nullptr ? "" : " "));
 }
 
+// " (did you mean --hold?)" if the first unexpected flag resembles an option of the command.
+std::string suggestion(const CLI::App& app, const std::vector<std::string>& extra) {
+  const auto flag = std::ranges::find_if(extra, [](const auto& w) { return w.starts_with('-'); });
+  if (flag == extra.end() || app.get_subcommands().empty()) return "";
+  const std::string similar =
+      similar_option(*app.get_subcommands().front(), flag->substr(0, flag->find('=')));
+  return similar.empty() ? "" : fmt::format(" (did you mean {}?)", similar);
+}
+
 // The message for words that no option takes.
 std::string unexpected(std::vector<std::string> extra, const std::vector<std::string>& words) {
   const std::vector<std::string> shown = config::redacted_arguments(words);
@@ -163,14 +176,20 @@ std::string unexpected(std::vector<std::string> extra, const std::vector<std::st
 }
 
 int run(const std::vector<std::string>& given) {
-  const std::vector<std::string> words = with_help_as_option(given);
-  if (!words[1].starts_with('-') && command_of(words) == nullptr) return fail_unknown(words[1]);
+  std::vector<std::string> words = with_help_as_option(given);
+  const row* const command = command_of(words);
+  if (!words[1].starts_with('-') && command == nullptr) return fail_unknown(words[1]);
+  const catalogue known;
+  if (command != nullptr) {
+    const context unused{known, {}};
+    words = with_saved_options(words, [&](CLI::App& to) { return command->declare(to, unused); });
+  }
   CLI::App app{"Load-test distributed locks and check that they provide mutual exclusion.",
                "lockmark"};
   app.require_subcommand(1);
   app.set_help_flag("-h,--help", "print this help and exit");
-  app.formatter_fn([](const CLI::App* command, const std::string&, CLI::AppFormatMode) {
-    return help_page(*command, help_width());
+  app.formatter_fn([](const CLI::App* shown, const std::string&, CLI::AppFormatMode) {
+    return help_page(*shown, help_width());
   });
   bool verbose = false;
   CLI::Option* const with_all = app.add_flag(
@@ -187,10 +206,11 @@ int run(const std::vector<std::string>& given) {
       "exit-status.\n\n"
       "Example (starts a temporary Redis server):\n"
       "  lockmark run contended --on local:redis");
-  const catalogue known;
   const context c{known, config::redacted_arguments(words)};
   int status = 2;
   for (const row& r : commands) {
+    // Only the commands that describe the others need their options.
+    if (command != nullptr && command != &r && command->group != heading::documentation) continue;
     CLI::App* const sub = app.add_subcommand(r.name, r.help)->group(r.group);
     sub->footer("");  // do not inherit the program's footer
     sub->final_callback([&status, action = r.declare(*sub, c)] { status = action(); });
@@ -198,10 +218,13 @@ int run(const std::vector<std::string>& given) {
   try {
     app.parse(std::vector<std::string>(words.rbegin(), words.rend() - 1));
   } catch (const CLI::ExtrasError&) {
-    return fail_to_parse(unexpected(app.remaining(true), words), words);
+    const std::vector<std::string> extra = app.remaining(true);
+    return fail_to_parse(unexpected(extra, words) + suggestion(app, extra), words);
   } catch (const CLI::ParseError& e) {
-    if (e.get_exit_code() == 0) return app.exit(e);
-    return fail_to_parse(e.what(), words);
+    if (e.get_exit_code() != 0) return fail_to_parse(e.what(), words);
+    std::ostringstream help;
+    status = app.exit(e, help);
+    print_result(help.str());
   }
   return status;
 }
@@ -220,7 +243,9 @@ int run_program(int argc, char** argv) {
     if (words.size() == 2 && words[1] == "proxy") {
       return faults::serve_proxies(STDIN_FILENO, STDOUT_FILENO);
     }
-    return run(words);
+    const int status = run(words);
+    print_result("");  // reports a failed write
+    return status;
   } catch (const local::start_error& e) {
     if (!e.log().empty()) fmt::print(stderr, "{}\n", e.log());
     return fail(e.what());

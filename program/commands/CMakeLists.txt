@@ -1,6 +1,7 @@
 lockmark_library(lm_cli
   SOURCES command_claims.cpp command_clean.cpp command_doctor.cpp command_faults.cpp command_job.cpp
-    command_list.cpp command_report.cpp command_run.cpp command_try.cpp command_up.cpp
+    command_list.cpp report/command_report.cpp report/saved_result.cpp
+    command_run.cpp command_try.cpp command_up.cpp
     doctor_report.cpp explain.cpp capacity/capacity_runs.cpp capacity/command_capacity.cpp
     gate/command_gate.cpp gate/gate_run.cpp gate/gate_side.cpp help/command_completion.cpp
     help/command_help.cpp help/command_line.cpp help/completion.cpp help/help_page.cpp
@@ -9,8 +10,8 @@ lockmark_library(lm_cli
     gate/gate_bench.cpp gate/stored_baseline.cpp gate/user_commit.cpp
     audit/audit_subject.cpp audit/command_audit.cpp
     command_fetch.cpp command_init.cpp fault_selection.cpp
-    run_summary.cpp table/table_output.cpp table/table_progress.cpp table/table_sweep.cpp
-  USES lm_runner lm_audit lm_audit_report lm_framing
+    run_summary.cpp table/saved_table.cpp table/table_record.cpp table/table_sweep.cpp
+  USES lm_options lm_audit lm_audit_report lm_framing
     lm_capacity lm_claims lm_comparison lm_doctor lm_gate lm_report_html)
 if(LOCKMARK_AGENTS)
   target_sources(lm_cli PRIVATE command_agent.cpp command_invitation.cpp command_merge.cpp)

@@ -11,7 +11,7 @@
 #include "harness/base/input_file.hpp"
 #include "harness/config/quantity.hpp"
 #include "program/console/build_text.hpp"
-#include "program/console/declare.hpp"
+#include "program/options/declare.hpp"
 #include "program/runner/agents.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/execute.hpp"

@@ -5,18 +5,16 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <memory>
 
-#include "harness/base/files.hpp"
 #include "harness/claims/report.hpp"
-#include "program/console/declare.hpp"
-#include "program/console/output_file.hpp"
-#include "program/console/terminal.hpp"
 #include "program/console/wrap.hpp"
-#include "program/runner/commands.hpp"
-#include "program/runner/execute.hpp"
+#include "program/options/declare.hpp"
+#include "program/options/groups.hpp"
+#include "program/runner/job_template.hpp"
 #include "program/runner/next_step.hpp"
-#include "program/runner/trial.hpp"
+#include "program/runner/runner.hpp"
 #include "workloads/jobs.hpp"
 
 namespace lockmark::cli {
@@ -28,14 +26,11 @@ bool is_fault(const claims::experiment& x) {
   return x.job.starts_with("faults/");
 }
 
-struct claims_options {
+struct claims_options : command_options {
   std::vector<std::string> ids;  // empty: all
   bool quick = false;
   bool full = false;
   bool list = false;
-  std::string format;
-  std::string out = "runs/claims";
-  bool quiet = false;
 
   // By chance three runs differ from three others once in ten times, five from five once in 126. A
   // lock that a fault breaks in one of seven phases shows it in 20 with 95 %.
@@ -66,64 +61,45 @@ std::vector<claims::claim> chosen(const claims_options& g) {
   return all;
 }
 
-trial trial_of(const claims::claim& c, const claims::experiment& x, std::uint64_t repetition) {
-  trial t{fmt::format("claim {}: {}", c.id, x.label), x.job, x.topology, "", {}};
-  if (is_fault(x)) t.set = phase_of(x.job, repetition);
-  t.set.insert(t.set.end(), {fmt::format("lock={}", x.lock), seed_of(repetition)});
-  t.set.insert(t.set.end(), x.set.begin(), x.set.end());
-  return t;
-}
-
 // Repeats all experiments in turn, so that a machine that slows down affects all of them. A failing
-// trial does not stop the others.
-claims::evidence gather(const context& c, const claims_options& g, const claims::claim& what,
-                        int& failures) {
-  claims::runs_by_label runs;
+// run does not stop the others.
+claims::evidence gather(const claims_options& g, const claims::claim& what, runner& runs) {
+  std::map<std::string, job_template> jobs;
+  claims::runs_by_label made;
   for (std::uint64_t i = 0; i < most_repetitions; ++i) {
     for (const claims::experiment& x : what.experiments) {
-      if (interrupts() > 0 || i >= g.repetitions_of(x)) continue;
-      const trial t = trial_of(what, x, i);
-      try {
-        runs[x.label].push_back(run_trial(c, t, g.out, g.quiet));
-      } catch (const std::runtime_error& failure) {
-        fmt::print(stderr, "lockmark: {}: {}\n", t.title, failure.what());
-        ++failures;
+      if (runner::is_interrupted() || i >= g.repetitions_of(x)) continue;
+      job_changes changes{.defaults = {"lock=" + x.lock}, .overrides = x.set, .repetition = i};
+      const planned_run plan{fmt::format("claim {}: {}", what.id, x.label), i,
+                             x.job.substr(x.job.rfind('/') + 1),
+                             jobs.try_emplace(x.job, x.job).first->second.resolve(g, changes)};
+      if (i == 0) runs.folder().record_job(plan.row, plan.job);
+      if (auto run = runs.run_isolated(plan, "local:" + x.topology)) {
+        made[x.label].push_back(std::move(*run));
       }
     }
   }
-  return claims::evidence(std::move(runs));
+  return claims::evidence(std::move(made));
 }
 
-bool save_claims(const std::filesystem::path& out, const std::vector<claims::tested>& all) {
-  create_private_folders(out);
-  const report::output result = claims::output_of(all, "lockmark");
-  const bool page = save(out / "claims.md", report::render(result, "md"));
-  return save(out / "claims.json", report::render(result, "json")) && page;
-}
-
-std::string shown(const context& c, const std::string& format,
-                  const std::vector<claims::tested>& all) {
-  return report::render(claims::output_of(all, own_name(c)), format, {width_of(stdout)});
-}
-
-int put_to_the_test(const context& c, const claims_options& g) {
+int test_claims(const context& c, const claims_options& g, runner& runs) {
   std::vector<claims::tested> all;
-  int failures = 0;
+  const auto result = [&] {
+    return with_failures(claims::output_of(all, own_name(c)), runs.folder().index().failures);
+  };
   for (const claims::claim& what : chosen(g)) {
-    if (interrupts() > 0) break;
-    claims::evidence found = gather(c, g, what, failures);
+    if (runner::is_interrupted()) break;
+    claims::evidence found = gather(g, what, runs);
     const claims::judgement verdict = judge(what, found);
-    if (!g.quiet) {
-      fmt::print(stderr, "claim {}: {}: {}\n", what.id, claims::name_of(verdict.is),
-                 verdict.because);
-    }
+    runs.say(
+        fmt::format("claim {}: {}: {}", what.id, claims::name_of(verdict.is), verdict.because));
     all.push_back({what, std::move(found), verdict});
-    if (!save_claims(g.out, all)) ++failures;
+    const report::output so_far = result();
+    for (const char* format : {"md", "html", "json"}) {
+      runs.save(fmt::format("claims.{}", format), report::render(so_far, format));
+    }
   }
-  print_result(shown(c, page_format(g.format), all));
-  fmt::print(stderr, "claims and run folders: {}\n", g.out);
-  if (failures > 0) return 2;
-  return interrupts() > 0 ? 3 : 0;
+  return runs.finish(result(), runs.has_errors() ? 2 : runner::is_interrupted() ? 3 : 0);
 }
 
 int print_list(const claims_options& g) {
@@ -148,9 +124,9 @@ command_action claims_command(CLI::App& app, const context& c) {
       ->excludes(quick);
   app.add_flag("--list", g->list,
                "list the claims and their predicted results without running anything");
-  declare_page_format(app, g->format);
-  declare(app, "--out", g->out, "DIR", "folder for claims.md, claims.json and the run folders");
-  app.add_flag("--quiet", g->quiet, "suppress progress messages");
+  g->output.out = "runs/claims";
+  declare_load_command(app, *g, how_many::several,
+                       "folder for claims.html, claims.md, claims.json and the run folders");
   app.footer(
       "Exit status:\n"
       "  0  all experiments ran, regardless of their results\n"
@@ -159,10 +135,11 @@ command_action claims_command(CLI::App& app, const context& c) {
       "Examples:\n"
       "  lockmark claims --list\n"
       "  lockmark claims 3a 7d");
-  return [c, g] {
-    interrupts();
-    return g->list ? print_list(*g) : put_to_the_test(c, *g);
-  };
+  return checked_action(app, *g, [c, g] {
+    if (g->list) return print_list(*g);
+    runner runs(c, *g, "claims", g->output.out);
+    return runs.conduct("claims", "lockmark claims", [&] { return test_claims(c, *g, runs); });
+  });
 }
 
 }  // namespace lockmark::cli

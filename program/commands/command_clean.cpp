@@ -10,12 +10,13 @@
 #include "harness/async/scope.hpp"
 #include "harness/base/run_id.hpp"
 #include "harness/housekeeping/survey.hpp"
-#include "program/console/declare.hpp"
 #include "program/console/terminal.hpp"
+#include "program/options/declare.hpp"
+#include "program/options/groups.hpp"
 #include "program/runner/admins.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/execute.hpp"
-#include "program/runner/jobs.hpp"
+#include "program/runner/job_template.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -25,10 +26,7 @@ using housekeeping::surveyed_run;
 constexpr duration removal_timeout = std::chrono::minutes{10};
 constexpr duration disconnect_timeout = std::chrono::seconds{1};
 
-struct clean_options {
-  std::string target;
-  std::string prefix;
-  std::vector<std::string> set;
+struct clean_options : command_options {
   std::vector<std::string> runs;
   bool yes = false;
 };
@@ -68,7 +66,8 @@ task<bool> remove_abandoned(loop& l, server_admin& admin, const std::vector<surv
 task<int> list_and_remove(loop& l, server_admin& admin, const clean_options& g) {
   std::vector<surveyed_run> runs = co_await housekeeping::survey(l, admin, g.runs);
   if (runs.empty()) {
-    const char* const hint = g.prefix.empty() ? " If the runs used a prefix, add --prefix." : "";
+    const char* const hint =
+        g.load.prefix.empty() ? " If the runs used a prefix, add --prefix." : "";
     print_result(fmt::format("Nothing to remove.{}\n", hint));
     co_return 0;
   }
@@ -103,10 +102,9 @@ int clean_target(clean_options g) {
     throw usage_error(
         "--run: expected a run id such as 20261225101500ab12; omit --run to list the ids");
   }
-  if (!g.prefix.empty()) g.set.push_back("prefix=" + g.prefix);
-  const config::job job = find_job("contended", g.set).job;
-  g.prefix = job.prefix;
-  const resolved_target where = resolve_target(g.target);
+  const config::job job = job_template("contended").resolve(g);
+  g.load.prefix = job.prefix;
+  const resolved_target where = resolve_target(g.required_target());
   const admin_maker make_admin = admin_for(where, job, new_run_id());
   if (!make_admin) {
     throw usage_error("this target keeps no data between runs; give the URL of a running server");
@@ -125,11 +123,8 @@ int clean_target(clean_options g) {
 
 command_action clean_command(CLI::App& app, const context& /*unused*/) {
   const auto g = std::make_shared<clean_options>();
-  app.add_option("target", g->target, "URL of the servers that the runs used")
-      ->type_name("TARGET")
-      ->required();
-  declare(app, "--prefix", g->prefix, "PREFIX", "key prefix that the runs used");
-  declare_set(app, g->set, "set a job key; --set prefix=app: is the same as --prefix app:");
+  declare_target_argument(app, *g);
+  declare_set(app, *g);
   declare_each(app, "--run", g->runs, "ID", "remove only the run with this id (repeatable)");
   app.add_flag("--yes", g->yes, "remove abandoned runs without asking");
   app.footer(
@@ -141,7 +136,7 @@ command_action clean_command(CLI::App& app, const context& /*unused*/) {
       "  2  usage error, or the server was unreachable\n\n"
       "Example:\n"
       "  lockmark clean zookeeper://zk1,zk2,zk3/app --yes");
-  return [g] { return clean_target(*g); };
+  return checked_action(app, *g, [g] { return clean_target(*g); });
 }
 
 }  // namespace lockmark::cli

@@ -7,21 +7,19 @@
 #include "harness/async/scope.hpp"
 #include "harness/run/demand.hpp"
 #include "program/commands/doctor_report.hpp"
-#include "program/console/declare.hpp"
 #include "program/console/terminal.hpp"
+#include "program/options/declare.hpp"
+#include "program/options/groups.hpp"
 #include "program/runner/admins.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/execute.hpp"
-#include "program/runner/short_options.hpp"
+#include "program/runner/job_template.hpp"
 
 namespace lockmark::cli {
 namespace {
 
-struct doctor_options {
-  std::string target;
+struct doctor_options : command_options {
   std::string job = "contended";
-  short_options given;
-  std::vector<std::string> set;
   std::string format = "text";
 };
 
@@ -54,8 +52,8 @@ doctor_report diagnose_target(const catalogue& known, const resolved_target& whe
 
 int examine(const context& c, const doctor_options& g) {
   interrupts();  // the checks are short, so Ctrl-C lets them finish and clean up
-  const named_job job = find_job(g.job, g.given, g.set);
-  const doctor_report r = diagnose_target(c.known, resolve_target(g.target), job.job);
+  const config::job job = job_template(g.job).resolve(g);
+  const doctor_report r = diagnose_target(c.known, resolve_target(g.required_target()), job);
   const std::size_t width =
       isatty(STDOUT_FILENO) != 0 ? width_of(stdout) : std::numeric_limits<int>::max();
   print_result(g.format == "json" ? doctor_json(r)
@@ -68,13 +66,11 @@ int examine(const context& c, const doctor_options& g) {
 
 command_action doctor_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<doctor_options>();
-  app.add_option("target", g->target, "servers to check: a URL, local:NAME or memory:")
-      ->type_name("TARGET")
-      ->required();
+  declare_target_argument(app, *g);
   declare(app, "--job", g->job, "JOB", "check that the servers can run this job");
-  declare_short(app, g->given);
-  declare_set(app, g->set,
-              "override a job key, such as prefix=app: or load.clients=500 (repeatable)");
+  declare_locks(app, *g, how_many::one);
+  declare_load(app, *g);
+  declare_set(app, *g);
   declare_format(app, g->format, "output format", {"text", "json"});
   app.footer(
       "The checks include acquiring and releasing the lock with two clients.\n\n"
@@ -83,8 +79,8 @@ command_action doctor_command(CLI::App& app, const context& c) {
       "  1  a check failed\n"
       "  2  usage error, or the server was unreachable\n\n"
       "Example:\n"
-      "  lockmark doctor redis://10.0.0.1:6379 --lock redis/redisson --set prefix=app:");
-  return [c, g] { return examine(c, *g); };
+      "  lockmark doctor redis://10.0.0.1:6379 --lock redis/redisson --prefix app:");
+  return checked_action(app, *g, [c, g] { return examine(c, *g); });
 }
 
 }  // namespace lockmark::cli

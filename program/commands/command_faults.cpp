@@ -8,33 +8,23 @@
 
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/config/redaction.hpp"
 #include "harness/report/fault_matrix.hpp"
 #include "program/commands/fault_selection.hpp"
-#include "program/console/declare.hpp"
-#include "program/console/output_file.hpp"
-#include "program/console/terminal.hpp"
-#include "program/runner/client_option.hpp"
-#include "program/runner/commands.hpp"
-#include "program/runner/execute.hpp"
-#include "program/runner/trial.hpp"
+#include "program/commands/report/saved_result.hpp"
+#include "program/options/declare.hpp"
+#include "program/options/groups.hpp"
 #include "workloads/fault_catalogue.hpp"
 #include "workloads/jobs.hpp"
 
 namespace lockmark::cli {
 namespace {
 
-struct faults_options : fault_request {
-  std::string client;
-  std::string format;
-  std::string out = "runs/faults";
-  bool quiet = false;
-};
-
 std::vector<std::string_view> known_scenarios() {
   return distinct(workloads::fault_catalogue(), &workloads::scenario::name);
 }
 
-void check_names(const faults_options& g) {
+void check_names(const fault_request& g) {
   const auto known = known_scenarios();
   for (const std::string& name : g.scenarios) {
     const auto is_one = [&](std::string_view one) { return matches_any(name, one); };
@@ -63,98 +53,91 @@ int print_scenarios() {
   return 0;
 }
 
-class matrix_maker {
- public:
-  matrix_maker(const context& c, const faults_options& g) : context_(c), given_(g), out_(g.out) {}
-  int make();
-
- private:
-  void run(const trial& t);
-  void save();
-
-  const context& context_;
-  const faults_options& given_;
-  std::filesystem::path out_;
-  std::vector<report::recorded_run> runs_;
-  std::vector<std::string> skipped_;
-  int failures_ = 0;
-};
-
-int matrix_maker::make() {
-  const auto [trials, skipped] = select_faults(context_.known, given_);
-  for (const std::string& line : skipped) {
-    fmt::print(stderr, "skipped for {}\n", line);
-    skipped_.push_back(line);
-  }
+// Refuses a selection in which no run is possible, and records the jobs and targets.
+void check_trials(const fault_request& g, const std::vector<fault_trial>& trials, runner& runs) {
   if (trials.empty()) {
     throw usage_error(
-        "these scenarios have no runs that match --locks \"{}\" and --topologies \"{}\"",
-        given_.locks, given_.topologies);
+        "these scenarios have no runs that match --locks \"{}\" and --topologies \"{}\"{}",
+        g.locks.empty() ? "*" : joined(g.locks), g.topologies,
+        g.targets.empty() ? "" : " on this target");
   }
-  for (const trial& t : trials) {
-    if (interrupts() == 0) run(t);
+  std::exception_ptr first_problem;
+  bool can_run = false;
+  for (const fault_trial& t : trials) {
+    if (t.plan.repetition > 0) continue;
+    runs.folder().record_job(t.plan.row, t.plan.job);
+    runs.folder().record_target(config::redacted_argument(t.target), t.target);
+    try {
+      if (!can_run) runs.check(t.plan.job, t.target);
+      can_run = true;
+    } catch (const usage_error&) {
+      if (!first_problem) first_problem = std::current_exception();
+    }
   }
-  const auto cells = report::fault_cells(runs_);
-  print_result(report::render(report::faults_output(runs_, {}), page_format(given_.format),
-                              {width_of(stdout), style_of(screen_of(stdout))}));
-  fmt::print(stderr, "matrix and run folders: {}\n", out_.string());
-  if (failures_ > 0) return 2;
-  if (interrupts() > 0) return 3;
+  if (!can_run) std::rethrow_exception(first_problem);
+}
+
+report::output save_matrix(const std::vector<report::recorded_run>& made,
+                           const std::vector<std::string>& skipped, runner& runs) {
+  result_index& index = runs.folder().index();
+  index.details = {{"skipped", skipped}, {"runs", nlohmann::ordered_json::array()}};
+  for (const report::recorded_run& run : made) index.details["runs"].push_back(run.name);
+  report::output result = fault_result(made, skipped, index.failures);
+  for (const char* format : {"md", "html", "json"}) {
+    runs.save(fmt::format("faults.{}", format), report::render(result, format));
+  }
+  runs.save_index();
+  return result;
+}
+
+int matrix_status(const std::vector<report::fault_cell>& cells, const runner& runs) {
+  if (runs.has_errors()) return 2;
+  if (runner::is_interrupted()) return 3;
   const auto failed = [](const report::fault_cell& c) { return c.violated > 0 || c.stuck > 0; };
   if (std::ranges::any_of(cells, failed)) return 1;
   const auto unfinished = [](const report::fault_cell& c) { return c.incomplete > 0; };
   return std::ranges::any_of(cells, unfinished) ? 3 : 0;
 }
 
-// A failing trial does not stop the others.
-void matrix_maker::run(const trial& t) {
-  try {
-    runs_.push_back(run_trial(context_, t, out_, given_.quiet));
-    if (!given_.quiet) {
-      const auto cell = report::fault_cells({runs_.back()});
-      fmt::print(stderr, "{}: {}\n", t.title, report::verdict_text(cell.front()));
-    }
-    if (const auto& why = runs_.back().content.at("run").at("why"); why.is_string()) {
-      fmt::print(stderr, "lockmark: {}: could not finish: {}\n", t.title, why.get<std::string>());
-    }
-    save();
-  } catch (const std::runtime_error& failure) {
-    fmt::print(stderr, "lockmark: {}: {}\n", t.title, failure.what());
-    ++failures_;
+int run_scenarios(const context& c, const fault_request& g, runner& runs) {
+  check_names(g);
+  const auto [trials, skipped] = select_faults(c.known, g);
+  for (const std::string& line : skipped) fmt::print(stderr, "skipped for {}\n", printable(line));
+  check_trials(g, trials, runs);
+  std::vector<report::recorded_run> made;
+  for (const fault_trial& t : trials) {
+    if (runner::is_interrupted()) break;
+    auto run = runs.run_isolated(t.plan, t.target, t.query);
+    if (!run) continue;
+    made.push_back(std::move(*run));
+    const report::fault_cell cell = report::fault_cells({made.back()}).front();
+    runs.say(fmt::format("{}: {}", printable(t.plan.row), report::verdict_text(cell)));
+    if (runs.is_time_to_save()) save_matrix(made, skipped, runs);
   }
-}
-
-void matrix_maker::save() {
-  const report::output result = report::faults_output(runs_, skipped_);
-  const bool page = cli::save(out_ / "faults.md", report::render(result, "md"));
-  if (!cli::save(out_ / "faults.json", report::render(result, "json")) || !page) ++failures_;
+  const report::output result = save_matrix(made, skipped, runs);
+  return runs.finish(result, matrix_status(report::fault_cells(made), runs));
 }
 
 }  // namespace
 
 command_action faults_command(CLI::App& app, const context& c) {
-  const auto g = std::make_shared<faults_options>();
+  const auto g = std::make_shared<fault_request>();
   app.add_option("scenarios", g->scenarios,
                  "scenarios to run, given as names, glob patterns or all; omit this argument to "
                  "list the scenarios")
       ->type_name("SCENARIO");
-  app.add_option("--locks", g->locks, "test only the locks that match this glob pattern")
-      ->type_name("LOCK")
-      ->capture_default_str();
-  declare_client(app, g->client);
   app.add_option("--topologies", g->topologies,
                  "use only the topologies that match this glob pattern")
       ->type_name("TOPOLOGY")
       ->capture_default_str();
-  app.add_option("--repeat", g->repeat,
+  app.add_option("--repeat,--repeats", g->repeat,
                  "number of runs for each combination of scenario, lock and topology")
       ->type_name("N")
       ->check(CLI::Range(1, 1000))
       ->capture_default_str();
-  declare_set(app, g->set, "override a job key in every scenario (repeatable)");
-  declare_page_format(app, g->format);
-  declare(app, "--out", g->out, "DIR", "folder for faults.md, faults.json and the run folders");
-  app.add_flag("--quiet", g->quiet, "suppress progress messages");
+  g->output.out = "runs/faults";
+  declare_load_command(app, *g, how_many::several,
+                       "folder for faults.html, faults.md, faults.json and the run folders");
   app.footer(
       "Exit status:\n"
       "  0  no safety violation was observed\n"
@@ -166,15 +149,11 @@ command_action faults_command(CLI::App& app, const context& c) {
       "  lockmark faults 'redlock_*' --repeat 5\n"
       "  lockmark faults all --client my_lock.py --topologies redis\n"
       "  lockmark faults all --topologies zookeeper-3");
-  return [c, g] {
+  return checked_action(app, *g, [c, g] {
     if (g->scenarios.empty()) return print_scenarios();
-    check_names(*g);
-    std::vector<std::string> locks{g->locks};
-    select_client(g->client, locks, g->set);
-    g->locks = locks.front();
-    interrupts();
-    return matrix_maker(c, *g).make();
-  };
+    runner runs(c, *g, "faults", g->output.out);
+    return runs.conduct("faults", "lockmark faults", [&] { return run_scenarios(c, *g, runs); });
+  });
 }
 
 }  // namespace lockmark::cli

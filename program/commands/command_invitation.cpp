@@ -8,7 +8,7 @@
 #include "harness/agents/invitation.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/files.hpp"
-#include "program/console/declare.hpp"
+#include "program/options/declare.hpp"
 #include "program/runner/commands.hpp"
 
 namespace lockmark::cli {

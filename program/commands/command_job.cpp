@@ -5,21 +5,19 @@
 
 #include "harness/base/errors.hpp"
 #include "program/commands/explain.hpp"
-#include "program/console/declare.hpp"
 #include "program/console/terminal.hpp"
 #include "program/console/wrap.hpp"
-#include "program/runner/commands.hpp"
-#include "program/runner/short_options.hpp"
+#include "program/options/declare.hpp"
+#include "program/options/groups.hpp"
+#include "program/runner/job_template.hpp"
 #include "workloads/jobs.hpp"
 
 namespace lockmark::cli {
 namespace {
 
-struct job_options {
+struct job_options : command_options {
   std::string what;
   std::string job;
-  short_options given;
-  std::vector<std::string> set;
 };
 
 std::string list_of_jobs() {
@@ -38,11 +36,11 @@ int tell(const job_options& g) {
   if (g.job.empty())
     throw usage_error("job {}: a job name or file is required; see lockmark job list", g.what);
   const job_text found = find_job_text(g.job);
-  if (g.what == "show" && g.set.empty() && g.given == short_options{}) {
+  if (g.what == "show" && g.set.empty() && g.load == short_options{} && g.lock_settings().empty()) {
     print_result(found.yaml);
     return 0;
   }
-  const named_job job = find_job(g.job, g.given, g.set);
+  const named_job job = {found.name, job_template(g.job).resolve(g)};
   if (g.what == "show") {
     print_result(config::print_job(job.job));
   } else {
@@ -61,17 +59,18 @@ command_action job_command(CLI::App& app, const context&) {
       ->check(CLI::IsMember({"list", "show", "explain"}))
       ->required();
   app.add_option("job", g->job, "job file or name of a built-in job")->type_name("JOB");
-  declare_short(app, g->given);
-  declare_set(app, g->set,
-              "override a job key (repeatable); with an override, job show prints every key");
+  declare_locks(app, *g, how_many::one);
+  declare_load(app, *g);
+  declare_set(app, *g);
   app.footer(
+      "With an option that changes the job, job show prints every key.\n\n"
       "Exit status:\n"
       "  0  success\n"
       "  2  the job does not exist or is invalid\n\n"
       "Examples:\n"
       "  lockmark job show contended >my.yaml\n"
       "  lockmark job explain faults/holder_paused --hold 3s");
-  return [g] { return tell(*g); };
+  return checked_action(app, *g, [g] { return tell(*g); });
 }
 
 }  // namespace lockmark::cli

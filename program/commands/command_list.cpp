@@ -5,8 +5,8 @@
 #include <ranges>
 
 #include "harness/base/glob.hpp"
-#include "program/console/declare.hpp"
 #include "program/console/wrap.hpp"
+#include "program/options/declare.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/resolved_target.hpp"
 

@@ -8,8 +8,8 @@
 #include "harness/report/read.hpp"
 #include "harness/report/run_text.hpp"
 #include "harness/result/folder.hpp"
-#include "program/console/declare.hpp"
 #include "program/console/terminal.hpp"
+#include "program/options/declare.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/execute.hpp"
 

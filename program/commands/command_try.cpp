@@ -12,13 +12,12 @@
 #include "harness/report/html/page.hpp"
 #include "harness/report/run_text.hpp"
 #include "harness/report/text.hpp"
-#include "program/console/declare.hpp"
 #include "program/console/output_file.hpp"
 #include "program/console/terminal.hpp"
-#include "program/runner/commands.hpp"
-#include "program/runner/execute.hpp"
+#include "program/options/declare.hpp"
+#include "program/runner/job_template.hpp"
 #include "program/runner/next_step.hpp"
-#include "program/runner/trial.hpp"
+#include "program/runner/runner.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -62,11 +61,6 @@ std::vector<scene> scenes() {
   };
 }
 
-struct try_options {
-  std::string out = "runs/try";
-  bool quiet = false;
-};
-
 std::size_t text_width() {
   return std::min<std::size_t>(width_of(stdout), 100);
 }
@@ -75,12 +69,15 @@ void print_wrapped(const std::string& text) {
   for (const std::string& line : report::wrapped(text, text_width())) fmt::print("{}\n", line);
 }
 
-report::recorded_run play(const context& c, const try_options& g, const scene& s) {
+report::recorded_run play(runner& runs, const scene& s) {
   fmt::print("\n{}\n", s.title);
   print_wrapped(s.story);
   std::fflush(stdout);
-  const trial t{.title = s.title, .job = s.job, .topology = "redis", .query = "", .set = s.set};
-  report::recorded_run run = run_trial(c, t, g.out, g.quiet);
+  const config::job job = job_template(s.job).resolve({}, {.defaults = s.set});
+  const planned_run plan{.row = s.title, .scenario = "stale_release", .job = job};
+  report::recorded_run run =
+      runs.measure(plan, runs.servers("local:redis", inject::needs_of(job))).written;
+  runs.stop_servers();
   const auto& examples = run.content.at("safety").at("examples");
   fmt::print("\n{}", report::hold_bars(examples, text_width()));
   if (!examples.empty()) fmt::print("(X: two clients held the lock at once)\n");
@@ -90,17 +87,17 @@ report::recorded_run play(const context& c, const try_options& g, const scene& s
   return run;
 }
 
-int tour(const context& c, const try_options& g) {
-  interrupts();
+int tour(const context& c, const command_options& g) {
+  runner runs(c, g, "", g.output.out);
   print_wrapped(
       "A lock should have only one holder at a time. This demo starts a temporary Redis server and "
       "shows how a common lock recipe fails. It takes about half a minute.");
   std::vector<std::filesystem::path> folders;
   for (const scene& s : scenes()) {
     if (interrupts() > 0) return 3;
-    folders.emplace_back(std::filesystem::path(g.out) / play(c, g, s).name);
+    folders.emplace_back(std::filesystem::path(g.output.out) / play(runs, s).name);
   }
-  const std::filesystem::path page = std::filesystem::path(g.out) / "report.html";
+  const std::filesystem::path page = std::filesystem::path(g.output.out) / "report.html";
   if (!save(page, report::html::page(folders, report::html::order::as_given))) return 2;
   fmt::print(
       "\n"
@@ -115,9 +112,10 @@ int tour(const context& c, const try_options& g) {
 }  // namespace
 
 command_action try_command(CLI::App& app, const context& c) {
-  const auto g = std::make_shared<try_options>();
-  declare(app, "--out", g->out, "DIR", "folder for report.html and the run folders");
-  app.add_flag("--quiet", g->quiet, "suppress progress messages");
+  const auto g = std::make_shared<command_options>();
+  g->output.out = "runs/try";
+  declare(app, "--out", g->output.out, "DIR", "folder for report.html and the run folders");
+  app.add_flag("--quiet", g->output.quiet, "suppress progress messages");
   app.footer(
       "Exit status:\n"
       "  0  the demo completed\n"

@@ -4,50 +4,110 @@
 
 #include <algorithm>
 #include <map>
-#include <optional>
 #include <set>
 
+#include "deploy/inject/fault_needs.hpp"
 #include "deploy/local/topology.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/config/redaction.hpp"
 #include "program/runner/client_features.hpp"
-#include "program/runner/jobs.hpp"
+#include "program/runner/client_option.hpp"
+#include "program/runner/job_template.hpp"
 #include "workloads/fault_catalogue.hpp"
 
 namespace lockmark::cli {
 namespace {
 
-trial trial_of(const workloads::scenario& s, const lock_kind& lock, const std::string& topology,
-               const std::vector<std::string>& set, std::uint64_t repetition) {
-  trial t;
-  t.title = fmt::format("{} {} on {}", s.name, lock.name, topology);
-  t.job = fmt::format("faults/{}", s.name);
-  t.topology = topology;
-  t.query = s.query;
-  t.set = phase_of(t.job, repetition);
-  t.set.insert(t.set.end(), {fmt::format("lock={}", lock.name), seed_of(repetition)});
-  if (!s.options.empty()) t.set.push_back(fmt::format("options.{}", s.options));
-  t.set.insert(t.set.end(), set.begin(), set.end());
-  return t;
+// A built-in lock or a client.
+struct fault_subject {
+  std::string name;
+  const lock_kind* lock = nullptr;
+  std::vector<std::string> settings;
+};
+
+struct fault_target {
+  std::string name;
+  std::string target;
+  std::string topology;  // as scenarios and locks name it
+
+  bool is_local() const { return target.starts_with("local:"); }
+};
+
+std::vector<fault_target> fault_targets(const fault_request& wanted) {
+  std::vector<fault_target> all;
+  for (const std::string& target : wanted.targets) {
+    fault_target t{config::redacted_argument(target), target, expected_form(target)};
+    if (t.is_local()) t.name = target.substr(target.find(':') + 1);
+    if (t.is_local()) t.topology = t.name.substr(0, t.name.find('@'));
+    all.push_back(std::move(t));
+  }
+  for (const local::topology& t : local::topologies()) {
+    if (wanted.targets.empty()) all.push_back({t.name, "local:" + t.name, t.name});
+  }
+  std::erase_if(all,
+                [&](const fault_target& t) { return !matches_any(wanted.topologies, t.topology); });
+  return all;
+}
+
+bool is_named(const lock_kind& lock, const fault_request& wanted) {
+  const bool is_external = backend_of(lock.name) == "exec";
+  if (wanted.locks.empty()) return wanted.clients.empty() && !is_external;
+  const auto pattern = std::ranges::find_if(
+      wanted.locks, [&lock](const std::string& globs) { return matches_any(globs, lock.name); });
+  if (pattern == wanted.locks.end()) return false;
+  if (!is_external) return true;
+  if (!lock.takes_any_option) return *pattern != "*";
+  const bool has_adapter = std::ranges::any_of(wanted.set, [](const std::string& s) {
+    return s.starts_with("options.command=") || s.starts_with("options.client=");
+  });
+  if (has_adapter || pattern->ends_with('*')) return has_adapter;
+  throw usage_error(
+      "lock {} needs a client program; use --client my_lock.py, or add --set "
+      "'options.command=python3 my_lock.py' and select its servers with --topologies",
+      lock.name);
+}
+
+std::vector<fault_subject> fault_subjects(const catalogue& known, const fault_request& wanted) {
+  std::vector<fault_subject> all;
+  for (const lock_kind& lock : known.locks()) {
+    const std::string name(lock.name);
+    if (is_named(lock, wanted)) all.push_back({name, &lock, {"lock=" + name}});
+  }
+  for (const chosen_client& client : read_clients(wanted.clients)) {
+    std::erase_if(all, [&](const fault_subject& s) { return s.settings == client.settings(); });
+    all.push_back({client.name, &known.lock(client.lock), client.settings()});
+  }
+  return all;
 }
 
 class fault_selector {
  public:
   fault_selector(const catalogue& known, const fault_request& wanted)
-      : known_(known), wanted_(wanted) {}
+      : wanted_(wanted), subjects_(fault_subjects(known, wanted)) {}
 
   fault_selection select() {
+    const std::vector<fault_target> targets = fault_targets(wanted_);
     for (const workloads::scenario& s : workloads::fault_catalogue()) {
       if (!is_wanted(s)) continue;
-      for (const local::topology& t : local::topologies()) {
-        if (!matches_any(s.topologies, t.name) || !matches_any(wanted_.topologies, t.name))
+      const job_template job(fmt::format("faults/{}", s.name));
+      for (const fault_target& t : targets) {
+        if (!matches_any(s.topologies, t.topology)) continue;
+        if (!t.is_local() && inject::needs_of(job.draft()).own_servers) {
+          unsafe_[t.name].emplace(s.name);
           continue;
-        for (const lock_kind& lock : known_.locks()) add_trials(s, lock, t.name);
+        }
+        for (const fault_subject& subject : subjects_) add_trials(s, job, subject, t);
       }
     }
     if (found_.trials.empty() && refusal_) std::rethrow_exception(refusal_);
-    for (const lock_kind& lock : known_.locks()) {
-      if (backend_of(lock.name) == "exec" && is_wanted(lock)) add_skips(lock);
+    for (const auto& [target, scenarios] : unsafe_) {
+      found_.skipped.push_back(
+          fmt::format("{}: {}: acts on the servers, which lockmark does only on a local: target",
+                      target, joined(scenarios)));
+    }
+    for (const fault_subject& subject : subjects_) {
+      if (backend_of(subject.lock->name) == "exec") add_skips(subject);
     }
     return found_;
   }
@@ -59,44 +119,41 @@ class fault_selector {
     });
   }
 
-  bool is_wanted(const lock_kind& lock) const {
-    if (!matches_any(wanted_.locks, lock.name)) return false;
-    if (backend_of(lock.name) != "exec") return true;
-    if (!lock.takes_any_option) return wanted_.locks != "*";
-    const bool has_adapter = std::ranges::any_of(wanted_.set, [](const std::string& s) {
-      return s.starts_with("options.command=") || s.starts_with("options.client=");
-    });
-    if (has_adapter || wanted_.locks.ends_with('*')) return has_adapter;
-    throw usage_error(
-        "lock {} needs a client program; use --client my_lock.py, or add --set "
-        "'options.command=python3 my_lock.py' and select its servers with --topologies",
-        lock.name);
-  }
-
-  void add_trials(const workloads::scenario& s, const lock_kind& lock,
-                  const std::string& topology) {
-    if (!matches_any(s.locks, lock.name) || !runs_on(lock, topology) || !is_wanted(lock)) return;
-    const std::optional<features> has = features_on(lock, topology);
+  void add_trials(const workloads::scenario& s, const job_template& job,
+                  const fault_subject& subject, const fault_target& t) {
+    const lock_kind& lock = *subject.lock;
+    if (!matches_any(s.locks, lock.name) || !runs_on(lock, t.topology)) return;
+    const std::optional<features> has = features_on(subject, t);
     if (!has) return;
     if (!workloads::concerns(s, lock.name, *has)) {
-      lacking_[{lock.name, s.name}] = s.with.without(*has);
+      lacking_[{subject.name, s.name}] = s.with.without(*has);
       return;
     }
-    chosen_.emplace(lock.name, s.name);
+    chosen_.emplace(subject.name, s.name);
+    job_changes changes{.defaults = subject.settings};
+    if (!s.options.empty()) changes.defaults.push_back(fmt::format("options.{}", s.options));
+    const std::string row = fmt::format("{} {}{}{} on {}", s.name, subject.name,
+                                        s.options.empty() ? "" : " ", s.options, t.name);
     for (std::uint64_t i = 0; i < wanted_.repeat; ++i) {
-      found_.trials.push_back(trial_of(s, lock, topology, wanted_.set, i));
+      changes.repetition = i;
+      found_.trials.push_back({{row, i, std::string(s.name), job.resolve(wanted_, changes)},
+                               t.target,
+                               std::string(s.query)});
     }
   }
 
   // Nothing if the user's adapter cannot connect to this kind of server.
-  std::optional<features> features_on(const lock_kind& lock, const std::string& topology) {
+  std::optional<features> features_on(const fault_subject& subject, const fault_target& t) {
+    const lock_kind& lock = *subject.lock;
     if (!lock.takes_any_option) return lock.has;
-    const std::string server = topology.substr(0, topology.find('-'));
-    const auto [place, is_new] = declared_.try_emplace(server);
+    const std::string server =
+        t.is_local() ? "local:" + t.topology.substr(0, t.topology.find('-')) : t.target;
+    const auto [place, is_new] = declared_.try_emplace({subject.name, server});
     if (!is_new) return place->second;
-    const option_values options = lock_options(lock, find_job("contended", wanted_.set).job);
+    const option_values options = lock_options(
+        lock, job_template("contended").resolve(wanted_, {.defaults = subject.settings}));
     try {
-      const declared_client client = ask_client(lock, options, resolve_target("local:" + server));
+      const declared_client client = ask_client(lock, options, resolve_target(server));
       // An adapter that declares nothing gets every scenario.
       place->second = client.lists_features ? client.has.without(feature::shared) : lock.has;
     } catch (const no_server&) {
@@ -105,37 +162,39 @@ class fault_selector {
     return place->second;
   }
 
-  std::string reason_to_skip(const lock_kind& lock, std::string_view scenario) const {
-    const auto lacking = lacking_.find({lock.name, scenario});
+  std::string reason_to_skip(const fault_subject& subject, std::string_view scenario) const {
+    const auto lacking = lacking_.find({subject.name, scenario});
     if (lacking != lacking_.end()) return "needs the features " + to_string(lacking->second);
     const bool is_for_clients =
         std::ranges::any_of(workloads::fault_catalogue(), [&](const workloads::scenario& s) {
-          return s.name == scenario && matches_any(s.locks, lock.name);
+          return s.name == scenario && matches_any(s.locks, subject.lock->name);
         });
     return is_for_clients ? "needs servers that the client or --topologies rules out"
                           : "depends on the commands of a built-in lock; use lockmark audit";
   }
 
-  void add_skips(const lock_kind& lock) {
+  void add_skips(const fault_subject& subject) {
     std::map<std::string, std::set<std::string>> by_reason;
     for (const workloads::scenario& s : workloads::fault_catalogue()) {
-      if (!is_wanted(s) || chosen_.contains({lock.name, s.name})) continue;
-      by_reason[reason_to_skip(lock, s.name)].emplace(s.name);
+      if (!is_wanted(s) || chosen_.contains({subject.name, s.name})) continue;
+      by_reason[reason_to_skip(subject, s.name)].emplace(s.name);
     }
     for (const auto& [reason, scenarios] : by_reason) {
-      found_.skipped.push_back(fmt::format("{}: {}: {}", lock.name, joined(scenarios), reason));
+      found_.skipped.push_back(fmt::format("{}: {}: {}", subject.name, joined(scenarios), reason));
     }
   }
 
-  using lock_and_scenario = std::pair<std::string_view, std::string_view>;
+  using subject_and_scenario = std::pair<std::string, std::string_view>;
 
-  const catalogue& known_;
   const fault_request& wanted_;
+  const std::vector<fault_subject> subjects_;
   fault_selection found_;
-  std::set<lock_and_scenario> chosen_;
-  std::map<lock_and_scenario, features> lacking_;
-  std::map<std::string, std::optional<features>> declared_;  // by kind of server
-  std::exception_ptr refusal_;                               // the first failed handshake
+  std::set<subject_and_scenario> chosen_;
+  std::map<subject_and_scenario, features> lacking_;
+  std::map<std::string, std::set<std::string>> unsafe_;  // the scenarios that each target skips
+  // By subject and server.
+  std::map<std::pair<std::string, std::string>, std::optional<features>> declared_;
+  std::exception_ptr refusal_;  // the first failed handshake
 };
 
 }  // namespace

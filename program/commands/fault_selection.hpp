@@ -6,25 +6,31 @@
 #include <vector>
 
 #include "program/runner/catalogue.hpp"
-#include "program/runner/trial.hpp"
+#include "program/runner/options.hpp"
+#include "program/runner/runner.hpp"
 
 namespace lockmark::cli {
 
-struct fault_request {
+struct fault_request : command_options {
   std::vector<std::string> scenarios;  // names and globs
-  std::string locks = "*";
   std::string topologies = "*";
   std::uint64_t repeat = 1;
-  std::vector<std::string> set;
+};
+
+struct fault_trial {
+  planned_run plan;
+  std::string target;
+  std::string query;  // added to the target's URL, such as "writers=all"
 };
 
 struct fault_selection {
-  std::vector<trial> trials;
-  std::vector<std::string> skipped;  // for external clients: "LOCK: SCENARIO, SCENARIO: reason"
+  std::vector<fault_trial> trials;
+  std::vector<std::string> skipped;  // "LOCK OR TARGET: SCENARIO, SCENARIO: reason"
 };
 
-// External clients take part only if `locks` is not "*". The user's adapter is started once for
-// each kind of server, to learn its features. Throws usage_error and no_server.
+// External clients take part only if --locks or --client names them. The user's adapter is started
+// once for each kind of server, to learn its features. Scenarios that act on a server run only on
+// `local:` targets. Throws usage_error and no_server.
 fault_selection select_faults(const catalogue& known, const fault_request& wanted);
 
 }  // namespace lockmark::cli

@@ -3,9 +3,14 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "harness/report/html/page.hpp"
+#include "harness/report/junit.hpp"
 #include "harness/report/run_text.hpp"
+#include "harness/report/table/table.hpp"
 #include "program/console/terminal.hpp"
+#include "program/options/declare.hpp"
 #include "program/runner/next_step.hpp"
+#include "program/runner/row_labels.hpp"
 
 namespace lockmark::cli {
 
@@ -14,8 +19,16 @@ void declare_verbose(CLI::App& app, bool& verbose) {
                "print all metrics of the run on a terminal, as in a pipe or a file");
 }
 
-std::string run_text(const context& c, const report::recorded_run& run,
-                     const std::filesystem::path& path, bool verbose) {
+std::string run_report(const context& c, const report::recorded_run& run,
+                       const std::filesystem::path& path, const std::string& format, bool verbose) {
+  if (format == "md") return report::run_markdown(run);
+  if (format == "json") return run.content.dump(2) + "\n";
+  if (format == "html") return report::html::page({path});
+  if (format == "junit") return report::junit_xml({report::test_case_of(run)});
+  if (format == "csv") {
+    const std::vector rows{with_backend_labels(report::row_of(run))};
+    return rendered(report::output_of_runs(rows, language::english, false), format);
+  }
   const report::style look = style_of(screen_of(stdout));
   if (verbose || isatty(STDOUT_FILENO) != 1) {
     return report::run_summary_terminal(run, width_of(stdout), look);

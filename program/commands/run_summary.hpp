@@ -11,9 +11,10 @@ namespace lockmark::cli {
 
 void declare_verbose(CLI::App& app, bool& verbose);
 
-// The short summary if standard output is a terminal, unless `verbose`. Otherwise the full report,
-// whose line labels scripts rely on. `path` is the run's folder or its run.json.
-std::string run_text(const context& c, const report::recorded_run& run,
-                     const std::filesystem::path& path, bool verbose);
+// One run in any output format. On a terminal, text is the short summary, unless `verbose`.
+// Otherwise it is the full report, whose line labels scripts rely on. `path` is the run's folder or
+// its run.json.
+std::string run_report(const context& c, const report::recorded_run& run,
+                       const std::filesystem::path& path, const std::string& format, bool verbose);
 
 }  // namespace lockmark::cli

@@ -5,8 +5,12 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdlib>
+#include <cstring>
 #include <string_view>
+
+#include "harness/base/errors.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -33,8 +37,15 @@ report::style style_of(const screen& s) {
 }
 
 void print_result(std::string_view text) {
-  fmt::print("{}", text);
+  errno = 0;
+  std::fwrite(text.data(), 1, text.size(), stdout);
   std::fflush(stdout);
+  if (std::ferror(stdout) == 0) return;
+  throw usage_error("cannot write to standard output: {}", std::strerror(errno == 0 ? EIO : errno));
+}
+
+std::string rendered(const report::output& result, std::string_view format) {
+  return report::render(result, format, {width_of(stdout), style_of(screen_of(stdout))});
 }
 
 std::string page_format(const std::string& asked) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "harness/report/output.hpp"
 #include "harness/report/style.hpp"
 
 namespace lockmark::cli {
@@ -23,8 +24,12 @@ screen screen_of(std::FILE* stream);
 // Red, yellow and green, or nothing.
 report::style style_of(const screen& s);
 
-// To stdout, at once: in a file that both go to, what stderr says next then stands below.
+// To stdout, at once: in a file that both go to, what stderr says next then stands below. Throws
+// usage_error if this or an earlier write to stdout failed.
 void print_result(std::string_view text);
+
+// The result in this format, with the width and colors of stdout.
+std::string rendered(const report::output& result, std::string_view format);
 
 // What was asked for, or else text on a terminal and Markdown in a file or a pipe.
 std::string page_format(const std::string& asked);

@@ -1,14 +1,19 @@
+find_package(OpenSSL REQUIRED)
 lockmark_library(lm_runner
   SOURCES admins.cpp catalogue.cpp execute.cpp jobs.cpp limits.cpp next_step.cpp participants.cpp
     client_features.cpp client_option.cpp gate_channel.cpp recorded_execution.cpp row_labels.cpp
-    resolved_target.cpp short_options.cpp traces.cpp trial.cpp verdict_setup.cpp watching.cpp
+    resolved_target.cpp short_options.cpp traces.cpp verdict_setup.cpp watching.cpp
+    job_template.cpp options.cpp result_folder.cpp result_index.cpp runner.cpp series_progress.cpp
   USES lm_console lm_participants lm_proxy lm_metrics lm_workloads lm_combined lm_local lm_inject
     lm_exec lm_memory lm_faulty lm_redis lm_zookeeper lm_etcd lm_mysql lm_postgres
-    lm_connection_string)
+    lm_connection_string lm_gate OpenSSL::Crypto)
 if(LOCKMARK_AGENTS)
   target_sources(lm_runner PRIVATE agents.cpp agents_inputs.cpp agents_placement.cpp launched.cpp)
   target_link_libraries(lm_runner PUBLIC lm_agents)
   lockmark_test(runner_agents_test SOURCES agents_test.cpp USES lm_cli LABELS unit)
 else()
   target_sources(lm_runner PRIVATE agents_absent.cpp)
+  target_link_libraries(lm_runner PRIVATE CLI11::CLI11)
 endif()
+lockmark_fuzz(result_index_fuzz SOURCES result_index_fuzz.cpp result_index.cpp
+  USES lm_base fmt::fmt nlohmann_json::nlohmann_json LONGEST 1024)

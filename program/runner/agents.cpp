@@ -17,7 +17,6 @@
 #include "harness/config/parsed.hpp"
 #include "harness/config/quantity.hpp"
 #include "program/console/build_text.hpp"
-#include "program/console/declare.hpp"
 #include "program/runner/agents_inputs.hpp"
 #include "program/runner/agents_placement.hpp"
 #include "program/runner/execute.hpp"
@@ -200,30 +199,8 @@ void check(agent_options& asked) {
 
 }  // namespace
 
-void declare_agents(CLI::App& app, agent_options& to) {
-  app.add_option("--agents", to.agents,
-                 "number of agents that generate the load from other machines")
-      ->type_name("N")
-      ->check(CLI::Range(1, 1'000));
-  declare(app, "--hosts", to.hosts, "HOST,...",
-          "start an agent on each host over ssh; the login must work without a prompt");
-  declare(app, "--launch", to.launch, "COMMAND",
-          "shell command that starts the agents, such as 'mpirun -n 3 lockmark agent'; it receives "
-          "LOCKMARK_JOIN and LOCKMARK_INVITATION in its environment");
-  declare(app, "--listen", to.listen, "ADDRESS:PORT",
-          "address on which to accept agents (default: 127.0.0.1:0, which only local agents can "
-          "reach)");
-  declare(app, "--agents-within", to.within, "TIME", "how long to wait for all agents to join");
-  declare(app, "--invitation", to.invitation, "FILE",
-          "write the invitation (the credential that agents need to join) to this file");
-  declare(app, "--identity", to.identity, "FILE",
-          "coordinator identity file created by lockmark invitation (default: generate a temporary "
-          "identity)");
-  declare(app, "--remote-program", to.remote_program, "PROGRAM",
-          "name or path of the lockmark executable on the machines in --hosts");
-  app.add_flag("--send-binary", to.send_binary,
-               "copy this executable temporarily to the machines in --hosts, which must already "
-               "have its shared libraries");
+bool supports_agents() {
+  return true;
 }
 
 std::vector<std::string> agent_arguments(const agent_options& asked) {

@@ -2,7 +2,6 @@
 // agent` itself is in command_agent.cpp.
 #pragma once
 
-#include <CLI/App.hpp>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -35,7 +34,8 @@ struct agent_options {
   bool send_binary = false;
 };
 
-void declare_agents(CLI::App& app, agent_options& to);
+// False in a build without LOCKMARK_AGENTS.
+bool supports_agents();
 
 // The same options, for a lockmark that this one starts, which then gathers agents of its own;
 // empty: none are asked for. Throws usage_error for what gather_agents would refuse, and for agents

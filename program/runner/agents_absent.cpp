@@ -1,5 +1,7 @@
 // In place of agents.cpp, command_agent.cpp, command_invitation.cpp and command_merge.cpp, where
 // lockmark is built without LOCKMARK_AGENTS, and so without gRPC.
+#include <CLI/CLI.hpp>
+
 #include "harness/base/errors.hpp"
 #include "program/runner/agents.hpp"
 #include "program/runner/commands.hpp"
@@ -17,7 +19,9 @@ command_action absent(CLI::App& app) {
 
 }  // namespace
 
-void declare_agents(CLI::App&, agent_options&) {}
+bool supports_agents() {
+  return false;
+}
 
 std::vector<std::string> agent_arguments(const agent_options&) {
   return {};

@@ -5,9 +5,9 @@
 
 #include "drivers/exec/adapter_files.hpp"
 #include "drivers/exec/exec.hpp"
+#include "harness/base/errors.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/redaction.hpp"
-#include "program/console/declare.hpp"
 
 namespace lockmark::cli {
 
@@ -17,20 +17,10 @@ std::vector<std::string> chosen_client::settings() const {
   return all;
 }
 
-void declare_client(CLI::App& app, std::string& to) {
-  declare(app, "--client", to, "FILE",
-          "test your own adapter file (see lockmark init), or a shipped client such as redisson or "
-          "redisson@3.52.0 (see lockmark fetch)");
-  for (const char* other : {"--lock", "--locks"}) {
-    if (auto* const found = app.get_option_no_throw(other))
-      app.get_option("--client")->excludes(found);
-  }
-}
-
 chosen_client read_client(const std::string& given) {
   std::error_code unreadable;
   if (std::filesystem::is_regular_file(given, unreadable)) {
-    return {"exec/lock", {"options.client=" + given}};
+    return {given, "exec/lock", {"options.client=" + given}};
   }
   const std::string name = given.substr(0, given.find('@'));
   const std::string version = given.substr(std::min(name.size() + 1, given.size()));
@@ -41,16 +31,17 @@ chosen_client read_client(const std::string& given) {
         "example adapter",
         config::redacted_argument(given), joined(shipped));
   }
-  if (version.empty()) return {"exec/" + name, {}};
-  return {"exec/" + name, {"options.version=" + version}};
+  if (version.empty()) return {given, "exec/" + name, {}};
+  return {given, "exec/" + name, {"options.version=" + version}};
 }
 
-void select_client(const std::string& given, std::vector<std::string>& locks,
-                   std::vector<std::string>& set) {
-  if (given.empty()) return;
-  const chosen_client client = read_client(given);
-  locks = {client.lock};
-  set.insert(set.begin(), client.options.begin(), client.options.end());
+std::vector<chosen_client> read_clients(const std::vector<std::string>& given) {
+  std::vector<chosen_client> all;
+  for (const std::string& name : given) {
+    all.push_back(read_client(name));
+    if (std::ranges::count(given, name) > 1) throw usage_error("--client: {} is given twice", name);
+  }
+  return all;
 }
 
 }  // namespace lockmark::cli

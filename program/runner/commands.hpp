@@ -2,12 +2,15 @@
 // function that runs it; that function returns the exit status.
 #pragma once
 
-#include <CLI/App.hpp>
 #include <functional>
 #include <string>
 #include <vector>
 
 #include "program/runner/catalogue.hpp"
+
+namespace CLI {
+class App;
+}
 
 namespace lockmark::cli {
 

@@ -120,16 +120,6 @@ void show(const run_request& e, run::setup& s, std::atomic<bool>& seen_enough) {
   };
 }
 
-void prepare_for_agents(const resolved_target& where, const agent_group& from,
-                        const lock_kind& lock, config::job& job) {
-  if (where.form == "memory") {
-    throw usage_error(
-        "--agents: the target {} exists inside one process only; use a server, such as local:redis",
-        where.redacted);
-  }
-  from.place(job, lock);
-}
-
 // The participants of a job, on this machine or on agents. Null if it runs in threads.
 std::unique_ptr<run::separate_pool> participants_of(const resolved_target& where,
                                                     const run::process_pool_setup& who,
@@ -187,7 +177,8 @@ struct resolved_job {
         needs_rows(lock.needs_rows != nullptr && lock.needs_rows(options)) {
     e.job.workload = workload.name;
     for (auto& [name, value] : e.job.options) value = options.at(name);  // TRUE is stored as true
-    if (e.from != nullptr) prepare_for_agents(where, *e.from, lock, e.job);
+    if (e.from != nullptr) check_for_agents(where);
+    if (e.from != nullptr) e.from->place(e.job, lock);
     if (!e.job.trace_file.empty()) trace = attach_trace(e.job, needs_rows);
     if (e.pacer != nullptr) e.job.stop_duration = e.job.stop_at_most = config::longest_duration;
     if (needs_rows) check_rows(lock, e.job);
@@ -222,6 +213,13 @@ const lock_kind& lock_for(const catalogue& known, const resolved_target& where, 
                       lock.topologies, where.redacted, where.form);
   }
   return lock;
+}
+
+void check_for_agents(const resolved_target& where) {
+  if (where.form != "memory") return;
+  throw usage_error(
+      "--agents: the target {} exists inside one process only; use a server, such as local:redis",
+      where.redacted);
 }
 
 std::string new_run_id() {

@@ -45,7 +45,7 @@ struct executed {
   run::result result;
   report::recorded_run written;  // the contents of the run folder
   std::filesystem::path folder;
-  bool ended_early = false;  // because of run_request::is_enough
+  bool ended_early = false;   // because of run_request::is_enough
   bool sent_to_gate = false;  // the gate already has the result, and `written` is empty
 };
 
@@ -55,6 +55,9 @@ executed execute(const catalogue& known, resolved_target& where, run_request e);
 // The lock that the job names, or the usual one of the target, which the job then names. Throws
 // usage_error if it does not run there.
 const lock_kind& lock_for(const catalogue& known, const resolved_target& where, config::job& job);
+
+// Throws usage_error if agents cannot use the target.
+void check_for_agents(const resolved_target& where);
 
 // A unique id of the form that is_run_id() accepts.
 std::string new_run_id();

@@ -5,19 +5,8 @@
 #include <algorithm>
 
 #include "harness/base/errors.hpp"
-#include "program/console/declare.hpp"
 
 namespace lockmark::cli {
-
-void declare_limits(CLI::App& app, limit_texts& texts) {
-  declare_each(
-      app, "--fail", texts.fail, "LIMIT",
-      "exit with status 1 if this condition is true, such as 'p99>20ms', 'success_rate<99.9%' or "
-      "'tps<500/s'; the operators are >, >=, < and <= (repeatable)");
-  declare_each(app, "--require", texts.require, "LIMIT",
-               "exit with status 1 unless this condition is true, such as 'p99<20ms' or "
-               "'tps>=500/s' (repeatable)");
-}
 
 std::vector<gate::threshold> read_limits(const limit_texts& texts) {
   std::vector<gate::threshold> all;

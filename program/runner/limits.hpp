@@ -1,7 +1,6 @@
 // --fail and --require: absolute limits on a run, for `run` and `gate`.
 #pragma once
 
-#include <CLI/App.hpp>
 #include <functional>
 #include <string>
 #include <vector>
@@ -14,8 +13,6 @@ struct limit_texts {
   std::vector<std::string> fail;     // what must not be
   std::vector<std::string> require;  // what must be
 };
-
-void declare_limits(CLI::App& app, limit_texts& texts);
 
 // Throws usage_error that begins with the option.
 std::vector<gate::threshold> read_limits(const limit_texts& texts);

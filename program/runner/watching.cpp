@@ -18,22 +18,6 @@ void say(const std::string& sentence) {
 
 }  // namespace
 
-void declare_watching(CLI::App& app, watching& w) {
-  app.add_option("--metrics", w.metrics,
-                 "serve Prometheus metrics at http://ADDRESS:PORT/metrics; omit ADDRESS to listen "
-                 "on all interfaces, or use port 0 to pick a free port")
-      ->type_name("ADDRESS:PORT");
-  app.add_option("--push", w.push,
-                 "push metrics once per second to the Pushgateway at this URL "
-                 "(http://[user:pass@]host:port)")
-      ->type_name("URL");
-  app.add_option("--metrics-linger", w.linger,
-                 "how long to wait for a final scrape after the last run; applies only if the "
-                 "endpoint has been scraped before")
-      ->type_name("TIME")
-      ->capture_default_str();
-}
-
 std::unique_ptr<metrics::exporter> start_watching(const watching& w) {
   const auto linger = config::parse_duration(w.linger);
   if (!linger) {

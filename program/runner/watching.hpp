@@ -1,7 +1,6 @@
 // The options that expose a run to Prometheus, for every command that makes runs.
 #pragma once
 
-#include <CLI/App.hpp>
 #include <memory>
 #include <string>
 
@@ -14,9 +13,6 @@ struct watching {
   std::string push;
   std::string linger = "20s";
 };
-
-// Declares --metrics, --push and --metrics-linger. `w` must outlive the parsing.
-void declare_watching(CLI::App& app, watching& w);
 
 // From here on the runs can be watched; stderr names the address. Null if not requested. Throws
 // usage_error.

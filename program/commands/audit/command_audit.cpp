@@ -13,36 +13,31 @@
 #include "harness/base/input_file.hpp"
 #include "harness/config/quantity.hpp"
 #include "harness/config/redaction.hpp"
+#include "harness/measure/host.hpp"
+#include "harness/result/build_info.hpp"
 #include "program/commands/audit/audit_subject.hpp"
-#include "program/console/declare.hpp"
 #include "program/console/output_file.hpp"
 #include "program/console/progress.hpp"
 #include "program/console/terminal.hpp"
+#include "program/options/declare.hpp"
+#include "program/options/groups.hpp"
 #include "program/runner/admins.hpp"
-#include "program/runner/client_option.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/execute.hpp"
+#include "program/runner/job_template.hpp"
 #include "program/runner/next_step.hpp"
-#include "program/runner/short_options.hpp"
 
 namespace lockmark::cli {
 namespace {
 
 using namespace std::chrono_literals;
 
-struct audit_options {
-  std::string target;
-  short_options given;
-  std::vector<std::string> set;
+struct audit_options : command_options {
   std::string lease = "2s";
   std::string session_timeout;
   audit::audit_plan plan;
   std::string accept;
-  std::string format = "text";
-  std::string out = "runs";
-  std::string junit;
   bool verbose = false;
-  bool quiet = false;
 };
 
 duration read_expiry(std::string_view option, const std::string& text) {
@@ -72,13 +67,14 @@ std::string rerun_command(const context& c, const audit_options& g) {
     if (value.empty()) return;
     command += fmt::format(" {} {}", option, shell_word(value));
   };
-  if (g.target.starts_with("local:")) {
-    command += " --on " + g.target;
+  if (g.target().starts_with("local:")) {
+    command += " --on " + g.target();
   } else {
-    add("--on", config::redacted_argument(g.target));
+    add("--on", config::redacted_argument(g.target()));
   }
-  add("--lock", g.given.lock);
-  add("--client", g.given.client);
+  for (const std::string& lock : g.locks) add("--lock", lock);
+  for (const std::string& client : g.clients) add("--client", client);
+  add("--prefix", g.load.prefix);
   for (const std::string& setting : g.set) add("--set", config::redacted_argument(setting));
   add("--lease", g.lease == audit_options{}.lease ? "" : g.lease);
   add("--session-timeout", g.session_timeout);
@@ -105,15 +101,15 @@ int list_without_server(const std::string& format) {
 
 audit::audit_result audit_target(const context& c, const audit_options& g,
                                  const std::filesystem::path& folder) {
-  config::job job = find_job("contended", g.given, g.set).job;
+  config::job job = job_template("contended").resolve(g);
   const duration lease = read_expiry("--lease", g.lease);
   const duration session_timeout =
       read_expiry("--session-timeout", g.session_timeout.empty() ? "4s" : g.session_timeout);
-  progress_display display("audit", g.quiet);
+  progress_display display("audit", g.output.quiet);
   inject::fault_needs needs;
   needs.own_servers = true;
   needs.kept_data = true;
-  resolved_target where = resolve_target(g.target, needs);
+  resolved_target where = resolve_target(g.target(), needs);
   audit::subject s = audit_subject(c.known, where, job);
   s.lease = lease;
   s.session_timeout = g.session_timeout.empty() && where.own ? 3s : session_timeout;
@@ -138,6 +134,8 @@ audit::audit_result audit_target(const context& c, const audit_options& g,
   display.clear();
   result.target = where.redacted;
   result.started_utc = started;
+  result.cpu = run::describe_host().cpu_model;
+  result.lockmark_version = run::this_build().version;
   result.rerun = rerun_command(c, g);
   result.lock = printable(result.lock);
   result.client = printable(result.client);
@@ -145,8 +143,8 @@ audit::audit_result audit_target(const context& c, const audit_options& g,
 }
 
 int audit_lock(const context& c, const audit_options& g) {
-  if (g.target.empty()) {
-    if (g.plan.lists_only) return list_without_server(g.format);
+  if (g.target().empty()) {
+    if (g.plan.lists_only) return list_without_server(g.output.format);
     throw usage_error("--on is required; for example, --on local:redis starts a temporary server");
   }
   check_settings(g.set);
@@ -154,11 +152,11 @@ int audit_lock(const context& c, const audit_options& g) {
   if (!g.accept.empty()) {
     accepted = audit::read_accepted(read_input_file(g.accept, max_config_bytes), g.accept);
   }
-  const output_file junit("--junit", g.junit);
+  const output_file junit("--junit", g.output.junit);
   // The audit starts many short-lived clients and does not measure their speed.
   setenv("LOCKMARK_QUICK_START", "1", 0);
   interrupts();
-  const auto folder = std::filesystem::path(g.out) / (new_run_id() + "-audit");
+  const auto folder = std::filesystem::path(g.output.out) / (new_run_id() + "-audit");
   audit::audit_result result;
   try {
     result = audit_target(c, g, folder);
@@ -167,18 +165,18 @@ int audit_lock(const context& c, const audit_options& g) {
     std::filesystem::remove(folder, has_log);
     throw;
   }
-  if (g.plan.lists_only) return list_cases(result, g.format);
+  if (g.plan.lists_only) return list_cases(result, g.output.format);
 
   audit::apply_accepted(result, accepted);
   const bool is_verbose = g.verbose || result.cases.size() == 1;
-  const report::output shown = audit::output_of(result, is_verbose);
-  print_result(report::render(shown, g.format == "json" ? "json" : "text",
-                              {width_of(stdout), style_of(screen_of(stdout))}));
-  const bool is_saved = save(folder / "audit.json", audit::audit_json(result)) &&
+  const report::output page = audit::output_of(result, is_verbose);
+  const bool is_saved = save(folder / "audit.json", report::render(page, "json")) &&
                         save(folder / "accept.txt", audit::accepted_text(result)) &&
-                        save(folder / "audit.html", audit::audit_html(result));
-  if (junit) junit.write(report::render(shown, "junit"));
-  if (is_saved && !g.quiet) fmt::print(stderr, "report: {}\n", (folder / "audit.html").string());
+                        save(folder / "audit.html", report::render(page, "html"));
+  if (junit) junit.write(report::render(page, "junit"));
+  print_result(rendered(page, g.output.format));
+  if (is_saved && !g.output.quiet)
+    fmt::print(stderr, "report: {}\n", (folder / "audit.html").string());
   if (std::ranges::any_of(result.cases, &audit::case_result::fails_audit)) return 1;
   if (!result.is_complete) return 3;
   return is_saved ? 0 : 2;
@@ -188,22 +186,19 @@ void declare_audit_outputs(CLI::App& app, audit_options& g) {
   declare(app, "--accept", g.accept, "FILE",
           "do not fail on the cases that this file lists, such as a copy of accept.txt from an "
           "earlier audit");
-  declare_format(app, g.format, "output format", {"text", "json"});
-  declare(app, "--out", g.out, "DIR",
-          "parent of the folder for audit.html, audit.json, accept.txt and adapter.log");
-  declare(app, "--junit", g.junit, "FILE", "also write the results to this file as JUnit XML");
+  g.output = {.format = "text", .out = "runs", .junit = ""};
+  declare_output(app, g,
+                 "parent of the folder for audit.html, audit.json, accept.txt and adapter.log");
   app.add_flag("--verbose", g.verbose, "print every case with its trace");
-  app.add_flag("--quiet", g.quiet, "suppress progress messages");
 }
 
 }  // namespace
 
 command_action audit_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<audit_options>();
-  declare(app, "--on", g->target, "TARGET", "servers to use: a URL, local:NAME or memory:");
-  declare(app, "--lock", g->given.lock, "LOCK", "lock to audit, such as redis/lua");
-  declare_client(app, g->given.client);
-  declare_set(app, g->set, "set options.NAME, prefix or connections (repeatable)");
+  declare_targets(app, *g, how_many::one);
+  declare_locks(app, *g, how_many::one);
+  declare_set(app, *g);
   declare_each(app, "--case", g->plan.only, "ID",
                "run only the cases that match this id or glob pattern (repeatable)");
   app.add_flag("--list", g->plan.lists_only,
@@ -218,7 +213,7 @@ command_action audit_command(CLI::App& app, const context& c) {
   declare_audit_outputs(app, *g);
   app.footer(
       "Faults are injected only into lockmark's own connections and client processes. Only a "
-      "local: server is restarted.\n\n"
+      "local: server is restarted. --set accepts options.NAME, prefix and connections.\n\n"
       "Exit status:\n"
       "  0  no case failed, apart from accepted ones\n"
       "  1  a case failed\n"
@@ -228,7 +223,7 @@ command_action audit_command(CLI::App& app, const context& c) {
       "  lockmark audit --on local:redis --client my_lock.py\n"
       "  lockmark audit --on local:redis --client redisson --case 'acquire.*'\n"
       "  lockmark audit --on local:zookeeper --junit audit.xml --accept known.txt");
-  return [c, g] { return audit_lock(c, *g); };
+  return checked_action(app, *g, [c, g] { return audit_lock(c, *g); });
 }
 
 }  // namespace lockmark::cli

@@ -8,7 +8,6 @@
 #include "harness/capacity/step_meter.hpp"
 #include "harness/load/worker.hpp"
 #include "harness/report/text.hpp"
-#include "program/console/progress.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -68,35 +67,24 @@ capacity::observation observe(const run::result& r, const std::string& folder,
 }
 
 void capacity_runs::show_step(const capacity::probed& step) {
-  if (quiet_ || search_display_ == nullptr) return;
-  search_display_->clear();
-  fmt::print(stderr, "{:<7} {:>7}/s: {}/s granted{}{}\n", name_of(step.what.phase),
-             report::rate_text(step.what.rate_per_s), report::rate_text(step.granted_per_s),
-             percentile_text(step.quantiles.front()),
-             lies_within(step.found) ? "" : ", objective missed");
+  if (!is_searching_) return;
+  runner_.say(fmt::format("{:<7} {:>7}/s: {}/s granted{}{}", name_of(step.what.phase),
+                          report::rate_text(step.what.rate_per_s),
+                          report::rate_text(step.granted_per_s),
+                          percentile_text(step.quantiles.front()),
+                          lies_within(step.found) ? "" : ", objective missed"));
 }
 
 capacity::observation capacity_runs::make(const config::job& job, const std::string& title,
                                           run::pacer* pacer) {
-  progress_display display(title, quiet_);
-  run_request e{job, scenario_, out_, context_.arguments, {}, {}};
-  e.from = from_;
-  e.pacer = pacer;
-  search_display_ = pacer != nullptr ? &display : nullptr;
-  const double budget_s = std::chrono::duration<double>(job.stop_duration).count();
-  // The log already has a line for each step of the search.
-  const bool shows_progress = pacer == nullptr || screen_of(stderr).in_place;
-  e.on_progress = [&](run::progress p) {
-    if (pacer != nullptr && p.now == run::phase::measuring) {
-      p.fraction = std::min(1.0, p.elapsed_s / budget_s);
-      p.remaining_s = std::max(0.0, budget_s - p.elapsed_s);
-    }
-    if (shows_progress) display.show(p);
-  };
-  const executed done = execute(context_.known, where_, std::move(e));
-  display.clear();
-  search_display_ = nullptr;
-  if (interrupts() > 0) throw study_ended("interrupted", 3);
+  run_request request;
+  request.pacer = pacer;
+  is_searching_ = pacer != nullptr;
+  const executed done = runner_.measure({.row = title, .scenario = scenario_, .job = job}, where_,
+                                        std::move(request));
+  is_searching_ = false;
+  made_.push_back(done.written);
+  if (runner::is_interrupted()) throw study_ended("interrupted", 3);
   const std::string& name = done.written.name;
   if (done.result.violations() > 0) {
     throw study_ended(
@@ -112,9 +100,9 @@ capacity::observation capacity_runs::make(const config::job& job, const std::str
     throw study_ended(fmt::format("run {}: {}", name, done.result.why), 2);
   }
   auto seen = observe(done.result, name, objectives_);
-  if (quiet_ || pacer != nullptr) return seen;
-  fmt::print(stderr, "{}: {}/s granted{}\n", title, report::rate_text(seen.granted_per_s),
-             percentile_text(seen.quantiles.front()));
+  if (pacer != nullptr) return seen;
+  runner_.say(fmt::format("{}: {}/s granted{}", title, report::rate_text(seen.granted_per_s),
+                          percentile_text(seen.quantiles.front())));
   return seen;
 }
 

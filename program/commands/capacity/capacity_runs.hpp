@@ -8,9 +8,7 @@
 #include "harness/capacity/objective.hpp"
 #include "harness/capacity/observation.hpp"
 #include "harness/capacity/report.hpp"
-#include "program/console/progress.hpp"
-#include "program/runner/commands.hpp"
-#include "program/runner/execute.hpp"
+#include "program/runner/runner.hpp"
 
 namespace lockmark::cli {
 
@@ -23,31 +21,28 @@ struct study_ended : std::runtime_error {
 
 class capacity_runs {
  public:
-  capacity_runs(const context& c, resolved_target& where, std::string scenario,
-                std::filesystem::path out, std::vector<capacity::objective> objectives, bool quiet,
-                agent_group* from)
-      : context_(c),
+  capacity_runs(runner& runs, resolved_target& where, std::string scenario,
+                std::vector<capacity::objective> objectives)
+      : runner_(runs),
         where_(where),
         scenario_(std::move(scenario)),
-        out_(std::move(out)),
-        objectives_(std::move(objectives)),
-        quiet_(quiet),
-        from_(from) {}
+        objectives_(std::move(objectives)) {}
 
   // Throws study_ended, usage_error, no_server.
   capacity::observation make(const config::job& job, const std::string& title, run::pacer* pacer);
   // Prints a line for the step of the search that has just ended.
   void show_step(const capacity::probed& step);
 
+  bool is_searching() const { return is_searching_; }
+  const std::vector<report::recorded_run>& made() const { return made_; }
+
  private:
-  const context& context_;
+  runner& runner_;
   resolved_target& where_;
   std::string scenario_;
-  std::filesystem::path out_;
   std::vector<capacity::objective> objectives_;
-  bool quiet_;
-  progress_display* search_display_ = nullptr;  // during the search
-  agent_group* from_;  // null: this machine carries the load
+  std::vector<report::recorded_run> made_;
+  bool is_searching_ = false;
 };
 
 // A run's observation for these objectives.

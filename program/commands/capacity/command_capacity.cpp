@@ -5,45 +5,31 @@
 #include <filesystem>
 #include <memory>
 
-#include "harness/base/files.hpp"
 #include "harness/capacity/study.hpp"
 #include "program/commands/capacity/capacity_runs.hpp"
-#include "program/console/declare.hpp"
-#include "program/console/output_file.hpp"
-#include "program/console/progress.hpp"
-#include "program/console/terminal.hpp"
-#include "program/runner/agents.hpp"
-#include "program/runner/client_option.hpp"
-#include "program/runner/commands.hpp"
-#include "program/runner/jobs.hpp"
-#include "program/runner/short_options.hpp"
+#include "program/commands/report/saved_result.hpp"
+#include "program/options/declare.hpp"
+#include "program/options/groups.hpp"
+#include "program/runner/job_template.hpp"
 #include "program/runner/traces.hpp"
-#include "program/runner/trial.hpp"
 
 namespace lockmark::cli {
 namespace {
 
-struct capacity_options {
+struct capacity_options : command_options {
   std::string job;
-  std::string target;
   std::vector<std::string> slos;
   std::string want;
   std::string probe = config::print_duration(capacity::usual_probe);
   std::string probe_at_most;
   std::string budget;
-  short_options given;
   std::string cell = "5s";
   bool sweep = false;
   bool no_sweep = false;
-  std::vector<std::uint64_t> clients;  // empty: the usual ones
+  std::vector<std::uint64_t> client_counts;  // empty: the usual ones
   std::vector<std::string> keys;
   std::vector<std::string> holds;
   std::uint64_t repeats = 1;
-  std::vector<std::string> set;
-  std::string format;
-  std::string out = "runs/capacity";
-  bool quiet = false;
-  agent_options agents;
 };
 
 // The value of an option. Throws a sentence that names the option.
@@ -109,13 +95,15 @@ capacity::settings settings_of(const capacity_options& g) {
     throw usage_error("--probe-at-most: {} is shorter than --probe ({})", g.probe_at_most, g.probe);
   }
   set_budget(s, g);
-  s.sizes_clients = std::ranges::none_of(g.set, [](const std::string& set) {
-    return set.starts_with("load.clients=") || set.starts_with("load.instances=");
-  });
+  s.sizes_clients =
+      g.load.clients.empty() && std::ranges::none_of(g.set, [](const std::string& set) {
+        return set.starts_with("load.clients=") || set.starts_with("load.instances=");
+      });
   s.cell = time_of("--cell", g.cell);
   if (!g.want.empty()) s.wanted_per_s = value_of("--want", config::parse_rate(g.want)).per_second();
-  s.sweeps = !g.no_sweep && (g.sweep || !g.clients.empty() || !g.keys.empty() || !g.holds.empty());
-  s.clients = g.clients.empty() ? std::vector<std::uint64_t>{1, 4, 16, 64} : g.clients;
+  s.sweeps =
+      !g.no_sweep && (g.sweep || !g.client_counts.empty() || !g.keys.empty() || !g.holds.empty());
+  s.clients = g.client_counts.empty() ? std::vector<std::uint64_t>{1, 4, 16, 64} : g.client_counts;
   for (const std::string& k : g.keys) {
     s.keys.push_back(value_of("--keys", config::parse_key_choice(k)));
   }
@@ -128,11 +116,6 @@ capacity::settings settings_of(const capacity_options& g) {
 
 capacity::subject subject_of(const catalogue& known, const resolved_target& where,
                              const named_job& job) {
-  if (job.job.read_share > 0) {
-    throw usage_error(
-        "read_share: lockmark capacity supports only exclusive locks; remove read_share from the "
-        "job");
-  }
   const lock_kind& lock = known.lock(job.job.lock);
   capacity::subject what;
   what.lock = lock.name;
@@ -161,65 +144,16 @@ void add_notes(capacity::findings& f) {
   }
 }
 
-bool save_study(const capacity::findings& f, const std::filesystem::path& out) {
-  create_private_folders(out);
-  const report::output result = capacity::output_of(f, {});
-  const bool page = save(out / "capacity.md", report::render(result, "md")) &&
-                    save(out / "capacity.html", report::render(result, "html"));
-  return save(out / "capacity.json", report::render(result, "json")) && page;
+report::output save_study(runner& runs, const capacity::findings& f, const capacity_runs& made) {
+  report::output result = capacity::output_of(f, made.made());
+  for (const char* format : {"md", "html", "json"}) {
+    runs.save(fmt::format("capacity.{}", format), report::render(result, format));
+  }
+  return result;
 }
 
-int finish(const capacity_options& g, const capacity::findings& f, int status) {
-  const bool saved = save_study(f, g.out);
-  const std::string format = page_format(g.format);
-  print_result((format == "text" && !g.quiet ? "\n" : "") +
-               report::render(capacity::output_of(f, {}), format, {width_of(stdout)}));
-  if (!g.quiet) fmt::print(stderr, "report and run folders: {} (open capacity.html)\n", g.out);
-  if (status != 0) return status;
-  if (!saved) return 2;
-  return f.limited_by_harness ? 3 : 0;
-}
-
-int study(const context& c, const capacity_options& g) {
-  interrupts();
-  const capacity::settings s = settings_of(g);
-  if (g.job.empty() && g.given.trace.empty()) {
-    throw usage_error(
-        "a job or --trace is required; use hot_lock for one key or many_keys for many");
-  }
-  named_job job = find_job(g.job.empty() ? replay_job : g.job, g.given, g.set);
-  capacity::check_study(job.job, job.name, s);
-  if (g.target.empty()) {
-    throw usage_error(
-        "--on: a target is required, such as redis://host:port, local:redis, local:zookeeper, "
-        "local:mysql or 'memory:'");
-  }
-  std::optional<capacity::replayed_trace> trace;
-  if (!job.job.trace_file.empty()) trace = choose_period(job.job);
-  const auto from = gather_agents(g.agents, g.quiet);
-  std::optional<resolved_target> where;
-  {
-    progress_display display("lockmark capacity", g.quiet);
-    if (g.target.starts_with("local:")) display.announce("starting servers");
-    where = resolve_target(g.target);
-  }
-  if (job.job.lock.empty()) job.job.lock = c.known.usual_lock(where->form, job.job);
-  capacity_runs runs(c, *where, job.name, g.out, s.objectives, g.quiet, from.get());
-  capacity::study all(
-      subject_of(c.known, *where, job), job.job, s,
-      [&runs](const config::job& j, const std::string& title, run::pacer* pacer) {
-        return runs.make(j, title, pacer);
-      },
-      [&](const capacity::findings& f) {
-        if (!f.probes.empty()) runs.show_step(f.probes.back());
-        save_study(f, g.out);
-      });
-  all.found().trace = trace;
-  all.found().arguments = c.arguments;
-  add_notes(all.found());
-  if (all.found().what.in_memory && !g.quiet) {
-    fmt::print(stderr, "lockmark: {}\n", all.found().notes.front());
-  }
+// Runs the search and the sweep, and returns the exit status if they end early.
+int conduct_study(capacity::study& all) {
   try {
     all.find_rate();
     all.plan();
@@ -227,9 +161,69 @@ int study(const context& c, const capacity_options& g) {
   } catch (const study_ended& end) {
     fmt::print(stderr, "lockmark: {}\n", end.what());
     all.found().notes.push_back(fmt::format("Ended early: {}.", end.what()));
-    return finish(g, all.found(), end.status);
+    return end.status;
   }
-  return finish(g, all.found(), 0);
+  return 0;
+}
+
+named_job job_to_study(const capacity_options& g, const capacity::settings& s) {
+  const job_template source = job_or_replay(g.job, g);
+  named_job job{source.name(), source.resolve(g)};
+  capacity::check_study(job.job, job.name, s);
+  if (job.job.read_share > 0) {
+    throw usage_error(
+        "read_share: lockmark capacity supports only exclusive locks; remove read_share from the "
+        "job");
+  }
+  return job;
+}
+
+int find_capacity(const context& c, const capacity_options& g, runner& runs) {
+  const capacity::settings s = settings_of(g);
+  named_job job = job_to_study(g, s);
+  const std::string target = g.required_target();
+  runs.check(job.job, target);
+  runs.folder().record_job(job.name, job.job);
+  runs.folder().record_target("--on", target);
+  // Status 2 means that the study could not be completed.
+  if (const auto status = runs.folder().earlier_status(); status && *status != 2) {
+    const std::filesystem::path file = runs.folder().path() / "capacity.json";
+    return runs.finish(open_result(c, {"capacity", file}, {}), *status);
+  }
+  if (!g.resume.empty()) {
+    runs.say("lockmark: a search is one continuous run, so it starts again from the beginning");
+  }
+  std::optional<capacity::replayed_trace> trace;
+  if (!job.job.trace_file.empty()) trace = choose_period(job.job);
+  resolved_target& where = runs.servers(target, inject::needs_of(job.job));
+  if (job.job.lock.empty()) job.job.lock = c.known.usual_lock(where.form, job.job);
+  capacity_runs made(runs, where, job.name, s.objectives);
+  capacity::study all(
+      subject_of(c.known, where, job), job.job, s,
+      [&made](const config::job& j, const std::string& title, run::pacer* pacer) {
+        return made.make(j, title, pacer);
+      },
+      [&](const capacity::findings& f) {
+        if (!f.probes.empty()) made.show_step(f.probes.back());
+        // Rendering would delay the collector, so the steps of a search are saved after it.
+        if (!made.is_searching()) save_study(runs, f, made);
+      });
+  capacity::findings& found = all.found();
+  found.trace = trace;
+  found.arguments = c.arguments;
+  add_notes(found);
+  if (found.what.in_memory) runs.say("lockmark: " + found.notes.front());
+  int status = conduct_study(all);
+  const report::output result = save_study(runs, found, made);
+  if (status == 0) status = runs.has_errors() ? 2 : found.limited_by_harness ? 3 : 0;
+  runs.say("");
+  return runs.finish(result, status);
+}
+
+// One value of --clients or --keys means the same as in other commands.
+void apply_single_values(capacity_options& g) {
+  if (g.client_counts.size() == 1) g.load.clients = std::to_string(g.client_counts.front());
+  if (g.keys.size() == 1) g.load.keys = g.keys.front();
 }
 
 void declare_sweep(CLI::App& app, capacity_options& g) {
@@ -238,8 +232,9 @@ void declare_sweep(CLI::App& app, capacity_options& g) {
                "takes several minutes (implied by --clients, --keys and --holds)");
   app.add_flag("--no-sweep", g.no_sweep, "skip the contention sweep even if other options imply it")
       ->excludes("--sweep");
-  app.add_option("--clients", g.clients,
-                 "comma-separated client counts for the contention sweep (default: 1,4,16,64)")
+  app.add_option("--clients", g.client_counts,
+                 "total number of clients; a comma-separated list applies only to the contention "
+                 "sweep (default: as many as the search needs, and 1,4,16,64 in the sweep)")
       ->type_name("NUMBER")
       ->delimiter(',')
       ->transform([](const std::string& text) {
@@ -248,12 +243,12 @@ void declare_sweep(CLI::App& app, capacity_options& g) {
       })
       ->check(CLI::Range(1, 100'000));
   declare_each(app, "--keys", g.keys, "KEYS",
-               "key distribution to use in the contention sweep instead of the job's, such as one, "
-               "own or 'uniform(16)' (repeatable)");
+               "key distribution, such as one, own or 'uniform(16)'; if it is repeated, it applies "
+               "only to the contention sweep");
   declare_each(
       app, "--holds", g.holds, "HOLD",
       "hold time to use in the contention sweep instead of the job's, such as 1ms (repeatable)");
-  app.add_option("--repeat", g.repeats,
+  app.add_option("--repeat,--repeats", g.repeats,
                  "number of runs for each combination in the contention sweep")
       ->type_name("NUMBER")
       ->check(CLI::Range(1, 100))
@@ -269,13 +264,8 @@ command_action capacity_command(CLI::App& app, const context& c) {
   app.add_option("job", g->job,
                  "job file or built-in job, such as hot_lock or many_keys; optional with --trace")
       ->type_name("JOB");
-  declare(app, "--on", g->target, "TARGET", "servers to test: a URL, local:NAME or memory:");
   declare_each(app, "--slo", g->slos, "OBJECTIVE",
                "latency objective that the lock must meet, such as 'p99<20ms' (repeatable)");
-  declare(app, "--lock", g->given.lock, "LOCK",
-          "lock to test, such as redis/lua (same as --set lock=LOCK)");
-  declare_client(app, g->given.client);
-  declare_trace(app, g->given);
   declare(app, "--budget", g->budget, "TIME",
           "time to spend on the search; a longer search gives a narrower interval (default: 2m)");
   declare(app, "--want", g->want, "RATE",
@@ -285,12 +275,9 @@ command_action capacity_command(CLI::App& app, const context& c) {
   declare(app, "--probe-at-most", g->probe_at_most, "TIME",
           "maximum length of a step that is extended to collect enough samples");
   declare_sweep(app, *g);
-  declare_set(app, g->set, "override a job key (repeatable)");
-  declare_page_format(app, g->format);
-  declare(app, "--out", g->out, "DIR",
-          "folder for capacity.html, capacity.md, capacity.json and the run folders");
-  app.add_flag("--quiet", g->quiet, "suppress progress messages");
-  declare_agents(app, g->agents);
+  g->output.out = "runs/capacity";
+  declare_load_command(app, *g, how_many::one,
+                       "folder for capacity.html, capacity.md, capacity.json and the run folders");
   app.footer(
       "Exit status:\n"
       "  0  the search completed\n"
@@ -299,7 +286,11 @@ command_action capacity_command(CLI::App& app, const context& c) {
       "  3  the search was inconclusive or interrupted\n\n"
       "Example:\n"
       "  lockmark capacity many_keys --on local:redis --slo 'p99<20ms' --want 5000/s");
-  return [c, g] { return study(c, *g); };
+  return checked_action(app, *g, [c, g] {
+    apply_single_values(*g);
+    runner runs(c, *g, "capacity", g->output.out);
+    return runs.conduct("capacity", "search", [&] { return find_capacity(c, *g, runs); });
+  });
 }
 
 }  // namespace lockmark::cli

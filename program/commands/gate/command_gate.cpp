@@ -18,13 +18,10 @@
 #include "program/commands/gate/gate_bench.hpp"
 #include "program/commands/gate/stored_baseline.hpp"
 #include "program/commands/gate/user_commit.hpp"
-#include "program/console/declare.hpp"
+#include "program/commands/report/saved_result.hpp"
 #include "program/console/output_file.hpp"
-#include "program/console/terminal.hpp"
-#include "program/runner/agents.hpp"
-#include "program/runner/client_option.hpp"
-#include "program/runner/commands.hpp"
-#include "program/runner/execute.hpp"
+#include "program/options/declare.hpp"
+#include "program/options/groups.hpp"
 #include "program/runner/limits.hpp"
 
 namespace lockmark::cli {
@@ -32,31 +29,22 @@ namespace {
 
 using namespace std::chrono_literals;
 
-struct gate_options {
+struct gate_options : command_options {
   std::string job;
-  std::string target;
-  std::vector<std::string> set;
   std::vector<std::string> baseline;
   std::vector<std::string> candidate;
   std::vector<std::string> against;
   bool quick = false;
   bool full = false;
   std::string block;
-  std::vector<std::string> metrics;
+  std::vector<std::string> compared;
   std::vector<std::string> tolerated;
   limit_texts limits;
-  std::optional<std::uint64_t> seed;
-  std::string format = "text";
-  std::string out = "runs";
-  std::string junit;
   std::string history;
   std::string otava;
   std::string benchmark_json;
   std::string bencher_json;
   std::string commit;
-  std::string client;
-  bool quiet = false;
-  agent_options agents;
 };
 
 // A few more than a p50 or a p99 needs.
@@ -64,16 +52,14 @@ constexpr int samples_for_median = 24;
 constexpr int samples_for_p99 = 370;
 
 bool compares_p99(const gate_options& g) {
-  return g.metrics.empty() ? !g.quick : std::ranges::count(g.metrics, "acquire_p99") > 0;
+  return g.compared.empty() ? !g.quick : std::ranges::count(g.compared, "acquire_p99") > 0;
 }
 
-bool injects_faults(const gate_options& g) {
+bool injects_faults(const gate_options& g, const job_template& job) {
   const auto sets_a_fault = [](const std::string& text) {
     return text.find("faults.") != text.npos;
   };
-  const job_text job = find_job_text(g.job);
-  return !config::draft_job(job.yaml, job.file).faults.empty() ||
-         std::ranges::any_of(g.set, sets_a_fault) ||
+  return !job.draft().faults.empty() || std::ranges::any_of(g.set, sets_a_fault) ||
          std::ranges::any_of(g.baseline, sets_a_fault) ||
          std::ranges::any_of(g.candidate, sets_a_fault);
 }
@@ -95,7 +81,7 @@ std::vector<std::string> stop_settings(const gate_options& g, const gate_plan& p
   }
   bool needs_p99 = compares_p99(g);
   // A short block could end before a fault begins, or lack the samples for a rare percentile.
-  bool needs_more = injects_faults(g);
+  bool needs_more = injects_faults(g, plan.job);
   for (const gate::threshold& limit : plan.limits) {
     const bool is_tail = limit.figure.find("p9") != std::string::npos;
     needs_p99 = needs_p99 || is_tail;
@@ -140,7 +126,36 @@ void add_cooldown(gate_plan& plan) {
   }
 }
 
-gate_plan plan_of(const gate_options& g) {
+// The settings of both sides. The seed is not among them, because each pair has its own.
+std::vector<std::string> common_settings(const gate_options& g, const gate_plan& plan) {
+  command_options without_seed = static_cast<const command_options&>(g);
+  without_seed.load.seed.clear();
+  job_changes changes{.defaults = stop_settings(g, plan)};
+  // A trace would replace the length that --block sets.
+  if (!g.block.empty() && !g.load.trace.empty()) without_seed.load.duration = g.block;
+  changes.defaults.insert(changes.defaults.end(),
+                          {g.quick ? "warmup=500ms" : "warmup=1s", "floor=50ms"});
+  std::ranges::copy(g.lock_settings(), std::back_inserter(changes.defaults));
+  return plan.job.assignments(without_seed, changes);
+}
+
+// The runner's agents and metrics exist only in this process, so the blocks have to run here. The
+// process of another lockmark can start its own agents instead.
+void choose_processes(gate_options& g, gate_plan& plan) {
+  const bool is_watched = !g.metrics.metrics.empty() || !g.metrics.push.empty();
+  if (plan.baseline.program == this_lockmark && plan.candidate.program == this_lockmark) {
+    plan.in_process = is_watched || g.agents.agents > 0 || !g.agents.hosts.empty();
+    return;
+  }
+  if (is_watched) {
+    throw usage_error(
+        "--prometheus and --push cannot be combined with with=, because another lockmark process "
+        "makes those runs");
+  }
+  plan.agents = agent_arguments(std::exchange(g.agents, {}));
+}
+
+gate_plan plan_of(gate_options& g) {
   if (g.against.empty() && g.baseline.empty() && g.candidate.empty()) {
     throw usage_error(
         "nothing to compare; describe the two sides, as in --baseline on=redis://old --candidate "
@@ -149,40 +164,27 @@ gate_plan plan_of(const gate_options& g) {
   if (!g.against.empty() && !g.baseline.empty()) {
     throw usage_error("--against and --baseline cannot be used together");
   }
-  gate_plan plan;
+  gate_plan plan{.job = job_or_replay(g.job, g)};
   gate_side common;
   common.program = this_lockmark;
-  common.target = g.target;
+  common.target = g.target();
   plan.limits = read_limits(g.limits);
   plan.stored = read_stored_baseline(g.against);
-  common.set = stop_settings(g, plan);
-  common.set.insert(common.set.end(), {g.quick ? "warmup=500ms" : "warmup=1s", "floor=50ms"});
-  if (!g.client.empty()) {
-    const std::vector<std::string> client = read_client(g.client).settings();
-    common.set.insert(common.set.end(), client.begin(), client.end());
-  }
-  common.set.insert(common.set.end(), g.set.begin(), g.set.end());
-  plan.job = g.job;
+  common.set = common_settings(g, plan);
+  plan.job_argument = g.job.empty() ? replay_job : g.job;
   plan.candidate = read_side(common, "candidate", g.candidate);
   plan.baseline = read_side(common, "baseline", g.baseline);
   add_cooldown(plan);
-  plan.agents = agent_arguments(g.agents);
-  for (const std::string& name : g.metrics) {
+  choose_processes(g, plan);
+  for (const std::string& name : g.compared) {
     check_metric("--metrics", name);
     plan.metrics.push_back({name});
   }
   // The p99 of one second is mostly noise, and rests on few attempts.
-  if (g.quick && g.metrics.empty()) plan.left_out = {"acquire_p99"};
+  if (g.quick && g.compared.empty()) plan.left_out = {"acquire_p99"};
   plan.tolerated = tolerances(g.tolerated);
-  plan.seed = g.seed ? *g.seed : std::random_device{}();
-  plan.out = std::filesystem::path(g.out) / fmt::format("gate-{}", compact_utc(wall_time_ns()));
-  plan.quiet = g.quiet;
+  plan.seed = seed_option(g).value_or(std::random_device{}());
   return plan;
-}
-
-std::string printed(const gate::outcome& o, const std::string& format) {
-  return report::render(gate::output_of(o), format,
-                        {width_of(stdout), style_of(screen_of(stdout))});
 }
 
 void append(const std::string& file, const std::string& line) {
@@ -193,54 +195,50 @@ void append(const std::string& file, const std::string& line) {
   }
 }
 
-int run(const gate_options& g) {
+int compare_sides(const context& c, gate_options& g, runner& runs) {
   if (!g.otava.empty() && g.history.empty()) {
     throw usage_error("--otava requires --history, because it exports the history file");
   }
-  const output_file junit("--junit", g.junit);
   const output_file otava("--otava", g.otava);
   const output_file benchmark("--benchmark-json", g.benchmark_json);
   const output_file bencher("--bencher-json", g.bencher_json);
   if (!g.history.empty()) append(g.history, "");
   if (otava) check_input_size(g.history, max_result_bytes);
-  const gate_plan plan = plan_of(g);
-  std::optional<gate::outcome> o;
-  try {
-    o = gate_bench(plan).measure();
-  } catch (const std::exception& e) {
-    const std::string suite = fmt::format("gate {}", g.job);
-    if (junit) junit.write(report::junit_xml({report::unmeasured(suite, "session", e.what())}));
-    throw;
+  gate_plan plan = plan_of(g);
+  // A resumed session needs the same order of the sides.
+  if (g.load.seed.empty()) {
+    runs.folder().index().options.push_back(fmt::format("--seed={}", plan.seed));
   }
-  o->commit = g.commit.empty() ? detect_user_commit(plan.out) : g.commit;
-  output_file("--out", plan.out / "gate.json").write(run::dump(gate::outcome_json(*o)));
-  output_file("--out", plan.out / "gate.md").write(printed(*o, "md"));
-  output_file("--out", plan.out / "benchmark.json").write(gate::benchmark_action_json(*o));
-  output_file("--out", plan.out / "bencher.json").write(gate::bencher_json(*o));
-  if (benchmark) benchmark.write(gate::benchmark_action_json(*o));
-  if (bencher) bencher.write(gate::bencher_json(*o));
-  if (junit) junit.write(printed(*o, "junit"));
-  if (!g.history.empty()) append(g.history, gate::history_line(*o));
+  gate_bench bench(std::move(plan), runs);
+  if (const auto status = runs.folder().earlier_status()) {
+    return runs.finish(open_result(c, {"gate", runs.folder().path() / "gate.json"}, {}), *status);
+  }
+  gate::outcome o = bench.measure();
+  o.commit = g.commit.empty() ? detect_user_commit(runs.folder().path()) : g.commit;
+  const report::output result = gate::output_of(o);
+  for (const char* format : {"json", "md", "html"}) {
+    runs.save(fmt::format("gate.{}", format), report::render(result, format));
+  }
+  runs.save("benchmark.json", gate::benchmark_action_json(o));
+  runs.save("bencher.json", gate::bencher_json(o));
+  if (benchmark) benchmark.write(gate::benchmark_action_json(o));
+  if (bencher) bencher.write(gate::bencher_json(o));
+  if (!g.history.empty()) append(g.history, gate::history_line(o));
   if (otava) {
     // The limit was checked before the session, whose own line must not make the export fail.
     otava.write(
         gate::otava_csv(gate::parse_history(read_input_file(g.history, 2 * max_result_bytes))));
   }
-  print_result(printed(*o, g.format));
-  if (!g.quiet) fmt::print(stderr, "session and run folders: {}\n", plan.out.string());
-  return gate::exit_status(*o);
+  const int status = gate::exit_status(o);
+  return runs.finish(result, runs.has_errors() && status != 1 ? 2 : status);
 }
 
 void declare_sides(CLI::App& app, gate_options& g) {
-  app.add_option("job", g.job,
-                 "job file or name of a built-in job; the built-in jobs are " + shipped_job_names())
-      ->type_name("JOB")
-      ->required();
-  declare(app, "--on", g.target, "TARGET",
-          "servers for both the baseline and the candidate: a URL, local:NAME or memory:");
-  declare_set(app, g.set,
-              "override a job key for both the baseline and the candidate (repeatable)");
-  declare_client(app, g.client);
+  app.add_option(
+         "job", g.job,
+         "job file or name of a built-in job, optional with --trace; the built-in jobs are " +
+             shipped_job_names())
+      ->type_name("JOB");
   declare_each(app, "--baseline", g.baseline, "SIDE",
                "settings for the baseline only: any of on=TARGET, lock=LOCK, client=FILE, a job's "
                "KEY=VALUE, "
@@ -263,7 +261,7 @@ void declare_depth(CLI::App& app, gate_options& g) {
       ->excludes(quick);
   declare(app, "--block", g.block, "DURATION", "how long to measure each block, such as 20s");
   app.add_option(
-         "--metrics", g.metrics,
+         "--metrics", g.compared,
          fmt::format(
              "comma-separated metrics to compare, chosen from {} (default: all that were measured)",
              gate::known_metric_names()))
@@ -273,18 +271,9 @@ void declare_depth(CLI::App& app, gate_options& g) {
       app, "--tolerate", g.tolerated, "METRIC=SHARE",
       "size of the regression to tolerate in a metric, such as acquire_p99=20% (repeatable)");
   declare_limits(app, g.limits);
-  app.add_option("--seed", g.seed,
-                 "random seed for the run order and the load, used to reproduce an earlier session "
-                 "(default: choose and print a new seed)")
-      ->type_name("N");
 }
 
 void declare_outputs(CLI::App& app, gate_options& g) {
-  declare_format(app, g.format, "output format; md is suitable for a pull request comment",
-                 {"text", "md", "json"});
-  declare(app, "--out", g.out, "DIR",
-          "folder in which to create the session folder and its run folders");
-  declare(app, "--junit", g.junit, "FILE", "also write the verdicts to this file as JUnit XML");
   declare(app, "--history", g.history, "FILE",
           "append the result to this file as one line of JSON");
   declare(app, "--otava", g.otava, "FILE",
@@ -296,18 +285,21 @@ void declare_outputs(CLI::App& app, gate_options& g) {
   declare(app, "--commit", g.commit, "SHA",
           "commit of your project to record (default: LOCKMARK_COMMIT, the CI system's commit "
           "variable, or HEAD in the working directory)");
-  app.add_flag("--quiet", g.quiet, "suppress progress messages");
 }
 
 }  // namespace
 
-command_action gate_command(CLI::App& app, const context&) {
+command_action gate_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<gate_options>();
   declare_sides(app, *g);
   declare_depth(app, *g);
+  g->output = {.format = "text", .out = "runs", .junit = ""};
+  declare_load_command(app, *g, how_many::one,
+                       "folder in which to create the session folder and its run folders");
   declare_outputs(app, *g);
-  declare_agents(app, g->agents);
   app.footer(
+      "The target, lock and load options apply to both sides. --seed also determines the order of "
+      "the sides; by default, the gate chooses a new seed and prints it.\n\n"
       "Exit status:\n"
       "  0  PASS or WARNING\n"
       "  1  REGRESSION\n"
@@ -317,7 +309,11 @@ command_action gate_command(CLI::App& app, const context&) {
       "  lockmark gate contended --baseline on=redis://old --candidate on=redis://new\n"
       "  lockmark gate uncontended --on local:redis --candidate lock=redis/redisson\n"
       "  lockmark gate contended --on local:redis --baseline with=../main/lockmark");
-  return [g] { return run(*g); };
+  return checked_action(app, *g, [c, g] {
+    const std::string session = fmt::format("gate-{}", compact_utc(wall_time_ns()));
+    runner runs(c, *g, "gate", std::filesystem::path(g->output.out) / session);
+    return runs.conduct("gate " + g->job, "session", [&] { return compare_sides(c, *g, runs); });
+  });
 }
 
 }  // namespace lockmark::cli

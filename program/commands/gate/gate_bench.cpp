@@ -9,51 +9,72 @@
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
 #include "program/commands/gate/stored_baseline.hpp"
-#include "program/console/progress.hpp"
-#include "program/runner/execute.hpp"
 
 namespace lockmark::cli {
+namespace {
 
-gate_bench::gate_bench(gate_plan plan)
-    : plan_(std::move(plan)), order_(gate::order_of_sides(plan_.seed, gate::most_pairs)) {
-  interrupts();
-  // Bad input is refused before any server starts.
-  if (plan_.stored.empty()) find_job(plan_.job, plan_.baseline.set);
-  candidate_ = settle(plan_.candidate);
+constexpr std::uint64_t most_attempts = 3;  // for one block
+constexpr const char* interrupted_text = "the gate was interrupted before it reached a verdict";
+
+// Until a run has told the label of an adapter.
+std::string planned_name(const config::job& job) {
+  const auto adapter = job.options.find("client");
+  if (adapter != job.options.end()) return adapter->second;
+  return job.lock.empty() ? "default lock" : job.lock;
+}
+
+}  // namespace
+
+gate_bench::gate_bench(gate_plan plan, runner& runs)
+    : plan_(std::move(plan)),
+      runner_(runs),
+      order_(gate::order_of_sides(plan_.seed, gate::most_pairs)) {
+  candidate_ = checked_side(plan_.candidate);
   if (plan_.stored.empty()) {
-    baseline_ = settle(plan_.baseline);
+    baseline_ = checked_side(plan_.baseline);
   } else {
     check_stored_baseline(plan_.stored, candidate_.job.job);
   }
-  create_private_folders(plan_.out);
   limits_broken_.resize(plan_.limits.size());
-
   outcome_.job = candidate_.job.name;
   outcome_.seed = plan_.seed;
-  outcome_.candidate = side_text(candidate_.what, candidate_.job, *candidate_.where);
-  if (plan_.stored.empty()) {
-    outcome_.baseline = side_text(baseline_.what, baseline_.job, *baseline_.where);
-  }
 }
 
-// Sides that name the same target share its servers.
-gate_bench::used_side gate_bench::settle(const gate_side& side) {
-  used_side used{side, find_job(plan_.job, side.set), nullptr};
+gate_bench::used_side gate_bench::checked_side(const gate_side& side) {
+  used_side used{side, {plan_.job.name(), plan_.job.resolve({}, {.defaults = side.set})}, nullptr};
   if (side.target.empty()) {
     throw usage_error(
         "the {} has no target; give --on TARGET for both sides or --{} on=TARGET for this side, "
         "with a target such as redis://host:port or local:redis",
         side.name, side.name);
   }
-  auto at = targets_.find(side.target);
-  if (at == targets_.end()) {
-    const auto needs = inject::needs_of(used.job.job);
-    at = targets_.emplace(side.target, resolve_target(side.target, needs)).first;
+  // Another lockmark may have other locks.
+  if (side.program == this_lockmark) {
+    try {
+      runner_.check(used.job.job, side.target);
+    } catch (const usage_error& e) {
+      throw usage_error("the {} cannot run: {}", side.name, e.what());
+    }
   }
-  used.where = &at->second;
-  used.process = std::make_unique<side_process>(
-      gate_run_request{side, plan_.job, used.where->url, plan_.out, plan_.agents});
+  result_folder& folder = runner_.folder();
+  folder.record_job(fmt::format("{} of the {}", used.job.name, side.name), used.job.job);
+  folder.record_target("of the " + side.name, side.target);
+  if (side.program != this_lockmark) folder.record_file(side.program);
   return used;
+}
+
+// Sides that name the same target share its servers.
+void gate_bench::start(used_side& side) {
+  inject::fault_needs needs = inject::needs_of(candidate_.job.job);
+  if (plan_.stored.empty()) needs.add(inject::needs_of(baseline_.job.job));
+  side.where = &runner_.servers(side.what.target, needs);
+  (&side == &candidate_ ? outcome_.candidate : outcome_.baseline) =
+      side_text(side.what, planned_name(side.job.job), *side.where);
+  if (plan_.in_process) return;
+  side.process = std::make_unique<side_process>(gate_run_request{
+      side.what, plan_.job_argument, side.where->url, runner_.folder().path(), plan_.agents});
+  // Stages and traces begin with their process.
+  if (side.job.job.has_timeline()) side.process->restart_for_each_block();
 }
 
 std::vector<gate::metric> gate_bench::candidates_for_comparison() const {
@@ -83,7 +104,10 @@ void gate_bench::begin_session(const report::recorded_run& baseline,
   metrics_ = gate::measured_by(metrics_, by_name, baseline, "the baseline");
   outcome_.started_utc = candidate.content.at("run").at("started_utc").get<std::string>();
   outcome_.provenance = candidate.content.at("provenance");
+  outcome_.candidate =
+      side_text(candidate_.what, report::name_of_lock(candidate), *candidate_.where);
   if (plan_.stored.empty()) {
+    outcome_.baseline = side_text(baseline_.what, report::name_of_lock(baseline), *baseline_.where);
     session_.emplace(metrics_);
     return;
   }
@@ -98,28 +122,58 @@ void gate_bench::begin_session(const report::recorded_run& baseline,
   }
   session_.emplace(metrics_, std::move(blocks));
   outcome_.stored = baseline.name;
-  outcome_.baseline = fmt::format("{} stored run{}, {} on {}", plan_.stored.size(),
-                                  plan_.stored.size() == 1 ? "" : "s",
-                                  baseline.content.at("run").at("lock").get<std::string>(),
-                                  baseline.content.at("run").at("target").get<std::string>());
+  outcome_.baseline = fmt::format(
+      "{} stored run{}, {} on {}", plan_.stored.size(), plan_.stored.size() == 1 ? "" : "s",
+      report::name_of_lock(baseline), baseline.content.at("run").at("target").get<std::string>());
 }
 
 std::string gate_bench::place_text(std::size_t pair) const {
   return fmt::format("{} {}", plan_.stored.empty() ? "pair" : "run", pair);
 }
 
-report::recorded_run gate_bench::run(const used_side& side) {
+// Both runs of a pair have the same arrivals and holds; each pair has different ones.
+planned_run gate_bench::plan_block(const used_side& side, std::size_t pair,
+                                   std::uint64_t attempt) const {
+  const job_changes changes{.defaults = {fmt::format("seed={}", plan_.seed + pair)},
+                            .overrides = side.what.set};
+  return {fmt::format("{}, {}", place_text(pair), side.what.name), attempt, side.job.name,
+          plan_.job.resolve({}, changes)};
+}
+
+// The two runs of a pair must be adjacent in time, so a pair that was interrupted is measured
+// again. A violation or a stuck lock counts all the same.
+bool gate_bench::can_replay(std::size_t pair) {
+  const auto has_run = [this](const used_side& side, std::size_t of) {
+    return side.where != nullptr && runner_.resumed(plan_block(side, of, 0)).has_value();
+  };
+  if (has_run(baseline_, pair + 1) || has_run(candidate_, pair + 1)) return true;
+  for (std::uint64_t attempt = 0; attempt < most_attempts; ++attempt) {
+    const auto run = runner_.resumed(plan_block(candidate_, pair, attempt));
+    if (run && report::row_of(*run).failed()) return true;
+  }
+  return false;
+}
+
+report::recorded_run gate_bench::run(const used_side& side, std::uint64_t attempt) {
   const std::size_t pair = session_ ? session_->pairs() + 1 : 1;
-  progress_display display(fmt::format("{}, {}", place_text(pair), side.what.name), plan_.quiet);
+  const planned_run block = plan_block(side, pair, attempt);
+  if (auto earlier = replays_ ? runner_.resumed(block) : std::nullopt) return std::move(*earlier);
+  if (plan_.in_process) {
+    executed done = runner_.measure(block, *side.where);
+    if (exit_status(done.result) != 2) return std::move(done.written);
+    throw run_failure(fmt::format("the {}'s run failed: {}", side.what.name, done.result.why));
+  }
   const real_clock clock;
   const time_point began = clock.now();
   const auto show = [&] {
     const auto elapsed = std::chrono::duration<double>(clock.now() - began).count();
-    display.announce(fmt::format("running for {:.0f} s", elapsed));
+    runner_.announce(block.row, fmt::format("running for {:.0f} s", elapsed));
   };
   show();
-  // Both runs of a pair have the same arrivals and holds; each pair has different ones.
-  return side.process->measure(plan_.seed + pair, show);
+  report::recorded_run done = side.process->measure(plan_.seed + pair, show);
+  runner_.clear_progress();
+  runner_.add(block, done);
+  return done;
 }
 
 // Why a completed run cannot be used; empty if it can. A machine that stalled for a second leaves
@@ -148,15 +202,14 @@ std::string gate_bench::flaw_of(const report::recorded_run& run, const used_side
 // no accident: throws usage_error.
 std::optional<report::recorded_run> gate_bench::valid_run(const used_side& side) {
   const nlohmann::ordered_json::json_pointer many_errors("/verdict/errors/many");
-  int with_many_errors = 0;
+  std::uint64_t with_many_errors = 0;
   std::string flaw;
   std::optional<report::recorded_run> usable;
-  constexpr int attempts = 3;
-  for (int attempt = 0; attempt < attempts; ++attempt) {
-    report::recorded_run done = run(side);
+  for (std::uint64_t attempt = 0; attempt < most_attempts; ++attempt) {
+    report::recorded_run done = run(side, attempt);
     const bool cut_short = done.content.at("run").at("status") == "interrupted";
-    if (interrupts() > 0 || cut_short) {
-      spoiled_ = "the gate was interrupted before it reached a verdict";
+    if (runner::is_interrupted() || cut_short) {
+      spoiled_ = interrupted_text;
       return std::nullopt;
     }
     if (report::row_of(done).stuck()) {
@@ -181,7 +234,7 @@ std::optional<report::recorded_run> gate_bench::valid_run(const used_side& side)
   }
   if (usable) return usable;
   if (!session_ && !flaw.starts_with("INVALID")) throw usage_error(flaw);
-  candidate_failed_ = &side == &candidate_ && with_many_errors == attempts;
+  candidate_failed_ = &side == &candidate_ && with_many_errors == most_attempts;
   spoiled_ =
       fmt::format("three consecutive runs of the {} were unusable: {}", side.what.name, flaw);
   return std::nullopt;
@@ -201,7 +254,8 @@ void gate_bench::take_pair() {
   const gate::pair told = p;
   session_->add(std::move(p));
   // A side that starts cold for each block must not be compared with one that stays warm.
-  if (baseline_.process->can_stay_running() != candidate_.process->can_stay_running()) {
+  if (!plan_.in_process &&
+      baseline_.process->can_stay_running() != candidate_.process->can_stay_running()) {
     baseline_.process->restart_for_each_block();
     candidate_.process->restart_for_each_block();
   }
@@ -243,27 +297,39 @@ void gate_bench::judge_limits(const report::recorded_run& candidate) {
 // Prints the changes in the last pair.
 void gate_bench::tell(const std::vector<double>& baseline,
                       const std::vector<double>& candidate) const {
-  if (plan_.quiet) return;
   std::string changes;
   for (std::size_t m = 0; m < metrics_.size(); ++m) {
     const double change = candidate[m] / baseline[m] - 1;
     changes +=
         fmt::format("{} {} {:+.1f} %", changes.empty() ? "" : ",", metrics_[m].name, 100 * change);
   }
-  fmt::print(stderr, "{}:{}\n", place_text(session_->pairs()), changes);
+  runner_.say(fmt::format("{}:{}", place_text(session_->pairs()), changes));
 }
 
 gate::outcome gate_bench::measure() {
+  start(candidate_);
+  if (plan_.stored.empty()) start(baseline_);
+  runner_.save_index();
   const real_clock clock;
   const time_point began = clock.now();
-  if (!plan_.quiet) fmt::print(stderr, "seed {}\n", plan_.seed);
+  runner_.say(fmt::format("seed {}", plan_.seed));
   while (!spoiled_ && (!session_ || session_->wants_more())) {
-    if (plan_.stored.empty()) {
-      take_pair();
-    } else {
-      take_run();
+    replays_ = can_replay(session_ ? session_->pairs() + 1 : 1);
+    try {
+      if (plan_.stored.empty()) {
+        take_pair();
+      } else {
+        take_run();
+      }
+    } catch (const run_failure&) {
+      // The signal ends a side's process that has only just started.
+      if (!runner::is_interrupted()) throw;
+      spoiled_ = interrupted_text;
     }
   }
+  // The sides clean up before the runner stops their servers.
+  baseline_.process.reset();
+  candidate_.process.reset();
   if (!session_) session_.emplace(std::vector<gate::metric>{});
   if (spoiled_ && candidate_failed_) session_->fail(*spoiled_);
   if (spoiled_ && !candidate_failed_) session_->spoil(*spoiled_);

@@ -12,31 +12,32 @@
 #include "harness/gate/threshold.hpp"
 #include "program/commands/gate/gate_run.hpp"
 #include "program/commands/gate/gate_side.hpp"
+#include "program/runner/job_template.hpp"
+#include "program/runner/runner.hpp"
 
 namespace lockmark::cli {
 
 struct gate_plan {
-  std::string job;
-  gate_side baseline;
-  gate_side candidate;
-  std::vector<std::string> agents;          // arguments by which each run gathers its own
-  std::vector<report::recorded_run> stored;  // instead of the baseline
-  std::vector<gate::metric> metrics;        // empty: all that the runs have
-  std::vector<std::string> left_out;        // of those
-  std::map<std::string, double> tolerated;  // by metric
-  std::vector<gate::threshold> limits;
+  job_template job;
+  std::string job_argument{};  // as the user wrote it
+  gate_side baseline{};
+  gate_side candidate{};
+  bool in_process = false;                     // otherwise each side has its own process
+  std::vector<std::string> agents{};           // arguments by which each run gathers its own
+  std::vector<report::recorded_run> stored{};  // instead of the baseline
+  std::vector<gate::metric> metrics{};         // empty: all that the runs have
+  std::vector<std::string> left_out{};         // of those
+  std::map<std::string, double> tolerated{};   // by metric
+  std::vector<gate::threshold> limits{};
   std::uint64_t seed = 0;  // of the order of the sides, and of the load
-  std::filesystem::path out;
-  bool quiet = false;
 };
 
 class gate_bench {
  public:
-  // Reads the jobs and stored runs, and starts servers. Throws usage_error, config_error,
-  // local::start_error.
-  explicit gate_bench(gate_plan plan);
+  // Checks both sides and the stored runs. Starts nothing. Throws usage_error and config_error.
+  gate_bench(gate_plan plan, runner& runs);
 
-  // Throws run_failure and usage_error.
+  // Throws run_failure, usage_error and local::start_error.
   gate::outcome measure();
 
  private:
@@ -47,13 +48,16 @@ class gate_bench {
     std::unique_ptr<side_process> process{};
   };
 
-  used_side settle(const gate_side& side);
+  used_side checked_side(const gate_side& side);
+  void start(used_side& side);
+  planned_run plan_block(const used_side& side, std::size_t pair, std::uint64_t attempt) const;
+  bool can_replay(std::size_t pair);
   std::vector<gate::metric> candidates_for_comparison() const;
   void begin_session(const report::recorded_run& baseline, const report::recorded_run& candidate);
   void take_pair();
   void take_run();
   std::string place_text(std::size_t pair) const;
-  report::recorded_run run(const used_side& side);
+  report::recorded_run run(const used_side& side, std::uint64_t attempt);
   std::string flaw_of(const report::recorded_run& run, const used_side& side) const;
   std::optional<report::recorded_run> valid_run(const used_side& side);
   void judge_limits(const report::recorded_run& candidate);
@@ -61,7 +65,8 @@ class gate_bench {
   gate::outcome conclude(double took_s) const;
 
   gate_plan plan_;
-  std::map<std::string, resolved_target> targets_;  // keyed by the user's spelling
+  runner& runner_;
+  bool replays_ = false;  // the current pair comes from the folder of --resume
   used_side baseline_;
   used_side candidate_;
   bool elsewhere_ = false;  // the stored runs are from another machine

@@ -121,8 +121,8 @@ gate_side read_side(gate_side common, const std::string& name,
   return side;
 }
 
-std::string side_text(const gate_side& side, const named_job& job, const resolved_target& where) {
-  const std::string lock = job.job.lock.empty() ? "default lock" : job.job.lock;
+std::string side_text(const gate_side& side, const std::string& lock,
+                      const resolved_target& where) {
   std::string rest;
   for (const std::string& word : words_of(side.own)) {
     if (!word.starts_with("lock=")) rest += fmt::format(", {}", word);

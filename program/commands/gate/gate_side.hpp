@@ -33,7 +33,7 @@ gate_side read_side(gate_side common, const std::string& name,
                     const std::vector<std::string>& given);
 
 // "redis/lua on redis://127.0.0.1:6379, hold=1ms": for display, without passwords.
-std::string side_text(const gate_side& side, const named_job& job, const resolved_target& where);
+std::string side_text(const gate_side& side, const std::string& lock, const resolved_target& where);
 
 // The program of a side without `with=`.
 inline constexpr const char* this_lockmark = "/proc/self/exe";

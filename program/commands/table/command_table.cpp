@@ -2,34 +2,21 @@
 #include <memory>
 
 #include "program/commands/table/table_maker.hpp"
-#include "program/console/declare.hpp"
-#include "program/runner/agents.hpp"
-#include "program/runner/client_option.hpp"
-#include "program/runner/jobs.hpp"
-#include "program/runner/traces.hpp"
+#include "program/options/declare.hpp"
+#include "program/options/groups.hpp"
 
 namespace lockmark::cli {
 namespace {
 
 void declare_table_outputs(CLI::App& app, table_options& g) {
-  declare_format(app, g.format, "output format", {"text", "md", "json", "csv"});
-  app.add_option("--lang", g.language, "language of headings and notes, English or Chinese")
-      ->check(CLI::IsMember({"en", "zh"}))
-      ->capture_default_str();
+  declare_table_view(app, g.language, g.wide);
   app.add_option("--order", g.order,
                  "row order: speed puts the fastest lock first, and article groups locks by "
                  "backend (default: speed, or article with --full and --preset)")
       ->check(CLI::IsMember({"speed", "article"}));
-  declare(app, "--out", g.out, "DIR",
-          "folder for the table files (Markdown, CSV and JSON), report.html and the run folders");
-  declare(app, "--resume", g.resume, "DIR", "resume the interrupted table in this folder");
   app.add_flag("--again", g.again,
                "with --resume, also repeat the runs in which the hypervisor took too much CPU time")
       ->needs(app.get_option("--resume"));
-  declare(app, "--junit", g.junit, "FILE", "also write the verdicts to this file as JUnit XML");
-  app.add_flag("--wide", g.wide,
-               "print all metrics of each scenario, even if they do not fit the terminal");
-  app.add_flag("--quiet", g.quiet, "suppress progress messages");
 }
 
 void declare_table_depth(CLI::App& app, table_options& g) {
@@ -51,7 +38,7 @@ void declare_table_depth(CLI::App& app, table_options& g) {
                  "hold=1ms,5ms or rtt=0s,1ms")
       ->type_name("KEY=A,B,C")
       ->excludes(full, preset);
-  app.add_option("--repeats", g.repeats,
+  app.add_option("--repeats,--repeat", g.repeats,
                  "number of runs per row (default: 3, or 5 with --scenarios, or 1 with --preset)")
       ->type_name("N")
       ->check(CLI::Range(1, 1000));
@@ -59,15 +46,14 @@ void declare_table_depth(CLI::App& app, table_options& g) {
 
 // Fills in the options that depend on others.
 void complete_options(table_options& g) {
-  if (!g.resume.empty()) g.out = g.resume;
+  g.chosen_clients = read_clients(g.clients);
   if (g.order.empty()) g.order = g.full || !g.preset.empty() ? "article" : "speed";
   if (!g.load.trace.empty() && g.scenarios.empty()) g.scenarios = {replay_job};
   if (g.scenarios.size() > 1 && g.layout() != report::layout::by_scenario) {
     throw usage_error("--scenarios: give only one scenario with --sweep or --preset");
   }
   if (g.sweep_text.empty()) return;
-  const std::string scenario = scenarios_of(g).front();
-  g.sweep = read_sweep(g.sweep_text, scenario, user_settings(g, scenario));
+  g.sweep = read_sweep(g.sweep_text, g.job(scenarios_of(g).front()), g);
 }
 
 }  // namespace
@@ -75,10 +61,6 @@ void complete_options(table_options& g) {
 command_action table_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<table_options>();
   declare_table_depth(app, *g);
-  declare(app, "--locks", g->locks, "LOCK",
-          "test only the locks that match these glob patterns, such as 'redis/*'");
-  const auto client = std::make_shared<std::string>();
-  declare_client(app, *client);
   declare(app, "--topologies", g->topologies, "TOPOLOGY",
           "use only the topologies that match these glob patterns");
   app.add_option("--scenarios", g->scenarios,
@@ -86,16 +68,13 @@ command_action table_command(CLI::App& app, const context& c) {
                  "(default: peak, one_client and contended in one table)")
       ->type_name("JOB")
       ->delimiter(',');
-  declare_load(app, g->load);
-  declare_set(app, g->set, "override a job key in every run (repeatable)");
-  declare_each(app, "--on", g->targets, "TARGET",
-               "test this target (a URL, local:NAME or memory:) instead of the default local "
-               "servers (repeatable)");
   declare(app, "--targets", g->targets_file, "FILE",
           "YAML file that lists the clusters to test, one 'name: URL' per line");
+  g->output = {.format = "text", .out = "runs", .junit = ""};
+  declare_load_command(
+      app, *g, how_many::several,
+      "folder for the table files (Markdown, CSV and JSON), report.html and the run folders");
   declare_table_outputs(app, *g);
-  declare_watching(app, g->watched);
-  declare_agents(app, g->agents);
   app.footer(
       "Exit status (the first that applies to any row):\n"
       "  1  a lock had a safety violation or was STUCK\n"
@@ -104,26 +83,16 @@ command_action table_command(CLI::App& app, const context& c) {
       "  0  success\n\n"
       "Examples:\n"
       "  lockmark table\n"
+      "  lockmark table --on local:redis --locks redis/lua --client my_lock.py --client redisson\n"
       "  lockmark table --on local:redis --sweep clients=4,16,64\n"
       "  lockmark table --on redis://10.0.0.1 --locks 'redis/*' --scenarios contended");
-  return [c, g, client] {
-    interrupts();
-    select_client(*client, g->locks, g->set);
-    complete_options(*g);
-    table_maker(c, *g, nullptr, nullptr).check_jobs();  // before waiting for agents
-    if (!g->load.trace.empty()) recording_of(g->load.trace);
-    const auto exporter = start_watching(g->watched);
-    const auto from = gather_agents(g->agents, g->quiet);
-    table_maker table(c, *g, exporter.get(), from.get());
-    try {
-      const int status = table.make();
-      end_watching(exporter.get());
-      return status;
-    } catch (const std::exception& e) {
-      table.tell_why_not(e.what());
-      throw;
-    }
-  };
+  return checked_action(app, *g, [c, g] {
+    runner runs(c, *g, "table", g->output.out);
+    return runs.conduct("", "lockmark table", [&] {
+      complete_options(*g);
+      return table_maker(c, *g, runs).make();
+    });
+  });
 }
 
 }  // namespace lockmark::cli

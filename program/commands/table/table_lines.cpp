@@ -9,8 +9,8 @@
 #include "drivers/connection_string.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/config/target.hpp"
+#include "program/commands/table/table_record.hpp"
 #include "program/commands/table/targets_file.hpp"
-#include "program/runner/jobs.hpp"
 #include "program/runner/resolved_target.hpp"
 
 namespace lockmark::cli {
@@ -70,6 +70,7 @@ constexpr std::array variants{
 
 bool wanted(const table_options& g, const lock_kind& lock) {
   if (!g.locks.empty()) return matches_any(g.locks, lock.name);
+  if (!g.clients.empty()) return false;
   if (!g.preset.empty()) return std::ranges::count(preset_locks, lock.name) > 0;
   if (!g.full) return std::ranges::count(usual_locks, lock.name) > 0;
   return lock.name != "exec/lock" && backend_of(lock.name) != "memory" &&
@@ -84,6 +85,25 @@ bool wanted(const table_options& g, const std::string& topology) {
   if (!g.preset.empty()) return std::ranges::count(preset_topologies, topology) > 0;
   if (g.full) return !topology.ends_with("-tls");
   return topology.find('-') == std::string::npos || topology == redlock_topology;
+}
+
+// One line for each lock and client that runs on this form of target, without a scenario.
+std::vector<table_line> locks_on(const catalogue& known, const table_options& g,
+                                 std::string_view form) {
+  std::vector<table_line> all;
+  for (const lock_kind& lock : known.locks()) {
+    const auto selects = [&lock](const chosen_client& c) { return c.name == lock.name.substr(5); };
+    const bool is_client = backend_of(lock.name) == "exec" &&
+                           (std::ranges::any_of(g.chosen_clients, selects) ||
+                            (lock.name == "exec/lock" && !g.chosen_clients.empty()));
+    if (wanted(g, lock) && !is_client) all.push_back({.lock = &lock, .scenario = "", .option = ""});
+  }
+  for (const chosen_client& client : g.chosen_clients) {
+    all.push_back(
+        {.lock = &known.lock(client.lock), .scenario = "", .option = "", .client = &client});
+  }
+  std::erase_if(all, [form](const table_line& l) { return !runs_on(*l.lock, form); });
+  return all;
 }
 
 // One whose death the others have to wait for.
@@ -130,8 +150,9 @@ std::vector<std::string> lengths_of(const table_line& l) {
 report::layout table_options::layout() const {
   if (!preset.empty()) return report::layout::topologies;
   if (!sweep_text.empty()) return report::layout::sweep;
-  // Other clients or keys would contradict the headings of the overview.
-  const bool reshapes_jobs = !load.clients.empty() || !load.keys.empty() ||
+  // Other clients, keys or rates would contradict the headings of the overview.
+  const bool reshapes_jobs = !load.clients.empty() || !load.keys.empty() || !load.rate.empty() ||
+                             !load.stages.empty() ||
                              std::ranges::any_of(set, [](const std::string& s) {
                                return s.starts_with("keys=") || s.starts_with("load.clients=") ||
                                       s.starts_with("load.instances=");
@@ -144,6 +165,15 @@ std::uint64_t table_options::runs_a_row() const {
   if (repeats > 0) return repeats;
   if (!preset.empty()) return 1;
   return scenarios.empty() || full || !sweep_text.empty() ? 3 : 5;
+}
+
+const job_template& table_options::job(const std::string& scenario) const {
+  return jobs_.try_emplace(scenario, scenario).first->second;
+}
+
+std::string table_line::lock_name() const {
+  if (client != nullptr) return client->name;
+  return fmt::format("{}{}{}", lock->name, option.empty() ? "" : " ", option);
 }
 
 std::string table_line::title() const {
@@ -192,31 +222,27 @@ std::vector<std::string> scenarios_of(const table_options& g) {
   return {report::peak_scenario, report::latency_scenario, report::hot_key_scenario};
 }
 
-std::vector<std::string> user_settings(const table_options& g, const std::string& scenario) {
-  std::vector<std::string> set{"stop.duration=1s"};  // a job may leave its length to the table
-  const auto load = settings_for(scenario, g.load);
-  set.insert(set.end(), load.begin(), load.end());
-  set.insert(set.end(), g.set.begin(), g.set.end());
-  return set;
+config::job user_job(const table_options& g, const std::string& scenario) {
+  // A job may leave its length to the table.
+  return g.job(scenario).resolve(g, {.defaults = {"stop.duration=1s"}});
 }
 
 std::vector<table_line> lines_on(const catalogue& known, const table_options& g,
                                  std::string_view form) {
   std::vector<table_line> lines;
   for (const std::string& scenario : scenarios_of(g)) {
-    const config::job job = find_job(scenario, {"stop.duration=1s"}).job;
-    for (const lock_kind& lock : known.locks()) {
-      if (!runs_on(lock, form) || !wanted(g, lock)) continue;
-      if (job.read_share > 0 && lock.readers.empty()) continue;
+    const config::job& job = g.job(scenario).draft();
+    for (table_line line : locks_on(known, g, form)) {
+      const lock_kind& lock = *line.lock;
+      line.scenario = scenario;
+      // An adapter's handshake decides whether it has a read lock.
+      if (job.read_share > 0 && lock.readers.empty() && !lock.takes_any_option) continue;
       if (!job.faults.empty() && !has_a_holder(lock)) continue;
       const bool chose_servers =
           g.full || !g.targets.empty() || !g.targets_file.empty() || !g.topologies.empty();
       if (!chose_servers && form == redlock_topology && runs_on(lock, "redis")) continue;
-      if (g.sweep.points.empty())
-        lines.push_back({.lock = &lock, .scenario = scenario, .option = ""});
-      for (const sweep_point& point : g.sweep.points) {
-        lines.push_back({.lock = &lock, .scenario = scenario, .option = "", .point = &point});
-      }
+      if (g.sweep.points.empty()) lines.push_back(line);
+      for (const sweep_point& point : g.sweep.points) lines.emplace_back(line).point = &point;
       for (const variant& v : variants) {
         if (g.full && v.lock == lock.name)
           lines.push_back({&lock, scenario, std::string(v.option)});
@@ -252,7 +278,7 @@ std::vector<table_line> lines_of(const catalogue& known, const table_options& g,
   return lines;
 }
 
-std::vector<std::string> settings_of(const table_options& g, const table_line& l,
+std::vector<std::string> defaults_of(const table_options& g, const table_line& l,
                                      std::string_view form, double per_s) {
   std::vector<std::string> set;
   if (g.scenarios.empty() && g.preset.empty()) set = lengths_of(l);
@@ -269,11 +295,21 @@ std::vector<std::string> settings_of(const table_options& g, const table_line& l
     set.insert(set.end(), {"load.loop=poisson", fmt::format("load.rate={:.3f}/s", l.load * per_s)});
   }
   if (has_participants(g, l, form)) set.emplace_back("participants=4");
-  const auto load = settings_for(std::string(l.scenario), g.load);
-  set.insert(set.end(), load.begin(), load.end());
-  set.insert(set.end(), g.set.begin(), g.set.end());
-  if (l.point != nullptr) set.insert(set.end(), l.point->settings.begin(), l.point->settings.end());
   return set;
+}
+
+config::job job_of(const table_options& g, const table_line& l, std::string_view form, double per_s,
+                   std::uint64_t repetition, std::vector<std::string> more_defaults) {
+  job_changes changes{.defaults = std::move(more_defaults), .repetition = repetition};
+  const auto add = [&changes](const std::vector<std::string>& more) {
+    changes.defaults.insert(changes.defaults.end(), more.begin(), more.end());
+  };
+  add({fmt::format("lock={}", l.lock->name)});
+  if (l.client != nullptr) add(l.client->options);
+  if (!l.option.empty()) add({"options." + l.option});
+  add(defaults_of(g, l, form, per_s));
+  if (l.point != nullptr) changes.overrides = l.point->settings;
+  return g.job(l.scenario).resolve(g, changes);
 }
 
 }  // namespace lockmark::cli

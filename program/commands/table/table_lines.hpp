@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <span>
 #include <string>
 #include <string_view>
@@ -9,44 +10,35 @@
 
 #include "harness/report/comparison/comparison.hpp"
 #include "program/commands/table/table_sweep.hpp"
-#include "program/runner/agents.hpp"
 #include "program/runner/catalogue.hpp"
-#include "program/runner/short_options.hpp"
-#include "program/runner/watching.hpp"
+#include "program/runner/client_option.hpp"
+#include "program/runner/job_template.hpp"
 
 namespace lockmark::cli {
 
-// Each row of `--preset topologies` has at least so many samples, if its time allows.
-inline constexpr std::uint64_t preset_samples = 10'000;
-
-struct table_options {
+struct table_options : command_options {
   bool quick = false;
   bool full = false;
   std::string preset;  // "topologies" or empty
   std::string sweep_text;
-  table_sweep sweep;                    // read from `sweep_text`
-  std::uint64_t repeats = 0;            // 0: as the depth has it
-  std::vector<std::string> locks;       // empty: the usual ones, or with --full all
-  std::vector<std::string> topologies;  // empty: those of the chosen depth
-  std::vector<std::string> scenarios;   // empty: those of the chosen depth
-  short_options load;
-  std::vector<std::string> set;
-  std::vector<std::string> targets;  // of --on
+  table_sweep sweep;                          // read from `sweep_text`
+  std::uint64_t repeats = 0;                  // 0: as the depth has it
+  std::vector<std::string> topologies;        // empty: those of the chosen depth
+  std::vector<std::string> scenarios;         // empty: those of the chosen depth
+  std::vector<chosen_client> chosen_clients;  // read from `clients`
   std::string targets_file;
-  std::string format = "text";
-  std::string out = "runs";
   std::string language = "en";
   std::string order;
-  std::string junit;
-  std::string resume;
   bool again = false;  // with `resume`: also the runs that the hypervisor disturbed
-  bool quiet = false;
   bool wide = false;
-  watching watched;
-  agent_options agents;
 
   report::layout layout() const;
   std::uint64_t runs_a_row() const;
+  // Reads the scenario's job when it is first needed. Throws usage_error and config_error.
+  const job_template& job(const std::string& scenario) const;
+
+ private:
+  mutable std::map<std::string, job_template> jobs_;
 };
 
 struct named_target {
@@ -63,18 +55,21 @@ struct table_line {
   // Of what the lock did in this scenario, a closed loop: random arrivals ask for as much. 0: the
   // scenario as it is.
   double load = 0;
-  const sweep_point* point = nullptr;  // null without --sweep
+  const sweep_point* point = nullptr;     // null without --sweep
+  const chosen_client* client = nullptr;  // null for a lock that --client did not select
 
   // "uncontended_60"; "holder_killed" of faults/holder_killed
   std::string title() const;
+  // "redis/lua watchdog=true", or the client as the user wrote it.
+  std::string lock_name() const;
 };
 
 // Throws usage_error if there are none, or a target cannot be read.
 std::vector<named_target> read_targets(const table_options& g);
 std::vector<std::string> scenarios_of(const table_options& g);
 
-// What the short options and --set change in a scenario.
-std::vector<std::string> user_settings(const table_options& g, const std::string& scenario);
+// A scenario with the user's options, but without those of a row.
+config::job user_job(const table_options& g, const std::string& scenario);
 
 // Those of locks that run on targets of this form. A row that needs another row's figures is
 // behind it.
@@ -87,9 +82,13 @@ std::vector<table_line> lines_of(const catalogue& known, const table_options& g,
                                  std::span<const named_target> targets, const named_target& target,
                                  std::string_view form);
 
-// Its settings beside the lock's. `per_s`: what the lock did in the row's scenario; only for a row
-// with a load.
-std::vector<std::string> settings_of(const table_options& g, const table_line& l,
+// What the table sets in a row's job beside the lock, unless the user's options say otherwise.
+// `per_s`: what the lock did in the row's scenario; only for a row with a load.
+std::vector<std::string> defaults_of(const table_options& g, const table_line& l,
                                      std::string_view form, double per_s);
+// The job of one run of a row. `more_defaults` precede those above. Throws usage_error and
+// config_error.
+config::job job_of(const table_options& g, const table_line& l, std::string_view form, double per_s,
+                   std::uint64_t repetition = 0, std::vector<std::string> more_defaults = {});
 
 }  // namespace lockmark::cli

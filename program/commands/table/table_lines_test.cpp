@@ -42,10 +42,10 @@ TEST(table_lines, ask_for_a_share_of_what_the_lock_can_do) {
   g.full = true;
   const table_line l{
       .lock = &known.lock("redis/lua"), .scenario = "uncontended", .option = "", .load = 0.6};
-  EXPECT_THAT(settings_of(g, l, "redis", 1000),
+  EXPECT_THAT(defaults_of(g, l, "redis", 1000),
               testing::AllOf(Contains("load.loop=poisson"), Contains("load.rate=600.000/s")));
   g.set = {"load.loop=open"};
-  EXPECT_EQ(settings_of(g, l, "redis", 1000).back(), "load.loop=open")
+  EXPECT_EQ(job_of(g, l, "redis", 1000).loop, config::loop_kind::open)
       << "users have the last word";
 }
 
@@ -57,18 +57,36 @@ TEST(table_lines, take_short_options_over_their_own_settings_and_set_over_both) 
   g.set = {"load.clients=9"};
   const table_line l{
       .lock = &known.lock("redis/lua"), .scenario = "contended", .option = "", .load = 0};
-  const std::vector<std::string> set = settings_of(g, l, "redis", 0);
-  const auto last = [&set](std::string_view key) {
-    std::string found;
-    for (const std::string& each : set) {
-      if (each.starts_with(key)) found = each;
-    }
-    return found;
-  };
-  EXPECT_EQ(last("stop.at_most="), "stop.at_most=2s");
-  EXPECT_EQ(last("stop.samples="), "stop.samples=0");
-  EXPECT_EQ(last("load.instances="), "load.instances=3");
-  EXPECT_EQ(last("load.clients="), "load.clients=9");
+  const config::job job = job_of(g, l, "redis", 0);
+  EXPECT_EQ(job.stop_at_most, std::chrono::seconds{2});
+  EXPECT_EQ(job.stop_samples, 0U);
+  EXPECT_EQ(job.instances, 3U);
+  EXPECT_EQ(job.participants, 3U) << "the table's four processes would exceed the instances";
+  EXPECT_EQ(job.clients, 9U);
+}
+
+TEST(table_lines, have_one_row_for_each_client_beside_the_named_locks) {
+  const catalogue known;
+  table_options g;
+  g.scenarios = {"contended"};
+  g.clients = {"a.py", "b.py"};
+  g.chosen_clients = {{"a.py", "exec/lock", {"options.client=a.py"}},
+                      {"b.py", "exec/lock", {"options.client=b.py"}}};
+  EXPECT_EQ(joined(lines_on(known, g, "redis"), &table_line::lock_name), "a.py, b.py");
+  g.locks = {"redis/lua"};
+  const auto lines = lines_on(known, g, "redis");
+  EXPECT_EQ(joined(lines, &table_line::lock_name), "redis/lua, a.py, b.py");
+  EXPECT_TRUE(job_of(g, lines.at(0), "redis", 0).options.empty());
+  EXPECT_EQ(job_of(g, lines.at(2), "redis", 0).options.at("client"), "b.py");
+}
+
+TEST(table_lines, give_each_repetition_the_next_seed) {
+  const catalogue known;
+  table_options g;
+  const table_line l{.lock = &known.lock("redis/lua"), .scenario = "contended", .option = ""};
+  EXPECT_EQ(job_of(g, l, "redis", 0, 2).seed, 3U);
+  g.load.seed = "40";
+  EXPECT_EQ(job_of(g, l, "redis", 0, 2).seed, 42U);
 }
 
 // A dead holder is missed where others wait for it.
@@ -115,7 +133,7 @@ TEST(table_lines, of_a_full_table_are_as_short_as_a_p99_allows) {
   table_options g;
   g.full = true;
   for (const table_line& l : lines_on(known, g, "redis")) {
-    const std::vector<std::string> set = settings_of(g, l, "redis", 1000);
+    const std::vector<std::string> set = defaults_of(g, l, "redis", 1000);
     if (l.title() == "holder_killed") {
       EXPECT_THAT(set, testing::ElementsAre("stop.duration=6s", "wait=7s"));
     } else {
@@ -125,7 +143,7 @@ TEST(table_lines, of_a_full_table_are_as_short_as_a_p99_allows) {
   g.scenarios = {"contended"};
   const table_line l{
       .lock = &known.lock("redis/lua"), .scenario = "contended", .option = "", .load = 0};
-  EXPECT_THAT(settings_of(g, l, "redis", 0), testing::ElementsAre("participants=4"))
+  EXPECT_THAT(defaults_of(g, l, "redis", 0), testing::ElementsAre("participants=4"))
       << "a job that is asked for is run as it is";
 }
 
@@ -193,11 +211,12 @@ TEST(table_lines, keep_a_named_target_with_a_hyphen) {
 }
 
 TEST(table_sweep, splits_only_at_commas_outside_parentheses) {
-  const table_sweep sweep = read_sweep("hold=uniform(1ms, 2ms), 5ms", "contended", {});
+  const table_sweep sweep =
+      read_sweep("hold=uniform(1ms, 2ms), 5ms", job_template("contended"), {});
   ASSERT_EQ(sweep.points.size(), 2U);
   EXPECT_THAT(sweep.points[0].settings, testing::ElementsAre("hold=uniform(1ms, 2ms)"));
   EXPECT_EQ(sweep.points[1].value, "5ms");
-  EXPECT_THAT(read_sweep("clients=6", "contended", {}).points.at(0).settings,
+  EXPECT_THAT(read_sweep("clients=6", job_template("contended"), {}).points.at(0).settings,
               testing::ElementsAre("load.instances=3", "load.clients=2"));
 }
 
@@ -210,10 +229,10 @@ TEST(table_sweep, reads_back_any_list_and_refuses_a_damaged_one) {
       if (random.below(2) == 0) values.back() = "uniform(0s," + values.back() + ")";
     }
     std::string text = "hold=" + joined(values, {}, ",");
-    EXPECT_EQ(joined(read_sweep(text, "contended", {}).points, &sweep_point::value),
+    EXPECT_EQ(joined(read_sweep(text, job_template("contended"), {}).points, &sweep_point::value),
               joined(values));
     text.insert(random.below(text.size() + 1), random.below(2) == 0 ? ",," : "?");
-    EXPECT_THROW(read_sweep(text, "contended", {}), usage_error) << text;
+    EXPECT_THROW(read_sweep(text, job_template("contended"), {}), usage_error) << text;
   }
 }
 
@@ -223,7 +242,7 @@ TEST(table_lines, of_a_quick_table_are_closed_loops_of_the_usual_locks) {
   EXPECT_EQ(lines.size(), 12U);  // four locks, three scenarios
   for (const table_line& l : lines) {
     EXPECT_EQ(l.load, 0);
-    const std::vector<std::string> set = settings_of({}, l, "redis", 0);
+    const std::vector<std::string> set = defaults_of({}, l, "redis", 0);
     EXPECT_THAT(set, Not(Contains("load.loop=poisson")));
     // A p99 needs 368.
     EXPECT_THAT(set, Contains("stop.samples=380"));

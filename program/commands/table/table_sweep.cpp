@@ -29,12 +29,12 @@ std::vector<std::string> split_sweep_values(std::string_view list) {
 }
 
 std::vector<std::string> settings_at(const std::string& key, const std::string& value,
-                                     const std::string& job) {
+                                     const job_template& job) {
   short_options given;
   if (key == "clients") given.clients = value;
   if (key == "rate") given.rate = value;
   if (given == short_options{}) return {key + "=" + value};
-  return settings_for(job, given);
+  return settings_of(given, job.draft());
 }
 
 void check_sweep_key(const std::string& key) {
@@ -46,8 +46,8 @@ void check_sweep_key(const std::string& key) {
 
 }  // namespace
 
-table_sweep read_sweep(const std::string& text, const std::string& job,
-                       const std::vector<std::string>& settings) {
+table_sweep read_sweep(const std::string& text, const job_template& job,
+                       const command_options& given) {
   const std::size_t equals = text.find('=');
   const std::vector<std::string> values =
       split_sweep_values(equals == std::string::npos ? "" : text.substr(equals + 1));
@@ -68,10 +68,8 @@ table_sweep read_sweep(const std::string& text, const std::string& job,
     if (shown != value) shown += fmt::format(" ({})", sweep.points.size() + 1);
     try {
       sweep.points.push_back({shown, settings_at(sweep.key, value, job)});
-      std::vector<std::string> all = settings;
-      all.insert(all.end(), sweep.points.back().settings.begin(),
-                 sweep.points.back().settings.end());
-      find_job(job, all);
+      job.resolve(given,
+                  {.defaults = {"stop.duration=1s"}, .overrides = sweep.points.back().settings});
     } catch (const std::runtime_error& e) {
       throw usage_error("--sweep {}: {}", redacted, e.what());
     }

@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "program/runner/job_template.hpp"
+
 namespace lockmark::cli {
 
 struct sweep_point {
@@ -17,9 +19,9 @@ struct table_sweep {
 };
 
 // KEY is a job key, `clients` for the total number of clients, or `rate`. Commas in parentheses
-// belong to a value. `settings` are the other overrides of the job, which a point must fit. Throws
-// usage_error and config_error.
-table_sweep read_sweep(const std::string& text, const std::string& job,
-                       const std::vector<std::string>& settings);
+// belong to a value. Each point must fit the job with the other options. Throws usage_error and
+// config_error.
+table_sweep read_sweep(const std::string& text, const job_template& job,
+                       const command_options& given);
 
 }  // namespace lockmark::cli

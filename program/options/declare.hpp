@@ -1,4 +1,4 @@
-// Options that several commands declare in the same way.
+// Helpers that declare one option.
 #pragma once
 
 #include <CLI/CLI.hpp>
@@ -21,21 +21,10 @@ inline void declare_each(CLI::App& app, const std::string& name, std::vector<std
   app.add_option(name, to, help)->type_name(type)->take_all()->allow_extra_args(false);
 }
 
-// --set KEY=VALUE, for keys of a job.
-inline void declare_set(CLI::App& app, std::vector<std::string>& to, const std::string& help) {
-  declare_each(app, "--set", to, "KEY=VALUE", help);
-}
-
 // --format, one of `all`; the default is what `to` holds.
 inline void declare_format(CLI::App& app, std::string& to, const std::string& help,
                            const std::vector<std::string>& all) {
   app.add_option("--format", to, help)->check(CLI::IsMember(all))->capture_default_str();
-}
-
-// --format of a page that is read on a terminal and kept in files.
-inline void declare_page_format(CLI::App& app, std::string& to) {
-  app.add_option("--format", to, "output format (default: text on a terminal, otherwise md)")
-      ->check(CLI::IsMember({"text", "md", "json"}));
 }
 
 }  // namespace lockmark::cli

@@ -1,4 +1,4 @@
-#include "program/commands/table/table_progress.hpp"
+#include "program/runner/series_progress.hpp"
 
 #include <fmt/format.h>
 
@@ -7,15 +7,15 @@
 
 namespace lockmark::cli {
 
-table_progress::table_progress(bool quiet)
+series_progress::series_progress(bool quiet)
     : display_("table", quiet), is_log_(!quiet && !screen_of(stderr).in_place) {}
 
-void table_progress::count_run(bool was_measured) {
+void series_progress::count_run(bool was_measured) {
   ++runs_done_;
   if (was_measured) ++runs_measured_;
 }
 
-void table_progress::show(const std::string& activity, double fraction) {
+void series_progress::show(const std::string& activity, double fraction) {
   constexpr std::size_t bar_width = 20;
   constexpr std::uint64_t runs_before_estimate = 3;
   const auto all = static_cast<double>(std::max(runs_in_all_, runs_done_ + 1));
@@ -32,7 +32,7 @@ void table_progress::show(const std::string& activity, double fraction) {
                                 printable(activity)));
 }
 
-void table_progress::log(const std::string& line) const {
+void series_progress::log(const std::string& line) const {
   if (is_log_) fmt::print(stderr, "{}\n", printable(line));
 }
 

@@ -1,4 +1,4 @@
-// The progress of a table on standard error: one bar on a terminal, or one line per lock in a log.
+// The progress of a series of runs on standard error: one bar on a terminal, or lines in a log.
 #pragma once
 
 #include <cstdint>
@@ -8,9 +8,9 @@
 
 namespace lockmark::cli {
 
-class table_progress {
+class series_progress {
  public:
-  explicit table_progress(bool quiet);
+  explicit series_progress(bool quiet);
 
   void set_runs_in_all(std::uint64_t runs) { runs_in_all_ = runs; }
   // `was_measured` is false for a run that was resumed or skipped, and so took no time.

@@ -1,0 +1,168 @@
+#include <fmt/core.h>
+
+#include <filesystem>
+#include <memory>
+#include <nlohmann/json.hpp>
+#include <sstream>
+
+#include "harness/base/errors.hpp"
+#include "harness/base/input_file.hpp"
+#include "harness/gate/trend.hpp"
+#include "harness/report/html/page.hpp"
+#include "harness/report/junit.hpp"
+#include "harness/report/run_text.hpp"
+#include "harness/report/table/table.hpp"
+#include "program/commands/report/saved_result.hpp"
+#include "program/commands/run_summary.hpp"
+#include "program/commands/table/saved_table.hpp"
+#include "program/console/output_file.hpp"
+#include "program/console/terminal.hpp"
+#include "program/options/declare.hpp"
+#include "program/options/groups.hpp"
+#include "program/runner/row_labels.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+struct report_options {
+  std::vector<std::string> runs;
+  std::string format = "text";
+  bool timeline = false;
+  bool verbose = false;
+  result_view view;
+  std::string language = "en";
+  std::string out;
+  std::string junit;
+};
+
+// Empty unless the only argument is a file of `gate --history`.
+std::vector<gate::history_record> history_in(const report_options& g) {
+  if (g.runs.size() != 1 || !std::filesystem::is_regular_file(g.runs[0])) return {};
+  const std::string text = read_input_file(g.runs[0], max_result_bytes);
+  auto history = gate::parse_history(text);
+  std::istringstream lines(history.empty() ? "" : text);
+  std::size_t number = 1;
+  for (std::string line; std::getline(lines, line); ++number) {
+    if (line.find_first_not_of(" \t\r") == line.npos || !gate::parse_history(line).empty())
+      continue;
+    fmt::print(stderr, "lockmark: {}:{}: skipped, because it is not a gate record\n", g.runs[0],
+               number);
+  }
+  return history;
+}
+
+// Two tables are compared. Other results cannot be combined.
+std::string report_of_results(const context& c, const report_options& g,
+                              const std::vector<saved_result>& results) {
+  const auto is_table = [](const saved_result& r) { return r.command == "table"; };
+  if (g.format == "faults" && results.front().command != "faults") {
+    throw usage_error("--format faults applies only to the runs of fault scenarios");
+  }
+  const std::string format = g.format == "faults" ? "md" : g.format;
+  if (results.size() == 1) return rendered(open_result(c, results.front(), g.view), format);
+  if (results.size() != 2 || !std::ranges::all_of(results, is_table)) {
+    throw usage_error("give one result folder, two table folders to compare, or run folders");
+  }
+  const auto table_in = [](const saved_result& r) {
+    return read_table(r.file.parent_path()).comparison();
+  };
+  return rendered(report::side_by_side(table_in(results[0]), g.runs[0], table_in(results[1]),
+                                       g.runs[1], g.view.in),
+                  format);
+}
+
+std::string report_of_runs(const context& c, const report_options& g,
+                           const std::vector<std::filesystem::path>& paths) {
+  if (g.format == "html") return report::html::page(paths);
+  std::vector<report::recorded_run> runs;
+  for (const std::filesystem::path& path : paths) runs.push_back(report::read_run(path));
+  if (g.format == "faults") return rendered(fault_result(runs, {}, {}), "md");
+  if (runs.size() == 1) return run_report(c, runs[0], paths[0], g.format, g.verbose);
+
+  std::vector<report::row> rows;
+  for (const auto& r : runs) rows.push_back(with_backend_labels(report::row_of(r)));
+  report::output result =
+      report::output_of_runs(report::ranked(std::move(rows)), g.view.in, g.view.wide);
+  result.cases.clear();
+  for (const auto& r : runs) result.cases.push_back(report::test_case_of(r));
+  return rendered(result, g.format);
+}
+
+std::string report_text(const context& c, const report_options& g) {
+  if (g.timeline) {
+    if (g.format == "csv" && g.runs.size() == 1) return report::timeline_csv(g.runs[0]);
+    throw usage_error("--timeline requires --format csv and exactly one run");
+  }
+  if (const auto history = history_in(g); !history.empty()) {
+    if (g.format != "junit" && g.format != "faults") {
+      return rendered(gate::output_of(history), g.format);
+    }
+    throw usage_error(
+        "--format {} does not apply to a gate history; use text, md, csv, json or html", g.format);
+  }
+  std::vector<saved_result> results;
+  std::vector<std::filesystem::path> runs;
+  for (const std::string& path : g.runs) {
+    if (auto result = find_result(path)) {
+      results.push_back(std::move(*result));
+    } else {
+      std::ranges::copy(runs_in(path), std::back_inserter(runs));
+    }
+  }
+  if (!results.empty() && !runs.empty()) {
+    throw usage_error("{} is the result of lockmark {}, which cannot be combined with run folders",
+                      results.front().file.string(), results.front().command);
+  }
+  // `lockmark report DIR/*/` shows the table in DIR. The data formats keep one row for each run.
+  if (runs.size() > 1 && (g.format == "text" || g.format == "md")) {
+    if (auto table = table_of_runs(runs)) results = {std::move(*table)};
+  }
+  return results.empty() ? report_of_runs(c, g, runs) : report_of_results(c, g, results);
+}
+
+int write_report(const context& c, report_options g) {
+  g.view.in = g.language == "zh" ? language::chinese : language::english;
+  g.view.verbose = g.verbose;
+  const output_file out("--out", g.out);
+  const output_file junit("--junit", g.junit);
+  const std::string text = report_text(c, g);
+  g.format = "junit";
+  if (junit) junit.write(report_text(c, g));
+  if (out) {
+    out.write(text);
+  } else {
+    print_result(text);
+  }
+  return 0;
+}
+
+}  // namespace
+
+command_action report_command(CLI::App& app, const context& c) {
+  const auto g = std::make_shared<report_options>();
+  app.add_option("runs", g->runs,
+                 "the folder of any command, two table folders to compare, several run folders, or "
+                 "a gate history file")
+      ->type_name("RUN")
+      ->required();
+  declare_format(app, g->format,
+                 "output format; faults prints a matrix of fault scenarios and locks",
+                 {"text", "md", "json", "csv", "junit", "html", "faults"});
+  app.add_flag("--timeline", g->timeline,
+               "print the metrics of one run over time (requires --format csv)");
+  declare_verbose(app, g->verbose);
+  declare_table_view(app, g->language, g->view.wide);
+  declare(app, "--out", g->out, "FILE", "write the report to this file instead of standard output");
+  declare(app, "--junit", g->junit, "FILE", "also write the verdicts to this file as JUnit XML");
+  app.footer(
+      "A report only reads files. It starts no server and runs no command.\n\n"
+      "Exit status:\n"
+      "  0  the report was written, whatever its verdict\n"
+      "  2  usage error, or a file could not be read or written\n\n"
+      "Examples:\n"
+      "  lockmark report runs/capacity --format html --out capacity.html\n"
+      "  lockmark report runs/before runs/after");
+  return [c, g] { return write_report(c, *g); };
+}
+
+}  // namespace lockmark::cli

@@ -1,0 +1,2 @@
+lockmark_library(lm_options SOURCES combinations.cpp groups.cpp resume.cpp similar_option.cpp
+  USES lm_runner CLI11::CLI11)

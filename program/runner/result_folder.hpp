@@ -1,0 +1,59 @@
+// The folder of one command: its index, its runs and its report files.
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "harness/config/job.hpp"
+#include "harness/report/read.hpp"
+#include "program/runner/options.hpp"
+#include "program/runner/result_index.hpp"
+
+namespace lockmark::cli {
+
+class result_folder {
+ public:
+  // With --resume, opens that folder instead of `path`. Creates nothing. Throws usage_error.
+  result_folder(const std::string& command, const command_options& given,
+                std::filesystem::path path);
+
+  const std::filesystem::path& path() const { return path_; }
+  result_index& index() { return index_; }
+  // The exit status of a resumed command that had already ended.
+  std::optional<int> earlier_status() const { return earlier_status_; }
+
+  // These record the command's inputs. With --resume, they throw usage_error if an input differs
+  // from the recorded one of the same name. A job includes its adapter file and its trace.
+  void record_job(const std::string& name, const config::job& job);
+  void record_target(const std::string& name, const std::string& target);
+  void record_file(const std::string& file);
+
+  // The complete runs that --resume found for this row and repetition, oldest first. Throws
+  // usage_error if one of them used another job.
+  std::vector<report::recorded_run> earlier_runs(const std::string& row, std::uint64_t repetition,
+                                                 const config::job& job) const;
+  void add_run(const std::string& row, std::uint64_t repetition, const report::recorded_run& run);
+
+  // Both print the reason and return false if the file cannot be written.
+  bool save(const std::string& name, const std::string& text) const;
+  bool save_index() const;
+
+ private:
+  void record(texts_by_name& recorded, const std::string& name, const std::string& text,
+              const std::string& what) const;
+
+  std::filesystem::path path_;
+  result_index index_;
+  std::size_t earlier_runs_ = 0;
+  std::optional<int> earlier_status_;
+};
+
+// The index of the folder that --resume names. Throws usage_error if there is none.
+result_index index_to_resume(const std::filesystem::path& folder, const std::string& command);
+
+// The value as it may be saved: unchanged, or with its secrets replaced by ***.
+std::string without_secrets(const std::string& value);
+
+}  // namespace lockmark::cli

@@ -1,0 +1,275 @@
+#include "program/runner/runner.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "deploy/inject/fault_needs.hpp"
+#include "harness/base/redact.hpp"
+#include "harness/config/redaction.hpp"
+#include "harness/report/junit.hpp"
+#include "harness/report/row.hpp"
+#include "program/console/terminal.hpp"
+#include "program/runner/next_step.hpp"
+#include "program/runner/traces.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+int exit_status_of(const report::row& r) {
+  if (r.failed()) return 1;
+  return r.valid ? 0 : 3;
+}
+
+// Violations count even if the hypervisor took CPU time from the run.
+bool was_disturbed(const report::recorded_run& run) {
+  const report::row r = report::row_of(run);
+  const auto is_steal = [](const message& m) { return m.id == "steal"; };
+  return std::ranges::any_of(r.reasons, is_steal) && !r.failed();
+}
+
+bool uses_agents(const agent_options& asked) {
+  return asked.agents > 0 || !asked.hosts.empty();
+}
+
+}  // namespace
+
+report::output with_failures(report::output result, const std::vector<failed_run>& failures) {
+  for (const failed_run& f : failures) {
+    result.cases.push_back(report::unmeasured(f.scenario, f.row, f.why));
+  }
+  return result;
+}
+
+runner::runner(const context& c, const command_options& given, const std::string& command,
+               std::filesystem::path folder)
+    : context_(c),
+      given_(given),
+      junit_("--junit", given.output.junit),
+      folder_(command, given, std::move(folder)) {
+  interrupts();
+}
+
+int runner::conduct(const std::string& suite, const std::string& name,
+                    const std::function<int()>& body) {
+  try {
+    return body();
+  } catch (const std::exception& e) {
+    clear_progress();
+    if (junit_ && !is_finished_) {
+      cases_.push_back(report::unmeasured(suite, name, without_logins(e.what())));
+      junit_.write(report::junit_xml(cases_));
+    }
+    throw;
+  }
+}
+
+void runner::check(config::job job, const std::string& target) const {
+  if (!job.trace_file.empty()) recording_of(job.trace_file);
+  resolved_target expected;
+  expected.redacted = config::redacted_argument(target);
+  expected.form = expected_form(target);
+  // The URL of a pooler is that of a single server. The driver decides which locks work behind it.
+  if (expected.form.ends_with("-pgbouncer")) expected.form.erase(expected.form.find('-'));
+  if (uses_agents(given_.agents)) check_for_agents(expected);
+  const catalogue& known = context_.known;
+  const auto fits = [&](const lock_kind& lock) { return runs_on(lock, expected.form); };
+  if (std::ranges::none_of(known.locks(), fits)) return;  // servers() reports the unknown name
+  const lock_kind& lock = lock_for(known, expected, job);
+  lock_options(lock, job);
+  if (uses_agents(given_.agents)) job.participants = 1;  // the clients need no memory here
+  const bool is_natural = job.workload == "auto";
+  run::check_fit(job, lock,
+                 known.workload(is_natural ? known.natural_workload(lock) : job.workload));
+}
+
+void runner::start() {
+  if (std::exchange(is_started_, true)) return;
+  clear_progress();
+  exporter_ = start_watching(given_.metrics);
+  agents_ = gather_agents(given_.agents, given_.output.quiet);
+}
+
+resolved_target& runner::servers(const std::string& target, const inject::fault_needs& needs) {
+  if (const auto found = servers_.find(target); found != servers_.end()) return found->second;
+  start();
+  if (!target.starts_with("local:")) {
+    clear_progress();  // notes about the target may follow
+  } else if (bar_) {
+    bar_->show("starting " + target.substr(target.find(':') + 1));
+  } else {
+    announce(line_title_.empty() ? "lockmark" : line_title_, "starting servers");
+  }
+  return servers_.emplace(target, resolve_target(target, needs)).first->second;
+}
+
+void runner::show(const planned_run& plan, run::progress now, bool is_paced) {
+  if (bar_) {
+    const bool is_over = now.now > run::phase::measuring && now.now != run::phase::loading;
+    bar_->show(plan.row, is_over ? 1 : now.fraction);
+    return;
+  }
+  if (is_paced && !screen_of(stderr).in_place) return;  // a log gets one line for each step
+  if (is_paced && now.now == run::phase::measuring) {
+    const double budget_s = std::chrono::duration<double>(plan.job.stop_duration).count();
+    now.fraction = std::min(1.0, now.elapsed_s / budget_s);
+    now.remaining_s = std::max(0.0, budget_s - now.elapsed_s);
+  }
+  if (line_) line_->show(now);
+}
+
+executed runner::measure(const planned_run& plan, resolved_target& where, run_request request) {
+  start();
+  if (bar_) {
+    bar_->show(plan.row);
+  } else {
+    announce(plan.row, "connecting");
+  }
+  request.job = plan.job;
+  request.scenario = plan.scenario;
+  request.runs = folder_.path();
+  request.arguments = context_.arguments;
+  request.exporter = exporter_.get();
+  request.from = agents_.get();
+  request.on_progress = [this, &plan, is_paced = request.pacer != nullptr](const run::progress& p) {
+    show(plan, p, is_paced);
+  };
+  executed done = execute(context_.known, where, std::move(request));
+  line_.reset();
+  if (done.sent_to_gate) return done;
+  note_status(exit_status(done.result));
+  add(plan, done.written);
+  return done;
+}
+
+void runner::add(const planned_run& plan, const report::recorded_run& run) {
+  if (folder_.index().command.empty()) return;
+  if (junit_) cases_.push_back(report::test_case_of(run));
+  folder_.add_run(plan.row, plan.repetition, run);
+  save_index();
+  last_run_ended_ = real_clock{}.now();
+}
+
+std::optional<report::recorded_run> runner::resumed(const planned_run& plan,
+                                                    bool undisturbed_only) {
+  std::optional<report::recorded_run> best;
+  for (report::recorded_run& run : folder_.earlier_runs(plan.row, plan.repetition, plan.job)) {
+    if (!best || was_disturbed(*best) || !was_disturbed(run)) best = std::move(run);
+  }
+  if (!best || (undisturbed_only && was_disturbed(*best))) return std::nullopt;
+  note_status(exit_status_of(report::row_of(*best)));
+  last_run_ended_ = real_clock{}.now();
+  return best;
+}
+
+std::optional<report::recorded_run> runner::run_isolated(const planned_run& plan,
+                                                         const std::string& target,
+                                                         const std::string& query) {
+  std::optional<report::recorded_run> run = resumed(plan);
+  if (run) return run;
+  start();
+  line_title_ = plan.row;
+  line_.reset();
+  try {
+    resolved_target& where = servers(target, inject::needs_of(plan.job));
+    if (!query.empty()) where.url += (where.url.find('?') == std::string::npos ? "?" : "&") + query;
+    executed done = measure(plan, where);
+    if (!done.result.why.empty()) {
+      fmt::print(stderr, "lockmark: {}: could not finish: {}\n", plan.row, done.result.why);
+    }
+    run = std::move(done.written);
+  } catch (const std::runtime_error& failure) {
+    fail(plan, failure.what());
+  }
+  stop_servers();
+  last_run_ended_ = real_clock{}.now();
+  return run;
+}
+
+void runner::fail(const planned_run& plan, const std::string& why) {
+  const std::string reason = without_logins(why);
+  std::vector<failed_run>& failures = folder_.index().failures;
+  clear_progress();
+  if (std::ranges::count(failures, reason, &failed_run::why) == 0) {
+    fmt::print(stderr, "lockmark: {}: {}\n", printable(plan.row), reason);
+  }
+  failures.push_back({plan.row, plan.scenario, reason});
+  has_errors_ = true;
+  note_status(2);
+}
+
+void runner::note_status(int of_run) {
+  const auto severity = [](int s) { return s == 0 ? 0 : 4 - s; };
+  if (severity(of_run) > severity(status_)) status_ = of_run;
+}
+
+int runner::status() const {
+  return status_ == 0 && is_interrupted() ? 3 : status_;
+}
+
+series_progress& runner::use_progress_bar() {
+  return bar_ ? *bar_ : bar_.emplace(given_.output.quiet);
+}
+
+void runner::announce(const std::string& title, const std::string& activity) {
+  if (!line_ || title != line_title_) line_.emplace(title, given_.output.quiet);
+  line_title_ = title;
+  line_->announce(activity);
+}
+
+void runner::clear_progress() {
+  if (bar_) bar_->clear();
+  if (line_) line_->clear();
+}
+
+void runner::say(const std::string& line) {
+  if (given_.output.quiet) return;
+  clear_progress();
+  fmt::print(stderr, "{}\n", line);
+}
+
+bool runner::is_time_to_save() const {
+  return real_clock{}.now() >= next_save_;
+}
+
+void runner::save(const std::string& name, const std::string& text) {
+  constexpr int time_per_save = 10;
+  next_save_ = last_run_ended_ + time_per_save * (real_clock{}.now() - last_run_ended_);
+  if (folder_.save(name, text)) return;
+  has_errors_ = true;
+  note_status(2);
+}
+
+void runner::save_index() {
+  if (folder_.index().command.empty() || folder_.save_index()) return;
+  has_errors_ = true;
+  note_status(2);
+}
+
+int runner::finish(const report::output& result, int exit_status, const std::string& epilogue) {
+  const std::string format = page_format(given_.output.format);
+  return finish(rendered(result, format) + (format == "text" ? epilogue : ""), result.cases,
+                exit_status);
+}
+
+int runner::finish(const std::string& text, const std::vector<report::test_case>& cases,
+                   int exit_status) {
+  clear_progress();
+  stop_servers();
+  const std::string& command = folder_.index().command;
+  if (!is_interrupted()) folder_.index().exit_status = exit_status;
+  save_index();
+  is_finished_ = true;
+  if (junit_) junit_.write(report::junit_xml(cases));
+  print_result(text);
+  if (!command.empty())
+    say(fmt::format("{} and run folders: {}", command, folder_.path().string()));
+  if (!command.empty() && is_interrupted()) {
+    say(fmt::format("To continue: {} {} --resume {}", own_name(context_), command,
+                    shell_word(folder_.path().string())));
+  }
+  end_watching(exporter_.get());
+  return exit_status;
+}
+
+}  // namespace lockmark::cli
