@@ -14,7 +14,7 @@ HERE = Path(__file__).resolve().parent
 RELEASES = {file.parent.name: json.loads(file.read_text())
             for file in sorted(HERE.glob("releases/*/interface.json"))}
 # The keys below these paths are data: they depend on the server, the build or the run's timing.
-DATA_KEYS = re.compile(r"/cost_per_acquire/server\w*/cmd\.|/libraries/|/marks/")
+DATA_KEYS = re.compile(r"/cost_per_acquire/server\w*/(cmd|cpu_us|fsync_us)\.|/libraries/|/marks/")
 
 
 def has_field(current, field):
@@ -109,6 +109,40 @@ class Compatibility(unittest.TestCase):
             after = json.loads(index.read_text())["runs"]
             self.assertEqual(after[:-1], before)
             self.assertEqual(after[-1]["repetition"], 1)
+
+    def test_a_table_resumes_without_its_options_unless_its_job_has_changed(self):
+        for index in self.stored("*/table/table_runs.json"):
+            before = index.read_text()
+            (self.directory / "small.yaml").write_text(interface.JOB.replace("10ms", "11ms"))
+            refused = self.lockmark.call("table", "--resume", index.parent)
+            self.assertIn("hold is 10ms in the stored run but 11ms", refused.stderr)
+            self.assertEqual(index.read_text(), before)
+            (self.directory / "small.yaml").write_text(interface.JOB)
+            rows = json.loads(self.lockmark.output("table", "--resume", index.parent,
+                                                   "--format", "json"))
+            self.assertEqual([row["run"] for row in rows], [json.loads(before)["runs"][0]["run"]])
+
+    def test_stored_results_open_in_every_format_with_their_values(self):
+        def contains(now, stored):
+            if isinstance(stored, dict):
+                return all(key in now and contains(now[key], stored[key]) for key in stored)
+            if isinstance(stored, list):
+                return len(now) == len(stored) and all(map(contains, now, stored))
+            return now == stored
+
+        for command in ("table", "capacity", "gate", "faults", "claims", "audit"):
+            for file in self.stored(f"**/{command}.json"):
+                with self.subTest(file):
+                    for form in ("text", "md", "csv", "junit", "html"):
+                        report = self.lockmark.output("report", file.parent, "--format", form)
+                        self.assertTrue(report.strip(), form)
+                    now = self.lockmark.output("report", file.parent, "--format", "json")
+                    self.assertTrue(contains(json.loads(now), json.loads(file.read_text())), now)
+
+    def test_a_stored_accept_file_is_read(self):
+        for file in self.stored("**/accept.txt"):
+            audit = "audit --on local:redis --lock redis/setnx --case acquire.* --quiet".split()
+            self.lockmark.output(*audit, "--accept", file)
 
     def test_a_gate_uses_stored_baselines_and_histories(self):
         for name in RELEASES:
