@@ -148,7 +148,8 @@ TEST_F(a_study, is_the_same_after_it_was_saved) {
   all.plan();
   all.sweep();
   all.found().what.lock = "exec/lock";
-  all.found().probes.front().quantiles.front().value.censored = true;
+  stats::quantile_estimate& timed_out = all.found().probes.front().quantiles.front();
+  timed_out.supported = timed_out.value.censored = true;
   report::recorded_run run{"run", report::sample_origin()};
   run.content["run"]["lock"] = "exec/lock";
   run.content["provenance"]["lock_options"]["client"] = "src/mine.py";

@@ -34,6 +34,10 @@ TEST(wrap, breaks_chinese_text_but_not_before_its_punctuation) {
   EXPECT_THAT(wrapped("锁锁锁。锁", 6), ElementsAre("锁锁", "锁。锁"));
 }
 
+TEST(wrap, keeps_a_number_with_its_unit) {
+  EXPECT_THAT(wrapped("takes 45 us.", 9), ElementsAre("takes", "45 us."));
+}
+
 TEST(wrap, continues_a_command_outside_its_quotes) {
   EXPECT_THAT(command_lines("Rerun:", "audit --set 'a=b c' --case x", 24),
               ElementsAre("Rerun: audit --set \\", "  'a=b c' --case x"));

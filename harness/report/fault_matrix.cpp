@@ -92,6 +92,7 @@ std::vector<fault_cell> fault_cells(const std::vector<recorded_run>& runs) {
       fresh.lock = lock.lock + lock.implementation.substr(implementation_summary(lock).size());
       fresh.name = name_with_options(lock);
       fresh.client_file = lock.client_file;
+      fresh.is_external = lock.is_external();
       fresh.topology = content.at("run").at("topology");
       auto cell = std::ranges::find_if(cells, [&fresh](const fault_cell& c) {
         return c.scenario == fresh.scenario && c.name == fresh.name && c.topology == fresh.topology;

@@ -95,7 +95,7 @@ sheet_cell matrix_cell(const fault_cell& c) {
 
 // An external client is listed with the built-in locks for its server.
 std::string backend_name(const fault_cell& c) {
-  if (c.lock.starts_with("exec/")) return c.topology.substr(0, c.topology.find('-'));
+  if (c.is_external) return c.topology.substr(0, c.topology.find('-'));
   return c.lock.substr(0, c.lock.find('/'));
 }
 

@@ -58,7 +58,7 @@ struct option_list {
 };
 
 bool is_shipped_client(const row& r) {
-  return r.lock.starts_with("exec/") && !r.is_own_client();
+  return r.is_external() && !r.is_own_client();
 }
 
 std::string short_name(const row& r) {
@@ -83,6 +83,14 @@ std::string options_in(const json& content, const std::string& label) {
 }
 
 }  // namespace
+
+bool row::is_external() const {
+  return lock.starts_with("exec/");
+}
+
+bool row::is_own_client() const {
+  return lock == "exec/lock";
+}
 
 row lock_in(const json& content) {
   constexpr std::string_view command_scheme = "exec:";

@@ -30,7 +30,7 @@ struct interval {
 struct row {
   std::string run;                // the folder's name
   std::vector<std::string> runs;  // of several that were made one row; else empty
-  std::string lock;               // "exec/lock" for the user's own client
+  std::string lock;               // the same for all of the user's own clients
   // Of the user's own client.
   std::string client_file;     // options.client
   std::string client_command;  // if a command started it instead
@@ -75,7 +75,8 @@ struct row {
   std::string cell(std::string_view name) const;
   // The row has no run, and its reasons say why.
   bool is_unmeasured() const { return run.empty() && !complete; }
-  bool is_own_client() const { return lock == "exec/lock"; }
+  bool is_external() const;  // a shipped client or the user's own
+  bool is_own_client() const;
   const std::string& client_source() const {
     return client_file.empty() ? client_command : client_file;
   }
@@ -94,7 +95,7 @@ std::uint64_t token_findings(const nlohmann::ordered_json& content);
 row lock_in(const nlohmann::ordered_json& content);
 
 // The name for people. The user's own client is named by its label, or else by its file. A shipped
-// client includes the chosen version, as in "exec/redisson@3.52.0".
+// client includes the chosen version, as in exec/NAME@3.52.0.
 std::string name_of_lock(const recorded_run& run);
 std::string name_of_lock(const row& r);
 

@@ -38,10 +38,19 @@ bool starts_with_ideograph(std::string_view utf8) {
   return lead >= 0xe4 && lead <= 0xe9;
 }
 
+// "45 us" and "3 %" stay on one line.
+bool precedes_unit(std::string_view text, std::size_t space) {
+  if (text[space - 1] < '0' || text[space - 1] > '9') return false;
+  std::string_view word = text.substr(space + 1);
+  word = word.substr(0, word.find_first_of(" .,;)"));
+  return word == "ns" || word == "us" || word == "ms" || word == "s" || word == "%";
+}
+
 // The last break that leaves a line of at most `fits` bytes, or else the first one after that.
 std::size_t line_end(std::string_view text, std::size_t fits) {
   const auto can_break = [text](std::size_t at) {
-    return text[at] == ' ' || (text[at - 1] != ' ' && starts_with_ideograph(text.substr(at)));
+    if (text[at] == ' ') return !precedes_unit(text, at);
+    return text[at - 1] != ' ' && starts_with_ideograph(text.substr(at));
   };
   for (std::size_t at = fits; at > 0; --at) {
     if (can_break(at)) return at;

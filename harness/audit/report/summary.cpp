@@ -30,7 +30,7 @@ report::tone tone_of(verdict v) {
 }
 
 std::string lock_name_of(const audit_result& r) {
-  // `lock` is "exec/lock [LABEL]" if the client has a label.
+  // `lock` ends with " [LABEL]" if the client has a label.
   const std::size_t bracket = r.lock.find(" [");
   report::row lock;
   lock.lock = r.lock.substr(0, bracket);

@@ -24,6 +24,8 @@ class markdown_writer {
 
   void add(const sheet_section& section) {
     if (section.blocks.empty()) return;
+    // Markdown joins adjacent lists unless their bullets differ.
+    bullet_ = is_in_list_ && section.title.empty() && bullet_ == "- " ? "* " : "- ";
     is_in_list_ = false;
     if (section.is_folded) {
       add_block(fmt::format("<details><summary>{}</summary>\n",
@@ -63,7 +65,7 @@ class markdown_writer {
                            ? "**" + markdown_text(t.text) + "**"
                            : with_emphasis(markdown_line(t.text), t.emphasis);
     if (!t.command.empty()) line += " " + markdown_code(t.command);
-    add_block((is_item ? "- " : "") + line + "\n", is_item);
+    add_block((is_item ? bullet_ : "") + line + "\n", is_item);
   }
 
   void add_table(const sheet_table& table) {
@@ -96,6 +98,7 @@ class markdown_writer {
 
   std::string_view heading_;
   std::string text_;
+  std::string bullet_ = "- ";
   bool is_in_list_ = false;
 };
 

@@ -47,9 +47,11 @@ TEST(sheet, splits_a_table_that_is_too_wide) {
 }
 
 TEST(sheet, keeps_text_from_becoming_markup) {
-  const sheet s = small_sheet("\"><script>|x", true);
-  EXPECT_THAT(sheet_html(s), AllOf(HasSubstr("&lt;script&gt;"), Not(HasSubstr("<script"))));
-  EXPECT_THAT(sheet_markdown(s), AllOf(Not(HasSubstr("<script")), HasSubstr("\\|x | 1 ms |")));
+  const std::string name = "\"><script>|x";
+  EXPECT_THAT(sheet_html(small_sheet(name, true)),
+              AllOf(HasSubstr("&lt;script&gt;"), Not(HasSubstr("<script"))));
+  EXPECT_THAT(sheet_markdown(small_sheet(name)),
+              AllOf(Not(HasSubstr("<script")), HasSubstr("\\|x | 1 ms |")));
 }
 
 TEST(sheet, escapes_html_only_once) {
