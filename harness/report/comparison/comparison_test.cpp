@@ -67,8 +67,9 @@ TEST(overview, has_one_row_per_lock_with_the_fastest_first) {
                           "held, best-effort"));
   EXPECT_THAT(texts_in(s.sections.at(0)),
               ElementsAre(HasSubstr("reimplementation, not the original code (Redisson)")));
-  EXPECT_THAT(texts_in(s.conclusion), Contains("Highest throughput on many keys with a safety "
-                                               "guarantee: redis/redisson with 123456 TPS."));
+  EXPECT_THAT(texts_in(s.conclusion),
+              Contains("Highest throughput on many keys among locks with a safety "
+                       "guarantee: redis/redisson with 123456 TPS."));
   EXPECT_EQ(texts_in(s.conclusion).back(), "No safety violation was observed.");
 }
 

@@ -16,6 +16,7 @@ extern const lockmark::templates::texts templates;
 namespace {
 
 constexpr std::size_t most_value_columns = 9;  // that fit the width of the page
+constexpr std::size_t longest_unwrapped = 10;  // "<= 12.3 ms"
 
 std::string filled_markup(std::string_view name, const json& data) {
   return lockmark::templates::filled({sheet_page::templates, markup_text}, name, data);
@@ -50,7 +51,9 @@ json table_part(const sheet_table& table, index_range rows, index_range values) 
               {"is_key", c < table.key_columns}};
     data["heads"].push_back(cell);
     for (std::size_t r = rows.first; r < rows.end; ++r) {
-      cell["text"] = table.rows[r][c].text + table.rows[r][c].range;
+      const std::string text = table.rows[r][c].text + table.rows[r][c].range;
+      cell["text"] = text;
+      cell["is_short"] = text.size() <= longest_unwrapped;
       cell["shade"] = cell_class(table.rows[r][c].shade);
       data["rows"][r - rows.first]["cells"].push_back(cell);
     }
@@ -62,7 +65,10 @@ json table_part(const sheet_table& table, index_range rows, index_range values) 
 void add_table_blocks(const sheet_table& table, json& blocks) {
   const std::size_t keys = table.key_columns;
   const std::size_t values = table.columns.size() - keys;
-  const std::size_t parts = (values + most_value_columns - 1) / most_value_columns;
+  // Prose needs the room of two columns.
+  const auto prose = std::ranges::count_if(table.columns, &sheet_column::is_prose);
+  const std::size_t parts =
+      (values + static_cast<std::size_t>(prose) + most_value_columns - 1) / most_value_columns;
   for (index_range rows; rows.end < table.rows.size();) {
     rows = {rows.end, end_of_heading(table, rows.end)};
     for (std::size_t part = 0; part < parts; ++part) {
