@@ -270,15 +270,17 @@ TEST(participants, do_not_lose_events_in_silence) {
 
 // A program other than lockmark ends the run before it has begun, with a sentence.
 TEST(participants, that_do_not_come_up_are_a_sentence) {
-  for (const char* program : {"/bin/false", "/nowhere/lockmark"}) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"/bin/false", "participant [0-3] ended with exit status [0-9]+ before it was ready"},
+      {"/nowhere/lockmark", "cannot execute /nowhere/lockmark: No such file or directory"}};
+  for (const auto& [program, expected] : cases) {
     std::string sentence;
     try {
       run_apart({.lock = "memory/lock", .job = own_keys, .target = "memory:", .program = program});
     } catch (const std::exception& e) {
       sentence = e.what();
     }
-    EXPECT_THAT(sentence, testing::ContainsRegex("participant [0-3] ended with exit status [0-9]+ "
-                                                 "before it was ready"));
+    EXPECT_THAT(sentence, testing::ContainsRegex(expected));
   }
 }
 
