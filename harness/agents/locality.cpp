@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
+#include <sys/utsname.h>
 
 #include <cerrno>
 #include <cstring>
@@ -32,6 +33,19 @@ bool is_loopback_v6(const in6_addr& address) {
   in_addr mapped{};
   std::memcpy(&mapped, &address.s6_addr[12], sizeof mapped);
   return is_loopback_v4(mapped);
+}
+
+bool has_loopback_address(const std::string& host, int flags) {
+  addrinfo hints{};
+  hints.ai_flags = flags;
+  addrinfo* found = nullptr;
+  if (getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0) return false;
+  const bool is_local =
+      found->ai_family == AF_INET
+          ? is_loopback_v4(reinterpret_cast<const sockaddr_in*>(found->ai_addr)->sin_addr)
+          : is_loopback_v6(reinterpret_cast<const sockaddr_in6*>(found->ai_addr)->sin6_addr);
+  freeaddrinfo(found);
+  return is_local;
 }
 
 // An abstract address: it belongs to the network namespace and has no file.
@@ -82,16 +96,15 @@ bool is_loopback(const std::string& host) {
       host == "ip6-localhost" || host == "localhost.localdomain" || host.ends_with(".localhost")) {
     return true;
   }
-  addrinfo hints{};
-  hints.ai_flags = AI_NUMERICHOST;
-  addrinfo* found = nullptr;
-  if (getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0) return false;
-  const bool is_local =
-      found->ai_family == AF_INET
-          ? is_loopback_v4(reinterpret_cast<const sockaddr_in*>(found->ai_addr)->sin_addr)
-          : is_loopback_v6(reinterpret_cast<const sockaddr_in6*>(found->ai_addr)->sin6_addr);
-  freeaddrinfo(found);
-  return is_local;
+  return has_loopback_address(host, AI_NUMERICHOST);
+}
+
+bool resolves_to_loopback(const std::string& host) {
+  if (is_loopback(host)) return true;
+  utsname machine{};
+  uname(&machine);
+  const auto first_label = [](const std::string& name) { return name.substr(0, name.find('.')); };
+  return first_label(host) != first_label(&machine.nodename[0]) && has_loopback_address(host, 0);
 }
 
 // Without the socket, the coordinator treats this agent as remote, which is slower but correct.

@@ -11,6 +11,10 @@ namespace lockmark::agents {
 // address. Does not query DNS.
 bool is_loopback(const std::string& host);
 
+// Whether `host` is a loopback address here. Unlike is_loopback(), it resolves names. This
+// machine's own name does not count, because other machines resolve it to this one too.
+bool resolves_to_loopback(const std::string& host);
+
 // A randomly named socket that only processes on this network stack can find. Host names and
 // namespace ids would not do, because cloned machines share them.
 class network_mark {

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <sstream>
 
 #include "deploy/local/registry.hpp"
@@ -20,10 +21,6 @@ namespace {
 bool names_regular_file(const std::string& path) {
   std::error_code missing;
   return std::filesystem::is_regular_file(path, missing);
-}
-
-bool is_local_address(const config::host_port& address) {
-  return address.is_unix_socket() || agents::is_loopback(address.host);
 }
 
 bool announces_servers(const config::target& t) {
@@ -99,6 +96,13 @@ class input_collector {
     return found == inputs_.options.end() ? "" : found->second;
   }
 
+  bool is_local_address(const config::host_port& address) {
+    if (address.is_unix_socket()) return true;
+    const auto [known, is_new] = is_loopback_.try_emplace(address.host);
+    if (is_new) known->second = agents::resolves_to_loopback(address.host);
+    return known->second;
+  }
+
   // Returns the set's placeholder.
   std::string attach(agents::file_set set) {
     auto& all = inputs_.files;
@@ -164,7 +168,8 @@ class input_collector {
           "hostaddr is a loopback address, which means the agent's own machine; remove it, and "
           "give the address as the host";
     }
-    if (!announces_servers(t) || std::ranges::none_of(t.hosts, is_local_address)) return;
+    const auto is_local = [this](const config::host_port& h) { return is_local_address(h); };
+    if (!announces_servers(t) || std::ranges::none_of(t.hosts, is_local)) return;
     inputs_.keeps_ports = true;
     for (const local::server_info& s : started_servers(t, where)) {
       const config::host_port each{"127.0.0.1", static_cast<std::uint16_t>(s.port)};
@@ -202,7 +207,8 @@ class input_collector {
   }
 
   agents::run_inputs inputs_;
-  faults::detours announced_;  // each address maps to itself
+  faults::detours announced_;                // each address maps to itself
+  std::map<std::string, bool> is_loopback_;  // by host name
 };
 
 }  // namespace

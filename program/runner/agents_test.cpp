@@ -75,7 +75,7 @@ agents::run_inputs inputs_of(const std::string& url) {
 }
 
 TEST(agents_inputs, only_local_addresses_are_relayed) {
-  EXPECT_THAT(inputs_of("redis://db.example.com").targets[0].endpoints, IsEmpty());
+  EXPECT_THAT(inputs_of("redis://192.0.2.1").targets[0].endpoints, IsEmpty());
   EXPECT_THAT(inputs_of("redis+independent://192.0.2.1,localhost:7,192.0.2.2").targets[0].endpoints,
               ElementsAre(agents::endpoint{.address = {"localhost", 7}}));
   EXPECT_EQ(inputs_of("postgres://%2Frun%2Fpg/db").targets[0].endpoints.at(0).socket_path(),
@@ -85,7 +85,7 @@ TEST(agents_inputs, only_local_addresses_are_relayed) {
 TEST(agents_inputs, passwords_come_from_the_coordinator) {
   setenv("AGENTS_TEST_PASSWORD", "p@ss&/?", 1);
   const std::string url = inputs_of(
-                              "redis+sentinel://me@db.example.com/main?"
+                              "redis+sentinel://me@192.0.2.1/main?"
                               "password-env=AGENTS_TEST_PASSWORD&"
                               "sentinel-password-env=AGENTS_TEST_PASSWORD")
                               .targets[0]
@@ -100,7 +100,8 @@ TEST(agents_inputs, passwords_come_from_the_coordinator) {
 
 TEST(agents_inputs, loopback_addresses_that_cannot_be_known_are_a_problem) {
   EXPECT_THAT(inputs_of("redis+cluster://127.0.0.1:7").relay_problem, HasSubstr("?nat="));
-  EXPECT_THAT(inputs_of("postgres://db/x?hostaddr=127.0.0.1").relay_problem, HasSubstr("hostaddr"));
+  EXPECT_THAT(inputs_of("postgres://192.0.2.1/x?hostaddr=127.0.0.1").relay_problem,
+              HasSubstr("hostaddr"));
   const auto listed = inputs_of("redis+cluster://127.0.0.1:7?nat=127.0.0.1:8>127.0.0.1:8");
   EXPECT_EQ(listed.relay_problem, "");
   EXPECT_EQ(listed.targets[0].endpoints.size(), 2U);

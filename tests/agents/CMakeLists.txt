@@ -4,7 +4,8 @@ endif()
 
 end_to_end_test(agents_test SOURCES agents_lost_test.cpp agents_test.cpp
   USES lm_agents lm_proxy LABELS extended LONG)
-end_to_end_test(agents_hosts_test SOURCES agents_hosts_test.cpp test_hosts.cpp LABELS extended LONG)
+end_to_end_test(agents_hosts_test SOURCES agents_hosts_test.cpp test_hosts.cpp
+  USES lm_proxy LABELS extended LONG)
 end_to_end_test(agents_isolated_test SOURCES isolated_test.cpp LABELS server)
 end_to_end_test(agents_isolated_extended_test SOURCES isolated_extended_test.cpp
   LABELS extended LONG)

@@ -10,6 +10,8 @@
 
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/testing/test_support.hpp"
+#include "harness/async/scope.hpp"
+#include "harness/faults/proxy/process.hpp"
 #include "tests/agents/test_hosts.hpp"
 #include "tests/support/test_agents.hpp"
 
@@ -121,6 +123,34 @@ TEST_F(on_hosts, two_holders_on_different_hosts_are_found) {
   int across = 0;
   for (const auto& v : r["safety"]["examples"]) across += v["clock_error_ns"] > 0 ? 1 : 0;
   EXPECT_GT(across, 0);
+}
+
+// The server would release the holder's lock together with its relayed connection, and the next
+// grant would look like a violation.
+TEST_F(on_hosts, a_broken_relay_ends_the_run_without_blaming_the_lock) {
+  const auto servers = local::cluster::start("postgres");
+  program c = start_coordinator(dir_, servers.target(), 2,
+                                {"--lock", "postgres/advisory", "--duration", "60s", "--hold", "2s",
+                                 "--keys", "uniform(4)", "--set", "warmup=0s", "--set", "wait=3s"});
+  const std::string join = address_of(c);
+  faults::proxy_process proxies({LOCKMARK_BINARY, "proxy"});
+  const faults::proxied way = proxies.open(
+      {"127.0.0.1", static_cast<std::uint16_t>(std::stoi(join.substr(join.rfind(':') + 1)))});
+  test_host host(1'000s);
+  host.link(way.port);
+  const program near(agent_command(dir_, join, "near"), dir_.path());
+  const program far(
+      host.run_there(agent_command(dir_, fmt::format("127.0.0.1:{}", way.port), "far")),
+      dir_.path());
+  ASSERT_TRUE(c.says("measuring")) << c.err();
+  const real_clock clock;
+  loop l{clock};
+  run_to_end(l, proxies.set(l, {way.link}, faults::link_mode::cut));
+  run_to_end(l, proxies.set(l, {way.link}, faults::link_mode::pass));
+  const ended e = c.wait(run_limit);
+  EXPECT_EQ(e.status, 2) << e.out << e.err;
+  EXPECT_THAT(e.err, testing::ContainsRegex("agent far on .*: the connection that relays"));
+  EXPECT_EQ(result()["verdict"]["violations"], 0);
 }
 
 // A host from which nothing comes any more, not even that its connections have ended.

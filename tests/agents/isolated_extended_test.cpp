@@ -91,7 +91,7 @@ TEST_F(isolated, capacity_offers_the_rates_that_it_reports) {
 
 TEST_F(isolated, rtt_is_added) {
   const auto r = run_briefly(2, "uncontended --on local:redis --lock redis/lua --set rtt=40ms");
-  EXPECT_GE(r["durations"]["service"]["p50_ns"], 40'000'000);
+  EXPECT_GE(r["durations"]["release"]["p50_ns"], 40'000'000);
 }
 
 TEST_F(isolated, an_outage_stops_all_agents) {
@@ -183,6 +183,37 @@ TEST_F(isolated, a_loopback_url_means_the_coordinators_server) {
       fmt::format("redis-server --port {} --bind 127.0.0.1 >/dev/null &", port));
   EXPECT_EQ(r["cost_per_acquire"]["grants"], r["cost_per_acquire"]["server"]["cmd.del"]);
   EXPECT_THAT(files_with(dir_.path(), "swordfish"), IsEmpty());
+}
+
+// Agents connect directly to the coordinator's own name, and these agents find nothing there.
+TEST_F(isolated, an_alias_for_loopback_is_relayed_and_an_unreachable_server_is_reported) {
+  const auto servers = local::cluster::start("redis");
+  write("hosts", "127.0.0.1 localhost coordinator alias\n");
+  wrapper_ = {"/usr/bin/unshare",
+              "--map-root-user",
+              "--mount",
+              "--uts",
+              "sh",
+              "-c",
+              R"(hostname coordinator && mount --bind "$0" /etc/hosts && exec "$@")",
+              dir_ / "hosts"};
+  const int port = servers.servers()[0].port;
+  run_briefly(1, fmt::format("contended --on redis://alias:{}", port));
+  EXPECT_THAT(error_of(1, fmt::format("contended --on redis://coordinator:{}", port)),
+              ContainsRegex("agent agent-1 on host-1: redis://coordinator.* cannot be reached"));
+}
+
+TEST_F(isolated, ctrl_c_does_not_wait_for_an_adapter_to_be_built) {
+  write_adapter();
+  program c = start(1, "run contended --on local:redis --client my_lock.py --set floor=0s",
+                    "printf '#!/bin/sh\\necho building >&2; exec sleep 600' >slow; chmod +x slow; "
+                    "export LOCKMARK_PYTHON=/tmp/slow");
+  const auto is_building = [&] {
+    return exists(dir_ / "runs") && !files_with(dir_ / "runs", "[prepare] building").empty();
+  };
+  ASSERT_TRUE(local::eventually(is_building, run_limit)) << c.err();
+  c.signal(SIGINT);
+  EXPECT_EQ(c.wait(run_limit).status, 3) << c.err();
 }
 
 TEST_F(isolated, a_unix_socket_means_the_coordinators_server) {

@@ -26,6 +26,7 @@ class isolated_fixture : public testing::Test {
                                    LOCKMARK_SOURCE "/tests/agents/isolated_agents",
                                    fmt::format("{}", agents),
                                    LOCKMARK_BINARY};
+    words.insert(words.begin(), wrapper_.begin(), wrapper_.end());
     std::istringstream text(command + " --out runs");
     for (std::string word; text >> word;) words.push_back(word);
     return {words, dir_.path()};
@@ -89,6 +90,7 @@ lockmark.run(Lock())
 
   static constexpr const char* briefly = " --duration 1s --set warmup=0s";
   scratch dir_;
+  std::vector<std::string> wrapper_;  // a command that starts the coordinator
   ended last_;
 };
 
