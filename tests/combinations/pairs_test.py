@@ -28,7 +28,7 @@ SHORT_FORMS = {
 # The option of each feature, and what a run that used the feature records.
 FEATURES = {
     "--client": lambda run: run["provenance"]["lock_options"].get("client") == "my_lock.py",
-    "--agents": lambda run: "host-1" in str(run["agents"]),
+    "--agents": lambda run: "host-1" in str(run["hosts"]),
     "--trace": lambda run: "trace.csv" in run["provenance"]["job"],
     "--stage": lambda run: "stages:" in run["provenance"]["job"],
     "--connections": lambda run: "connections: pool(2)" in run["provenance"]["job"],
