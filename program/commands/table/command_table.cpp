@@ -83,7 +83,7 @@ command_action table_command(CLI::App& app, const context& c) {
       "  0  success\n\n"
       "Examples:\n"
       "  lockmark table\n"
-      "  lockmark table --on local:redis --locks redis/lua --client my_lock.py --client redisson\n"
+      "  lockmark table --on local:redis --locks redis/lua --client my_lock.py\n"
       "  lockmark table --on local:redis --sweep clients=4,16,64\n"
       "  lockmark table --on redis://10.0.0.1 --locks 'redis/*' --scenarios contended");
   return checked_action(app, *g, [c, g] {
