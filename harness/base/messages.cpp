@@ -276,7 +276,7 @@ constexpr std::array sentences{
     sentence{"origin_cpu", "CPU: {}", "CPU：{}"},
     sentence{"origin_lockmark", "lockmark {}", "lockmark {}"},
     sentence{"origin_servers", "server versions: {}", "服务器版本：{}"},
-    sentence{"origin_unknown", "unknown", "未知"},
+    sentence{"origin_none", "none reported", "未报告"},
     sentence{"origin_clients", "client versions: {}", "客户端版本：{}"},
     sentence{"sheet_ranges", "ranges", "区间"},
     sentence{"sheet_equal_columns", "Columns with the same value in every row: {}.",

@@ -79,6 +79,12 @@ TEST(names, leave_the_released_fields_unchanged) {
   }
 }
 
+TEST(provenance, says_if_no_server_version_was_reported) {
+  EXPECT_THAT(provenance_lines({.cpu = "EPYC"}),
+              ElementsAre("CPU: EPYC", "server versions: none reported"));
+  EXPECT_THAT(provenance_lines({}), ElementsAre());
+}
+
 TEST(run_summary, names_the_client_and_its_setup_within_80_columns) {
   const recorded_run one =
       run_of_file("a.py", "a \033[2J label that is long enough to make the title of the run wrap");

@@ -92,9 +92,9 @@ std::vector<std::string> provenance_lines(const provenance& p, language in) {
   add({{"origin_date", p.started_utc.substr(0, p.started_utc.find('T'))},
        {"origin_cpu", p.cpu},
        {"origin_lockmark", p.lockmark_version}});
-  // An external client has a server, but may not report its version.
-  const bool lacks_server = p.server_version.empty() && !p.client_version.empty();
-  add({{"origin_servers", lacks_server ? text_of({"origin_unknown", {}}, in) : p.server_version},
+  // An in-memory lock has no server, and an external client may not report a version.
+  const bool lacks_server = p.server_version.empty() && !lines.empty();
+  add({{"origin_servers", lacks_server ? text_of({"origin_none", {}}, in) : p.server_version},
        {"origin_clients", p.client_version}});
   return lines;
 }
