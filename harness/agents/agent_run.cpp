@@ -23,7 +23,6 @@ constexpr duration closing_within = 15s;
 // Longer than the exec driver allows for a build, so that its own error is the one reported.
 constexpr duration adapter_build_within = 4min;
 constexpr std::size_t max_sent_log_bytes = std::size_t{16} << 20U;
-constexpr const char* log_name = "adapter.log";
 
 void set_gauges(const run::gauges& from, wire::Gauges& to) {
   const auto of = [](const std::atomic<std::int64_t>& gauge) {
@@ -78,7 +77,7 @@ agent_run::agent_run(loop& l, const real_clock& clock, const agent_setup& s, coo
       ending_(l) {
   open_part(a, agent);
   try {
-    if (a.lock().find("exec/") != std::string::npos) log_folder_ = files.new_folder();
+    if (part_) log_file_ = std::filesystem::absolute(part_->folder() / "adapter.log");
     inputs_ = std::make_unique<agent_inputs>(line, files, a);
   } catch (const std::exception&) {
     failure_ = as_failure(std::current_exception());
@@ -87,7 +86,7 @@ agent_run::agent_run(loop& l, const real_clock& clock, const agent_setup& s, coo
 
 agent_run::~agent_run() {
   std::error_code ignored;
-  if (!log_folder_.empty()) std::filesystem::remove_all(log_folder_, ignored);
+  std::filesystem::remove(log_file_, ignored);
 }
 
 // A machine without a place for it carries its load all the same.
@@ -141,7 +140,7 @@ void agent_run::start(const local_inputs& inputs) {
       .target_of = [&inputs](std::uint32_t number) { return inputs.targets.at(number); },
       .notes_answers = a.notes_answers(),
       .numbers = numbers_,
-      .client_log = log_folder_.empty() ? "" : (log_folder_ / log_name).string(),
+      .client_log = log_file_.string(),
       .folder = inputs.adapter_folder,
       .prepares_client = inputs.has_new_adapter};
   pool_ = std::make_unique<run::process_worker_pool>(clock_, who);
@@ -179,8 +178,8 @@ void agent_run::send_signals(const wire::Orders& o) {
 
 // The next complete lines.
 std::string agent_run::read_client_log() {
-  if (log_folder_.empty() || log_read_ >= max_sent_log_bytes) return {};
-  std::ifstream file(log_folder_ / log_name, std::ios::binary | std::ios::ate);
+  if (log_file_.empty() || log_read_ >= max_sent_log_bytes) return {};
+  std::ifstream file(log_file_, std::ios::binary | std::ios::ate);
   if (!file || static_cast<std::size_t>(file.tellg()) <= log_read_) return {};
   const auto size = std::min(static_cast<std::size_t>(file.tellg()), max_sent_log_bytes);
   std::string text(size - log_read_, '\0');
