@@ -114,7 +114,13 @@ class counted_driver final : public driver {
       : inside_(std::move(inside)), counting_(std::move(counting)) {}
 
   task<description> prepare(loop& l, time_point deadline) override {
-    return inside_->prepare(l, deadline);
+    description about = co_await inside_->prepare(l, deadline);
+    description versions = co_await server_versions(l, *counting_);
+    for (auto& fact : versions) {
+      const auto is_same = [&fact](const auto& other) { return other.first == fact.first; };
+      if (std::ranges::none_of(about, is_same)) about.push_back(std::move(fact));
+    }
+    co_return about;
   }
   task<std::vector<finding>> preflight(loop& l, demand d, time_point deadline) override {
     return inside_->preflight(l, d, deadline);
@@ -140,6 +146,20 @@ class counted_driver final : public driver {
 };
 
 }  // namespace
+
+task<description> server_versions(loop& l, driver& of) {
+  description facts;
+  try {
+    facts = co_await of.identify(l, l.now() + std::chrono::seconds{2});
+  } catch (const std::runtime_error&) {
+    co_return facts;
+  }
+  std::erase_if(facts, [](const auto& fact) {
+    const std::string& name = fact.first;
+    return !name.ends_with(".version") && !name.ends_with(".name") && !name.ends_with(".flavour");
+  });
+  co_return facts;
+}
 
 std::unique_ptr<driver> counted_by(std::unique_ptr<driver> inside,
                                    std::unique_ptr<driver> counting) {

@@ -13,8 +13,11 @@ namespace lockmark {
 // `readers`.
 lock_kind with_readers(const lock_kind& writers, const lock_kind& readers);
 
-// `inside`, whose server counts are those that `counting` gets: for lock clients in processes of
-// their own, which do not count. `counting` needs no prepare() for it.
+// The product name and version of the driver's servers. Empty if they do not reply.
+task<description> server_versions(loop& l, driver& of);
+
+// `inside`, whose server version and counts are those that `counting` gets: for lock clients in
+// processes of their own, which do not count. `counting` needs no prepare() for it.
 std::unique_ptr<driver> counted_by(std::unique_ptr<driver> inside,
                                    std::unique_ptr<driver> counting);
 

@@ -58,8 +58,8 @@ inline constexpr duration creating_within = std::chrono::seconds{20};
 // The names of one run's keys. The driver turns them into its own: "lockmark:<run>:<key>" in Redis,
 // "/lockmark/<run>/<key>" in ZooKeeper, rows of tables "lockmark_<run>_..." in MySQL.
 struct names {
-  std::string run;                // [a-z0-9]+, unique among runs
-  key_space keys;                 // request::key is an index into this
+  std::string run;  // [a-z0-9]+, unique among runs
+  key_space keys;   // request::key is an index into this
   // The job's `prefix`, placed before "lockmark" in every name: "app:lockmark:<run>:<key>".
   // Printable ASCII without spaces; a driver quotes it, or refuses what its server cannot store.
   std::string prefix{};
@@ -237,6 +237,10 @@ class driver {
   // usage_error.
   virtual task<description> prepare(loop& l, time_point deadline) = 0;
 
+  // Describes the server without changing anything on it, and needs no prepare(). This gives the
+  // server's version when an external client takes the locks. Throws no_server and usage_error.
+  virtual task<description> identify(loop&, time_point) { co_return description{}; }
+
   // Inserts the rows of the keys from `from` up to `until`. Called after prepare(), in batches, if
   // the lock needs rows and the key space is large. Throws no_server.
   virtual task<void> load_rows(loop& /*l*/, std::uint32_t /*from*/, std::uint32_t /*until*/,
@@ -312,7 +316,7 @@ using option_values = std::map<std::string, std::string, std::less<>>;
 struct driver_setup {
   std::string target;  // the URL as given, with its password: never print it
   names run_names;
-  option_values options;  // every option of the lock, checked
+  option_values options;     // every option of the lock, checked
   std::string client_log{};  // the file for an external client's standard error; empty: none
 };
 

@@ -119,6 +119,13 @@ class etcd_driver final : public driver {
   std::uint64_t connections(const demand& load) const override { return load.instances; }
 
   // Sums over all members: each counts only what it received itself.
+  task<description> identify(loop& l, time_point deadline) override {
+    member_monitor monitor{l, *where_, member_monitor::depth::endpoints};
+    co_await monitor.refresh(deadline);
+    co_await monitor.close();
+    co_return describe(monitor.endpoints());
+  }
+
   task<server_counters> counters(loop& l, time_point deadline) override {
     server_counters sum;
     for (const config::host_port& member : where_->hosts) {

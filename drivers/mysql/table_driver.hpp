@@ -31,6 +31,9 @@ class table_driver : public driver {
   table_driver(const driver_setup& setup, layout how, concerns about, maker make);
 
   task<description> prepare(loop& l, time_point deadline) override;
+  task<description> identify(loop& l, time_point deadline) override {
+    return describe(l, deadline);
+  }
   task<void> load_rows(loop& l, std::uint32_t from, std::uint32_t until,
                        time_point deadline) override;
   task<std::vector<finding>> preflight(loop& l, demand load, time_point deadline) override;

@@ -32,6 +32,12 @@ lock_driver::lock_driver(const driver_setup& setup, layout how, concerns about, 
 }
 
 // The settings that are described are those of the run's sessions.
+task<description> lock_driver::identify(loop& l, time_point deadline) {
+  control_connection c{l, *way_, nullptr};
+  co_await c.connect(deadline);
+  co_return co_await describe_server(c, deadline);
+}
+
 task<description> lock_driver::prepare(loop& l, time_point deadline) {
   if (created_ == creation::unknown) created_ = creation::nothing;
   control_connection c{l, *way_, &control_hello_};

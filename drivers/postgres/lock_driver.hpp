@@ -30,6 +30,7 @@ class lock_driver : public driver {
   lock_driver(const driver_setup& setup, layout how, concerns about, greeting hello, maker make);
 
   task<description> prepare(loop& l, time_point deadline) override;
+  task<description> identify(loop& l, time_point deadline) override;
   task<void> load_rows(loop& l, std::uint32_t from, std::uint32_t until,
                        time_point deadline) override;
   task<std::vector<finding>> preflight(loop& l, demand load, time_point deadline) override;

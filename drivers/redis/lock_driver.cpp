@@ -65,7 +65,17 @@ class redis_driver final : public driver {
     const auto each = co_await ask_all<description>(l, deadline, &redis_driver::prepare_at);
     may_have_keys_ = true;
     for (std::size_t i = 0; i < each.size(); ++i) known_[i].was_down = each[i].empty();
-    if (each.size() == 1) co_return each.front();
+    co_return combined(each);
+  }
+
+  task<description> identify(loop& l, time_point deadline) override {
+    const auto each = co_await ask_all<description>(l, deadline, &redis_driver::identify_at);
+    co_return combined(each);
+  }
+
+  // Numbers the facts of several deployments.
+  static description combined(const std::vector<description>& each) {
+    if (each.size() == 1) return each.front();
     description all;
     for (std::size_t i = 0; i < each.size(); ++i) {
       if (each[i].empty()) all.emplace_back(fmt::format("server.{}.reached", i + 1), "no");
@@ -74,7 +84,7 @@ class redis_driver final : public driver {
                          value);
       }
     }
-    co_return all;
+    return all;
   }
 
   task<std::vector<finding>> preflight(loop& l, demand load, time_point deadline) override {
@@ -197,6 +207,15 @@ class redis_driver final : public driver {
     where.accepts_setname = accepts_setname;
     if (where.how != target::form::cluster) co_return;
     about.emplace_back("server.masters", fmt::format("{}", masters.size()));
+  }
+
+  task<void> identify_at(loop& l, connection& c, std::size_t place, time_point deadline,
+                         description& about) {
+    const std::vector<target> masters = co_await c.masters(deadline);
+    if (masters.empty()) co_return;
+    inspector server{l, masters.front(), known_[place].commands};
+    const std::string info = co_await server.info(deadline);
+    about = co_await server.describe(info, deadline);
   }
 
   task<void> preflight_at(loop& l, connection& c, std::size_t place, time_point deadline,

@@ -125,6 +125,10 @@ class zookeeper_driver final : public driver {
 
   std::uint64_t connections(const demand& d) const override { return d.instances; }
 
+  task<description> identify(loop& l, time_point deadline) override {
+    return describe_servers(l, where_, preset_session_timeout, deadline);
+  }
+
   task<server_counters> counters(loop& l, time_point deadline) override {
     return read_counters(l, where_, deadline);
   }

@@ -235,9 +235,6 @@ class auditor {
     if (about.options.contains("client")) result.client_file = about.options.at("client");
     result.features = to_string(about.kind.has) + (about.renews_itself ? ", watchdog" : "");
     result.features_are_assumed = about.kind.takes_any_option && !about.client.lists_features;
-    for (const auto& [name, value] : bench_.server()) {
-      if (name == "server.version") result.server_version = value;
-    }
     result.lease = about.lease;
     result.session_timeout = about.session_timeout;
     if (!keeper_.stop_reason().empty()) result.notes.push_back(keeper_.stop_reason());

@@ -66,6 +66,14 @@ class SavedResults(unittest.TestCase):
         self.assertEqual(list(index["servers"]), ["redis"])
         self.assertEqual(set(index["files"]), {"my_lock.py", "other/my_lock.py"})
 
+    def test_a_run_of_an_external_client_names_its_server_on_every_backend(self):
+        client = f"options.command=python3 {ROOT}/tests/gate/slow_lock.py 0 starts"
+        for backend in ("redis", "zookeeper", "etcd", "mysql", "postgres"):
+            row = next(csv.DictReader(self.space.output(
+                "run", "one_client", "--on", f"local:{backend}", "--lock", "exec/lock", "--set", client,
+                *"--duration 100ms --set warmup=0s --set floor=0s --format csv".split()).splitlines()))
+            self.assertRegex(row["server_version"], r"^\w+ \d+\.\d+", backend)
+
     def test_a_gate_and_a_fault_matrix_are_reported_again(self):
         printed = self.space.output(
             *"gate small.yaml --on local:redis --candidate hold=4ms --duration 500ms".split(),

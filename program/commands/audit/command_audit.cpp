@@ -6,6 +6,8 @@
 #include <filesystem>
 #include <memory>
 
+#include "drivers/combined.hpp"
+#include "harness/async/scope.hpp"
 #include "harness/audit/audit.hpp"
 #include "harness/audit/report/accepted.hpp"
 #include "harness/audit/report/formats.hpp"
@@ -14,6 +16,7 @@
 #include "harness/config/quantity.hpp"
 #include "harness/config/redaction.hpp"
 #include "harness/measure/host.hpp"
+#include "harness/report/provenance.hpp"
 #include "harness/result/build_info.hpp"
 #include "program/commands/audit/audit_subject.hpp"
 #include "program/console/output_file.hpp"
@@ -99,6 +102,27 @@ int list_without_server(const std::string& format) {
   return list_cases(all, format);
 }
 
+task<void> read_server_versions(loop& l, driver& of, description& versions) {
+  versions = co_await server_versions(l, of);
+}
+
+void add_provenance(const catalogue& known, const resolved_target& where,
+                    audit::audit_result& result) {
+  const lock_kind& usual = known.lock(known.usual_lock(where.form, config::default_job()));
+  const auto asker = usual.make({where.url, {new_run_id(), {"k0"}}, lock_options(usual, {})});
+  const real_clock clock;
+  loop l{clock};
+  description versions;
+  run_to_end(l, read_server_versions(l, *asker, versions));
+  const run::host_facts host = run::describe_host();
+  nlohmann::ordered_json section{{"host", {{"cpu_model", host.cpu_model}, {"cores", host.cores}}}};
+  for (const auto& [name, value] : versions) section["server"][name] = value;
+  const report::provenance facts = report::provenance_of_section(section);
+  result.cpu = facts.cpu;
+  result.server_version = facts.server_version;
+  result.lockmark_version = run::this_build().version;
+}
+
 audit::audit_result audit_target(const context& c, const audit_options& g,
                                  const std::filesystem::path& folder) {
   config::job job = job_template("contended").resolve(g);
@@ -134,8 +158,7 @@ audit::audit_result audit_target(const context& c, const audit_options& g,
   display.clear();
   result.target = where.redacted;
   result.started_utc = started;
-  result.cpu = run::describe_host().cpu_model;
-  result.lockmark_version = run::this_build().version;
+  if (!g.plan.lists_only) add_provenance(c.known, where, result);
   result.rerun = rerun_command(c, g);
   result.lock = printable(result.lock);
   result.client = printable(result.client);
