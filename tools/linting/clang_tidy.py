@@ -4,6 +4,7 @@ import hashlib
 import json
 import os
 import re
+import shlex
 from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -15,6 +16,9 @@ CLANG_TIDY = "clang-tidy-22"
 COMPILER = "clang++-22"
 BUILD = Path("build/lint")
 PASSED = BUILD / "passed"
+# Parsing these takes most of the time of a batch, so they are precompiled.
+LIBRARY_HEADERS = Path("tools/linting/library_headers.hpp")
+PRECOMPILED = BUILD / "library_headers.pch"
 
 
 def _configure() -> dict[Path, str]:
@@ -26,6 +30,18 @@ def _configure() -> dict[Path, str]:
         require("ninja", "-C", BUILD, *generated)
     entries = json.loads((BUILD / "compile_commands.json").read_text())
     return {Path(os.path.relpath(entry["file"])): entry["command"] for entry in entries}
+
+
+def _precompile(compile_command: str) -> None:
+    """Use the options of a source that has only the definitions which all targets share."""
+    options = [word for word in shlex.split(compile_command) if word.startswith(("-D", "-std"))]
+    require(COMPILER, *options, "-w", "-fpch-instantiate-templates", "-x", "c++-header",
+            LIBRARY_HEADERS, "-o", PRECOMPILED)
+
+
+def _can_use_precompiled(inputs: list[Path]) -> bool:
+    # <linux/tcp.h> conflicts with Asio's headers.
+    return all(file.suffix != ".c" and "<linux/tcp.h>" not in file.read_text() for file in inputs)
 
 
 def _with_includes(files: list[Path]) -> set[Path]:
@@ -67,6 +83,9 @@ def _check(batch: list[Path], selected: list[Path], compile_command: str) -> boo
         str(batch[0]),
         *(f"--extra-arg=-include{file.resolve()}" for file in batch[1:]),
     ]
+    if _can_use_precompiled(inputs):
+        precompiled = ("-O0", "-include-pch", PRECOMPILED.resolve())
+        command += [f"--extra-arg={word}" for word in precompiled]
     digest = hashlib.sha256(repr((command, compile_command)).encode())
     for file in [Path(".clang-tidy"), *inputs]:
         digest.update(file.read_bytes())
@@ -78,6 +97,7 @@ def _check(batch: list[Path], selected: list[Path], compile_command: str) -> boo
 
 def clang_tidy(files: list[Path]) -> bool:
     commands = _configure()
+    _precompile(commands[Path("harness/time/clock.cpp")])
     PASSED.mkdir(exist_ok=True)
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         checks = [
