@@ -5,7 +5,6 @@ add_subdirectory(runner)
 add_subdirectory(options)
 add_subdirectory(commands)
 
-target_sources(lm_cli PRIVATE program.cpp)
 lockmark_program(lockmark)
 add_dependencies(lockmark lockmark_clock lockmark_links)
 

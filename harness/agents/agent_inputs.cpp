@@ -113,8 +113,8 @@ void agent_inputs::download_files() {
   }
   for (int i = 0; i < std::min(assignment_.numbers_size(), assignment_.targets_size()); ++i) {
     const std::string& target = assignment_.targets(i);
-    const bool is_url = target.find("://") == target.find(':');
-    inputs_.targets[assignment_.numbers(i)] = localized(target, is_url, paths);
+    inputs_.targets[assignment_.numbers(i)] =
+        localized(target, !target.starts_with("exec:"), paths);
   }
   for (const auto& [name, value] : assignment_.options()) {
     inputs_.options[name] = localized(value, name == "server", paths);

@@ -23,6 +23,7 @@ constexpr duration closing_within = 15s;
 // Longer than the exec driver allows for a build, so that its own error is the one reported.
 constexpr duration adapter_build_within = 4min;
 constexpr std::size_t max_sent_log_bytes = std::size_t{16} << 20U;
+constexpr const char* log_name = "adapter.log";
 
 void set_gauges(const run::gauges& from, wire::Gauges& to) {
   const auto of = [](const std::atomic<std::int64_t>& gauge) {
@@ -77,7 +78,7 @@ agent_run::agent_run(loop& l, const real_clock& clock, const agent_setup& s, coo
       ending_(l) {
   open_part(a, agent);
   try {
-    if (part_) log_file_ = std::filesystem::absolute(part_->folder() / "adapter.log");
+    if (a.lock().find("exec/") != std::string::npos) log_folder_ = files.new_folder();
     inputs_ = std::make_unique<agent_inputs>(line, files, a);
   } catch (const std::exception&) {
     failure_ = as_failure(std::current_exception());
@@ -86,7 +87,7 @@ agent_run::agent_run(loop& l, const real_clock& clock, const agent_setup& s, coo
 
 agent_run::~agent_run() {
   std::error_code ignored;
-  std::filesystem::remove(log_file_, ignored);
+  if (!log_folder_.empty()) std::filesystem::remove_all(log_folder_, ignored);
 }
 
 // A machine without a place for it carries its load all the same.
@@ -140,7 +141,7 @@ void agent_run::start(const local_inputs& inputs) {
       .target_of = [&inputs](std::uint32_t number) { return inputs.targets.at(number); },
       .notes_answers = a.notes_answers(),
       .numbers = numbers_,
-      .client_log = log_file_.string(),
+      .client_log = log_folder_.empty() ? "" : (log_folder_ / log_name).string(),
       .folder = inputs.adapter_folder,
       .prepares_client = inputs.has_new_adapter};
   pool_ = std::make_unique<run::process_worker_pool>(clock_, who);
@@ -178,8 +179,8 @@ void agent_run::send_signals(const wire::Orders& o) {
 
 // The next complete lines.
 std::string agent_run::read_client_log() {
-  if (log_file_.empty() || log_read_ >= max_sent_log_bytes) return {};
-  std::ifstream file(log_file_, std::ios::binary | std::ios::ate);
+  if (log_folder_.empty() || log_read_ >= max_sent_log_bytes) return {};
+  std::ifstream file(log_folder_ / log_name, std::ios::binary | std::ios::ate);
   if (!file || static_cast<std::size_t>(file.tellg()) <= log_read_) return {};
   const auto size = std::min(static_cast<std::size_t>(file.tellg()), max_sent_log_bytes);
   std::string text(size - log_read_, '\0');

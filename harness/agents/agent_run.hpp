@@ -53,7 +53,7 @@ class agent_run {
   const wire::Assignment assignment_;
   const std::vector<std::uint32_t> numbers_;
   const std::int64_t cpu_before_ns_;
-  std::filesystem::path log_file_;  // of the adapters; empty if there is no folder for it
+  std::filesystem::path log_folder_;
   std::size_t log_read_ = 0;  // bytes
   std::unique_ptr<agent_inputs> inputs_;
   time_point build_deadline_{};                     // for a new adapter

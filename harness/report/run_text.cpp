@@ -112,7 +112,7 @@ std::string rate_text_of(const json& content, const row& r) {
 }
 
 // What was found beside "held": "; 7 certain violations".
-json findings(const json& safety) {
+json safety_findings(const json& safety) {
   json found = json::array();
   for (const char* what : {"certain_violations", "possible_violations", "stale_tokens",
                            "lost_updates", "broken_promises"}) {
@@ -152,7 +152,7 @@ json data_of(const json& content, const row& r) {
   data["errors_timed"] =
       r.errors > 0 && content.at("verdict").at("errors").at("from_s").is_number();
   data["reasons"] = texts_of(of_figures);
-  data["found"] = findings(content.at("safety"));
+  data["found"] = safety_findings(content.at("safety"));
   json examples = content.at("safety").at("examples");
   while (examples.size() > examples_shown) examples.erase(examples.size() - 1);
   for (const json& each : examples) {

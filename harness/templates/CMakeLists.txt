@@ -15,6 +15,6 @@ function(lockmark_templates library namespace)
     COMMAND ${CMAKE_COMMAND} -DSOURCE=${folder} -DNAMESPACE=${namespace}
       -DOUTPUT=${output} -P ${lm_embed}
     DEPENDS ${lm_embed} ${texts} VERBATIM)
-  target_sources(${library} PRIVATE ${output})
+  lockmark_generated(${library} ${ARGN}templates ${output})
   target_link_libraries(${library} PUBLIC lm_templates)
 endfunction()

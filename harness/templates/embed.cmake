@@ -37,12 +37,13 @@ foreach(file IN LISTS files)
 endforeach()
 file(WRITE "${OUTPUT}"
 "// Made by embed.cmake.
-#include \"harness/templates/fill.hpp\"
+#include <map>
+#include <string_view>
 
 namespace ${NAMESPACE} {
 using namespace std::string_view_literals;
-extern const lockmark::templates::texts templates;
-const lockmark::templates::texts templates{
+extern const std::map<std::string_view, std::string_view> templates;
+const std::map<std::string_view, std::string_view> templates{
 ${all}};
 }  // namespace ${NAMESPACE}
 ")

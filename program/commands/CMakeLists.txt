@@ -1,5 +1,9 @@
+if(LOCKMARK_AGENTS)
+  set(agent_commands command_agent.cpp command_invitation.cpp command_merge.cpp)
+endif()
 lockmark_library(lm_cli
-  SOURCES command_claims.cpp command_clean.cpp command_doctor.cpp command_faults.cpp command_job.cpp
+  SOURCES ../program.cpp ${agent_commands}
+    command_claims.cpp command_clean.cpp command_doctor.cpp command_faults.cpp command_job.cpp
     command_list.cpp report/command_report.cpp report/saved_result.cpp
     command_run.cpp command_try.cpp command_up.cpp
     doctor_report.cpp explain.cpp capacity/capacity_runs.cpp capacity/command_capacity.cpp
@@ -13,7 +17,4 @@ lockmark_library(lm_cli
     run_summary.cpp table/saved_table.cpp table/table_record.cpp table/table_sweep.cpp
   USES lm_options lm_audit lm_audit_report lm_framing
     lm_capacity lm_claims lm_comparison lm_doctor lm_gate lm_report_html)
-if(LOCKMARK_AGENTS)
-  target_sources(lm_cli PRIVATE command_agent.cpp command_invitation.cpp command_merge.cpp)
-endif()
 lockmark_templates(lm_cli lockmark::cli help)

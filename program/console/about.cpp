@@ -10,14 +10,14 @@
 namespace lockmark::cli {
 namespace {
 
-constexpr library all[] = {
+constexpr library linked_libraries[] = {
 #include "lockmark_libraries.inc"  // made when CMake is configured
 };
 
 }  // namespace
 
 std::span<const library> libraries() {
-  return all;
+  return linked_libraries;
 }
 
 std::string about() {
@@ -31,7 +31,7 @@ std::string about() {
       build.compiler, build.build_type,
       build.sanitizers.empty() ? "" : ", sanitizers: ", build.sanitizers);
   std::size_t name = 0, version = 0;
-  for (const library& each : all) {
+  for (const library& each : linked_libraries) {
     name = std::max(name, std::string_view(each.name).size());
     version = std::max(version, std::string_view(each.version).size());
   }
@@ -40,7 +40,7 @@ std::string about() {
                         each.linked, each.licence);
   };
   row({"library", "version", "linked", "license"});
-  for (const library& each : all) row(each);
+  for (const library& each : linked_libraries) row(each);
   text.pop_back();
   return text;
 }

@@ -54,7 +54,7 @@ struct piece {
   tone shade = tone::plain;
   bool joined = false;  // no blanks before it
 };
-using line = std::vector<piece>;
+using pieces = std::vector<piece>;
 
 const char* name_of(run::phase p) {
   switch (p) {
@@ -70,7 +70,7 @@ const char* name_of(run::phase p) {
 }
 
 // "#####" and "....."; the first is the completed part.
-void add_bar(line& l, double fraction, int width) {
+void add_bar(pieces& l, double fraction, int width) {
   const int full = std::clamp(static_cast<int>(fraction * width), 0, width);
   const std::string done(static_cast<std::size_t>(full), '#');
   l.push_back({fmt::format("[{}", done), tone::good});
@@ -87,8 +87,8 @@ std::string quantiles_text(const run::progress& p, const form& f) {
   return fmt::format("p50 {} {}", shown(p.response_p50), p99);
 }
 
-line measuring(const run::progress& p, const form& f) {
-  line l;
+pieces measuring(const run::progress& p, const form& f) {
+  pieces l;
   if (f.bar > 0) add_bar(l, p.fraction, f.bar);
   const auto add = [&l](std::string text) { l.push_back({std::move(text)}); };
   add(fmt::format("{:3.0f} %", std::floor(100 * p.fraction)));
@@ -100,8 +100,8 @@ line measuring(const run::progress& p, const form& f) {
   return l;
 }
 
-line other_phase(const run::progress& p, const form& f) {
-  line l{piece{name_of(p.now), tone::doubtful}};
+pieces other_phase(const run::progress& p, const form& f) {
+  pieces l{piece{name_of(p.now), tone::doubtful}};
   const bool loaded = p.now == run::phase::warming_up || p.now == run::phase::draining;
   if (p.now == run::phase::opening && p.clients > 1) {
     l.push_back({fmt::format("{} of {} clients", p.connected, p.clients)});
@@ -118,7 +118,7 @@ line other_phase(const run::progress& p, const form& f) {
   return l;
 }
 
-void add_alarms(line& l, const run::progress& p) {
+void add_alarms(pieces& l, const run::progress& p) {
   if (p.violations > 0) {
     l.push_back(
         {fmt::format("{} VIOLATION{}", p.violations, p.violations > 1 ? "S" : ""), tone::bad});
@@ -128,13 +128,13 @@ void add_alarms(line& l, const run::progress& p) {
   }
 }
 
-line content(const run::progress& p, const form& f) {
-  line l = p.now == run::phase::measuring ? measuring(p, f) : other_phase(p, f);
+pieces content(const run::progress& p, const form& f) {
+  pieces l = p.now == run::phase::measuring ? measuring(p, f) : other_phase(p, f);
   add_alarms(l, p);
   return l;
 }
 
-std::size_t width_of(const line& l) {
+std::size_t columns_of(const pieces& l) {
   std::size_t sum = 0;
   for (const piece& p : l) {
     sum += report::display_width(p.text) + (sum > 0 && !p.joined ? 2 : 0);
@@ -152,7 +152,7 @@ std::string_view cut(std::string_view text, std::size_t width) {
   return text;
 }
 
-std::string painted(const line& l, std::size_t width, const report::style& look) {
+std::string painted(const pieces& l, std::size_t width, const report::style& look) {
   std::string text;
   std::size_t used = 0;
   for (const piece& p : l) {
@@ -187,12 +187,12 @@ std::string progress_line(const std::string& what, const run::progress& p, std::
                           const report::style& look) {
   constexpr std::size_t least_of_name = 4;
   const std::size_t name = std::min(report::display_width(what), name_share(width));
-  line rest;
+  pieces rest;
   for (const form& f : forms) {
     rest = content(p, f);
-    if (width_of(rest) + (name > 0 ? name + 2 : 0) <= width) break;
+    if (columns_of(rest) + (name > 0 ? name + 2 : 0) <= width) break;
   }
-  const std::size_t taken = width_of(rest) + 2;
+  const std::size_t taken = columns_of(rest) + 2;
   const std::size_t room = taken < width ? width - taken : 0;
   const std::string_view shown = cut(what, room);
   if (shown.size() == what.size() || room >= least_of_name) {
@@ -255,7 +255,7 @@ void progress_display::clear() {
 
 void progress_display::announce(std::string_view activity) {
   if (quiet_ || !screen_.in_place) return;
-  const line l{piece{what_}, piece{std::string(activity), tone::doubtful}};
+  const pieces l{piece{what_}, piece{std::string(activity), tone::doubtful}};
   draw(painted(l, cli::width_of(stderr) - 1, style_of(screen_)));
 }
 

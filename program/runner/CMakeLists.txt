@@ -1,6 +1,12 @@
 find_package(OpenSSL REQUIRED)
+if(LOCKMARK_AGENTS)
+  set(agent_sources agents.cpp agents_inputs.cpp agents_placement.cpp launched.cpp)
+else()
+  set(agent_sources agents_absent.cpp)
+endif()
 lockmark_library(lm_runner
-  SOURCES admins.cpp catalogue.cpp execute.cpp jobs.cpp limits.cpp next_step.cpp participants.cpp
+  SOURCES ${agent_sources}
+    admins.cpp catalogue.cpp execute.cpp jobs.cpp limits.cpp next_step.cpp participants.cpp
     client_features.cpp client_option.cpp gate_channel.cpp recorded_execution.cpp row_labels.cpp
     resolved_target.cpp short_options.cpp traces.cpp verdict_setup.cpp watching.cpp
     job_template.cpp options.cpp result_folder.cpp result_index.cpp runner.cpp series_progress.cpp
@@ -8,11 +14,9 @@ lockmark_library(lm_runner
     lm_exec lm_memory lm_faulty lm_redis lm_zookeeper lm_etcd lm_mysql lm_postgres
     lm_connection_string lm_gate OpenSSL::Crypto)
 if(LOCKMARK_AGENTS)
-  target_sources(lm_runner PRIVATE agents.cpp agents_inputs.cpp agents_placement.cpp launched.cpp)
   target_link_libraries(lm_runner PUBLIC lm_agents)
   lockmark_test(runner_agents_test SOURCES agents_test.cpp USES lm_cli LABELS unit)
 else()
-  target_sources(lm_runner PRIVATE agents_absent.cpp)
   target_link_libraries(lm_runner PRIVATE CLI11::CLI11)
 endif()
 lockmark_fuzz(result_index_fuzz SOURCES result_index_fuzz.cpp result_index.cpp

@@ -14,7 +14,7 @@ namespace {
 using nlohmann::json;
 
 // In the order of command::kind.
-constexpr std::array<std::string_view, 4> kinds{"open", "set", "await", "go"};
+constexpr std::array<std::string_view, 4> command_names{"open", "set", "await", "go"};
 
 // Reads the members of one line; keeps the first error.
 class reader {
@@ -87,7 +87,7 @@ command read_command(std::string_view line) {
     return duration{static_cast<std::int64_t>(from.number(name, 0, longest_delay_ns))};
   };
   if (j.contains("id")) c.id = from.number("id", 0, UINT64_MAX);
-  c.what = from.named<command::kind>("do", "command", kinds);
+  c.what = from.named<command::kind>("do", "command", command_names);
   if (c.what == command::kind::open) {
     c.host = from.text("host");
     c.port = static_cast<std::uint16_t>(from.number("port", 0, last_port));

@@ -73,7 +73,7 @@ int serve_proxies(int in, int out) {
   std::array<char, 4096> room;
   for (;;) {
     board.carry_until_readable(in);
-    const ssize_t size = read(in, room.data(), room.size());
+    const ssize_t size = ::read(in, room.data(), room.size());
     if (size < 0 && errno == EINTR) continue;
     if (size <= 0) return 0;
     unread.append(room.data(), static_cast<std::size_t>(size));

@@ -14,7 +14,7 @@
 namespace lockmark::report {
 namespace {
 
-bool is_violated(const row* r) {
+bool has_violations(const row* r) {
   return (*r)["violations"].value.value_or(0) > 0;
 }
 
@@ -106,7 +106,7 @@ sheet_cell findings::metric_cell(const row* r, std::string_view metric) {
 }
 
 sheet_cell findings::exclusion_cell(const row_refs& rows) const {
-  if (std::ranges::any_of(rows, is_violated)) return {translated("NOT HELD", in_), tone::bad};
+  if (std::ranges::any_of(rows, has_violations)) return {translated("NOT HELD", in_), tone::bad};
   if (std::ranges::any_of(rows, &row::stuck)) return {translated("STUCK", in_), tone::bad};
   if (std::ranges::any_of(rows, was_tested)) return {translated("held", in_), tone::good};
   const bool ran = !std::ranges::all_of(rows, &row::is_unmeasured);
@@ -207,7 +207,7 @@ void findings::add_list(const row_refs& rows, const char* id, layout_parts& to) 
 void findings::add_verdicts(layout_parts& to) const {
   add_unguaranteed(to);
   const std::vector<std::string> rest = std::exchange(to.conclusion, {});
-  add_list(rows_where(rows_, is_violated), "closing_violated", to);
+  add_list(rows_where(rows_, has_violations), "closing_violated", to);
   add_list(rows_where(rows_, std::mem_fn(&row::stuck)), "closing_stuck", to);
   const bool has_failures = !to.conclusion.empty();
   add_list(rows_where(rows_, std::mem_fn(&row::is_unmeasured)), "closing_unmeasured", to);

@@ -39,10 +39,12 @@ foreach(name IN ITEMS format.js charts.js heatmap.js report.js)
 endforeach()
 file(WRITE "${OUTPUT}"
 "// Made by embed.cmake.
-#include \"harness/report/html/template.hpp\"
+#include <map>
+#include <string_view>
 
 namespace lockmark::report::html {
 using namespace std::string_view_literals;
+extern const std::map<std::string_view, std::string_view> assets;
 const std::map<std::string_view, std::string_view> assets{
 ${assets}};
 }  // namespace lockmark::report::html
