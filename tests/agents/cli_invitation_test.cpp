@@ -20,7 +20,7 @@ class invitations : public testing::Test {
   ended make() const { return run(dir_.path(), {"invitation", "--out", (dir_ / "s").string()}); }
   // Of a coordinator that is given this file, or this option.
   std::string refusal(std::vector<std::string> more) const {
-    std::vector<std::string> words{"run", "contended", "--on", "memory:"};
+    std::vector<std::string> words{"run", "contended", "--on", "local:redis"};
     words.insert(words.end(), more.begin(), more.end());
     const ended e = run(dir_.path(), words);
     EXPECT_EQ(e.status, 2);
