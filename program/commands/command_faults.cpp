@@ -101,6 +101,7 @@ int matrix_status(const std::vector<report::fault_cell>& cells, const runner& ru
 
 int run_scenarios(const context& c, const fault_request& g, runner& runs) {
   check_names(g);
+  runs.folder().require_repeats(g.repeat);
   const auto [trials, skipped] = select_faults(c.known, g);
   for (const std::string& line : skipped) fmt::print(stderr, "skipped for {}\n", printable(line));
   check_trials(g, trials, runs);

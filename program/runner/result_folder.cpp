@@ -138,6 +138,13 @@ void result_folder::record_file(const std::string& file) {
   record(index_.files, file, sha256_of_file(file), "the file " + file);
 }
 
+void result_folder::require_repeats(std::uint64_t repeats) const {
+  const auto last = std::ranges::max_element(index_.runs, {}, &indexed_run::repetition);
+  if (last == index_.runs.end() || last->repetition < repeats) return;
+  throw usage_error("--resume: {} already has {} runs of a row; give --repeats {} or more",
+                    path_.string(), last->repetition + 1, last->repetition + 1);
+}
+
 std::vector<report::recorded_run> result_folder::earlier_runs(const std::string& row,
                                                               std::uint64_t repetition,
                                                               const config::job& job) const {

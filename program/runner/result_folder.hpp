@@ -30,6 +30,10 @@ class result_folder {
   void record_target(const std::string& name, const std::string& target);
   void record_file(const std::string& file);
 
+  // Throws usage_error if the folder has more repetitions of a row. Leaving them out could hide a
+  // violation.
+  void require_repeats(std::uint64_t repeats) const;
+
   // The complete runs that --resume found for this row and repetition, oldest first. Throws
   // usage_error if one of them used another job.
   std::vector<report::recorded_run> earlier_runs(const std::string& row, std::uint64_t repetition,

@@ -112,9 +112,12 @@ class SavedResults(unittest.TestCase):
     def test_resume_needs_only_the_folder_even_from_another_directory(self):
         folder = self.space.interrupt(*TABLE, "--repeats", "20", "--hold", "7ms", out="out")
         self.assertIn("has not finished", self.space.call("report", "out").stderr)
-        self.space.output("table", "--resume", ".", "--repeats", "3", cwd=folder)
+        repeats = len(self.space.index("out")["runs"]) + 1
+        self.space.output("table", "--resume", ".", "--repeats", repeats, cwd=folder)
+        self.assertIn("or more", self.refusal("table", "--resume", "out", "--repeats", "1"))
         rows = json.loads((folder / "table.json").read_text())
-        self.assertEqual([(row["lock"], len(row["runs"])) for row in rows], [("memory/lock", 3)])
+        self.assertEqual([(row["lock"], len(row["runs"])) for row in rows],
+                         [("memory/lock", repeats)])
         self.assertEqual(rows[0]["runs"][0], self.space.index("out")["runs"][0]["run"])
         for run in self.space.runs("out"):
             self.assertIn("hold: 7ms", run["provenance"]["job"])

@@ -39,6 +39,7 @@ void table_maker::plan() {
             .sweep_key = given_.sweep.key};
   for (const sweep_point& point : given_.sweep.points) table_.sweep_values.push_back(point.value);
   result_folder& folder = runner_.folder();
+  folder.require_repeats(table_.repeats);
   if (folder.index().details.value("sweep_key", table_.sweep_key) != table_.sweep_key) {
     throw usage_error("--resume: the table in {} was started with different settings; omit --sweep",
                       folder.path().string());
