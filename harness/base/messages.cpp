@@ -276,6 +276,10 @@ constexpr std::array sentences{
     sentence{"origin_cpu", "CPU: {}", "CPU：{}"},
     sentence{"origin_lockmark", "lockmark {}", "lockmark {}"},
     sentence{"origin_servers", "server versions: {}", "服务器版本：{}"},
+    sentence{"origin_relayed",
+             "Agents reached the servers through the coordinator, which adds latency and can limit "
+             "throughput.",
+             "代理经由协调者访问服务器，这会增加延迟，并可能限制吞吐量。"},
     sentence{"origin_none", "none reported", "未报告"},
     sentence{"origin_clients", "client versions: {}", "客户端版本：{}"},
     sentence{"sheet_ranges", "ranges", "区间"},

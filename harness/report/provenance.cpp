@@ -54,6 +54,10 @@ provenance provenance_of_run(const json& content) {
   provenance p =
       read_section(look(content, {"provenance"}), topology.substr(0, topology.find('-')));
   p.started_utc = known_text(look(content, {"run", "started_utc"}));
+  const json hosts = look(content, {"hosts"});
+  p.relayed = hosts.is_array() && std::ranges::any_of(hosts, [](const json& host) {
+                return look(host, {"relayed"}) == true;
+              });
   return p;
 }
 
@@ -75,9 +79,12 @@ provenance combined(const std::vector<provenance>& all) {
     return found;
   };
   const std::vector<std::string> dates = values(&provenance::started_utc);
-  return {dates.empty() ? "" : dates.front(), joined(values(&provenance::cpu)),
-          joined(values(&provenance::server_version)), joined(values(&provenance::client_version)),
-          joined(values(&provenance::lockmark_version))};
+  return {dates.empty() ? "" : dates.front(),
+          joined(values(&provenance::cpu)),
+          joined(values(&provenance::server_version)),
+          joined(values(&provenance::client_version)),
+          joined(values(&provenance::lockmark_version)),
+          std::ranges::any_of(all, &provenance::relayed)};
 }
 
 std::vector<std::string> provenance_lines(const provenance& p, language in) {
@@ -96,6 +103,7 @@ std::vector<std::string> provenance_lines(const provenance& p, language in) {
   const bool lacks_server = p.server_version.empty() && !lines.empty();
   add({{"origin_servers", lacks_server ? text_of({"origin_none", {}}, in) : p.server_version},
        {"origin_clients", p.client_version}});
+  if (p.relayed) lines.push_back(text_of({"origin_relayed", {}}, in));
   return lines;
 }
 

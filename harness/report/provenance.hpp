@@ -17,6 +17,7 @@ struct provenance {
   std::string server_version{};  // "Redis 7.0.15"
   std::string client_version{};  // of an external client
   std::string lockmark_version{};
+  bool relayed = false;  // agents reached the servers through the coordinator
 
   bool operator==(const provenance&) const = default;
 };

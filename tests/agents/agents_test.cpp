@@ -107,7 +107,7 @@ TEST_F(agents, a_table_has_one_set_of_them_for_all_its_runs) {
 }
 
 // Each run of a gate is a lockmark of its own, and so a coordinator: one command more is seen.
-TEST_F(agents, a_gate_starts_them_anew_for_each_run) {
+TEST_F(agents, generate_the_load_of_a_gate) {
   const std::string launch =
       fmt::format("'{}' agent --keep '{}'", LOCKMARK_BINARY, (dir_ / "parts").string());
   std::vector<std::string> words{"gate",
@@ -123,7 +123,12 @@ TEST_F(agents, a_gate_starts_them_anew_for_each_run) {
                                  (dir_ / "runs").string(),
                                  "--agents",
                                  "1"};
-  const ended by_hand = run(dir_.path(), words);
+  // Another lockmark starts its own agents for each block, which needs a launcher.
+  std::vector<std::string> other_binary = words;
+  const std::string wrapper = (dir_ / "other").string();
+  std::filesystem::create_symlink(LOCKMARK_BINARY, wrapper);
+  other_binary.insert(other_binary.end(), {"--baseline", "with=" + wrapper});
+  const ended by_hand = run(dir_.path(), other_binary);
   EXPECT_EQ(by_hand.status, 2);
   EXPECT_THAT(by_hand.err, AllOf(is_one_sentence(), HasSubstr("--hosts or --launch")));
   words.insert(words.end(), {"--launch", launch});

@@ -121,6 +121,8 @@ def check_works(space, arguments, credentials, pair, gateway):
     assert "--push" not in pair or b"lockmark_attempts_total" in gateway.received
     report = space.output("report", "out", "--format", "md", statuses=[0])
     assert "exec/lock" not in report, report
+    if "--agents" in pair and arguments[0] in ("run", "table", "capacity"):
+        assert "through the coordinator" in report, report
     for file in (space.path / "out").glob("**/*.json"):
         assert PASSWORD not in file.read_text(), file
 

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "harness/capacity/study.hpp"
+#include "harness/report/provenance.hpp"
 #include "program/commands/capacity/capacity_runs.hpp"
 #include "program/commands/report/saved_result.hpp"
 #include "program/options/declare.hpp"
@@ -214,6 +215,9 @@ int find_capacity(const context& c, const capacity_options& g, runner& runs) {
   add_notes(found);
   if (found.what.in_memory) runs.say("lockmark: " + found.notes.front());
   int status = conduct_study(all);
+  if (!made.made().empty() && report::provenance_of_run(made.made().back().content).relayed) {
+    found.notes.push_back(text_of(message("origin_relayed", {})));
+  }
   const report::output result = save_study(runs, found, made);
   if (status == 0) status = runs.has_errors() ? 2 : found.limited_by_harness ? 3 : 0;
   runs.say("");
