@@ -107,7 +107,7 @@ void hide_secrets(int argc, char** argv) {
 }
 
 int fail(const std::string& sentence) {
-  fmt::print(stderr, "lockmark: {}\n", without_logins(sentence));
+  print_message("lockmark: " + without_logins(sentence));
   return 2;
 }
 

@@ -7,6 +7,7 @@
 #include "harness/report/formats.hpp"
 #include "harness/report/record.hpp"
 #include "harness/report/row.hpp"
+#include "harness/report/run_text.hpp"
 
 namespace lockmark::capacity {
 namespace {
@@ -34,7 +35,12 @@ void add_run_fields(const std::vector<report::recorded_run>& runs, json& study) 
   if (study.contains("name")) return;
   std::string name;
   std::vector<report::provenance> origins;
+  study["lock_failure"] = nullptr;
   for (const report::recorded_run& run : runs) {
+    if (const report::row summary = report::row_of(run); summary.failed()) {
+      study["lock_failure"] = {{"type", summary.stuck() ? "stuck" : "violation"},
+                               {"message", report::verdict_sentence(run)}};
+    }
     origins.push_back(report::provenance_of_run(run.content));
     // A run that ended early may lack the client's label.
     const bool is_labeled = look(run.content, {"provenance", "server", "client.label"}).is_string();
@@ -87,13 +93,16 @@ const json& first_of(const json& list) {
 
 std::string study_csv(const json& study) {
   const json& rate = look(study, {"highest_rate_per_s"});
-  const json result{{"clients", look(study, {"clients"})},
-                    {"verdict", rate.is_object() ? "confirmed" : "not confirmed"},
-                    {"rate_per_s", look(rate, {"value"})},
-                    {"low_per_s", look(rate, {"low"})},
-                    {"high_per_s", look(rate, {"high"})},
-                    {"estimated_limit_per_s", look(study, {"estimated_limit_per_s"})},
-                    {"runs", look(rate, {"runs"})}};
+  const json& failure = look(study, {"lock_failure", "type"});
+  const json result{
+      {"clients", look(study, {"clients"})},
+      {"verdict",
+       failure.is_string() ? failure : json(rate.is_object() ? "confirmed" : "not confirmed")},
+      {"rate_per_s", look(rate, {"value"})},
+      {"low_per_s", look(rate, {"low"})},
+      {"high_per_s", look(rate, {"high"})},
+      {"estimated_limit_per_s", look(study, {"estimated_limit_per_s"})},
+      {"runs", look(rate, {"runs"})}};
   std::vector<record> records{study_record(study, "result", result)};
   for (json step : study.at("probes")) {
     if (!step.is_object()) continue;
@@ -127,7 +136,11 @@ report::test_case study_case(const json& study) {
   c.report = joined(answer, {}, "\n") + "\n";
   report::add_provenance(report::provenance_of_fields(study), c);
   const json& rate = look(study, {"highest_rate_per_s", "value"});
-  if (rate.is_null()) {
+  if (const json& failure = look(study, {"lock_failure"}); failure.is_object()) {
+    c.how = report::test_case::outcome::failed;
+    c.type = report::shown(look(failure, {"type"}));
+    c.message = report::shown(look(failure, {"message"}));
+  } else if (rate.is_null() || report::is_true(look(study, {"limited_by_harness"}))) {
     c.how = report::test_case::outcome::skipped;
     c.type = "inconclusive";
     c.message = answer.front();
@@ -139,7 +152,11 @@ report::test_case study_case(const json& study) {
 
 report::output study_output(json content, std::string document) {
   const auto study = std::make_shared<const json>(std::move(content));
-  return {.fill = [study](report::sheet& to) { fill_study(*study, to); },
+  return {.fill =
+              [study](report::sheet& to) {
+                fill_study(*study, to);
+                if (look(*study, {"lock_failure"}).is_object()) to.verdict = report::tone::bad;
+              },
           .json = [text = std::move(document)] { return text; },
           .csv = [study] { return study_csv(*study); },
           .cases = {study_case(*study)}};

@@ -75,21 +75,21 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
 
   // Only the text format shares standard output with messages.
   const std::string& format = g.output.format;
-  const auto print_message = [&format](const std::string& line) {
+  const auto print_note = [&format](const std::string& line) {
     if (format == "text") return print_result(line + "\n");
     fmt::print(stderr, "{}\n", line);
   };
   if (format != "junit") print_result(run_report(c, done.written, done.folder, format, g.verbose));
-  print_message("run folder: " + done.folder.string());
+  print_note("run folder: " + done.folder.string());
   report::test_case verdict = report::test_case_of(done.written);
   const std::string broken = broken_limits_text(limits, done);
-  if (!broken.empty()) print_message("FAILED: " + broken);
+  if (!broken.empty()) print_note("FAILED: " + broken);
   if (!broken.empty() && verdict.how != report::test_case::outcome::failed) {
     verdict.how = report::test_case::outcome::failed;
     verdict.type = "threshold";
     verdict.message = broken;
   }
-  if (!done.result.why.empty()) fmt::print(stderr, "lockmark: {}\n", done.result.why);
+  if (!done.result.why.empty()) print_message("lockmark: " + done.result.why);
   return runs.finish(format == "junit" ? report::junit_xml({verdict}) : "", {verdict},
                      broken.empty() ? exit_status(done.result) : 1);
 }

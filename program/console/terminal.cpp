@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "harness/base/errors.hpp"
+#include "harness/report/wrap.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -42,6 +43,15 @@ void print_result(std::string_view text) {
   std::fflush(stdout);
   if (std::ferror(stdout) == 0) return;
   throw usage_error("cannot write to standard output: {}", std::strerror(errno == 0 ? EIO : errno));
+}
+
+void print_message(const std::string& text) {
+  const bool wraps = isatty(STDERR_FILENO) == 1 && text.size() > width_of(stderr) &&
+                     text.find('\n') == std::string::npos;
+  for (const std::string& line :
+       wraps ? report::wrapped(text, width_of(stderr)) : std::vector{text}) {
+    fmt::print(stderr, "{}\n", line);
+  }
 }
 
 std::string rendered(const report::output& result, std::string_view format) {

@@ -28,6 +28,9 @@ report::style style_of(const screen& s);
 // usage_error if this or an earlier write to stdout failed.
 void print_result(std::string_view text);
 
+// One line to stderr, wrapped at spaces if stderr is a terminal.
+void print_message(const std::string& text);
+
 // The result in this format, with the width and colors of stdout.
 std::string rendered(const report::output& result, std::string_view format);
 

@@ -175,7 +175,8 @@ std::optional<report::recorded_run> runner::run_isolated(const planned_run& plan
     if (!query.empty()) where.url += (where.url.find('?') == std::string::npos ? "?" : "&") + query;
     executed done = measure(plan, where);
     if (!done.result.why.empty()) {
-      fmt::print(stderr, "lockmark: {}: could not finish: {}\n", plan.row, done.result.why);
+      print_message(
+          fmt::format("lockmark: {}: could not finish: {}", printable(plan.row), done.result.why));
     }
     run = std::move(done.written);
   } catch (const std::runtime_error& failure) {
@@ -191,7 +192,7 @@ void runner::fail(const planned_run& plan, const std::string& why) {
   std::vector<failed_run>& failures = folder_.index().failures;
   clear_progress();
   if (std::ranges::count(failures, reason, &failed_run::why) == 0) {
-    fmt::print(stderr, "lockmark: {}: {}\n", printable(plan.row), reason);
+    print_message(fmt::format("lockmark: {}: {}", printable(plan.row), reason));
   }
   failures.push_back({plan.row, plan.scenario, reason});
   has_errors_ = true;
@@ -225,7 +226,7 @@ void runner::clear_progress() {
 void runner::say(const std::string& line) {
   if (given_.output.quiet) return;
   clear_progress();
-  fmt::print(stderr, "{}\n", line);
+  print_message(line);
 }
 
 bool runner::is_time_to_save() const {
@@ -265,7 +266,7 @@ int runner::finish(const std::string& text, const std::vector<report::test_case>
   if (!command.empty())
     say(fmt::format("{} and run folders: {}", command, folder_.path().string()));
   if (!command.empty() && is_interrupted()) {
-    say(fmt::format("To continue: {} {} --resume {}", own_name(context_), command,
+    say(fmt::format("To continue:\n  {} {} --resume {}", own_name(context_), command,
                     shell_word(folder_.path().string())));
   }
   end_watching(exporter_.get());

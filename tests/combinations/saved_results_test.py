@@ -97,6 +97,25 @@ class SavedResults(unittest.TestCase):
         self.assertEqual(self.space.output("capacity", "--resume", "out"), printed)
         self.assertEqual(self.space.index("out")["runs"], runs)
 
+    def test_a_broken_lock_fails_the_junit_report_of_every_command(self):
+        broken = "--on local:redis --client broken.py --hold 5ms --keys one".split()
+        adapter = (self.space.path / "my_lock.py").read_text()
+        (self.space.path / "broken.py").write_text(adapter.replace("nx=True, ", ""))
+        self.space.output(*TABLE, "--repeats", "1", "--out", "good")
+        for command in ("run small.yaml", "table --scenarios small.yaml --repeats 1",
+                        "capacity small.yaml --slo p90<500ms --cell 4s",
+                        "gate small.yaml --candidate lease=20s --quick",
+                        "faults holder_killed --duration 5s"):
+            name = command.split()[0]
+            self.space.output(*command.split(), *broken, "--out", name, "--junit", "own.xml",
+                              statuses=[1])
+            folders = [[name], ["good", name]] if name == "table" else [[name]]
+            reports = [self.space.output("report", *paths, "--format", "junit") for paths in folders]
+            for text in [(self.space.path / "own.xml").read_text(), *reports]:
+                self.assertTrue(list(ET.fromstring(text).iter("failure")), f"{name}: {text}")
+        self.assertIn("would leave out", self.refusal("table", "--resume", "table",
+                                                      "--client", "my_lock.py"))
+
     def test_two_tables_are_compared(self):
         self.space.output(*TABLE, "--repeats", "1", "--out", "a")
         self.space.output(*TABLE, "--repeats", "1", "--hold", "20ms", "--out", "b")
@@ -111,7 +130,8 @@ class SavedResults(unittest.TestCase):
 
     def test_resume_needs_only_the_folder_even_from_another_directory(self):
         folder = self.space.interrupt(*TABLE, "--repeats", "20", "--hold", "7ms", out="out")
-        self.assertIn("has not finished", self.space.call("report", "out").stderr)
+        self.assertIn("has not finished", self.space.output("report", "out", "--format", "md"))
+        self.assertIn("<error", self.space.output("report", "out", "out", "--format", "junit"))
         repeats = len(self.space.index("out")["runs"]) + 1
         self.space.output("table", "--resume", ".", "--repeats", repeats, cwd=folder)
         self.assertIn("or more", self.refusal("table", "--resume", "out", "--repeats", "1"))

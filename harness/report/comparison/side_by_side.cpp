@@ -174,15 +174,19 @@ class two_tables {
       c.name = lock_of(p) + " on " + topology_of(p);
       add_provenance((p.b != nullptr ? p.b : p.a)->origin, c);
       const std::string worse = changed_metrics(p, change_kind::worse, language::english);
-      if (!p.is_matched()) {
-        c.how = test_case::outcome::skipped;
-        c.message = "only in " + sides_[p.a != nullptr ? 0 : 1].name;
-      } else if (p.b->failed() || !worse.empty()) {
+      if (p.b != nullptr && (p.b->failed() || !worse.empty())) {
         c.how = test_case::outcome::failed;
         c.type = p.b->stuck() ? "stuck" : p.b->failed() ? "violation" : "regression";
         c.message = fmt::format(
             "{} in {}", p.b->failed() ? row_state(*p.b, language::english) : "worse " + worse,
             sides_[1].name);
+      } else if (p.b != nullptr && !p.b->valid) {
+        c.how = test_case::outcome::error;
+        c.type = "invalid";
+        c.message = fmt::format("{} in {}", row_state(*p.b, language::english), sides_[1].name);
+      } else if (!p.is_matched()) {
+        c.how = test_case::outcome::skipped;
+        c.message = "only in " + sides_[p.a != nullptr ? 0 : 1].name;
       }
     }
     return all;

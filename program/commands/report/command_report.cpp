@@ -66,9 +66,10 @@ std::string report_of_results(const context& c, const report_options& g,
   const auto table_in = [](const saved_result& r) {
     return read_table(r.file.parent_path()).comparison();
   };
-  return rendered(report::side_by_side(table_in(results[0]), g.runs[0], table_in(results[1]),
-                                       g.runs[1], g.view.in),
-                  format);
+  report::output both = report::side_by_side(table_in(results[0]), g.runs[0], table_in(results[1]),
+                                             g.runs[1], g.view.in);
+  for (const saved_result& side : results) both = with_unfinished_note(std::move(both), c, side);
+  return rendered(both, format);
 }
 
 std::string report_of_runs(const context& c, const report_options& g,

@@ -14,7 +14,9 @@
 #include "harness/claims/report.hpp"
 #include "harness/gate/outcome.hpp"
 #include "harness/report/fault_matrix.hpp"
+#include "harness/report/sheet/sheet.hpp"
 #include "program/commands/table/saved_table.hpp"
+#include "program/console/terminal.hpp"
 #include "program/runner/next_step.hpp"
 #include "program/runner/runner.hpp"
 
@@ -68,7 +70,7 @@ report::recorded_run run_beside(const std::filesystem::path& file, const saved_j
 report::output open_capacity(const std::filesystem::path& file, const std::string& text) {
   std::vector<report::recorded_run> runs;
   for (const std::filesystem::path& folder : run_folders_of(file.parent_path())) {
-    const bool is_cited = text.find('"' + folder.filename().string() + '"') != std::string::npos;
+    const bool is_cited = text.find(folder.filename().string()) != std::string::npos;
     if (is_cited) runs.push_back(report::read_run(folder));
   }
   return capacity::read_output(text, file.string(), runs);
@@ -190,20 +192,26 @@ std::optional<saved_result> table_of_runs(const std::vector<std::filesystem::pat
   return saved_result{"table", folder / "table.json"};
 }
 
+report::output with_unfinished_note(report::output result, const context& c,
+                                    const saved_result& saved) {
+  const auto index = read_index(saved.file.parent_path(), saved.command);
+  if (!index || index->has_only_runs || index->exit_status) return result;
+  const std::string note =
+      fmt::format("The command has not finished; continue with {} {} --resume {}", own_name(c),
+                  saved.command, shell_word(saved.file.parent_path().string()));
+  print_message("lockmark: " + note);
+  result.cases.push_back(report::unmeasured(saved.command, "lockmark " + saved.command, note));
+  result.fill = [fill = result.fill, note](report::sheet& to) {
+    fill(to);
+    to.method.insert(to.method.begin(), note);
+    if (to.verdict == report::tone::good) to.verdict = report::tone::doubtful;
+  };
+  return result;
+}
+
 report::output open_result(const context& c, const saved_result& saved, const result_view& view) {
   try {
-    report::output result = read_result(c, saved, view);
-    const auto index = read_index(saved.file.parent_path(), saved.command);
-    const bool is_unfinished = index && !index->has_only_runs && !index->exit_status;
-    if (is_unfinished) {
-      const std::string folder = shell_word(saved.file.parent_path().string());
-      const std::string note =
-          fmt::format("the command has not finished; continue with {} {} --resume {}", own_name(c),
-                      saved.command, folder);
-      fmt::print(stderr, "lockmark: {}\n", note);
-      result.cases.push_back(report::unmeasured(saved.command, "lockmark " + saved.command, note));
-    }
-    return result;
+    return with_unfinished_note(read_result(c, saved, view), c, saved);
   } catch (const saved_json::exception&) {
     throw usage_error("{}: is damaged, or was not written by lockmark", saved.file.string());
   }
