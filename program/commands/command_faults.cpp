@@ -14,6 +14,7 @@
 #include "program/commands/report/saved_result.hpp"
 #include "program/options/declare.hpp"
 #include "program/options/groups.hpp"
+#include "program/runner/lock_patterns.hpp"
 #include "workloads/fault_catalogue.hpp"
 #include "workloads/jobs.hpp"
 
@@ -63,7 +64,11 @@ void check_trials(const fault_request& g, const std::vector<fault_trial>& trials
   }
   std::exception_ptr first_problem;
   bool can_run = false;
+  std::set<std::string> rows;
+  std::set<std::string> tested(g.clients.begin(), g.clients.end());  // their skips are listed
   for (const fault_trial& t : trials) {
+    rows.insert(t.plan.row);
+    tested.insert(t.plan.job.lock);
     if (t.plan.repetition > 0) continue;
     runs.folder().record_job(t.plan.row, t.plan.job);
     runs.folder().record_target(config::redacted_argument(t.target), t.target);
@@ -75,6 +80,8 @@ void check_trials(const fault_request& g, const std::vector<fault_trial>& trials
     }
   }
   if (!can_run) std::rethrow_exception(first_problem);
+  runs.folder().require_failed_rows(rows);
+  warn_of_unused_locks(g, tested);
 }
 
 report::output save_matrix(const std::vector<report::recorded_run>& made,
@@ -101,6 +108,7 @@ int matrix_status(const std::vector<report::fault_cell>& cells, const runner& ru
 
 int run_scenarios(const context& c, const fault_request& g, runner& runs) {
   check_names(g);
+  check_lock_patterns(c.known, g.locks);
   runs.folder().require_repeats(g.repeat);
   const auto [trials, skipped] = select_faults(c.known, g);
   for (const std::string& line : skipped) fmt::print(stderr, "skipped for {}\n", printable(line));

@@ -19,6 +19,7 @@
 #include "harness/result/build_info.hpp"
 #include "program/console/output_file.hpp"
 #include "program/console/progress.hpp"
+#include "program/console/terminal.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -145,13 +146,28 @@ void result_folder::require_repeats(std::uint64_t repeats) const {
                     path_.string(), last->repetition + 1, last->repetition + 1);
 }
 
+void result_folder::require_failed_rows(const std::set<std::string>& rows) const {
+  for (const indexed_run& entry : index_.runs) {
+    if (rows.contains(entry.row) || !std::filesystem::exists(path_ / entry.run / "run.json"))
+      continue;
+    if (!report::row_of(report::read_run(path_ / entry.run)).failed()) continue;
+    throw usage_error(
+        "--resume: these options would leave out the row '{}', in which the lock failed; include "
+        "it, or start again with --out",
+        printable(entry.row));
+  }
+}
+
 std::vector<report::recorded_run> result_folder::earlier_runs(const std::string& row,
                                                               std::uint64_t repetition,
                                                               const config::job& job) const {
   std::vector<report::recorded_run> found;
   for (const indexed_run& entry : std::span(index_.runs).first(earlier_runs_)) {
     if (entry.row != row || entry.repetition != repetition) continue;
-    if (!std::filesystem::exists(path_ / entry.run / "run.json")) continue;
+    if (!std::filesystem::exists(path_ / entry.run / "run.json")) {
+      print_message(fmt::format("lockmark: the saved run {} is missing", printable(entry.run)));
+      continue;
+    }
     report::recorded_run run = report::read_run(path_ / entry.run);
     // A violation counts even if the run was interrupted afterwards.
     const report::row summary = report::row_of(run);

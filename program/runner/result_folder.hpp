@@ -3,6 +3,7 @@
 
 #include <filesystem>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,10 @@ class result_folder {
   // Throws usage_error if the folder has more repetitions of a row. Leaving them out could hide a
   // violation.
   void require_repeats(std::uint64_t repeats) const;
+
+  // Throws usage_error if a saved run with a violation or a stuck lock belongs to none of these
+  // rows.
+  void require_failed_rows(const std::set<std::string>& rows) const;
 
   // The complete runs that --resume found for this row and repetition, oldest first. Throws
   // usage_error if one of them used another job.

@@ -201,6 +201,12 @@ class SavedResults(unittest.TestCase):
             self.assertIn(f"did you mean {meant}", self.refusal(command, typed, "1"))
         self.assertNotIn("did you mean", self.refusal("run", "peak", "--xyzzy"))
 
+    def test_a_named_lock_is_never_left_out_silently(self):
+        for command in (TABLE, ["faults", "holder_killed", "--locks", "redis/lua"]):
+            self.assertIn("did you mean redis/lua", self.refusal(*command, "--locks", "redis/lux"))
+        done = self.space.call(*TABLE, "--locks", "etcd/mutex", "--repeats", "1", "--quiet")
+        self.assertIn("etcd/mutex is not tested", done.stderr)
+
     def test_doctor_and_clean_accept_on(self):
         url = f"redis://127.0.0.1:{self.enterContext(redis_server())}"
         self.assertIn("redis/lua", self.space.output("doctor", "--on", url, statuses=[0]))

@@ -4,14 +4,31 @@
 
 #include <algorithm>
 #include <random>
+#include <set>
 
 #include "deploy/local/error.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"
 #include "program/commands/table/saved_table.hpp"
+#include "program/runner/lock_patterns.hpp"
 #include "program/runner/next_step.hpp"
 
 namespace lockmark::cli {
+namespace {
+
+recorded_row blank_row(const named_target& t, const table_line& l) {
+  const bool is_file = l.client != nullptr && l.client->is_file();
+  return {.lock_name = l.lock_name(),
+          .lock = std::string(l.lock->name),
+          .client_file = is_file ? l.client->name : "",
+          .implementation = std::string(l.lock->algorithm),
+          .safety_class = std::string(name_of(l.lock->promises)),
+          .scenario = l.title(),
+          .target = t.name,
+          .sweep_value = l.point == nullptr ? "" : l.point->value};
+}
+
+}  // namespace
 
 int table_maker::make() {
   plan();
@@ -57,6 +74,7 @@ void table_maker::plan() {
   for (const chosen_client& client : given_.chosen_clients) {
     if (client.is_file()) folder.record_file(client.name);
   }
+  check_lock_patterns(context_.known, given_.locks);
   targets_ = read_targets(given_);
   std::erase_if(targets_, [this](const named_target& t) {
     return lines_on(context_.known, given_, expected_form(t.target)).empty();
@@ -71,10 +89,17 @@ void table_maker::plan() {
 void table_maker::check_rows() {
   std::exception_ptr first_problem;
   bool can_run = false;
+  std::set<std::string> row_names;
+  std::set<std::string> lock_names;
   for (const named_target& t : targets_) {
     const std::string form = expected_form(t.target);
     for (const table_line& l : lines(t, form)) {
       runs_in_all_ += given_.runs_a_row();
+      recorded_row row = blank_row(t, l);
+      row_names.insert(row.name());
+      row.lock_name = row.lock;  // as older versions named the row of a client
+      if (l.client != nullptr) row_names.insert(row.name());
+      lock_names.insert({row.lock, l.lock_name()});
       const config::job job = job_of(given_, l, form, 1);
       needs_.add(inject::needs_of(job));
       try {
@@ -86,19 +111,13 @@ void table_maker::check_rows() {
     }
   }
   if (!can_run && first_problem) std::rethrow_exception(first_problem);
+  runner_.folder().require_failed_rows(row_names);
+  warn_of_unused_locks(given_, lock_names);
 }
 
 table_maker::active_row& table_maker::add_row(const named_target& t, const table_line& l,
                                               resolved_target* where) {
-  const bool is_file = l.client != nullptr && l.client->is_file();
-  table_.rows.push_back({.lock_name = l.lock_name(),
-                         .lock = std::string(l.lock->name),
-                         .client_file = is_file ? l.client->name : "",
-                         .implementation = std::string(l.lock->algorithm),
-                         .safety_class = std::string(name_of(l.lock->promises)),
-                         .scenario = l.title(),
-                         .target = t.name,
-                         .sweep_value = l.point == nullptr ? "" : l.point->value});
+  table_.rows.push_back(blank_row(t, l));
   return rows_.emplace_back(active_row{l, &table_.rows.back(), where, &t});
 }
 
