@@ -31,6 +31,21 @@ std::string redacted_value(std::string_view name, std::string_view value) {
   return doubtful ? std::string(hidden) : without_credentials(value);
 }
 
+// A shell command such as "TOKEN=abc lockmark agent". A variable of any name may hold a secret.
+bool sets_a_variable(std::string_view command) {
+  constexpr std::string_view capitals = "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
+  if (command.find(' ') == command.npos) return false;
+  for (auto equals = command.find('='); equals != command.npos;
+       equals = command.find('=', equals + 1)) {
+    const std::string_view before = command.substr(0, equals);
+    const std::size_t name = before.find_last_not_of(capitals) + 1;
+    const bool begins_a_word =
+        name == 0 || std::string_view(" ;&(=,'\"").find(before[name - 1]) != command.npos;
+    if (name < equals && begins_a_word) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 job redacted(job whole) {
@@ -66,6 +81,7 @@ std::string redacted_argument(std::string_view word) {
   const auto equals = word.find('=');
   const auto key = word.substr(0, equals);
   const bool is_key = key.find_first_of(": @\t\n") == key.npos;
+  if (!key.starts_with("--") && sets_a_variable(word)) return std::string(hidden);
   if (equals == word.npos || !is_key) {
     const bool odd = word.starts_with("faults.") && word.find(' ') != word.npos;
     return odd ? std::string(hidden) : redacted_value("", word);

@@ -110,6 +110,19 @@ word_vector options_in_runs(const std::filesystem::path& folder, const result_in
                     folder.string());
 }
 
+// A gate creates its folder inside the one that --out names.
+std::string folder_with_index(const std::string& folder, const std::string& command) {
+  std::error_code missing;
+  if (std::filesystem::exists(index_file(folder, command), missing)) return folder;
+  word_vector found;
+  for (const auto& entry : std::filesystem::directory_iterator(folder, missing)) {
+    if (std::filesystem::exists(index_file(entry, command), missing)) found.push_back(entry.path());
+  }
+  if (found.size() <= 1) return found.empty() ? folder : found.front();
+  std::ranges::sort(found);
+  throw usage_error("--resume: {} contains several results; choose from {}", folder, joined(found));
+}
+
 void refuse_changes(const std::vector<option_value>& given, const std::vector<option_value>& saved,
                     const std::string& command, const std::string& folder) {
   for (const option_value& option : given) {
@@ -205,6 +218,7 @@ std::vector<std::string> with_saved_options(const std::vector<std::string>& word
   for (const option_value& option : *given) names.push_back(option.name);
   if (!refusal_text(command, names).empty()) return words;
 
+  resume->value = folder_with_index(resume->value, command);
   const std::string folder = resume->value;
   const result_index index = index_to_resume(folder, command);
   auto saved = parse_values(

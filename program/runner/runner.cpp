@@ -125,6 +125,12 @@ executed runner::measure(const planned_run& plan, resolved_target& where, run_re
   } else {
     announce(plan.row, "connecting");
   }
+  // A command that is killed during its first run can then be resumed. The index of an earlier
+  // command stays until this one has a run.
+  const std::string& command = folder_.index().command;
+  if (!command.empty() && !std::filesystem::exists(index_file(folder_.path(), command))) {
+    save_index();
+  }
   request.job = plan.job;
   request.scenario = plan.scenario;
   request.runs = folder_.path();

@@ -8,7 +8,7 @@ import unittest
 import xml.etree.ElementTree as ET
 from pathlib import Path
 
-from workspace import JOB, PASSWORD, ROOT, Workspace, redis_server
+from workspace import JOB, LOCKMARK, PASSWORD, ROOT, Workspace, redis_server, wait_for
 
 TABLE = "table --on memory: --locks memory/lock --scenarios small.yaml --duration 300ms".split()
 FORMATS = ("text", "md", "json", "csv", "junit", "html")
@@ -166,6 +166,27 @@ class SavedResults(unittest.TestCase):
         self.assertIn("has changed", self.refusal("table", "--resume", "out", "--on", other_user))
         self.space.output("table", "--resume", "out", "--on", url, "--repeats", "2")
         self.assertEqual(len(self.space.index("out")["runs"]), 2)
+
+    def test_a_variable_in_a_launch_command_is_not_saved(self):
+        self.space.output(*"table --on local:redis --locks redis/lua --scenarios small.yaml".split(),
+                          *"--duration 300ms --repeats 1 --out out --agents 1 --launch".split(),
+                          f"ANY={PASSWORD} '{LOCKMARK}' agent")
+        for file in (self.space.path / "out").glob("**/*.*"):
+            self.assertTrue(file.is_dir() or PASSWORD.encode() not in file.read_bytes(), file)
+        self.assertIn("--launch", self.refusal("table", "--resume", "out"))
+
+    def test_a_killed_command_resumes_even_without_a_complete_run(self):
+        process = self.space.start(*"gate small.yaml --on memory: --candidate hold=4ms".split(),
+                                   *"--metrics commands_per_acquire --keys own --out gate".split())
+        wait_for(lambda: self.space.index_file("gate"), "the index")
+        process.kill()
+        self.space.finish(process)
+        self.assertIn("gate small", self.space.output("gate", "--resume", "gate"))
+        process = self.space.start(*TABLE, "--repeats", "1", "--out", "out")
+        wait_for(lambda: self.space.index_file("out"), "the index")
+        process.kill()
+        self.space.finish(process)
+        self.assertIn("memory/lock", self.space.output("table", "--resume", "out"))
 
     def test_resume_keeps_a_violation(self):
         arguments = "faults work_outlives_lease --on local:redis --locks redis/lua --duration 4s"
