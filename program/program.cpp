@@ -221,6 +221,10 @@ int run(const std::vector<std::string>& given) {
     const std::vector<std::string> extra = app.remaining(true);
     return fail_to_parse(unexpected(extra, words) + suggestion(app, extra), words);
   } catch (const CLI::ParseError& e) {
+    const std::string_view problem = e.what();
+    if (const auto at = problem.find(": At Most 1 required"); at != problem.npos) {
+      return fail_to_parse(fmt::format("{} can be given only once", problem.substr(0, at)), words);
+    }
     if (e.get_exit_code() != 0) return fail_to_parse(e.what(), words);
     std::ostringstream help;
     status = app.exit(e, help);

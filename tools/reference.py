@@ -116,7 +116,7 @@ def commands(man: str) -> str:
         parts += [f"## lockmark {name}", summaries[name], f"    {usages[name]}",
                   table(head, [row for row in rows if row not in common])]
         if common:
-            flags = code(*(row[0].strip("`").split()[0] for row in common))
+            flags = code(*(row[0].strip("`").split()[0].rstrip(",") for row in common))
             parts.append(wrap(f"[Shared options](#shared-options): {flags}."))
     parts.append("## Shared options")
     for names, rows in shared.items():

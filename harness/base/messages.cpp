@@ -264,6 +264,7 @@ constexpr std::array sentences{
     sentence{"load_one_key", "1 key", "1 个键"},
     sentence{"load_keys", "keys {}", "键分布 {}"},
     sentence{"load_rate", "{} attempts/s", "每秒 {} 次尝试"},
+    sentence{"load_stages", "stages with a mean of {} attempts/s", "分阶段，平均每秒 {} 次尝试"},
     sentence{"load_trace", "a recorded trace", "回放记录的请求"},
     sentence{"load_hold", "hold time {}", "持有 {}"},
     sentence{"load_think", "think time {}", "思考时间 {}"},

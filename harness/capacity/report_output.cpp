@@ -152,11 +152,7 @@ report::test_case study_case(const json& study) {
 
 report::output study_output(json content, std::string document) {
   const auto study = std::make_shared<const json>(std::move(content));
-  return {.fill =
-              [study](report::sheet& to) {
-                fill_study(*study, to);
-                if (look(*study, {"lock_failure"}).is_object()) to.verdict = report::tone::bad;
-              },
+  return {.fill = [study](report::sheet& to) { fill_study(*study, to); },
           .json = [text = std::move(document)] { return text; },
           .csv = [study] { return study_csv(*study); },
           .cases = {study_case(*study)}};

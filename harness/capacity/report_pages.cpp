@@ -171,6 +171,7 @@ class study_page {
     to_.starts_with_conclusion = true;
     to_.verdict =
         at("highest_rate_per_s").is_object() ? report::tone::good : report::tone::doubtful;
+    if (at("lock_failure").is_object()) to_.verdict = report::tone::bad;
     text_role role = text_role::headline;
     for (const std::string& sentence : answer_of(study_)) {
       to_.conclusion.add({sentence, std::exchange(role, text_role::paragraph)});
@@ -413,6 +414,10 @@ class study_page {
 std::vector<std::string> answer_of(const json& study) {
   const auto at = [&study](const char* name) -> const json& { return look(study, {name}); };
   const std::string name = text_at(study, "name");
+  if (at("lock_failure").is_object()) {
+    return {fmt::format("{} failed, so it has no capacity to plan with.", name),
+            text_at(at("lock_failure"), "message")};
+  }
   const std::string objectives = list_at(study, "objectives", " and ");
   const json& rate = at("highest_rate_per_s");
   if (!rate.is_object()) {

@@ -167,7 +167,7 @@ class gathered final : public agent_group {
 
 bool asks_for_agents(const agent_options& asked) {
   return asked.agents != 0 || !asked.hosts.empty() || !asked.launch.empty() ||
-         !asked.listen.empty() || !asked.identity.empty();
+         !asked.listen.empty() || !asked.identity.empty() || asked.send_binary;
 }
 
 void check(agent_options& asked) {

@@ -214,7 +214,7 @@ class ClientOption(InFolder):
         )
         (cell,) = json.loads(done.stdout)
         self.assertEqual((cell["scenario"], cell["violated"]), ("holder_paused", 1))
-        self.assertRegex(done.stderr, r"skipped for exec/lock: killed_half_way: depends on")
+        self.assertRegex(done.stderr, r"skipped for .*flawed_lock.py: killed_half_way: depends on")
 
 
 class Backends(InFolder):

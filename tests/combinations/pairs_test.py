@@ -119,6 +119,7 @@ def check_works(space, arguments, credentials, pair, gateway):
         quantifier = any if option in ("--client", "--trace") else all
         assert not FEATURES[option] or quantifier(map(FEATURES[option], runs)), f"no {option}"
     assert "--push" not in pair or b"lockmark_attempts_total" in gateway.received
+    space.launcher = []
     report = space.output("report", "out", "--format", "md", statuses=[0])
     assert "exec/lock" not in report, report
     if "--agents" in pair and arguments[0] in ("run", "table", "capacity"):

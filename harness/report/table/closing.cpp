@@ -93,8 +93,8 @@ constexpr std::array places{
 
 std::string with_figures(const row& r, const std::string& name, language in) {
   const auto spread = spread_of(r);
-  const std::string times =
-      spread ? fmt::format("{}{:.1f}", r["p99"].censored ? "> " : "", *spread) : "-";
+  if (!spread || !r["fairness"].value) return name;
+  const std::string times = fmt::format("{}{:.1f}", r["p99"].censored ? "> " : "", *spread);
   return text_of(
       {"closing_figures", {name, cell_text(known_figure("fairness"), r["fairness"]), times}}, in);
 }

@@ -34,7 +34,8 @@ std::vector<message> workload_clauses(const config::job& job, const std::string&
     const bool has_one_key = job.keys.kind == config::key_choice::shape::one;
     add("keys", has_one_key ? "load_one_key" : "load_keys", {config::print_key_choice(job.keys)});
     if (job.arrives_by_rate())
-      add("rate", "load_rate", {report::rate_text(run::offered_per_s(job))});
+      add("rate", job.stages.empty() ? "load_rate" : "load_stages",
+          {report::rate_text(run::offered_per_s(job))});
     add("hold", "load_hold", {config::print_distribution(job.hold)});
   }
   if (!job.think.always_zero()) add("think", "load_think", {config::print_distribution(job.think)});
