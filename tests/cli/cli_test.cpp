@@ -135,7 +135,15 @@ TEST_F(runs, make_a_table_as_json) {
                                           "connections",
                                           "reimplementation",
                                           "sweep",
-                                          "measured"};
+                                          "measured",
+                                          "name",
+                                          "client_file",
+                                          "safety_declared",
+                                          "started_utc",
+                                          "cpu",
+                                          "server_version",
+                                          "client_version",
+                                          "lockmark_version"};
   for (const auto& row : rows) {
     std::set<std::string> keys;
     for (const auto& [key, value] : row.items()) keys.insert(key);

@@ -103,7 +103,7 @@ TEST_F(input, any_target_name_is_aligned_and_resumed) {
                 testing::MatchesRegex("[0-9a-f]+-memory-lock-short.yaml"));
   }
   EXPECT_THAT(table(targets, {"--resume", "runs", "--format", "csv"}), HasSubstr(",生产集群,"));
-  EXPECT_EQ(read_json(dir_ / "runs/table_runs.json"), index);
+  EXPECT_EQ(read_json(dir_ / "runs/table_runs.json")["runs"], index["runs"]);
 }
 
 TEST_F(input, mistakes_in_a_targets_file_are_explained) {

@@ -49,6 +49,7 @@ TEST(trace_replay, reports_a_bad_row_before_any_load) {
     std::vector<std::string> words{command,   "--trace", dir / "trace.csv", "--on",
                                    "memory:", "--out",   dir / "runs"};
     if (words.front() == "capacity") words.insert(words.end(), {"--slo", "p99<5ms"});
+    words.insert(words.end(), {"--lock", "memory/lock"});
     const ended e = run(dir.path(), words);
     EXPECT_EQ(e.status, 2) << command;
     EXPECT_THAT(e.err, testing::AllOf(is_one_sentence(), testing::HasSubstr("trace.csv:3: time")));

@@ -293,7 +293,7 @@ TEST_F(watched, refuses_what_it_cannot_do) {
   for (const auto& options : all) {
     for (const bool table : {false, true}) {
       std::vector<std::string> words = on("memory:", options);
-      if (table) words = {"table", "--locks", "memory/*", "--out", out()};
+      if (table) words = {"table", "--on", "memory:", "--locks", "memory/*", "--out", out()};
       if (table) words.insert(words.end(), options.begin(), options.end());
       const ended e = run(dir_.path(), words, 10s);
       EXPECT_EQ(e.status, 2) << options[1];
