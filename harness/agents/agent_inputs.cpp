@@ -8,6 +8,7 @@
 #include "agents.grpc.pb.h"
 #include "harness/agents/wire.hpp"
 #include "harness/base/url_text.hpp"
+#include "harness/config/scheme.hpp"
 #include "harness/faults/proxy/detour.hpp"
 
 namespace lockmark::agents {
@@ -22,6 +23,11 @@ file_listing listing_of(const wire::Attachment& attachment) {
         {.name = file.name(), .size = file.size(), .executable = file.executable()});
   }
   return listing;
+}
+
+bool is_command_target(const std::string& target) {
+  const config::scheme* const scheme = config::find_scheme(target.substr(0, target.find(':')));
+  return scheme != nullptr && scheme->form == config::target_form::command;
 }
 
 std::string localized(const std::string& text, bool is_url, std::vector<std::string> paths) {
@@ -113,8 +119,7 @@ void agent_inputs::download_files() {
   }
   for (int i = 0; i < std::min(assignment_.numbers_size(), assignment_.targets_size()); ++i) {
     const std::string& target = assignment_.targets(i);
-    inputs_.targets[assignment_.numbers(i)] =
-        localized(target, !target.starts_with("exec:"), paths);
+    inputs_.targets[assignment_.numbers(i)] = localized(target, !is_command_target(target), paths);
   }
   for (const auto& [name, value] : assignment_.options()) {
     inputs_.options[name] = localized(value, name == "server", paths);

@@ -78,7 +78,11 @@ agent_run::agent_run(loop& l, const real_clock& clock, const agent_setup& s, coo
       ending_(l) {
   open_part(a, agent);
   try {
-    if (a.lock().find("exec/") != std::string::npos) log_folder_ = files.new_folder();
+    log_folder_ = files.new_folder();
+  } catch (const std::runtime_error&) {
+    log_folder_.clear();  // only external clients write a log, and a run works without it
+  }
+  try {
     inputs_ = std::make_unique<agent_inputs>(line, files, a);
   } catch (const std::exception&) {
     failure_ = as_failure(std::current_exception());
