@@ -128,14 +128,6 @@ std::unique_ptr<run::separate_pool> participants_of(const resolved_target& where
   return make_participants(where, who, clock);
 }
 
-// A command hidden when the job was stored must not be run.
-void refuse_hidden(const config::job& job) {
-  const std::string key = config::hidden_command(job);
-  if (key.empty()) return;
-  throw usage_error(
-      "{}: the command was redacted when the job was saved; supply it with --set {}=...", key, key);
-}
-
 void check_history(const lock_kind& lock, const config::job& job) {
   if (job.read_share > 0) {
     throw usage_error(
@@ -213,6 +205,13 @@ const lock_kind& lock_for(const catalogue& known, const resolved_target& where, 
                       lock.topologies, where.redacted, where.form);
   }
   return lock;
+}
+
+void refuse_hidden(const config::job& job) {
+  const std::string key = config::hidden_command(job);
+  if (key.empty()) return;
+  throw usage_error(
+      "{}: the command was redacted when the job was saved; supply it with --set {}=...", key, key);
 }
 
 void check_for_agents(const resolved_target& where) {

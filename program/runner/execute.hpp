@@ -56,6 +56,9 @@ executed execute(const catalogue& known, resolved_target& where, run_request e);
 // usage_error if it does not run there.
 const lock_kind& lock_for(const catalogue& known, const resolved_target& where, config::job& job);
 
+// Throws usage_error if the job has a command that was hidden when it was saved.
+void refuse_hidden(const config::job& job);
+
 // Throws usage_error if agents cannot use the target.
 void check_for_agents(const resolved_target& where);
 

@@ -65,6 +65,7 @@ int runner::conduct(const std::string& suite, const std::string& name,
 }
 
 void runner::check(config::job job, const std::string& target) const {
+  refuse_hidden(job);
   if (!job.trace_file.empty()) recording_of(job.trace_file);
   resolved_target expected;
   expected.redacted = config::redacted_argument(target);
@@ -197,7 +198,8 @@ void runner::fail(const planned_run& plan, const std::string& why) {
   const std::string reason = without_logins(why);
   std::vector<failed_run>& failures = folder_.index().failures;
   clear_progress();
-  if (std::ranges::count(failures, reason, &failed_run::why) == 0) {
+  // The rows of a table share their servers, so one reason can apply to dozens of them.
+  if (!bar_ || std::ranges::count(failures, reason, &failed_run::why) == 0) {
     print_message(fmt::format("lockmark: {}: {}", printable(plan.row), reason));
   }
   failures.push_back({plan.row, plan.scenario, reason});
