@@ -30,7 +30,7 @@ FEATURES = {
     "--client": lambda run: run["provenance"]["lock_options"].get("client") == "my_lock.py",
     "--agents": lambda run: "host-1" in str(run["hosts"]),
     "--trace": lambda run: "trace.csv" in run["provenance"]["job"],
-    "--stage": lambda run: "stages:" in run["provenance"]["job"],
+    "--stage": lambda run: any(stage["attempts"] > 0 for stage in run["stages"]),
     "--connections": lambda run: "connections: pool(2)" in run["provenance"]["job"],
     "--prefix": lambda run: re.search(r"prefix: .?app:", run["provenance"]["job"]),
     "--push": None,
@@ -121,7 +121,7 @@ def check_works(space, arguments, credentials, pair, gateway):
     assert "--push" not in pair or b"lockmark_attempts_total" in gateway.received
     space.launcher = []
     report = space.output("report", "out", "--format", "md", statuses=[0])
-    assert "exec/lock" not in report, report
+    assert "exec/lock" not in report.replace("\nlock: exec/lock\n", ""), report  # the job's YAML
     if "--agents" in pair and arguments[0] in ("run", "table", "capacity"):
         assert "through the coordinator" in report, report
     for file in (space.path / "out").glob("**/*.json"):
