@@ -29,6 +29,7 @@ class sent_files : public testing::Test {
   std::vector<std::string> names_for(const std::string& adapter) const {
     std::vector<std::string> names;
     const file_set set = adapter_file_set(folder_ / adapter);
+    names.reserve(set.files.size());
     for (const sent_file& file : set.files) names.push_back(file.name);
     return names;
   }

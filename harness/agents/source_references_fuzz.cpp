@@ -8,7 +8,11 @@
 #include "harness/agents/source_references.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  using namespace lockmark::agents;
+  using lockmark::agents::go_modules;
+  using lockmark::agents::java_names;
+  using lockmark::agents::python_imports;
+  using lockmark::agents::requirement_words;
+  using lockmark::agents::string_literals;
   const std::string text(data, data + size);
   for (const auto find : {string_literals, python_imports, requirement_words}) {
     for ([[maybe_unused]] const std::string& name : find(text)) {

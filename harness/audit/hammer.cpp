@@ -194,6 +194,7 @@ void run_thread(shared_state& all, std::uint32_t thread) {
 
 damage run_threads(shared_state& all) {
   std::vector<std::thread> threads;
+  threads.reserve(all.how.threads);
   for (std::uint32_t t = 0; t < all.how.threads; ++t) {
     threads.emplace_back([&all, t] { run_thread(all, t); });
   }

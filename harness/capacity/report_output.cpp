@@ -87,7 +87,7 @@ record study_record(const json& study, const char* kind, const json& values) {
   return fields;
 }
 
-const json& first_of(const json& list) {
+json first_of(const json& list) {
   return list.is_array() && !list.empty() ? list.front() : list;
 }
 

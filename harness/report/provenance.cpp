@@ -14,7 +14,7 @@ std::string known_text(const json& value) {
 }
 
 std::string cpu_of(const json& host) {
-  const std::string model = known_text(look(host, {"cpu_model"}));
+  std::string model = known_text(look(host, {"cpu_model"}));
   const std::uint64_t cores = count_of(look(host, {"cores"}));
   if (cores == 0) return model;
   const std::string count = fmt::format("{} core{}", cores, cores == 1 ? "" : "s");

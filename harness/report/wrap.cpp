@@ -25,6 +25,7 @@ glyph first_glyph(std::string_view utf8) {
   const auto previous = uselocale(unicode);
   std::mbstate_t state{};
   wchar_t character = 0;
+  // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): `bytes` is the size
   const bool decoded = std::mbrtowc(&character, utf8.data(), bytes, &state) <= bytes;
   const int columns = decoded ? wcwidth(character) : -1;
   uselocale(previous);

@@ -1,8 +1,8 @@
 // Every kind of job and target, with agents that share neither the coordinator's network nor its
 // files.
-#include <signal.h>
 
 #include <cmath>
+#include <csignal>
 #include <regex>
 #include <set>
 

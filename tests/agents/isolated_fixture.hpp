@@ -23,7 +23,7 @@ class isolated_fixture : public testing::Test {
                                    "--chdir=" + dir_.path().string(),
                                    "ISOLATED_AGENTS_SETUP=" + setup,
                                    "COORDINATOR_PASSWORD=swordfish",
-                                   LOCKMARK_SOURCE "/tests/agents/isolated_agents",
+                                   std::string(LOCKMARK_SOURCE) + "/tests/agents/isolated_agents",
                                    fmt::format("{}", agents),
                                    LOCKMARK_BINARY};
     words.insert(words.begin(), wrapper_.begin(), wrapper_.end());

@@ -16,7 +16,7 @@ CLANG_TIDY = "clang-tidy-22"
 COMPILER = "clang++-22"
 BUILD = Path("build/lint")
 PASSED = BUILD / "passed"
-# Parsing these takes most of the time of a batch, so they are precompiled.
+# Precompiled for the batches of tests, which include most of them. Other batches gain nothing.
 LIBRARY_HEADERS = Path("tools/linting/library_headers.hpp")
 PRECOMPILED = BUILD / "library_headers.pch"
 
@@ -39,9 +39,8 @@ def _precompile(compile_command: str) -> None:
             LIBRARY_HEADERS, "-o", PRECOMPILED)
 
 
-def _can_use_precompiled(inputs: list[Path]) -> bool:
-    # <linux/tcp.h> conflicts with Asio's headers.
-    return all(file.suffix != ".c" and "<linux/tcp.h>" not in file.read_text() for file in inputs)
+def _is_test_batch(inputs: list[Path]) -> bool:
+    return any(re.search(r"<g(test|mock)/", file.read_text()) for file in inputs)
 
 
 def _with_includes(files: list[Path]) -> set[Path]:
@@ -83,7 +82,7 @@ def _check(batch: list[Path], selected: list[Path], compile_command: str) -> boo
         str(batch[0]),
         *(f"--extra-arg=-include{file.resolve()}" for file in batch[1:]),
     ]
-    if _can_use_precompiled(inputs):
+    if _is_test_batch(inputs):
         precompiled = ("-O0", "-include-pch", PRECOMPILED.resolve())
         command += [f"--extra-arg={word}" for word in precompiled]
     digest = hashlib.sha256(repr((command, compile_command)).encode())

@@ -1,4 +1,6 @@
 // The headers that clang_tidy.py precompiles.
+#pragma once
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <gmock/gmock.h>

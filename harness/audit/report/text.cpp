@@ -133,7 +133,7 @@ class text_writer {
 };
 
 std::string shortened(const std::string& text, std::size_t width) {
-  const std::string line = report::terminal_text(text);
+  std::string line = report::terminal_text(text);
   if (report::display_width(line) <= width) return line;
   return std::string(report::leading_columns(line, width - std::min<std::size_t>(width, 3))) +
          "...";

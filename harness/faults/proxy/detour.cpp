@@ -26,6 +26,7 @@ std::vector<std::string> translations(const config::target& t, const detours& wa
     for (const auto& [server, way] : ways) all.emplace(server, way);
   }
   std::vector<std::string> texts;
+  texts.reserve(all.size());
   for (const auto& [name, reached] : all) {
     texts.push_back(fmt::format("{}>{}", to_string(name), to_string(reached)));
   }
@@ -43,6 +44,7 @@ std::string url_by(const std::string& url, const detours& ways) {
   const auto at = url.substr(0, path).rfind('@');
   const auto hosts = at == std::string::npos ? authority : at + 1;
   std::vector<std::string> host_texts;
+  host_texts.reserve(t.hosts.size());
   for (const auto& h : t.hosts) host_texts.push_back(to_string(way_to(ways, h)));
   std::vector<std::string> pairs;
   for (auto from = query; from < url.size();) {

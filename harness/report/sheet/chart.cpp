@@ -212,6 +212,7 @@ std::string chart_text(const sheet_chart& whole, std::size_t width) {
   const std::size_t columns = std::clamp<std::size_t>(width, 20, 80) - 2 * margin;
   std::vector<std::string> grid(rows, std::string(columns, ' '));
   std::vector<std::string> legend;
+  legend.reserve(chart.series.size());
   for (std::size_t i = 0; i < chart.series.size(); ++i) {
     legend.push_back(fmt::format("{} {}", markers[i % markers.size()], chart.series[i].name));
   }
