@@ -9,6 +9,7 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using lockmark::agents::go_modules;
+  using lockmark::agents::is_safe_name;
   using lockmark::agents::java_names;
   using lockmark::agents::python_imports;
   using lockmark::agents::requirement_words;
