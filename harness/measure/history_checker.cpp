@@ -189,7 +189,6 @@ void history_checker::released(const event& e) {
 // The hold ends with its client, though the server may keep the lock until the lease expires.
 void history_checker::died(const event& e) {
   ++found_.orphaned;
-  if (log_) log_->released(e);
   exposure_.released(e);
   exclusion_.released(e);
   handoffs_.died(e);

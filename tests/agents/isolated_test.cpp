@@ -14,6 +14,7 @@ TEST_F(isolated_agents, use_a_local_tls_server_and_have_their_holder_killed) {
   EXPECT_EQ(r["verdict"]["violations"], 0);
   EXPECT_EQ(r["safety"]["orphaned"]["holds"], 1);
   EXPECT_EQ(r["faults"].size(), 1U);
+  EXPECT_THAT(r["faults"].dump(), testing::HasSubstr("remaining on the lease"));
   ASSERT_EQ(r["hosts"].size(), 2U);
   EXPECT_EQ(r["hosts"][0]["relayed"], true);
   EXPECT_THAT(r["provenance"]["preflight"].dump(),
