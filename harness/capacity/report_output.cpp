@@ -37,8 +37,9 @@ void add_run_fields(const std::vector<report::recorded_run>& runs, json& study) 
   std::vector<report::provenance> origins;
   study["lock_failure"] = nullptr;
   for (const report::recorded_run& run : runs) {
-    if (const report::row summary = report::row_of(run); summary.failed()) {
-      study["lock_failure"] = {{"type", summary.stuck() ? "stuck" : "violation"},
+    const bool is_violated = report::count_of(look(run.content, {"verdict", "violations"})) > 0;
+    if (is_violated || report::is_true(look(run.content, {"verdict", "stuck"}))) {
+      study["lock_failure"] = {{"type", is_violated ? "violation" : "stuck"},
                                {"message", report::verdict_sentence(run)}};
     }
     origins.push_back(report::provenance_of_run(run.content));

@@ -82,7 +82,9 @@ std::string redacted_argument(std::string_view word) {
   const auto key = word.substr(0, equals);
   const bool is_key = key.find_first_of(": @\t\n") == key.npos;
   const bool is_setting = is_key && key.find_first_of("abcdefghijklmnopqrstuvwxyz") != key.npos;
-  if (!is_setting && sets_a_variable(word)) return std::string(hidden);
+  // "User ID=u;Pwd=..." is a connection string, of which only the password is hidden.
+  const bool is_login = word.find(';') != word.npos && without_credentials(word) != word;
+  if (!is_setting && !is_login && sets_a_variable(word)) return std::string(hidden);
   if (equals == word.npos || !is_key) {
     const bool odd = word.starts_with("faults.") && word.find(' ') != word.npos;
     return odd ? std::string(hidden) : redacted_value("", word);
