@@ -206,8 +206,12 @@ int find_capacity(const context& c, const capacity_options& g, runner& runs) {
       },
       [&](const capacity::findings& f) {
         if (!f.probes.empty()) made.show_step(f.probes.back());
-        // Rendering would delay the collector, so the steps of a search are saved after it.
-        if (!made.is_searching()) save_study(runs, f, made);
+        if (!made.is_searching()) {
+          save_study(runs, f, made);
+          return;
+        }
+        // Rendering the pages would delay the collector, so a search saves only the data.
+        runs.save("capacity.json", report::render(capacity::output_of(f, made.made()), "json"));
       });
   capacity::findings& found = all.found();
   found.trace = trace;
