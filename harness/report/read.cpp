@@ -49,7 +49,21 @@ json parse(std::string_view text, const std::string& file) {
   return content;
 }
 
+json client_field(const json& content, const char* name) {
+  const auto client = content.find("client");
+  return client != content.end() && client->is_object() ? client->value(name, json()) : json();
+}
+
 }  // namespace
+
+std::string client_fingerprint_in(const json& content) {
+  const json fingerprint = client_field(content, "fingerprint");
+  return fingerprint.is_string() ? terminal_text(fingerprint.get<std::string>()) : "";
+}
+
+bool is_client_fingerprint_partial(const json& content) {
+  return client_field(content, "partial") == true;
+}
 
 json parse_result(std::string_view text, const std::string& file, const char* version_field,
                   std::string_view kind) {
@@ -73,10 +87,8 @@ recorded_run read_run(const fs::path& path) {
 }
 
 recorded_run run_in(std::string_view text, const fs::path& file) {
-  recorded_run run;
-  run.content = parse_result(text, file.string(), "schema_version", "a run.json");
-  run.name = fs::weakly_canonical(file).parent_path().filename().string();
-  return run;
+  json content = parse_result(text, file.string(), "schema_version", "a run.json");
+  return {fs::weakly_canonical(file).parent_path().filename().string(), std::move(content)};
 }
 
 void refuse_result(const std::string& file, std::string_view why) {

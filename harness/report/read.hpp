@@ -9,9 +9,17 @@
 
 namespace lockmark::report {
 
+// client.fingerprint and client.partial of a run.json. Empty and false if it has none.
+std::string client_fingerprint_in(const nlohmann::ordered_json& content);
+bool is_client_fingerprint_partial(const nlohmann::ordered_json& content);
+
 struct recorded_run {
   std::string name;                // of the folder
   nlohmann::ordered_json content;  // of run.json, schema version 1.x
+  // Identifies the code of an external client. Empty for a built-in lock and in older results.
+  std::string client_fingerprint = client_fingerprint_in(content);
+  // Some code is not covered, so equal fingerprints do not prove that the code was identical.
+  bool client_fingerprint_partial = is_client_fingerprint_partial(content);
 };
 
 // `path` is a run's folder or its run.json. A killed run can be read; its content says that it is
