@@ -61,6 +61,8 @@ struct validity {
   bool valid = true;
   bool bound = false;      // closed loop limited by the harness: ">=" and "<="
   bool saturated = false;  // open loop: the lock could not keep up; numbers are right, and grow
+  // The requested experiment did not take place, so not even a bound can be concluded from it.
+  bool incomplete = false;
   std::vector<message> reasons;
   // The harness measured correctly, so limits and objectives can still be checked.
   bool invalid_only_for_errors = false;

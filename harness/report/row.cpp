@@ -162,6 +162,7 @@ row read_row(const json& content) {
   r.at_rate = run.at("loop") != "closed";
   r.complete = run.at("complete");
   r.valid = r.complete && verdict.at("valid") == true;
+  r.fell_short = !r.complete || verdict.value("incomplete", false);
   r.bound = r.valid && !verdict.at("bound").is_null();
   if (r.bound) r.affected = affected_metrics_of(content);
   r.reasons = reasons_of(content);

@@ -48,6 +48,7 @@ struct row {
   bool at_rate = false;  // attempts arrived by a rate: the speed is in the waits, not in the grants
   bool complete = false;
   bool valid = false;         // false for an incomplete run
+  bool fell_short = false;    // the requested experiment did not take place; see `reasons`
   bool bound = false;         // the harness was the limit: rates are lower, times upper bounds
   affected_metrics affected;  // by `bound`
   std::optional<message> untested;  // why the lock's verdict could not have been another one

@@ -150,6 +150,8 @@ struct result {
   std::uint32_t workers = 1;
   double absent_share = 0;  // of the load due from participants, lost by deaths in the window
 
+  // How the run fell short of what the job requested. Any entry makes it INVALID.
+  std::vector<message> shortfalls;
   self_measurement self;
   validity verdict;
   progress_verdict progress;

@@ -74,6 +74,7 @@ json verdict_section(const result& r) {
   j["progress"] = progress_section(r);
   j["errors"] = errors_section(r);
   j["valid"] = r.verdict.valid;
+  j["incomplete"] = r.verdict.incomplete;
   j["bound"] = bound ? json(">=") : json();
   j["saturated"] = r.verdict.saturated;
   j["bottleneck"] = bottleneck_section(r);
@@ -349,7 +350,7 @@ json harness_section(const result& r) {
 
 json to_json(const result& r) {
   json j;
-  j["schema_version"] = "1.13";
+  j["schema_version"] = "1.14";
   j["run"] = run_section(r);
   j["verdict"] = verdict_section(r);
   j["counts"] = counts_section(r);

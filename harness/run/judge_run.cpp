@@ -126,6 +126,11 @@ void judge_run(result& r, double cores) {
   if (r.floor) m.floor_rate_per_s = r.floor->cycles_per_s;
   r.verdict = judge(m);
   apply_error_verdict(r);
+  if (!r.shortfalls.empty()) {
+    r.verdict.incomplete = true;
+    r.verdict.valid = r.verdict.invalid_only_for_errors = false;
+    r.verdict.reasons.insert(r.verdict.reasons.begin(), r.shortfalls.begin(), r.shortfalls.end());
+  }
   r.bottleneck = find_bottleneck(r);
   if (r.totals.counts.answered() > 0) return;
   r.verdict.valid = r.verdict.bound = false;
