@@ -64,6 +64,7 @@ struct job {
   loop_kind loop{};
   std::uint64_t instances{};
   std::uint64_t clients{};  // of each instance
+  bool sizes_clients{};     // not a job key: an open loop may raise `clients` to deliver its rate
   std::uint64_t threads{};  // 0: one per core
   std::optional<config::rate> rate;
   std::uint64_t cycles{};  // 0: not given

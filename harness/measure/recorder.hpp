@@ -72,9 +72,11 @@ struct interval {
     errors.merge(other.errors);
     freezes.insert(freezes.end(), other.freezes.begin(), other.freezes.end());
   }
-  // Of all attempts that ended in it. `s`: response or service.
+  // Of all attempts that ended in it. `s`: response or service. A dropped attempt never gets the
+  // lock, so it counts as a response that timed out.
   stats::attempts all_attempts(series s, std::chrono::nanoseconds wait) const {
-    return {(*this)[s], static_cast<std::int64_t>(counts.not_granted()), wait.count()};
+    const std::uint64_t dropped = s == series::response ? counts[counter::dropped] : 0;
+    return {(*this)[s], static_cast<std::int64_t>(counts.not_granted() + dropped), wait.count()};
   }
   void reset() {
     for (stats::histogram& h : durations) h.reset();

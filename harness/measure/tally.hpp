@@ -67,6 +67,9 @@ class tally {
            (*this)[counter::refused_deadline] + (*this)[counter::refused_conflict];
   }
 
+  // The attempts that were due, whether they were made or dropped.
+  std::uint64_t due() const { return attempts() + (*this)[counter::dropped]; }
+
   std::uint64_t attempts() const {
     std::uint64_t sum = 0;
     for (std::size_t i = 0; i <= static_cast<std::size_t>(counter::in_flight_at_end); ++i) {

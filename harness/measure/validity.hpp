@@ -45,6 +45,9 @@ struct self_measurement {
   double chance_per_s = 0;    // random arrivals: the shortfall that chance explains (3 sigma)
   std::uint64_t dropped = 0;
   bool clients_all_busy = false;  // open loops: attempts waited for a free client
+  double queued_share = 0;        // the share of the attempts that did, or were dropped
+  double unserved_share = 0;      // the share that was dropped, or still waiting at the end
+  double least_clients = 0;       // busy on average if the lock is as fast as without load
   double busiest_worker = 0;      // CPU share of its core, 0 to 1
   double busy_proxies = 0;        // the same of lockmark's proxies, which are one thread
   double process_cpu = 0;         // CPU share of all usable cores, 0 to 1
@@ -63,6 +66,9 @@ struct validity {
   bool saturated = false;  // open loop: the lock could not keep up; numbers are right, and grow
   // The requested experiment did not take place, so not even a bound can be concluded from it.
   bool incomplete = false;
+  // INVALID only because of delays in the load generator or its host. The whole load was delivered,
+  // so the latencies are upper bounds.
+  bool only_noise = false;
   std::vector<message> reasons;
   // The harness measured correctly, so limits and objectives can still be checked.
   bool invalid_only_for_errors = false;

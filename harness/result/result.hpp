@@ -114,6 +114,8 @@ struct result {
   std::vector<std::string> arguments;
   std::optional<trace::summary> trace;
   bool paced = false;  // a pacer chose the rates
+  // An acquire and a release without other load, if that was measured before the run.
+  duration idle_latency{};
 
   // How it ended.
   ending how = ending::failed;
@@ -169,7 +171,7 @@ struct result {
   double tps() const { return window_ns > 0 ? static_cast<double>(found.grants) / window_s() : 0; }
   std::uint64_t attempts() const { return totals.counts.attempts(); }
   double success_rate() const {
-    const auto all = static_cast<double>(attempts());
+    const auto all = static_cast<double>(totals.counts.due());
     return all > 0 ? static_cast<double>(totals.counts[counter::granted]) / all : 0;
   }
   stats::attempts responses() const { return totals.all_attempts(series::response, job.wait); }

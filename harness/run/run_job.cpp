@@ -60,6 +60,7 @@ result blank_result(const setup& s) {
   r.promises = s.lock.promises;
   r.holders = s.holders;
   r.trace = s.trace;
+  r.idle_latency = s.idle_latency;
   r.paced = s.pacer != nullptr;
   return r;
 }

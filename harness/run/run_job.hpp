@@ -60,6 +60,7 @@ struct setup {
   key_space keys{};
   bool needs_rows = false;  // see lock_kind
   std::optional<trace::summary> trace{};
+  duration idle_latency{};  // as in result
   // Sets the rate and ends the measurement. Null: the job does.
   run::pacer* pacer = nullptr;
   // Empty for a single measurement. REQUIRES: no faults, no pacer and no participants.
