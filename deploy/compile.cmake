@@ -15,7 +15,9 @@ set(lm_setup_sources
   "^deploy/" "^harness/(audit|doctor|housekeeping)/"
   "^harness/faults/([^/]+$|proxy/(command|process|serve)\\.cpp)"
   "^harness/agents/(agent|agent_inputs|coordinator|invitation|merge_parts)\\.cpp"
-  "^harness/agents/(adapter_dependencies|file_store|run_inputs|source_references)\\.cpp"
+  "^harness/agents/(file_store|run_inputs)\\.cpp"
+  "^drivers/exec/(adapter_dependencies|adapter_files|code_digest|dependency_list)\\.cpp"
+  "^drivers/exec/(fingerprint|library_files|sha256|source_references)\\.cpp"
   "^drivers/framing/" "^drivers/connection_" "/connection_string\\.cpp")
 # These folders use -O1 for their other sources.
 set(lm_lightly_optimized workloads harness/capacity harness/config harness/gate)

@@ -20,12 +20,18 @@ go_program() {
   local flags=(-mod=mod "-modfile=$modfile")
   go build "${flags[@]}" -o "$entry/adapter.new" "$source" || fail "cannot compile $name"
   mv "$entry/adapter.new" "$entry/adapter"
+  go list "${flags[@]}" -deps -f "$(<"$here/launcher/go_dependencies.tmpl")" "$source" |
+    sed '/^$/d' | sort -u >"$entry/dependencies"
   # Packages outside the module cache can change without a change to go.mod.
-  go list "${flags[@]}" -deps -f '{{if .Module}}{{if or .Module.Main .Module.Replace}}
-{{- range .GoFiles}}{{$.Dir}}/{{.}}{{"\n"}}{{end}}{{end}}{{end}}' "$source" >"$entry/inputs"
+  cut -s -f 4- "$entry/dependencies" | tr '\t' '\n' | sed '/^$/d' >"$entry/inputs"
+}
+
+describe() {
+  cat "$entry/dependencies"
 }
 
 module=$folder
 while [ -n "$module" ] && [ ! -f "$module/go.mod" ]; do module=${module%/*}; done
-cached go_program "$file $here ${GOFLAGS:-}" "$file" "$module"/go.{mod,sum} "$here"/sdk/go/*
+cached go_program "$sources $file $here ${GOFLAGS:-}" "$file" "$module"/go.{mod,sum} \
+  "$here"/sdk/go/*
 start "$entry/adapter"

@@ -14,14 +14,32 @@ java_libraries() {
 
 java_classes() {
   need javac
-  local package
+  local package class
+  rm -rf "${entry:?}/classes"
   javac -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -nowarn -proc:none -encoding UTF-8 \
-    -XDstringConcat=inline -d "$entry/classes" -cp "$entry/classes$libraries" \
+    -XDstringConcat=inline -Xprefer:source -d "$entry/classes" -cp "$entry/classes$libraries" \
     -sourcepath "$folder/" "$here"/sdk/java/lockmark/*.java "$file" || fail "cannot compile $name"
   package=$(sed -n 's/^\s*package\s\+\([[:alnum:]_.]\+\)\s*;.*/\1./p' "$file")
   echo "$package${name%.java}" >"$entry/main"
   # The compiler also reads the classes that the adapter uses from its folder.
-  printf '%s\n' "$folder"/*.java >"$entry/inputs"
+  (cd "$entry/classes" && find . -name '*.class') | while IFS= read -r class; do
+    class=${class#./}
+    if [ -f "$folder/${class%class}java" ]; then echo "$folder/${class%class}java"; fi
+  done >"$entry/compiled"
+  # The libraries are inputs too, because the compiler copies their constants.
+  class_path_files "$libraries" | cat "$entry/compiled" - >"$entry/inputs"
+}
+
+describe() {
+  if [[ $name = *.jar ]]; then
+    describe_jar "$file"
+    return
+  fi
+  local source
+  dependency lockmark "" "$here/sdk/java"
+  while IFS= read -r source; do dependency "${source#"$folder"/}" "" "$source"; done \
+    <"$entry/compiled"
+  describe_class_path "$libraries"
 }
 
 need java
@@ -38,8 +56,12 @@ if [[ $name = *.jar ]]; then start "${java[@]}" -jar "$file"; fi
 
 libraries=${CLASSPATH:+:$CLASSPATH}
 if [ -f "$folder/pom.xml" ]; then
-  cached java_libraries "" "$folder/pom.xml"
+  # The class path may contain paths in this checkout, and a parent POM is among the sources.
+  key=$folder
+  if grep -q '<parent>' "$folder/pom.xml"; then key+=" $sources"; fi
+  cached java_libraries "$key" "$folder/pom.xml"
   if [ -s "$entry/classpath" ]; then libraries+=:$(<"$entry/classpath"); fi
 fi
-cached java_classes "$file $(command -v java) $libraries" "$file" "$here"/sdk/java/lockmark/*.java
+cached java_classes "$sources $file $(command -v java) $libraries" "$file" \
+  "$here"/sdk/java/lockmark/*.java
 start "${java[@]}" -cp "$entry/classes$libraries" "$(<"$entry/main")"

@@ -1,11 +1,20 @@
+find_package(OpenSSL REQUIRED)
 lockmark_library(lm_exec
   SOURCES exec.cpp driver.cpp session.cpp link.cpp wire.cpp wire_read.cpp child.cpp
-    adapter_access.cpp adapter_files.cpp adapter_log.cpp
-  USES lm_async lm_base lm_config fmt::fmt nlohmann_json::nlohmann_json)
+    adapter_access.cpp adapter_log.cpp
+  USES lm_fingerprint lm_async lm_base lm_config fmt::fmt nlohmann_json::nlohmann_json)
+lockmark_library(lm_fingerprint
+  SOURCES adapter_dependencies.cpp adapter_files.cpp code_digest.cpp dependency_list.cpp
+    fingerprint.cpp library_files.cpp sha256.cpp source_references.cpp
+  USES lm_base fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto)
 
 lockmark_test_library(lm_exec_readme SOURCES testing/readme.cpp USES fmt::fmt)
 lockmark_test(exec_unit_test SOURCES wire_test.cpp link_test.cpp session_test.cpp driver_test.cpp
   USES lm_exec lm_exec_readme LABELS unit threaded)
+lockmark_test(exec_fingerprint_test SOURCES adapter_dependencies_test.cpp fingerprint_test.cpp
+  USES lm_fingerprint LABELS unit)
+lockmark_test(exec_fingerprint_languages_test SOURCES fingerprint_languages_test.cpp
+  USES lm_fingerprint LABELS interop LONG)
 # A lock client that breaks the protocol in the way that it is told.
 add_executable(odd_adapter EXCLUDE_FROM_ALL testing/odd_adapter.cpp)
 target_link_libraries(odd_adapter PRIVATE lm_time nlohmann_json::nlohmann_json Threads::Threads)
@@ -21,3 +30,6 @@ lockmark_test(exec_interop_test SOURCES interop_test.cpp duel_test.cpp crowd_tes
 
 lockmark_fuzz(wire_fuzz SOURCES wire_fuzz.cpp wire_read.cpp
   USES lm_async lm_config fmt::fmt nlohmann_json::nlohmann_json LONGEST 256)
+lockmark_fuzz(source_references_fuzz
+  SOURCES source_references_fuzz.cpp source_references.cpp dependency_list.cpp
+  USES fmt::fmt nlohmann_json::nlohmann_json)

@@ -8,6 +8,7 @@
 
 #include "drivers/exec/adapter_access.hpp"
 #include "drivers/exec/driver.hpp"
+#include "drivers/exec/fingerprint.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/config/target.hpp"
 
@@ -129,7 +130,7 @@ std::unique_ptr<driver> make_from_file(const driver_setup& setup, const std::str
   constexpr int time_to_build_s = 180;
   return make_driver(setup,
                      {.lock = "exec/lock",
-                      .argv = {adapter_sources() / "launch", std::filesystem::absolute(file)},
+                      .argv = launch_command(file),
                       .schemes = words_of(every_scheme),
                       .has = {},
                       .may_have = of_programs,

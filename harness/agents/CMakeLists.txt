@@ -26,9 +26,9 @@ target_include_directories(lm_agents_wire SYSTEM PUBLIC ${generated})
 target_link_libraries(lm_agents_wire PUBLIC ${grpc} Threads::Threads)
 
 lockmark_library(lm_agent_files
-  SOURCES adapter_dependencies.cpp file_store.cpp run_inputs.cpp source_references.cpp
+  SOURCES file_store.cpp run_inputs.cpp
   USES lm_base lm_config fmt::fmt)
-lockmark_fuzz(source_references_fuzz SOURCES source_references_fuzz.cpp FUZZES lm_agent_files)
+lockmark_fuzz(run_inputs_fuzz SOURCES run_inputs_fuzz.cpp FUZZES lm_agent_files)
 
 lockmark_library(lm_agents
   SOURCES agent.cpp agent_inputs.cpp agent_link.cpp agent_run.cpp agent_worker_pool.cpp

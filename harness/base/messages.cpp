@@ -55,6 +55,9 @@ constexpr std::array sentences{
              "none: the lock kept up with the offered load. lockmark capacity finds its limit",
              "无：锁跟得上所施加的负载。可用 lockmark capacity 找出其上限"},
     sentence{"debug_build", "debug build", "调试版本"},
+    sentence{"client_changed",
+             "the client's file {} changed during the run, so it is unknown which code ran",
+             "客户端的文件 {} 在运行期间发生了变化，无法确定运行的是哪份代码"},
     sentence{"late_host",
              "agent {} received the start or stop time {} ms too late, so the hosts' measurement "
              "windows differ",

@@ -170,6 +170,7 @@ void work_as(const assignment& a, const outfitter& equip, std::byte* common_memo
   const real_clock clock;
   loop l{clock};
   if (a.prepares_client) run_to_end(l, prepare_client(l, *with.behind));
+  if (with.check) with.check();
   worker work(l, roles, {a.number, a.participants}, {&own.gauges, &events});
   go_between between(l, work, common, own, a.own.interval_room(own_memory));
   punctual_thread();

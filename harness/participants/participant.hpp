@@ -16,6 +16,8 @@ struct equipment {
   const lock_kind& lock;
   const workload_kind& workload;
   std::unique_ptr<driver> behind;
+  // Called before the sessions open, once an external client is built. May throw, and may be empty.
+  std::function<void()> check{};
 };
 using outfitter = std::function<equipment(const assignment&)>;
 

@@ -101,6 +101,7 @@ std::string run_brief(const recorded_run& run, const std::filesystem::path& fold
     copy_lines(full, label, label, lines);
   }
   copy_lines(full, "figures", "measurement", lines);
+  copy_lines(full, "client", "client", lines);
   copy_lines(full, "setup", "setup", lines);
 
   std::string text = joined(terminal_lines(run_title(run), width), {}, "\n") + "\n";

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "harness/base/client_code.hpp"
 #include "harness/config/job.hpp"
 #include "harness/driver.hpp"
 #include "harness/measure/fault_findings.hpp"
@@ -113,7 +114,8 @@ struct result {
   std::uint32_t holders = 1;  // how many clients may hold a key at once; 0: any number
   std::vector<std::string> arguments;
   std::optional<trace::summary> trace;
-  bool paced = false;  // a pacer chose the rates
+  std::optional<client_code> client;  // of an external client
+  bool paced = false;                 // a pacer chose the rates
   // An acquire and a release without other load, if that was measured before the run.
   duration idle_latency{};
 

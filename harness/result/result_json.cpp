@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "harness/config/connections.hpp"
+#include "harness/result/client_json.hpp"
 #include "harness/result/json_values.hpp"
 
 namespace lockmark::run {
@@ -370,6 +371,7 @@ json to_json(const result& r) {
   j["safety"] = safety_section(r);
   j["harness"] = harness_section(r);
   j["hosts"] = hosts_section(r);
+  j["client"] = r.client ? client_section(*r.client) : json();
   j["provenance"] = provenance_section(r);
   return j;
 }

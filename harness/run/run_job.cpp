@@ -21,6 +21,12 @@ worker_setup worker_setup_for(const setup& s, const config::key_sampler& keys, c
           s.stuck_after};
 }
 
+// A client's processes may have loaded the file before or after it changed.
+void check_client_files(const setup& s, result& r) {
+  const std::string file = s.changed_client_file ? s.changed_client_file() : "";
+  if (!file.empty()) r.shortfalls.push_back({"client_changed", {file}});
+}
+
 }  // namespace
 
 void end_with(const result&, const std::string& sentence) {
@@ -60,6 +66,7 @@ result blank_result(const setup& s) {
   r.promises = s.lock.promises;
   r.holders = s.holders;
   r.trace = s.trace;
+  r.client = s.client;
   r.idle_latency = s.idle_latency;
   r.paced = s.pacer != nullptr;
   return r;
@@ -82,8 +89,9 @@ result run_job(const setup& s, const real_clock& clock) {
   r.workers = static_cast<std::uint32_t>(workers.members().size());
   const duration least_window = std::min(s.job.stop_duration, s.job.stop_at_most);
   std::optional<hiccup_meter> meter(std::in_place, clock, hiccup_period(least_window), measured);
-  const auto judge = [&meter, &workers](result& of) {
+  const auto judge = [&meter, &workers, &s](result& of) {
     meter->stop();
+    check_client_files(s, of);
     const hiccups& seen = meter->seen();
     of.hiccup = seen.by_beat;
     of.late_wakes = seen.by_wake;

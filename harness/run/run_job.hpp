@@ -56,6 +56,9 @@ struct setup {
   // Called with a sentence for the user if the run's data may still be on the servers.
   std::function<void(const std::string& sentence)> on_leftovers{};
   std::optional<external_client> external{};
+  std::optional<client_code> client{};  // of an external client
+  // Called after the load. Returns a file of that client that has changed since, or an empty text.
+  std::function<std::string()> changed_client_file{};
   // The same object as the driver's, so that the run can tell it which keys to clean up.
   key_space keys{};
   bool needs_rows = false;  // see lock_kind

@@ -9,7 +9,7 @@
 #include <sstream>
 
 #include "deploy/local/registry.hpp"
-#include "harness/agents/adapter_dependencies.hpp"
+#include "drivers/exec/adapter_dependencies.hpp"
 #include "harness/agents/locality.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/url_text.hpp"
@@ -120,7 +120,7 @@ class input_collector {
 
   void attach_option_files() {
     if (const std::string file = option("client"); !file.empty()) {
-      inputs_.options["client"] = attach(agents::adapter_file_set(file));
+      inputs_.options["client"] = attach(adapter_file_set(file));
     }
     if (const std::string file = option("config"); names_regular_file(file)) {
       inputs_.options["config"] =
@@ -143,8 +143,8 @@ class input_collector {
                                   !word.starts_with('/') &&
                                   !std::filesystem::is_symlink(word, unknown);
       const bool is_sent =
-          names_regular_file(word) && (is_own_program || agents::is_adapter_source(word));
-      words.push_back(is_sent ? attach(agents::adapter_file_set(word)) : word);
+          names_regular_file(word) && (is_own_program || exec::is_adapter_source(word));
+      words.push_back(is_sent ? attach(adapter_file_set(word)) : word);
     }
     return fmt::format("{}", fmt::join(words, " "));
   }
@@ -212,6 +212,23 @@ class input_collector {
 };
 
 }  // namespace
+
+agents::file_set adapter_file_set(const std::filesystem::path& adapter) {
+  const std::vector<std::filesystem::path> files = exec::find_local_sources(adapter).files;
+  std::filesystem::path base = files.front().parent_path();
+  for (const std::filesystem::path& file : files) {
+    while (*file.lexically_relative(base).begin() == "..") base = base.parent_path();
+  }
+  agents::file_set set{.purpose = fmt::format("the adapter {}", adapter.string()),
+                       .files = {},
+                       .max_bytes = agents::max_adapter_bytes,
+                       .is_adapter = true};
+  set.files.reserve(files.size());
+  for (const std::filesystem::path& file : files) {
+    set.files.push_back({.source = file, .name = file.lexically_relative(base)});
+  }
+  return set;
+}
 
 agents::run_inputs inputs_for_agents(const run::process_pool_setup& who,
                                      const resolved_target& where) {

@@ -8,6 +8,9 @@
 
 namespace lockmark::cli {
 
+// The adapter and its local sources, named relative to the closest folder that contains them all.
+agents::file_set adapter_file_set(const std::filesystem::path& adapter);
+
 agents::run_inputs inputs_for_agents(const run::process_pool_setup& who,
                                      const resolved_target& where);
 

@@ -15,6 +15,7 @@
 #include "harness/run/guarding.hpp"
 #include "program/runner/admins.hpp"
 #include "program/runner/agents.hpp"
+#include "program/runner/client_check.hpp"
 #include "program/runner/participants.hpp"
 #include "program/runner/recorded_execution.hpp"
 #include "program/runner/traces.hpp"
@@ -126,6 +127,16 @@ std::unique_ptr<run::separate_pool> participants_of(const resolved_target& where
                                                     const real_clock& clock, agent_group* from) {
   if (from != nullptr) return from->make_pool(who, where);
   return make_participants(where, who, clock);
+}
+
+option_values participant_options(const run_request& e, const option_values& options,
+                                  const std::optional<exec::client_snapshot>& client) {
+  return client && e.from != nullptr ? with_expected_code(options, client->code) : options;
+}
+
+void watch_client(const exec::client_snapshot& client, run::setup& s) {
+  s.client = client.code;
+  s.changed_client_file = [&client] { return client.changed_file(); };
 }
 
 void check_history(const lock_kind& lock, const config::job& job) {
@@ -255,13 +266,15 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   const names run_names = names_of(e.job, run_id);
   const std::string client_log = (run_folder_of(e, run_id) / "adapter.log").string();
   const auto behind = make_driver(known, lock, where, {url, run_names, options, client_log});
+  const auto client = inspect_client(e.job, where.url);
+  if (client && e.on_client) e.on_client(client->code);
   const auto way_of = [&](std::uint32_t participant) {
     return injector ? injector->url_of(participant) : where.url;
   };
   const run::process_pool_setup apart_setup{.job = e.job,
                                             .lock = lock,
                                             .workload = workload,
-                                            .options = options,
+                                            .options = participant_options(e, options, client),
                                             .holders = holders,
                                             .run_id = run_id,
                                             .target_of = way_of,
@@ -286,6 +299,7 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   s.keys = run_names.keys;
   s.needs_rows = needs_rows;
   s.trace = trace;
+  if (client) watch_client(*client, s);
   s.injector = injector.get();
   s.participants = workers.get();
   s.make_admin = admin_for(where, e.job, run_id);

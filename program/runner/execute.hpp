@@ -39,6 +39,8 @@ struct run_request {
   run::pacer* pacer = nullptr;
   // Requests further blocks from this run; or null.
   gate_channel* gate = nullptr;
+  // Gets the code of an external client before the run, and may throw to refuse it; or empty.
+  std::function<void(const client_code&)> on_client{};
 };
 
 struct executed {

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "harness/participants/participant.hpp"
+#include "program/runner/client_check.hpp"
 #include "program/runner/execute.hpp"
 
 namespace lockmark::cli {
@@ -21,11 +22,12 @@ std::unique_ptr<run::process_worker_pool> make_participants(const resolved_targe
 }
 
 int be_participant(const catalogue& known) {
-  return run::be_participant([&known](const run::assignment& a) {
+  return run::be_participant([&known](run::assignment a) {
     const lock_kind& lock = known.lock_for(a.job);
-    return run::equipment{
-        lock, known.workload(a.workload),
-        lock.make({a.target, names_of(a.job, a.run_id), a.options, a.client_log})};
+    std::function<void()> check = take_code_check(a);
+    return run::equipment{lock, known.workload(a.workload),
+                          lock.make({a.target, names_of(a.job, a.run_id), a.options, a.client_log}),
+                          std::move(check)};
   });
 }
 

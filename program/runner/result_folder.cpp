@@ -1,15 +1,12 @@
 #include "program/runner/result_folder.hpp"
 
 #include <fmt/format.h>
-#include <openssl/evp.h>
 
 #include <algorithm>
-#include <array>
-#include <fstream>
-#include <memory>
 #include <span>
 #include <sstream>
 
+#include "drivers/exec/sha256.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/redact.hpp"
@@ -17,27 +14,14 @@
 #include "harness/gate/metrics.hpp"
 #include "harness/report/row.hpp"
 #include "harness/result/build_info.hpp"
+#include "harness/result/client_json.hpp"
 #include "program/console/output_file.hpp"
 #include "program/console/progress.hpp"
 #include "program/console/terminal.hpp"
+#include "program/runner/client_check.hpp"
 
 namespace lockmark::cli {
 namespace {
-
-std::string sha256_of_file(const std::string& file) {
-  const std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> state(EVP_MD_CTX_new(),
-                                                                      EVP_MD_CTX_free);
-  EVP_DigestInit_ex(state.get(), EVP_sha256(), nullptr);
-  std::ifstream in(file, std::ios::binary);
-  std::array<char, 1U << 16U> block{};
-  while (in.read(block.data(), block.size()).gcount() > 0) {
-    EVP_DigestUpdate(state.get(), block.data(), static_cast<std::size_t>(in.gcount()));
-  }
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  unsigned int size = 0;
-  EVP_DigestFinal_ex(state.get(), digest.data(), &size);
-  return fmt::format("{:02x}", fmt::join(std::span(digest).first(size), ""));
-}
 
 // The first line of `text` that differs from the same line of `other`.
 std::string first_changed_line(const std::string& text, const std::string& other) {
@@ -68,6 +52,10 @@ std::string server_fact(const report::recorded_run& run, const std::string& name
   const nlohmann::ordered_json::json_pointer place("/provenance/server/" + name);
   const bool is_known = run.content.contains(place) && run.content.at(place).is_string();
   return is_known ? run.content.at(place).get<std::string>() : "";
+}
+
+std::optional<client_code> client_of_run(const report::recorded_run& run) {
+  return run::read_client_section(run.content.value("client", nlohmann::ordered_json()));
 }
 
 }  // namespace
@@ -125,6 +113,7 @@ void result_folder::record(texts_by_name& recorded, const std::string& name,
 void result_folder::record_job(const std::string& name, const config::job& job) {
   record(index_.jobs, name, config::print_job(config::redacted(job)), "the job " + name);
   record_file(job.trace_file);
+  // Runs of earlier releases have no fingerprint, so this is all that --resume can compare.
   const auto adapter = job.options.find("client");
   if (adapter != job.options.end()) record_file(adapter->second);
 }
@@ -136,7 +125,63 @@ void result_folder::record_target(const std::string& name, const std::string& ta
 void result_folder::record_file(const std::string& file) {
   std::error_code unknown;
   if (!std::filesystem::is_regular_file(file, unknown)) return;  // a pipe can be read only once
-  record(index_.files, file, sha256_of_file(file), "the file " + file);
+  record(index_.files, file, exec::sha256_of_file(file), "the file " + file);
+}
+
+// A side of a gate may be another lockmark, which brings its own helper libraries and adapters.
+std::string result_folder::other_build(const report::recorded_run& run) const {
+  const run::build_info& own = run::this_build();
+  const auto text = [&run](const char* field) {
+    const nlohmann::ordered_json::json_pointer place(std::string("/provenance/") + field);
+    const bool is_known = run.content.contains(place) && run.content.at(place).is_string();
+    return is_known ? run.content.at(place).get<std::string>() : "unknown";
+  };
+  const std::string build = text("lockmark_version") + " " + text("git_revision");
+  const bool is_own = build == fmt::format("{} {}", own.version, own.git_revision);
+  return is_own || index_.command != "gate" ? "" : build;
+}
+
+void result_folder::refuse_resumed_client(const client_code& now,
+                                          const client_code& earlier) const {
+  throw usage_error(
+      "--resume: the client {} has changed since the runs in {} were made ({}); restore it, or "
+      "start again with --out",
+      printable(now.name), path_.string(), code_differences(now, "now", earlier, "in those runs"));
+}
+
+void result_folder::record_client(const client_code& code, const std::string& build) {
+  if (!std::exchange(has_earlier_clients_, true)) {
+    for (const indexed_run& entry : std::span(index_.runs).first(earlier_runs_)) {
+      if (!std::filesystem::exists(path_ / entry.run / "run.json")) continue;
+      const report::recorded_run run = report::read_run(path_ / entry.run);
+      if (const auto earlier = client_of_run(run)) {
+        clients_.try_emplace({earlier->name, other_build(run)}, first_client{*earlier, true});
+      }
+    }
+  }
+  const first_client& first =
+      clients_.try_emplace({code.name, build}, first_client{code, false}).first->second;
+  if (first.code.fingerprint == code.fingerprint) return;
+  if (first.is_resumed) refuse_resumed_client(code, first.code);
+  throw usage_error(
+      "the client {} has changed during this command ({}); start again, and leave its files "
+      "unchanged until the command ends",
+      printable(code.name), code_differences(code, "now", first.code, "in the earlier runs"));
+}
+
+void result_folder::record_client(const report::recorded_run& run) {
+  if (const auto code = client_of_run(run)) record_client(*code, other_build(run));
+}
+
+void result_folder::require_same_client(const report::recorded_run& run, const config::job& job) {
+  const std::optional<client_code> earlier = client_of_run(run);
+  if (!earlier || !other_build(run).empty()) return;
+  if (unchanged_clients_.contains({earlier->name, earlier->fingerprint})) return;
+  const auto now = inspect_client(job, "");
+  if (now && now->code.fingerprint != earlier->fingerprint) {
+    refuse_resumed_client(now->code, *earlier);
+  }
+  unchanged_clients_.emplace(earlier->name, earlier->fingerprint);
 }
 
 void result_folder::require_repeats(std::uint64_t repeats) const {

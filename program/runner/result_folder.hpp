@@ -2,11 +2,14 @@
 #pragma once
 
 #include <filesystem>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "harness/base/client_code.hpp"
 #include "harness/config/job.hpp"
 #include "harness/report/read.hpp"
 #include "program/runner/options.hpp"
@@ -31,6 +34,12 @@ class result_folder {
   void record_target(const std::string& name, const std::string& target);
   void record_file(const std::string& file);
 
+  // These throw usage_error if an earlier run in the folder had other code under the same name.
+  void record_client(const client_code& code, const std::string& build = "");
+  void record_client(const report::recorded_run& run);
+  // Throws usage_error if the job's client no longer has the code of this resumed run.
+  void require_same_client(const report::recorded_run& run, const config::job& job);
+
   // Throws usage_error if the folder has more repetitions of a row. Leaving them out could hide a
   // violation.
   void require_repeats(std::uint64_t repeats) const;
@@ -50,6 +59,13 @@ class result_folder {
   bool save_index() const;
 
  private:
+  struct first_client {
+    client_code code;
+    bool is_resumed = false;
+  };
+
+  std::string other_build(const report::recorded_run& run) const;
+  [[noreturn]] void refuse_resumed_client(const client_code& now, const client_code& earlier) const;
   void record(texts_by_name& recorded, const std::string& name, const std::string& text,
               const std::string& what) const;
 
@@ -57,6 +73,9 @@ class result_folder {
   result_index index_;
   std::size_t earlier_runs_ = 0;
   std::optional<int> earlier_status_;
+  std::map<std::pair<std::string, std::string>, first_client> clients_;  // by name and build
+  bool has_earlier_clients_ = false;
+  std::set<std::pair<std::string, std::string>> unchanged_clients_;  // names and fingerprints
 };
 
 // The index of the folder that --resume names. Throws usage_error if there is none.

@@ -138,6 +138,7 @@ executed runner::measure(const planned_run& plan, resolved_target& where, run_re
   request.arguments = context_.arguments;
   request.exporter = exporter_.get();
   request.from = agents_.get();
+  request.on_client = [this](const client_code& code) { folder_.record_client(code); };
   request.on_progress = [this, &plan, is_paced = request.pacer != nullptr](const run::progress& p) {
     show(plan, p, is_paced);
   };
@@ -151,6 +152,7 @@ executed runner::measure(const planned_run& plan, resolved_target& where, run_re
 
 void runner::add(const planned_run& plan, const report::recorded_run& run) {
   if (folder_.index().command.empty()) return;
+  folder_.record_client(run);
   if (junit_) cases_.push_back(report::test_case_of(run));
   folder_.add_run(plan.row, plan.repetition, run);
   save_index();
@@ -164,6 +166,7 @@ std::optional<report::recorded_run> runner::resumed(const planned_run& plan,
     if (!best || was_disturbed(*best) || !was_disturbed(run)) best = std::move(run);
   }
   if (!best || (undisturbed_only && was_disturbed(*best))) return std::nullopt;
+  folder_.require_same_client(*best, plan.job);
   note_status(exit_status_of(report::row_of(*best)));
   last_run_ended_ = real_clock{}.now();
   return best;

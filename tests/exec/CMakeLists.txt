@@ -5,6 +5,7 @@ end_to_end_test(real_costs_test SOURCES real_costs_test.cpp
 end_to_end_test(exec_cli_test SOURCES cli_exec_readme_test.cpp cli_exec_test.cpp
   USES lm_exec_readme LABELS extended
   RUNS odd_adapter DEFINES LOCKMARK_ODD_ADAPTER="$<TARGET_FILE:odd_adapter>")
+end_to_end_test(client_code_test SOURCES client_code_test.cpp LABELS extended LONG)
 # Compares throughput, so it runs alone.
 end_to_end_test(likeness_test SOURCES likeness_test.cpp
   USES lm_conformance DEFINES REDISSON_ONLY=false LABELS contention LONG)

@@ -1,0 +1,290 @@
+#include "drivers/exec/adapter_dependencies.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "drivers/exec/library_files.hpp"
+#include "drivers/exec/source_references.hpp"
+
+namespace lockmark::exec {
+namespace {
+
+using std::filesystem::path;
+
+bool is_javascript(const path& file) {
+  return file.extension() == ".js" || file.extension() == ".cjs" || file.extension() == ".mjs";
+}
+
+bool is_python_project(const path& folder) {
+  return is_existing_file(folder / "pyproject.toml") || is_existing_file(folder / "setup.py");
+}
+
+path normal_path(const path& place) {
+  const path normal = place.lexically_normal();
+  return normal.has_filename() ? normal : normal.parent_path();
+}
+
+// The path that `name` refers to from `folder`. Empty if it must not be sent to agents.
+path sendable_path(path folder, const std::string& name) {
+  constexpr std::size_t longest = 255;
+  if (name.size() > longest || name.starts_with('/') || name.find('\0') != std::string::npos)
+    return {};
+  for (const path& part : path(name)) {
+    folder /= part;
+    if (is_hidden_or_installed(folder)) return {};
+  }
+  return normal_path(folder);
+}
+
+// The folders of the npm workspaces that the package in `root` declares.
+std::vector<path> workspaces_of(const path& root) {
+  std::vector<path> members;
+  for (const std::string& glob : node_workspaces(source_text(root / "package.json"))) {
+    const path parent = sendable_path(root, glob.substr(0, glob.find_last_not_of('*') + 1));
+    if (parent.empty()) continue;
+    for (const path& member : glob.ends_with('*') ? folder_entries(parent) : std::vector{parent}) {
+      if (!is_hidden_or_installed(member)) members.push_back(member);
+    }
+  }
+  return members;
+}
+
+class dependency_search {
+ public:
+  explicit dependency_search(const path& adapter)
+      : folder_(adapter.parent_path()), import_roots_{folder_}, seen_{adapter} {
+    found_.files.push_back(adapter);
+    if (adapter.extension() == ".py") add_requirements(folder_ / "requirements.txt");
+    if (adapter.extension() == ".java") add_pom(folder_ / "pom.xml");
+    if (adapter.extension() == ".go") add_go_module();
+    if (is_javascript(adapter)) add_node_manifests();
+    for (std::size_t next = 0; next < found_.files.size() && !is_full(); ++next) {
+      scan(path(found_.files[next]));
+    }
+    if (!is_full()) return;
+    found_.gaps.push_back(fmt::format("there are more than {} local files", max_library_files));
+  }
+
+  local_sources take() { return std::move(found_); }
+
+ private:
+  bool is_full() const { return found_.files.size() > max_library_files; }
+
+  // Returns whether the file is new.
+  bool add(const path& file) {
+    if (is_full() || !is_existing_file(file) || !seen_.insert(file).second) return false;
+    found_.files.push_back(file);
+    return true;
+  }
+
+  void add_named(const path& folder, const std::string& name) { add(sendable_path(folder, name)); }
+
+  // `name` is for messages. `place` is an archive or a folder.
+  std::vector<path> files_of_library(const path& place, const std::string& name) {
+    if (!is_existing_folder(place)) return {place};
+    library_listing listing = library_files(place);
+    if (!listing.is_complete) {
+      found_.gaps.push_back(fmt::format("the folder {} is too large to search", name));
+    }
+    return std::move(listing.files);
+  }
+
+  void add_requirements(const path& file) {
+    if (!is_existing_file(file) || !manifests_.insert(file).second) return;
+    add(file);
+    for (const std::string& name : requirement_paths(source_text(file))) {
+      if (name.find("${") != std::string::npos) {
+        found_.gaps.push_back(fmt::format("a path in {} has a variable", file.filename().string()));
+        continue;
+      }
+      // pip finds nested files beside the one that names them, and libraries from its own folder.
+      const path nested = normal_path(file.parent_path() / name);
+      const bool is_archive = name.ends_with(".whl") || name.ends_with(".zip") ||
+                              name.ends_with(".tar.gz") || name.ends_with(".tgz");
+      if (is_archive || !is_existing_file(nested)) {
+        add_python_library(folder_, name);
+      } else {
+        if (sendable_path(file.parent_path(), name).empty()) {
+          if (seen_.insert(nested).second) found_.unsent.push_back(nested);
+        }
+        add_requirements(nested);
+      }
+    }
+  }
+
+  void add_python_library(const path& from, const std::string& name) {
+    const path place = normal_path(from / name);
+    if (!manifests_.insert(place).second) return;
+    const bool is_wheelhouse = is_existing_folder(place) && !is_python_project(place);
+    const bool is_sent = !sendable_path(from, name).empty();
+    for (const path& file : is_wheelhouse ? folder_entries(place) : files_of_library(place, name)) {
+      if (is_wheelhouse && file.extension() != ".whl" && file.extension() != ".gz") continue;
+      if (is_sent) add(file);
+      if (!is_sent && is_existing_file(file)) found_.unsent.push_back(file);
+    }
+    if (!is_sent) return;
+    // The build reads files such as the README, and may need further local libraries.
+    for (const char* manifest : {"pyproject.toml", "setup.cfg", "MANIFEST.in"}) {
+      const std::string text = source_text(place / manifest);
+      for (const std::string& word : requirement_words(text)) add_named(place, word);
+      for (const std::string& literal : string_literals(text)) {
+        add_named(place, literal);
+        for (const std::string& other : requirement_paths(literal)) {
+          if (is_python_project(place / other)) add_python_library(place, other);
+        }
+      }
+    }
+  }
+
+  void add_python_module(const std::string& module) {
+    for (const path& root : import_roots_) {
+      add_named(root, module + ".py");
+      const path package = sendable_path(root, module);
+      if (!is_existing_folder(package) || !seen_.insert(package).second) continue;
+      for (const path& file : files_of_library(package, module)) {
+        const path type = file.extension();
+        if (type == ".py" || type == ".so" || type == ".lua" || type == ".sql") add(file);
+      }
+    }
+  }
+
+  // Such a path is computed, so this tries the usual starting points.
+  void add_import_roots(const path& file, const std::string& text) {
+    for (const std::string& name : python_path_additions(text)) {
+      for (const char* start : {"./", "../"}) {
+        const path root = sendable_path(file.parent_path(), start + name);
+        if (!is_existing_folder(root)) continue;
+        if (std::ranges::count(import_roots_, root) == 0) import_roots_.push_back(root);
+        break;
+      }
+    }
+  }
+
+  void add_pom(const path& pom) {
+    if (!add(pom)) return;
+    for (const std::string& name : pom_paths(source_text(pom))) {
+      const path place = sendable_path(pom.parent_path(), name);
+      if (place.extension() == ".jar") {
+        add(place);
+      } else if (!place.empty()) {
+        add_pom(is_existing_folder(place) ? place / "pom.xml" : place);
+      }
+    }
+  }
+
+  void add_node_manifests() {
+    add(folder_ / "package-lock.json");
+    std::vector<path> members = workspaces_of(folder_);
+    const bool is_root = !members.empty();
+    for (const char* up : {"..", "../..", "../../.."}) {
+      if (!members.empty()) break;
+      const path root = normal_path(folder_ / up);
+      members = workspaces_of(root);
+      if (std::ranges::count(members, folder_) == 0) members.clear();
+      if (!members.empty()) add(root / "package.json");
+    }
+    for (const path& member : members) {
+      const std::string name = project_name(source_text(member / "package.json"));
+      if (!name.empty()) workspace_[name] = member;
+    }
+    add_node_dependencies(folder_);
+    if (!is_root) return;
+    for (const auto& [name, member] : workspace_) add_node_library(member, name);
+  }
+
+  void add_node_dependencies(const path& package) {
+    add(package / "package.json");
+    for (const auto& [name, place] : node_dependencies(source_text(package / "package.json"))) {
+      if (!place.empty()) {
+        add_node_library(sendable_path(package, place), name);
+      } else if (workspace_.contains(name)) {
+        add_node_library(workspace_.at(name), name);
+      }
+    }
+  }
+
+  void add_node_library(const path& place, const std::string& name) {
+    if (place.empty() || !manifests_.insert(place).second) return;
+    for (const path& file : files_of_library(place, name)) add(file);
+    add_node_dependencies(place);
+  }
+
+  void add_go_module() {
+    path root = folder_;
+    while (root.has_relative_path() && !is_existing_file(root / "go.mod")) {
+      root = root.parent_path();
+    }
+    add(root / "go.mod");
+    add(root / "go.sum");
+    for (const auto& [name, folder] : go_modules(source_text(root / "go.mod"))) {
+      const path module = sendable_path(root, folder);
+      if (module.empty()) continue;
+      go_modules_.emplace_back(name, module);
+      add(module / "go.mod");
+    }
+  }
+
+  void add_go_package(const std::string& import) {
+    for (const auto& [name, root] : go_modules_) {
+      if (import != name && !import.starts_with(name + "/")) continue;
+      const path package = sendable_path(root, "." + import.substr(name.size()));
+      if (package.empty()) continue;
+      for (const path& entry : folder_entries(package)) {
+        const path type = entry.extension();
+        const bool is_source = type == ".go" || type == ".s" || type == ".c" || type == ".h";
+        const bool is_test = entry.string().ends_with("_test.go");
+        if (is_source && !is_test && !is_hidden_or_installed(entry)) add(entry);
+      }
+    }
+  }
+
+  void add_literal(const path& file, const std::string& literal) {
+    if (file.extension() == ".go") add_go_package(literal);
+    if (literal.find('.') == std::string::npos) return;
+    add_named(file.parent_path(), literal);
+    if (!is_javascript(file) || !(literal.starts_with("./") || literal.starts_with("../"))) return;
+    for (const char* ending : {".js", ".json", "/index.js", "/package.json"}) {
+      add_named(file.parent_path(), literal + ending);
+    }
+  }
+
+  void scan(const path& file) {
+    if (!is_adapter_source(file) || file.extension() == ".jar") return;
+    const std::string text = source_text(file);
+    for (const std::string& literal : string_literals(text)) add_literal(file, literal);
+    if (file.extension() == ".py") {
+      add_import_roots(file, text);
+      for (const std::string& module : python_imports(text)) add_python_module(module);
+    }
+    if (file.extension() != ".java") return;
+    const std::vector<std::string> names = java_names(text);
+    for (const std::string& name : std::set(names.begin(), names.end())) {
+      add_named(folder_, name + ".java");
+      add_named(file.parent_path(), name + ".java");
+    }
+  }
+
+  const path folder_;
+  std::vector<path> import_roots_;
+  std::set<path> seen_;
+  std::set<path> manifests_;  // requirements files and libraries that have been followed
+  local_sources found_;
+  std::vector<std::pair<std::string, path>> go_modules_;
+  std::map<std::string, path> workspace_;  // by package name
+};
+
+}  // namespace
+
+bool is_adapter_source(const path& file) {
+  const path type = file.extension();
+  return type == ".py" || type == ".go" || type == ".java" || type == ".jar" || is_javascript(file);
+}
+
+local_sources find_local_sources(const path& adapter) {
+  return dependency_search(std::filesystem::absolute(adapter).lexically_normal()).take();
+}
+
+}  // namespace lockmark::exec

@@ -1,0 +1,212 @@
+// Which local files belong to an adapter.
+#include "drivers/exec/adapter_dependencies.hpp"
+
+#include <gmock/gmock.h>
+
+#include <random>
+
+#include "drivers/exec/dependency_list.hpp"
+#include "drivers/exec/library_files.hpp"
+#include "drivers/exec/source_references.hpp"
+#include "drivers/exec/testing/checkout.hpp"
+
+namespace lockmark::exec {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::UnorderedElementsAre;
+
+class local_files : public checkout_test {
+ protected:
+  std::vector<std::string> names_for(const std::string& adapter) const {
+    std::vector<std::string> names;
+    const local_sources sources = find_local_sources(folder_ / adapter);
+    names.reserve(sources.files.size());
+    for (const auto& file : sources.files) names.push_back(file.lexically_relative(folder_));
+    return names;
+  }
+};
+
+TEST_F(local_files, a_python_adapter_brings_its_imports_and_nothing_else) {
+  write("lock.py",
+        "import os, helper as unused\nfrom pkg.inner import secrets\nimport venv\n"
+        "open('acquire.lua'); load('.env'); run('venv/lib/big.py')\n# see 'notes.txt'\n");
+  write("helper.py", "import deeper\n");
+  write("requirements.txt", "-r base.txt\nredis\n");
+  for (const char* name : {"deeper.py", "pkg/inner.py", "pkg/data.bin", "pkg/.hidden/x.py",
+                           "acquire.lua", "base.txt", ".env", "secrets.py", "unused.py",
+                           "notes.txt", ".git/config", "venv/pyvenv.cfg", "venv/lib/big.py"}) {
+    write(name);
+  }
+  EXPECT_THAT(names_for("lock.py"),
+              UnorderedElementsAre("lock.py", "helper.py", "deeper.py", "pkg/inner.py",
+                                   "acquire.lua", "requirements.txt", "base.txt"));
+}
+
+TEST_F(local_files, a_node_adapter_keeps_its_position_among_its_modules) {
+  write("app/lock.js", "require('../lib/util'); require('./node_modules/x/index.js')");
+  for (const char* name : {"app/package.json", "app/node_modules/x/index.js", "lib/util.js",
+                           "lib/other.js", "app/.npmrc"}) {
+    write(name);
+  }
+  EXPECT_THAT(names_for("app/lock.js"),
+              ElementsAre("app/lock.js", "app/package.json", "lib/util.js"));
+}
+
+TEST_F(local_files, a_go_adapter_brings_the_packages_of_its_module) {
+  write("go.mod", "module example.com/app\nreplace example.com/lib => ./lib\n");
+  write("cmd/lock.go", "import (\n\"example.com/app/locks\"\n\"example.com/lib\"\n)\n");
+  write("locks/a.go", "//go:embed a.lua\n");
+  for (const char* name :
+       {"go.sum", "locks/a.lua", "locks/a_test.go", "other/b.go", "lib/go.mod", "lib/c.go"}) {
+    write(name);
+  }
+  EXPECT_THAT(names_for("cmd/lock.go"),
+              UnorderedElementsAre("cmd/lock.go", "go.mod", "go.sum", "locks/a.go", "locks/a.lua",
+                                   "lib/go.mod", "lib/c.go"));
+}
+
+TEST_F(local_files, a_java_adapter_brings_the_classes_that_it_uses) {
+  write("Lock.java", "import util.Names;\nclass Lock { Helper h = Helper.make(); }");
+  for (const char* name : {"pom.xml", "Helper.java", "Other.java", "util/Names.java"}) write(name);
+  EXPECT_THAT(names_for("Lock.java"),
+              UnorderedElementsAre("Lock.java", "pom.xml", "Helper.java", "util/Names.java"));
+}
+
+TEST_F(local_files, a_python_library_is_found_however_the_requirement_is_written) {
+  write("app/lock.py");
+  write("app/more/base.txt", "-e ../lib\n");
+  write("lib/pyproject.toml");
+  write("lib/a.py");
+  for (const char* line : {"../lib", "-e ../lib", "--editable=../lib/", "../lib[fast]  # comment",
+                           "a @ file:../lib", "../lib; os_name == 'posix'", "-r more/base.txt",
+                           "-rmore/base.txt", "-r requirements.txt\n../lib"}) {
+    write("app/requirements.txt", line);
+    EXPECT_THAT(names_for("app/lock.py"), testing::Contains("lib/a.py")) << line;
+  }
+}
+
+TEST_F(local_files, a_library_excludes_results_build_output_and_other_checkouts) {
+  write("requirements.txt", "redis>=5.0\n.\n");
+  write("pyproject.toml", "[project]\nname = \"shop\"\nreadme = \"README.md\"\n");
+  write("main/pyproject.toml", "[project]\nname = \"shop\"\n");
+  for (const char* name :
+       {"lock.py", "README.md", "NOTES.md", "junit.xml", "gate.txt", "src/shop/__init__.py",
+        "src/shop/limits.json", "src/shop/debug.log", "src/shop/__pycache__/a.pyc", "main/a.py",
+        "src/shop.egg-info/PKG-INFO", "build/lib/shop/a.py", "tests/test_a.py", ".git/a.py",
+        "runs/20260101000000abcd-exec-lock/run.json", "src/out/table_runs.json",
+        "src/out/table.csv", "src/out/20260101000000abcd-exec-lock/run.json"}) {
+    write(name);
+  }
+  EXPECT_THAT(names_for("lock.py"),
+              UnorderedElementsAre("lock.py", "requirements.txt", "pyproject.toml", "README.md",
+                                   "src/shop/__init__.py", "src/shop/limits.json"));
+}
+
+TEST_F(local_files, a_library_at_an_absolute_path_selects_the_cache_entry_but_is_not_sent) {
+  write("app/lock.py");
+  write("app/requirements.txt", "-e " + (folder_ / "lib").string());
+  write("lib/setup.py");
+  write("lib/a.py", "1");
+  EXPECT_THAT(names_for("app/lock.py"), ElementsAre("app/lock.py", "app/requirements.txt"));
+  const auto before = launch_command(folder_ / "app/lock.py");
+  edit("lib/a.py", "2");
+  EXPECT_NE(launch_command(folder_ / "app/lock.py"), before);
+}
+
+TEST_F(local_files, a_folder_that_the_adapter_adds_to_the_python_path_is_searched) {
+  write("bench/lock.py", "sys.path.insert(0, str(Path(__file__).parents[1] / 'src'))\nimport a\n");
+  write("src/a.py");
+  EXPECT_THAT(names_for("bench/lock.py"), ElementsAre("bench/lock.py", "src/a.py"));
+}
+
+TEST_F(local_files, node_libraries_come_from_paths_and_workspaces) {
+  write("package.json", R"({"workspaces": ["packages/*"]})");
+  write("packages/app/package.json", R"({"dependencies": {"a": "*", "redis": "^5.0.0"}})");
+  write("packages/a/package.json", R"({"name": "a", "dependencies": {"b": "file:../../b"}})");
+  write("packages/unused/package.json", R"({"name": "unused"})");
+  for (const char* name : {"packages/app/lock.js", "packages/a/dist/a.js", "b/index.js"}) {
+    write(name);
+  }
+  EXPECT_THAT(
+      names_for("packages/app/lock.js"),
+      UnorderedElementsAre("packages/app/lock.js", "packages/app/package.json", "package.json",
+                           "packages/a/package.json", "packages/a/dist/a.js", "b/index.js"));
+}
+
+TEST_F(local_files, a_pom_brings_its_parent_and_its_jars) {
+  write("app/pom.xml", "<parent></parent><systemPath>${project.basedir}/lib/a.jar</systemPath>");
+  for (const char* name : {"app/Lock.java", "app/lib/a.jar", "app/lib/b.jar", "pom.xml"}) {
+    write(name);
+  }
+  EXPECT_THAT(names_for("app/Lock.java"),
+              UnorderedElementsAre("app/Lock.java", "app/pom.xml", "pom.xml", "app/lib/a.jar"));
+}
+
+TEST_F(local_files, a_home_folder_is_not_searched_and_links_do_not_loop) {
+  write("lib/a.py");
+  std::filesystem::create_directory_symlink(".", folder_ / "lib/again");
+  std::filesystem::create_directory_symlink("/", folder_ / "lib/root");
+  EXPECT_THAT(library_files(folder_ / "lib").files, ElementsAre(folder_ / "lib/a.py"));
+  EXPECT_FALSE(library_files("/").is_complete);
+  const char* const home = std::getenv("HOME");
+  EXPECT_THAT(library_files(home == nullptr ? "/" : home).files, testing::IsEmpty());
+}
+
+TEST(source_references, random_text_yields_only_its_own_parts) {
+  const std::vector<std::string> pieces{"import ",
+                                        "from ",
+                                        " as ",
+                                        "a",
+                                        "b.c",
+                                        ".",
+                                        "..",
+                                        "/",
+                                        "\"",
+                                        "'",
+                                        "\n",
+                                        " ",
+                                        "#",
+                                        "=>",
+                                        "\xff",
+                                        "//",
+                                        "-e",
+                                        "--",
+                                        "file:",
+                                        "name",
+                                        "{",
+                                        "}",
+                                        "[",
+                                        "\t",
+                                        "=",
+                                        "gap",
+                                        "<",
+                                        "sys.path",
+                                        "module ",
+                                        "replace ",
+                                        "dependency\t",
+                                        "<systemPath>"};
+  std::mt19937 random(7);
+  for (int round = 0; round < 5'000; ++round) {
+    std::string text;
+    for (auto n = random() % 12; n > 0; --n) text += pieces[random() % pieces.size()];
+    for (const auto find : {string_literals, python_imports, requirement_words, requirement_paths,
+                            pom_paths, node_workspaces}) {
+      for (const std::string& name : find(text)) ASSERT_THAT(text, HasSubstr(name));
+    }
+    for (const std::string& name : java_names(text)) {
+      ASSERT_TRUE(name.front() != '/' && name.find('.') == std::string::npos) << text;
+    }
+    for (const auto& module : go_modules(text)) ASSERT_EQ(module.second.front(), '.');
+    for (const std::string& name : python_path_additions(text)) ASSERT_FALSE(name.empty());
+    for (const auto& found : node_dependencies(text)) ASSERT_THAT(text, HasSubstr(found.first));
+    for (const auto& found : parse_dependency_list(text).dependencies) {
+      ASSERT_THAT(text, HasSubstr("dependency\t" + found.name + "\t" + found.version));
+    }
+    ASSERT_THAT(text, HasSubstr(project_name(text)));
+  }
+}
+
+}  // namespace
+}  // namespace lockmark::exec
