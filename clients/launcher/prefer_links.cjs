@@ -7,5 +7,5 @@ const loader = /** @type {{_nodeModulePaths: (folder: string) => string[]}} */ (
 );
 const usualPaths = loader._nodeModulePaths;
 
-loader._nodeModulePaths = (folder) =>
+loader._nodeModulePaths = (/** @type {string} */ folder) =>
   links && !folder.includes("/node_modules/") ? [links, ...usualPaths(folder)] : usualPaths(folder);

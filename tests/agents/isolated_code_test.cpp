@@ -54,6 +54,22 @@ TEST_F(isolated_code, an_old_library_on_one_agent_is_refused_before_the_load) {
   EXPECT_THAT(files_with(dir_.path(), "schema_version"), IsEmpty());
 }
 
+TEST_F(isolated_code, a_partial_comparison_is_reported) {
+  write("wire.py", old_wire_ + "import sys\nsys.path.append('/opt/locks')\n");
+  EXPECT_EQ(run_job(1, job_)["client"]["partial"], true);
+  EXPECT_THAT(last_.out, HasSubstr("(partial); agents may have run different code"));
+}
+
+TEST_F(isolated_code, a_local_library_is_sent_and_has_the_same_fingerprint) {
+  std::filesystem::create_directory(dir_ / "lib");
+  write("package.json", R"({"dependencies": {"shop": "file:lib"}})");
+  write("lib/package.json", R"({"name": "shop"})");
+  write("lib/index.js", "module.exports = {acquire: () => true, release: () => true};");
+  write("lock.js", "require('lockmark').run(require('shop'));");
+  const auto r = run_job(1, std::string("one_client --on local:redis --client lock.js") + briefly);
+  EXPECT_THAT(r["client"]["parts"].dump(), HasSubstr("lib/index.js"));
+}
+
 TEST_F(isolated_code, an_old_version_of_an_installed_package_is_named) {
   move_wire_to_python_path();
   std::filesystem::create_directory(dir_ / "site/wire.dist-info");
