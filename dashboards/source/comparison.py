@@ -15,7 +15,8 @@ GRANTS = total(rate("lockmark_grants_total"), ROW)
 WINDOW = f"max by ({ROW}) ({last('lockmark_run_window_seconds')})"
 MEAN_GRANTS = f"{total(last('lockmark_grants_total'), ROW)} / {WINDOW}"
 GRANTED = last("lockmark_attempts_total", 'outcome="granted"')
-SUCCESS = f"{total(GRANTED, ROW)} / {total(last('lockmark_attempts_total'), ROW)}"
+DROPPED = total(last("lockmark_dropped_total"), ROW)
+SUCCESS = f"{total(GRANTED, ROW)} / ({total(last('lockmark_attempts_total'), ROW)} + {DROPPED})"
 VIOLATIONS = total(last("lockmark_violations_total", 'kind!="possible"'), ROW)
 FAIRNESS = f"avg by ({ROW}) ({last('lockmark_fairness_ratio')})"
 
@@ -58,7 +59,7 @@ def side_by_side():
         bars("Response p99", "s", "99th percentile of response time. A value of 60 s means that "
              "more than 1 % of the attempts were not granted.",
              [now(response(0.99), ROW_LEGEND)]),
-        bars("Success", "percentunit", "Share of finished attempts that acquired the lock.",
+        bars("Success", "percentunit", "Share of all due attempts that acquired the lock.",
              [now(SUCCESS, ROW_LEGEND)], max=1),
         bars("Hand-off p50", "s", "Time from sending a release until another client acquires the "
              "same key.",

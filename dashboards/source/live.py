@@ -11,7 +11,8 @@ RUN = "{{lock}} on {{topology}}, {{scenario}}"
 
 def success(expression):
     granted = total(expression("lockmark_attempts_total", 'outcome="granted"'))
-    return f"{granted} / {total(expression('lockmark_attempts_total'))}"
+    made = total(expression("lockmark_attempts_total"))
+    return f"{granted} / ({made} + {total(expression('lockmark_dropped_total'))})"
 
 
 # The last values in the shown range, so that they stay when the run is over and its process gone.
@@ -36,7 +37,7 @@ def headline():
         number("Throughput", "ops", "Grants per second, over the last few seconds and over the "
                "whole measurement window. For optimistic locks, this counts commits.",
                [over_time(GRANTS, "now"), now(MEAN_GRANTS, "mean")]),
-        number("Success", "percentunit", "Share of finished attempts that acquired the lock since "
+        number("Success", "percentunit", "Share of all due attempts that acquired the lock since "
                "the measurement started.", [now(success(last), "success")],
                thresholds=thresholds((None, RED), (0.9, YELLOW), (0.99, GREEN))),
         number("Response p99", "s", "Time from the scheduled start of an attempt to its grant, "
@@ -67,7 +68,7 @@ def load():
               "if the client cannot know whether it acquired the lock.",
               [over_time(total(rate("lockmark_attempts_total"), "outcome"), "{{outcome}}")],
               stacked=True),
-        lines("Success rate", "percentunit", "Share of finished attempts that acquired the lock, "
+        lines("Success rate", "percentunit", "Share of all due attempts that acquired the lock, "
               "over the last few seconds.", [over_time(success(rate), "success")], max=1),
     ]
 

@@ -14,7 +14,10 @@ groups:
       - record: run:lockmark_success:ratio_rate15s
         expr: |
           sum without (outcome) (rate(lockmark_attempts_total{outcome="granted"}[15s]))
-            / (sum without (outcome) (rate(lockmark_attempts_total[15s])) > 0)
+            / (sum without (outcome) (
+                rate(lockmark_attempts_total[15s])
+                  or label_replace(rate(lockmark_dropped_total[15s]), "outcome", "dropped", "", "")
+              ) > 0)
       - record: run:lockmark_doubts:ratio_rate15s
         expr: |
           sum without (outcome) (rate(lockmark_attempts_total{outcome=~"doubt_.*"}[15s]))

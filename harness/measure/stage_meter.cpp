@@ -103,8 +103,9 @@ std::vector<stage_result> stage_meter::results(duration end) const {
   std::vector<stage_result> all;
   for (std::size_t i = 0; i < stages_.size() && stages_[i].offered.start < end; ++i) {
     const stage& s = stages_[i];
-    const stats::attempts responses{
-        .granted = s.responses, .censored = s.failed, .limit_ns = wait_.count()};
+    const stats::attempts responses{.granted = s.responses,
+                                    .censored = s.failed + static_cast<std::int64_t>(s.dropped),
+                                    .limit_ns = wait_.count()};
     stage_result& r = all.emplace_back();
     r.offered = s.offered;
     if (const duration ran = end - s.offered.start; ran < s.offered.length) {
@@ -112,7 +113,7 @@ std::vector<stage_result> stage_meter::results(duration end) const {
       r.offered.to_per_s = std::lerp(s.offered.from_per_s, s.offered.to_per_s, share);
       r.offered.length = ran;
     }
-    r.attempts = responses.count();
+    r.attempts = s.responses.count() + s.failed;
     r.granted = s.responses.count();
     r.dropped = s.dropped;
     r.tps = static_cast<double>(s.grants_during) /

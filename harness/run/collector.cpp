@@ -126,7 +126,7 @@ void collector::add_point(const interval& whole, double at_s) {
   p.attempts = whole.counts.attempts();
   p.scheduled = whole.scheduled;
   p.granted = whole.counts[counter::granted];
-  p.not_granted = whole.counts.not_granted();
+  p.not_granted = whole.counts.due() - p.granted;
   p.response_p50 = responses.at_quantile(0.5);
   p.response_p99 = responses.at_quantile(0.99);
   p.timer_lag_p99_ns = whole[series::timer_lag].value_at_quantile(0.99);
