@@ -346,6 +346,10 @@ void agent_worker_pool::tell(run::result& r) const {
           "agent {} was lost with {} of {} participants; the run continued, but has no further "
           "data from those participants",
           facts.name, host.participants.size(), members_.size());
+      r.shortfalls.push_back(
+          {"agent_lost",
+           {facts.name, facts.host, fmt::format("{:.1f}", std::max(0.0, lost.at_s)),
+            std::to_string(host.participants.size()), std::to_string(members_.size())}});
       r.marks.push_back(std::move(lost));
     }
     if (host.late_ns > 0) {

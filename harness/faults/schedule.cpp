@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "harness/base/lists.hpp"
+#include "harness/config/quantity.hpp"
 #include "harness/driver.hpp"
 #include "harness/faults/kind.hpp"
 
@@ -31,6 +32,7 @@ struct schedule::appointment {
   std::size_t number;  // from 1
   fault_plan plan;
   signal stopped;
+  std::uint64_t times = 0;  // that it came due
 };
 
 schedule::schedule(loop& l, std::vector<fault_plan> plans, injector* where)
@@ -83,7 +85,15 @@ task<void> schedule::keep(appointment* mine) {
   time_point due = window_ + mine->plan.at;
   for (;;) {
     const bool came = co_await wait(mine, due);
+    if (!came && mine->times == 0 && mine->plan.on.empty()) {
+      missed_.push_back(fmt::format(
+          "faults.{}: the fault was not injected, because it is due at {} and the measurement "
+          "ended after {:.1f} s; lengthen the run or move the fault",
+          mine->number, config::print_duration(mine->plan.at),
+          std::chrono::duration<double>(loop_.now() - window_).count()));
+    }
     if (!came) co_return;
+    ++mine->times;
     std::string wrong;
     try {
       co_await inflict(mine);
@@ -112,7 +122,7 @@ task<bool> schedule::wait(appointment* mine, time_point due) {
     wrong = error.what();
   }
   if (!wrong.empty()) fail(*mine, wrong);
-  if (!came && wrong.empty()) {
+  if ((!came || stopping_) && wrong.empty() && mine->times == 0) {
     missed_.push_back(
         fmt::format("faults.{}: the fault was not triggered, because {} did not send '{}' often "
                     "enough (nth: {})",
@@ -143,6 +153,15 @@ task<void> schedule::inflict(appointment* mine) {
   const bool ends = plan.lasts > duration::zero();
   const time_point end = ends ? hit.began + plan.lasts : latest_;
   if (!stopping_) co_await mine->stopped.wait_until(end);
+  // The end of the window may cut off a later occurrence, or a small part of the first.
+  if (const duration lasted = loop_.now() - hit.began;
+      ends && mine->times == 1 && 4 * lasted < 3 * plan.lasts) {
+    missed_.push_back(fmt::format(
+        "faults.{}: the fault lasted only {:.1f} s instead of {}, because the measurement ended; "
+        "lengthen the run or shorten the fault",
+        mine->number, std::chrono::duration<double>(lasted).count(),
+        config::print_duration(plan.lasts)));
+  }
   std::exception_ptr failure;
   try {
     task<void> healing = where_->end(loop_, plan, hit);

@@ -52,7 +52,7 @@ class schedule {
 
   // Why a fault could not be inflicted or ended: a sentence; empty if all could.
   const std::string& failure() const { return failure_; }
-  // Faults whose trigger (`on`) never came: a sentence each.
+  // Faults that never began or were cut short: a sentence each.
   const std::vector<std::string>& missed() const { return missed_; }
 
  private:

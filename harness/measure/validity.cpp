@@ -126,11 +126,14 @@ std::vector<message> defects(const self_measurement& m) {
 void judge_open_loop(const self_measurement& m, validity& v) {
   v.saturated = m.dropped > 0 || m.clients_all_busy;
   if (m.dropped > 0) v.reasons.push_back({"dropped", {fmt::format("{}", m.dropped)}});
-  if (!v.saturated && m.achieved_per_s < least_achieved * m.offered_per_s - m.chance_per_s) {
+  const double due_per_s = m.achieved_per_s * static_cast<double>(m.attempts + m.dropped + 1) /
+                           static_cast<double>(m.attempts + 1);
+  if (due_per_s < least_achieved * m.offered_per_s - m.chance_per_s) {
     v.valid = false;
+    v.incomplete = true;
     v.reasons.push_back(
         {"too_few_begun",
-         {fmt::format("{:.1f}", m.achieved_per_s), fmt::format("{:.1f}", m.offered_per_s)}});
+         {fmt::format("{:.1f}", due_per_s), fmt::format("{:.1f}", m.offered_per_s)}});
   }
   if (m.floor_rate_per_s && m.offered_per_s > most_of_floor * *m.floor_rate_per_s) {
     v.valid = false;
@@ -145,7 +148,12 @@ void judge_open_loop(const self_measurement& m, validity& v) {
 validity judge(const self_measurement& m) {
   validity v;
   v.reasons = defects(m);
-  v.valid = v.reasons.empty() && !frozen_for_good(m);
+  v.incomplete = frozen_for_good(m);
+  v.valid = v.reasons.empty() && !v.incomplete;
+  // An open loop times each attempt from its due time, even on an agent that started late.
+  const bool has_only_delays = std::ranges::all_of(v.reasons, [&m](const message& defect) {
+    return defect.id == "long_pipe" || (defect.id == "late_host" && !m.closed_loop);
+  });
   auto limits = harness_limits(m);
   // A faster load generator would get no more out of a saturated server.
   if (m.closed_loop && m.server_saturated) {
@@ -161,6 +169,7 @@ validity judge(const self_measurement& m) {
     if (!limits.empty()) v.valid = false;
     judge_open_loop(m, v);
   }
+  v.only_noise = !v.valid && !v.incomplete && has_only_delays;
   return v;
 }
 

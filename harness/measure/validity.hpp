@@ -67,7 +67,7 @@ struct validity {
   // The requested experiment did not take place, so not even a bound can be concluded from it.
   bool incomplete = false;
   // INVALID only because of delays in the load generator or its host. The whole load was delivered,
-  // so the latencies are upper bounds.
+  // so an upper limit on latency can still be met.
   bool only_noise = false;
   std::vector<message> reasons;
   // The harness measured correctly, so limits and objectives can still be checked.

@@ -135,18 +135,32 @@ TEST(validity, broken_bookkeeping_and_debug_builds_are_invalid) {
   }
 }
 
-// Too few attempts despite free clients are the harness's fault; with all clients busy, or dropped
-// attempts, the lock is saturated.
-TEST(validity, a_missed_rate_is_invalid_unless_the_lock_was_saturated) {
+// A saturated lock queues or drops attempts, but they still arrive.
+TEST(validity, a_missed_rate_is_invalid_unless_the_attempts_were_dropped) {
   self_measurement m = clean(false);
+  m.attempts = 900;
   m.achieved_per_s = 900;
-  EXPECT_FALSE(judge(m).valid);
+  EXPECT_TRUE(judge(m).incomplete);
   m.clients_all_busy = true;
+  EXPECT_FALSE(judge(m).valid);
+  m.dropped = 100;
   EXPECT_TRUE(judge(m).valid);
   EXPECT_TRUE(judge(m).saturated);
-  m.dropped = 7;
   EXPECT_THAT(texts_of(judge(m).reasons),
-              ElementsAre(HasSubstr("7 scheduled attempts were dropped")));
+              ElementsAre(HasSubstr("100 scheduled attempts were dropped")));
+}
+
+TEST(validity, is_only_noise_if_the_load_was_delivered_and_nothing_else_is_wrong) {
+  for (const limit& l : limits) {
+    self_measurement m = clean(false);
+    l.breaks(m);
+    EXPECT_TRUE(judge(m).only_noise) << l.reason;
+    self_measurement missed = m;
+    missed.achieved_per_s = 900;
+    EXPECT_FALSE(judge(missed).only_noise) << l.reason;
+    m.debug_build = true;
+    EXPECT_FALSE(judge(m).only_noise) << l.reason;
+  }
 }
 
 // More than half of the harness's rate without a lock cannot be measured.

@@ -21,7 +21,7 @@ struct death {
 // Adds the load that is missing because of them, of `participants` in all. REQUIRES: the window.
 void count_absent(result& r, std::span<const death> deaths, std::size_t participants);
 
-// Adds a mark for each death that was not expected.
+// Adds a mark and a shortfall for each death that was not expected.
 void mark_deaths(result& r, std::span<const death> deaths, std::size_t participants);
 
 }  // namespace lockmark::run

@@ -6,7 +6,8 @@ add_custom_target(lm_revision
 
 lockmark_library(lm_result
   SOURCES bottleneck.cpp client_json.cpp error_verdict.cpp folder.cpp freezes.cpp load_json.cpp
-    progress_rules.cpp result_json.cpp result_sections.cpp verdict_json.cpp
+    progress_rules.cpp result_json.cpp result_sections.cpp
+    shortfalls.cpp verdict_json.cpp
   USES lm_measure nlohmann_json::nlohmann_json)
 target_sources(lm_result PRIVATE build_info.cpp)
 add_dependencies(lm_result lm_revision)

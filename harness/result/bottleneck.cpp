@@ -53,6 +53,44 @@ message hot_key_advice(const result& r, double share) {
   return {"bottleneck_hot_key", {whole_percent(share), name}};
 }
 
+// Waiting for a server that does not answer looks like waiting for a key, so this comes first.
+std::optional<message> find_outage(const result& r, double busy_ns) {
+  constexpr double shortest_outage_ns = 2e8;
+  constexpr double gaps_per_outage = 20;
+  const tally& n = r.totals.counts;
+  const std::uint64_t failed =
+      n[counter::unavailable] + n[counter::doubt_deadline] + n[counter::doubt_lost];
+  const double failed_ns = static_cast<double>(failed) * static_cast<double>(r.job.wait.count());
+  const auto gap_ns = static_cast<double>(r.found.longest_gap_ns);
+  const std::string gap_s = fmt::format("{:.1f}", gap_ns / 1e9);
+  const double stall_ns = gap_ns - static_cast<double>(r.totals[series::hold].max_ns());
+  const bool is_long = stall_ns >= shortest_outage_ns;
+  const bool was_lost = r.how == ending::server_lost;
+  if (is_long && (was_lost || (failed > 0 && failed_ns >= notable_wait_share * busy_ns))) {
+    return message{"bottleneck_no_reply", {gap_s}};
+  }
+  const double usual_gap_ns = (static_cast<double>(r.window_ns) - gap_ns) /
+                              std::max(1.0, static_cast<double>(n[counter::granted]));
+  const bool was_wanted =
+      n.not_granted() > 0 || 2 * static_cast<double>(r.totals[series::service].max_ns()) > stall_ns;
+  if (!is_long || !was_wanted || stall_ns < gaps_per_outage * usual_gap_ns) return std::nullopt;
+  // In an open loop, the attempts in the backlog wait as well.
+  const double waiting = r.job.arrives_by_rate() ? r.self.offered_per_s * stall_ns / 2e9
+                                                 : static_cast<double>(r.job.clients_in_all());
+  const double all_ns = busy_ns + total_ns(r, series::queue_lag);
+  if (waiting * stall_ns < notable_wait_share * all_ns) return std::nullopt;
+  return message{"bottleneck_stall", {gap_s}};
+}
+
+bool lacks_clients(const result& r) {
+  return r.verdict.saturated && r.self.least_clients > static_cast<double>(r.job.clients_in_all());
+}
+
+bottleneck too_few_clients(const result& r) {
+  return {.kind = "clients",
+          .advice = {"bottleneck_clients", {fmt::format("{}", r.job.clients_in_all())}}};
+}
+
 bool generator_is_busy(const result& r) {
   return std::ranges::any_of(r.verdict.reasons, [](const message& m) {
     return m.id.starts_with("busy_") || m.id == "throttled" || m.id == "near_floor" ||
@@ -68,14 +106,12 @@ bottleneck without_saturation(const result& r) {
   const double waiting = (total_ns(r, series::service) + total_ns(r, series::release)) /
                          static_cast<double>(r.window_ns);
   const double share = std::min(1.0, waiting / static_cast<double>(r.job.clients_in_all()));
-  if (server_cpu_share(r) || waiting < 2 || share < 0.5) {
-    return {.kind = "clients",
-            .advice = {"bottleneck_clients", {fmt::format("{}", r.job.clients_in_all())}}};
-  }
+  if (server_cpu_share(r) || waiting < 2 || share < 0.5) return too_few_clients(r);
   return {.kind = "server", .advice = {"bottleneck_server", {whole_percent(share)}}};
 }
 
 bottleneck choose_bottleneck(const result& r, double key_share, double pool_share) {
+  if (lacks_clients(r)) return too_few_clients(r);
   if (key_share >= notable_wait_share)
     return {.kind = "hot_key", .advice = hot_key_advice(r, key_share)};
   if (const double cpu = server_cpu_share(r).value_or(0); cpu >= saturated_cpu_share) {
@@ -106,7 +142,12 @@ std::optional<double> server_fsync_share(const result& r) {
 }
 
 std::optional<bottleneck> find_bottleneck(const result& r) {
-  if (r.totals.counts.answered() == 0 || r.window_ns <= 0) return std::nullopt;
+  if (r.window_ns <= 0) return std::nullopt;
+  if (r.totals.counts.answered() == 0) {
+    // The clients may have spent the whole window on the backlog of the warm-up.
+    if (r.grants_in_all > 0 && lacks_clients(r)) return too_few_clients(r);
+    return std::nullopt;
+  }
   const contention& c = r.found.contention;
   const double waits_ns =
       std::max(c.contended_wait_ns + c.uncontended_wait_ns, total_ns(r, series::service));
@@ -114,7 +155,9 @@ std::optional<bottleneck> find_bottleneck(const result& r) {
       std::max(1.0, waits_ns + total_ns(r, series::hold) + total_ns(r, series::release));
   const double key_share = key_wait_ns(r) / busy_ns;
   const double pool_share = std::min(1.0, total_ns(r, series::pool_wait) / busy_ns);
-  bottleneck found = choose_bottleneck(r, key_share, pool_share);
+  const std::optional<message> outage = find_outage(r, busy_ns);
+  bottleneck found = outage ? bottleneck{.kind = "outage", .advice = *outage}
+                            : choose_bottleneck(r, key_share, pool_share);
   found.key_wait_share = key_share;
   found.pool_wait_share = pool_share;
   return found;

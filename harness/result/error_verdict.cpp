@@ -68,7 +68,7 @@ void apply_error_verdict(result& r) {
   const error_verdict v = judge_errors(r);
   if (!v.many || !v.summary) return;
   r.verdict.invalid_only_for_errors = r.verdict.valid && r.totals.counts.answered() > 0;
-  r.verdict.valid = false;
+  r.verdict.valid = r.verdict.only_noise = false;
   r.verdict.reasons.insert(r.verdict.reasons.begin(), *v.summary);
 }
 

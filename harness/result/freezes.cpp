@@ -91,6 +91,10 @@ message describe(const result& r, const std::vector<freeze>& all,
   const bool apart = r.job.participants > 0;
   if (together) return {apart ? "participants_froze" : "lockmark_froze", std::move(values)};
   values.insert(values.begin(), fmt::format("{}", worst->first + 1));
+  for (const load_host& h : r.hosts) {
+    if (std::ranges::count(h.participants, worst->first) == 0) continue;
+    values.front() += fmt::format(" (agent {} on {})", h.name, h.host);
+  }
   return {apart ? "participant_froze" : "thread_froze", std::move(values)};
 }
 

@@ -76,6 +76,7 @@ json verdict_section(const result& r) {
   j["errors"] = errors_section(r);
   j["valid"] = r.verdict.valid;
   j["incomplete"] = r.verdict.incomplete;
+  j["only_noise"] = r.verdict.only_noise;
   j["bound"] = bound ? json(">=") : json();
   j["saturated"] = r.verdict.saturated;
   j["bottleneck"] = bottleneck_section(r);
@@ -355,7 +356,7 @@ json to_json(const result& r) {
   j["run"] = run_section(r);
   j["verdict"] = verdict_section(r);
   j["counts"] = counts_section(r);
-  j["success_rate"] = r.attempts() > 0 ? number(r.success_rate()) : json();
+  j["success_rate"] = r.totals.counts.due() > 0 ? number(r.success_rate()) : json();
   j["tps"] = r.window_ns > 0 ? number(r.tps()) : json();
   j["samples"] = r.attempts();
   j["longest_gap"] = gap_section(r);

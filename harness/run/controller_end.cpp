@@ -149,7 +149,12 @@ task<void> run_controller::end_the_stuck(result& r) {
 
 void run_controller::draw_conclusions(result& r) {
   mark_faults(r);
-  for (const std::string& sentence : faults_.missed()) r.preflight.push_back(sentence);
+  // A run that ended early has its reason already.
+  const bool was_cut = r.how != ending::complete ||
+                       (setup_.seen_enough != nullptr && setup_.seen_enough->load());
+  if (!was_cut) {
+    r.shortfalls.insert(r.shortfalls.end(), faults_.missed().begin(), faults_.missed().end());
+  }
   if (!faults_.failure().empty()) r.end_as(ending::failed, faults_.failure());
   collector_->fill(r);
   r.stages = stages_.results(duration{r.window_ns});

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <limits>
 
+#include "harness/run/client_demand.hpp"
 #include "harness/run/run_job.hpp"
 
 namespace lockmark::run {
@@ -55,6 +56,30 @@ std::uint64_t max_grants_of(const config::job& job) {
 }
 
 }  // namespace
+
+arrival_load arrival_load_of(const config::job& job, std::uint32_t holders) {
+  double per_s = job.stages.empty() && job.rate ? job.rate->per_second() : 0;
+  for (const config::load_stage& s : config::stages_of(job).stages) {
+    per_s = std::max({per_s, s.from_per_s, s.to_per_s});
+  }
+  const auto cycles = static_cast<double>(std::max<std::uint64_t>(1, job.cycles));
+  const bool excludes = holders > 0 && job.read_share == 0 && !job.keys.is_private();
+  return {.attempts_per_s = per_s * cycles,
+          .hold_s = mean_seconds(job.hold),
+          .think_s = mean_seconds(job.think) * (cycles - 1) / cycles,
+          .most_holds = excludes ? static_cast<double>(job.keys.keys) * holders : unlimited};
+}
+
+double busy_clients(const arrival_load& load, duration latency) {
+  const double by_keys = load.hold_s > 0 ? load.most_holds / load.hold_s : unlimited;
+  return std::min(load.attempts_per_s, by_keys) *
+         (load.hold_s + load.think_s + to_seconds(latency));
+}
+
+// With random arrivals, the number of busy clients has a standard deviation of its square root.
+std::uint64_t clients_with_headroom(double busy) {
+  return static_cast<std::uint64_t>(std::min(1e15, std::ceil(1.25 * busy + 4 * std::sqrt(busy))));
+}
 
 demand demand_of(const config::job& job) {
   return {.instances = static_cast<std::uint32_t>(job.instances),

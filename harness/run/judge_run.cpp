@@ -6,6 +6,8 @@
 #include <numeric>
 
 #include "harness/result/error_verdict.hpp"
+#include "harness/result/shortfalls.hpp"
+#include "harness/run/client_demand.hpp"
 #include "harness/run/run_job.hpp"
 #include "harness/stats/stationarity.hpp"
 
@@ -18,6 +20,52 @@ double chance_per_s(const config::job& job, double offered, double window_s) {
   const bool sessions = job.loop == config::loop_kind::partly_open;
   const double each = sessions ? static_cast<double>(job.cycles) : 1;
   return window_s > 0 ? 3 * std::sqrt(offered * each / window_s) : 0;
+}
+
+// The mean rate that the job requested for the part of it that ran.
+double requested_per_s(const result& r) {
+  if (r.window_ns <= 0) return offered_per_s(r.job);
+  if (r.paced || r.trace) return static_cast<double>(r.totals.scheduled) / r.window_s();
+  double per_s = offered_per_s(r.job);
+  if (!r.stages.empty()) {
+    double arrivals = 0;
+    for (const stage_result& s : r.stages) {
+      arrivals += (s.offered.from_per_s + s.offered.to_per_s) / 2 *
+                  std::chrono::duration<double>(s.offered.length).count();
+    }
+    const auto cycles = static_cast<double>(std::max<std::uint64_t>(1, r.job.cycles));
+    per_s = arrivals * cycles / r.window_s();
+  }
+  return per_s * (1 - r.absent_share);
+}
+
+void measure_delivery(result& r) {
+  self_measurement& m = r.self;
+  const tally& counts = r.totals.counts;
+  const auto queued = static_cast<double>(r.totals[series::queue_lag].count());
+  const auto due = static_cast<double>(std::max<std::uint64_t>(1, counts.due()));
+  const auto unserved =
+      static_cast<double>(counts[counter::dropped] + counts[counter::in_flight_at_end]);
+  m.attempts = r.attempts();
+  m.dropped = counts[counter::dropped];
+  m.clients_all_busy = queued > 0;
+  m.unserved_share = unserved / due;
+  m.queued_share = std::min(1.0, (queued + unserved) / due);
+  m.offered_per_s = requested_per_s(r);
+  if (m.closed_loop || r.window_ns <= 0) return;
+  m.achieved_per_s = static_cast<double>(r.attempts()) / r.window_s();
+  // Each worker can miss the arrivals of a short stall at the end of the window.
+  const double edge_share = std::min(0.04, 0.05 / r.window_s());
+  m.chance_per_s = chance_per_s(r.job, m.offered_per_s, r.window_s()) +
+                   edge_share * m.offered_per_s + r.workers / r.window_s();
+  // A session that never got a client counts as one attempt instead of all its cycles.
+  if (r.job.cycles > 0 && (m.clients_all_busy || m.dropped > 0)) m.chance_per_s = m.offered_per_s;
+  if (r.paced) return;
+  arrival_load load = arrival_load_of(r.job, r.lock_has.has(feature::optimistic) ? 0 : r.holders);
+  if (r.trace && r.trace->mean_hold) {
+    load.hold_s = std::chrono::duration<double>(*r.trace->mean_hold).count();
+  }
+  m.least_clients = busy_clients(load, r.idle_latency);
 }
 
 // Why there is nothing to judge, for a run whose lock answered no attempt in the window.
@@ -112,29 +160,19 @@ void judge_run(result& r, double cores) {
   m.timer_lag_p99_ns = r.totals[series::timer_lag].value_at_quantile(0.99);
   m.hiccup_p999_ns = r.late_wakes.value_at_quantile(0.999);
   m.hiccup_p99_of_time_ns = r.hiccup.value_at_quantile(0.99);
-  m.attempts = r.attempts();
-  m.dropped = r.totals.counts[counter::dropped];
-  m.clients_all_busy = !r.totals[series::queue_lag].empty();
-  m.offered_per_s = offered_per_s(r.job) * (1 - r.absent_share);
-  if ((r.paced || r.trace) && r.window_ns > 0)
-    m.offered_per_s = static_cast<double>(r.totals.scheduled) / r.window_s();
+  measure_delivery(r);
   m.server_saturated = server_cpu_share(r).value_or(0) >= saturated_cpu_share;
-  if (r.window_ns > 0) m.achieved_per_s = static_cast<double>(r.attempts()) / r.window_s();
-  m.chance_per_s = chance_per_s(r.job, m.offered_per_s, r.window_s());
   m.busiest_worker = r.busiest_worker;
   m.process_cpu = r.harness_cpu / cores;
   if (r.floor) m.floor_rate_per_s = r.floor->cycles_per_s;
   r.verdict = judge(m);
   apply_error_verdict(r);
-  if (!r.shortfalls.empty()) {
-    r.verdict.incomplete = true;
-    r.verdict.valid = r.verdict.invalid_only_for_errors = false;
-    r.verdict.reasons.insert(r.verdict.reasons.begin(), r.shortfalls.begin(), r.shortfalls.end());
-  }
   r.bottleneck = find_bottleneck(r);
-  if (r.totals.counts.answered() > 0) return;
-  r.verdict.valid = r.verdict.bound = false;
-  r.verdict.reasons.insert(r.verdict.reasons.begin(), nothing_measured(r));
+  if (r.totals.counts.answered() == 0) {
+    r.verdict.valid = r.verdict.bound = r.verdict.only_noise = false;
+    r.verdict.reasons.insert(r.verdict.reasons.begin(), nothing_measured(r));
+  }
+  apply_shortfalls(r);
 }
 
 }  // namespace lockmark::run

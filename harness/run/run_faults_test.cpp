@@ -167,8 +167,20 @@ TEST_F(faulted_runs, survive_those_they_pass_intervals_to) {
 
 TEST_F(faulted_runs, say_which_fault_never_came) {
   const result r = simulate("  - {do: kill, who: holder, on: SETNX}\n", &injector_);
-  EXPECT_THAT(r.preflight, ElementsAre(HasSubstr("did not send 'SETNX'")));
+  EXPECT_THAT(texts_of(r.shortfalls), ElementsAre(HasSubstr("did not send 'SETNX'")));
+  EXPECT_FALSE(r.verdict.valid);
   EXPECT_THAT(r.marks, IsEmpty());
+}
+
+TEST_F(faulted_runs, are_invalid_if_they_end_before_a_fault_has_had_its_time) {
+  const auto shortfalls = [this](const std::string& timing) {
+    const result r = simulate("  - {do: pause, who: master, " + timing + "}\n", &injector_);
+    EXPECT_EQ(r.verdict.valid, r.shortfalls.empty()) << timing;
+    return texts_of(r.shortfalls);
+  };
+  EXPECT_THAT(shortfalls("at: 11s, for: 1s"), ElementsAre(HasSubstr("was not injected")));
+  EXPECT_THAT(shortfalls("at: 9s, for: 5s"), ElementsAre(HasSubstr("lasted only 1.0 s")));
+  EXPECT_THAT(shortfalls("at: 1s, for: 3s, every: 4s"), IsEmpty());
 }
 
 TEST_F(faulted_runs, are_refused_where_nobody_can_inflict_them) {

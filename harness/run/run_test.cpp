@@ -199,6 +199,41 @@ stop: {duration: 30s}
   EXPECT_TRUE(r.responses().at_quantile(0.99).censored);
 }
 
+TEST(open_loop, dropped_attempts_count_against_success_and_response_times) {
+  const result r = run_simulated("memory/lock", R"(
+load: {loop: open, clients: 1, rate: 100/s, backlog: 0}
+hold: 15ms
+stop: {duration: 10s}
+)");
+  EXPECT_NEAR(r.success_rate(), 0.5, 0.01);
+  EXPECT_TRUE(r.responses().at_quantile(0.9).censored);
+}
+
+// 10 clients that hold for 30 ms start at most 333 attempts per second.
+TEST(open_loop, is_invalid_if_its_clients_cannot_deliver_the_rate) {
+  for (const int rate : {250, 350, 3000, 30000}) {
+    const result r = run_simulated(
+        "memory/lock", fmt::format("load: {{loop: poisson, clients: 10, rate: {}/s}}\nkeys: own\n"
+                                   "hold: 30ms\nstop: {{duration: 10s}}\n",
+                                   rate));
+    EXPECT_EQ(r.verdict.incomplete, rate > 333) << rate;
+    EXPECT_EQ(r.verdict.valid, rate < 333) << rate;
+    EXPECT_FALSE(r.verdict.saturated) << rate;
+    EXPECT_EQ(r.bottleneck.value().kind, "clients") << rate;
+  }
+}
+
+TEST(open_loop, tells_a_stalled_server_from_a_hot_key) {
+  const std::string load = R"(
+load: {loop: poisson, clients: 64, rate: 100/s}
+hold: 5ms
+wait: 10s
+stop: {duration: 6s}
+options: {stall_at: 3s, stall_for: )";
+  EXPECT_EQ(run_simulated("faulty/lock", load + "0}\n").bottleneck.value().kind, "hot_key");
+  EXPECT_EQ(run_simulated("faulty/lock", load + "2s}\n").bottleneck.value().kind, "outage");
+}
+
 // Sessions arrive at random and make three attempts each.
 TEST(partly_open_loop, a_session_makes_its_cycles) {
   const result r = run_simulated("memory/lock", R"(

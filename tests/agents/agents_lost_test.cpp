@@ -66,8 +66,9 @@ TEST_F(lost_agents, an_agent_that_is_killed_is_lost_and_the_run_goes_on) {
   ASSERT_TRUE(c.says("agent two is lost")) << c.err();
   EXPECT_TRUE(std::ranges::none_of(participants, local::is_running));
   const ended e = c.wait(run_limit);
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
+  EXPECT_EQ(e.status, 3) << e.out << e.err;
   const auto r = result();
+  EXPECT_EQ(r["verdict"]["incomplete"], true);
   EXPECT_EQ(r["run"]["status"], "complete");
   EXPECT_EQ(r["verdict"]["violations"], 0);
   EXPECT_EQ(marks("host_lost").size(), 1U);
@@ -85,8 +86,9 @@ TEST_F(lost_agents, a_participant_that_is_killed_ends_nothing_else) {
   ASSERT_EQ(participants.size(), 2U);
   kill(participants.front(), SIGKILL);
   const ended e = c.wait(run_limit);
-  EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
+  EXPECT_EQ(e.status, 3) << e.out << e.err;
   const auto r = result();
+  EXPECT_EQ(r["verdict"]["incomplete"], true);
   EXPECT_EQ(r["run"]["status"], "complete");
   EXPECT_EQ(r["verdict"]["violations"], 0);
   EXPECT_EQ(marks("participant_died").size(), 1U);

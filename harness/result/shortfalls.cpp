@@ -1,0 +1,69 @@
+#include "harness/result/shortfalls.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+namespace lockmark::run {
+namespace {
+
+constexpr double tolerated_unserved_share = 0.01;
+
+// The mean number of clients in an attempt, by Little's law. It exceeds their number if they worked
+// off a backlog after the window.
+double mean_busy_clients(const result& r) {
+  double busy_ns = 0;
+  for (const series s : {series::service, series::hold, series::release, series::pipe}) {
+    busy_ns += static_cast<double>(r.totals[s].sum_ns());
+  }
+  return busy_ns / static_cast<double>(r.window_ns);
+}
+
+std::optional<message> client_shortfall(const result& r) {
+  const self_measurement& m = r.self;
+  const auto clients = static_cast<double>(r.job.clients_in_all());
+  const double busy = mean_busy_clients(r);
+  // A backlog behind an injected fault is part of the experiment.
+  const bool fell_behind =
+      r.job.faults.empty() && (busy >= clients || m.unserved_share > tolerated_unserved_share);
+  if (m.least_clients <= clients && !fell_behind) return std::nullopt;
+  const double served_share = std::max(0.01, 1 - m.unserved_share);
+  const double needed = std::max({m.least_clients, busy / served_share, clients});
+  return message{"too_few_clients",
+                 {fmt::to_string(r.job.clients_in_all()), fmt::format("{:.0f}", m.offered_per_s),
+                  fmt::format("{:.0f}", std::ceil(1.25 * needed + 4 * std::sqrt(needed)))}};
+}
+
+// Attempts queued for a client. The lock is saturated only if it was the cause.
+std::optional<message> explain_backlog(result& r) {
+  if (!r.verdict.saturated || r.paced || !r.bottleneck) return std::nullopt;
+  const std::string_view cause = r.bottleneck->kind;
+  if (cause != "clients" && cause != "load_generator") return std::nullopt;
+  r.verdict.saturated = false;
+  std::erase_if(r.verdict.reasons, [](const message& m) { return m.id == "dropped"; });
+  const auto percent = [](double share) { return fmt::format("{:.3g}", 100 * share); };
+  if (cause == "clients") {
+    if (auto found = client_shortfall(r)) return found;
+  } else if (r.self.unserved_share > tolerated_unserved_share) {
+    return message{"generator_fell_behind", {percent(r.self.unserved_share)}};
+  }
+  r.verdict.reasons.push_back({"waited_for_client", {percent(r.self.queued_share)}});
+  return std::nullopt;
+}
+
+}  // namespace
+
+void apply_shortfalls(result& r) {
+  std::vector<message> all = r.shortfalls;
+  if (auto found = explain_backlog(r)) all.push_back(std::move(*found));
+  validity& v = r.verdict;
+  v.reasons.insert(v.reasons.begin(), all.begin(), all.end());
+  v.incomplete = v.incomplete || !all.empty();
+  if (!v.incomplete) return;
+  v.valid = v.only_noise = v.invalid_only_for_errors = false;
+  // The lock may or may not have kept up with a load that it never received.
+  if (r.bottleneck && r.bottleneck->kind == "none") r.bottleneck.reset();
+}
+
+}  // namespace lockmark::run

@@ -1,0 +1,12 @@
+// Compares the load that a job requested with the load that its run delivered.
+#pragma once
+
+#include "harness/result/result.hpp"
+
+namespace lockmark::run {
+
+// Makes the run INVALID if it fell short of its job, and makes the verdict agree with the
+// bottleneck. REQUIRES: the validity and the bottleneck have been judged.
+void apply_shortfalls(result& r);
+
+}  // namespace lockmark::run

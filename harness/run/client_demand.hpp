@@ -1,0 +1,27 @@
+// How many clients an open loop keeps busy.
+#pragma once
+
+#include <cstdint>
+
+#include "harness/config/job.hpp"
+
+namespace lockmark::run {
+
+struct arrival_load {
+  double attempts_per_s = 0;
+  double hold_s = 0;   // the mean
+  double think_s = 0;  // the mean for each attempt, in a partly open loop
+  // The most holds that the keys allow at a time. More clients would only wait.
+  double most_holds = 0;
+};
+
+// At the job's highest rate. `holders` may hold one key at a time; 0 means any number.
+arrival_load arrival_load_of(const config::job& job, std::uint32_t holders);
+
+// The mean number of busy clients, if an acquire and a release together take `latency`.
+double busy_clients(const arrival_load& load, duration latency);
+
+// Enough clients for random bursts of arrivals as well.
+std::uint64_t clients_with_headroom(double busy);
+
+}  // namespace lockmark::run
