@@ -40,13 +40,17 @@ bool add_progress(fault_cell& cell, const json& verdict) {
 
 void add_run(fault_cell& cell, const json& content) {
   ++cell.runs;
-  const bool complete = content.at("run").at("complete").get<bool>();
-  if (!complete) {
-    ++cell.incomplete;
+  const json& verdict = content.at("verdict");
+  const bool finished = content.at("run").at("complete").get<bool>();
+  const bool complete = finished && !verdict.value("incomplete", false);
+  if (!complete) ++cell.incomplete;
+  if (!finished) {
     const json why = content.at("run").value("why", json());
     if (why.is_string()) add_reason(cell, "could not finish: " + why.get<std::string>());
+  } else if (verdict.value("valid", json()) == false && !verdict.at("reasons").empty()) {
+    add_reason(cell, fmt::format("INVALID{}: {}", complete ? " timings" : "",
+                                 verdict.at("reasons").at(0).get<std::string>()));
   }
-  const json& verdict = content.at("verdict");
   const bool stuck = add_progress(cell, verdict);
   const bool untested = verdict.contains("held") && verdict.at("held").is_null();
   if (untested) ++cell.untested;

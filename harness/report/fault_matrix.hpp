@@ -26,7 +26,7 @@ struct fault_cell {
   provenance origin;
   std::uint64_t runs = 0;
   std::uint64_t violated = 0;        // runs with a violation of any kind
-  std::uint64_t incomplete = 0;      // runs that could not be finished
+  std::uint64_t incomplete = 0;      // runs that ended early or fell short of the job
   std::uint64_t untested = 0;        // runs in which no client was granted or refused the lock
   std::uint64_t safe = 0;            // runs that were finished, and tested it, and found nothing
   std::uint64_t violations = 0;      // total over all runs
@@ -42,7 +42,7 @@ struct fault_cell {
   std::uint64_t stale_tokens = 0;    // of the violations, those that only concern token order
   std::uint64_t stuck = 0;           // runs
   std::uint64_t stuck_expected = 0;  // runs in which that is the lock's documented behavior
-  std::vector<std::string> reasons;  // why runs were stuck or could not finish, each once
+  std::vector<std::string> reasons;  // why runs were stuck, incomplete or INVALID, each once
 };
 
 // In the order of the runs. Throws usage_error if a run.json is incomplete.

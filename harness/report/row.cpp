@@ -163,6 +163,7 @@ row read_row(const json& content) {
   r.complete = run.at("complete");
   r.valid = r.complete && verdict.at("valid") == true;
   r.fell_short = !r.complete || verdict.value("incomplete", false);
+  r.only_noise = r.complete && verdict.value("only_noise", false);
   r.bound = r.valid && !verdict.at("bound").is_null();
   if (r.bound) r.affected = affected_metrics_of(content);
   r.reasons = reasons_of(content);

@@ -49,6 +49,7 @@ struct row {
   bool complete = false;
   bool valid = false;         // false for an incomplete run
   bool fell_short = false;    // the requested experiment did not take place; see `reasons`
+  bool only_noise = false;    // INVALID only because of delays in the load generator or its host
   bool bound = false;         // the harness was the limit: rates are lower, times upper bounds
   affected_metrics affected;  // by `bound`
   std::optional<message> untested;  // why the lock's verdict could not have been another one

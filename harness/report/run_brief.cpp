@@ -10,6 +10,7 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/report/formats.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
 #include "harness/report/text.hpp"
@@ -79,18 +80,12 @@ void cut_last_line(std::vector<run_line>& lines, std::string_view label, std::st
   text.erase(std::min(text.find(at), text.size()));
 }
 
-}  // namespace
-
-std::string run_brief(const recorded_run& run, const std::filesystem::path& folder,
-                      const std::string& next_command, std::size_t width, const style& look) {
-  const row r = row_of(run);
-  const std::vector<run_line> full = run_lines(run);
-  const std::size_t room = width - brief_label_width;
+std::vector<run_line> usual_lines(const row& r, const std::vector<run_line>& full,
+                                  const std::string& histogram) {
   std::vector<run_line> lines;
   copy_lines(full, "rate", "throughput", lines);
   copy_lines(full, "success", "success", lines);
   lines.push_back({"latency", latency_text(r)});
-  const std::string histogram = histogram_text(granted_responses(folder), room);
   if (!histogram.empty()) lines.push_back({"", histogram});
   copy_lines(full, "stages", "stages", lines);
   copy_lines(full, "bottleneck", "bottleneck", lines);
@@ -103,6 +98,37 @@ std::string run_brief(const recorded_run& run, const std::filesystem::path& fold
   copy_lines(full, "figures", "measurement", lines);
   copy_lines(full, "client", "client", lines);
   copy_lines(full, "setup", "setup", lines);
+  return lines;
+}
+
+// The timings, the errors and the blocked keys of such a run all follow from the loss.
+std::vector<run_line> lost_server_lines(const recorded_run& run,
+                                        const std::vector<run_line>& full) {
+  std::string why = shown(run.content.at("run").at("why"), "");
+  why.erase(std::min(why.find("; clean-up is incomplete"), why.size()));
+  std::vector<run_line> lines{{"measurement", "INCOMPLETE: " + why, tone::doubtful}};
+  copy_lines(full, "verdict", "exclusion", lines);
+  cut_last_line(lines, "exclusion", " (violation rate");
+  for (const char* label : {"violation", "fault", "meanwhile"})
+    copy_lines(full, label, label, lines);
+  return lines;
+}
+
+}  // namespace
+
+bool lost_its_server(const recorded_run& run) {
+  return from_content(
+      run, [](const auto& content) { return content.at("run").at("status") == "server_lost"; });
+}
+
+std::string run_brief(const recorded_run& run, const std::filesystem::path& folder,
+                      const std::string& next_command, std::size_t width, const style& look) {
+  const row r = row_of(run);
+  const std::vector<run_line> full = run_lines(run);
+  const std::size_t room = width - brief_label_width;
+  std::vector<run_line> lines =
+      lost_its_server(run) ? lost_server_lines(run, full)
+                           : usual_lines(r, full, histogram_text(granted_responses(folder), room));
 
   std::string text = joined(terminal_lines(run_title(run), width), {}, "\n") + "\n";
   for (run_line& line : lines) {

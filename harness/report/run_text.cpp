@@ -58,6 +58,8 @@ tone verdict_tone(const json& held) {
 
 std::string figures_text(const json& content, const row& r) {
   if (!r.complete) return "INCOMPLETE";
+  if (r.fell_short) return "INVALID: the requested experiment did not take place";
+  if (r.only_noise) return "INVALID: the load was delivered, but host noise distorted the timings";
   if (!r.valid) return "INVALID: do not use these results";
   if (r.stuck()) return "not ranked: the results include the time during which the lock was stuck";
   if (r.bound) return "limited by the load generator: actual performance is at least this good";
@@ -78,6 +80,7 @@ std::string_view counter_text(std::string_view name) {
       {"doubt_deadline", "in doubt (no reply)"},
       {"doubt_lost", "in doubt (connection lost)"},
       {"in_flight_at_end", "still waiting at the end"},
+      {"dropped", "dropped because no client was free"},
       {"release_not_owner", "lost the lock before release"},
       {"release_doubt", "got no reply to the release"},
       {"release_unavailable", "reached no server for the release"},
@@ -99,8 +102,12 @@ std::string success_text(const json& content, const row& r) {
         name != "attempts" && name != "granted" && name != "tries" && name != "renewals";
     if (is_ending && n != 0) others.push_back(fmt::format("{} {}", n.dump(), counter_text(name)));
   }
-  return fmt::format("{} of {} attempts{}{}", shown_share(content.at("success_rate")), r.samples(),
-                     others.empty() ? "" : "; ", joined(others));
+  // Before format 1.14, the success rate left out dropped attempts.
+  const bool counts_dropped = content.at("verdict").contains("incomplete");
+  const std::uint64_t dropped = whole_count(content.at("counts").value("dropped", json(0)));
+  return fmt::format("{} of {} attempts{}{}", shown_share(content.at("success_rate")),
+                     r.samples() + (counts_dropped ? dropped : 0), others.empty() ? "" : "; ",
+                     joined(others));
 }
 
 std::string rate_text_of(const json& content, const row& r) {
@@ -184,6 +191,7 @@ std::vector<run_line> lines_of(const json& data, const row& r) {
     const auto tab = each.find('\t');
     run_line& l = lines.emplace_back(run_line{each.substr(0, tab), each.substr(tab + 1)});
     if (l.label == "verdict") l.shade = verdict_tone(data.at("verdict").at("held"));
+    if (l.label == "verdict" && r.fell_short && l.shade == tone::good) l.shade = tone::doubtful;
     if (l.label == "figures" && !r.valid) l.shade = tone::doubtful;
     if (l.label == "progress" || l.label == "errors") l.shade = tone::doubtful;
     if (l.label == "violation" || (l.label == "verdict" && r.stuck())) l.shade = tone::bad;

@@ -30,7 +30,7 @@ std::string run_report(const context& c, const report::recorded_run& run,
     return rendered(report::output_of_runs(rows, language::english, false), format);
   }
   const report::style look = style_of(screen_of(stdout));
-  if (verbose || isatty(STDOUT_FILENO) != 1) {
+  if (verbose || (isatty(STDOUT_FILENO) != 1 && !report::lost_its_server(run))) {
     return report::run_summary_terminal(run, width_of(stdout), look);
   }
   const std::filesystem::path folder = is_directory(path) ? path : path.parent_path();

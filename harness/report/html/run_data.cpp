@@ -84,6 +84,7 @@ void add_verdict(const subject& s, json& data) {
                   : r.bound || r.stuck() || r.unexpected_errors ? "doubtful"
                                                                 : "good";
   data["figures_are"][!r.complete           ? "incomplete"
+                      : r.fell_short        ? "short"
                       : !r.valid            ? (verdict == "unknown" ? "of_nothing" : "wrong")
                       : r.stuck()           ? "stuck"
                       : r.bound             ? "bounds"
