@@ -9,7 +9,7 @@ namespace {
 
 judgement missing(std::string_view label) {
   return {answer::inconclusive,
-          fmt::format("experiment '{}' has no completed run with the required metric", label)};
+          fmt::format("experiment '{}' has no valid run with the required metric", label)};
 }
 
 void add(std::string& sentence, std::string_view separator, std::string more) {
@@ -160,6 +160,9 @@ std::string_view name_of(answer a) {
 
 judgement judge(const claim& what, const evidence& found) {
   judgement all = judge_all(what.true_if, what.partly, found);
+  if (std::string left_out = found.invalid_runs_text(); !left_out.empty()) {
+    add(all.because, "; ", std::move(left_out));
+  }
   if (what.explained_if.empty()) return all;
   judgement why = judge_all(what.explained_if, answer::refuted, found);
   all.explained = why.is;

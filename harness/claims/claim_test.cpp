@@ -55,6 +55,23 @@ TEST(claims_falls, leaves_out_runs_that_were_not_finished) {
   EXPECT_EQ(judged({kind::falls, {"a", "b"}, &grants_per_s}, evidence(runs)), answer::confirmed);
 }
 
+TEST(claims_falls, never_rests_on_an_invalid_run) {
+  runs_by_label runs{{"a", {run_with(30)}}, {"b", {run_with(20)}}};
+  runs["b"][0].content["verdict"].update({{"valid", false}, {"reasons", {"the host stalled"}}});
+  claim what;
+  what.true_if = {{kind::falls, {"a", "b"}, &grants_per_s}};
+  const judgement j = judge(what, evidence(runs));
+  EXPECT_EQ(j.is, answer::inconclusive);
+  EXPECT_THAT(j.because, testing::HasSubstr("the host stalled"));
+}
+
+TEST(claims_holders, need_a_run_that_injected_its_fault) {
+  runs_by_label runs{{"a", {run_with(1)}}, {"b", {run_with(1, 2)}}};
+  for (auto& [label, all] : runs) all[0].content["verdict"]["incomplete"] = true;
+  EXPECT_EQ(judged({kind::one_holds, {"a"}}, evidence(runs)), answer::inconclusive);
+  EXPECT_EQ(judged({kind::one_holds, {"b"}}, evidence(runs)), answer::refuted);
+}
+
 TEST(claims_falls, is_inconclusive_without_a_figure) {
   EXPECT_EQ(order_of({}, {1}), answer::inconclusive);
 }

@@ -4,13 +4,30 @@
 
 #include <algorithm>
 
+#include "harness/base/lists.hpp"
+
 namespace lockmark::claims {
 namespace {
 
 using json = nlohmann::ordered_json;
 
-bool is_complete(const report::recorded_run& r) {
-  return r.content.at("run").at("complete") == true;
+bool took_place(const report::recorded_run& r) {
+  return r.content.at("run").at("complete") == true &&
+         !r.content.at("verdict").value("incomplete", false);
+}
+
+bool is_violated(const report::recorded_run& r) {
+  const json& found = r.content.at("verdict").at("violations");
+  return found.is_number() && found > 0;
+}
+
+bool has_valid_timings(const report::recorded_run& r) {
+  return took_place(r) && r.content.at("verdict").value("valid", json(true)) == true;
+}
+
+// Violations count even if the run is INVALID.
+bool is_evidence(const report::recorded_run& r) {
+  return took_place(r) || is_violated(r);
 }
 
 std::optional<figure> sorted(std::vector<double> values) {
@@ -41,7 +58,9 @@ const std::vector<report::recorded_run>& evidence::of_label(std::string_view lab
 std::optional<figure> evidence::of(std::string_view label, const report::figure& what) const {
   std::vector<double> values;
   for (const auto& r : of_label(label)) {
-    if (!is_complete(r)) continue;
+    const bool is_timed = what.in == report::unit::time || what.in == report::unit::rate ||
+                          what.name == "success_rate";
+    if (is_timed ? !has_valid_timings(r) : !took_place(r)) continue;
     const auto read = report::read_figure(what, r.content);
     if (!read.value) return std::nullopt;
     values.push_back(*read.value);
@@ -50,22 +69,39 @@ std::optional<figure> evidence::of(std::string_view label, const report::figure&
 }
 
 std::uint64_t evidence::violated_runs(std::string_view label) const {
-  const auto& all = of_label(label);
-  return static_cast<std::uint64_t>(std::count_if(all.begin(), all.end(), [](const auto& r) {
-    const json& found = r.content.at("verdict").at("violations");
-    return found.is_number() && found > 0;
-  }));
+  return static_cast<std::uint64_t>(std::ranges::count_if(of_label(label), is_violated));
 }
 
 std::uint64_t evidence::runs(std::string_view label) const {
-  return of_label(label).size();
+  return static_cast<std::uint64_t>(std::ranges::count_if(of_label(label), is_evidence));
+}
+
+std::string evidence::invalid_runs_text() const {
+  std::vector<std::string> parts;
+  for (const auto& [label, all] : runs_) {
+    const auto first = std::ranges::find_if_not(all, has_valid_timings);
+    if (first == all.end()) continue;
+    const json reasons = first->content.at("verdict").value("reasons", json::array());
+    const json why = first->content.at("run").value("why", json());
+    const json reason = why.is_string() || reasons.empty() ? why : reasons.front();
+    parts.push_back(
+        fmt::format("{}: {} of {} runs were INVALID and their timings were left out{}", label,
+                    std::ssize(all) - std::ranges::count_if(all, has_valid_timings), all.size(),
+                    reason.is_string() ? " (" + reason.get<std::string>() + ")" : ""));
+  }
+  return joined(parts, {}, "; ");
+}
+
+bool evidence::has_incomplete_run() const {
+  return std::ranges::any_of(
+      runs_, [](const auto& each) { return !std::ranges::all_of(each.second, took_place); });
 }
 
 std::uint64_t evidence::never_recovered(std::string_view label) const {
   const auto& all = of_label(label);
   return static_cast<std::uint64_t>(std::count_if(all.begin(), all.end(), [](const auto& r) {
     const auto faults = r.content.find("faults");
-    return faults != r.content.end() && !faults->empty() &&
+    return is_evidence(r) && faults != r.content.end() && !faults->empty() &&
            faults->back().at("recovery_ns").is_null();
   }));
 }

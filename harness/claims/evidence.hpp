@@ -30,13 +30,17 @@ class evidence {
  public:
   explicit evidence(runs_by_label runs) : runs_(std::move(runs)) {}
 
-  // The figure from every finished run of the experiment; nothing if one of them lacks it, or there
-  // are none. A censored time counts as its limit.
+  // The figure from every complete run of the experiment; nothing if one of them lacks it, or there
+  // are none. Times and rates come only from valid runs. A censored time counts as its limit.
   std::optional<figure> of(std::string_view label, const report::figure& what) const;
 
   // The number of its runs with a violation.
   std::uint64_t violated_runs(std::string_view label) const;
+  // Leaves out incomplete runs without a violation.
   std::uint64_t runs(std::string_view label) const;
+  // Names the experiments that have INVALID runs. Empty if there are none.
+  std::string invalid_runs_text() const;
+  bool has_incomplete_run() const;
   // The number of runs without any grant after the last fault.
   std::uint64_t never_recovered(std::string_view label) const;
 

@@ -99,7 +99,12 @@ int test_claims(const context& c, const claims_options& g, runner& runs) {
       runs.save(fmt::format("claims.{}", format), report::render(so_far, format));
     }
   }
-  return runs.finish(result(), runs.has_errors() ? 2 : runner::is_interrupted() ? 3 : 0);
+  const bool lacks_evidence = std::ranges::any_of(all, [](const claims::tested& t) {
+    const bool is_open = t.verdict.is == claims::answer::inconclusive;
+    return t.found.has_incomplete_run() || (is_open && !t.found.invalid_runs_text().empty());
+  });
+  const int status = runs.has_errors() ? 2 : runner::is_interrupted() || lacks_evidence ? 3 : 0;
+  return runs.finish(result(), status);
 }
 
 int print_list(const claims_options& g) {
@@ -131,7 +136,7 @@ command_action claims_command(CLI::App& app, const context& c) {
       "Exit status:\n"
       "  0  all experiments ran, regardless of their results\n"
       "  2  usage error, or an experiment could not run\n"
-      "  3  interrupted\n\n"
+      "  3  interrupted, a run was incomplete, or INVALID runs left a claim open\n\n"
       "Examples:\n"
       "  lockmark claims --list\n"
       "  lockmark claims 3a 7d");

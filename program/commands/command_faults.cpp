@@ -152,7 +152,7 @@ command_action faults_command(CLI::App& app, const context& c) {
       "  0  no safety violation was observed\n"
       "  1  a lock had a safety violation (even an expected one) or was STUCK\n"
       "  2  usage error, or a run could not start\n"
-      "  3  interrupted, or a run could not finish\n\n"
+      "  3  interrupted, or a run could not finish or did not inject its faults\n\n"
       "Examples:\n"
       "  lockmark faults holder_paused --locks redis/lua\n"
       "  lockmark faults 'redlock_*' --repeat 5\n"

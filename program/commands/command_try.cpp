@@ -10,6 +10,7 @@
 
 #include "harness/report/hold_bars.hpp"
 #include "harness/report/html/page.hpp"
+#include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
 #include "harness/report/text.hpp"
 #include "program/console/output_file.hpp"
@@ -95,7 +96,12 @@ int tour(const context& c, const command_options& g) {
   std::vector<std::filesystem::path> folders;
   for (const scene& s : scenes()) {
     if (interrupts() > 0) return 3;
-    folders.emplace_back(std::filesystem::path(g.output.out) / play(runs, s).name);
+    const report::recorded_run run = play(runs, s);
+    if (const report::row r = report::row_of(run); r.fell_short) {
+      print_message("lockmark: " + text_of(r.reasons.front()));
+      return 3;
+    }
+    folders.emplace_back(std::filesystem::path(g.output.out) / run.name);
   }
   const std::filesystem::path page = std::filesystem::path(g.output.out) / "report.html";
   if (!save(page, report::html::page(folders, report::html::order::as_given))) return 2;
@@ -120,7 +126,7 @@ command_action try_command(CLI::App& app, const context& c) {
       "Exit status:\n"
       "  0  the demo completed\n"
       "  2  Redis could not be started\n"
-      "  3  interrupted");
+      "  3  interrupted, or a run was incomplete");
   return [c, g] { return tour(c, *g); };
 }
 

@@ -80,8 +80,9 @@ capacity::observation capacity_runs::make(const config::job& job, const std::str
   run_request request;
   request.pacer = pacer;
   is_searching_ = pacer != nullptr;
-  const executed done = runner_.measure({.row = title, .scenario = scenario_, .job = job}, where_,
-                                        std::move(request));
+  planned_run plan{.row = title, .scenario = scenario_, .job = job};
+  plan.job.sizes_clients = false;  // the study chooses them
+  const executed done = runner_.measure(plan, where_, std::move(request));
   is_searching_ = false;
   made_.push_back(done.written);
   if (runner::is_interrupted()) throw study_ended("interrupted", 3);
@@ -98,6 +99,10 @@ capacity::observation capacity_runs::make(const config::job& job, const std::str
   }
   if (done.result.how != run::ending::complete) {
     throw study_ended(fmt::format("run {}: {}", name, done.result.why), 2);
+  }
+  if (!done.result.shortfalls.empty()) {
+    throw study_ended(
+        fmt::format("run {} is INVALID: {}", name, text_of(done.result.shortfalls.front())), 3);
   }
   auto seen = observe(done.result, name, objectives_);
   if (pacer != nullptr) return seen;

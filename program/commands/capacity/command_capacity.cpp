@@ -7,6 +7,7 @@
 
 #include "harness/capacity/study.hpp"
 #include "harness/report/provenance.hpp"
+#include "harness/report/row.hpp"
 #include "program/commands/capacity/capacity_runs.hpp"
 #include "program/commands/report/saved_result.hpp"
 #include "program/options/declare.hpp"
@@ -145,6 +146,16 @@ void add_notes(capacity::findings& f) {
   }
 }
 
+// The steps of a search are judged one by one, but the other runs enter the result as they are.
+void note_invalid_runs(const std::vector<report::recorded_run>& made, capacity::findings& f) {
+  for (const report::recorded_run& run : made) {
+    const report::row r = report::row_of(run);
+    if (r.valid || !r.complete || r.reasons.empty()) continue;
+    f.notes.push_back(fmt::format("Run {} is INVALID ({}), so results that cite it are uncertain.",
+                                  run.name, text_of(r.reasons.front())));
+  }
+}
+
 report::output save_study(runner& runs, const capacity::findings& f, const capacity_runs& made) {
   report::output result = capacity::output_of(f, made.made());
   for (const char* format : {"md", "html", "json"}) {
@@ -222,6 +233,7 @@ int find_capacity(const context& c, const capacity_options& g, runner& runs) {
   if (!made.made().empty() && report::provenance_of_run(made.made().back().content).relayed) {
     found.notes.push_back(text_of(message("origin_relayed", {})));
   }
+  note_invalid_runs(made.made(), found);
   const report::output result = save_study(runs, found, made);
   if (status == 0) status = runs.has_errors() ? 2 : found.limited_by_harness ? 3 : 0;
   runs.say("");
@@ -291,7 +303,7 @@ command_action capacity_command(CLI::App& app, const context& c) {
       "  0  the search completed\n"
       "  1  the lock had a safety violation or was STUCK\n"
       "  2  usage error, or the server was unreachable\n"
-      "  3  the search was inconclusive or interrupted\n\n"
+      "  3  the search was inconclusive, interrupted or lost part of its load\n\n"
       "Example:\n"
       "  lockmark capacity many_keys --on local:redis --slo 'p99<20ms' --want 5000/s");
   return checked_action(app, *g, [c, g] {

@@ -85,15 +85,16 @@ Run lockmark list to see the class of each lock, and lockmark faults to test loc
     topic{"exit-status", "Exit statuses for scripts and CI",
           R"(
 Status 2 means a usage error or an unreachable server. Status 3 means that the command was
-interrupted, or that its result was inconclusive or INVALID. In that case, measure again,
-preferably on a quieter machine. The other statuses depend on the command:
+interrupted, or that its result was inconclusive or INVALID. A run is also INVALID if it lost a
+host, did not deliver its load or did not inject its faults. Fix the reported cause and measure
+again. The other statuses depend on the command:
 
 run:       0 if mutual exclusion held or was not tested, 1 for NOT HELD, STUCK or a failed limit
 table:     the most severe status of any row, in the order 1, 2, 3, 0
 capacity:  0 if the search completed, 1 for a safety violation or a STUCK lock
 gate:      0 for PASS or WARNING, 1 for REGRESSION, 3 for INCONCLUSIVE
 audit:     1 if a case failed and is not accepted, otherwise 0
-faults:    1 for a violation (even an expected one) or a STUCK lock, 3 if a run did not finish
+faults:    1 for a violation (even an expected one) or a STUCK lock
 claims:    0 if all experiments ran, regardless of their results
 doctor:    0 if no check failed, otherwise 1
 clean:     0 on success, 1 if a run could not be removed
