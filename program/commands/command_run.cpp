@@ -44,15 +44,28 @@ std::string usual_target(const catalogue& known, const config::job& job) {
   return fmt::format("local:{}", first);
 }
 
-// The limits that a complete and valid run breaks, as a sentence. Empty if there are none.
-std::string broken_limits_text(const std::vector<gate::threshold>& limits, const executed& done) {
-  const bool measured = done.result.verdict.valid || done.result.verdict.invalid_only_for_errors;
-  if (done.result.how != run::ending::complete || !measured) return "";
-  const auto broken = broken_limits(limits, done.written);
-  if (broken.empty()) return "";
-  const std::string early =
-      done.ended_early ? "; the run ended early because it could no longer meet the limit" : "";
-  return fmt::format("{}{}", fmt::join(broken, "; "), early);
+// Returns the exit status.
+int apply_limits(const limit_verdict& limits, report::test_case& verdict, int status_of_run) {
+  using outcome = report::test_case::outcome;
+  const auto conclude = [&](outcome how, const char* type) {
+    verdict.how = how;
+    verdict.type = type;
+    verdict.message = limits.text;
+  };
+  switch (limits.is) {
+    case limit_verdict::outcome::unchanged: break;
+    case limit_verdict::outcome::failed:
+      if (verdict.how != outcome::failed) conclude(outcome::failed, "threshold");
+      return 1;
+    case limit_verdict::outcome::undecided:
+      if (verdict.how != outcome::error) conclude(outcome::error, "undecided");
+      return 3;
+    case limit_verdict::outcome::passed_despite_noise:
+      conclude(outcome::passed, "");
+      verdict.properties.emplace_back("note", limits.text);
+      return 0;
+  }
+  return status_of_run;
 }
 
 int measure_run(const context& c, const run_options& g, runner& runs, const planned_run& plan) {
@@ -82,16 +95,13 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
   if (format != "junit") print_result(run_report(c, done.written, done.folder, format, g.verbose));
   print_note("run folder: " + done.folder.string());
   report::test_case verdict = report::test_case_of(done.written);
-  const std::string broken = broken_limits_text(limits, done);
-  if (!broken.empty()) print_note("FAILED: " + broken);
-  if (!broken.empty() && verdict.how != report::test_case::outcome::failed) {
-    verdict.how = report::test_case::outcome::failed;
-    verdict.type = "threshold";
-    verdict.message = broken;
+  const limit_verdict judged = judge_limits(limits, done);
+  const int status = apply_limits(judged, verdict, exit_status(done.result));
+  if (!judged.text.empty()) {
+    print_note((status == 0 ? "PASSED: " : status == 1 ? "FAILED: " : "UNDECIDED: ") + judged.text);
   }
   if (!done.result.why.empty()) print_message("lockmark: " + done.result.why);
-  return runs.finish(format == "junit" ? report::junit_xml({verdict}) : "", {verdict},
-                     broken.empty() ? exit_status(done.result) : 1);
+  return runs.finish(format == "junit" ? report::junit_xml({verdict}) : "", {verdict}, status);
 }
 
 int run_one_job(const context& c, const run_options& g) {
@@ -129,7 +139,8 @@ command_action run_command(CLI::App& app, const context& c) {
       "  0  mutual exclusion held or was not tested\n"
       "  1  safety violation, STUCK lock, or a failed --fail or --require check\n"
       "  2  usage error, or the server was unreachable\n"
-      "  3  the run was interrupted or INVALID\n\n"
+      "  3  the run was interrupted or INVALID; a run that is INVALID only because of\n"
+      "     host noise still passes if it meets all its limits\n\n"
       "Examples:\n"
       "  lockmark run contended --on local:redis --duration 10s\n"
       "  lockmark run open_rate --on redis://10.0.0.1 --rate 100/s --require 'p99<20ms'\n"
