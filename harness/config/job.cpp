@@ -243,7 +243,8 @@ option_table<job> load_keys() {
     declare("load.instances", &job::instances, "1", {1, 100'000},
             "number of simulated application processes"),
     declare("load.clients", &job::clients, "1", {1, max_clients},
-            "number of clients (simulated application threads) per instance"),
+            "number of clients (simulated application threads) per instance; if you do not set "
+            "it, an open loop gets as many as its rate needs"),
     declare("load.threads", &job::threads, "0", {0, 1'024},
             "number of load generator threads; 0 means one per core"),
     declare("load.rate", &job::rate, "none",

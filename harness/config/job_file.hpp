@@ -17,6 +17,7 @@ class job_file {
 
   // The keys of the file and the defaults, without a consistency check.
   const job& draft() const { return draft_; }
+  bool sets(const std::string& key) const { return places_.contains(key); }
   // The same as parse_job. Throws config_error.
   job resolve(const std::vector<std::string>& assignments) const;
 

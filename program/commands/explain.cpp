@@ -16,8 +16,9 @@ using config::loop_kind;
 using config::print_duration;
 
 std::string clients_of(const job& j) {
-  if (j.clients_in_all() == 1) return "1 client";
-  std::string text = fmt::format("{} clients", j.clients_in_all());
+  const bool is_sized = j.sizes_clients && j.arrives_by_rate();
+  if (j.clients_in_all() == 1) return is_sized ? "as many clients as the rate needs" : "1 client";
+  std::string text = fmt::format("{}{} clients", is_sized ? "at least " : "", j.clients_in_all());
   if (j.instances > 1) text += fmt::format(" ({} instances with {} each)", j.instances, j.clients);
   if (j.connections != connection_mode{})
     text += fmt::format(" using {} connections", config::print_connections(j.connections));

@@ -107,6 +107,7 @@ void connect_to_user(const run_request& e, run::setup& s) {
   s.on_progress = e.on_progress;
   s.on_finding = e.on_finding;
   s.pacer = e.pacer;
+  s.idle_latency = e.idle_latency;
   s.on_leftovers = [](const std::string& text) { fmt::print(stderr, "\nlockmark: {}\n", text); };
 }
 

@@ -41,6 +41,7 @@ struct run_request {
   gate_channel* gate = nullptr;
   // Gets the code of an external client before the run, and may throw to refuse it; or empty.
   std::function<void(const client_code&)> on_client{};
+  duration idle_latency{};  // as in run::result
 };
 
 struct executed {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cmath>
 
 #include "harness/base/errors.hpp"
@@ -51,7 +52,15 @@ std::vector<std::string> job_template::assignments(const command_options& given,
 }
 
 config::job job_template::resolve(const command_options& given, const job_changes& changes) const {
-  return file_.resolve(assignments(given, changes));
+  const std::vector<std::string> all = assignments(given, changes);
+  config::job job = file_.resolve(all);
+  // The number in a built-in job is a minimum, unless the job is about a single client.
+  const bool file_fixes_it =
+      text_.is_built_in ? draft().clients_in_all() == 1 : file_.sets("load.clients");
+  job.sizes_clients = !file_fixes_it && std::ranges::none_of(all, [](const std::string& setting) {
+    return setting.starts_with("load.clients=");
+  });
+  return job;
 }
 
 config::job job_template::resolve(const command_options& given) const {

@@ -29,7 +29,7 @@ job_text find_job_text(const std::string& path_or_name) {
     throw usage_error("job \"{}\" is neither a file nor a built-in job; the built-in jobs are {}",
                       path_or_name, shipped_job_names());
   }
-  return {name, name + ".yaml", std::string(shipped->second)};
+  return {name, name + ".yaml", std::string(shipped->second), true};
 }
 
 std::string idea_of(const std::string& yaml) {

@@ -24,6 +24,7 @@ struct job_text {
   std::string name;
   std::string file;  // as errors name it
   std::string yaml;
+  bool is_built_in = false;
 };
 
 // The same, not yet read. Throws usage_error and config_error.

@@ -10,6 +10,7 @@
 #include "harness/report/junit.hpp"
 #include "harness/report/row.hpp"
 #include "program/console/terminal.hpp"
+#include "program/runner/client_sizing.hpp"
 #include "program/runner/next_step.hpp"
 #include "program/runner/traces.hpp"
 
@@ -119,6 +120,24 @@ void runner::show(const planned_run& plan, run::progress now, bool is_paced) {
   if (line_) line_->show(now);
 }
 
+executed runner::execute_with_enough_clients(resolved_target& where, run_request request) {
+  const client_choice choice = size_clients(context_.known, where, request);
+  // A table would repeat the note for each of its runs.
+  if (!choice.note.empty() && (!bar_ || choice.note.starts_with("warning"))) {
+    say("lockmark: " + choice.note);
+  }
+  const std::uint64_t clients = request.job.clients_in_all();
+  try {
+    return execute(context_.known, where, std::move(request));
+  } catch (const usage_error& e) {
+    if (!choice.was_raised || std::string_view(e.what()).find("fewer") == std::string::npos) throw;
+    throw usage_error(
+        "{}. The rate needs {} clients, which can share connections with --connections "
+        "'pool(SIZE)'",
+        e.what(), clients);
+  }
+}
+
 executed runner::measure(const planned_run& plan, resolved_target& where, run_request request) {
   start();
   if (bar_) {
@@ -142,7 +161,7 @@ executed runner::measure(const planned_run& plan, resolved_target& where, run_re
   request.on_progress = [this, &plan, is_paced = request.pacer != nullptr](const run::progress& p) {
     show(plan, p, is_paced);
   };
-  executed done = execute(context_.known, where, std::move(request));
+  executed done = execute_with_enough_clients(where, std::move(request));
   line_.reset();
   if (done.sent_to_gate) return done;
   note_status(exit_status(done.result));

@@ -94,6 +94,7 @@ class runner {
   int finish(const std::string& text, const std::vector<report::test_case>& cases, int exit_status);
 
  private:
+  executed execute_with_enough_clients(resolved_target& where, run_request request);
   void note_status(int of_run);
   void show(const planned_run& plan, run::progress now, bool is_paced);
 

@@ -5,7 +5,7 @@ load:
   loop: poisson
   rate: 500/s
   instances: 4
-  clients: 16
+  clients: 16  # in your own job, omit this to get as many as the rate needs
 keys: uniform(1000000)
 hold: exponential(5ms)
 wait: 1s

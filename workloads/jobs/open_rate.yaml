@@ -8,7 +8,7 @@ load:
   loop: poisson
   rate: 200/s
   instances: 4
-  clients: 16
+  clients: 16  # in your own job, omit this to get as many as the rate needs
 keys: zipf(1000, 0.99)
 hold: lognormal(5ms, 0.5)
 wait: 1s

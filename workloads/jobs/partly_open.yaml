@@ -8,7 +8,7 @@ load:
   cycles: 5
   think: exponential(20ms)
   instances: 4
-  clients: 8
+  clients: 8  # in your own job, omit this to get as many as the rate needs
 keys: uniform(10)
 hold: exponential(5ms)
 wait: 1s

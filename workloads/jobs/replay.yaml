@@ -5,7 +5,7 @@ load:
   loop: poisson
   rate: 100/s
   instances: 4
-  clients: 16
+  clients: 16  # in your own job, omit this to get as many as the rate needs
 keys: uniform(100)
 hold: 1ms
 wait: 1s

@@ -5,7 +5,7 @@ load:
   loop: poisson
   rate: 200/s
   instances: 4
-  clients: 16
+  clients: 16  # in your own job, omit this to get as many as the rate needs
   stages:
     - {duration: 4s, target: 200/s}
     - {duration: 0s, target: 3000/s}

@@ -25,7 +25,8 @@ std::vector<message> workload_clauses(const config::job& job, const std::string&
     if (!is_swept) clauses.emplace_back(id, std::move(values));
   };
   const std::uint64_t clients = job.clients_in_all();
-  if (swept != "load.instances") {
+  // The clients of an open loop can differ between locks.
+  if (swept != "load.instances" && !(job.sizes_clients && job.arrives_by_rate())) {
     add("clients", clients == 1 ? "load_one_client" : "load_clients", {std::to_string(clients)});
   }
   if (!job.trace_file.empty()) {
