@@ -37,7 +37,7 @@ lockmark_library(lm_agents
     invitation.cpp local_check.cpp locality.cpp merge_parts.cpp part.cpp relay.cpp
   USES lm_agents_wire lm_agent_files lm_proxy lm_participants lm_base fmt::fmt OpenSSL::Crypto)
 lockmark_test(agents_unit_test
-  SOURCES event_codec_test.cpp host_clock_test.cpp invitation_test.cpp merging_test.cpp
-    overlaps_test.cpp relay_test.cpp sent_files_test.cpp wire_test.cpp
+  SOURCES event_codec_test.cpp fleet_test.cpp host_clock_test.cpp invitation_test.cpp
+    merging_test.cpp overlaps_test.cpp relay_test.cpp sent_files_test.cpp wire_test.cpp
   USES lm_agents lm_workloads lm_memory LABELS unit)
 lockmark_benchmark(agents_bench SOURCES agents_bench.cpp USES lm_agents lm_workloads lm_memory)

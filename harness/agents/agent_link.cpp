@@ -19,7 +19,7 @@ constexpr duration silent_after = 2s;
 // host may stand still for longer and go on.
 constexpr duration lost_when_broken_for = 2500ms;
 constexpr duration lost_when_silent_for = 10s;
-// Then the agent waits, and keeps what it has: some 100 MB in our memory.
+// Events of all agents together. An agent that has sent its share waits, and keeps what it has.
 constexpr std::size_t most_unread = 2'000'000;
 
 }  // namespace
@@ -60,6 +60,7 @@ std::vector<far_member*> agent_link::assign(wire::Assignment a, const run_shape&
   run_over_ = preparing_ = false;
   trouble_.clear();
   cpu_ns_ = late_ns_ = 0;
+  unread_ = 0;
   longest_silence_ = {};
   clock_errors_ = stats::histogram();
   changed_.notify_all();
@@ -108,14 +109,27 @@ void agent_link::dismiss() {
 
 void agent_link::have_read() {
   const std::lock_guard guard(mutex_);
-  if (unread_ >= most_unread) changed_.notify_all();
+  if (has_too_much_unread()) {
+    heard_at_ = clock_.now();
+    changed_.notify_all();
+  }
   unread_ = 0;
+}
+
+bool agent_link::has_too_much_unread() const {
+  return unread_ * shape_.participants > most_unread * members_.size();
+}
+
+bool agent_link::is_held_back() const {
+  const std::lock_guard guard(mutex_);
+  return has_too_much_unread();
 }
 
 std::optional<std::string> agent_link::look(time_point now) {
   const std::lock_guard guard(mutex_);
   if (lost_ || dismissed_) return std::nullopt;
-  const duration silence = now - heard_at_;
+  // An agent that waits for us is not silent.
+  const duration silence = has_too_much_unread() ? duration{} : now - heard_at_;
   longest_silence_ = std::max(longest_silence_, silence);
   const auto seconds = [](duration d) { return std::chrono::duration<double>(d).count(); };
   if (!connected_ && now - broken_at_ > lost_when_broken_for) {
@@ -277,6 +291,9 @@ wire::Orders agent_link::orders_for_agent() const {
   out.set_kill(orders_.kill);
   out.set_paced(orders_.speed >= 0);
   out.set_speed(std::max(0.0, orders_.speed));
+  out.set_samples(orders_.key_limit != check::no_key_limit);
+  if (out.samples()) out.set_key_limit(orders_.key_limit);
+  out.mutable_hottest_keys()->Add(orders_.hottest_keys.begin(), orders_.hottest_keys.end());
   for (const wire::Signal& signal : signals_) *out.add_signals() = signal;
   return out;
 }
@@ -284,7 +301,7 @@ wire::Orders agent_link::orders_for_agent() const {
 bool agent_link::take(std::uint64_t connection, const wire::FromAgent& message) {
   std::unique_lock lock(mutex_);
   const auto ended = [&] { return connection != connections_ || !connected_; };
-  changed_.wait(lock, [&] { return ended() || lost_ || unread_ < most_unread; });
+  changed_.wait(lock, [&] { return ended() || lost_ || !has_too_much_unread(); });
   if (ended() || lost_) return false;
   const time_point now = clock_.now();
   longest_silence_ = std::max(longest_silence_, now - heard_at_);

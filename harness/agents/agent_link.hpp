@@ -34,6 +34,8 @@ struct orders {
   bool close = false;
   bool kill = false;
   double speed = -1;  // as in run::window
+  std::uint64_t key_limit = check::no_key_limit;
+  std::vector<std::uint32_t> hottest_keys{};
 };
 
 // What is known of the agent's host.
@@ -82,6 +84,8 @@ class agent_link {
   void dismiss();
   // The agent may go on reporting: what has come so far was read.
   void have_read();
+  // Its next report has to wait for have_read().
+  bool is_held_back() const;
   // Looks whether the agent is still there; gives it up if not. A sentence, once for each change.
   std::optional<std::string> look(time_point now);
   bool lost() const;
@@ -132,6 +136,7 @@ class agent_link {
   void take_report(std::uint64_t number, const std::string& bytes);
   wire::Orders orders_for_agent() const;
   void lose(std::string why);
+  bool has_too_much_unread() const;
   bool is_running(std::uint32_t run) const;
 
   const real_clock& clock_;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <utility>
 
 #include "harness/agents/event_codec.hpp"
 #include "harness/agents/findings_codec.hpp"
@@ -149,7 +150,8 @@ void agent_run::start(const local_inputs& inputs) {
       .folder = inputs.adapter_folder,
       .prepares_client = inputs.has_new_adapter};
   pool_ = std::make_unique<run::process_worker_pool>(clock_, who);
-  if (a.checks_locally()) local_.emplace(who, pool_->measured());
+  if (a.checks_locally()) local_.emplace(who, pool_->measured(), clock_);
+  keys_ = job.keys.count(job.clients_in_all());
   if (inputs.has_new_adapter) build_deadline_ = clock_.now() + adapter_build_within;
   pool_->start();
 }
@@ -208,7 +210,9 @@ void agent_run::obey(const wire::Orders& o) {
   const std::int64_t now_ns = to_ns(clock_.now());
   const auto told = [&](std::int64_t at_ns) { late_ns_ = std::max(late_ns_, now_ns - at_ns); };
   if (o.paced()) pool_->measured().speed.store(o.speed());
+  if (o.samples()) pool_->measured().sample.lower(o.key_limit());
   if (o.go_ns() != 0 && done_.go_ns() == 0) {
+    pool_->measured().sample.list(hottest_keys_in(o));
     told(o.go_ns());
     pool_->go(from_ns(o.go_ns()));
   }
@@ -238,6 +242,14 @@ void agent_run::close() {
   ending_.spawn(end());
 }
 
+// The load ends only if the buffer overflows although no key is checked any more.
+void agent_run::limit_buffer() {
+  const double fill =
+      static_cast<double>(line_.kept_bytes()) / static_cast<double>(setup_.buffer_bytes);
+  if (!local_) pool_->measured().sample.lower(check::limit_for_buffer(fill, keys_));
+  if (fill > 1) end_load();
+}
+
 // Rather than this machine's memory. The coordinator learns why with the reports that wait for it.
 void agent_run::end_load() {
   is_full_ = true;
@@ -258,7 +270,10 @@ task<void> agent_run::end() {
 void agent_run::step() {
   if (over_) return;
   start_when_ready();
-  if (pool_ != nullptr && !is_full_ && line_.kept_bytes() > setup_.buffer_bytes) end_load();
+  if (pool_ != nullptr) {
+    pool_->fetch();  // the buffers of participants are small
+    if (!is_full_) limit_buffer();
+  }
   if (ended_) {
     report(true);
     over_ = true;
@@ -276,7 +291,10 @@ void agent_run::report(bool last) {
   out.set_over(last);
   out.set_late_ns(late_ns_);
   std::int64_t cpu_ns = process_cpu_ns() - cpu_before_ns_;
+  std::vector<run::standing> standings(numbers_.size());
   if (pool_ != nullptr) {
+    // These are read first, so that a quiet participant is reported with its last interval.
+    for (std::size_t i = 0; i < standings.size(); ++i) standings[i] = pool_->state(i);
     pool_->fetch();
     cpu_ns += pool_->cpu_elsewhere_ns();
     const std::string of_relay = inputs_->trouble();
@@ -297,7 +315,7 @@ void agent_run::report(bool last) {
     wire::ParticipantReport& one = *out.add_participants();
     one.set_number(numbers_[i]);
     if (pool_ != nullptr) {
-      report_on(i, one);
+      report_on(i, standings[i], one);
     } else if (failure_ || last) {
       one.set_state(state::READY);
       if (failure_) *one.mutable_failure() = *failure_;
@@ -319,18 +337,18 @@ void agent_run::report_findings(wire::Report& out) {
       out.over() || std::ranges::all_of(out.participants(), [](const auto& p) {
         return p.state() >= state::QUIET && p.complete_until_ns() == run::window::never;
       });
-  if (const auto found = local_->step(to_ns(clock_.now()), has_ended))
+  if (const auto found = local_->step(has_ended, out.over()))
     write_findings(*found, *out.mutable_findings());
-  if (has_ended) return;
+  if (local_->is_finished()) return;
   for (auto& p : *out.mutable_participants()) {
-    if (p.state() == state::QUIET) p.set_state(state::READY);
+    // If the load has ended, this includes the participants that have died.
+    if (p.state() == state::QUIET || has_ended) p.set_state(state::READY);
   }
 }
 
-void agent_run::report_on(std::size_t member, wire::ParticipantReport& to) {
+void agent_run::report_on(std::size_t member, run::standing standing, wire::ParticipantReport& to) {
   run::pool_member& m = *pool_->members()[member];
-  // Before the events: what it has promised by now is in them.
-  to.set_state(m.gone() ? state::OVER : state_of(pool_->state(member)));
+  to.set_state(m.gone() ? state::OVER : state_of(standing));
   events_.clear();
   to.set_complete_until_ns(m.journal().collect(events_));
   if (local_) {
@@ -339,6 +357,7 @@ void agent_run::report_on(std::size_t member, wire::ParticipantReport& to) {
     append(events_, *to.mutable_events());
   }
   for (auto& whole : m.recorder().take()) {
+    if (local_) local_->add(std::exchange(whole->unchecked, {}));
     to.add_intervals(run::encode(*whole));
     m.recorder().give_back(std::move(whole));
   }

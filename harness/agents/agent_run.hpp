@@ -40,7 +40,8 @@ class agent_run {
   void open_part(const wire::Assignment& a, const wire::Hello& agent);
   void note_exchanges();
   void report(bool last);
-  void report_on(std::size_t member, wire::ParticipantReport& to);
+  void limit_buffer();
+  void report_on(std::size_t member, run::standing standing, wire::ParticipantReport& to);
   void report_findings(wire::Report& out);
   void end_load();
   void close();
@@ -61,6 +62,7 @@ class agent_run {
   std::optional<local_check> local_;                // if this agent checks its own keys
   std::optional<wire::Failure> failure_;            // why not
   wire::Orders done_;                               // the orders carried out so far
+  std::uint64_t keys_ = 1;
   std::int64_t late_ns_ = 0;
   std::uint64_t last_signal_ = 0;
   std::vector<wire::SignalResult> signal_results_;  // not reported yet

@@ -84,6 +84,9 @@ void agent_worker_pool::order() {
   orders_.window_start_ns = known(window_.start_ns.load());
   orders_.window_end_ns = known(window_.end_ns.load());
   orders_.speed = window_.speed.load();
+  orders_.key_limit = window_.sample.limit.load();
+  const auto hottest = window_.sample.listed_keys();
+  orders_.hottest_keys.assign(hottest.begin(), hottest.end());
   for (agent_link* l : links_) l->order(orders_);
 }
 
@@ -185,7 +188,7 @@ std::vector<run::pool_member*> agent_worker_pool::members() {
 void agent_worker_pool::fetch() {
   const time_point now = clock_.now();
   for (agent_link* l : links_) {
-    l->have_read();
+    if (!holds_back_) l->have_read();
     if (const auto news = l->look(now)) tell_(*news);
     save_client_log(*l);
   }

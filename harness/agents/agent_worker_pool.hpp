@@ -73,6 +73,7 @@ class agent_worker_pool final : public run::separate_pool, public faults::partic
   task<bool> join(loop& controller, duration patience) override;
   std::vector<run::pool_member*> members() override;
   void fetch() override;
+  void hold_back(bool holds) override { holds_back_ = holds; }
   const check::guard* guard() const override { return nullptr; }
   std::int64_t cpu_elsewhere_ns() const override;
   double cores() const override;
@@ -99,6 +100,7 @@ class agent_worker_pool final : public run::separate_pool, public faults::partic
   run::window window_;
   orders orders_;
   bool started_ = false;
+  bool holds_back_ = false;
   // By participant. Before start(): those of nobody.
   std::vector<far_member*> members_;
   std::optional<link_clocks> clocks_;

@@ -1,12 +1,12 @@
 // How many events a second one coordinator takes: 200 agents' reports, from their bytes to the
 // checks. No network; the cycles are those of contended clients, each event of a key that several
-// hosts want.
+// hosts want. A second benchmark offers more than it can check.
 #include <benchmark/benchmark.h>
 #include <sys/resource.h>
 
 #include "drivers/memory/memory.hpp"
 #include "harness/agents/event_codec.hpp"
-#include "harness/agents/testing/test_simulated_agents.hpp"
+#include "harness/agents/testing/test_simulated_fleet.hpp"
 #include "workloads/workloads.hpp"
 
 namespace lockmark::agents {
@@ -83,6 +83,38 @@ void events_of_200_agents(benchmark::State& state) {
   state.counters["max_MB"] = static_cast<double>(used.ru_maxrss) / 1024;
 }
 BENCHMARK(events_of_200_agents)->Unit(benchmark::kMillisecond);
+
+// 50 agents run 5 million cycles a second on a million shared keys for 20 simulated seconds, and one
+// grant in 10,000 is wrong. The coordinator gets one core, measured as the CPU time of this thread.
+void million_shared_keys(benchmark::State& state) {
+  constexpr int rounds = 200;
+  const auto seconds = [](duration d) { return std::chrono::duration<double>(d).count(); };
+  for (auto _ : state) {
+    simulated_fleet fleet(
+        memory::kinds().front(), workloads::mutex(),
+        {.agents = 50, .keys = 1'000'000, .cycles_in_round = 10'000, .breaks_every = 200},
+        {.now = [] { return from_ns(thread_cpu_ns()); }});
+    for (int round = 0; round < rounds; ++round) fleet.run_round();
+    const run::findings found = fleet.finish();
+    if (found.grants != fleet.cycles() || found.certain_violations == 0 ||
+        found.certain_violations < fleet.wrong_grants_on_checked_keys()) {
+      state.SkipWithError("grants or violations were missed");
+    }
+    const double load_s = seconds(rounds * simulated_fleet::round_length);
+    rusage used{};
+    getrusage(RUSAGE_SELF, &used);
+    state.SetIterationTime(seconds(fleet.coordinator_time()));
+    state.counters["cycles_per_s"] = static_cast<double>(found.grants) / load_s;
+    state.counters["cores"] = seconds(fleet.coordinator_time()) / load_s;
+    state.counters["final_lag_s"] = seconds(fleet.final_lag());
+    state.counters["checked_keys"] = static_cast<double>(1'000'000 - found.coverage.dropped_keys);
+    state.counters["checked_grants"] = found.coverage.grant_share();
+    state.counters["wrong_on_checked"] = static_cast<double>(fleet.wrong_grants_on_checked_keys());
+    state.counters["violations"] = static_cast<double>(found.certain_violations);
+    state.counters["max_MB"] = static_cast<double>(used.ru_maxrss) / 1024;
+  }
+}
+BENCHMARK(million_shared_keys)->UseManualTime()->Iterations(1)->Unit(benchmark::kSecond);
 
 }  // namespace
 }  // namespace lockmark::agents

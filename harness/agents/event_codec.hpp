@@ -17,4 +17,8 @@ void append(std::span<const check::event> events, wire::Events& to);
 std::vector<check::event> read_events(const wire::Events& from,
                                       const std::function<std::int64_t(std::int64_t)>& ours);
 
+inline std::span<const std::uint32_t> hottest_keys_in(const wire::Orders& o) {
+  return {o.hottest_keys().data(), static_cast<std::size_t>(o.hottest_keys_size())};
+}
+
 }  // namespace lockmark::agents

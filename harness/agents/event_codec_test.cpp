@@ -20,7 +20,7 @@ bool same(const event& a, const event& b) {
 
 std::vector<event> some_of_each_kind() {
   std::vector<event> all;
-  for (std::uint8_t k = 0; k <= static_cast<std::uint8_t>(event_kind::promised); ++k) {
+  for (std::uint8_t k = 0; k <= static_cast<std::uint8_t>(event_kind::narrowed); ++k) {
     event e;
     e.at_ns = 5'000'000'000'000 + 40 * (k / 2);
     e.token = ~std::uint64_t{0} - k;

@@ -50,7 +50,7 @@ void far_member::take_events(const wire::ParticipantReport& report, host_clock& 
   const auto events = read_events(report.events(),
                                   [&](std::int64_t theirs_ns) { return clock.to_ours(theirs_ns); });
   for (const check::event& e : events) {
-    check(e);
+    check(e.client, e.key);
     history_.see(e);
     journal_.note(e);
   }
@@ -64,10 +64,10 @@ void far_member::take_events(const wire::ParticipantReport& report, host_clock& 
 }
 
 // The checks index by what events say.
-void far_member::check(const check::event& e) const {
-  const std::uint32_t instance = e.client / shape_.clients;
+void far_member::check(std::uint32_t client, std::uint32_t key) const {
+  const std::uint32_t instance = client / shape_.clients;
   const bool is_own = instance < shape_.instances && instance % shape_.participants == number_;
-  if (!is_own || e.key >= shape_.keys) {
+  if (!is_own || key >= shape_.keys) {
     throw std::runtime_error(
         "an event refers to a client or key that is not assigned to this agent");
   }
@@ -81,6 +81,11 @@ void far_member::take_interval(const std::string& bytes, host_clock& clock) {
   for (run::freeze& f : whole->freezes) {
     f.from_ns = clock.to_ours(f.from_ns);
     f.worker = number_;
+  }
+  for (const auto& client : whole->unchecked.clients) check(client.number, 0);
+  for (const std::uint32_t key : whole->unchecked.dirty_keys) check(number_ * shape_.clients, key);
+  for (run::grant_span& span : whole->unchecked.grant_spans) {
+    span = {clock.to_ours(span.first_ns), clock.to_ours(span.last_ns)};
   }
   for (auto& error : whole->errors.texts) error.text = fmt::format("{}: {}", machine_, error.text);
   sent_ += whole->sent;

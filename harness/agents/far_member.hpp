@@ -58,7 +58,7 @@ class far_member final : public run::pool_member {
   void take_events(const wire::ParticipantReport& report, host_clock& clock);
   void take_interval(const std::string& bytes, host_clock& clock);
   void take_gauges(const wire::Gauges& g, host_clock& clock);
-  void check(const check::event& e) const;
+  void check(std::uint32_t client, std::uint32_t key) const;
 
   const std::uint32_t number_;
   const run_shape shape_;

@@ -46,6 +46,29 @@ stats::client_outcomes::summary read_clients(const wire::Findings& from) {
   return clients;
 }
 
+void write_coverage(const run::coverage& from, wire::Findings::Coverage& to) {
+  to.set_narrowed_ns(from.narrowed_ns.value_or(0));
+  to.set_stopped_ns(from.stopped_ns.value_or(0));
+  to.set_dropped_keys(from.dropped_keys);
+  to.set_checked_grants(from.checked_grants);
+  to.set_unchecked_grants(from.unchecked_grants);
+  to.set_key_time_share(from.key_time_share);
+  to.set_gap_resolution_ns(from.gap_resolution_ns);
+}
+
+run::coverage read_coverage(const wire::Findings::Coverage& from,
+                            const std::function<std::int64_t(std::int64_t)>& ours) {
+  run::coverage to;
+  if (from.narrowed_ns() != 0) to.narrowed_ns = ours(from.narrowed_ns());
+  if (from.stopped_ns() != 0) to.stopped_ns = ours(from.stopped_ns());
+  to.dropped_keys = from.dropped_keys();
+  to.checked_grants = from.checked_grants();
+  to.unchecked_grants = from.unchecked_grants();
+  to.key_time_share = from.key_time_share();
+  to.gap_resolution_ns = from.gap_resolution_ns();
+  return to;
+}
+
 }  // namespace
 
 void write_findings(const run::local_findings& from, wire::Findings& to) {
@@ -81,6 +104,7 @@ void write_findings(const run::local_findings& from, wire::Findings& to) {
     out.set_abandoned(s.abandoned);
   }
   write_clients(f.clients, to);
+  write_coverage(f.coverage, *to.mutable_coverage());
 }
 
 run::local_findings read_findings(const wire::Findings& from, std::size_t clients,
@@ -88,6 +112,7 @@ run::local_findings read_findings(const wire::Findings& from, std::size_t client
                                   const std::function<std::int64_t(std::int64_t)>& ours) {
   const auto is_foreign = [keys](std::uint32_t key) { return key >= keys; };
   if (std::cmp_not_equal(from.grants_by_client_size(), clients) ||
+      from.coverage().dropped_keys() > keys ||
       std::ranges::any_of(from.dirty_keys(), is_foreign) ||
       std::ranges::any_of(from.suspects(), is_foreign, &wire::Findings::Suspect::key)) {
     throw std::runtime_error("the findings refer to clients or keys that the run does not have");
@@ -122,6 +147,7 @@ run::local_findings read_findings(const wire::Findings& from, std::size_t client
                           .abandoned = s.abandoned()});
   }
   f.clients = read_clients(from);
+  if (from.has_coverage()) f.coverage = read_coverage(from.coverage(), ours);
   return to;
 }
 

@@ -6,6 +6,8 @@ namespace lockmark::agents {
 namespace {
 
 constexpr std::int64_t findings_every_ns = 1'000'000'000;
+// Most of the time between two reports.
+constexpr duration local_slice = std::chrono::milliseconds{80};
 constexpr std::size_t max_reported_dirty_keys = 500'000;
 
 bool has_large_key_space(const config::job& job) {
@@ -36,10 +38,12 @@ bool can_check_locally(const run::process_pool_setup& who) {
          !(who.lock.leaves_data && has_large_key_space(who.job));
 }
 
-local_check::local_check(const run::process_pool_setup& who, const run::window& measured)
-    : journals_(who.numbers.size()),
-      merger_(addresses_of(journals_)),
-      checker_(local_shape(who, dirty_), measured) {}
+local_check::local_check(const run::process_pool_setup& who, run::window& measured,
+                         const real_clock& clock)
+    : clock_(clock),
+      journals_(who.numbers.size()),
+      reader_(addresses_of(journals_), local_shape(who, dirty_), measured,
+              {.now = [&clock] { return clock.now(); }, .slice = local_slice}) {}
 
 void local_check::add(std::size_t member, std::span<const check::event> events,
                       std::int64_t complete_until_ns) {
@@ -47,14 +51,21 @@ void local_check::add(std::size_t member, std::span<const check::event> events,
   journals_[member].publish(complete_until_ns);
 }
 
-std::optional<run::local_findings> local_check::step(std::int64_t now_ns, bool load_has_ended) {
+std::optional<run::local_findings> local_check::step(bool load_has_ended, bool is_last) {
   if (finished_) return std::nullopt;
-  merger_.drain([this](const check::event& e) { checker_.see(e); });
-  if (!load_has_ended && now_ns - reported_ns_ < findings_every_ns) return std::nullopt;
-  reported_ns_ = now_ns;
-  finished_ = load_has_ended;
-  if (finished_) checker_.finish(now_ns);
-  run::local_findings so_far{.found = checker_.result(), .dirty_keys = {}, .complete = finished_};
+  const time_point now = clock_.now();
+  if (load_has_ended && !load_ended_) load_ended_ = now;
+  reader_.read();
+  if (load_ended_ && reader_.is_behind()) {
+    reader_.hurry(is_last ? duration::zero() : *load_ended_ + run::checking_after_load - now);
+  }
+  while (is_last && reader_.is_behind()) reader_.read();
+  finished_ = load_ended_ && !reader_.is_behind();
+  if (!finished_ && to_ns(now) - reported_ns_ < findings_every_ns) return std::nullopt;
+  reported_ns_ = to_ns(now);
+  run::history_checker& checker = reader_.checker();
+  if (finished_) checker.finish(to_ns(*load_ended_));
+  run::local_findings so_far{.found = checker.result(), .dirty_keys = {}, .complete = finished_};
   if (finished_) so_far.dirty_keys = dirty_.batch(0, max_reported_dirty_keys);
   return so_far;
 }

@@ -5,7 +5,7 @@
 #include <optional>
 #include <span>
 
-#include "harness/check/merge.hpp"
+#include "harness/measure/history_reader.hpp"
 #include "harness/measure/local_findings.hpp"
 #include "harness/participants/process_worker_pool.hpp"
 
@@ -16,22 +16,25 @@ bool can_check_locally(const run::process_pool_setup& who);
 
 class local_check {
  public:
-  // `measured` must outlive this.
-  local_check(const run::process_pool_setup& who, const run::window& measured);
+  // `measured` and `clock` must outlive this.
+  local_check(const run::process_pool_setup& who, run::window& measured, const real_clock& clock);
 
   // Adds the next events of the agent's n-th participant.
   void add(std::size_t member, std::span<const check::event> events,
            std::int64_t complete_until_ns);
+  void add(const run::unchecked_attempts& totals) { reader_.checker().add(totals); }
 
-  // Checks the events so far. Returns the findings about once a second, and a last time when
-  // `load_has_ended`.
-  std::optional<run::local_findings> step(std::int64_t now_ns, bool load_has_ended);
+  // Checks events for a moment. Returns the findings about once a second, and a last time when the
+  // load has ended and no events are left. `is_last`: there will be no further step.
+  std::optional<run::local_findings> step(bool load_has_ended, bool is_last);
+  bool is_finished() const { return finished_; }
 
  private:
+  const real_clock& clock_;
   key_set dirty_;
   std::deque<check::journal> journals_;
-  check::merger merger_;
-  run::history_checker checker_;
+  run::history_reader reader_;
+  std::optional<time_point> load_ended_;
   std::int64_t reported_ns_ = 0;
   bool finished_ = false;
 };

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "harness/agents/agent_worker_pool.hpp"
+#include "harness/agents/event_codec.hpp"
 #include "harness/agents/part.hpp"
 #include "harness/check/guard_replay.hpp"
 #include "harness/participants/deaths.hpp"
@@ -22,6 +23,7 @@ struct part {
   std::unique_ptr<agent_link> link;
   std::int64_t window_start_ns = 0;  // by the agent's clock; 0: it never heard of one
   std::int64_t window_end_ns = 0;
+  wire::Orders last_orders;
 
   const wire::Beginning& beginning() const { return records.front().beginning(); }
   const wire::Assignment& assignment() const { return beginning().assignment(); }
@@ -69,6 +71,7 @@ void replay(part& p, const run_shape& shape) {
     } else if (record.has_orders()) {
       p.window_start_ns = record.orders().window_start_ns();
       p.window_end_ns = record.orders().window_end_ns();
+      p.last_orders = record.orders();
     } else if (record.has_report()) {
       wire::FromAgent message;
       message.set_report(record.report());
@@ -151,6 +154,7 @@ void parts::all::find_window() {
   std::int64_t start_ns = 0, end_ns = run::window::never;
   for (const part& p : parts) {
     if (p.window_start_ns == 0) continue;
+    window.sample.list(hottest_keys_in(p.last_orders));
     start_ns = std::max(start_ns, p.link->to_ours(p.window_start_ns));
     if (p.window_end_ns != 0) end_ns = std::min(end_ns, p.link->to_ours(p.window_end_ns));
   }

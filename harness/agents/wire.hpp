@@ -10,7 +10,7 @@
 
 namespace lockmark::agents {
 
-inline constexpr std::uint32_t protocol = 2;
+inline constexpr std::uint32_t protocol = 3;
 // A report of a busy agent that was silent for a while.
 inline constexpr int largest_message = 64 << 20;
 

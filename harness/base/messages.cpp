@@ -168,6 +168,25 @@ constexpr std::array sentences{
     sentence{"untested_no_meeting",
              "not tested: no client requested a key while another client held it",
              "未检验：没有客户端在键被他人持有时请求该键"},
+    sentence{"untested_overload",
+             "not tested: checking could not keep up, and none of the checked requests competed "
+             "for a key",
+             "未检验：检查跟不上负载，且已检查的请求均未发生键竞争"},
+    sentence{"checked_keys",
+             "checking could not keep up, so safety, hand-offs and owner changes cover only {} of "
+             "the keys and {} of the grants; latency and throughput count every attempt",
+             "检查跟不上负载，安全性、交接和持有者变更仅覆盖 {} 的键和 {} 的授予；"
+             "延迟和吞吐量仍统计所有尝试"},
+    sentence{"checked_until",
+             "checking could not keep up and stopped early, so safety, hand-offs and owner changes "
+             "cover only {} of the grants, and a stuck key would have been missed; latency and "
+             "throughput count every attempt",
+             "检查跟不上负载并已提前停止，安全性、交接和持有者变更仅覆盖 {} 的授予，"
+             "且无法发现卡住的键；延迟和吞吐量仍统计所有尝试"},
+    sentence{"fault_unchecked",
+             "checking could not keep up, so the recovery from the fault {} is unknown; lower the "
+             "load",
+             "检查跟不上负载，故障 {} 之后的恢复情况未知；请降低负载"},
     sentence{"untested_no_conflict", "not tested: no two updates ran concurrently",
              "未检验：没有提交与其他提交相遇"},
     sentence{"never_granted",

@@ -40,23 +40,24 @@ step_meter::step_meter(const probe& step, std::int64_t start_ns, std::vector<obj
 
 void step_meter::see(const run::finished_attempt& attempt) {
   const std::int64_t end_ns = attempt.due_ns + attempt.took_ns;
-  if (attempt.granted && end_ns >= from_ns_ && end_ns < stop_ns_) ++grants_;
+  if (attempt.granted && end_ns >= from_ns_ && end_ns < stop_ns_) grants_ += attempt.count;
   if (attempt.due_ns < from_ns_) return;
   const std::int64_t index = (attempt.due_ns - from_ns_) / part_ns_;
   if (index >= parts_per_step) return;
   if (attempt.granted) {
-    responses_.record(attempt.took_ns);
-    responses_by_part_[static_cast<std::size_t>(index)].record(attempt.took_ns);
+    responses_.record(attempt.took_ns, attempt.count);
+    responses_by_part_[static_cast<std::size_t>(index)].record(attempt.took_ns, attempt.count);
   } else {
-    ++failed_;
+    failed_ += attempt.count;
   }
   for (std::size_t i = 0; i < objectives_.size(); ++i) {
     stretch& part = seen_.against[i].parts[static_cast<std::size_t>(index)];
     const bool is_late = !attempt.granted || attempt.took_ns > objectives_[i].limit_ns;
-    ++part.attempts;
-    part.late += is_late ? 1 : 0;
-    late_[i] += is_late ? 1 : 0;
-    part.waiting += static_cast<double>(attempt.took_ns) / static_cast<double>(part_ns_);
+    part.attempts += attempt.count;
+    part.late += is_late ? attempt.count : 0;
+    late_[i] += is_late ? attempt.count : 0;
+    part.waiting +=
+        static_cast<double>(attempt.took_ns * attempt.count) / static_cast<double>(part_ns_);
   }
 }
 

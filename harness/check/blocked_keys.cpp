@@ -31,6 +31,7 @@ void blocked_keys::see(const event& e, bool draining) {
       return;
     case event_kind::committed:
     case event_kind::doubtful:
+    case event_kind::narrowed:
     case event_kind::promised: return;
   }
 }

@@ -2,14 +2,6 @@
 
 namespace lockmark::check {
 
-void journal::pass_on(const event& e) {
-  outlet_->push(e);
-}
-
-void journal::promise(std::int64_t complete_until_ns) {
-  outlet_->promise(complete_until_ns);
-}
-
 bool event_writer::find_room() {
   if (lost_) return false;
   limit_ = shared_.read.load(std::memory_order_acquire) + room_.size();

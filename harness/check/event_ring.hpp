@@ -42,6 +42,9 @@ class event_writer {
     shared_.complete_until_ns.store(complete_until_ns, std::memory_order_release);
   }
 
+  std::size_t capacity() const { return room_.size(); }
+  std::size_t unread() const { return next_ - shared_.read.load(std::memory_order_relaxed); }
+
  private:
   bool find_room();
 

@@ -4,7 +4,9 @@
 // findings on exclusion, tokens, hand-off and fairness come from this one stream.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
+#include <deque>
 #include <mutex>
 #include <utility>
 #include <vector>
@@ -22,6 +24,7 @@ enum class event_kind : std::uint8_t {
   answered,   // a release ended; token = the answer; `done` is noted only for --history
   refused,    // a try was answered without a grant; token = the refusal
   promised,   // the holder will leave the resource alone from a time on; token = that time, in ns
+  narrowed,   // its source leaves out more keys from now on; token = the limit (key_sample.hpp)
 };
 
 // How a call ended; the token of some events.
@@ -47,7 +50,7 @@ class event_writer;  // event_ring.hpp
 
 // One thread's events. note() is for the writer only and costs a few nanoseconds; publish() hands
 // over the noted events with the promise that none earlier than `complete_until_ns` will follow;
-// collect() is for the reader.
+// take() or collect() is for the reader.
 //
 // With an outlet, the reader is another process, which sees each event as soon as it is noted.
 class journal {
@@ -64,41 +67,28 @@ class journal {
 
   std::size_t pending() const { return noted_.size(); }
 
-  void publish(std::int64_t complete_until_ns) {
-    if (outlet_ != nullptr) return promise(complete_until_ns);
-    const std::lock_guard guard(mutex_);
-    if (published_.empty()) {
-      published_.swap(noted_);
-    } else {
-      published_.insert(published_.end(), noted_.begin(), noted_.end());
-      noted_.clear();
-    }
-    complete_until_ns_ = complete_until_ns;
-  }
+  void publish(std::int64_t complete_until_ns);
 
-  // Appends everything published since the last call to `to`; returns the promise. The memory of an
-  // empty `to` goes to the next events.
-  std::int64_t collect(std::vector<event>& to) {
-    std::vector<event> taken;
-    std::int64_t complete_until_ns = 0;
-    const bool exchanges = to.empty();
-    {
-      const std::lock_guard guard(mutex_);
-      published_.swap(exchanges ? to : taken);
-      complete_until_ns = complete_until_ns_;
-    }
-    if (!exchanges) to.insert(to.end(), taken.begin(), taken.end());
-    return complete_until_ns;
-  }
+  // For the writer: the number of its events that still take up memory.
+  std::size_t unread() const;
+
+  // Appends everything published since the last call to `to`, in batches that are not empty, and
+  // returns the promise. They count as unread until they are given back.
+  std::int64_t take(std::deque<std::vector<event>>& to);
+  void give_back(std::vector<event> batch);
+
+  // The same for a reader that wants a copy.
+  std::int64_t collect(std::vector<event>& to);
 
  private:
   void pass_on(const event& e);
-  void promise(std::int64_t complete_until_ns);
 
   event_writer* const outlet_;
   std::vector<event> noted_;
+  std::atomic<std::size_t> unread_{0};
   std::mutex mutex_;
-  std::vector<event> published_;
+  std::vector<std::vector<event>> published_;
+  std::vector<std::vector<event>> spare_;  // empty batches, whose memory is used again
   std::int64_t complete_until_ns_ = 0;
 };
 

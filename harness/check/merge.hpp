@@ -3,8 +3,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <limits>
-#include <span>
 #include <vector>
 
 #include "harness/check/history.hpp"
@@ -13,30 +13,61 @@ namespace lockmark::check {
 
 class merger {
  public:
-  // The journals must outlive this.
-  explicit merger(std::vector<journal*> sources)
-      : sources_(std::move(sources)), heads_(sources_.size()) {}
+  static constexpr std::size_t events_between_pauses = 1024;
 
-  // Passes every event whose place is known by now to `sink(const event&)`, in order.
+  // The journals must outlive this.
+  explicit merger(const std::vector<journal*>& sources) : heads_(sources.size()) {
+    for (std::size_t i = 0; i < sources.size(); ++i) heads_[i].source = sources[i];
+  }
+
+  // Passes every event whose place is known by now to `sink(const event&)`, in order. Stops early
+  // and returns false if `must_pause()`, which is called now and then, returns true.
+  template <class Sink, class Pause>
+  bool drain(Sink&& sink, Pause&& must_pause) {
+    std::int64_t until_ns = std::numeric_limits<std::int64_t>::max();
+    for (head& h : heads_) until_ns = std::min(until_ns, h.source->take(h.batches));
+    return drain_until(until_ns, sink, must_pause);
+  }
   template <class Sink>
   void drain(Sink&& sink) {
-    std::int64_t until_ns = std::numeric_limits<std::int64_t>::max();
-    for (std::size_t i = 0; i < sources_.size(); ++i) {
-      heads_[i].drop_read();
-      until_ns = std::min(until_ns, sources_[i]->collect(heads_[i].events));
+    drain(sink, [] { return false; });
+  }
+
+  // The number of events that the last drain() left unread.
+  std::size_t backlog() const {
+    std::size_t events = 0;
+    for (const head& h : heads_) {
+      for (const auto& batch : h.batches) events += batch.size();
+      events -= h.next;
     }
-    drain_until(until_ns, sink);
+    return events;
+  }
+
+  // Calls `visit(const event&)` for one in `stride` of them.
+  template <class Visit>
+  void sample_backlog(std::size_t stride, Visit visit) const {
+    std::size_t at = 0;
+    for (const head& h : heads_) {
+      at += h.next;
+      for (const auto& batch : h.batches) {
+        for (; at < batch.size(); at += stride) visit(batch[at]);
+        at -= batch.size();
+      }
+    }
   }
 
  private:
   struct head {
-    std::vector<event> events;
-    std::size_t next = 0;
+    journal* source = nullptr;
+    std::deque<std::vector<event>> batches;  // none of them is empty
+    std::size_t next = 0;                    // in the first one
 
-    bool empty() const { return next == events.size(); }
-    const event& front() const { return events[next]; }
-    void drop_read() {
-      events.erase(events.begin(), events.begin() + static_cast<std::ptrdiff_t>(next));
+    bool empty() const { return batches.empty(); }
+    const event& front() const { return batches.front()[next]; }
+    void pop() {
+      if (++next < batches.front().size()) return;
+      source->give_back(std::move(batches.front()));
+      batches.pop_front();
       next = 0;
     }
   };
@@ -49,28 +80,31 @@ class merger {
 
   // A heap of the sources: with hundreds of them, looking at each for every event would be most of
   // the work.
-  template <class Sink>
-  void drain_until(std::int64_t until_ns, Sink& sink) {
+  template <class Sink, class Pause>
+  bool drain_until(std::int64_t until_ns, Sink& sink, Pause& must_pause) {
     const auto has_more = [&](const head& h) { return !h.empty() && h.front().at_ns < until_ns; };
     heap_.clear();
     for (head& h : heads_) {
       if (has_more(h)) heap_.push_back(&h);
     }
     std::make_heap(heap_.begin(), heap_.end(), comes_later);
+    std::size_t read = 0;
     while (!heap_.empty()) {
       std::pop_heap(heap_.begin(), heap_.end(), comes_later);
       head* const first = heap_.back();
       heap_.pop_back();
       do {
-        sink(first->events[first->next++]);
+        sink(first->front());
+        first->pop();
+        if (++read % events_between_pauses == 0 && must_pause()) return false;
       } while (has_more(*first) && (heap_.empty() || !comes_later(first, heap_.front())));
       if (!has_more(*first)) continue;
       heap_.push_back(first);
       std::push_heap(heap_.begin(), heap_.end(), comes_later);
     }
+    return true;
   }
 
-  std::vector<journal*> sources_;
   std::vector<head> heads_;
   std::vector<head*> heap_;
 };

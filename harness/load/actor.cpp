@@ -75,6 +75,7 @@ void actor::end() {
 void actor::give_up() {
   if (!in_attempt_) return;
   const time_point now = stage_.where.now();
+  stage_.log.abandon(logged_);
   if (holding_) note_release(now, false);
   if (ending_ != ending::granted) missed(doubt::connection_lost);
   if (stage_.lock_has.has(feature::optimistic)) note(check::event_kind::doubtful, now, token_);
@@ -93,7 +94,7 @@ void actor::hurry() {
 }
 
 void actor::note(check::event_kind kind, time_point at, std::uint64_t token) {
-  stage_.journal.note({to_ns(at), token, plan_.key, number_, kind, false, plan_.shared});
+  stage_.log.note(logged_, {to_ns(at), token, plan_.key, number_, kind, false, plan_.shared});
 }
 
 void actor::note_grant(duration pipe, bool guarded) {
@@ -102,12 +103,12 @@ void actor::note_grant(duration pipe, bool guarded) {
   e.guarded = guarded;
   constexpr std::int64_t most_ns = std::numeric_limits<std::uint32_t>::max();
   e.pipe_ns = static_cast<std::uint32_t>(std::min<std::int64_t>(pipe.count(), most_ns));
-  stage_.journal.note(e);
+  stage_.log.note(logged_, e);
 }
 
 void actor::note_release(time_point at, bool guarded) {
-  stage_.journal.note({to_ns(at), token_, plan_.key, number_, check::event_kind::released,
-                       stage_.where.turn() != turn_of_grant_, plan_.shared, false, guarded});
+  stage_.log.note(logged_, {to_ns(at), token_, plan_.key, number_, check::event_kind::released,
+                            stage_.where.turn() != turn_of_grant_, plan_.shared, false, guarded});
 }
 
 void actor::note(check::event_kind kind, time_point at, check::answer how) {

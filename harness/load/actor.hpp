@@ -12,6 +12,7 @@
 #include "harness/check/history.hpp"
 #include "harness/config/job.hpp"
 #include "harness/config/key_choice.hpp"
+#include "harness/measure/attempt_log.hpp"
 #include "harness/measure/phases.hpp"
 #include "harness/measure/recorder.hpp"
 #include "harness/pace/schedule.hpp"
@@ -30,7 +31,7 @@ struct stage {
   const run::window& window;
   run::gauges& gauges;
   run::recorder& recorder;
-  check::journal& journal;
+  attempt_log& log;
   bool notes_answers = false;     // of confirmed releases; only for a history of the run
   check::guard* guard = nullptr;  // the resource that holders read and write; null: none
   pace::share mine{};
@@ -136,6 +137,7 @@ class actor final : public client {
   stats::random_source random_;
   signal wake_;
   plan plan_;
+  attempt_log::client logged_;
 
   // Of the attempt in progress.
   lateness why_late_ = lateness::timer;

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "harness/async/lanes.hpp"
+#include "harness/check/event_ring.hpp"
 #include "harness/load/driver_calls.hpp"
 #include "harness/time/metronome.hpp"
 
@@ -20,6 +21,24 @@ constexpr duration heartbeat_every = 5ms;
 constexpr std::uint64_t arrivals_per_turn = 64;
 // How often a dispatcher with a variable speed checks for a change.
 constexpr duration speed_check_every = 10ms;
+// An interval takes megabytes. If this many are unread, the current one lasts longer.
+constexpr std::size_t most_unread_intervals = 8;
+
+// A ring also needs space for the last events of the attempts that are in progress.
+std::size_t room_for_events(const worker_setup& c, share mine, const check::event_writer* ring) {
+  if (ring == nullptr) return std::max<std::size_t>(1, c.backlog_events / mine.workers);
+  const std::size_t reserved = 4 * c.job.clients_in_all() / mine.workers;
+  return ring->capacity() - std::min(reserved, ring->capacity() / 2);
+}
+
+attempt_log::shape log_shape(const worker_setup& c, std::size_t room) {
+  return {.keys = c.job.keys.count(c.job.clients_in_all()),
+          .hot_keys = hot_keys_of(c.job.keys),
+          .clients = c.job.clients_in_all(),
+          .room = room,
+          .all_keys_dirty = c.leaves_data || !c.job.faults.empty(),
+          .has_stages = !c.job.stages.empty()};
+}
 
 }  // namespace
 
@@ -37,8 +56,9 @@ worker::worker(loop& l, const worker_setup& c, share mine, outlets out)
       mine_(mine),
       gauges_(out.gauges != nullptr ? *out.gauges : own_gauges_),
       journal_(out.events),
-      stage_{l,       c.job,     c.keys,   c.what,          c.lock_has, c.window,
-             gauges_, recorder_, journal_, c.notes_answers, c.guard,    mine},
+      log_(journal_, c.window, log_shape(c, room_for_events(c, mine, out.events))),
+      stage_{l,       c.job,     c.keys, c.what,          c.lock_has, c.window,
+             gauges_, recorder_, log_,   c.notes_answers, c.guard,    mine},
       go_(l),
       close_(l) {}
 
@@ -128,6 +148,7 @@ task<void> worker::live() {
 }
 
 task<void> worker::carry_load() {
+  log_.start();
   sent_before_ = sent_until_now_ = traffic_so_far();
   scope clients{loop_};
   scope background{loop_};
@@ -384,7 +405,7 @@ task<void> worker::tick() {
       next_swap = from_ns(window_start_ns);
     }
     if (now < next_swap) continue;
-    end_interval(now);
+    if (recorder_.unread() < most_unread_intervals) end_interval(now);
     look_for_the_stuck(now);
     while (next_swap <= now) next_swap += interval_length;
   }
@@ -401,6 +422,7 @@ void worker::end_interval(time_point now) {
   sent_until_now_ = so_far;
   recorder_.sent(meanwhile);
   recorder_.count(counter::renewals_late, meanwhile.late_renewals);
+  recorder_.set_unchecked(log_.report());
   recorder_.swap(to_ns(now));
 }
 

@@ -36,6 +36,9 @@ struct worker_setup {
   duration stuck_after = std::chrono::seconds{10};
   // Time for a server to answer each connection.
   duration login_within = std::chrono::seconds{5};
+  bool leaves_data = false;  // see lock_kind
+  // The number of unread events that all worker threads may keep together.
+  std::size_t backlog_events = check::default_backlog_events;
 };
 
 // Where a worker puts the data that its controller reads at any moment, if that is another process.
@@ -119,6 +122,7 @@ class worker {
   run::gauges& gauges_;
   run::recorder recorder_;
   check::journal journal_;
+  attempt_log log_;
   stage stage_;
 
   // Of this worker's n-th session.

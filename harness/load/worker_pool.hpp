@@ -75,7 +75,7 @@ class worker_pool {
   virtual void go(time_point start) = 0;
   // How long before a moment its members must hear of it.
   virtual duration notice() const { return {}; }
-  // The window has got its beginning or its end, at least notice() ahead, or a new speed.
+  // The window has got its beginning or its end, at least notice() ahead, or a new speed or sample.
   virtual void announce() {}
   virtual void stop() = 0;
   virtual void hurry() = 0;
@@ -94,6 +94,8 @@ class worker_pool {
   virtual std::vector<pool_member*> members() = 0;
   // Moves the data of members elsewhere into their journals and recorders.
   virtual void fetch() {}
+  // While the checker is far behind, fetch() leaves new measurements with the members.
+  virtual void hold_back(bool) {}
   // The guarded resource of the job; null: none.
   virtual const check::guard* guard() const = 0;
   // CPU time that the members have used in processes other than this one.

@@ -79,6 +79,17 @@ std::optional<faults::prediction> predict_as_declared(const faults::fault_plan& 
   return faults::predict(plan, lock, job, held, faults::session_settings_of(server));
 }
 
+// Whether the checked keys show how the lock recovered.
+bool is_observed(const check::disruption& d, const check::aftermath& a, const coverage& covered) {
+  if (!covered.is_partial()) return true;
+  // The victim may have held a key that was dropped.
+  if (covered.dropped_keys > 0 && d.on_a_client && !d.keys_of_their_own && !d.held_key) {
+    return false;
+  }
+  if (!covered.stopped_ns) return a.recovery_ns || a.keys_never > 0;
+  return a.recovery_ns && d.at_ns + std::max(check::settling_ns, d.takes_ns) < *covered.stopped_ns;
+}
+
 }  // namespace
 
 std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& inflicted,
@@ -88,7 +99,8 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
   const auto plans = faults::read_faults(job.faults);
 
   const std::int64_t start_ns = measured.start_ns.load();
-  const std::int64_t end_ns = measured.end_ns.load();
+  const std::int64_t end_ns =
+      std::min(measured.end_ns.load(), found.coverage.stopped_ns.value_or(window::never));
   std::vector<check::disruption> disruptions;
   std::vector<std::optional<check::grant_stamp>> held;
   for (const auto& i : inflicted) {
@@ -102,6 +114,7 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
                                            stamps_of(found.overlaps), end_ns);
   std::vector<fault_finding> all;
   for (std::size_t n = 0; n < inflicted.size(); ++n) {
+    if (!is_observed(disruptions[n], after[n], found.coverage)) break;
     const faults::infliction& i = inflicted[n];
     const std::int64_t until_ns = n + 1 < disruptions.size() ? disruptions[n + 1].at_ns : end_ns;
     fault_finding f;

@@ -29,7 +29,8 @@ struct fault_finding {
 };
 
 // `job`: its number of participants tells which clients a fault on one of them hit. `server`: as
-// it describes itself.
+// it describes itself. The list ends before the first fault whose effect is unknown because keys
+// were dropped from the check.
 std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& inflicted,
                                         const findings& found, const config::job& job,
                                         features lock, const window& measured,

@@ -54,6 +54,20 @@ class findings_of_faults : public testing::Test {
   std::vector<faults::infliction> inflicted_;
 };
 
+TEST_F(findings_of_faults, are_left_out_if_the_checked_keys_do_not_show_the_recovery) {
+  grant(500, 2);
+  kill(1'000);
+  found_.coverage.narrowed_ns = found_.coverage.stopped_ns = at(3'000);
+  EXPECT_THAT(judged(), testing::IsEmpty()) << "checking stopped before the next grant";
+  grant(2'600, 0);
+  EXPECT_EQ(judged().at(0).recovery_ns, 1'600 * ms);
+  found_.coverage.stopped_ns.reset();
+  found_.coverage.dropped_keys = 1;
+  EXPECT_EQ(judged().at(0).recovery_ns, 1'600 * ms);
+  found_.grant_stamps.erase(found_.grant_stamps.begin());
+  EXPECT_THAT(judged(), testing::IsEmpty()) << "the victim held a dropped key";
+}
+
 // Killed 500 ms after its grant: the next grant comes with the rest of the lease, as predicted.
 TEST_F(findings_of_faults, recovery_is_held_against_theory) {
   grant(500, 2);

@@ -2,11 +2,12 @@
 
 #include <algorithm>
 
+#include "harness/measure/attempt_log.hpp"
+
 namespace lockmark::run {
 
 namespace {
 
-constexpr std::size_t most_gaps = 32;
 // With many keys: the number of idle keys whose state is kept, at least, and how many of those that
 // may be stuck are kept in addition.
 constexpr std::size_t idle_keys_kept = 1024;
@@ -20,6 +21,8 @@ using check::event_kind;
 history_checker::history_checker(const shape& s, const window& w)
     : window_(w),
       shape_(s),
+      sample_(s.keys, s.hot_keys, w.sample.listed_keys()),
+      last_sample_(sample_),
       exclusion_(s.keys, s.clocks, s.holders),
       exposure_(s.keys, s.clients, s.competitors, s.holders),
       tokens_(s.keys, s.clients, s.mixes_readers ? 0 : s.holders, s.clocks),
@@ -42,7 +45,7 @@ void history_checker::cross_edges(std::int64_t at_ns) {
   if (!in_window_ && !past_window_ && at_ns >= start_ns) {
     in_window_ = true;
     before_window_ = handoffs_.times(start_ns);
-    last_grant_ns_ = start_ns;
+    gaps_.begin(start_ns);
     exclusion_.window_begins(start_ns);
   }
   if (in_window_ && at_ns >= end_ns) {
@@ -53,26 +56,16 @@ void history_checker::cross_edges(std::int64_t at_ns) {
 }
 
 void history_checker::end_of_window(std::int64_t at_ns) {
-  see_gap(at_ns);
+  gaps_.grant(at_ns);
   const check::key_times all = handoffs_.times(at_ns);
   found_.held_ns = all.held_ns - before_window_.held_ns;
   found_.idle_while_wanted_ns = all.idle_while_wanted_ns - before_window_.idle_while_wanted_ns;
 }
 
-void history_checker::note_if_dirty(const event& e) {
-  const bool unconfirmed =
-      e.kind == event_kind::answered && static_cast<check::answer>(e.token) != check::answer::done;
-  if (e.kind == event_kind::began
-          ? shape_.all_keys_dirty
-          : unconfirmed || e.kind == event_kind::ended || e.kind == event_kind::died) {
-    shape_.dirty->add(e.key);
-  }
-}
-
 void history_checker::forget_idle_keys() {
   std::size_t suspects = 0;
   idle_->sweep([&](std::uint32_t key) {
-    if (blocked_.is_suspect(key) && ++suspects <= suspects_kept) return false;
+    if (sample_.keeps(key) && blocked_.is_suspect(key) && ++suspects <= suspects_kept) return false;
     exclusion_.forget(key);
     exposure_.forget(key);
     handoffs_.forget(key);
@@ -86,13 +79,72 @@ void history_checker::forget_idle_keys() {
   });
 }
 
-void history_checker::see(const event& e) {
+bool history_checker::see(const event& e) {
   cross_edges(e.at_ns);
+  seen_until_ns_ = e.at_ns;
+  if (e.kind == event_kind::narrowed) {
+    narrow(e.token);
+    return false;
+  }
+  const bool checked = sample_.keeps(e.key);
+  if (e.kind == event_kind::began) {
+    attempts_[e.client] = {.began_ns = e.at_ns,
+                           .due_ns = e.at_ns - static_cast<std::int64_t>(e.token),
+                           .open = true,
+                           .key = e.key,
+                           .began_checked = checked};
+  }
+  if (checked) check_event(e);
+  count(e, checked);
+  return attempts_[e.client].began_checked;
+}
+
+void history_checker::narrow(std::uint64_t limit) {
+  if (limit >= sample_.limit()) return;
+  const check::key_sample before = sample_;
+  if (!sample_.narrow(limit)) return;
+  for (std::uint32_t client = 0; client < attempts_.size(); ++client) {
+    const attempt& a = attempts_[client];
+    if ((a.open || a.holding) && before.keeps(a.key) && !sample_.keeps(a.key)) drop_attempt(client);
+  }
+  droppings_.push_back({seen_until_ns_, before.size() - sample_.size()});
+  run::coverage& covered = found_.coverage;
+  if (!covered.narrowed_ns) {
+    covered.narrowed_ns = seen_until_ns_;
+    gaps_.expect_spans();
+  }
+  if (limit == 0) {
+    covered.stopped_ns = seen_until_ns_;
+  } else {
+    last_sample_ = sample_;
+    covered.dropped_keys = sample_.all_keys() - sample_.size();
+  }
+}
+
+// Ends an attempt for the checks. A hold has lasted at least until now, so an overlap that has
+// already begun is still reported.
+void history_checker::drop_attempt(std::uint32_t client) {
+  const attempt& a = attempts_[client];
+  const event last{.at_ns = seen_until_ns_,
+                   .key = a.key,
+                   .client = client,
+                   .kind = a.holding ? event_kind::released : event_kind::ended};
+  if (idle_) idle_->see(last);
+  if (a.holding) {
+    exposure_.released(last);
+    exclusion_.released(last);
+    handoffs_.released(last);
+  } else {
+    exposure_.ended(last);
+    handoffs_.ended(last);
+  }
+}
+
+void history_checker::check_event(const event& e) {
   if (idle_) {
     if (idle_->sweep_is_due()) forget_idle_keys();
     idle_->see(e);
   }
-  if (shape_.dirty != nullptr) note_if_dirty(e);
   blocked_.see(e, past_window_);
   switch (e.kind) {
     case event_kind::began: return began(e);
@@ -103,44 +155,80 @@ void history_checker::see(const event& e) {
     case event_kind::committed:
       updates_.committed(e);
       exposure_.ended(e);
-      change_in_flight(e.at_ns, -1);
-      count_outcome(e);
-      return count_grant(e);
+      return check_grant(e);
     case event_kind::doubtful: return updates_.doubtful(e);
     case event_kind::answered:
       if (static_cast<check::answer>(e.token) == check::answer::done) return;
       return tokens_.release_unconfirmed(e, attempts_[e.client].token);
     case event_kind::refused: return exposure_.refused(e);
     case event_kind::promised: return exclusion_.promised(e);
+    case event_kind::narrowed: return;
   }
 }
 
+// The results that do not depend on the key. attempt_log computes the same ones for attempts that
+// have no events.
+void history_checker::count(const event& e, bool checked) {
+  if (shape_.dirty != nullptr && makes_key_dirty(e, shape_.all_keys_dirty)) {
+    shape_.dirty->add(e.key);
+  }
+  switch (e.kind) {
+    case event_kind::began: return change_in_flight(e.at_ns, +1);
+    case event_kind::granted:
+      attempts_[e.client].holding = true;
+      count_outcome(e, checked);
+      return count_grant(e, checked);
+    case event_kind::committed: count_grant(e, checked); [[fallthrough]];
+    case event_kind::ended: count_outcome(e, checked); return change_in_flight(e.at_ns, -1);
+    case event_kind::died: ++found_.orphaned; [[fallthrough]];
+    case event_kind::released:
+      attempts_[e.client].holding = false;
+      return change_in_flight(e.at_ns, -1);
+    default: return;
+  }
+}
+
+void history_checker::add(const unchecked_attempts& totals) {
+  found_.coverage.unchecked_grants += totals.grants;
+  in_flight_area_ns_ += totals.in_flight_ns;
+  found_.fairness.add_unfinished(totals.longest_wait_ns);
+  for (const unchecked_attempts::client& c : totals.clients) {
+    found_.grants += c.grants;
+    found_.grants_by_client.at(c.number) += c.grants;
+    outcomes_.not_granted(c.number, c.failed_wait_ns, c.failed);
+    for (const auto& [value_ns, times] : c.responses) outcomes_.granted(c.number, value_ns, times);
+  }
+  for (const grant_span& span : totals.grant_spans) gaps_.add(span);
+  if (shape_.on_attempt) std::ranges::for_each(totals.finished, shape_.on_attempt);
+  if (shape_.dirty == nullptr) return;
+  for (const std::uint32_t key : totals.dirty_keys) shape_.dirty->add(key);
+}
+
 void history_checker::began(const event& e) {
-  attempts_[e.client] = {e.at_ns, e.at_ns - static_cast<std::int64_t>(e.token), true, 0, e.key};
   attempts_[e.client].contended = handoffs_.began(e) && shape_.holders > 0 && !e.shared;
   tokens_.began(e);
   exposure_.began(e);
   if (log_) log_->began(e);
-  change_in_flight(e.at_ns, +1);
 }
 
 void history_checker::ended(const event& e) {
   handoffs_.ended(e);
   exposure_.ended(e);
   if (log_) log_->ended(e);
-  change_in_flight(e.at_ns, -1);
-  count_outcome(e);
-  if (counts(e.client)) found_.fairness.add_unfinished(e.at_ns - attempts_[e.client].began_ns);
 }
 
 // As the totals count it. What was in flight when its process died is nobody's failure.
-void history_checker::count_outcome(const event& e) {
+void history_checker::count_outcome(const event& e, bool checked) {
   attempt& a = attempts_[e.client];
+  if (counts(e.client)) found_.fairness.add_unfinished(e.at_ns - a.began_ns);
   const bool counted = a.open && !e.cut && window_.contains(a.due_ns);
   a.open = false;
   if (!counted) return;
   const std::int64_t took_ns = e.at_ns - a.due_ns - e.pipe_ns;
-  found_.contention.add(e.key, a.contended, e.at_ns - a.began_ns);
+  if (checked) {
+    const double weight = sample_.is_whole() ? 1 : sample_.weight(e.key);
+    found_.contention.add(e.key, a.contended, e.at_ns - a.began_ns, weight);
+  }
   report(a, took_ns, e.kind != event_kind::ended);
   if (e.kind == event_kind::ended) {
     outcomes_.not_granted(e.client, took_ns);
@@ -166,9 +254,7 @@ void history_checker::granted(const event& e) {
   exclusion_.granted(e);
   if (shape_.lock_has.has(feature::fencing_token)) tokens_.granted(e);
   const check::handoff h = handoffs_.granted(e);
-  count_outcome(e);
-  count_grant(e);
-  if (counts(e.client)) found_.fairness.add_unfinished(e.at_ns - attempts_[e.client].began_ns);
+  check_grant(e);
   if (h.kind == check::handoff_kind::orphaned) {
     found_.longest_orphaned_ns = std::max(found_.longest_orphaned_ns, h.took_ns);
   }
@@ -183,42 +269,27 @@ void history_checker::released(const event& e) {
   exposure_.released(e);
   exclusion_.released(e);
   handoffs_.released(e);
-  change_in_flight(e.at_ns, -1);
 }
 
 // The hold ends with its client, though the server may keep the lock until the lease expires.
 void history_checker::died(const event& e) {
-  ++found_.orphaned;
   exposure_.released(e);
   exclusion_.released(e);
   handoffs_.died(e);
-  change_in_flight(e.at_ns, -1);
 }
 
-void history_checker::see_gap(std::int64_t until_ns) {
-  const std::int64_t gap_ns = until_ns - last_grant_ns_;
-  if (gap_ns > found_.longest_gap_ns) {
-    found_.longest_gap_ns = gap_ns;
-    found_.gap_began_ns = last_grant_ns_;
-  }
-  if (gap_ns > least_kept_gap_ns_) keep_gap({gap_ns, last_grant_ns_});
-  last_grant_ns_ = until_ns;
+void history_checker::count_grant(const event& e, bool checked) {
+  ++(checked ? found_.coverage.checked_grants : found_.coverage.unchecked_grants);
+  if (!in_window_) return;
+  gaps_.grant(e.at_ns);
+  ++found_.grants;
+  ++found_.grants_by_client[e.client];
 }
 
-void history_checker::keep_gap(const gap& g) {
-  std::vector<gap>& kept = found_.gaps;
-  if (kept.size() < most_gaps) return kept.push_back(g);
-  *std::ranges::min_element(kept, {}, &gap::length_ns) = g;
-  least_kept_gap_ns_ = std::ranges::min(kept, {}, &gap::length_ns).length_ns;
-}
-
-void history_checker::count_grant(const event& e) {
+void history_checker::check_grant(const event& e) {
   // Including those before the window: a hold hit by a fault may have begun then.
   if (log_) log_->granted(e);
   if (!in_window_) return;
-  see_gap(e.at_ns);
-  ++found_.grants;
-  ++found_.grants_by_client[e.client];
   auto& fair = fairness_[e.key];
   if (!fair) fair.emplace(static_cast<std::int64_t>(shape_.competitors));
   fair->grant(found_.fairness, e.client, attempts_[e.client].began_ns, e.at_ns);
@@ -241,11 +312,14 @@ void history_checker::finish(std::int64_t end_ns) {
   integrate_until(end_ns);
   exclusion_.finish(end_ns);
   if (!shape_.lock_has.has(feature::optimistic)) found_.suspects = blocked_.suspects();
+  // The missing events of a dropped key may have cleared it.
+  std::erase_if(found_.suspects, [this](const auto& s) { return !sample_.keeps(s.key); });
   fairness_.for_each([this](std::uint32_t, auto& fair) {
     if (fair) fair->finish(found_.fairness);
   });
   cross_edges(end_ns);
   if (in_window_) {
+    seen_until_ns_ = end_ns;
     end_of_window(end_ns);
   }
   for (std::uint32_t client = 0; client < attempts_.size(); ++client) {
@@ -264,11 +338,37 @@ void history_checker::finish(std::int64_t end_ns) {
   }
 }
 
-findings history_checker::result() const {
+double history_checker::key_time_share() const {
+  const std::int64_t start_ns = window_.start_ns.load();
+  const std::int64_t end_ns = window_.end_ns.load();
+  if (end_ns == window::never || end_ns <= start_ns) return 1;
+  double share = 1;
+  for (const dropping& d : droppings_) {
+    const auto rest_ns = static_cast<double>(end_ns - std::clamp(d.at_ns, start_ns, end_ns));
+    share -= static_cast<double>(d.keys) / static_cast<double>(sample_.all_keys()) * rest_ns /
+             static_cast<double>(end_ns - start_ns);
+  }
+  constexpr double rounding_error = 1e-12;
+  return share > rounding_error ? share : 0;
+}
+
+findings history_checker::result(std::int64_t added_until_ns) const {
   findings f = found_;
+  f.coverage.key_time_share = key_time_share();
+  f.coverage.gap_resolution_ns = gaps_.resolution_ns();
+  f.gaps = gaps_.longest(past_window_ ? added_until_ns : std::min(added_until_ns, seen_until_ns_));
+  if (!f.gaps.empty()) {
+    const gap longest = std::ranges::max(
+        f.gaps, {}, [](const gap& g) { return std::pair(g.length_ns, -g.began_ns); });
+    f.longest_gap_ns = longest.length_ns;
+    f.gap_began_ns = longest.began_ns;
+  }
   if (log_) {
     f.grant_stamps = log_->grants();
     f.unserved = log_->unserved();
+    const auto is_dropped = [this](const auto& each) { return !last_sample_.keeps(each.key); };
+    std::erase_if(f.grant_stamps, is_dropped);
+    std::erase_if(f.unserved, is_dropped);
   }
   f.certain_violations = exclusion_.certain();
   f.possible_violations = exclusion_.possible();

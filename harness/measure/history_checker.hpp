@@ -3,6 +3,9 @@
 //
 // Exclusion, tokens and lost updates are checked over the whole history; the figures come from the
 // measured window. One thread.
+//
+// If the sample of keys shrinks, everything that needs the order of a key's events covers only the
+// remaining keys. Grants, gaps and the results of each client still count every attempt.
 #pragma once
 
 #include <cstdint>
@@ -18,24 +21,23 @@
 #include "harness/check/guard.hpp"
 #include "harness/check/handoff.hpp"
 #include "harness/check/idle_keys.hpp"
+#include "harness/check/key_sample.hpp"
 #include "harness/check/lost_update.hpp"
 #include "harness/check/token_order.hpp"
 #include "harness/features.hpp"
 #include "harness/measure/contention.hpp"
+#include "harness/measure/coverage.hpp"
+#include "harness/measure/gap_finder.hpp"
 #include "harness/measure/pacer.hpp"
 #include "harness/measure/phases.hpp"
+#include "harness/measure/unchecked_attempts.hpp"
 #include "harness/stats/fairness.hpp"
 #include "harness/stats/histogram.hpp"
 
 namespace lockmark::run {
 
-// A time in the window without a grant on any key.
-struct gap {
-  std::int64_t length_ns = 0;
-  std::int64_t began_ns = 0;
-};
-
 struct findings {
+  run::coverage coverage;
   std::uint64_t certain_violations = 0;
   std::uint64_t possible_violations = 0;
   std::vector<check::violation> violations;  // the first ones in full
@@ -77,6 +79,7 @@ class history_checker {
  public:
   struct shape {
     std::size_t keys = 1;
+    std::size_t hot_keys = 0;  // as in key_sample
     std::size_t clients = 1;
     std::size_t competitors = 1;  // for each key
     features lock_has;
@@ -93,8 +96,14 @@ class history_checker {
   };
   history_checker(const shape& s, const window& w);
 
-  // The next event, in order of time.
-  void see(const check::event& e);
+  // The next event, in order of time. Returns whether its attempt began on a checked key.
+  bool see(const check::event& e);
+  // Attempts that have no events, at any time before finish().
+  void add(const unchecked_attempts& totals);
+
+  // Stops checking the keys from this rank on, after the last event seen.
+  void narrow(std::uint64_t limit);
+  const check::key_sample& sample() const { return sample_; }
 
   // No further events. `end_ns`: the end of the run.
   void finish(std::int64_t end_ns);
@@ -103,26 +112,30 @@ class history_checker {
   // So far; complete after finish().
   std::uint64_t violations_so_far() const { return exclusion_.certain(); }
   std::uint64_t transfers_so_far() const { return exclusion_.transfers(); }
-  findings result() const;
+  const run::coverage& coverage_so_far() const { return found_.coverage; }
+  // `added_until_ns`: how far the unchecked attempts of all workers have been added.
+  findings result(std::int64_t added_until_ns = window::never) const;
 
  private:
   struct attempt;
 
+  void check_event(const check::event& e);
   void began(const check::event& e);
   void ended(const check::event& e);
   void granted(const check::event& e);
   void released(const check::event& e);
   void died(const check::event& e);
-  void count_outcome(const check::event& e);
+  void check_grant(const check::event& e);
+  void drop_attempt(std::uint32_t client);
+  void count(const check::event& e, bool checked);
+  void count_outcome(const check::event& e, bool checked);
   void report(const attempt& a, std::int64_t took_ns, bool granted) const;
-  void count_grant(const check::event& e);
-  void note_if_dirty(const check::event& e);
+  void count_grant(const check::event& e, bool checked);
+  double key_time_share() const;
   void forget_idle_keys();
   void cross_edges(std::int64_t at_ns);
   void end_of_window(std::int64_t at_ns);
   bool counts(std::uint32_t client) const;
-  void see_gap(std::int64_t until_ns);
-  void keep_gap(const gap& g);
   void change_in_flight(std::int64_t at_ns, int by);
   void integrate_until(std::int64_t at_ns);
 
@@ -133,10 +146,19 @@ class history_checker {
     std::uint64_t token = 0;  // of its grant
     std::uint32_t key = 0;
     bool contended = false;
+    bool holding = false;
+    bool began_checked = true;
+  };
+  struct dropping {
+    std::int64_t at_ns = 0;
+    std::uint64_t keys = 0;
   };
 
   const window& window_;
   const shape shape_;
+  check::key_sample sample_;
+  check::key_sample last_sample_;  // the last one that was not empty
+  std::vector<dropping> droppings_;
   check::exclusion exclusion_;
   check::exposure exposure_;
   check::token_order tokens_;
@@ -148,14 +170,14 @@ class history_checker {
   std::optional<check::idle_keys> idle_;  // only for many keys
   std::vector<attempt> attempts_;  // the latest of each client
   stats::client_outcomes outcomes_;
+  gap_finder gaps_;
   findings found_;
 
   std::int64_t in_flight_ = 0;
   std::int64_t integrated_until_ns_ = 0;
   __int128 in_flight_area_ns_ = 0;
   check::key_times before_window_;
-  std::int64_t last_grant_ns_ = 0;  // or the beginning of the window
-  std::int64_t least_kept_gap_ns_ = 0;
+  std::int64_t seen_until_ns_ = 0;
   bool in_window_ = false;
   bool past_window_ = false;
 };

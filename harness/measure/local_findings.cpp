@@ -19,6 +19,7 @@ std::vector<gap> common_gaps(const std::vector<gap>& ours, const std::vector<gap
 }
 
 void add_totals(findings& to, const findings& part) {
+  to.coverage.merge(part.coverage);
   to.certain_violations += part.certain_violations;
   to.stale_tokens += part.stale_tokens;
   to.orphaned += part.orphaned;
@@ -41,10 +42,13 @@ void add_totals(findings& to, const findings& part) {
 void add_local_findings(findings& to, const std::vector<local_findings>& agents,
                         const config::key_choice& keys, const window& measured) {
   if (agents.empty()) return;
+  double key_time_shares = 0;
   for (const local_findings& agent : agents) {
     add_totals(to, agent.found);
+    key_time_shares += agent.found.coverage.key_time_share;
     if (agent.complete) to.gaps = common_gaps(to.gaps, agent.found.gaps);
   }
+  to.coverage.key_time_share = key_time_shares / static_cast<double>(agents.size());
   if (std::ranges::none_of(agents, &local_findings::complete)) to.gaps.clear();
   const gap longest = to.gaps.empty() ? gap{.length_ns = 0, .began_ns = measured.start_ns}
                                       : std::ranges::max(to.gaps, {}, &gap::length_ns);

@@ -13,6 +13,9 @@ struct finished_attempt {
   std::int64_t due_ns = 0;
   std::int64_t took_ns = 0;  // until it was granted or failed
   bool granted = false;
+  std::int64_t count = 1;  // attempts on unchecked keys are reported in groups of similar ones
+
+  bool operator==(const finished_attempt&) const = default;
 };
 
 // The run controller calls a pacer on its own thread.
@@ -29,10 +32,11 @@ class pacer {
   virtual double warmup_rate() const = 0;
 
   // Called about every 10 ms. Returns the rate from now on, or nothing to end the run. A rate of 0
-  // also drops the backlog. `idle` is true if no attempt is in progress.
+  // also drops the backlog. `idle` is true if no attempt is in progress or unusually late.
   virtual std::optional<double> rate(std::int64_t now_ns, bool idle) = 0;
 
-  // Attempts are reported in the order in which they finish, up to about 100 ms late.
+  // Attempts are reported in the order in which they finish, up to about 100 ms late. If
+  // the checker cannot keep up, they are later and out of order.
   virtual void see(const finished_attempt& attempt) = 0;
   virtual void see(const interval& measured, std::int64_t at_ns) = 0;
 };

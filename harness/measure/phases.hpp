@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <limits>
 
+#include "harness/check/key_sample.hpp"
+
 namespace lockmark::run {
 
 // The measured window, set by the run controller. An attempt counts when its intended start lies in
@@ -17,6 +19,9 @@ struct window {
   // If a pacer controls the load: its current multiple of the job's rate. It is set before the load
   // starts. Negative otherwise.
   std::atomic<double> speed{-1};
+
+  // The keys that the checker still wants events for.
+  check::sample_request sample;
 
   bool is_paced() const { return speed.load(std::memory_order_relaxed) >= 0; }
 

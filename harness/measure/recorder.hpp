@@ -16,6 +16,7 @@
 #include "harness/driver.hpp"
 #include "harness/measure/error_counts.hpp"
 #include "harness/measure/tally.hpp"
+#include "harness/measure/unchecked_attempts.hpp"
 #include "harness/stats/censored.hpp"
 #include "harness/stats/histogram.hpp"
 
@@ -58,6 +59,7 @@ struct interval {
   traffic sent;  // during the interval, for any attempt
   std::vector<freeze> freezes;
   error_counts errors;  // during the interval, for any attempt
+  unchecked_attempts unchecked;  // for the checker; merge() leaves it out
 
   stats::histogram& operator[](series s) { return durations[static_cast<std::size_t>(s)]; }
   const stats::histogram& operator[](series s) const {
@@ -85,6 +87,7 @@ struct interval {
     sent = traffic{};
     freezes.clear();
     errors = {};
+    unchecked = {};
   }
 };
 
@@ -102,6 +105,7 @@ class recorder {
   void count(counter c, std::uint64_t n = 1) { current_->counts[c] += n; }
   void count_scheduled() { ++current_->scheduled; }
   void sent(const traffic& meanwhile) { current_->sent += meanwhile; }
+  void set_unchecked(unchecked_attempts totals) { current_->unchecked = std::move(totals); }
   error_counts& errors() { return current_->errors; }
   void driver_error(std::string_view text) {
     ++driver_errors_;
@@ -123,6 +127,12 @@ class recorder {
     }
     current_ = fresh ? std::move(fresh) : std::make_unique<interval>();
     current_->start_ns = now_ns;
+  }
+
+  // The number of intervals that wait for the reader.
+  std::size_t unread() {
+    const std::lock_guard guard(mutex_);
+    return full_.size();
   }
 
   // For an interval that another process has recorded, instead of a writer here.

@@ -50,18 +50,21 @@ void stage_meter::see(const finished_attempt& attempt) {
   stage* const own = started_by(due);
   if (own == nullptr) return;
   if (attempt.granted) {
-    own->responses.record(attempt.took_ns);
+    own->responses.record(attempt.took_ns, attempt.count);
     const duration granted = due + duration{std::max<std::int64_t>(attempt.took_ns, 0)};
     stage& during = *started_by(granted);
-    if (granted < during.offered.start + during.offered.length) ++during.grants_during;
+    if (granted < during.offered.start + during.offered.length) {
+      during.grants_during += attempt.count;
+    }
   } else {
-    ++own->failed;
+    own->failed += attempt.count;
   }
   if (bins_.empty()) return;
   bin& b = bins_[std::min(static_cast<std::size_t>(due / bin_length_), bins_.size() - 1)];
-  ++b.attempts;
-  b.sum_ns += static_cast<double>(attempt.granted ? attempt.took_ns
-                                                  : std::max(attempt.took_ns, wait_.count()));
+  b.attempts += attempt.count;
+  const std::int64_t took_ns =
+      attempt.granted ? attempt.took_ns : std::max(attempt.took_ns, wait_.count());
+  b.sum_ns += static_cast<double>(took_ns) * static_cast<double>(attempt.count);
 }
 
 void stage_meter::count_dropped(duration at, std::uint64_t count) {

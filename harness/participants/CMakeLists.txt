@@ -4,3 +4,4 @@ lockmark_library(lm_participants
   USES lm_run)
 lockmark_test(participants_memory_test SOURCES memory_test.cpp
   USES lm_participants LABELS unit threaded)
+lockmark_fuzz(interval_codec_fuzz SOURCES interval_codec_fuzz.cpp FUZZES lm_participants)

@@ -17,6 +17,8 @@ class byte_writer {
   void count(std::int64_t value) { number(static_cast<std::uint64_t>(value)); }
   void pass(std::uint64_t value) { number(value); }
   void pass(std::int64_t value) { count(value); }
+  void pass(std::uint32_t value) { number(value); }
+  void pass(bool value) { number(value ? 1 : 0); }
   void text(std::string_view value) {
     number(value.size());
     bytes_ += value;
@@ -51,6 +53,8 @@ class byte_reader {
   std::int64_t count() { return static_cast<std::int64_t>(number()); }
   void pass(std::uint64_t& value) { value = number(); }
   void pass(std::int64_t& value) { value = count(); }
+  void pass(std::uint32_t& value) { value = static_cast<std::uint32_t>(number()); }
+  void pass(bool& value) { value = number() != 0; }
   std::string_view text() {
     const std::uint64_t size = number();
     if (size > rest_.size()) {
@@ -147,6 +151,30 @@ void pass(byte_reader& in, error_counts& errors) {
   }
 }
 
+template <class Each>
+void pass_list(byte_writer& out, const std::vector<Each>& all, auto pass_one) {
+  out.number(all.size());
+  for (const Each& each : all) pass_one(each);
+}
+
+template <class Each>
+void pass_list(byte_reader& in, std::vector<Each>& all, auto pass_one) {
+  for (std::uint64_t n = in.number(); n > 0; --n) pass_one(all.emplace_back());
+}
+
+template <class Bytes, class Unchecked>
+void pass_unchecked(Bytes& bytes, Unchecked& u) {
+  const auto numbers = [&bytes](auto&... each) { (bytes.pass(each), ...); };
+  numbers(u.grants, u.in_flight_ns, u.longest_wait_ns);
+  pass_list(bytes, u.clients, [&](auto& c) {
+    numbers(c.number, c.grants, c.failed, c.failed_wait_ns);
+    pass_list(bytes, c.responses, [&](auto& b) { numbers(b.value_ns, b.count); });
+  });
+  pass_list(bytes, u.grant_spans, [&](auto& s) { numbers(s.first_ns, s.last_ns); });
+  pass_list(bytes, u.finished, [&](auto& f) { numbers(f.due_ns, f.took_ns, f.granted, f.count); });
+  pass_list(bytes, u.dirty_keys, numbers);
+}
+
 // The same numbers in the same order, for both directions.
 template <class Bytes, class Interval>
 void pass_all(Bytes& bytes, Interval& i) {
@@ -177,12 +205,14 @@ static_assert(sizeof(traffic) == 8 * sizeof(std::uint64_t), "a number of traffic
 std::string encode(const interval& whole) {
   byte_writer out;
   pass_all(out, whole);
+  if (!whole.unchecked.empty()) pass_unchecked(out, whole.unchecked);
   return out.take();
 }
 
 void decode(std::string_view bytes, interval& into) {
   byte_reader in(bytes);
   pass_all(in, into);
+  if (!in.at_end()) pass_unchecked(in, into.unchecked);
   if (!in.at_end())
     throw std::runtime_error("a participant's measurement record has unexpected trailing data");
 }

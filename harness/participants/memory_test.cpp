@@ -34,6 +34,17 @@ interval random_interval(std::mt19937_64& rng) {
     i.counts[static_cast<counter>(c)] = rng() % 100'000;
   }
   i.sent = {rng(), rng() % 9, rng() % 9, rng() % 9, rng() % 9, rng() % 9, rng() % 9, rng() % 9};
+  const auto some = [&] { return static_cast<std::int64_t>(rng() >> (rng() % 64)); };
+  for (auto n = rng() % 4; n > 0; --n) {
+    const auto number = static_cast<std::uint32_t>(rng());
+    i.unchecked.grants = rng();
+    i.unchecked.in_flight_ns = some();
+    i.unchecked.longest_wait_ns = some();
+    i.unchecked.clients.push_back({number, rng(), some(), some(), {{some(), some()}}});
+    i.unchecked.grant_spans.push_back({some(), some()});
+    i.unchecked.finished.push_back({some(), some(), n % 2 == 0, some()});
+    i.unchecked.dirty_keys.push_back(number / 3);
+  }
   return i;
 }
 
@@ -46,7 +57,7 @@ bool same(const interval& a, const interval& b) {
     return std::vector{t.commands, t.round_trips, t.bytes_out, t.bytes_in,
                        t.wakeups,  t.reconnects,  t.pipe_ns,   t.late_renewals};
   };
-  return equal && numbers(a.sent) == numbers(b.sent);
+  return equal && a.unchecked == b.unchecked && numbers(a.sent) == numbers(b.sent);
 }
 
 // Histograms come back equal, with their exact means and extremes.

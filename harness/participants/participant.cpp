@@ -156,16 +156,17 @@ void work_as(const assignment& a, const outfitter& equip, std::byte* common_memo
   const config::key_sampler keys(a.job.keys, a.job.clients_in_all());
   check::guard guard(a.common.guarded(common_memory), with.lock.has.has(feature::fencing_token));
   const bool guarded = a.common.registers > 0;
-  const worker_setup roles{a.job,
-                           keys,
-                           *what,
-                           *with.behind,
-                           with.lock.has,
-                           common.window,
-                           a.run_id,
-                           a.notes_answers,
-                           guarded ? &guard : nullptr,
-                           std::string(with.lock.name)};
+  worker_setup roles{a.job,
+                     keys,
+                     *what,
+                     *with.behind,
+                     with.lock.has,
+                     common.window,
+                     a.run_id,
+                     a.notes_answers,
+                     guarded ? &guard : nullptr,
+                     std::string(with.lock.name)};
+  roles.leaves_data = with.lock.leaves_data;
   check::event_writer events(own.events, a.own.event_room(own_memory));
   const real_clock clock;
   loop l{clock};

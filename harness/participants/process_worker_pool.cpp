@@ -94,7 +94,9 @@ void process_worker_pool::look_for_the_dead() {
 }
 
 void process_worker_pool::fetch() {
-  for (const auto& m : members_) m->fetch();
+  if (!holds_back_) {
+    for (const auto& m : members_) m->fetch();
+  }
   look_for_the_dead();
 }
 

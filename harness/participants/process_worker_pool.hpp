@@ -74,6 +74,7 @@ class process_worker_pool final : public separate_pool, public faults::participa
   task<bool> join(loop& controller, duration patience) override;
   std::vector<pool_member*> members() override;
   void fetch() override;
+  void hold_back(bool holds) override { holds_back_ = holds; }
   const check::guard* guard() const override;
   std::int64_t cpu_elsewhere_ns() const override;
   std::string trouble() const override;
@@ -119,6 +120,7 @@ class process_worker_pool final : public separate_pool, public faults::participa
   shared_memory memory_;
   std::optional<check::guard> guard_;
   std::vector<std::unique_ptr<remote>> members_;
+  bool holds_back_ = false;
   std::optional<time_point> stopped_at_;  // when the load was told to end
   std::string ended_by_force_;            // a sentence; empty: join() killed none
 };

@@ -52,6 +52,11 @@ void add_run(fault_cell& cell, const json& content) {
                                  verdict.at("reasons").at(0).get<std::string>()));
   }
   const bool stuck = add_progress(cell, verdict);
+  if (const json checked = verdict.value("checked", json());
+      !checked.is_null() && checked.at("all") == false) {
+    const json& note = checked.at("message");
+    add_reason(cell, text_of(message{note.at("id").get<std::string>(), note.at("values")}));
+  }
   const bool untested = verdict.contains("held") && verdict.at("held").is_null();
   if (untested) ++cell.untested;
   const json& violations = verdict.at("violations");

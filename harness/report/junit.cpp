@@ -157,6 +157,7 @@ test_case test_case_of(const recorded_run& run) {
     judge(run, r, c);
   });
   if (r.progress_note) c.properties.emplace_back("progress", r.progress);
+  if (r.partly_checked) c.properties.emplace_back("checked", text_of(*r.partly_checked));
   if (r.errors > 0) {
     c.properties.emplace_back("top_error", r.top_error);
     c.properties.emplace_back("top_error_count", fmt::to_string(r.top_error_count));

@@ -171,6 +171,11 @@ row read_row(const json& content) {
   const std::uint64_t tokens = token_findings(content);
   r.only_stale_tokens = tokens > 0 && verdict.at("violations") == tokens;
   r.untested = why_untested(verdict);
+  // Runs before version 1.14 always checked every key.
+  if (const json checked = verdict.value("checked", json());
+      !checked.is_null() && checked.at("all") == false) {
+    r.partly_checked = r.reasons.emplace_back(message_of(checked.at("message")));
+  }
   // If nothing was measured, the figures have that reason already.
   if (r.untested && r.untested->id != "untested_nothing") r.reasons.push_back(*r.untested);
   return r;

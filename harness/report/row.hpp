@@ -54,6 +54,7 @@ struct row {
   affected_metrics affected;  // by `bound`
   std::optional<message> untested;  // why the lock's verdict could not have been another one
   std::vector<message> reasons;     // of both verdicts
+  std::optional<message> partly_checked;  // keys were dropped from the check; also in `reasons`
   std::string progress;  // "ok", "unconfirmed", "expected" or "stuck"; empty: not recorded
   std::optional<message> progress_note;  // about the worst key
   std::uint64_t errors = 0;

@@ -92,6 +92,7 @@ std::vector<run_line> usual_lines(const row& r, const std::vector<run_line>& ful
   cut_last_line(lines, "bottleneck", ". ");
   copy_lines(full, "verdict", "exclusion", lines);
   cut_last_line(lines, "exclusion", " (violation rate");
+  copy_lines(full, "checked", "checked", lines);
   for (const char* label : {"violation", "fault", "meanwhile", "progress", "errors", "preflight"}) {
     copy_lines(full, label, label, lines);
   }

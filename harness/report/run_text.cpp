@@ -37,12 +37,13 @@ std::string exclusion_text(const json& content, const row& r) {
   const std::string of = exposure_text(exposure.at("of"));
   if (chances == 0) return fmt::format("held, but there were no {} to test the lock", of);
   const double below = exposure.at("violation_share_below_95");
+  const char* const held = r.partly_checked ? "held in the part that was checked" : "held";
   if (below > 0.5) {
-    return fmt::format("held: no violation in {} {} (too few to estimate a violation rate)",
+    return fmt::format("{}: no violation in {} {} (too few to estimate a violation rate)", held,
                        chances, of);
   }
   return fmt::format(
-      "held: no violation in {} {} (violation rate below 1 in {:.0f}, with 95 % confidence)",
+      "{}: no violation in {} {} (violation rate below 1 in {:.0f}, with 95 % confidence)", held,
       chances, of, std::floor(1 / below));
 }
 
@@ -151,6 +152,10 @@ json data_of(const json& content, const row& r) {
   data["figures_are"] = figures_text(content, r);
   std::vector<message> of_figures = r.reasons;
   if (r.untested) std::erase(of_figures, *r.untested);
+  if (r.partly_checked) {
+    std::erase(of_figures, *r.partly_checked);
+    data["partly_checked"] = text_of(*r.partly_checked);
+  }
   if (r.progress_note) std::erase(of_figures, *r.progress_note);
   std::erase_if(of_figures, [](const message& m) { return m.id == "some_errors"; });
   // The verdict line has the first stuck key.
@@ -194,6 +199,7 @@ std::vector<run_line> lines_of(const json& data, const row& r) {
     if (l.label == "verdict" && r.fell_short && l.shade == tone::good) l.shade = tone::doubtful;
     if (l.label == "figures" && !r.valid) l.shade = tone::doubtful;
     if (l.label == "progress" || l.label == "errors") l.shade = tone::doubtful;
+    if (l.label == "checked") l.shade = tone::doubtful;
     if (l.label == "violation" || (l.label == "verdict" && r.stuck())) l.shade = tone::bad;
   }
   return lines;

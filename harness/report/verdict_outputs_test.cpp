@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "harness/report/fault_matrix.hpp"
+#include "harness/report/junit.hpp"
 #include "harness/report/run_text.hpp"
 #include "harness/report/table/closing.hpp"
 #include "harness/report/table/table.hpp"
@@ -36,6 +37,25 @@ TEST(verdict_outputs, a_run_with_a_few_errors_is_not_plainly_valid) {
   EXPECT_THAT(run_summary_terminal(one), HasSubstr("valid, but with errors"));
   EXPECT_THAT(run_summary_terminal(one), HasSubstr("2 x session expired"));
   EXPECT_THAT(table_csv({row_of(one)}), HasSubstr(",ok,2,session expired,2"));
+}
+
+TEST(verdict_outputs, state_the_share_that_was_checked) {
+  run::sample_run s;
+  EXPECT_THAT(run_summary_terminal({"all", run::to_json(s.r)}), Not(HasSubstr("checked")));
+  s.r.job.keys = *config::parse_key_choice("uniform(1000)");
+  s.r.found.coverage = {.narrowed_ns = s.r.window_start_ns,
+                        .stopped_ns = {},
+                        .dropped_keys = 990,
+                        .checked_grants = 1,
+                        .unchecked_grants = 3};
+  const recorded_run one{"one", run::to_json(s.r)};
+  for (const std::string& text :
+       {run_markdown(one), run_brief(one, "/nowhere", "", 400, {}), table_csv({row_of(one)}),
+        table_markdown({row_of(one)}, language::english), junit_xml({test_case_of(one)}),
+        render(faults_output({one}, {}), "markdown")}) {
+    EXPECT_THAT(text, HasSubstr("1.00 % of the keys and 25.0 % of the grants"));
+  }
+  EXPECT_THAT(verdict_sentence(one), HasSubstr("held in the part that was checked"));
 }
 
 TEST(verdict_outputs, a_stale_token_is_not_called_an_overlap) {

@@ -64,6 +64,32 @@ json exposure(const result& r) {
   return j;
 }
 
+std::string share_in_percent(double share) {
+  // A share below 1 is never shown as 100 %.
+  const double percent = share < 1 ? std::min(100 * share, 99.9) : 100;
+  const int decimals = percent > 0 ? 2 - static_cast<int>(std::floor(std::log10(percent))) : 0;
+  return fmt::format("{:.{}f} %", percent, decimals);
+}
+
+json checked_section(const result& r) {
+  const coverage& c = r.found.coverage;
+  const std::uint64_t keys = keys_of(r) - c.dropped_keys;
+  const double key_share = static_cast<double>(keys) / static_cast<double>(keys_of(r));
+  const auto seconds = [&](const std::optional<std::int64_t>& at_ns) {
+    return at_ns ? json(static_cast<double>(*at_ns - r.window_start_ns) / 1e9) : json();
+  };
+  const std::string grants = share_in_percent(c.grant_share());
+  const message note = c.stopped_ns ? message{"checked_until", {grants}}
+                                    : message{"checked_keys", {share_in_percent(key_share), grants}};
+  return {{"all", !c.is_partial()},
+          {"keys", keys},
+          {"key_share", key_share},
+          {"grant_share", c.grant_share()},
+          {"sampled_from_s", seconds(c.narrowed_ns)},
+          {"stopped_at_s", seconds(c.stopped_ns)},
+          {"message", c.is_partial() ? message_json(note) : json()}};
+}
+
 json verdict_section(const result& r) {
   const bool bound = r.verdict.valid && r.verdict.bound;
   const std::optional<message> untested = r.untested();
@@ -84,6 +110,7 @@ json verdict_section(const result& r) {
   j["messages"] = messages_json(r.verdict.reasons);
   j["safety_class"] = lockmark::name_of(r.promises);
   j["exposure"] = exposure(r);
+  j["checked"] = checked_section(r);
   j["drifting"] = {{"known", r.steady.known},
                    {"drifts", r.steady.known ? json(r.steady.drifts) : json()},
                    {"change_per_minute", json()},
@@ -139,7 +166,8 @@ json over_all_attempts(const stats::attempts& all, const stats::interval_bootstr
 
 // The longest time in the window without a grant: the cost of a failover.
 json gap_section(const result& r) {
-  const bool known = r.window_ns > 0;
+  const bool known =
+      r.window_ns > 0 && r.found.longest_gap_ns >= r.found.coverage.gap_resolution_ns;
   return {{"length_ns", known ? json(r.found.longest_gap_ns) : json()},
           {"began_ns", known ? json(r.found.gap_began_ns - r.window_start_ns) : json()}};
 }
@@ -176,14 +204,14 @@ json durations_section(const result& r) {
   return j;
 }
 
-// Shares of the time of all keys together. On one key with constant demand,
+// Shares of the time of the checked keys together. On one key with constant demand,
 // X * (mean hold + mean hand-off) = 1: a check of the bookkeeping, not a finding.
 json handoff_section(const result& r) {
   // A lock with several concurrent holders is not handed from one to the next.
   const bool one_holds = r.holders == 1 && r.job.read_share == 0;
   const bool has = !r.lock_has.has(feature::optimistic) && one_holds;
   const auto keys = static_cast<double>(keys_of(r));
-  const double time_ns = static_cast<double>(r.window_ns) * keys;
+  const double time_ns = static_cast<double>(r.window_ns) * keys * r.found.coverage.key_time_share;
   const auto held_ns = static_cast<double>(r.found.held_ns);
   const auto handed_ns = static_cast<double>(r.found.handed_ns);
   const bool one_key = keys_of(r) == 1;
@@ -389,6 +417,7 @@ json to_json_while_running(const result& known) {
   j["verdict"]["stuck"] = json();
   j["verdict"]["progress"] = json();
   j["verdict"]["valid"] = json();
+  j["verdict"]["checked"] = json();
   return j;
 }
 

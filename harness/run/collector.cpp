@@ -1,6 +1,7 @@
 #include "harness/run/collector.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace lockmark::run {
 namespace {
@@ -20,32 +21,40 @@ std::vector<check::journal*> journals_of(const std::vector<pool_member*>& worker
 
 }  // namespace
 
-collector::collector(worker_pool& workers, const history_checker::shape& shape, const window& w,
-                     interval_sink sink, event_sink events)
+collector::collector(worker_pool& workers, const history_checker::shape& shape, window& w,
+                     interval_sink sink, event_sink events, reading_limits limits)
     : pool_(workers),
       workers_(workers.members()),
       window_(w),
       wait_(shape.wait_ns),
       sink_(std::move(sink)),
-      events_(std::move(events)),
-      checker_(shape, w),
-      merger_(journals_of(workers_)),
+      reader_(journals_of(workers_), shape, w, std::move(limits), std::move(events)),
       waiting_(workers_.size()) {}
 
 void collector::collect() {
   pool_.fetch();
-  if (events_) {
-    merger_.drain([this](const check::event& e) {
-      events_(e);
-      checker_.see(e);
-    });
-  } else {
-    merger_.drain([this](const check::event& e) { checker_.see(e); });
-  }
+  reader_.read();
+  pool_.hold_back(reader_.is_full());
+  const std::uint64_t limit = window_.sample.limit.load(std::memory_order_relaxed);
+  if (std::exchange(announced_limit_, limit) != limit) pool_.announce();
   for (std::size_t i = 0; i < workers_.size(); ++i) {
-    for (auto& full : workers_[i]->recorder().take()) waiting_[i].push_back(std::move(full));
+    for (auto& full : workers_[i]->recorder().take()) {
+      history().add(std::exchange(full->unchecked, {}));
+      waiting_[i].push_back(std::move(full));
+    }
   }
   merge_whole_intervals();
+}
+
+bool collector::is_up_to_date(std::int64_t at_ns) const {
+  return !is_behind() && (reader_.checker().sample().is_whole() || merged_until_ns_ >= at_ns);
+}
+
+std::uint64_t collector::owner_changes() const {
+  const std::uint64_t seen = reader_.checker().transfers_so_far();
+  const coverage& covered = reader_.checker().coverage_so_far();
+  if (!covered.is_partial() || seen == 0) return seen;
+  return static_cast<std::uint64_t>(static_cast<double>(seen) / covered.grant_share());
 }
 
 void collector::merge_whole_intervals() {
@@ -154,12 +163,15 @@ std::int64_t collector::latest(std::atomic<std::int64_t> gauges::*which) const {
 }
 
 void collector::finish(std::int64_t end_ns) {
+  pool_.hold_back(false);
   collect();
+  while (is_behind()) collect();
+  merged_until_ns_ = window::never;
   // Workers stopped at different moments may have one interval more than others.
   for (auto& queue : waiting_) {
     for (; !queue.empty(); queue.pop_front()) take(*queue.front());
   }
-  checker_.finish(end_ns);
+  history().finish(end_ns);
 }
 
 void collector::fill(result& into) const {
@@ -168,10 +180,15 @@ void collector::fill(result& into) const {
   into.timeline = timeline_;
   into.bootstrap = bootstrap_;
   into.found = found(into.job);
+  if (!into.found.coverage.is_partial()) return;
+  into.found.contention.scale_to(static_cast<double>(totals_.counts.attempts()));
+  // An outage can prolong a lease or a session, and only unchecked attempts may have noticed it.
+  const std::int64_t failed_ns = latest(&gauges::failed_ns);
+  for (check::suspect_key& k : into.found.suspects) k.since_ns = std::max(k.since_ns, failed_ns);
 }
 
 findings collector::found(const config::job& job) const {
-  findings all = checker_.result();
+  findings all = reader_.checker().result(merged_until_ns_);
   add_local_findings(all, pool_.checked_locally(), job.keys, window_);
   return all;
 }

@@ -6,9 +6,8 @@
 #include <memory>
 #include <vector>
 
-#include "harness/check/merge.hpp"
 #include "harness/load/worker_pool.hpp"
-#include "harness/measure/history_checker.hpp"
+#include "harness/measure/history_reader.hpp"
 #include "harness/result/result.hpp"
 
 namespace lockmark::run {
@@ -16,15 +15,22 @@ namespace lockmark::run {
 class collector {
  public:
   using interval_sink = std::function<void(const interval&, std::int64_t at_ns)>;
-  using event_sink = std::function<void(const check::event&)>;
+  using event_sink = history_reader::event_sink;
 
   // The pool and the window must outlive this.
   // `shape` says also how long an attempt may wait.
-  collector(worker_pool& workers, const history_checker::shape& shape, const window& w,
-            interval_sink sink, event_sink events = {});
+  collector(worker_pool& workers, const history_checker::shape& shape, window& w,
+            interval_sink sink, event_sink events = {}, reading_limits limits = {});
 
-  // Reads the events and intervals handed over so far.
+  // Reads the intervals handed over so far, and the events for one slice of time.
   void collect();
+  // These two as in history_reader.
+  bool is_behind() const { return reader_.is_behind(); }
+  void hurry(duration left) { reader_.hurry(left); }
+  // False if the attempts that ended by then will be reported later than usual.
+  bool is_up_to_date(std::int64_t at_ns) const;
+  // An estimate for all keys if only some are checked.
+  std::uint64_t owner_changes() const;
   // Adds a sample of the clients in flight. Independent of all stamps (Little's law).
   void sample_in_flight();
 
@@ -34,7 +40,7 @@ class collector {
   std::int64_t sum(std::atomic<std::int64_t> gauges::*which) const;
   std::int64_t latest(std::atomic<std::int64_t> gauges::*which) const;
   const std::vector<double>& in_flight_samples() const { return in_flight_samples_; }
-  history_checker& history() { return checker_; }
+  history_checker& history() { return reader_.checker(); }
   // Of the whole intervals so far, including those before the window; their counts are only those
   // of the window.
   const interval& totals() const { return totals_; }
@@ -58,12 +64,11 @@ class collector {
 
   worker_pool& pool_;
   const std::vector<pool_member*> workers_;
-  const window& window_;
+  window& window_;
   const std::chrono::nanoseconds wait_;
   interval_sink sink_;
-  event_sink events_;
-  history_checker checker_;
-  check::merger merger_;
+  history_reader reader_;
+  std::uint64_t announced_limit_ = check::no_key_limit;
   std::vector<std::deque<std::unique_ptr<interval>>> waiting_;
   std::int64_t merged_until_ns_ = 0;
   interval totals_;

@@ -7,6 +7,7 @@
 
 #include "harness/faults/injector.hpp"
 #include "harness/stats/stationarity.hpp"
+#include "harness/trace/key_census.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -16,6 +17,7 @@ using namespace std::chrono_literals;
 constexpr duration tick_length = 10ms;
 constexpr duration punctual = 500us;
 constexpr duration farewell_within = 500ms;
+constexpr duration checking_after_interrupt = 1s;
 constexpr int ticks_per_collection = 4;
 constexpr int ticks_per_progress = 20;
 constexpr int ticks_per_warmup_sample = 10;
@@ -26,6 +28,15 @@ constexpr int longest_warmup = 3;
 duration wipe_timeout(const config::job& job) {
   const auto keys = static_cast<std::int64_t>(job.keys.count(job.clients_in_all()));
   return cleaning_within + std::min<duration>(keys / 2000 * 1s, 5min);
+}
+
+std::vector<std::uint32_t> hottest_keys(const trace::summary& replayed, const config::job& job) {
+  std::vector<std::uint32_t> keys;
+  keys.reserve(replayed.hottest.size());
+  for (const trace::hot_key& key : replayed.hottest) {
+    keys.push_back(trace::fold_key(key.number, job.keys.keys));
+  }
+  return keys;
 }
 
 }  // namespace
@@ -47,6 +58,8 @@ run_controller::run_controller(const setup& s, loop& l, worker_pool& workers, wi
 }
 
 void run_controller::start_collecting() {
+  window_.sample.limit.store(check::no_key_limit);
+  if (setup_.trace) window_.sample.list(hottest_keys(*setup_.trace, job_));
   collector::event_sink events;
   if (job_.guard != config::guard_kind::none && pool_.guard() == nullptr) {
     guard_replay_.emplace(job_.clients_in_all(), setup_.lock.has.has(feature::fencing_token),
@@ -60,7 +73,9 @@ void run_controller::start_collecting() {
   }
   collector_ = std::make_unique<collector>(
       pool_, checked_shape(), window_,
-      [this](const interval& i, std::int64_t at_ns) { see_interval(i, at_ns); }, std::move(events));
+      [this](const interval& i, std::int64_t at_ns) { see_interval(i, at_ns); }, std::move(events),
+      reading_limits{.now = [this] { return loop_.now(); },
+                     .backlog_events = setup_.backlog_events});
   watch_ = std::make_unique<watch>(setup_, loop_, *collector_, faults_, calls_);
 }
 
@@ -133,7 +148,11 @@ void run_controller::see_interval(const interval& whole, std::int64_t at_ns) {
 
 void run_controller::run_tick(phase now, time_point since) {
   ++ticks_;
-  if (ticks_ % ticks_per_collection == 0) collector_->collect();
+  if (ticks_ % ticks_per_collection == 0 || collector_->is_behind()) {
+    collector_->collect();
+  } else {
+    pool_.fetch();  // the buffers of participants are small
+  }
   if (ticks_ % ticks_per_progress != 0) return;
   const double elapsed_s = std::chrono::duration<double>(loop_.now() - since).count();
   watch_->look(now, elapsed_s, now == phase::measuring ? done_fraction(elapsed_s) : 0);
@@ -198,7 +217,10 @@ void run_controller::set_rate(double per_s) {
 bool run_controller::follow_pacer() {
   if (setup_.pacer == nullptr) return true;
   const duration now = loop_.now() - from_ns(window_.start_ns.load());
-  const auto per_s = setup_.pacer->rate(now.count(), collector_->sum(&gauges::in_flight) == 0);
+  const bool busy = collector_->sum(&gauges::in_flight) != 0;
+  if (busy || paced_per_s_ > 0) busy_at_ = loop_.now();
+  const auto per_s =
+      setup_.pacer->rate(now.count(), !busy && collector_->is_up_to_date(to_ns(busy_at_)));
   if (per_s && *per_s != paced_per_s_) {
     paced_per_s_ = *per_s;
     stages_.change_rate(now, *per_s);
@@ -343,7 +365,7 @@ bool run_controller::enough(time_point now) const {
   if (elapsed >= job_.stop_at_most) return true;
   const auto counted = static_cast<std::uint64_t>(collector_->sum(&gauges::counted));
   return elapsed >= job_.stop_duration && counted >= job_.stop_samples &&
-         collector_->history().transfers_so_far() >= job_.stop_owner_changes;
+         collector_->owner_changes() >= job_.stop_owner_changes;
 }
 
 // Lets attempts in flight end by themselves, then cuts holds short. Every driver call has a
@@ -369,10 +391,23 @@ task<void> run_controller::drain(result& r) {
     if (is_stuck && !give_up_on_clients(r)) break;
   }
   co_await watch_->end();
-  collector_->finish(to_ns(loop_.now()));
+  co_await finish_checking();
   for (const local_findings& agent : pool_.checked_locally()) {
     for (const std::uint32_t key : agent.dirty_keys) setup_.keys.dirty().add(key);
   }
+}
+
+// A checker that is behind gets a few more seconds, and leaves out what it cannot check by then.
+task<void> run_controller::finish_checking() {
+  const time_point end = loop_.now();
+  collector_->collect();
+  while (collector_->is_behind()) {
+    co_await loop_.yield();
+    const duration allowed = interrupts() > 0 ? checking_after_interrupt : checking_after_load;
+    collector_->hurry(end + allowed - loop_.now());
+    collector_->collect();
+  }
+  collector_->finish(to_ns(end));
 }
 
 // False: nothing can end them, and the run goes on without them.
@@ -387,7 +422,7 @@ double run_controller::done_fraction(double elapsed_s) const {
   const double by_time =
       share(elapsed_s, std::chrono::duration<double>(job_.stop_duration).count());
   const double by_samples = share(counted, static_cast<double>(job_.stop_samples));
-  const double by_changes = share(static_cast<double>(collector_->history().transfers_so_far()),
+  const double by_changes = share(static_cast<double>(collector_->owner_changes()),
                                   static_cast<double>(job_.stop_owner_changes));
   const double by_cap = share(elapsed_s, std::chrono::duration<double>(job_.stop_at_most).count());
   return std::min(1.0, std::max(by_cap, std::min({by_time, by_samples, by_changes})));

@@ -61,6 +61,8 @@ class run_controller {
   task<void> end_window(result& r);
   task<void> cool_down(const result& r);
   task<void> drain(result& r);
+  task<void> finish_checking();
+  void warn_of_unknown_keys(result& r);
   bool give_up_on_clients(result& r);
   task<void> count_on_server(result& r);
   task<void> ask_server(result& r, time_point deadline);
@@ -107,6 +109,7 @@ class run_controller {
   int ticks_ = 0;
   time_point tick_at_;
   time_point went_;
+  time_point busy_at_;  // of a paced run: when an attempt was last in progress
   double paced_per_s_ = -1;
   std::string not_passed_on_;  // the reason; empty: everything was
   server_counters server_before_;

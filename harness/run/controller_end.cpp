@@ -56,10 +56,14 @@ task<void> run_controller::ask_server(result& r, time_point deadline) {
     commits[i] -= std::min(commits[i], commits_before_[i]);
   }
   commits_before_ = totals;
-  if (setup_.keys.is_large())
-    co_return collector_->history().updates().server_counted_in_total(commits.at(0));
+  // The server has also counted the commits on keys that were dropped from the check.
+  history_checker& history = collector_->history();
+  if (setup_.keys.is_large()) {
+    if (history.sample().is_whole()) history.updates().server_counted_in_total(commits.at(0));
+    co_return;
+  }
   for (std::uint32_t key = 0; key < commits.size(); ++key) {
-    collector_->history().updates().server_counted(key, commits[key]);
+    if (history.sample().keeps(key)) history.updates().server_counted(key, commits[key]);
   }
 }
 
@@ -147,6 +151,15 @@ task<void> run_controller::end_the_stuck(result& r) {
   if (!pool_ended_) pool_ended_ = co_await pool_.join(loop_, duration::max());
 }
 
+// A worker reports the unchecked keys that need cleaning up only at the end of each interval.
+void run_controller::warn_of_unknown_keys(result& r) {
+  if (!r.found.coverage.is_partial() || r.absent_share <= 0) return;
+  if (!setup_.keys.is_large() || !setup_.make_admin) return;
+  r.preflight.push_back(
+      housekeeping::leftovers_warning("the last keys of a lost participant are unknown",
+                                      setup_.target, {setup_.run_id, {}, job_.prefix}));
+}
+
 void run_controller::draw_conclusions(result& r) {
   mark_faults(r);
   // A run that ended early has its reason already.
@@ -162,9 +175,13 @@ void run_controller::draw_conclusions(result& r) {
   if (!own_trouble().empty()) r.end_as(ending::failed, own_trouble());
   r.faults = judge_faults(faults_.all(), r.found, with_presets(job_, setup_.lock), setup_.lock.has,
                           window_, r.server_is);
+  if (r.faults.size() < faults_.all().size()) {
+    r.shortfalls.push_back({"fault_unchecked", {faults_.all()[r.faults.size()].kind}});
+  }
   if (pool_.guard() != nullptr) r.found.guard = pool_.guard()->counts();
   if (guard_replay_) r.found.guard = guard_replay_->counts();
   pool_.tell(r);
+  warn_of_unknown_keys(r);
   judge_freezes(r, faults_.all());
   if (!job_.has_timeline() && setup_.pacer == nullptr) r.steady = stability_of(r.timeline);
   const auto little =

@@ -16,9 +16,12 @@ namespace {
 worker_setup worker_setup_for(const setup& s, const config::key_sampler& keys, const workload& what,
                               const window& measured, check::guard* guard) {
   const bool notes_answers = static_cast<bool>(s.on_event);
-  return {s.job,        keys,     what,          s.behind, s.lock.has,
-          measured,     s.run_id, notes_answers, guard,    std::string(s.lock.name),
-          s.stuck_after};
+  worker_setup roles{s.job,        keys,     what,          s.behind, s.lock.has,
+                     measured,     s.run_id, notes_answers, guard,    std::string(s.lock.name),
+                     s.stuck_after};
+  roles.leaves_data = s.lock.leaves_data;
+  roles.backlog_events = s.backlog_events;
+  return roles;
 }
 
 // A client's processes may have loaded the file before or after it changed.
@@ -38,6 +41,7 @@ history_checker::shape shape_of(const checked& what) {
   const std::size_t clients = what.job.clients_in_all();
   history_checker::shape shape;
   shape.keys = what.job.keys.count(clients);
+  shape.hot_keys = hot_keys_of(what.job.keys);
   shape.clients = clients;
   shape.competitors = what.job.keys.is_private() ? 1 : clients;
   shape.lock_has = what.lock.has;

@@ -88,10 +88,13 @@ struct setup {
   // Called with every merged interval as soon as it is complete; `at_ns` since the window began.
   std::function<void(const interval&, std::int64_t at_ns)> on_interval{};
   // Called with every event of the load in order of time, some 20 ms late. With it the workers also
-  // note the answers to releases (check::event_kind::answered).
+  // note the answers to releases (check::event_kind::answered). Attempts on keys that were dropped
+  // from the check are left out.
   std::function<void(const check::event&)> on_event{};
   // The window begins; the result holds what is known about the run by then.
   std::function<void(const result&)> on_window{};
+  // The number of events that may wait for the checker. Keys are dropped to stay below it.
+  std::size_t backlog_events = check::default_backlog_events;
   // How long after its deadline a driver call counts as a defect.
   duration stuck_after = std::chrono::seconds{10};
   // A driver call never ended, against its contract. Everything else has ended, and the result

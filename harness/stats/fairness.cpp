@@ -200,17 +200,17 @@ void fairness_totals::merge(const fairness_totals& other) {
 
 client_outcomes::client_outcomes(std::size_t clients) : clients_(clients) {}
 
-void client_outcomes::granted(std::uint32_t client, std::int64_t response_ns) {
+void client_outcomes::granted(std::uint32_t client, std::int64_t response_ns, std::int64_t count) {
   entry& e = clients_[client];
-  ++e.granted;
+  e.granted += count;
   if (clients_.size() > most_with_quantiles) return;
   if (!e.responses) e.responses = std::make_unique<histogram>(2);
-  e.responses->record(response_ns);
+  e.responses->record(response_ns, count);
 }
 
-void client_outcomes::not_granted(std::uint32_t client, std::int64_t waited_ns) {
+void client_outcomes::not_granted(std::uint32_t client, std::int64_t waited_ns, std::int64_t count) {
   entry& e = clients_[client];
-  ++e.not_granted;
+  e.not_granted += count;
   e.waited_ns += waited_ns;
 }
 

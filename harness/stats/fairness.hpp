@@ -127,8 +127,9 @@ class client_outcomes {
 
   explicit client_outcomes(std::size_t clients);
 
-  void granted(std::uint32_t client, std::int64_t response_ns);
-  void not_granted(std::uint32_t client, std::int64_t waited_ns);
+  void granted(std::uint32_t client, std::int64_t response_ns, std::int64_t count = 1);
+  // `waited_ns`: of all `count` attempts together.
+  void not_granted(std::uint32_t client, std::int64_t waited_ns, std::int64_t count = 1);
 
   struct share {
     std::uint32_t client = 0;

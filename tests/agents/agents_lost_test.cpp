@@ -260,6 +260,7 @@ TEST_F(lost_agents, more_than_an_agent_may_keep_ends_the_run) {
   const auto r = result();
   EXPECT_EQ(r["run"]["status"], "failed");
   EXPECT_THAT(r["run"]["why"].get<std::string>(), HasSubstr(why));
+  EXPECT_EQ(r["verdict"]["checked"]["all"], false) << "the agent dropped its keys first";
   EXPECT_EQ(r["verdict"]["violations"], 0);
   EXPECT_THAT(left_behind(), IsEmpty());
 }

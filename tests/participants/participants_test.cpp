@@ -253,19 +253,43 @@ TEST(participants, that_are_stopped_at_the_end_are_woken) {
   EXPECT_EQ(r.marks.back().kind, "stood_still");
 }
 
-// A ring overflows because nobody reads it for long: the run ends with a sentence and no figures.
-TEST(participants, do_not_lose_events_in_silence) {
-  const run::result r =
-      run_apart({.lock = "memory/lock",
-                 .job = "load: {instances: 1, clients: 4}\nparticipants: 1\n"
-                        "keys: own\nstop: {duration: 30s}\nwarmup: 50ms\n"
-                        "floor: 0s\n",
-                 .target = "memory:",
-                 .each_glance = once([](run::process_worker_pool&) { poll(nullptr, 0, 4'000); })});
-  EXPECT_EQ(r.how, run::ending::failed);
-  EXPECT_THAT(r.why, HasSubstr("the measurement buffer of participant 0 overflowed"));
-  EXPECT_LT(r.window_s(), 15);
+// Nobody reads the participant's buffer for a long time, so it stops reporting events.
+TEST(participants, drop_keys_before_their_buffer_overflows) {
+  const run::result r = run_apart({.lock = "memory/lock",
+                                   .job = "load: {instances: 1, clients: 4}\nparticipants: 1\n"
+                                          "keys: one\nstop: {duration: 1s}\nwarmup: 50ms\n"
+                                          "floor: 0s\n",
+                                   .target = "memory:",
+                                   .each_glance = once([](run::process_worker_pool& workers) {
+                                     const auto& granted = workers.members()[0]->gauges().granted;
+                                     const std::int64_t too_many = granted + 200'000;
+                                     while (granted < too_many) poll(nullptr, 0, 10);
+                                   })});
+  EXPECT_EQ(r.how, run::ending::complete) << r.why;
+  EXPECT_TRUE(r.found.coverage.stopped_ns);
+  EXPECT_EQ(r.found.coverage.checked_grants + r.found.coverage.unchecked_grants, r.grants_in_all);
   EXPECT_EQ(r.violations(), 0u);
+}
+
+// With two participants the lock is broken, because each has its own.
+TEST(participants, are_checked_on_the_keys_that_remain) {
+  for (const int participants : {1, 2}) {
+    const run::result r = run_apart(
+        {.lock = "memory/lock",
+         .job = fmt::format("load: {{instances: 2, clients: 8}}\nparticipants: {}\nhold: 1ms\n"
+                            "keys: uniform(8)\nwarmup: 50ms\nfloor: 0s\n"
+                            "stop: {{duration: 1s, samples: 4000}}\n",
+                            participants),
+         .target = "memory:",
+         .each_glance = [](run::process_worker_pool& workers, const run::progress& p) {
+           if (p.attempts > 0) workers.measured().sample.lower(2);
+         }});
+    EXPECT_EQ(r.found.coverage.dropped_keys, 6u);
+    EXPECT_EQ(r.found.coverage.checked_grants + r.found.coverage.unchecked_grants, r.grants_in_all);
+    EXPECT_EQ(r.violations() > 0, participants == 2);
+    if (r.found.overlaps.empty()) continue;
+    EXPECT_GT(r.found.overlaps.back().at_ns, r.found.coverage.narrowed_ns.value_or(0));
+  }
 }
 
 // A program other than lockmark ends the run before it has begun, with a sentence.

@@ -21,7 +21,7 @@ class simulated_agents {
   // The clock of agent n is (n + 1) times `apart_ns` ahead, and known to some ns. All clients may
   // want each of the keys. Neither lock nor workload is used: a run names them.
   simulated_agents(const lock_kind& lock, const workload_kind& workload, std::uint32_t count,
-                   std::uint32_t keys, std::int64_t apart_ns)
+                   std::uint32_t keys, std::int64_t apart_ns, run::reading_limits limits = {})
       : apart_ns_(apart_ns), job_(job_of(count, keys)), lock_(lock), workload_(workload) {
     std::vector<agent_link*> all;
     for (std::uint32_t n = 0; n < count; ++n) {
@@ -50,7 +50,8 @@ class simulated_agents {
     shape.keys = keys;
     shape.clients = shape.competitors = count;
     shape.clocks = pool_->clocks();
-    collector_ = std::make_unique<run::collector>(*pool_, shape, pool_->measured(), nullptr);
+    collector_ = std::make_unique<run::collector>(*pool_, shape, pool_->measured(), nullptr,
+                                                  nullptr, std::move(limits));
     pool_->measured().start_ns = 0;
   }
 
@@ -72,6 +73,8 @@ class simulated_agents {
     return message.ParseFromString(bytes) && links_[agent]->take(connections_[agent], message);
   }
 
+  bool is_held_back(std::uint32_t agent) const { return links_[agent]->is_held_back(); }
+  run::window& measured() { return pool_->measured(); }
   run::collector& collector() { return *collector_; }
 
  private:

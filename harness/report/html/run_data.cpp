@@ -69,6 +69,7 @@ void add_verdict(const subject& s, json& data) {
   data["verdict"] = verdict;
   data["verdict_is"][verdict] = true;
   if (r.untested) data["untested"] = text_of(*r.untested);
+  if (r.partly_checked) data["partly_checked"] = text_of(*r.partly_checked);
   const double below = real_of(s.at({"verdict", "exposure", "violation_share_below_95"}));
   data["only_one"] = s.at({"verdict", "violations"}) == 1;
   data["cause"] = verdict == "broken" ? fault_at_violation(s.run.content) : "";
@@ -222,6 +223,7 @@ json run_data(const subject& s, bool full, chart_sheet& sheet) {
             {"json", s.run.content}};
   // The verdict box shows the progress note.
   std::vector<message> of_figures = r.reasons;
+  if (r.partly_checked) std::erase(of_figures, *r.partly_checked);
   if (r.progress_note) std::erase(of_figures, *r.progress_note);
   data["figure_reasons"] = texts_of(of_figures);
   data.update(load_data(s.run.content));

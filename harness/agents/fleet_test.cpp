@@ -1,0 +1,56 @@
+// A coordinator that can check only about a third of its agents' events.
+#include <gtest/gtest.h>
+
+#include "drivers/memory/memory.hpp"
+#include "harness/agents/testing/test_simulated_fleet.hpp"
+#include "workloads/workloads.hpp"
+
+namespace lockmark::agents {
+namespace {
+
+class overloaded_fleet : public testing::Test {
+ protected:
+  run::findings run_load(std::int64_t breaks_every, duration for_1024_events) {
+    const auto now = [this, for_1024_events] { return now_ += for_1024_events; };
+    fleet.emplace(
+        memory::kinds().front(), workloads::mutex(),
+        simulated_fleet::load{4, 50'000, 2000, breaks_every},
+        run::reading_limits{
+            .now = now, .slice = std::chrono::milliseconds{80}, .backlog_events = 100'000});
+    for (int round = 0; round < 30; ++round) fleet->run_round();
+    return fleet->finish();
+  }
+
+  std::optional<simulated_fleet> fleet;
+
+ private:
+  time_point now_;
+};
+
+TEST_F(overloaded_fleet, a_correct_lock_has_no_findings_and_every_grant_counts) {
+  const run::findings found = run_load(0, std::chrono::milliseconds{10});
+  EXPECT_GT(found.coverage.dropped_keys, 25'000U);
+  EXPECT_FALSE(found.coverage.stopped_ns);
+  EXPECT_EQ(found.certain_violations + found.possible_violations, 0U);
+  EXPECT_TRUE(found.suspects.empty());
+  EXPECT_EQ(found.grants, fleet->cycles());
+  EXPECT_EQ(found.grants_by_client, std::vector<std::uint64_t>(4, fleet->cycles() / 4));
+  EXPECT_NEAR(found.clients_in_flight, 3, 0.01);
+  EXPECT_LT(found.longest_gap_ns, run::span_resolution_ns);
+}
+
+TEST_F(overloaded_fleet, a_broken_lock_is_caught_on_every_remaining_key) {
+  const run::findings found = run_load(10, std::chrono::milliseconds{10});
+  ASSERT_GT(fleet->wrong_grants_on_checked_keys(), 0U);
+  EXPECT_GE(found.certain_violations, fleet->wrong_grants_on_checked_keys());
+  EXPECT_LT(found.certain_violations, fleet->wrong_grants());
+}
+
+TEST_F(overloaded_fleet, a_coordinator_that_keeps_up_checks_every_key) {
+  const run::findings found = run_load(10, std::chrono::milliseconds{1});
+  EXPECT_FALSE(found.coverage.is_partial());
+  EXPECT_EQ(found.certain_violations, fleet->wrong_grants());
+}
+
+}  // namespace
+}  // namespace lockmark::agents
