@@ -140,8 +140,8 @@ TEST(overload, the_history_has_only_whole_attempts) {
 
 TEST(overload, stages_count_every_attempt) {
   const std::string job =
-      "load: {loop: open, clients: 64, stages: [{rate: 5000/s, for: 1s}, {rate: 20000/s, for: "
-      "1s}]}\nkeys: uniform(1000)\nhold: 1ms\nwarmup: 0s\n";
+      "load: {loop: open, clients: 64, stages: [{duration: 1s, target: 5000/s}, "
+      "{duration: 1s, target: 20000/s}]}\nkeys: uniform(1000)\nhold: 1ms\nwarmup: 0s\n";
   const result whole = overloaded_run("memory/lock", job, ample_backlog).simulated();
   const result part = overloaded_run("memory/lock", job, 2000).simulated();
   ASSERT_GT(part.found.coverage.unchecked_grants, 0U);
