@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <limits>
+#include <span>
 #include <vector>
 
 #include "harness/check/history.hpp"
@@ -25,7 +26,10 @@ class merger {
   template <class Sink, class Pause>
   bool drain(Sink&& sink, Pause&& must_pause) {
     std::int64_t until_ns = std::numeric_limits<std::int64_t>::max();
-    for (head& h : heads_) until_ns = std::min(until_ns, h.source->take(h.batches));
+    for (head& h : heads_) {
+      until_ns = std::min(until_ns, h.source->take(h.batches));
+      h.refill();
+    }
     return drain_until(until_ns, sink, must_pause);
   }
   template <class Sink>
@@ -38,7 +42,7 @@ class merger {
     std::size_t events = 0;
     for (const head& h : heads_) {
       for (const auto& batch : h.batches) events += batch.size();
-      events -= h.next;
+      events -= h.already_read();
     }
     return events;
   }
@@ -48,7 +52,7 @@ class merger {
   void sample_backlog(std::size_t stride, Visit visit) const {
     std::size_t at = 0;
     for (const head& h : heads_) {
-      at += h.next;
+      at += h.already_read();
       for (const auto& batch : h.batches) {
         for (; at < batch.size(); at += stride) visit(batch[at]);
         at -= batch.size();
@@ -60,15 +64,20 @@ class merger {
   struct head {
     journal* source = nullptr;
     std::deque<std::vector<event>> batches;  // none of them is empty
-    std::size_t next = 0;                    // in the first one
+    std::span<const event> rest;             // of the first one
 
-    bool empty() const { return batches.empty(); }
-    const event& front() const { return batches.front()[next]; }
+    bool empty() const { return rest.empty(); }
+    const event& front() const { return rest.front(); }
+    std::size_t already_read() const { return empty() ? 0 : batches.front().size() - rest.size(); }
+    void refill() {
+      if (empty() && !batches.empty()) rest = batches.front();
+    }
     void pop() {
-      if (++next < batches.front().size()) return;
+      rest = rest.subspan(1);
+      if (!empty()) return;
       source->give_back(std::move(batches.front()));
       batches.pop_front();
-      next = 0;
+      refill();
     }
   };
 

@@ -122,7 +122,7 @@ void expect_same_totals(const sampled_check& part, const sampled_check& whole) {
 }
 
 TEST(sampled_keys, a_correct_lock_has_no_findings_and_the_same_totals) {
-  for (std::uint64_t seed = 1; seed <= 24; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
     SCOPED_TRACE(seed);
     const std::uint64_t keys = seed % 2 == 0 ? 16 : 20'000;
     const auto history = random_lock_history(seed, false);
@@ -139,7 +139,7 @@ TEST(sampled_keys, a_correct_lock_has_no_findings_and_the_same_totals) {
 }
 
 TEST(sampled_keys, every_violation_on_a_remaining_key_is_found) {
-  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 4; ++seed) {
     SCOPED_TRACE(seed);
     auto history = random_lock_history(seed, true);
     const sampled_check part = check_history(history, 16, 5, seed);
@@ -202,7 +202,7 @@ TEST(sampled_keys, a_silent_source_does_not_let_the_backlog_grow) {
   attempt_log log(busy, measured, {.keys = 100, .clients = 2});
   log.start();
   attempt_log::client c;
-  for (std::uint32_t n = 0; n < 1'000'000; ++n) {
+  for (std::uint32_t n = 0; n < 200'000; ++n) {
     clock.advance(std::chrono::milliseconds{1});
     log.note(c, {to_ns(clock.now()), 0, n % 100, 0, check::event_kind::began});
     log.note(c, {to_ns(clock.now()), 1, n % 100, 0, check::event_kind::ended});

@@ -101,8 +101,8 @@ command_action agent_command(CLI::App& app, const context& c) {
   declare(app, "--keep", g->keep, "DIR",
           "folder in which the agent saves its results until the coordinator has received them");
   declare(app, "--buffer", g->buffer, "MIB",
-          "buffer size in MiB for results not yet sent to the coordinator; the agent stops its "
-          "load if the buffer fills");
+          "buffer size in MiB for results not yet sent to the coordinator; the agent drops keys "
+          "from the check if it is half full, and stops its load if it overflows");
   declare(app, "--within", g->within, "TIME", "how long to try to reach the coordinator");
   app.footer(
       "An agent generates its share of the load for each run and exits when the coordinator "
