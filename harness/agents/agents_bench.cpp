@@ -84,7 +84,7 @@ void events_of_200_agents(benchmark::State& state) {
 }
 BENCHMARK(events_of_200_agents)->Unit(benchmark::kMillisecond);
 
-// 50 agents run 5 million cycles a second on a million shared keys for 20 simulated seconds, and one
+// 50 agents run 5 million cycles a second on a million shared keys for 20 simulated seconds. One
 // grant in 10,000 is wrong. The coordinator gets one core, measured as the CPU time of this thread.
 void million_shared_keys(benchmark::State& state) {
   constexpr int rounds = 200;

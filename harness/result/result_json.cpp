@@ -79,8 +79,9 @@ json checked_section(const result& r) {
     return at_ns ? json(static_cast<double>(*at_ns - r.window_start_ns) / 1e9) : json();
   };
   const std::string grants = share_in_percent(c.grant_share());
-  const message note = c.stopped_ns ? message{"checked_until", {grants}}
-                                    : message{"checked_keys", {share_in_percent(key_share), grants}};
+  const message note = c.stopped_ns
+                           ? message{"checked_until", {grants}}
+                           : message{"checked_keys", {share_in_percent(key_share), grants}};
   return {{"all", !c.is_partial()},
           {"keys", keys},
           {"key_share", key_share},

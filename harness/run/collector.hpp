@@ -24,7 +24,8 @@ class collector {
 
   // Reads the intervals handed over so far, and the events for one slice of time.
   void collect();
-  // These two as in history_reader.
+  // These three as in history_reader.
+  bool is_full() const { return reader_.is_full(); }
   bool is_behind() const { return reader_.is_behind(); }
   void hurry(duration left) { reader_.hurry(left); }
   // False if the attempts that ended by then will be reported later than usual.

@@ -380,6 +380,8 @@ task<void> run_controller::drain(result& r) {
     co_await next_tick();
     mark_faults(r);
     run_tick(phase::draining, since);
+    // The last reports of agents wait behind the backlog.
+    if (collector_->is_full()) hurry_checker(since);
     const duration waited = draining.passed(loop_.now());
     // The attempts that remain of a paced run are of no interest.
     if (!hurried &&
@@ -398,13 +400,17 @@ task<void> run_controller::drain(result& r) {
 }
 
 // A checker that is behind gets a few more seconds, and leaves out what it cannot check by then.
+void run_controller::hurry_checker(time_point since) {
+  const duration allowed = interrupts() > 0 ? checking_after_interrupt : checking_after_load;
+  collector_->hurry(since + allowed - loop_.now());
+}
+
 task<void> run_controller::finish_checking() {
   const time_point end = loop_.now();
   collector_->collect();
   while (collector_->is_behind()) {
     co_await loop_.yield();
-    const duration allowed = interrupts() > 0 ? checking_after_interrupt : checking_after_load;
-    collector_->hurry(end + allowed - loop_.now());
+    hurry_checker(end);
     collector_->collect();
   }
   collector_->finish(to_ns(end));

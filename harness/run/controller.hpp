@@ -61,6 +61,7 @@ class run_controller {
   task<void> end_window(result& r);
   task<void> cool_down(const result& r);
   task<void> drain(result& r);
+  void hurry_checker(time_point since);
   task<void> finish_checking();
   void warn_of_unknown_keys(result& r);
   bool give_up_on_clients(result& r);

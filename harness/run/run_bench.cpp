@@ -67,6 +67,9 @@ result run_with_starved_checker(std::int64_t keys) {
       "bench.yaml");
   const names n{"bench", key_space::numbered(static_cast<std::uint64_t>(keys))};
   const auto behind = lock.make({"memory:", n, {}});
+  const auto starve = [](const result&) {
+    setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), 19);
+  };
   const setup s{
       .job = job,
       .lock = lock,
@@ -75,7 +78,7 @@ result run_with_starved_checker(std::int64_t keys) {
       .run_id = "bench",
       .target = "memory:",
       .topology = "memory",
-      .on_window = [](const result&) { setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), 19); }};
+      .on_window = starve};
   return run_job(s, real_clock{});
 }
 

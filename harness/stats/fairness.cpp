@@ -208,7 +208,8 @@ void client_outcomes::granted(std::uint32_t client, std::int64_t response_ns, st
   e.responses->record(response_ns, count);
 }
 
-void client_outcomes::not_granted(std::uint32_t client, std::int64_t waited_ns, std::int64_t count) {
+void client_outcomes::not_granted(std::uint32_t client, std::int64_t waited_ns,
+                                  std::int64_t count) {
   entry& e = clients_[client];
   e.not_granted += count;
   e.waited_ns += waited_ns;
