@@ -10,7 +10,7 @@ set(lm_program_sources "^program/")
 set(lm_reports_sources
   "^harness/(claims|metrics|report|result|templates|audit/report)/"
   "^harness/capacity/(answer|curve|plan|report|study)"
-  "^harness/gate/(exports|history|metrics|outcome|threshold|trend)")
+  "^harness/gate/(block_log|exports|history|identity|latencies|metrics|outcome|threshold|trend)")
 set(lm_setup_sources
   "^deploy/" "^harness/(audit|doctor|housekeeping)/"
   "^harness/faults/([^/]+$|proxy/(command|process|serve)\\.cpp)"

@@ -10,7 +10,10 @@ namespace {
 constexpr double bound_error = 0.025;
 constexpr double early_margin = 0.10;
 constexpr double final_blind_spot = 0.25;
+// On a busy machine, the p99 of a block jumps between the lock's time and a scheduler time slice.
+constexpr double final_blind_spot_of_tail = 1;
 constexpr double largest_unconfirmed = 0.05;
+constexpr double unconfirmed_tolerances = 1.5;
 
 double relative(double log_ratio) {
   return std::expm1(log_ratio);
@@ -23,9 +26,14 @@ double worsening(const metric& m, double baseline, double candidate) {
   return m.higher_is_better ? -change : change;
 }
 
+double change_of(const metric& m, double effect) {
+  return m.higher_is_better ? 1 / (1 + effect) - 1 : effect;
+}
+
 double largest_blind_spot(const metric& m, bool is_final) {
   const double early = (1 + m.tolerated) * (1 + early_margin) - 1;
-  return is_final ? std::max(early, final_blind_spot) : early;
+  if (!is_final) return early;
+  return std::max(early, m.name.ends_with("_p99") ? final_blind_spot_of_tail : final_blind_spot);
 }
 
 bool is_worse(const metric& m, const shift_test& test, double error) {
@@ -37,7 +45,8 @@ bool is_acceptable(const metric& m, const shift_test& test, bool is_final) {
   if (!test.is_below(std::log1p(largest_blind_spot(m, is_final)), bound_error)) return false;
   const double estimate = relative(test.estimate());
   if (estimate <= m.tolerated) return true;
-  return is_final && estimate <= largest_unconfirmed && !test.is_above(0, bound_error);
+  const double unconfirmed = std::max(largest_unconfirmed, unconfirmed_tolerances * m.tolerated);
+  return is_final && estimate <= unconfirmed && !test.is_above(0, bound_error);
 }
 
 assessment assess(const metric& m, const shift_test& test, bool is_final) {

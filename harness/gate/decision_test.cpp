@@ -141,7 +141,7 @@ TEST(gate_bounds, in_one_pair_only_delay_the_verdict) {
     of.add(p);
   }
   EXPECT_EQ(of.conclude().how, decision::pass);
-  EXPECT_GT(of.pairs(), first_pairs);
+  EXPECT_GT(of.pairs(), first_rounds);
 }
 
 TEST(gate_order, is_a_fair_coin_and_repeatable) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <span>
 
 #include "harness/gate/metrics.hpp"
 #include "harness/report/text.hpp"
@@ -35,25 +36,34 @@ std::string exported(const ordered_json& value) {
 std::string otava_csv(const std::vector<history_record>& history) {
   const std::vector<metric> metrics = known_metrics(true);
   std::string csv = "time,commit,job,candidate,verdict";
-  for (const metric& m : metrics) csv += "," + m.name;
-  csv += ",cpu,server_version,client_version,lockmark_version\n";
+  // Newer metrics come last, so that every released column keeps its position.
+  const auto newer = std::ranges::find(metrics, true, &metric::is_counted_by_server);
+  const std::span<const metric> before(metrics.begin(), newer), after(newer, metrics.end());
+  for (const metric& m : before) csv += "," + m.name;
+  csv += ",cpu,server_version,client_version,lockmark_version";
+  for (const metric& m : after) csv += "," + m.name;
+  csv += "\n";
   std::map<std::string, double> latest;
   for (const history_record& r : history) {
     latest.insert(r.candidate_values.begin(), r.candidate_values.end());
   }
+  const auto add_values = [&](std::span<const metric> some) {
+    for (const metric& m : some) {
+      csv += "," + (latest.contains(m.name) ? ordered_json(latest.at(m.name)).dump() : "nan");
+    }
+  };
   for (const history_record& r : history) {
     if (r.time.empty()) continue;
     for (const auto& [name, value] : r.candidate_values) latest[name] = value;
     csv += fmt::format("{},{},{},{},{}", otava_field(r.time), otava_field(r.commit),
                        otava_field(r.job), otava_field(r.candidate), otava_field(r.verdict));
-    for (const metric& m : metrics) {
-      csv += "," + (latest.contains(m.name) ? ordered_json(latest.at(m.name)).dump() : "nan");
-    }
+    add_values(before);
     const report::provenance& p = r.origin;
     for (const std::string& fact :
          {p.cpu, p.server_version, p.client_version, p.lockmark_version}) {
       csv += "," + (fact.empty() ? "unknown" : otava_field(fact));
     }
+    add_values(after);
     csv += "\n";
   }
   return csv;
@@ -69,7 +79,7 @@ std::string benchmark_action_json(const outcome& o) {
                                              value_text(f.of.name, f.baseline),
                                              value_text(f.of.name, f.candidate))}};
     if (f.of.higher_is_better) {
-      const bool is_rate = f.of.name == "throughput";
+      const bool is_rate = typical_name(f.of.name) == "throughput";
       entry["unit"] = is_rate ? "ns per grant" : "attempts per grant";
       entry["value"] = (is_rate ? 1e9 : 1) / f.candidate;
     }

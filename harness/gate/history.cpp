@@ -34,6 +34,19 @@ std::map<std::string, double> metric_values(const ordered_json& object) {
   return values;
 }
 
+std::map<std::string, double> changes_in(const ordered_json& worsening) {
+  std::map<std::string, double> changes;
+  for (const metric& m : known_metrics(true)) {
+    const ordered_json& value = member_or_null(worsening, m.name.c_str());
+    if (!value.is_number()) continue;
+    const double ratio = 1 + value.get<double>();
+    if (ratio > smallest_history_value && ratio < 1 / smallest_history_value) {
+      changes[m.name] = change_of(m, value.get<double>());
+    }
+  }
+  return changes;
+}
+
 }  // namespace
 
 std::string history_line(const outcome& o) {
@@ -53,11 +66,13 @@ std::string history_line(const outcome& o) {
                     {"worsening", ordered_json::object()},
                     {"host", member_or_null(member_or_null(o.provenance, "host"), "name")}};
   report::set_fields(report::provenance_fields(provenance_of(o)), line);
+  report::set_fields(identity_fields(o), line);
+  line["invalid"] = o.is_invalid;
   line.erase("started_utc");  // the same as "time"
   for (const finding& f : o.found.metrics) {
     line["baseline_values"][f.of.name] = f.baseline;
     line["candidate_values"][f.of.name] = f.candidate;
-    line["worsening"][f.of.name] = f.shown.effect;
+    if (f.is_change_known) line["worsening"][f.of.name] = f.shown.effect;
   }
   return line.dump(-1, ' ', false, ordered_json::error_handler_t::replace) + "\n";
 }
@@ -76,7 +91,8 @@ std::vector<history_record> parse_history(std::string_view text) {
         {text_member(line, "time"), text_member(line, "commit"), text_member(line, "job"),
          text_member(line, "candidate"), text_member(line, "verdict"),
          metric_values(member_or_null(line, "baseline_values")),
-         metric_values(line.at("candidate_values")), report::provenance_of_fields(line)});
+         metric_values(line.at("candidate_values")), report::provenance_of_fields(line),
+         changes_in(member_or_null(line, "worsening")), member_or_null(line, "invalid") == true});
     records.back().origin.started_utc = records.back().time;
   }
   return records;

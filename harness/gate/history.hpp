@@ -20,6 +20,9 @@ struct history_record {
   std::map<std::string, double> baseline_values;
   std::map<std::string, double> candidate_values;
   report::provenance origin{};  // older records have only the time
+  // By metric, the relative change from baseline to candidate within the pairs, if it is known.
+  std::map<std::string, double> paired_changes{};
+  bool is_invalid = false;
 };
 
 // Ends with a line break.

@@ -91,6 +91,18 @@ TEST(gate_trend, has_its_provenance_in_every_format) {
   report::expect_lines_fit(report::render(trend, "text", {80}), 80);
 }
 
+TEST(gate_trend, shows_paired_changes_and_none_for_what_was_not_measured) {
+  outcome last = session_with("b", {{"throughput", 100}});
+  last.found.metrics[0].shown.effect = 1;
+  const report::output trend = output_of(
+      parse_history(history_line(session_with("a", {{"acquire_p99", 7}})) + history_line(last)));
+  const std::string text = report::render(trend, "text", {100});
+  EXPECT_THAT(text, AllOf(testing::ContainsRegex("acquire_p99 +7 ns +not measured +- [^%\n]*\n"),
+                          testing::ContainsRegex("throughput +100/s +100/s +- [^%\n]*-50.0 %"),
+                          HasSubstr("100/s (-50.0 %)")));
+  EXPECT_THAT(report::render(trend, "html"), HasSubstr("throughput, paired"));
+}
+
 TEST(gate_trend, follows_a_lock_across_ports_and_escapes_its_text) {
   outcome slower = session_with("<b>\033[2J", {{"acquire_p50", 2e6}});
   slower.candidate = "exec/lock on redis://127.0.0.1:7000";

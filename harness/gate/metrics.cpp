@@ -9,8 +9,9 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/redaction.hpp"
+#include "harness/gate/counts.hpp"
 #include "harness/report/caveats.hpp"
-#include "harness/report/figures.hpp"
+#include "harness/report/formats.hpp"
 #include "harness/report/text.hpp"
 #include "harness/stats/confidence.hpp"
 
@@ -26,10 +27,17 @@ optional_number number(const json& n) {
   return n.is_number() ? optional_number(n.get<double>()) : std::nullopt;
 }
 
-const report::figure& figure_of(std::string_view metric) {
-  const auto all = report::figures();
-  return *std::ranges::find_if(all, [&](const auto& f) { return f.gate.name == metric; });
-}
+constexpr std::string_view server_count_name = "server_commands_per_acquire";
+
+struct pooled_metric {
+  std::string_view name;
+  std::string_view typical;
+  summary_kind summary;
+};
+
+constexpr std::array pooled_metrics{
+    pooled_metric{"pooled_p99", "acquire_p99", summary_kind::pooled_tail},
+    pooled_metric{"total_throughput", "throughput", summary_kind::total}};
 
 // Stand-ins for zero, so that a ratio exists: half an event, or one nanosecond.
 double least_of(const report::figure& f, const json& content) {
@@ -54,29 +62,48 @@ optional_number read(std::string_view metric, const report::recorded_run& run,
   return std::isfinite(least) ? optional_number(std::max(least, *r.value)) : std::nullopt;
 }
 
-bool is_slow_pipe_tail(const json& reason) {
-  return reason.at("id") == "long_pipe" && reason.at("values").at(1) == "p99";
+bool is_slow_pipe(const json& reason) {
+  return reason.at("id") == "long_pipe";
+}
+
+bool is_noise_reason(const json& reason) {
+  return is_slow_pipe(reason) ||
+         (reason.at("id").is_string() && report::is_host_noise(reason.at("id")));
 }
 
 json reasons_with_ids(const report::recorded_run& run) {
   return run.content.at("verdict").value("messages", json::array());
 }
 
-value_doubt doubt_of(const metric& m, const report::recorded_run& run, bool is_paired) {
+// The IPC overhead that a run subtracts may be time in which the client did not read its request.
+// If it is high, the gate adds it back, so that such a client cannot look fast.
+double doubtful_overhead_ns(const report::figure& f, const report::recorded_run& run) {
+  const auto reaches_figure = [&f](const json& reason) {
+    return is_slow_pipe(reason) && (f.q > 0.5 || reason.at("values").at(1) == "p50");
+  };
+  if (f.q == 0 || std::ranges::none_of(reasons_with_ids(run), reaches_figure)) return 0;
+  const json& pipe = run.content.at("durations").at("pipe");
+  const json& at_quantile = pipe.at(f.q > 0.5 ? "p99_ns" : "p50_ns");
+  return number(at_quantile.is_null() ? pipe.at("max_ns") : at_quantile).value_or(0);
+}
+
+double clients_of(const json& run) {
+  return run.at("instances").get<double>() * run.at("clients_per_instance").get<double>();
+}
+
+value_doubt doubt_of(const metric& m, const report::recorded_run& run, pairing how) {
   value_doubt d;
   if (m.exact) return d;
   const report::figure& f = figure_of(m.name);
   // The random order of a pair exposes both sides to the same host noise.
-  if (is_bound(run) && !(is_paired && has_only_noise(run))) {
+  const bool is_noise = how == pairing::paired && has_only_noise(run);
+  if (is_bound(run) && !is_noise && how != pairing::paired_executables) {
     d.may_be_better = report::affected_metrics_of(run.content).includes(f);
   }
   if (d.may_be_better)
     d.why = fmt::format("was limited by the load generator ({})", reasons_of(run));
   const report::reading r = report::read_figure(f, run.content);
-  // The overhead that was subtracted may have been time spent in the client.
-  d.may_be_worse = f.q > 0.5 && std::ranges::any_of(reasons_with_ids(run), is_slow_pipe_tail);
-  if (d.may_be_worse) d.why = fmt::format("is only an estimate ({})", reasons_of(run));
-  d.may_be_worse = d.may_be_worse || r.censored;
+  d.may_be_worse = r.censored;
   if (r.censored) {
     d.why = fmt::format("has only a lower bound ({}), because too many attempts timed out",
                         report::cell_text(f, r));
@@ -106,9 +133,26 @@ std::vector<metric> known_metrics(bool counts_are_exact) {
     all.push_back({.name = std::string(f->gate.name),
                    .higher_is_better = f->is == report::better::more,
                    .tolerated = exact ? tolerated_of_counts : f->gate.tolerated,
-                   .exact = exact});
+                   .exact = exact,
+                   .is_counted_by_server = f->gate.name == server_count_name});
+  }
+  for (const pooled_metric& pooled : pooled_metrics) {
+    metric m = *std::ranges::find(all, pooled.typical, &metric::name);
+    m.name = pooled.name;
+    m.summary = pooled.summary;
+    all.push_back(std::move(m));
   }
   return all;
+}
+
+std::string_view typical_name(std::string_view metric) {
+  const auto* const pooled = std::ranges::find(pooled_metrics, metric, &pooled_metric::name);
+  return pooled == pooled_metrics.end() ? metric : pooled->typical;
+}
+
+const report::figure& figure_of(std::string_view metric) {
+  return *std::ranges::find(report::figures(), typical_name(metric),
+                            [](const report::figure& f) { return f.gate.name; });
 }
 
 std::string known_metric_names() {
@@ -142,8 +186,12 @@ std::vector<metric> measured_by(const std::vector<metric>& wanted, bool by_name,
 }
 
 block block_of(const std::vector<metric>& metrics, const report::recorded_run& run,
-               std::string_view who, bool is_paired) {
+               std::string_view who, pairing how) {
   block b;
+  const json& about = run.content.at("run");
+  b.process = about.at("id");
+  b.seconds = std::max(1e-9, about.at("window_s").get<double>());
+  b.grants = number(report::look(run.content, {"cost_per_acquire", "grants"})).value_or(0);
   for (const metric& m : metrics) {
     const auto found = value_of(m.name, run, who);
     if (!found) {
@@ -151,8 +199,10 @@ block block_of(const std::vector<metric>& metrics, const report::recorded_run& r
           "cannot compare {}, because {} did not report it in run {}; omit this metric (--metrics)",
           m.name, who, run.name);
     }
-    b.values.push_back(*found);
-    b.doubts.push_back(doubt_of(m, run, is_paired));
+    b.values.push_back(m.exact && m.is_counted_by_server
+                           ? without_overhead(*found, b.grants, clients_of(about))
+                           : *found + doubtful_overhead_ns(figure_of(m.name), run));
+    b.doubts.push_back(doubt_of(m, run, how));
   }
   const json& floor = run.content.at("harness").at("floor");
   if (!floor.is_null()) b.control = number(floor.at("cycles_per_s"));
@@ -163,15 +213,27 @@ block block_of(const std::vector<metric>& metrics, const report::recorded_run& r
 std::string reasons_of(const report::recorded_run& run) {
   const json& all = run.content.at("verdict").at("reasons");
   const auto text = [](const json& reason) { return reason.get<std::string>(); };
+  const json& why = report::look(run.content, {"run", "why"});
+  if (all.empty() && why.is_string()) return why;
   return all.empty() ? "no reason given" : joined(all, text, "; ");
 }
 
 bool has_only_noise(const report::recorded_run& run) {
   const json reasons = reasons_with_ids(run);
-  return !reasons.empty() && std::ranges::all_of(reasons, [](const json& reason) {
-    return is_slow_pipe_tail(reason) ||
-           (reason.at("id").is_string() && report::is_host_noise(reason.at("id")));
-  });
+  return !reasons.empty() && std::ranges::all_of(reasons, is_noise_reason);
+}
+
+bool has_slow_pipe(const report::recorded_run& run) {
+  return std::ranges::any_of(reasons_with_ids(run), is_slow_pipe);
+}
+
+bool was_only_stalled(const report::recorded_run& run) {
+  const json reasons = reasons_with_ids(run);
+  const auto is_stall = [](const json& reason) {
+    return is_noise_reason(reason) || reason.at("id") == "too_few_begun";
+  };
+  return run.content.at("run").at("complete") == true && !reasons.empty() &&
+         std::ranges::all_of(reasons, is_stall);
 }
 
 bool is_bound(const report::recorded_run& run) {

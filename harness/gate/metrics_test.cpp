@@ -63,8 +63,8 @@ TEST(gate_metrics, need_enough_attempts) {
 TEST(gate_metrics, doubt_what_is_only_a_bound) {
   auto run = sample();
   const auto all = known_metrics(true);
-  const auto doubts = [&](bool is_paired = true) {
-    return block_of(all, run, "x", is_paired).doubts;
+  const auto doubts = [&](pairing paired = pairing::paired) {
+    return block_of(all, run, "x", paired).doubts;
   };
   const auto is_measured = testing::Field(&value_doubt::why, IsEmpty());
   const auto p99 = [&](const nlohmann::ordered_json& value) {
@@ -84,18 +84,25 @@ TEST(gate_metrics, doubt_what_is_only_a_bound) {
   EXPECT_EQ(doubts()[0].why, "was limited by the load generator (busy_worker)");
   EXPECT_TRUE(doubts()[0].may_be_better);
   EXPECT_THAT(doubts()[5], is_measured);  // an exact count
+  EXPECT_THAT(doubts(pairing::paired_executables), Each(is_measured));
 
   limited_by("hiccups");
   EXPECT_THAT(doubts(), Each(is_measured));
-  EXPECT_THAT(doubts(false)[0], is_measured);
-  EXPECT_THAT(doubts(false)[1], Not(is_measured));
+  EXPECT_THAT(doubts(pairing::stored)[0], is_measured);
+  EXPECT_THAT(doubts(pairing::stored)[1], Not(is_measured));
 
   run.content["verdict"]["messages"].push_back({{"id", "long_pipe"}, {"values", {"2", "p99"}}});
   EXPECT_TRUE(has_only_noise(run));
-  EXPECT_THAT(doubts()[0], is_measured);
-  EXPECT_TRUE(doubts()[1].may_be_worse);
+  run.content["durations"]["pipe"]["p50_ns"] = 1'000'000;
+  run.content["durations"]["pipe"]["p99_ns"] = 3'000'000;
+  EXPECT_THAT(doubts(), Each(is_measured));
+  EXPECT_EQ(block_of(all, run, "x").values[0], value_of("acquire_p50", run, "x"));
+  EXPECT_EQ(block_of(all, run, "x").values[1], 5'000'000);
   run.content["verdict"]["messages"].back()["values"][1] = "p50";
-  EXPECT_FALSE(has_only_noise(run));
+  EXPECT_GT(block_of(all, run, "x").values[0], value_of("acquire_p50", run, "x"));
+  EXPECT_TRUE(was_only_stalled(run));
+  run.content["verdict"]["messages"].push_back({{"id", "lost_host"}, {"values", {"a"}}});
+  EXPECT_FALSE(was_only_stalled(run));
 
   p99("> 1000000000");
   EXPECT_EQ(value_of("acquire_p99", run, "x"), 1e9);

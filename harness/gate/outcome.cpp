@@ -20,14 +20,14 @@ using report::tone;
 
 // The change of the figure itself, not of its worsening: "+12.3 %".
 std::string change_text(const metric& m, double worsening) {
-  const double change = m.higher_is_better ? 1 / (1 + worsening) - 1 : worsening;
-  return fmt::format("{:+.1f} %", 100 * change);
+  return fmt::format("{:+.1f} %", 100 * change_of(m, worsening));
 }
 
 // "n/a (1 pair)", "n/a (1 stored run)": of what there is too little.
 std::string too_few(const conclusion& c) {
   const bool of_stored = c.stored > 0 && c.stored < c.pairs;
   const std::size_t n = of_stored ? c.stored : c.pairs;
+  if (n >= first_rounds * most_pairs_in_round) return "n/a";
   const auto* const what = of_stored ? "stored run" : c.stored > 0 ? "run" : "pair";
   return fmt::format("n/a ({} {}{})", n, what, n == 1 ? "" : "s");
 }
@@ -45,6 +45,7 @@ std::string range_text(const metric& m, const assessment& a) {
 
 std::string bounds_text(const finding& f, const conclusion& c) {
   if (f.of.exact) return "exact";
+  if (!f.is_change_known) return "n/a";
   if (has_bounds(f.shown)) return range_text(f.of, f.shown);
   if (f.shown.least > -1) return change_text(f.of, f.shown.least) + " or worse";
   if (std::isfinite(f.shown.most)) return change_text(f.of, f.shown.most) + " or better";
@@ -52,8 +53,47 @@ std::string bounds_text(const finding& f, const conclusion& c) {
 }
 
 std::string blind_spot_text(const finding& f, const conclusion& c) {
+  if (f.missed) return f.how == decision::pass ? "see above" : "n/a";
   if (!std::isfinite(f.shown.blind_spot)) return f.shown.least > -1 ? "n/a" : too_few(c);
-  return fmt::format("{:.1f} %", 100 * f.shown.blind_spot);
+  return fmt::format("{:.1f} %", 100 * std::abs(change_of(f.of, f.shown.blind_spot)));
+}
+
+// The medians of the two sides need not come from the same pair. Empty if their ratio matches the
+// change in every row.
+std::string medians_text(const conclusion& c) {
+  std::vector<std::string> ratios;
+  for (const finding& f : c.metrics) {
+    const double of_medians = f.candidate / f.baseline - 1;
+    if (f.is_change_known && std::abs(of_medians - change_of(f.of, f.shown.effect)) > 0.005) {
+      ratios.push_back(fmt::format("{} {:+.1f} %", f.of.name, 100 * of_medians));
+    }
+  }
+  if (ratios.empty()) return "";
+  return fmt::format(
+      "The baseline and candidate columns are medians of all blocks. The change compares the "
+      "blocks "
+      "{}, so it can differ from the ratio of those medians ({}).",
+      c.stored > 0 ? "with each stored run" : "within each pair to cancel drift", joined(ratios));
+}
+
+// Both sides in one text, if they differ.
+std::string of_both(const outcome& o, std::string side_identity::*member) {
+  const std::string from = o.baseline_identity.value_or(side_identity{}).*member;
+  const std::string to = o.candidate_identity.value_or(side_identity{}).*member;
+  if (from == to) return to.empty() ? "" : to + " (both sides)";
+  return fmt::format("{} (baseline), {} (candidate)", from.empty() ? "unknown" : from,
+                     to.empty() ? "unknown" : to);
+}
+
+std::vector<std::string> origin_lines(const outcome& o) {
+  report::provenance p = provenance_of(o);
+  if (!o.baseline_identity || !o.candidate_identity) return report::provenance_lines(p);
+  p.server_version = of_both(o, &side_identity::server_version);
+  p.client_version = of_both(o, &side_identity::client_version);
+  std::vector<std::string> lines = report::provenance_lines(p);
+  lines.push_back("baseline fingerprint: " + identity_text(*o.baseline_identity));
+  lines.push_back("candidate fingerprint: " + identity_text(*o.candidate_identity));
+  return lines;
 }
 
 tone tone_of(decision d) {
@@ -69,7 +109,9 @@ std::string pairs_text(const outcome& o) {
   const std::string measured = c.stored > 0 ? fmt::format("{} against {}", counted(c.pairs, "run"),
                                                           counted(c.stored, "stored run"))
                                             : counted(c.pairs, "pair");
-  return fmt::format("{} in {:.0f} s, seed {}", measured, o.took_s, o.seed);
+  const std::string rounds =
+      c.rounds > 0 && c.rounds != c.pairs ? fmt::format(" ({})", counted(c.rounds, "round")) : "";
+  return fmt::format("{}{} in {:.0f} s, seed {}", measured, rounds, o.took_s, o.seed);
 }
 
 std::string control_text(const outcome& o) {
@@ -94,7 +136,7 @@ report::sheet_table findings_table(const conclusion& c) {
     table.rows.push_back({{f.of.name},
                           {value_text(f.of.name, f.baseline)},
                           {value_text(f.of.name, f.candidate)},
-                          {change_text(f.of, f.shown.effect)},
+                          {f.is_change_known ? change_text(f.of, f.shown.effect) : "n/a"},
                           {bounds_text(f, c)},
                           {blind_spot_text(f, c)},
                           {verdict, tone_of(f.how), f.how == decision::pass ? "" : verdict}});
@@ -103,7 +145,8 @@ report::sheet_table findings_table(const conclusion& c) {
 }
 
 void add_verdict(const outcome& o, report::sheet& to) {
-  const std::string headline = fmt::format("gate {}: {}", o.job, verdict_of(o));
+  const std::string headline =
+      fmt::format("gate {}: {}", o.job, o.is_invalid ? "INVALID" : verdict_of(o));
   to.verdict = o.only_warns ? tone::doubtful : tone_of(o.found.how);
   const char* const sign = to.verdict == tone::good  ? "✅"
                            : to.verdict == tone::bad ? "❌"
@@ -120,6 +163,9 @@ void add_verdict(const outcome& o, report::sheet& to) {
   }
   const text_role of_notes =
       to.made_for == report::medium::terminal ? text_role::paragraph : text_role::item;
+  if (const std::string missed = missed_text(o); !missed.empty()) {
+    to.conclusion.add({missed, of_notes, tone::plain, 2});
+  }
   for (const std::string& note : o.found.notes) {
     to.conclusion.add({"note: " + note, of_notes, tone::plain, 2});
   }
@@ -132,8 +178,13 @@ void fill_outcome(const outcome& o, report::sheet& to) {
   if (is_terminal) {
     to.method.push_back(pairs_text(o) + "; in-memory control lock " + control_text(o));
   }
-  to.add_method(report::provenance_lines(provenance_of(o)));
-  if (!o.found.metrics.empty()) to.add_section().add_table(findings_table(o.found));
+  to.add_method(origin_lines(o));
+  if (!o.found.metrics.empty()) {
+    report::sheet_section& section = to.add_section();
+    section.add_table(findings_table(o.found));
+    const std::string medians = medians_text(o.found);
+    if (!medians.empty()) section.add({medians, text_role::note});
+  }
   if (is_terminal) return;
   report::sheet_section& how =
       to.add_section("How this was measured", to.made_for == report::medium::markdown);
@@ -141,7 +192,8 @@ void fill_outcome(const outcome& o, report::sheet& to) {
                        control_text(o))});
   how.add(
       {"The change column compares the candidate with the baseline, using the Hodges-Lehmann "
-       "estimate over all pairs. A regression of the size in the detectable column would pass "
+       "estimate over all rounds of pairs. Pooled and total metrics combine all blocks of a side. "
+       "A regression of the size in the detectable column would pass "
        "the gate at most 5 % of the time."});
 }
 
@@ -154,6 +206,10 @@ report::test_case case_for(const outcome& o, const std::string& name, decision h
   c.properties = {
       {"baseline", o.baseline}, {"candidate", o.candidate}, {"seed", fmt::format("{}", o.seed)}};
   report::add_provenance(provenance_of(o), c);
+  for (const auto& [field, value] : identity_fields(o)) {
+    if (value.is_null()) continue;
+    c.properties.emplace_back(field, value.is_string() ? value.get<std::string>() : value.dump());
+  }
   if (how == decision::pass) return c;
   const bool fails = how == decision::regression && !o.only_warns;
   c.how = fails ? outcome_of_case::failed : outcome_of_case::skipped;
@@ -172,6 +228,35 @@ int exit_status(const outcome& o) {
 std::string verdict_of(const outcome& o) {
   if (o.only_warns && o.found.how == decision::regression) return "WARNING";
   return std::string(name_of(o.found.how));
+}
+
+std::string missed_text(const outcome& o) {
+  if (o.found.how != decision::pass || o.found.rounds == 0) return "";
+  const auto share = [](double part) { return fmt::format("{:.0f} %", std::ceil(100 * part)); };
+  std::vector<std::string> cases;
+  double of_processes = 0;
+  bool has_tail = false;
+  for (const finding& f : o.found.metrics) {
+    if (!f.missed) continue;
+    const bool is_tail = f.of.summary == summary_kind::pooled_tail;
+    has_tail = has_tail || is_tail;
+    of_processes = std::max(of_processes, f.missed->share_of_processes);
+    cases.push_back(fmt::format("{} by {:.1f} in fewer than {} of the blocks",
+                                is_tail ? "multiplies p99" : "divides throughput", f.missed->factor,
+                                share(f.missed->share_of_blocks)));
+  }
+  if (cases.empty()) {
+    return std::ranges::all_of(o.found.metrics, [](const finding& f) { return f.of.exact; })
+               ? "Only counts were compared, so any slowdown could have been missed."
+               : "Only the typical pair was compared, so a slowdown in fewer than half of the "
+                 "blocks could have been missed.";
+  }
+  return fmt::format(
+      "A slowdown could have been missed if it {}, or affects fewer than {} of the process starts. "
+      "{}",
+      joined(cases, {}, ", or "), share(of_processes),
+      has_tail ? "A p99 does not show delays in fewer than 1 % of the attempts."
+               : "No p99 was compared, so delays in fewer than half of the attempts may not show.");
 }
 
 report::provenance provenance_of(const outcome& o) {
@@ -193,6 +278,10 @@ report::output output_of(const outcome& o) {
     result.cases.push_back(case_for(o, f.of.name, f.how, f.why));
   }
   report::test_case whole = case_for(o, "session", o.found.how, joined(o.found.reasons, {}, "; "));
+  if (o.is_invalid) {
+    whole.how = report::test_case::outcome::error;
+    whole.type = "invalid";
+  }
   whole.seconds = o.took_s;
   whole.report = report::render(result, "text");
   result.cases.push_back(std::move(whole));

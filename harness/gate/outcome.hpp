@@ -3,15 +3,18 @@
 
 #include <cstdint>
 #include <nlohmann/json.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "harness/gate/identity.hpp"
 #include "harness/gate/session.hpp"
 #include "harness/report/junit.hpp"
 #include "harness/report/output.hpp"
 #include "harness/report/provenance.hpp"
+#include "harness/report/record.hpp"
 
 namespace lockmark::gate {
 
@@ -30,6 +33,14 @@ struct outcome {
   nlohmann::ordered_json provenance;
   std::string stored;  // the run of a stored baseline and its source; else empty
   conclusion found;
+
+  // Results from before format 1.4 have neither.
+  std::optional<side_identity> baseline_identity;
+  std::optional<side_identity> candidate_identity;
+  bool is_identical = false;  // the same code, job and target on both sides
+
+  // The requested experiment did not take place on one side. Programs see INCONCLUSIVE.
+  bool is_invalid = false;
 
   // The stored baseline is from another machine: regressions warn and do not fail.
   bool only_warns = false;
@@ -51,6 +62,12 @@ report::output output_of(const outcome& o);
 
 // Reads a gate.json of any 1.x version. Throws usage_error, which names `file`.
 outcome read_outcome(std::string_view json_text, const std::string& file);
+
+// For a PASS, a sentence on the slowdowns that it could have missed. Otherwise empty.
+std::string missed_text(const outcome& o);
+
+// The fingerprints and versions of both sides, as flat fields.
+report::record identity_fields(const outcome& o);
 
 // With schema_version; includes figures that the text leaves out.
 nlohmann::ordered_json outcome_json(const outcome& o);

@@ -23,6 +23,16 @@ json assessment_json(const assessment& a) {
           {"smallest_detectable", a.blind_spot}};
 }
 
+json identity_json(const std::optional<side_identity>& side) {
+  if (!side) return {};
+  return {{"client_fingerprint", report::text_or_null(side->client_fingerprint)},
+          {"binary_fingerprint", report::text_or_null(side->binary_fingerprint)},
+          {"partial", side->is_partial},
+          {"lockmark_version", report::text_or_null(side->lockmark_version)},
+          {"server_version", report::text_or_null(side->server_version)},
+          {"client_version", report::text_or_null(side->client_version)}};
+}
+
 json metric_json(const finding& f) {
   json j;
   j["name"] = f.of.name;
@@ -36,6 +46,11 @@ json metric_json(const finding& f) {
   j["pairs"] = f.pairs;
   j["suspicious"] = f.suspicious;
   j["assessment"] = assessment_json(f.shown);
+  j["change_known"] = f.is_change_known;
+  j["could_miss"] = f.missed ? json{{"factor", f.missed->factor},
+                                    {"share_of_blocks", f.missed->share_of_blocks},
+                                    {"share_of_processes", f.missed->share_of_processes}}
+                             : json();
   return j;
 }
 
@@ -54,6 +69,10 @@ report::record metric_record(const outcome& o, const json& found) {
     fields.emplace_back(name, std::isfinite(report::real_of(value)) ? value : json());
   }
   report::append_fields(report::provenance_fields(provenance_of(o)), fields);
+  report::append_fields(identity_fields(o), fields);
+  fields.emplace_back("invalid", o.is_invalid);
+  fields.emplace_back("could_miss_share_of_blocks",
+                      report::look(found, {"could_miss", "share_of_blocks"}));
   return fields;
 }
 
@@ -83,12 +102,21 @@ decision decision_in(const json& verdict, const std::string& file) {
   report::refuse_result(file, "unknown verdict " + name);
 }
 
+std::optional<side_identity> identity_in(const json& j) {
+  if (j.is_null()) return std::nullopt;
+  return side_identity{
+      optional_text(j.at("client_fingerprint")), optional_text(j.at("binary_fingerprint")),
+      optional_text(j.at("lockmark_version")),   optional_text(j.at("server_version")),
+      optional_text(j.at("client_version")),     j.at("partial")};
+}
+
 finding finding_in(const json& j, const std::string& file) {
   finding f;
   f.of = {j.at("name"), j.at("higher_is_better"), j.at("tolerated"), j.at("exact")};
-  if (std::ranges::count(known_metrics(true), f.of.name, &metric::name) == 0) {
-    report::refuse_result(file, "unknown metric " + f.of.name);
-  }
+  const std::vector<metric> known = known_metrics(true);
+  const auto same = std::ranges::find(known, f.of.name, &metric::name);
+  if (same == known.end()) report::refuse_result(file, "unknown metric " + f.of.name);
+  f.of.summary = same->summary;
   f.how = decision_in(j.at("verdict"), file);
   f.why = optional_text(j.at("why"));
   f.baseline = j.at("baseline");
@@ -96,6 +124,10 @@ finding finding_in(const json& j, const std::string& file) {
   f.pairs = report::whole_count(j.at("pairs"));
   f.suspicious = j.at("suspicious");
   f.shown = assessment_in(j.at("assessment"));
+  f.is_change_known = report::look(j, {"change_known"}) != false;
+  if (const json& missed = report::look(j, {"could_miss"}); !missed.is_null()) {
+    f.missed = {missed.at("factor"), missed.at("share_of_blocks"), missed.at("share_of_processes")};
+  }
   return f;
 }
 
@@ -123,6 +155,11 @@ outcome outcome_in(const json& j, const std::string& file) {
   c.violations = report::whole_count(j.at("violations"));
   c.pairs = report::whole_count(j.at("pairs"));
   c.stored = report::count_of(report::look(j, {"stored_runs"}));
+  c.rounds = report::count_of(report::look(j, {"rounds"}));
+  o.baseline_identity = identity_in(report::look(j, {"sides", "baseline"}));
+  o.candidate_identity = identity_in(report::look(j, {"sides", "candidate"}));
+  o.is_identical = report::is_true(report::look(j, {"identical"}));
+  o.is_invalid = report::is_true(report::look(j, {"invalid"}));
   // The verdict WARNING also stands for a regression that only warns.
   const bool hides_regression =
       c.how == decision::warning &&
@@ -134,6 +171,18 @@ outcome outcome_in(const json& j, const std::string& file) {
 
 }  // namespace
 
+report::record identity_fields(const outcome& o) {
+  const json from = identity_json(o.baseline_identity), to = identity_json(o.candidate_identity);
+  return {{"baseline_client_fingerprint", report::look(from, {"client_fingerprint"})},
+          {"candidate_client_fingerprint", report::look(to, {"client_fingerprint"})},
+          {"baseline_binary_fingerprint", report::look(from, {"binary_fingerprint"})},
+          {"candidate_binary_fingerprint", report::look(to, {"binary_fingerprint"})},
+          {"baseline_fingerprint_partial", report::look(from, {"partial"})},
+          {"candidate_fingerprint_partial", report::look(to, {"partial"})},
+          {"identical", to.is_null() ? json() : json(o.is_identical)},
+          {"baseline_server_version", report::look(from, {"server_version"})}};
+}
+
 json outcome_json(const outcome& o) {
   json metrics = json::array();
   for (const finding& f : o.found.metrics) metrics.push_back(metric_json(f));
@@ -143,7 +192,7 @@ json outcome_json(const outcome& o) {
         {{"baseline", baseline.empty() ? json() : json(baseline)}, {"candidate", candidate}});
   }
   json j;
-  j["schema_version"] = "1.3";
+  j["schema_version"] = "1.4";
   j["verdict"] = verdict_of(o);
   j["exit_status"] = exit_status(o);
   j["reasons"] = o.found.reasons;
@@ -165,6 +214,12 @@ json outcome_json(const outcome& o) {
   j["runs"] = std::move(runs);
   j["provenance"] = o.provenance;
   j["only_warns"] = o.only_warns;
+  j["invalid"] = o.is_invalid;
+  j["rounds"] = o.found.rounds;
+  j["could_miss"] = report::text_or_null(missed_text(o));
+  j["sides"] = {{"baseline", identity_json(o.baseline_identity)},
+                {"candidate", identity_json(o.candidate_identity)}};
+  j["identical"] = o.is_identical;
   report::set_fields(report::provenance_fields(provenance_of(o)), j);
   j["started_utc"] = o.started_utc;  // never null
   return j;

@@ -29,15 +29,16 @@ std::vector<report::test_case> outcome_cases(const outcome& o) {
   return output_of(o).cases;
 }
 
-// A session of ten pairs without a difference, or with a third command per acquire.
+// A session of 15 pairs without a difference, or with a third command per acquire.
 outcome made(double commands = 2) {
   const auto metrics = known_metrics(true);
   session s(metrics);
   while (s.wants_more()) {
     pair p;
     const double wobble = s.pairs() % 2 == 0 ? 1.01 : 0.99;
-    p.baseline.values = {62'000, 110'000, 15'000, 1, 51'000, 2, 2};
-    p.candidate.values = {62'000 * wobble, 110'000, 15'000, 1, 51'000, commands, 2};
+    p.baseline.values = {62'000, 110'000, 15'000, 1, 51'000, 2, 2, 5, 110'000, 15'000};
+    p.candidate.values = {62'000 * wobble, 110'000, 15'000, 1,       51'000,
+                          commands,        2,       5,      110'000, 15'000};
     p.baseline.control = p.candidate.control = 1e6;
     s.add(p);
   }
@@ -51,6 +52,8 @@ outcome made(double commands = 2) {
   o.order = "bc";
   o.provenance = {{"git_revision", "abc123"}, {"host", {{"name", "ci, 1"}}}};
   o.found = s.conclude();
+  o.baseline_identity = {"c11e0701d", "b1a2", "0.1.0", "Redis 6.2.1"};
+  o.candidate_identity = {"c11e07e2", "b1a2", "0.1.0", "Redis 7.0.15"};
   return o;
 }
 
@@ -86,7 +89,7 @@ TEST(gate_outcome, that_warns_is_no_failure) {
   o.found.stored = 3;
   EXPECT_EQ(exit_status(o), 0);
   EXPECT_THAT(outcome_text(o), AllOf(StartsWith("gate contended: WARNING\n"),
-                                     HasSubstr("10 runs against 3 stored runs in 75 s")));
+                                     HasSubstr("15 runs against 3 stored runs in 75 s")));
   o.found.stored = 1;
   o.found.metrics[0].shown = {};
   EXPECT_THAT(outcome_text(o), HasSubstr("n/a (1 stored run)"));
@@ -128,11 +131,45 @@ TEST(gate_output, is_the_same_after_it_was_saved) {
   for (outcome& o : all) {
     o.started_utc = "2026-11-21T10:00:00Z";
     o.provenance = report::sample_origin().at("provenance");
+    const report::provenance origin = provenance_of(o);
+    if (o.candidate_identity) {
+      o.candidate_identity->server_version = origin.server_version;
+      o.candidate_identity->client_version = origin.client_version;
+    }
     outcome read = read_outcome(report::render(output_of(o), "json"), "gate.json");
     read.saved_json.clear();
     report::expect_same_formats(output_of(o), output_of(read));
     report::expect_in_every_format(output_of(read), report::sample_origin_texts());
   }
+}
+
+TEST(gate_output, has_both_fingerprints_and_servers_in_every_format) {
+  report::expect_in_every_format(output_of(made()), {"c11e0701d", "c11e07e2", "b1a2", "6.2.1"});
+}
+
+TEST(gate_output, states_what_a_pass_could_have_missed) {
+  EXPECT_THAT(outcome_text(made()),
+              HasSubstr("multiplies p99 by 3.0 in fewer than 22 % of the blocks"));
+  EXPECT_EQ(missed_text(made(3)), "");
+}
+
+TEST(gate_output, explains_a_change_that_differs_from_the_ratio_of_the_medians) {
+  outcome o = made();
+  finding& throughput = o.found.metrics[2];
+  throughput.baseline = 341;
+  throughput.candidate = 349;
+  throughput.shown.effect = 0.048;
+  EXPECT_THAT(outcome_text(o), AllOf(HasSubstr("-4.6 %"), HasSubstr("throughput +2.3 %")));
+}
+
+TEST(gate_output, of_an_incomplete_side_is_invalid) {
+  outcome o = made();
+  o.found.how = decision::inconclusive;
+  o.is_invalid = true;
+  EXPECT_THAT(outcome_text(o), StartsWith("gate contended: INVALID\n"));
+  EXPECT_EQ(exit_status(o), 3);
+  EXPECT_EQ(outcome_cases(o).back().how, how::error);
+  EXPECT_EQ(outcome_json(o).at("verdict"), "INCONCLUSIVE");
 }
 
 TEST(gate_output, reads_the_files_of_every_release) {

@@ -1,63 +1,68 @@
 #include "harness/gate/session.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
-#include "harness/base/lists.hpp"
+#include "harness/gate/counts.hpp"
 #include "harness/stats/random.hpp"
 
 namespace lockmark::gate {
 namespace {
 
-// A metric is given up if it could not be compared in most pairs, once there are this many.
-constexpr std::size_t pairs_before_giving_up = 5;
+// A metric is given up if it could not be compared in most pairs, once there are this many rounds.
+constexpr std::size_t rounds_before_giving_up = 5;
+constexpr std::size_t pairs_for_server_count = 3;
+constexpr double tolerated_of_varying_count = 0.05;
+// A restart takes about this long, so it pays to keep the processes for shorter blocks.
+constexpr double round_seconds = 1.5;
 
-value_doubt doubt_in(const block& b, std::size_t metric) {
-  return metric < b.doubts.size() ? b.doubts[metric] : value_doubt{};
-}
+// An amount of evidence: a number of pairs, or fewer pairs that took some time to measure.
+struct milestone {
+  std::size_t pairs;
+  std::size_t fewer_pairs;
+  double seconds;
 
-double median(std::vector<double> values) {
-  if (values.empty()) return 0;
-  std::ranges::sort(values);
-  const std::size_t half = values.size() / 2;
-  return values.size() % 2 == 1 ? values[half] : (values[half - 1] + values[half]) / 2;
-}
-
-std::string percent(double share) {
-  return fmt::format("{:.1f} %", 100 * share);
-}
-
-std::vector<double> values_of(const std::vector<block>& blocks, std::size_t metric) {
-  std::vector<double> all;
-  for (const block& b : blocks) all.push_back(b.values[metric]);
-  return all;
-}
-
-// The controls of both sides; of pairs, where both runs have one.
-std::pair<std::vector<double>, std::vector<double>> controls_of(
-    const std::vector<block>& baselines, const std::vector<block>& candidates, bool in_pairs) {
-  std::vector<double> from, to;
-  for (std::size_t i = 0; i < baselines.size(); ++i) {
-    const bool both = !in_pairs || candidates[i].control;
-    if (baselines[i].control && both) from.push_back(*baselines[i].control);
+  bool is_reached(std::size_t pairs_taken, double seconds_taken) const {
+    return pairs_taken >= pairs || (pairs_taken >= fewer_pairs && seconds_taken >= seconds);
   }
-  for (std::size_t i = 0; i < candidates.size(); ++i) {
-    const bool both = !in_pairs || baselines[i].control;
-    if (candidates[i].control && both) to.push_back(*candidates[i].control);
-  }
-  return {from, to};
+};
+
+// 30 pairs rarely miss a slowdown in a tenth of the blocks, and 15 pairs one in a fifth.
+constexpr milestone enough_for_pooled{30, 15, 30};
+constexpr milestone enough_for_noise{80, 48, 25};
+constexpr double most_seconds = 60;
+// More blocks gain little, because the stored side does not grow.
+constexpr std::size_t enough_against_stored = 60;
+
+double seconds_in(const round_blocks& blocks) {
+  double sum = 0;
+  for (const block& b : blocks) sum += b.seconds;
+  return sum;
 }
 
-rank_shift between(const metric& m, const std::vector<double>& baselines,
-                   const std::vector<double>& candidates, bool in_pairs) {
-  std::vector<double> from, to;
-  for (const double b : baselines) from.push_back(worsening(m, 1, b));
-  for (const double c : candidates) to.push_back(worsening(m, 1, c));
-  if (!in_pairs) return rank_shift::of_samples(from, to);
-  for (std::size_t i = 0; i < to.size(); ++i) to[i] -= from[i];
-  return rank_shift::of_pairs(to);
+bool continues(const std::vector<round_blocks>& side, const block& next) {
+  return !next.process.empty() && side.back().back().process == next.process;
+}
+
+std::vector<double> as_worsening(const metric& m, std::vector<double> values) {
+  for (double& value : values) value = worsening(m, 1, value);
+  return values;
+}
+
+std::vector<difference> pooled_differences(const metric& m, std::size_t index, const samples& all) {
+  const std::vector<double> from = pooled_by_round(m, index, all.baseline);
+  const std::vector<double> to = pooled_by_round(m, index, all.candidate);
+  std::vector<difference> found(to.size());
+  for (std::size_t r = 0; r < to.size(); ++r) {
+    found[r].value = worsening(m, from[r], to[r]);
+    for (std::size_t i = 0; i < all.candidate[r].size(); ++i) {
+      const difference d = difference_of(m, index, all.baseline[r][i], all.candidate[r][i]);
+      found[r].may_be_lower |= d.may_be_lower;
+      found[r].may_be_higher |= d.may_be_higher;
+    }
+  }
+  return found;
 }
 
 }  // namespace
@@ -71,105 +76,14 @@ std::string order_of_sides(std::uint64_t seed, std::size_t pairs) {
 }
 
 session::session(std::vector<metric> metrics, std::vector<block> stored)
-    : metrics_(std::move(metrics)), baselines_(std::move(stored)), stored_(!baselines_.empty()) {}
-
-// With stored runs, one difference for each combination of two runs.
-std::vector<difference> session::differences_of(std::size_t metric) const {
-  std::vector<difference> all;
-  const auto add = [&](const block& baseline, const block& candidate) {
-    const value_doubt from = doubt_in(baseline, metric);
-    const value_doubt to = doubt_in(candidate, metric);
-    all.push_back({worsening(metrics_[metric], baseline.values[metric], candidate.values[metric]),
-                   to.may_be_better || from.may_be_worse, to.may_be_worse || from.may_be_better});
-  };
-  for (std::size_t i = 0; i < candidates_.size(); ++i) {
-    if (!stored_) add(baselines_[i], candidates_[i]);
-    for (std::size_t j = 0; stored_ && j < baselines_.size(); ++j)
-      add(baselines_[j], candidates_[i]);
-  }
-  return all;
-}
-
-std::unique_ptr<shift_test> session::test_of(std::size_t metric) const {
-  std::vector<difference> all = differences_of(metric);
-  if (!stored_) return std::make_unique<sequential_test>(std::move(all));
-  const difference any{0, std::ranges::any_of(all, &difference::may_be_lower),
-                       std::ranges::any_of(all, &difference::may_be_higher)};
-  return std::make_unique<rank_test>(between(metrics_[metric], values_of(baselines_, metric),
-                                             values_of(candidates_, metric), false),
-                                     any, static_cast<int>(most_pairs / first_pairs));
-}
-
-bool session::is_look() const {
-  return !stored_ || pairs() % first_pairs == 0;
-}
-
-decision session::timing_decision(std::size_t metric, const shift_test& test) const {
-  if (!is_look()) return decision::inconclusive;
-  const auto timings = std::ranges::count(metrics_, false, &gate::metric::exact);
-  if (is_worse(metrics_[metric], test, most_false_alarms / static_cast<double>(timings))) {
-    return stored_ && baselines_.size() < least_stored ? decision::warning : decision::regression;
-  }
-  const bool passes =
-      pairs() >= first_pairs && is_acceptable(metrics_[metric], test, pairs() >= most_pairs);
-  return passes ? decision::pass : decision::inconclusive;
-}
-
-bool session::is_hopeless(std::size_t metric) const {
-  const std::vector<difference> all = differences_of(metric);
-  if (stored_)
-    return baselines_.size() == 1 || std::ranges::any_of(all, &difference::may_be_higher);
-  const auto unknown =
-      static_cast<std::size_t>(std::ranges::count_if(all, &difference::is_unknown));
-  return pairs() >= pairs_before_giving_up && 2 * unknown > pairs();
-}
-
-bool session::is_settled() const {
-  bool all_done = true;
-  for (std::size_t m = 0; m < metrics_.size(); ++m) {
-    if (metrics_[m].exact) continue;
-    if (!is_look()) return false;
-    const decision how = timing_decision(m, *test_of(m));
-    if (how == decision::regression) return true;
-    all_done = all_done && (how != decision::inconclusive || is_hopeless(m));
-  }
-  return all_done || pairs() >= most_pairs;
-}
-
-// The first run in which the metric is only known as a bound, as a clause; empty if there is none.
-std::string session::doubt_about(std::size_t metric) const {
-  const auto first = [&](const std::vector<block>& blocks, std::string_view whose) -> std::string {
-    for (std::size_t i = 0; i < blocks.size(); ++i) {
-      const std::string why = doubt_in(blocks[i], metric).why;
-      if (!why.empty()) return fmt::format("{} {} {}", whose, i + 1, why);
-    }
-    return "";
-  };
-  std::string clause = first(candidates_, "candidate run");
-  if (clause.empty()) clause = first(baselines_, stored_ ? "stored run" : "baseline run");
-  return clause;
-}
-
-// Worse than in the same pair, or than in any stored run.
-bool session::is_count_worse(std::size_t metric) const {
-  const gate::metric& of = metrics_[metric];
-  const auto baselines = values_of(baselines_, metric), candidates = values_of(candidates_, metric);
-  const auto worst = [&](double a, double b) { return worsening(of, a, b) > 0 ? b : a; };
-  for (std::size_t i = 0; i < candidates.size(); ++i) {
-    double against = baselines[stored_ ? 0 : i];
-    if (stored_) {
-      for (const double b : baselines) against = worst(against, b);
-    }
-    if (exactly_worse(of, worsening(of, against, candidates[i]))) return true;
-  }
-  return false;
-}
-
-bool session::has_worse_count() const {
-  for (std::size_t m = 0; m < metrics_.size(); ++m) {
-    if (metrics_[m].exact && is_count_worse(m)) return true;
-  }
-  return std::ranges::any_of(candidates_, [](const block& c) { return c.violations > 0; });
+    : metrics_(std::move(metrics)), stored_runs_(stored.size()) {
+  all_.is_paired = stored.empty();
+  all_.baseline = rounds_of(stored);
+  stored_processes_ = all_.baseline.size();
+  if (stored_processes_ >= least_stored) return;
+  // With so few processes, only the single runs show how much the baseline varies.
+  for (block& b : stored) b.process.clear();
+  all_.baseline = rounds_of(std::move(stored));
 }
 
 bool session::wants_more() const {
@@ -177,13 +91,45 @@ bool session::wants_more() const {
 }
 
 void session::add(pair p) {
-  baselines_.push_back(std::move(p.baseline));
-  add(std::move(p.candidate));
+  // A round goes on as long as one of its processes does.
+  if (!is_round_open_ ||
+      (!continues(all_.baseline, p.baseline) && !continues(all_.candidate, p.candidate))) {
+    all_.baseline.emplace_back();
+    all_.candidate.emplace_back();
+  }
+  all_.baseline.back().push_back(std::move(p.baseline));
+  all_.candidate.back().push_back(std::move(p.candidate));
+  after_block();
 }
 
 void session::add(block candidate) {
-  candidates_.push_back(std::move(candidate));
-  settled_ = is_settled() || has_worse_count();
+  if (!is_round_open_ || !continues(all_.candidate, candidate)) all_.candidate.emplace_back();
+  all_.candidate.back().push_back(std::move(candidate));
+  after_block();
+}
+
+void session::after_block() {
+  const block& latest = all_.candidate.back().back();
+  ++pairs_;
+  seconds_ += latest.seconds;
+  is_round_open_ = !is_round_full();
+  settled_ = latest.violations > 0 || is_settled();
+  if (!is_round_open_ && all_.is_paired) seems_worse_ = seems_worse();
+}
+
+// Confirming a plain regression takes a number of rounds, however many pairs they have.
+bool session::seems_worse() const {
+  constexpr double loose_error = 0.1;
+  for (std::size_t index = 0; index < metrics_.size(); ++index) {
+    const metric& m = metrics_[index];
+    if (m.exact || m.is_pooled()) continue;
+    if (test_of(m, index)->is_above(std::log1p(m.tolerated), loose_error)) return true;
+  }
+  return false;
+}
+
+void session::end_round() {
+  if (std::exchange(is_round_open_, false)) settled_ = settled_ || is_settled();
 }
 
 void session::spoil(std::string sentence) {
@@ -194,126 +140,152 @@ void session::fail(std::string sentence) {
   failed_ = std::move(sentence);
 }
 
-std::string session::runs_text(std::size_t n) const {
-  return fmt::format("{} {}{}", n, stored_ ? "run" : "pair", n == 1 ? "" : "s");
+bool session::has_pooled_metric() const {
+  return std::ranges::any_of(metrics_, &metric::is_pooled);
 }
 
-std::string session::why_undecided(const finding& f, std::size_t metric) const {
-  if (std::string doubt = doubt_about(metric); !doubt.empty()) return doubt;
-  if (stored_ && baselines_.size() == 1) {
-    return "the baseline's variation cannot be estimated from 1 stored run";
+bool session::is_round_full() const {
+  const round_blocks& blocks = all_.candidate.back();
+  // Only the pooled metrics need many more pairs than rounds.
+  if (!has_pooled_metric() || blocks.back().process.empty()) return true;
+  if (blocks.size() >= most_pairs_in_round || rounds() > most_rounds) return true;
+  if (all_.is_paired) {
+    if (blocks.size() >= most_pairs_in_round / 2 && seems_worse_) return true;
+    return std::min(seconds_in(blocks), seconds_in(all_.baseline.back())) >= round_seconds;
   }
-  if (pairs() < most_pairs) return fmt::format("undecided after {}", runs_text(pairs()));
-  if (f.suspicious) {
-    return fmt::format(
-        "possibly worse by {}, but results vary too much to confirm it; use longer "
-        "runs (--block)",
-        percent(f.shown.effect));
-  }
-  return fmt::format(
-      "results vary so much that a regression of more than {} could have been "
-      "missed; use longer runs (--block)",
-      percent(largest_blind_spot(f.of, true)));
+  const bool stored_are_single = all_.baseline.size() == stored_runs_;
+  return stored_are_single || seconds_in(blocks) >= round_seconds;
 }
 
-finding session::find(std::size_t metric) const {
-  const std::unique_ptr<shift_test> test = test_of(metric);
-  finding f;
-  f.of = metrics_[metric];
-  f.baseline = median(values_of(baselines_, metric));
-  f.candidate = median(values_of(candidates_, metric));
-  f.pairs = pairs();
-  f.shown = assess(f.of, *test, pairs() >= most_pairs);
-  f.suspicious = f.shown.effect > f.of.tolerated;
-  if (!f.of.exact) {
-    f.how = timing_decision(metric, *test);
-    if (f.how == decision::inconclusive) {
-      f.why = why_undecided(f, metric);
-    } else if (f.how != decision::pass) {
-      const bool at_least = std::ranges::any_of(differences_of(metric), &difference::may_be_higher);
-      f.why = fmt::format("worse by {}{}, which exceeds the tolerance of {}",
-                          at_least ? "at least " : "", percent(f.shown.effect),
-                          percent(f.of.tolerated));
-    }
-    return f;
-  }
-  if (is_count_worse(metric)) {
-    f.how = decision::regression;
-    f.why = fmt::format(
-        "the count increased; it is deterministic, so one {} is enough to show a regression",
-        stored_ ? "run" : "pair");
-  }
-  // Equal numbers do not prove a spread of zero, but here spread does not matter.
-  f.shown.blind_spot = f.of.tolerated;
-  return f;
+bool session::is_look() const {
+  return !is_round_open_ && (all_.is_paired || rounds() % first_rounds == 0);
 }
 
-// The control must be the same on both sides; if not, more differs than what is compared.
-std::optional<assessment> session::control(bool& disturbed) const {
-  disturbed = false;
-  const metric faster{"control", true}, slower{"control", false};
-  const auto [baselines, candidates] = controls_of(baselines_, candidates_, !stored_);
-  if (baselines.empty() || candidates.empty()) return std::nullopt;
-  const rank_test as_slower(between(faster, baselines, candidates, !stored_), {}, 1);
-  const rank_shift as_faster = between(slower, baselines, candidates, !stored_);
-  const assessment a = assess(faster, as_slower, true);
-  const double p = 2 * std::min(a.p_value, as_faster.p_value_above_zero());
-  disturbed = std::abs(std::log1p(a.effect)) > std::log1p(calm) && p < disturbance_level;
-  return a;
+bool session::may_pass() const {
+  return rounds() >= first_rounds &&
+         (!has_pooled_metric() || enough_for_pooled.is_reached(pairs_, seconds_));
 }
 
-void session::judge(conclusion& c, bool disturbed) const {
-  if (c.violations > 0) {
-    c.reasons.push_back(fmt::format("the candidate violated mutual exclusion: {} violation{}",
-                                    c.violations, c.violations == 1 ? "" : "s"));
+// From here on, a metric may pass with the wider margins that a noisy machine needs.
+bool session::is_final() const {
+  return is_last() || enough_for_noise.is_reached(pairs_, seconds_);
+}
+
+bool session::is_last() const {
+  if (rounds() >= most_rounds) return true;
+  if (!all_.is_paired) return is_look() && pairs_ >= enough_against_stored;
+  return pairs_ >= most_rounds && seconds_ >= most_seconds;
+}
+
+// A server's count is exact only if it is steady on both sides.
+metric session::as_compared(std::size_t index) const {
+  metric m = metrics_[index];
+  if (!m.exact || !m.is_counted_by_server) return m;
+  const std::size_t of_baseline =
+      all_.is_paired ? pairs_for_server_count : std::min(pairs_for_server_count, stored_runs_);
+  m.exact = steady_count(all_.baseline, index, of_baseline) &&
+            steady_count(all_.candidate, index, pairs_for_server_count);
+  if (!m.exact) m.tolerated = std::max(m.tolerated, tolerated_of_varying_count);
+  return m;
+}
+
+bool session::is_exact_count_worse(std::size_t index) const {
+  const metric& m = metrics_[index];
+  if (!m.is_counted_by_server) return is_count_worse(m, index, all_);
+  return exactly_worse(m, worsening(m, median_of(values_of(all_.baseline, index)),
+                                    median_of(values_of(all_.candidate, index))));
+}
+
+std::unique_ptr<shift_test> session::test_of(const metric& m, std::size_t index) const {
+  if (all_.is_paired) {
+    return std::make_unique<sequential_test>(m.is_pooled() ? pooled_differences(m, index, all_)
+                                                           : round_differences(m, index, all_));
   }
-  if (failed_) c.reasons.push_back(*failed_);
-  const bool worthless = disturbed || spoiled_;
-  if (worthless) c.how = decision::inconclusive;
-  if (c.violations > 0 || failed_) c.how = decision::regression;
-  for (finding& f : c.metrics) {
-    // The machine differed as well: a timing can neither blame nor clear the candidate.
-    if (worthless && !f.of.exact) f.how = decision::inconclusive;
-    c.how = std::max(c.how, f.how);
-  }
-  if (spoiled_) c.reasons.push_back(*spoiled_);
-  if (disturbed) {
-    c.reasons.push_back(fmt::format(
-        "machine conditions differed between the two sides: the in-memory control lock was {} {} "
-        "in the candidate's runs",
-        percent(std::abs(c.control->effect)), c.control->effect > 0 ? "slower" : "faster"));
-  }
-  for (const decision which : {decision::regression, decision::inconclusive, decision::warning}) {
-    if (which == decision::inconclusive && c.how == decision::regression) continue;
-    for (const std::string& why : distinct(c.metrics, &finding::why)) {
-      std::vector<std::string> names;
-      for (const finding& f : c.metrics) {
-        if (f.how == which && f.why == why) names.push_back(f.of.name);
-      }
-      if (names.empty() || why.empty()) continue;
-      c.reasons.push_back(fmt::format("{}: {}", joined(names), why));
+  const auto by_round = [&](const std::vector<round_blocks>& side) {
+    return as_worsening(
+        m, m.is_pooled() ? pooled_by_round(m, index, side) : round_medians(side, index));
+  };
+  return std::make_unique<rank_test>(
+      rank_shift::of_samples(by_round(all_.baseline), by_round(all_.candidate)),
+      unpaired_doubt(index, all_), static_cast<int>(most_rounds / first_rounds));
+}
+
+decision session::regression_or_warning(const shift_test& test, double error) const {
+  if (all_.is_paired || stored_processes_ >= least_stored) return decision::regression;
+  const bool is_beyond_doubt =
+      stored_runs_ >= least_stored && test.is_above(std::log1p(largest_lasting_difference), error);
+  return is_beyond_doubt ? decision::regression : decision::warning;
+}
+
+decision session::pooled_decision(const metric& m, std::size_t index, double error) const {
+  const std::unique_ptr<shift_test> test = test_of(m, index);
+  const slow_blocks slow = count_slow_blocks(m, index, all_);
+  const double tolerated = std::log1p(m.tolerated);
+  const bool is_within = worsening(m, pooled_value(m, index, all_.baseline),
+                                   pooled_value(m, index, all_.candidate)) <= tolerated;
+  if (!is_within) {
+    const bool is_slow_more_often =
+        all_.is_paired && sequential_test(slow.excess_by_round).is_above(0, error / 2);
+    if (is_slow_more_often || test->is_above(tolerated / 2, error / 2)) {
+      return regression_or_warning(*test, error / 2);
     }
   }
+  const std::vector<difference> each = pair_differences(m, index, all_);
+  const bool is_hidden = 2 * std::ranges::count_if(each, &difference::may_be_higher) > ssize(each);
+  if (!may_pass() || is_hidden || stored_runs_ == 1 || !slow.is_balanced(is_final())) {
+    return decision::inconclusive;
+  }
+  if (is_within) return decision::pass;
+  if (!is_final()) return decision::inconclusive;
+  const assessment a = assess_pooled(m, index, all_);
+  return std::isfinite(a.most) && a.least <= 0 ? decision::pass : decision::inconclusive;
 }
 
-conclusion session::conclude() const {
-  conclusion c;
-  c.pairs = pairs();
-  c.stored = stored_ ? baselines_.size() : 0;
-  std::uint64_t of_baseline = 0;
-  for (const block& b : candidates_) c.violations += b.violations;
-  for (const block& b : baselines_) of_baseline += b.violations;
-  if (of_baseline > 0) {
-    c.notes.push_back(fmt::format("the baseline itself violated mutual exclusion: {} violation{}",
-                                  of_baseline, of_baseline == 1 ? "" : "s"));
+decision session::timing_decision(const metric& m, std::size_t index) const {
+  if (!is_look()) return decision::inconclusive;
+  // Two servers can have different amounts of other traffic.
+  if (m.is_counted_by_server && !m.shares_server) return decision::inconclusive;
+  const auto tests = std::ranges::count_if(
+      metrics_, [](const metric& one) { return !one.exact || one.is_counted_by_server; });
+  const double error = most_false_alarms / static_cast<double>(tests);
+  if (m.is_pooled()) return pooled_decision(m, index, error);
+  const std::unique_ptr<shift_test> test = test_of(m, index);
+  if (is_worse(m, *test, error)) return regression_or_warning(*test, error);
+  const bool passes = rounds() >= first_rounds && is_acceptable(m, *test, is_final());
+  return passes ? decision::pass : decision::inconclusive;
+}
+
+bool session::is_hopeless(const metric& m, std::size_t index) const {
+  if (m.is_counted_by_server && !m.shares_server) return pairs_ > 2 * pairs_for_server_count;
+  if (!all_.is_paired) return stored_runs_ == 1 || unpaired_doubt(index, all_).may_be_higher;
+  const std::vector<difference> each = pair_differences(m, index, all_);
+  return rounds() >= rounds_before_giving_up &&
+         2 * std::ranges::count_if(each, &difference::is_unknown) > ssize(each);
+}
+
+// Other traffic can make a server's count useless, which must not hold up the other metrics.
+bool session::is_dispensable(const metric& m, std::size_t index) const {
+  if (!m.is_counted_by_server || m.exact || m.is_required) return false;
+  return !m.shares_server || test_of(m, index)->estimate() <= std::log1p(m.tolerated) ||
+         (is_final() && !test_of(m, index)->is_above(0, 0.025));
+}
+
+bool session::is_settled() const {
+  bool all_done = true;
+  for (std::size_t index = 0; index < metrics_.size(); ++index) {
+    const metric m = as_compared(index);
+    if (m.exact) {
+      if (is_exact_count_worse(index)) return true;
+    } else if (!is_look()) {
+      all_done = false;
+    } else {
+      const decision how = timing_decision(m, index);
+      if (how == decision::regression) return true;
+      all_done = all_done && (how != decision::inconclusive || is_hopeless(m, index) ||
+                              is_dispensable(m, index));
+    }
   }
-  bool disturbed = false;
-  if (!candidates_.empty()) {
-    c.control = control(disturbed);
-    for (std::size_t m = 0; m < metrics_.size(); ++m) c.metrics.push_back(find(m));
-  }
-  judge(c, disturbed);
-  return c;
+  return all_done || (!is_round_open_ && is_last());
 }
 
 }  // namespace lockmark::gate

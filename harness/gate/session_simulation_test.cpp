@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <string>
 #include <vector>
 
 #include "harness/gate/testing/simulated_session.hpp"
@@ -117,6 +118,63 @@ TEST(gate_power, says_when_it_could_not_have_seen_anything) {
   const simulation noisy{normal(1.0)};
   EXPECT_GE(noisy.count(decision::inconclusive, many / 4), many / 4 * 99 / 100);
   EXPECT_EQ(noisy.count(decision::pass, many / 4), 0);
+}
+
+// Blocks of 250 ms, of 1 s, and long ones that each have their own process.
+constexpr double block_lengths[] = {0.25, 1, 2.5};
+
+void record_verdicts(const std::string& name, const std::vector<conclusion>& all) {
+  const auto count = [&all](decision d) { return std::ranges::count(all, d, &conclusion::how); };
+  fmt::print("{}: {} PASS, {} INCONCLUSIVE, {} REGRESSION\n", name, count(decision::pass),
+             count(decision::inconclusive), count(decision::regression));
+}
+
+// Some blocks of the candidate have ten times the p99 and half the throughput.
+TEST(gate_intermittent, slowdown_rarely_passes_and_never_with_a_false_promise) {
+  constexpr int sessions = 1'000;
+  for (const double seconds : block_lengths) {
+    for (const double share : {0.1, 0.2}) {
+      simulation s = whole_gate(0.05, seconds);
+      s.slow_share = share;
+      const std::vector<conclusion> all = s.sessions(sessions, 41);
+      const std::string name = fmt::format("{} of blocks of {} s", share, seconds);
+      record_verdicts(name, all);
+      int passed = 0, promised = 0;
+      for (const conclusion& c : all) {
+        if (c.how != decision::pass) continue;
+        ++passed;
+        promised += c.metrics.back().missed.value_or(rarity{}).share_of_blocks <= share ? 1 : 0;
+      }
+      if (share == 0.2 || seconds < 1) {
+        EXPECT_LE(passed, twentieth(sessions)) << name;
+      }
+      EXPECT_LE(promised, twentieth(sessions)) << name;
+    }
+  }
+}
+
+TEST(gate_alarms, are_rare_if_processes_with_the_same_code_differ_lastingly) {
+  for (const double seconds : block_lengths) {
+    for (const double lasting : {0.03, 0.05}) {
+      simulation s = whole_gate(0.03, seconds);
+      s.lasting = lasting;
+      const std::vector<conclusion> all = s.sessions(many, 42);
+      record_verdicts(fmt::format("lasting {} with blocks of {} s", lasting, seconds), all);
+      EXPECT_LE(std::ranges::count(all, decision::regression, &conclusion::how), allowed);
+      EXPECT_GE(std::ranges::count(all, decision::pass, &conclusion::how), many * 9 / 10);
+    }
+  }
+  simulation stored = whole_gate(0.03, 1);
+  stored.lasting = 0.05;
+  stored.stored = least_stored;
+  EXPECT_LE(stored.count(decision::regression, many / 2, 43), allowed / 2);
+}
+
+TEST(gate_power, passes_equal_sides_on_a_machine_that_stalls) {
+  simulation s = whole_gate(0.18, 0.25);
+  std::erase_if(s.metrics, [](const metric& m) { return m.name == "success_rate"; });
+  s.stall_share = 0.15;
+  EXPECT_GE(s.count(decision::pass, many / 4), many / 4 * 95 / 100);
 }
 
 // Ten stored runs bring their own spread: no more alarms, and what is printed is found.

@@ -25,7 +25,7 @@ TEST(gate_power, takes_more_pairs_where_these_will_tell) {
   int longer = 0, passed = 0;
   for (int i = 0; i < 200; ++i) {
     const conclusion c = s.run(random);
-    if (c.pairs == first_pairs) continue;
+    if (c.pairs == first_rounds) continue;
     ++longer;
     passed += c.how == decision::pass ? 1 : 0;
   }
@@ -36,7 +36,7 @@ TEST(gate_power, takes_more_pairs_where_these_will_tell) {
 TEST(gate_power, stops_as_soon_as_it_knows) {
   random_source random(1);
   simulation s{normal(0.02)};
-  EXPECT_EQ(s.run(random).pairs, first_pairs);
+  EXPECT_EQ(s.run(random).pairs, first_rounds);
   s.effects = {0.20};
   const conclusion c = s.run(random);
   EXPECT_EQ(c.how, decision::regression);
@@ -106,6 +106,17 @@ TEST(gate_control, that_differs_makes_it_inconclusive) {
   EXPECT_EQ(s.count(decision::inconclusive, 100), 100);  // never a divisor, never an excuse
   s.effects = {0, 0, 0, 0, 0, 0.5};
   EXPECT_EQ(s.count(decision::regression, 100), 100);  // counts do not depend on the machine
+}
+
+TEST(gate_control, of_a_slower_executable_excuses_nothing) {
+  stats::random_source random(1);
+  simulation s{normal(0.03), 0, {0.5}};
+  s.control_effect = -0.5;
+  session of(s.metrics);
+  of.distrust_control();
+  while (of.wants_more()) of.add(s.one_pair(random));
+  EXPECT_EQ(of.conclude().how, decision::regression);
+  EXPECT_THAT(of.conclude().notes, Contains(HasSubstr("runs its own control")));
 }
 
 TEST(gate_control, that_differs_a_little_does_not_matter) {

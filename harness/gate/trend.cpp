@@ -47,19 +47,38 @@ std::vector<double> values_in(sessions all, const std::string& metric) {
   return values;
 }
 
+std::string verdict_label(const history_record& r) {
+  return r.is_invalid ? "INVALID" : r.verdict;
+}
+
+std::string signed_percent(double change) {
+  return fmt::format("{:+.1f} %", 100 * change);
+}
+
+std::string paired_change_text(const history_record& r, const std::string& metric) {
+  return r.paired_changes.contains(metric) ? signed_percent(r.paired_changes.at(metric)) : "-";
+}
+
 report::sheet_table metrics_table(sessions shown) {
-  report::sheet_table table{
-      fmt::format("{}: last {} session{}", subject_of(shown.back()), shown.size(),
-                  shown.size() == 1 ? "" : "s"),
-      {{"", "metric", false}, {"", "first"}, {"", "last"}, {"", "change"}, {"", "trend", false}}};
+  report::sheet_table table{fmt::format("{}: last {} session{}", subject_of(shown.back()),
+                                        shown.size(), shown.size() == 1 ? "" : "s"),
+                            {{"", "metric", false},
+                             {"", "first"},
+                             {"", "last"},
+                             {"", "change"},
+                             {"", "trend", false},
+                             {"", "last paired change"}}};
   for (const metric& m : known_metrics(true)) {
     const std::vector<double> values = values_in(shown, m.name);
     if (values.empty()) continue;
+    const bool in_last = shown.back().candidate_values.contains(m.name);
+    const bool has_change = in_last && values.size() > 1;
     table.rows.push_back({{m.name},
                           {value_text(m.name, values.front())},
-                          {value_text(m.name, values.back())},
-                          {fmt::format("{:+.1f} %", 100 * (values.back() / values.front() - 1))},
-                          {report::sparkline(values)}});
+                          {in_last ? value_text(m.name, values.back()) : "not measured"},
+                          {has_change ? signed_percent(values.back() / values.front() - 1) : "-"},
+                          {report::sparkline(values)},
+                          {paired_change_text(shown.back(), m.name)}});
   }
   return table;
 }
@@ -76,32 +95,51 @@ report::sheet_table sessions_table(sessions shown) {
     const report::tone shade = r.verdict == "REGRESSION" ? report::tone::bad
                                : r.verdict == "PASS"     ? report::tone::good
                                                          : report::tone::doubtful;
-    table.rows.push_back({{r.time}, {commit_label(r)}, {r.verdict, shade}});
+    table.rows.push_back({{r.time}, {commit_label(r)}, {verdict_label(r), shade}});
     for (const std::string& name : metrics) {
       const auto value = r.candidate_values.find(name);
-      table.rows.back().push_back(
-          {value == r.candidate_values.end() ? "-" : value_text(name, value->second)});
+      std::string cell = value == r.candidate_values.end() ? "-" : value_text(name, value->second);
+      if (r.paired_changes.contains(name))
+        cell += fmt::format(" ({})", paired_change_text(r, name));
+      table.rows.back().push_back({std::move(cell)});
     }
   }
   return table;
 }
 
 report::sheet_chart metric_chart(sessions shown, const std::string& metric) {
-  const auto all = report::figures();
-  const auto figure = std::ranges::find(all, metric, [](const auto& f) { return f.gate.name; });
+  const report::figure& figure = figure_of(metric);
   report::sheet_chart chart{fmt::format("{}: {}", subject_of(shown.back()), metric),
                             {"commit"},
-                            {std::string(figure->words), figure->in},
+                            {std::string(figure.words), figure.in},
                             {{"candidate"}, {"baseline"}}};
   for (const history_record& r : shown) {
     const auto add = [&](const std::map<std::string, double>& values, report::chart_series& to) {
       if (!values.contains(metric)) return;
       to.points.push_back({static_cast<double>(chart.x.categories.size()), values.at(metric),
                            fmt::format("{} at {}, {}", value_text(metric, values.at(metric)),
-                                       commit_label(r), r.verdict)});
+                                       commit_label(r), verdict_label(r))});
     };
     add(r.candidate_values, chart.series.front());
     add(r.baseline_values, chart.series.back());
+    chart.x.categories.push_back(commit_label(r));
+  }
+  return chart;
+}
+
+// Unlike the values themselves, this ratio does not depend on the machine of each session.
+report::sheet_chart paired_chart(sessions shown, const std::string& metric) {
+  report::sheet_chart chart{fmt::format("{}: {}, paired", subject_of(shown.back()), metric),
+                            {"commit"},
+                            {"candidate / baseline", report::unit::number},
+                            {{"candidate / baseline"}}};
+  for (const history_record& r : shown) {
+    if (r.paired_changes.contains(metric)) {
+      chart.series.front().points.push_back(
+          {static_cast<double>(chart.x.categories.size()), 1 + r.paired_changes.at(metric),
+           fmt::format("{} at {}, {}", paired_change_text(r, metric), commit_label(r),
+                       verdict_label(r))});
+    }
     chart.x.categories.push_back(commit_label(r));
   }
   return chart;
@@ -111,7 +149,7 @@ std::string trend_summary(sessions all) {
   return fmt::format("{}: {} of {} sessions found a regression. The latest verdict is {}.",
                      subject_of(all.back()),
                      std::ranges::count(all, "REGRESSION", &history_record::verdict), all.size(),
-                     all.back().verdict);
+                     verdict_label(all.back()));
 }
 
 void add_subject(sessions all, report::sheet& to) {
@@ -119,12 +157,17 @@ void add_subject(sessions all, report::sheet& to) {
   report::sheet_section& section = to.add_section();
   section.add_table(metrics_table(latest(all, sessions_in_sparkline)));
   section.add_table(sessions_table(latest(all, sessions_in_list)));
+  section.add(
+      {"A paired change, also shown in parentheses, compares a candidate with the baseline of the "
+       "same session. The change from first to last also includes differences between machines.",
+       report::text_role::note});
   const std::vector<std::string> origin = report::provenance_lines(last.origin);
   if (!origin.empty()) {
     section.add({"latest session: " + joined(origin, {}, "; "), report::text_role::line});
   }
   if (to.made_for == report::medium::html) {
     for (const metric& m : known_metrics(true)) {
+      section.add_chart(paired_chart(latest(all, sessions_in_chart), m.name));
       section.add_chart(metric_chart(latest(all, sessions_in_chart), m.name));
     }
   }
@@ -152,6 +195,8 @@ std::string trend_json(sessions history) {
                    {"baseline_values", r.baseline_values},
                    {"candidate_values", r.candidate_values}});
     report::append_fields(report::provenance_fields(r.origin), all.back());
+    all.back().emplace_back("paired_changes", r.paired_changes);
+    all.back().emplace_back("invalid", r.is_invalid);
   }
   return report::json_document(report::objects_of(all));
 }

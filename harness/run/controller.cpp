@@ -188,7 +188,7 @@ task<void> run_controller::warm_up(result& r) {
   while (!must_stop_warming_up()) {
     const duration elapsed = loop_.now() - went_;
     const bool settled =
-        is_fixed || setup_.pacer != nullptr || !is_first_block_ || stats::warmup_ended(rates);
+        is_fixed || setup_.pacer != nullptr || blocks_.finish || stats::warmup_ended(rates);
     if (elapsed >= job_.warmup && (settled || elapsed >= longest_warmup * job_.warmup)) break;
     co_await next_tick();
     run_tick(phase::warming_up, went_);

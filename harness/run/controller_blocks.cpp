@@ -41,8 +41,8 @@ task<void> run_controller::rewind(result& r) {
   next.workers = r.workers;
   next.server_is = std::move(r.server_is);
   next.preflight = std::move(r.preflight);
+  next.floor = r.floor;  // the gate needs only one for each process
   r = std::move(next);
-  if (setup_.measure_floor) co_await measure_floor(r);
 
   pool_.rewind();
   while (!pool_.all_ready()) {

@@ -11,7 +11,7 @@ lockmark_library(lm_cli
     help/command_help.cpp help/command_line.cpp help/completion.cpp help/help_page.cpp
     help/topics.cpp
     table/command_table.cpp table/table_lines.cpp table/table_maker.cpp table/targets_file.cpp
-    gate/gate_bench.cpp gate/stored_baseline.cpp gate/user_commit.cpp
+    gate/gate_bench.cpp gate/gate_bench_setup.cpp gate/stored_baseline.cpp gate/user_commit.cpp
     audit/audit_subject.cpp audit/command_audit.cpp
     command_fetch.cpp command_init.cpp fault_selection.cpp
     run_summary.cpp table/saved_table.cpp table/table_record.cpp table/table_sweep.cpp

@@ -1,11 +1,14 @@
 #!/bin/bash
 # Usage: results/compare/gate.sh
 #
-# Tests `lockmark gate` on a local Redis server with four candidates: identical to the baseline, a
-# client that is 20% slower, a lock with a longer tail, and one that sends an extra command. Takes
-# about 15 minutes and prints a Markdown report. See results/gate.md for the published results.
+# Tests `lockmark gate` on a local Redis server and prints a Markdown report. The first three
+# experiments run beside two busy loops that start and stop at random: equal clients, an added round
+# trip, and a 20 ms delay in one of every 20 calls. The others run without them: an identical
+# built-in lock, a client that is 20% slower, a lock with a longer tail, and an extra command.
+# Takes about half an hour. See docs/gate-a-pipeline.md for the published results.
 #
 # Environment variables:
+#   NOISY         trials of each experiment beside the busy loops (default: 3)
 #   SAME          trials with the identical candidate (default: 3)
 #   DELAYED       trials with the slower client (default: 3)
 #   TAIL          trials with the longer tail (default: 3)
@@ -15,6 +18,7 @@
 # Set a number of trials to 0 to skip that experiment.
 . "$(dirname "$0")/common.sh"
 need redis-server redis-server
+noisy=${NOISY:-3}
 same=${SAME:-3}
 delayed=${DELAYED:-3}
 tail=${TAIL:-3}
@@ -65,13 +69,40 @@ echo '# Accuracy of the regression gate'
 echo
 environment "$(redis-server --version | cut -d' ' -f1-3)"
 
+for kind in same ping delay; do "$root/tests/gate/write_client" "$kind" >"$work/$kind.py"; done
+
+# Alternates between spinning and sleeping, each for 0.2 to 3 s, until $work/busy is removed.
+busy_loop() {
+  python3 - "$work/busy" <<'EOF'
+import os, random, sys, time
+while os.path.exists(sys.argv[1]):
+    until = time.monotonic() + random.uniform(0.2, 3)
+    while time.monotonic() < until:
+        pass
+    time.sleep(random.uniform(0.2, 3))
+EOF
+}
+
+# noisy_series NAME WANTED KIND
+noisy_series() {
+  series "$1, beside two busy loops" "$noisy" "$2" one_client --on "$target" \
+    --baseline "client=$work/same.py" --candidate "client=$work/$3.py"
+}
+
+touch "$work/busy"
+busy_loop &
+busy_loop &
+noisy_series 'Equal clients' PASS same
+noisy_series 'An added round trip' REGRESSION ping
+noisy_series 'A 20 ms delay in one of every 20 calls' REGRESSION delay
+rm "$work/busy"
+wait
+
 series 'Identical candidate' "$same" PASS contended --on "$target" --set lock=redis/lua \
   --baseline "on=$target"
 
-# The Python adapter from the manual, and a copy that extends each call by a fifth.
-# shellcheck disable=SC2016  # Markdown fences
-sed -n '/^```python/,/^```/{/^```/!p}' "$(dirname "$0")/../../docs/reference/adapter-protocol.md" \
-  >"$work/client.py"
+# A copy of the adapter that extends each call by a fifth.
+cp "$work/same.py" "$work/client.py"
 sed 's/^        say(id=/        until = now() + (now() - began) \/\/ 5\n        while now() < until: pass\n&/' \
   "$work/client.py" >"$work/slower.py"
 series 'Client that is 20% slower' "$delayed" REGRESSION one_client --on "$target" \

@@ -42,15 +42,54 @@ class gated_project : public testing::Test {
   scratch dir_;
 };
 
-TEST_F(gated_project, a_slower_client_fails_and_both_clients_keep_running) {
+TEST_F(gated_project, a_slower_client_fails_and_both_clients_restart_for_each_round) {
   const ended e = shell(fmt::format("{} {} {} --metrics acquire_p50", short_gate,
                                     client("baseline", "0.005"), client("candidate", "0.03")));
   EXPECT_EQ(e.status, 1) << e.out << e.err;
   EXPECT_THAT(e.out, HasSubstr("acquire_p50: worse by"));
   const auto session = read_json(only_folder(dir_ / "runs") / "gate.json");
   EXPECT_LT(session.at("pairs"), 40);
-  // A block with errors, which a long stall of the machine can cause, restarts its side.
-  EXPECT_LT(starts_of("baseline") + starts_of("candidate"), session.at("pairs"));
+  EXPECT_GE(starts_of("baseline"), session.at("rounds"));
+  EXPECT_GE(starts_of("candidate"), session.at("rounds"));
+}
+
+// The adapter from the manual, and a copy that sends a PING before each acquire.
+TEST_F(gated_project, an_added_round_trip_fails_in_a_few_pairs_of_one_process) {
+  const ended e = shell(fmt::format(
+      "{0}/tests/gate/write_client same >same.py && {0}/tests/gate/write_client ping >ping.py && "
+      "$lockmark gate one_client --on local:redis --quiet --quick --baseline client=same.py "
+      "--candidate client=ping.py",
+      LOCKMARK_SOURCE));
+  EXPECT_EQ(e.status, 1) << e.out << e.err;
+  EXPECT_THAT(e.out, HasSubstr("the server counted 6 commands per grant instead of 5"));
+  const auto session = read_json(only_folder(dir_ / "runs") / "gate.json");
+  EXPECT_LE(session.at("pairs"), 8);
+  EXPECT_LT(session.at("rounds"), session.at("pairs"));
+  EXPECT_EQ(session.at("identical"), false);
+}
+
+TEST_F(gated_project, identical_sides_are_measured_and_reported_as_such) {
+  const ended e = shell(
+      "$lockmark gate one_client --on memory: --baseline hold=5ms --candidate hold=5ms --quiet "
+      "--block 500ms --set warmup=0s --metrics commands_per_acquire");
+  EXPECT_THAT(e.out, AllOf(HasSubstr("the two sides are identical"), HasSubstr("1 pair")));
+}
+
+// The candidate is a lockmark whose run reports that a host was lost.
+TEST_F(gated_project, an_incomplete_side_is_invalid) {
+  std::ofstream(dir_ / "lose_host.py") << R"(import glob, json, os
+path = max(glob.glob("runs/*/*/run.json"), key=os.path.getmtime)
+run = json.load(open(path))
+run["verdict"].update(valid=False, incomplete=True, reasons=["host b was lost"], messages=[])
+json.dump(run, open(path, "w"))
+)";
+  std::ofstream(dir_ / "side") << fmt::format(
+      "#!/bin/sh\n'{}' \"$@\" </dev/null\npython3 lose_host.py\n", lockmark({}).front());
+  const ended e = shell(
+      "chmod +x side && $lockmark gate one_client --on memory: --candidate with=side --quiet "
+      "--block 500ms --set hold=5ms --set warmup=0s --metrics commands_per_acquire");
+  EXPECT_EQ(e.status, 3) << e.out << e.err;
+  EXPECT_THAT(e.out, AllOf(HasSubstr("gate one_client: INVALID"), HasSubstr("host b was lost")));
 }
 
 TEST_F(gated_project, both_sides_restart_if_one_cannot_keep_running) {
@@ -83,6 +122,7 @@ TEST_F(gated_project, blocks_are_long_enough_for_the_faults_of_a_job) {
                     job));
     return read_text(dir_ / "arguments");
   };
+  EXPECT_THAT(arguments_for("one_client"), HasSubstr("stop.duration=250ms"));
   EXPECT_THAT(arguments_for("contended"), HasSubstr("stop.duration=1s"));
   EXPECT_THAT(arguments_for("faults/holder_killed"), HasSubstr("stop.duration=6s"));
 }

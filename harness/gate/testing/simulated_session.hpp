@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <cstdint>
 #include <string>
@@ -34,31 +35,62 @@ inline noise normal(double spread) {
   return {.spread = spread};
 }
 
-// All metrics of the gate; counts never vary.
+// The typical metrics of the gate, without the server's count.
+inline std::vector<metric> typical_metrics() {
+  std::vector<metric> all = known_metrics(true);
+  std::erase_if(all, [](const metric& m) { return m.is_pooled() || m.is_counted_by_server; });
+  return all;
+}
+
+// Counts never vary. A pooled metric must follow the typical metric that it belongs to.
 struct simulation {
   noise of = {};
   double shared = 0;                 // the part of the noise common to all metrics, 0 to 1
   std::vector<double> effects = {};  // relative, by metric
   double control_effect = 0;         // how much faster the control is with the candidate
-  std::vector<metric> metrics = known_metrics(true);
-  std::size_t stored = 0;  // runs of a stored baseline; 0: pairs
+  std::vector<metric> metrics = typical_metrics();
+  std::size_t stored = 0;    // runs of a stored baseline; 0: pairs
+  double block_seconds = 2;  // short blocks share a process
+  double lasting = 0;        // standard deviation of the speed of a process, for its whole life
+  // A slow block has ten times the p99 and half the throughput.
+  double slow_share = 0;   // of the candidate's blocks
+  double stall_share = 0;  // of the blocks of both sides
 
   // The runs of one session, in order of time.
   struct runs {
     std::vector<double> last;  // by metric; the last one is common to all
     std::size_t made = 0;
+    std::size_t processes = 0;
+    std::array<double, 2> offsets{};  // of the baseline's and the candidate's process
+
+    void restart(const simulation& s, stats::random_source& random) {
+      ++processes;
+      if (s.lasting > 0) offsets = {random.normal(0, s.lasting), random.normal(0, s.lasting)};
+    }
 
     block next(const simulation& s, stats::random_source& random, bool candidate) {
       last.resize(s.metrics.size() + 1);
-      block b;
+      block b{.values = {}, .control = {}, .process = std::to_string(processes)};
+      b.seconds = s.block_seconds;
       const double common = s.of.next(random, last.back());
       const double drifted = s.of.drift * static_cast<double>(made++) / 60;
+      const auto happens = [&](double share) { return share > 0 && random.uniform01() < share; };
+      const bool is_slow = happens(s.stall_share) || (candidate && happens(s.slow_share));
+      double p99 = 100, throughput = 100;
       for (std::size_t m = 0; m < s.metrics.size(); ++m) {
-        double worse = s.shared * common + (1 - s.shared) * s.of.next(random, last[m]) + drifted;
-        if (s.metrics[m].exact) worse = 0;
+        const metric& one = s.metrics[m];
+        double worse = s.shared * common + (1 - s.shared) * s.of.next(random, last[m]) + drifted +
+                       offsets.at(candidate ? 1 : 0);
+        if (one.exact) worse = 0;
         if (candidate && m < s.effects.size()) worse += std::log1p(s.effects[m]);
-        b.values.push_back(100 * std::exp(s.metrics[m].higher_is_better ? -worse : worse));
+        double value = 100 * std::exp(one.higher_is_better ? -worse : worse);
+        if (one.name == "acquire_p99") value = p99 = is_slow ? 10 * value : value;
+        if (one.name == "throughput") value = throughput = is_slow ? value / 2 : value;
+        if (one.is_pooled()) value = one.summary == summary_kind::total ? throughput : p99;
+        b.values.push_back(value);
       }
+      b.latencies = {
+          {p99 / 2, 0.9 * throughput}, {0.8 * p99, 0.085 * throughput}, {p99, 0.015 * throughput}};
       b.control =
           1000 * (1 + (candidate ? s.control_effect : 0)) * std::exp(random.normal(0, 0.01));
       return b;
@@ -68,10 +100,14 @@ struct simulation {
   conclusion run(stats::random_source& random) const {
     runs all;
     std::vector<block> before;
-    while (before.size() < stored) before.push_back(all.next(*this, random, false));
+    while (before.size() < stored) {
+      all.restart(*this, random);
+      before.push_back(all.next(*this, random, false));
+    }
     session s(metrics, before);
     const std::string order = order_of_sides(random.next(), most_pairs);
     while (s.wants_more()) {
+      if (!s.is_round_open()) all.restart(*this, random);
       if (stored > 0) {
         s.add(all.next(*this, random, true));
       } else {
@@ -104,5 +140,10 @@ struct simulation {
     return static_cast<int>(std::ranges::count(sessions(n, seed), wanted, &conclusion::how));
   }
 };
+
+// All metrics, as the gate compares them by default.
+inline simulation whole_gate(double spread, double block_seconds) {
+  return {.of = normal(spread), .metrics = known_metrics(true), .block_seconds = block_seconds};
+}
 
 }  // namespace lockmark::gate

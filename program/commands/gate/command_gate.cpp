@@ -3,6 +3,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <array>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -52,7 +53,8 @@ constexpr int samples_for_median = 24;
 constexpr int samples_for_p99 = 370;
 
 bool compares_p99(const gate_options& g) {
-  return g.compared.empty() ? !g.quick : std::ranges::count(g.compared, "acquire_p99") > 0;
+  return g.compared.empty() ? !g.quick
+                            : std::ranges::count(g.compared, "acquire_p99", gate::typical_name) > 0;
 }
 
 bool injects_faults(const gate_options& g, const job_template& job) {
@@ -62,6 +64,22 @@ bool injects_faults(const gate_options& g, const job_template& job) {
   return !job.draft().faults.empty() || std::ranges::any_of(g.set, sets_a_fault) ||
          std::ranges::any_of(g.baseline, sets_a_fault) ||
          std::ranges::any_of(g.candidate, sets_a_fault);
+}
+
+// The shorter the blocks, the more alike the noise in the two blocks of a pair. They also let the
+// pooled metrics see more pairs. If clients queue or arrive at a rate, the load needs more time.
+bool suits_short_blocks(const gate_options& g, const gate_plan& plan) {
+  const auto is_pooled = [](const std::string& name) {
+    return gate::typical_name(name) == "acquire_p99" || gate::typical_name(name) == "throughput";
+  };
+  if (!g.compared.empty() && std::ranges::none_of(g.compared, is_pooled)) return false;
+  if (!g.block.empty() || !plan.stored.empty() || !plan.limits.empty()) return false;
+  if (g.agents.agents > 0 || !g.agents.hosts.empty()) return false;
+  return std::ranges::all_of(std::array{&plan.baseline, &plan.candidate}, [&](const gate_side* s) {
+    const config::job job = plan.job.resolve({}, {.defaults = s->set});
+    return gate::nobody_waits(job) && job.loop == config::loop_kind::closed &&
+           job.participants == 0 && !job.has_timeline();
+  });
 }
 
 std::vector<std::string> stop_settings(const gate_options& g, const gate_plan& plan) {
@@ -74,11 +92,12 @@ std::vector<std::string> stop_settings(const gate_options& g, const gate_plan& p
   }
   // Percentiles are comparable only between runs of similar length.
   if (!plan.stored.empty() && !g.quick) {
-    const config::job stored = job_of_stored_run(plan.stored.front());
+    const config::job stored = job_of_stored_run(plan.stored.front().run);
     return {fmt::format("stop.samples={}", stored.stop_samples),
             "stop.duration=" + config::print_duration(stored.stop_duration),
             "stop.at_most=" + config::print_duration(stored.stop_at_most)};
   }
+  const char* const usual = plan.has_short_blocks ? "250ms" : "1s";
   bool needs_p99 = compares_p99(g);
   // A short block could end before a fault begins, or lack the samples for a rare percentile.
   bool needs_more = injects_faults(g, plan.job);
@@ -88,7 +107,8 @@ std::vector<std::string> stop_settings(const gate_options& g, const gate_plan& p
     needs_more = needs_more || (is_tail && limit.figure.size() > std::string_view("p99").size());
   }
   return {fmt::format("stop.samples={}", needs_p99 ? samples_for_p99 : samples_for_median),
-          needs_more && !g.quick ? "stop.duration=6s" : "stop.duration=1s", "stop.at_most=18s"};
+          fmt::format("stop.duration={}", needs_more && !g.quick ? "6s" : usual),
+          "stop.at_most=18s"};
 }
 
 void check_metric(const char* option, const std::string& name) {
@@ -120,7 +140,7 @@ std::map<std::string, double> tolerances(const std::vector<std::string>& texts) 
 // Both sides must be measured in the same way, and another lockmark may not know this key.
 void add_cooldown(gate_plan& plan) {
   if (plan.baseline.program != this_lockmark || plan.candidate.program != this_lockmark) return;
-  if (!plan.stored.empty() && !job_of_stored_run(plan.stored.front()).cooldown) return;
+  if (!plan.stored.empty() && !job_of_stored_run(plan.stored.front().run).cooldown) return;
   for (gate_side* side : {&plan.baseline, &plan.candidate}) {
     side->set.insert(side->set.begin(), "cooldown=true");
   }
@@ -133,8 +153,12 @@ std::vector<std::string> common_settings(const gate_options& g, const gate_plan&
   job_changes changes{.defaults = stop_settings(g, plan)};
   // A trace would replace the length that --block sets.
   if (!g.block.empty() && !g.load.trace.empty()) without_seed.load.duration = g.block;
+  // A candidate must warm up as the stored runs did.
+  const bool is_brief =
+      g.quick || plan.has_short_blocks ||
+      (!plan.stored.empty() && job_of_stored_run(plan.stored.front().run).stop_duration < 500ms);
   changes.defaults.insert(changes.defaults.end(),
-                          {g.quick ? "warmup=500ms" : "warmup=1s", "floor=50ms"});
+                          {is_brief ? "warmup=500ms" : "warmup=1s", "floor=50ms"});
   std::ranges::copy(g.lock_settings(), std::back_inserter(changes.defaults));
   return plan.job.assignments(without_seed, changes);
 }
@@ -170,10 +194,15 @@ gate_plan plan_of(gate_options& g) {
   common.target = g.target();
   plan.limits = read_limits(g.limits);
   plan.stored = read_stored_baseline(g.against);
-  common.set = common_settings(g, plan);
   plan.job_argument = g.job.empty() ? replay_job : g.job;
-  plan.candidate = read_side(common, "candidate", g.candidate);
-  plan.baseline = read_side(common, "baseline", g.baseline);
+  const auto read_sides = [&] {
+    common.set = common_settings(g, plan);
+    plan.candidate = read_side(common, "candidate", g.candidate);
+    plan.baseline = read_side(common, "baseline", g.baseline);
+  };
+  read_sides();
+  plan.has_short_blocks = suits_short_blocks(g, plan);
+  if (plan.has_short_blocks) read_sides();
   add_cooldown(plan);
   choose_processes(g, plan);
   for (const std::string& name : g.compared) {
@@ -253,11 +282,9 @@ void declare_sides(CLI::App& app, gate_options& g) {
 
 void declare_depth(CLI::App& app, gate_options& g) {
   auto* const quick = app.add_flag(
-      "--quick", g.quick,
-      "skip acquire_p99 and measure each block for 1 s; takes at most about two minutes");
+      "--quick", g.quick, "skip acquire_p99 and pooled_p99, so that slow jobs need shorter blocks");
   app.add_flag("--full", g.full,
-               "measure each block for at least 1 s and until it has enough attempts for "
-               "acquire_p99 (the default)")
+               "measure each block until it has enough attempts for acquire_p99 (the default)")
       ->excludes(quick);
   declare(app, "--block", g.block, "DURATION", "how long to measure each block, such as 20s");
   app.add_option(
@@ -304,7 +331,7 @@ command_action gate_command(CLI::App& app, const context& c) {
       "  0  PASS or WARNING\n"
       "  1  REGRESSION\n"
       "  2  usage error, or the server was unreachable\n"
-      "  3  INCONCLUSIVE\n\n"
+      "  3  INCONCLUSIVE or INVALID\n\n"
       "Examples:\n"
       "  lockmark gate contended --baseline on=redis://old --candidate on=redis://new\n"
       "  lockmark gate uncontended --on local:redis --candidate lock=redis/redisson\n"

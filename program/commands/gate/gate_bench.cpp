@@ -4,11 +4,13 @@
 
 #include <algorithm>
 
+#include "drivers/exec/sha256.hpp"
 #include "harness/base/files.hpp"
 #include "harness/gate/metrics.hpp"
+#include "harness/report/formats.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
-#include "program/commands/gate/stored_baseline.hpp"
+#include "program/runner/limits.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -35,7 +37,7 @@ gate_bench::gate_bench(gate_plan plan, runner& runs)
   } else {
     check_stored_baseline(plan_.stored, candidate_.job.job);
   }
-  limits_broken_.resize(plan_.limits.size());
+  limit_tallies_.resize(plan_.limits.size());
   outcome_.job = candidate_.job.name;
   outcome_.seed = plan_.seed;
 }
@@ -60,6 +62,7 @@ gate_bench::used_side gate_bench::checked_side(const gate_side& side) {
   folder.record_job(fmt::format("{} of the {}", used.job.name, side.name), used.job.job);
   folder.record_target("of the " + side.name, side.target);
   if (side.program != this_lockmark) folder.record_file(side.program);
+  used.binary_fingerprint = exec::sha256_of_file(side.program);
   return used;
 }
 
@@ -75,56 +78,6 @@ void gate_bench::start(used_side& side) {
       side.what, plan_.job_argument, side.where->url, runner_.folder().path(), plan_.agents});
   // Stages and traces begin with their process.
   if (side.job.job.has_timeline()) side.process->restart_for_each_block();
-}
-
-std::vector<gate::metric> gate_bench::candidates_for_comparison() const {
-  const bool alone = gate::nobody_waits(candidate_.job.job) &&
-                     (!plan_.stored.empty() || gate::nobody_waits(baseline_.job.job));
-  std::vector<gate::metric> all = gate::known_metrics(alone);
-  if (!plan_.metrics.empty()) {
-    std::erase_if(all, [&](const gate::metric& m) {
-      return std::ranges::find(plan_.metrics, m.name, &gate::metric::name) == plan_.metrics.end();
-    });
-  }
-  std::erase_if(all, [&](const gate::metric& m) {
-    return std::ranges::find(plan_.left_out, m.name) != plan_.left_out.end();
-  });
-  for (gate::metric& m : all) {
-    const auto given = plan_.tolerated.find(m.name);
-    if (given != plan_.tolerated.end()) m.tolerated = given->second;
-  }
-  return all;
-}
-
-// The first pair determines which metrics can be compared.
-void gate_bench::begin_session(const report::recorded_run& baseline,
-                               const report::recorded_run& candidate) {
-  const bool by_name = !plan_.metrics.empty();
-  metrics_ = gate::measured_by(candidates_for_comparison(), by_name, candidate, "the candidate");
-  metrics_ = gate::measured_by(metrics_, by_name, baseline, "the baseline");
-  outcome_.started_utc = candidate.content.at("run").at("started_utc").get<std::string>();
-  outcome_.provenance = candidate.content.at("provenance");
-  outcome_.candidate =
-      side_text(candidate_.what, report::name_of_lock(candidate), *candidate_.where);
-  if (plan_.stored.empty()) {
-    outcome_.baseline = side_text(baseline_.what, report::name_of_lock(baseline), *baseline_.where);
-    session_.emplace(metrics_);
-    return;
-  }
-  const std::string here = gate::host_fingerprint(candidate);
-  elsewhere_ = std::ranges::any_of(
-      plan_.stored, [&](const auto& run) { return gate::host_fingerprint(run) != here; });
-  std::vector<gate::block> blocks;
-  for (const report::recorded_run& run : plan_.stored) {
-    blocks.push_back(gate::block_of(metrics_, run, "the baseline", false));
-    // From another machine: the difference is already known.
-    if (elsewhere_) blocks.back().control.reset();
-  }
-  session_.emplace(metrics_, std::move(blocks));
-  outcome_.stored = baseline.name;
-  outcome_.baseline = fmt::format(
-      "{} stored run{}, {} on {}", plan_.stored.size(), plan_.stored.size() == 1 ? "" : "s",
-      report::name_of_lock(baseline), baseline.content.at("run").at("target").get<std::string>());
 }
 
 std::string gate_bench::place_text(std::size_t pair) const {
@@ -181,7 +134,8 @@ report::recorded_run gate_bench::run(const used_side& side, std::uint64_t attemp
 std::string gate_bench::flaw_of(const report::recorded_run& run, const used_side& side) const {
   // In a pair, host noise is part of the random variation that the test allows for.
   const bool is_noise = plan_.stored.empty() && gate::has_only_noise(run);
-  if (!run.content.at("verdict").at("valid").get<bool>() && !is_noise) {
+  const report::row summary = report::row_of(run);
+  if (summary.fell_short || (!summary.valid && !is_noise)) {
     return fmt::format("INVALID: {}", gate::reasons_of(run));
   }
   const std::string who = fmt::format("the {}", side.what.name);
@@ -197,47 +151,81 @@ std::string gate_bench::flaw_of(const report::recorded_run& run, const used_side
   return "";
 }
 
+// Whether the run leaves no point in repeating it. Sets spoiled_ if so.
+bool gate_bench::ends_session(const report::recorded_run& run, used_side& side) {
+  const report::row summary = report::row_of(run);
+  const std::string whose = fmt::format("the {}'s run {}", side.what.name, run.name);
+  if (runner::is_interrupted() || run.content.at("run").at("status") == "interrupted") {
+    spoiled_ = interrupted_text;
+    return true;
+  }
+  if (!side.identity) side.identity = identity_of(run, side);
+  // Repeating a run must not hide a violation.
+  const bool is_candidate = &side == &candidate_;
+  if (summary.stuck() || (is_candidate && summary.failed() && !flaw_of(run, side).empty())) {
+    spoiled_ = fmt::format("{}: {}", whose, report::verdict_sentence(run));
+    candidate_failed_ = is_candidate;
+    return true;
+  }
+  const bool has_many_errors =
+      report::is_true(report::look(run.content, {"verdict", "errors", "many"}));
+  if (summary.fell_short && !has_many_errors && !gate::was_only_stalled(run)) {
+    spoiled_ = fmt::format("{} is INVALID: {}", whose, gate::reasons_of(run));
+  } else if (run.client_fingerprint != side.identity->client_fingerprint && !summary.failed()) {
+    spoiled_ = fmt::format("{} is INVALID: the client's code changed during the comparison", whose);
+  }
+  outcome_.is_invalid = spoiled_.has_value();
+  return outcome_.is_invalid;
+}
+
 // A run that is unusable is repeated up to twice, and so is a bound that is compared with stored
 // runs. Nothing if that fails too, or after an interrupt. In the first pair, too few attempts are
 // no accident: throws usage_error.
-std::optional<report::recorded_run> gate_bench::valid_run(const used_side& side) {
+std::optional<report::recorded_run> gate_bench::valid_run(used_side& side) {
   const nlohmann::ordered_json::json_pointer many_errors("/verdict/errors/many");
+  const bool is_candidate = &side == &candidate_;
   std::uint64_t with_many_errors = 0;
   std::string flaw;
   std::optional<report::recorded_run> usable;
   for (std::uint64_t attempt = 0; attempt < most_attempts; ++attempt) {
     report::recorded_run done = run(side, attempt);
-    const bool cut_short = done.content.at("run").at("status") == "interrupted";
-    if (runner::is_interrupted() || cut_short) {
-      spoiled_ = interrupted_text;
-      return std::nullopt;
-    }
-    if (report::row_of(done).stuck()) {
-      spoiled_ = fmt::format("the {}'s run {}: {}", side.what.name, done.name,
-                             report::verdict_sentence(done));
-      candidate_failed_ = &side == &candidate_;
-      return std::nullopt;
-    }
-    if (done.content.value(many_errors, false)) ++with_many_errors;
+    if (ends_session(done, side)) return std::nullopt;
+    const report::row summary = report::row_of(done);
+    const bool has_many_errors = done.content.value(many_errors, false);
+    if (has_many_errors) ++with_many_errors;
     flaw = flaw_of(done, side);
-    // Repeating a run must not hide a violation.
-    const bool violated = &side == &candidate_ && report::row_of(done).failed();
-    if (violated && !flaw.empty()) {
-      spoiled_ =
-          fmt::format("the candidate's run {}: {}", done.name, report::verdict_sentence(done));
-      candidate_failed_ = true;
-      return std::nullopt;
+    if (!flaw.empty()) {
+      log_.add_discarded(is_candidate, flaw,
+                         has_many_errors || summary.fell_short || !flaw.starts_with("INVALID"));
+      continue;
     }
-    if (!flaw.empty()) continue;
-    if (violated || plan_.stored.empty() || !gate::is_bound(done)) return done;
+    const bool is_best = summary.failed() || plan_.stored.empty() || !gate::is_bound(done);
     usable = std::move(done);
+    if (is_best) break;
   }
-  if (usable) return usable;
+  if (usable) {
+    log_.add_used(*usable);
+    return usable;
+  }
   if (!session_ && !flaw.starts_with("INVALID")) throw usage_error(flaw);
-  candidate_failed_ = &side == &candidate_ && with_many_errors == most_attempts;
+  candidate_failed_ = is_candidate && with_many_errors == most_attempts;
+  outcome_.is_invalid = !candidate_failed_ && flaw.starts_with("INVALID");
   spoiled_ =
       fmt::format("three consecutive runs of the {} were unusable: {}", side.what.name, flaw);
   return std::nullopt;
+}
+
+// No process may take part in two rounds, because the tests count rounds as independent.
+void gate_bench::restart_if_round_ended() {
+  const auto is_running = [](const used_side& s) { return s.process && s.process->is_running(); };
+  if (!replays_ && !is_running(baseline_) && !is_running(candidate_)) session_->end_round();
+  if (session_->is_round_open()) return;
+  for (used_side* side : {&baseline_, &candidate_}) {
+    if (side->process) side->process->begin_stop();
+  }
+  for (used_side* side : {&baseline_, &candidate_}) {
+    if (side->process) side->process->stop();
+  }
 }
 
 void gate_bench::take_pair() {
@@ -249,9 +237,8 @@ void gate_bench::take_pair() {
   if (!spoiled_ && !baseline_first) baseline = valid_run(baseline_);
   if (!baseline || !candidate) return;
   if (!session_) begin_session(*baseline, *candidate);
-  gate::pair p{gate::block_of(metrics_, *baseline, "the baseline"),
-               gate::block_of(metrics_, *candidate, "the candidate")};
-  const gate::pair told = p;
+  gate::pair p{block_of(*baseline, baseline_), block_of(*candidate, candidate_)};
+  const std::vector<double> from = p.baseline.values, to = p.candidate.values;
   session_->add(std::move(p));
   // A side that starts cold for each block must not be compared with one that stays warm.
   if (!plan_.in_process &&
@@ -259,9 +246,10 @@ void gate_bench::take_pair() {
     baseline_.process->restart_for_each_block();
     candidate_.process->restart_for_each_block();
   }
+  restart_if_round_ended();
   outcome_.order += order_[number];
   outcome_.runs.emplace_back(baseline->name, candidate->name);
-  tell(told.baseline.values, told.candidate.values);
+  tell(from, to);
   judge_limits(*candidate);
 }
 
@@ -269,27 +257,33 @@ void gate_bench::take_pair() {
 void gate_bench::take_run() {
   const std::optional<report::recorded_run> candidate = valid_run(candidate_);
   if (!candidate) return;
-  if (!session_) begin_session(plan_.stored.front(), *candidate);
-  gate::block b = gate::block_of(metrics_, *candidate, "the candidate", false);
+  if (!session_) begin_session(plan_.stored.front().run, *candidate);
+  gate::block b = block_of(*candidate, candidate_);
   const std::vector<double> values = b.values;
   session_->add(std::move(b));
+  restart_if_round_ended();
   outcome_.runs.emplace_back("", candidate->name);
-  std::vector<double> usual;
-  for (const gate::finding& f : session_->conclude().metrics) usual.push_back(f.baseline);
-  tell(usual, values);
+  tell(stored_medians_, values);
   judge_limits(*candidate);
 }
 
 // A limit is broken if more than half of the candidate's valid runs break it, and at least six do.
 void gate_bench::judge_limits(const report::recorded_run& candidate) {
-  if (!report::row_of(candidate).valid) return;
-  ++runs_with_limits_checked_;
+  const bool is_valid = report::row_of(candidate).valid;
   for (std::size_t i = 0; i < plan_.limits.size(); ++i) {
-    const auto said = gate::broken_by(plan_.limits[i], candidate);
-    if (said && ++limits_broken_[i] * 2 > std::max(gate::first_pairs, runs_with_limits_checked_)) {
+    const gate::threshold& limit = plan_.limits[i];
+    limit_tally& runs = limit_tallies_[i];
+    if (!is_valid) {
+      ++(is_met_despite_noise(limit, candidate) ? runs.met : runs.unconfirmed);
+      continue;
+    }
+    const auto said = gate::broken_by(limit, candidate);
+    ++(said ? runs.broken : runs.met);
+    const std::size_t checked = runs.met + runs.broken;
+    if (said && runs.broken * 2 > std::max(gate::first_rounds, checked)) {
       session_->fail(
-          fmt::format("--fail {}: {} of {} candidate runs failed this check; in the last run, {}",
-                      plan_.limits[i].text, limits_broken_[i], runs_with_limits_checked_, *said));
+          fmt::format("{} {}: {} of {} candidate runs failed this check; in the last run, {}",
+                      limit.option(), limit.text, runs.broken, checked, *said));
     }
   }
 }
@@ -299,6 +293,7 @@ void gate_bench::tell(const std::vector<double>& baseline,
                       const std::vector<double>& candidate) const {
   std::string changes;
   for (std::size_t m = 0; m < metrics_.size(); ++m) {
+    if (metrics_[m].is_pooled() && metrics_.size() > 1) continue;
     const double change = candidate[m] / baseline[m] - 1;
     changes +=
         fmt::format("{} {} {:+.1f} %", changes.empty() ? "" : ",", metrics_[m].name, 100 * change);
@@ -341,14 +336,23 @@ gate::outcome gate_bench::conclude(double took_s) const {
   o.took_s = took_s;
   o.found = session_->conclude();
   o.only_warns = elsewhere_ && !candidate_failed_;
+  o.is_invalid = o.is_invalid && o.found.how != gate::decision::regression;
+  add_identities(o);
+  o.found.notes.insert(o.found.notes.end(), notes_.begin(), notes_.end());
+  log_.amend(o.found);
   if (o.only_warns) {
     o.found.notes.push_back(
         "the stored baseline is from another machine, so a regression only produces a warning");
   }
-  if (!plan_.limits.empty() && runs_with_limits_checked_ * 2 <= gate::first_pairs &&
-      runs_with_limits_checked_ < session_->pairs()) {
-    o.found.how = std::max(o.found.how, gate::decision::inconclusive);
-    o.found.reasons.emplace_back("too few of the candidate's runs were valid to check its limits");
+  for (std::size_t i = 0; i < plan_.limits.size(); ++i) {
+    const limit_tally& runs = limit_tallies_[i];
+    if (runs.met >= runs.broken + runs.unconfirmed || o.found.how == gate::decision::regression) {
+      continue;
+    }
+    o.found.how = gate::decision::inconclusive;
+    o.found.reasons.push_back(fmt::format(
+        "{} {}: only {} of {} candidate runs met this limit, and too few were valid to fail it",
+        plan_.limits[i].option(), plan_.limits[i].text, runs.met, session_->pairs()));
   }
   if (!plan_.stored.empty() && plan_.stored.size() < gate::least_stored) {
     o.found.notes.push_back(

@@ -8,10 +8,13 @@
 #include <string>
 #include <vector>
 
+#include "harness/gate/block_log.hpp"
+#include "harness/gate/metrics.hpp"
 #include "harness/gate/outcome.hpp"
 #include "harness/gate/threshold.hpp"
 #include "program/commands/gate/gate_run.hpp"
 #include "program/commands/gate/gate_side.hpp"
+#include "program/commands/gate/stored_baseline.hpp"
 #include "program/runner/job_template.hpp"
 #include "program/runner/runner.hpp"
 
@@ -22,14 +25,15 @@ struct gate_plan {
   std::string job_argument{};  // as the user wrote it
   gate_side baseline{};
   gate_side candidate{};
-  bool in_process = false;                     // otherwise each side has its own process
-  std::vector<std::string> agents{};           // arguments by which each run gathers its own
-  std::vector<report::recorded_run> stored{};  // instead of the baseline
-  std::vector<gate::metric> metrics{};         // empty: all that the runs have
-  std::vector<std::string> left_out{};         // of those
-  std::map<std::string, double> tolerated{};   // by metric
+  bool in_process = false;                    // otherwise each side has its own process
+  std::vector<std::string> agents{};          // arguments by which each run gathers its own
+  std::vector<stored_run> stored{};           // instead of the baseline
+  std::vector<gate::metric> metrics{};        // empty: all that the runs have
+  std::vector<std::string> left_out{};        // of those
+  std::map<std::string, double> tolerated{};  // by metric
   std::vector<gate::threshold> limits{};
   std::uint64_t seed = 0;  // of the order of the sides, and of the load
+  bool has_short_blocks = false;
 };
 
 class gate_bench {
@@ -46,23 +50,35 @@ class gate_bench {
     named_job job;
     resolved_target* where = nullptr;
     std::unique_ptr<side_process> process{};
+    std::string binary_fingerprint{};
+    std::optional<gate::side_identity> identity{};  // of its first block
   };
 
   used_side checked_side(const gate_side& side);
   void start(used_side& side);
   planned_run plan_block(const used_side& side, std::size_t pair, std::uint64_t attempt) const;
   bool can_replay(std::size_t pair);
-  std::vector<gate::metric> candidates_for_comparison() const;
-  void begin_session(const report::recorded_run& baseline, const report::recorded_run& candidate);
+  void restart_if_round_ended();
   void take_pair();
   void take_run();
   std::string place_text(std::size_t pair) const;
   report::recorded_run run(const used_side& side, std::uint64_t attempt);
   std::string flaw_of(const report::recorded_run& run, const used_side& side) const;
-  std::optional<report::recorded_run> valid_run(const used_side& side);
+  std::optional<report::recorded_run> valid_run(used_side& side);
+  bool ends_session(const report::recorded_run& run, used_side& side);
   void judge_limits(const report::recorded_run& candidate);
   void tell(const std::vector<double>& baseline, const std::vector<double>& candidate) const;
   gate::outcome conclude(double took_s) const;
+
+  // gate_bench_setup.cpp: what is compared.
+  std::vector<gate::metric> candidates_for_comparison() const;
+  void choose_metrics(const report::recorded_run& baseline, const report::recorded_run& candidate);
+  void begin_session(const report::recorded_run& baseline, const report::recorded_run& candidate);
+  void begin_with_stored(const report::recorded_run& candidate);
+  gate::pairing pairing() const;
+  gate::block block_of(const report::recorded_run& run, const used_side& side) const;
+  static gate::side_identity identity_of(const report::recorded_run& run, const used_side& side);
+  void add_identities(gate::outcome& o) const;
 
   gate_plan plan_;
   runner& runner_;
@@ -75,8 +91,16 @@ class gate_bench {
   std::vector<gate::metric> metrics_;
   bool candidate_failed_ = false;  // spoiled_ is the fault of its lock: a regression
   std::optional<std::string> spoiled_;
-  std::vector<std::size_t> limits_broken_;  // the candidate's runs that break each limit
-  std::size_t runs_with_limits_checked_ = 0;
+  // The numbers of the candidate's runs, for each limit.
+  struct limit_tally {
+    std::size_t met = 0;
+    std::size_t broken = 0;
+    std::size_t unconfirmed = 0;  // host noise may be why the limit was not met
+  };
+  std::vector<limit_tally> limit_tallies_;
+  std::vector<double> stored_medians_;  // by metric
+  gate::block_log log_;
+  std::vector<std::string> notes_;
   gate::outcome outcome_;
 };
 

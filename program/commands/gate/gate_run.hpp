@@ -1,5 +1,5 @@
-// The `lockmark run` process of one side of the gate. It stays alive between blocks if it can, so
-// that its connections and clients remain warm. Otherwise, each block starts a new process.
+// The `lockmark run` process of one side of the gate. It stays alive between the blocks of a round
+// if it can, so that its clients remain warm. Otherwise, each block starts a new process.
 #pragma once
 
 #include <filesystem>
@@ -43,13 +43,17 @@ class side_process {
   // run_failure.
   report::recorded_run measure(std::uint64_t seed, const std::function<void()>& meanwhile);
 
+  bool is_running() const { return child_.pid() != 0; }
   // Known after the first block.
   bool can_stay_running() const { return can_stay_running_; }
   void restart_for_each_block();
+  // Tells the process to end, without waiting for it.
+  void begin_stop() { channel_.reset(); }
+  // Ends the process. The next block starts a new one.
+  void stop();
 
  private:
   void start(std::uint64_t seed);
-  void stop();
   void pass_on_interrupts();
   int reap(const std::function<void()>& meanwhile);
 

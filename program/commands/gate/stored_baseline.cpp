@@ -8,23 +8,26 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
+#include "harness/base/lists.hpp"
 #include "harness/gate/metrics.hpp"
+#include "harness/report/formats.hpp"
 #include "harness/report/row.hpp"
 
 namespace lockmark::cli {
 namespace {
 
 // A session can contain runs that host noise made INVALID. They are left out.
-std::vector<report::recorded_run> candidate_runs_in(const std::filesystem::path& folder) {
+std::vector<stored_run> candidate_runs_in(const std::filesystem::path& folder) {
   const auto file = folder / "gate.json";
   const auto session =
       nlohmann::ordered_json::parse(read_input_file(file, max_result_bytes), nullptr, false);
-  std::vector<report::recorded_run> runs;
+  std::vector<stored_run> runs;
   if (session.is_object() && session.contains("runs")) {
     for (const auto& pair : session["runs"]) {
       if (!pair.contains("candidate") || !pair["candidate"].is_string()) continue;
-      report::recorded_run run = report::read_run(folder / pair["candidate"].get<std::string>());
-      if (report::row_of(run).valid) runs.push_back(std::move(run));
+      const std::filesystem::path path = folder / pair["candidate"].get<std::string>();
+      report::recorded_run run = report::read_run(path);
+      if (report::row_of(run).valid) runs.push_back({std::move(run), path});
     }
   }
   if (runs.empty()) throw usage_error("--against: {} lists no valid candidate runs", file.string());
@@ -45,24 +48,33 @@ void check_stored_run(const report::recorded_run& run, const config::job& job) {
 
 }  // namespace
 
-std::vector<report::recorded_run> read_stored_baseline(const std::vector<std::string>& paths) {
-  std::vector<report::recorded_run> runs;
+std::vector<stored_run> read_stored_baseline(const std::vector<std::string>& paths) {
+  std::vector<stored_run> runs;
   for (const std::string& path : paths) {
     if (std::filesystem::exists(std::filesystem::path(path) / "gate.json")) {
       std::ranges::move(candidate_runs_in(path), std::back_inserter(runs));
     } else {
-      runs.push_back(report::read_run(path));
+      const std::filesystem::path given = path;
+      runs.push_back({report::read_run(given),
+                      std::filesystem::is_directory(given) ? given : given.parent_path()});
     }
   }
-  if (runs.size() > gate::most_ranked) {
+  // The blocks of one process count as one run, if that leaves enough runs.
+  const auto process_of = [](const stored_run& one) {
+    return report::look(one.run.content, {"run", "id"}).dump();
+  };
+  const std::size_t processes = distinct(runs, process_of).size();
+  const std::size_t count = processes >= gate::least_stored ? processes : runs.size();
+  if (count > gate::most_ranked) {
     throw usage_error("--against: at most {} stored runs are allowed, but {} were given",
-                      gate::most_ranked, runs.size());
+                      gate::most_ranked, count);
   }
   return runs;
 }
 
-void check_stored_baseline(const std::vector<report::recorded_run>& runs, const config::job& job) {
-  for (const report::recorded_run& run : runs) {
+void check_stored_baseline(const std::vector<stored_run>& runs, const config::job& job) {
+  for (const stored_run& stored : runs) {
+    const report::recorded_run& run = stored.run;
     try {
       check_stored_run(run, job);
     } catch (const nlohmann::json::exception& e) {
