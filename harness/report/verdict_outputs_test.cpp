@@ -52,7 +52,7 @@ TEST(verdict_outputs, state_the_share_that_was_checked) {
   for (const std::string& text :
        {run_markdown(one), run_brief(one, "/nowhere", "", 400, {}), table_csv({row_of(one)}),
         table_markdown({row_of(one)}, language::english), junit_xml({test_case_of(one)}),
-        render(faults_output({one}, {}), "markdown")}) {
+        render(faults_output({one}, {}), "md")}) {
     EXPECT_THAT(text, HasSubstr("1.00 % of the keys and 25.0 % of the grants"));
   }
   EXPECT_THAT(verdict_sentence(one), HasSubstr("held in the part that was checked"));

@@ -117,7 +117,8 @@ std::optional<message> result::untested() const {
   if (job.keys.kind == config::key_choice::shape::own) return because("own_keys");
   if (job.keys.kind == config::key_choice::shape::unique) return because("unique_keys");
   if (grants_in_all == 0) return because("no_grant");
-  if (found.coverage.is_partial()) return because("overload");
+  const bool never_holds = found.lasting_holds == 0 && job.hold.always_zero();
+  if (found.coverage.is_partial() && !never_holds) return because("overload");
   return because(found.lasting_holds == 0 ? "no_hold" : "no_meeting");
 }
 
