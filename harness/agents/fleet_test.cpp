@@ -2,6 +2,8 @@
 #include <gtest/gtest.h>
 
 #include "drivers/memory/memory.hpp"
+#include "harness/agents/findings_codec.hpp"
+#include "harness/agents/local_check.hpp"
 #include "harness/agents/testing/test_simulated_fleet.hpp"
 #include "workloads/workloads.hpp"
 
@@ -50,6 +52,48 @@ TEST_F(overloaded_fleet, a_coordinator_that_keeps_up_checks_every_key) {
   const run::findings found = run_load(10, std::chrono::milliseconds{1});
   EXPECT_FALSE(found.coverage.is_partial());
   EXPECT_EQ(found.certain_violations, fleet->wrong_grants());
+}
+
+TEST(overloaded_agent, reports_how_much_of_its_own_keys_it_has_checked) {
+  using enum check::event_kind;
+  const lock_kind lock = memory::kinds().front();
+  const workload_kind workload = workloads::mutex();
+  const run::process_pool_setup who{
+      .job = config::parse_job(
+          "load: {instances: 1, clients: 2}\nkeys: own\nstop: {duration: 1s}\n", "test.yaml"),
+      .lock = lock,
+      .workload = workload,
+      .options = {},
+      .run_id = "test",
+      .target_of = {},
+      .numbers = {0}};
+  run::window measured;
+  measured.start_ns = 0;
+  measured.end_ns = 100;
+  const real_clock clock;
+  local_check local(who, measured, clock);
+  const std::vector<check::event> events{{10, 0, 0, 0, began},
+                                         {20, 0, 0, 0, granted},
+                                         {30, 0, 0, 0, released},
+                                         {50, 1, 1, 1, narrowed}};
+  local.add(0, events, run::window::never);
+  run::unchecked_attempts totals;
+  totals.grants = 3;
+  totals.clients.push_back({.number = 1, .grants = 3});
+  local.add(totals);
+  wire::Findings sent;
+  write_findings(local.step(true, false).value(), sent);
+  EXPECT_EQ(measured.sample.limit, 1U) << "the other participants follow";
+
+  run::findings all;
+  all.grants_by_client.resize(2);
+  const auto as_it_is = [](std::int64_t ns) { return ns; };
+  run::add_local_findings(all, {read_findings(sent, 2, 2, as_it_is)}, who.job.keys, measured);
+  EXPECT_EQ(all.grants, 4U);
+  EXPECT_EQ(all.coverage.narrowed_ns, 50);
+  EXPECT_EQ(all.coverage.dropped_keys, 1U);
+  EXPECT_DOUBLE_EQ(all.coverage.grant_share(), 0.25);
+  EXPECT_DOUBLE_EQ(all.coverage.key_time_share, 0.75);
 }
 
 }  // namespace

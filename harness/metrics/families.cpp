@@ -196,10 +196,10 @@ void add_safety(page& p, const moment& m) {
             "Requests made while another client held the key, since the load started. Each such "
             "request tests mutual exclusion.");
   p.add({}, m.found.chances);
-  p.gauge("lockmark_checked_grants_ratio",
-          "Share of the grants that was checked. Below 1, transfers, chances, violations, "
-          "hand-offs and fairness cover only the checked keys.");
-  p.add({}, m.found.coverage.grant_share());
+  p.counter("lockmark_unchecked_grants_total",
+            "Grants that were not checked because checking could not keep up. Transfers, chances, "
+            "violations, hand-offs and fairness do not cover them.");
+  p.add({}, m.found.coverage.unchecked_grants);
   p.counter("lockmark_violations_total", "Safety violations since the load started.");
   p.add({{"kind", "certain"}}, m.found.certain_violations);
   p.add({{"kind", "possible"}}, m.found.possible_violations);

@@ -5,7 +5,6 @@
 
 #include <map>
 #include <nlohmann/json.hpp>
-#include <thread>
 
 #include "drivers/faulty/faulty.hpp"
 #include "drivers/memory/memory.hpp"
@@ -171,7 +170,7 @@ result run_starved(const char* at_most, std::atomic<int>* interrupts) {
                                  at_most),
                      ample_backlog);
   run.given.interrupts = interrupts;
-  run.given.on_event = [](const check::event&) { std::this_thread::sleep_for(10us); };
+  run.given.on_event = [](const check::event&) { block_until(real_clock{}.now() + 10us); };
   run.given.on_progress = [interrupts](const progress& p) {
     if (interrupts != nullptr && p.attempts > 200'000) *interrupts = 1;
   };
