@@ -26,6 +26,7 @@
 #include "program/console/terminal.hpp"
 #include "program/options/resume.hpp"
 #include "program/options/similar_option.hpp"
+#include "program/runner/client_check.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/execute.hpp"
 #include "program/runner/participants.hpp"
@@ -260,7 +261,8 @@ int run_program(int argc, char** argv) {
     return fail("out of memory; use fewer keys or clients, or raise the memory limit");
   } catch (const std::exception& e) {
     // usage_error, no_server, config_error, write_error and library exceptions: sentences.
-    return fail(config::without_quoted_credentials(e.what(), words));
+    fail(config::without_quoted_credentials(e.what(), words));
+    return exit_status_of_error(e.what());
   }
 }
 

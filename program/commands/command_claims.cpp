@@ -103,7 +103,8 @@ int test_claims(const context& c, const claims_options& g, runner& runs) {
     const bool is_open = t.verdict.is == claims::answer::inconclusive;
     return t.found.has_incomplete_run() || (is_open && !t.found.invalid_runs_text().empty());
   });
-  const int status = runs.has_errors() ? 2 : runner::is_interrupted() || lacks_evidence ? 3 : 0;
+  int status = runs.error_status();
+  if (status == 0 && (runner::is_interrupted() || lacks_evidence)) status = 3;
   return runs.finish(result(), status);
 }
 

@@ -98,12 +98,12 @@ report::output save_matrix(const std::vector<report::recorded_run>& made,
 }
 
 int matrix_status(const std::vector<report::fault_cell>& cells, const runner& runs) {
-  if (runs.has_errors()) return 2;
+  if (runs.error_status() == 2) return 2;
   if (runner::is_interrupted()) return 3;
   const auto failed = [](const report::fault_cell& c) { return c.violated > 0 || c.stuck > 0; };
   if (std::ranges::any_of(cells, failed)) return 1;
   const auto unfinished = [](const report::fault_cell& c) { return c.incomplete > 0; };
-  return std::ranges::any_of(cells, unfinished) ? 3 : 0;
+  return std::ranges::any_of(cells, unfinished) ? 3 : runs.error_status();
 }
 
 int run_scenarios(const context& c, const fault_request& g, runner& runs) {

@@ -50,9 +50,9 @@ void check_agent_code(const exec::client_choice& choice, const client_code& expe
       found ? code_differences(found->code, "on this agent", expected, "on the coordinator")
             : "its program is not installed on this agent";
   throw usage_error(
-      "{} would run different code than on the coordinator: {}. Install the same code on every "
-      "machine, and pin the versions of its dependencies",
-      report::terminal_text(expected.name), why);
+      "{}{} is not the same as on the coordinator: {}. Install the same code on every machine, "
+      "and pin the versions of its dependencies",
+      other_code_mark, report::terminal_text(expected.name), why);
 }
 
 }  // namespace

@@ -164,9 +164,10 @@ void result_folder::record_client(const client_code& code, const std::string& bu
   if (first.code.fingerprint == code.fingerprint) return;
   if (first.is_resumed) refuse_resumed_client(code, first.code);
   throw usage_error(
-      "the client {} has changed during this command ({}); start again, and leave its files "
+      "{}the client {} has changed during this command ({}); start again, and leave its files "
       "unchanged until the command ends",
-      printable(code.name), code_differences(code, "now", first.code, "in the earlier runs"));
+      other_code_mark, printable(code.name),
+      code_differences(code, "now", first.code, "in the earlier runs"));
 }
 
 void result_folder::record_client(const report::recorded_run& run) {

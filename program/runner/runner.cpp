@@ -10,6 +10,7 @@
 #include "harness/report/junit.hpp"
 #include "harness/report/row.hpp"
 #include "program/console/terminal.hpp"
+#include "program/runner/client_check.hpp"
 #include "program/runner/client_sizing.hpp"
 #include "program/runner/next_step.hpp"
 #include "program/runner/traces.hpp"
@@ -225,8 +226,12 @@ void runner::fail(const planned_run& plan, const std::string& why) {
     print_message(fmt::format("lockmark: {}: {}", printable(plan.row), reason));
   }
   failures.push_back({plan.row, plan.scenario, reason});
-  has_errors_ = true;
-  note_status(2);
+  note_error(exit_status_of_error(reason));
+}
+
+void runner::note_error(int its_status) {
+  if (error_status_ != 2) error_status_ = its_status;
+  note_status(its_status);
 }
 
 void runner::note_status(int of_run) {
@@ -267,14 +272,12 @@ void runner::save(const std::string& name, const std::string& text) {
   constexpr int time_per_save = 10;
   next_save_ = last_run_ended_ + time_per_save * (real_clock{}.now() - last_run_ended_);
   if (folder_.save(name, text)) return;
-  has_errors_ = true;
-  note_status(2);
+  note_error(2);
 }
 
 void runner::save_index() {
   if (folder_.index().command.empty() || folder_.save_index()) return;
-  has_errors_ = true;
-  note_status(2);
+  note_error(2);
 }
 
 int runner::finish(const report::output& result, int exit_status, const std::string& epilogue) {

@@ -72,8 +72,8 @@ class runner {
 
   // The most severe exit status of the runs and files so far, in the order 1, 2, 3, 0.
   int status() const;
-  // A run could not be made, or a file could not be written.
-  bool has_errors() const { return has_errors_; }
+  // 2 or 3 if a run could not be made or a file could not be written, and otherwise 0.
+  int error_status() const { return error_status_; }
 
   // Replaces the progress line of each run by one bar for all of them.
   series_progress& use_progress_bar();
@@ -95,6 +95,7 @@ class runner {
 
  private:
   executed execute_with_enough_clients(resolved_target& where, run_request request);
+  void note_error(int its_status);
   void note_status(int of_run);
   void show(const planned_run& plan, run::progress now, bool is_paced);
 
@@ -104,7 +105,7 @@ class runner {
   result_folder folder_;
   std::vector<report::test_case> cases_;  // of the runs so far, in case the command fails
   int status_ = 0;
-  bool has_errors_ = false;
+  int error_status_ = 0;
   bool is_started_ = false;
   bool is_finished_ = false;
   time_point last_run_ended_ = real_clock{}.now();

@@ -48,8 +48,8 @@ TEST_F(isolated_code, an_old_library_on_one_agent_is_refused_before_the_load) {
   const std::string same_on_first =
       fmt::format("[ $(uname -n) = host-2 ] || cat >site/wire.py <<'E'\n{}E\n",
                   read_text(dir_ / "site/wire.py"));
-  EXPECT_THAT(error_of(2, job_, with_old_wire() + same_on_first),
-              AllOf(HasSubstr("on host-2: my_lock.py would run different code"),
+  EXPECT_THAT(error_of(2, job_, with_old_wire() + same_on_first, 3),
+              AllOf(HasSubstr("on host-2: INVALID, different code: my_lock.py"),
                     HasSubstr("the dependency wire has different contents")));
   EXPECT_THAT(files_with(dir_.path(), "schema_version"), IsEmpty());
 }

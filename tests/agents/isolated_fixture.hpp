@@ -44,9 +44,10 @@ class isolated_fixture : public testing::Test {
   }
 
   // The error of a run that must fail.
-  std::string error_of(int agents, const std::string& arguments, const std::string& setup = "") {
+  std::string error_of(int agents, const std::string& arguments, const std::string& setup = "",
+                       int status = 2) {
     last_ = start(agents, "run " + arguments + " --set floor=0s", setup).wait(run_limit);
-    EXPECT_EQ(last_.status, 2) << last_.out << last_.err;
+    EXPECT_EQ(last_.status, status) << last_.out << last_.err;
     return last_.err;
   }
 

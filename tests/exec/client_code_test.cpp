@@ -105,7 +105,7 @@ TEST_F(client_project, the_summary_and_the_page_show_the_fingerprint) {
 TEST_F(client_project, an_edit_makes_the_run_invalid_and_ends_the_repeats) {
   write_project();
   const ended e = shell("ON_WIPE='echo >>shop.py' " + table_ + "--repeats 2");
-  EXPECT_EQ(e.status, 2) << e.out << e.err;
+  EXPECT_EQ(e.status, 3) << e.out << e.err;
   EXPECT_THAT(e.err, HasSubstr("changed during this command (shop.py has different contents)"));
   const auto runs = read_json(dir_ / "out/table_runs.json").at("runs");
   ASSERT_EQ(runs.size(), 1U);
@@ -122,7 +122,7 @@ TEST_F(client_project, the_gate_refuses_a_side_that_restarts_with_other_code) {
   const ended e =
       shell("chmod +x side && $lockmark gate one_client --metrics acquire_p50" + briefly_ +
             "--baseline client=main/my_lock.py --candidate 'client=my_lock.py with=side'");
-  EXPECT_EQ(e.status, 2) << e.out << e.err;
+  EXPECT_EQ(e.status, 3) << e.out << e.err;
   EXPECT_THAT(e.err, HasSubstr("the client my_lock.py has changed during this command"));
 }
 

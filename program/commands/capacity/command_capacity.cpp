@@ -235,7 +235,7 @@ int find_capacity(const context& c, const capacity_options& g, runner& runs) {
   }
   note_invalid_runs(made.made(), found);
   const report::output result = save_study(runs, found, made);
-  if (status == 0) status = runs.has_errors() ? 2 : found.limited_by_harness ? 3 : 0;
+  if (status == 0) status = runs.error_status() == 2 ? 2 : found.limited_by_harness ? 3 : 0;
   runs.say("");
   return runs.finish(result, status);
 }

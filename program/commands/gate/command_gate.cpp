@@ -259,7 +259,7 @@ int compare_sides(const context& c, gate_options& g, runner& runs) {
         gate::otava_csv(gate::parse_history(read_input_file(g.history, 2 * max_result_bytes))));
   }
   const int status = gate::exit_status(o);
-  return runs.finish(result, runs.has_errors() && status != 1 ? 2 : status);
+  return runs.finish(result, runs.error_status() == 2 && status != 1 ? 2 : status);
 }
 
 void declare_sides(CLI::App& app, gate_options& g) {

@@ -171,8 +171,6 @@ bool gate_bench::ends_session(const report::recorded_run& run, used_side& side) 
       report::is_true(report::look(run.content, {"verdict", "errors", "many"}));
   if (summary.fell_short && !has_many_errors && !gate::was_only_stalled(run)) {
     spoiled_ = fmt::format("{} is INVALID: {}", whose, gate::reasons_of(run));
-  } else if (run.client_fingerprint != side.identity->client_fingerprint && !summary.failed()) {
-    spoiled_ = fmt::format("{} is INVALID: the client's code changed during the comparison", whose);
   }
   outcome_.is_invalid = spoiled_.has_value();
   return outcome_.is_invalid;
