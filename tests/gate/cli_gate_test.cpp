@@ -116,14 +116,9 @@ TEST_F(gate_command, passes_a_server_against_itself) {
 // Behind proxies on both sides; the candidate's delay every byte.
 TEST_F(gate_command, finds_a_delay) {
   const auto servers = local::cluster::start("redis");
-  const auto delayed = [](const char* at) {
-    return fmt::format(
-        "faults.1.do=delay 'faults.1.who=servers' faults.1.by=20ms faults.1.at={} faults.1.for=30s",
-        at);
-  };
   const ended e =
-      gate(short_runs(servers.target()) + words{"--baseline", delayed("1h"), "--candidate",
-                                                delayed("0s"), "--metrics", "acquire_p50"});
+      gate(short_runs(servers.target()) +
+           words{"--baseline", "rtt=1ms", "--candidate", "rtt=20ms", "--metrics", "acquire_p50"});
   EXPECT_EQ(e.status, 1) << e.out << e.err;
   EXPECT_THAT(e.out, AllOf(StartsWith("gate uncontended: REGRESSION\n"),
                            HasSubstr("acquire_p50: worse by")));

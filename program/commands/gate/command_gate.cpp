@@ -97,18 +97,21 @@ std::vector<std::string> stop_settings(const gate_options& g, const gate_plan& p
             "stop.duration=" + config::print_duration(stored.stop_duration),
             "stop.at_most=" + config::print_duration(stored.stop_at_most)};
   }
-  const char* const usual = plan.has_short_blocks ? "250ms" : "1s";
   bool needs_p99 = compares_p99(g);
-  // A short block could end before a fault begins, or lack the samples for a rare percentile.
-  bool needs_more = injects_faults(g, plan.job);
+  // A short block could lack the samples for a rare percentile.
+  bool needs_more = false;
   for (const gate::threshold& limit : plan.limits) {
     const bool is_tail = limit.figure.find("p9") != std::string::npos;
     needs_p99 = needs_p99 || is_tail;
     needs_more = needs_more || (is_tail && limit.figure.size() > std::string_view("p99").size());
   }
+  duration length = plan.has_short_blocks ? 250ms : 1000ms;
+  if (needs_more && !g.quick) length = 6s;
+  // A block that ends before its faults do is INVALID.
+  if (injects_faults(g, plan.job)) length = std::max<duration>(6s, plan.job.draft().stop_duration);
   return {fmt::format("stop.samples={}", needs_p99 ? samples_for_p99 : samples_for_median),
-          fmt::format("stop.duration={}", needs_more && !g.quick ? "6s" : usual),
-          "stop.at_most=18s"};
+          "stop.duration=" + config::print_duration(length),
+          "stop.at_most=" + config::print_duration(std::max<duration>(18s, length))};
 }
 
 void check_metric(const char* option, const std::string& name) {
