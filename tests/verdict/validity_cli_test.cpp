@@ -1,9 +1,9 @@
 // A result is green only if the requested experiment took place, and whenever that is enough.
 #include <gmock/gmock.h>
+#include <poll.h>
 
 #include <algorithm>
 #include <csignal>
-#include <thread>
 
 #include "tests/agents/agents_fixture.hpp"
 
@@ -36,7 +36,7 @@ class validity_cli : public agents_fixture {
         dir_.path());
     EXPECT_TRUE(p.says("measuring")) << p.err();
     p.signal(SIGSTOP);
-    std::this_thread::sleep_for(std::chrono::milliseconds{150});
+    poll(nullptr, 0, 150);
     p.signal(SIGCONT);
     return p.wait(run_limit);
   }
