@@ -18,6 +18,16 @@ bool is_javascript(const path& file) {
   return file.extension() == ".js" || file.extension() == ".cjs" || file.extension() == ".mjs";
 }
 
+bool is_server_script(const std::string& name) {
+  return name.ends_with(".lua") || name.ends_with(".sql");
+}
+
+// Such as "{name}.lua", or ".lua" that is appended to a name.
+bool is_script_pattern(const std::string& literal) {
+  return is_server_script(literal) &&
+         (literal.starts_with('.') || literal.find_first_of("{%*") != std::string::npos);
+}
+
 bool is_python_project(const path& folder) {
   return is_existing_file(folder / "pyproject.toml") || is_existing_file(folder / "setup.py");
 }
@@ -251,10 +261,42 @@ class dependency_search {
     }
   }
 
+  // Code often builds a path from parts, as in HERE / "scripts" / "release.lua". This tries the
+  // parts in every folder that the same file names.
+  void add_built_paths(const path& file, const std::vector<std::string>& literals) {
+    constexpr std::size_t most_folders = 64;
+    std::set<std::string> parts;
+    for (const std::string& literal : literals) {
+      for (const path& part : path(literal).relative_path()) {
+        if (!part.empty() && part != "." && part != "..") parts.insert(part.string());
+      }
+    }
+    std::vector<path> folders{file.parent_path(), normal_path(file.parent_path() / "..")};
+    for (std::size_t next = 0; next < std::min(folders.size(), most_folders); ++next) {
+      const path folder = folders[next];
+      const bool is_named = next > 1;
+      for (const std::string& part : parts) {
+        const path place = sendable_path(folder, part);
+        if (is_existing_folder(place)) {
+          if (std::ranges::count(folders, place) == 0) folders.push_back(place);
+        } else if (next != 1 && part.find('.') != std::string::npos && !is_adapter_source(place)) {
+          add(place);
+        }
+      }
+      const bool computes_name = next == 0 && std::ranges::any_of(parts, is_script_pattern);
+      if (!is_named && !computes_name) continue;
+      for (const path& entry : folder_entries(folder)) {
+        if (is_server_script(entry.string()) && !is_hidden_or_installed(entry)) add(entry);
+      }
+    }
+  }
+
   void scan(const path& file) {
     if (!is_adapter_source(file) || file.extension() == ".jar") return;
     const std::string text = source_text(file);
-    for (const std::string& literal : string_literals(text)) add_literal(file, literal);
+    const std::vector<std::string> literals = string_literals(text);
+    for (const std::string& literal : literals) add_literal(file, literal);
+    add_built_paths(file, literals);
     if (file.extension() == ".py") {
       add_import_roots(file, text);
       for (const std::string& module : python_imports(text)) add_python_module(module);

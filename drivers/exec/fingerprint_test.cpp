@@ -41,6 +41,22 @@ TEST_F(fingerprints, depend_on_contents_but_not_on_names_results_or_logs) {
   EXPECT_NE(fingerprint_of("b/other.py"), same);
 }
 
+TEST_F(fingerprints, cover_files_whose_paths_are_built_from_parts) {
+  const std::pair<const char*, const char*> cases[] = {
+      {R"(open(HERE / "scripts" / "release.lua"))", "app/scripts/release.lua"},
+      {R"(open(join(HERE, "data", "redis", "delay.json")))", "app/data/redis/delay.json"},
+      {R"(open(HERE + "/lua/" + name))", "app/lua/any.lua"},
+      {R"(open(HERE.parent / "sql" / name))", "sql/lock.sql"},
+      {R"(open(f"{HERE}/{name}.lua"))", "app/renew.lua"}};
+  for (const auto& [source, file] : cases) {
+    write("app/lock.py", source);
+    write(file, "1");
+    const std::string before = fingerprint_of("app/lock.py");
+    edit(file, "2");
+    EXPECT_NE(fingerprint_of("app/lock.py"), before) << source;
+  }
+}
+
 TEST_F(fingerprints, cover_installed_packages_and_their_requirements) {
   write("app/lock.py", "import shop");
   install("shop", "1.0", "Requires-Dist: wire\nRequires-Dist: unused; extra == 'test'\n");
