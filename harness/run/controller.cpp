@@ -181,7 +181,7 @@ task<void> run_controller::warm_up(result& r) {
   if (setup_.pacer != nullptr) set_rate(setup_.pacer->warmup_rate());
   const bool starts_at_once = job_.warmup == duration{} && pool_.notice() > duration{};
   const bool is_fixed = (job_.has_timeline() || starts_at_once) && setup_.pacer == nullptr;
-  if (is_fixed) open_window(r, went_ + job_.warmup);
+  if (is_fixed) open_window(r, went_ + job_.warmup, true);
   pool_.go(went_);
   std::vector<double> rates;
   std::int64_t before = 0;
@@ -229,10 +229,12 @@ bool run_controller::follow_pacer() {
   return per_s.has_value();
 }
 
-void run_controller::open_window(result& r, time_point start) {
+void run_controller::open_window(result& r, time_point start, bool load_is_waiting) {
   r.started_wall_ns = wall_time_ns() + (start - loop_.now()).count();
   // Throws where the disk is full: nothing may be recorded as part of a window before this.
   if (setup_.on_window) setup_.on_window(r);
+  // Saving takes time, and workers count an attempt only once they know of the window.
+  if (!load_is_waiting) start = std::max(start, loop_.now() + pool_.notice());
   window_.start_ns.store(to_ns(start));
   pool_.announce();
 }
@@ -240,7 +242,8 @@ void run_controller::open_window(result& r, time_point start) {
 task<void> run_controller::measure(result& r) {
   time_point start = loop_.now() + pool_.notice();
   if (window_.start_ns.load() == window::never) {
-    open_window(r, start);
+    open_window(r, start, false);
+    start = from_ns(window_.start_ns.load());
   } else {
     start =
         std::min(start, from_ns(window_.start_ns.load()));  // earlier if the warm-up was cut off

@@ -51,7 +51,7 @@ class run_controller {
   [[noreturn]] void throw_with_count(const std::exception_ptr& why, duration elapsed) const;
   task<void> warm_up(result& r);
   task<void> measure(result& r);
-  void open_window(result& r, time_point start);
+  void open_window(result& r, time_point start, bool load_is_waiting);
   bool must_stop_warming_up() const;
   bool follow_pacer();
   void set_rate(double per_s);
