@@ -69,6 +69,10 @@ constexpr std::array sentences{
              "负载未达到：压测程序未完成 {} % 的尝试"},
     sentence{"waited_for_client", "{} % of the attempts found no idle client",
              "{} % 的尝试没有空闲客户端可用"},
+    sentence{"locks_not_held",
+             "{} of {} granted locks were not held at their release, although no fault was "
+             "injected and the lease had not ended; check that the client takes the lock",
+             "未注入故障且租约未到期，却有 {}/{} 个已授予的锁在释放时未被持有；请检查客户端是否真的加锁"},
     sentence{"agent_lost",
              "the load was not delivered: agent {} on {} was lost at {} s, with {} of {} "
              "participants",

@@ -154,8 +154,11 @@ task<void> schedule::inflict(appointment* mine) {
   const time_point end = ends ? hit.began + plan.lasts : latest_;
   if (!stopping_) co_await mine->stopped.wait_until(end);
   // The end of the window may cut off a later occurrence, or a small part of the first.
+  // A delay, or a server's fault that covers the whole window, is a condition of the run.
+  const bool is_condition =
+      plan.by > duration::zero() || (plan.at == duration::zero() && !hits_participants(plan));
   if (const duration lasted = loop_.now() - hit.began;
-      ends && mine->times == 1 && 4 * lasted < 3 * plan.lasts) {
+      ends && !is_condition && mine->times == 1 && 4 * lasted < 3 * plan.lasts) {
     missed_.push_back(fmt::format(
         "faults.{}: the fault lasted only {:.1f} s instead of {}, because the measurement ended; "
         "lengthen the run or shorten the fault",

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <limits>
 
 #include "harness/stats/confidence.hpp"
 
@@ -121,6 +122,8 @@ std::vector<stage_result> stage_meter::results(duration end) const {
     r.dropped = s.dropped;
     r.tps = static_cast<double>(s.grants_during) /
             std::chrono::duration<double>(r.offered.length).count();
+    // The grants of a stage that was cut short include those after the end of the window.
+    if (r.offered.length < s.offered.length) r.tps = std::numeric_limits<double>::quiet_NaN();
     if (stats::is_supported(0.5, r.attempts)) r.p50 = responses.at_quantile(0.5);
     if (stats::is_supported(0.99, r.attempts)) r.p99 = responses.at_quantile(0.99);
     const stage* const before = before_spike(i);

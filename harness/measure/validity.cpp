@@ -151,10 +151,12 @@ validity judge(const self_measurement& m) {
   v.incomplete = frozen_for_good(m);
   v.valid = v.reasons.empty() && !v.incomplete;
   // An open loop times each attempt from its due time, even on an agent that started late.
-  const bool has_only_delays = std::ranges::all_of(v.reasons, [&m](const message& defect) {
-    return defect.id == "long_pipe" || (defect.id == "late_host" && !m.closed_loop);
-  });
+  // A noisy host also biases the samples for Little's law.
   auto limits = harness_limits(m);
+  const bool has_only_delays = std::ranges::all_of(v.reasons, [&](const message& defect) {
+    return defect.id == "long_pipe" || (defect.id == "late_host" && !m.closed_loop) ||
+           (defect.id == "littles_law" && !limits.empty());
+  });
   // A faster load generator would get no more out of a saturated server.
   if (m.closed_loop && m.server_saturated) {
     std::erase_if(limits, [](const message& l) {

@@ -60,7 +60,7 @@ tone verdict_tone(const json& held) {
 std::string figures_text(const json& content, const row& r) {
   if (!r.complete) return "INCOMPLETE";
   if (r.fell_short) return "INVALID: the requested experiment did not take place";
-  if (r.only_noise) return "INVALID: the load was delivered, but host noise distorted the timings";
+  if (r.only_noise) return "INVALID: host noise distorted the timings";
   if (!r.valid) return "INVALID: do not use these results";
   if (r.stuck()) return "not ranked: the results include the time during which the lock was stuck";
   if (r.bound) return "limited by the load generator: actual performance is at least this good";

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "harness/result/result.hpp"
+#include "harness/result/shortfalls.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -46,6 +47,16 @@ TEST_F(busy_clients, are_limited_by_a_busy_load_generator_if_the_server_has_room
 TEST_F(busy_clients, are_too_few_if_both_sides_have_room) {
   r.server = {{"cpu_us.a", 100'000}};
   EXPECT_EQ(advice(), "bottleneck_clients");
+}
+
+TEST_F(busy_clients, fall_short_if_they_never_held_their_locks) {
+  r.totals.counts[counter::release_not_owner] = 20;
+  check_locks_were_held(r);
+  EXPECT_TRUE(r.shortfalls.empty());
+  r.totals.counts[counter::release_not_owner] = 8000;
+  check_locks_were_held(r);
+  ASSERT_EQ(r.shortfalls.size(), 1U);
+  EXPECT_EQ(r.shortfalls[0].id, "locks_not_held");
 }
 
 TEST_F(busy_clients, are_limited_by_a_server_that_reports_nothing) {

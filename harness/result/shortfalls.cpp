@@ -54,6 +54,17 @@ std::optional<message> explain_backlog(result& r) {
 
 }  // namespace
 
+void check_locks_were_held(result& r) {
+  constexpr std::uint64_t fewest_losses = 10;
+  const tally& n = r.totals.counts;
+  const std::uint64_t lost = n[counter::release_not_owner];
+  const bool may_have_expired = 2 * r.totals[series::hold].max_ns() > r.job.lease.count();
+  if (lost < fewest_losses || 2 * lost < n[counter::granted] || may_have_expired) return;
+  if (!r.job.faults.empty() || r.violations() > 0) return;
+  r.shortfalls.push_back(
+      {"locks_not_held", {fmt::to_string(lost), fmt::to_string(n[counter::granted])}});
+}
+
 void apply_shortfalls(result& r) {
   std::vector<message> all = r.shortfalls;
   if (auto found = explain_backlog(r)) all.push_back(std::move(*found));

@@ -5,6 +5,7 @@
 #include "harness/housekeeping/survey.hpp"
 #include "harness/result/freezes.hpp"
 #include "harness/result/progress_rules.hpp"
+#include "harness/result/shortfalls.hpp"
 #include "harness/run/controller.hpp"
 #include "harness/run/final_probe.hpp"
 #include "harness/stats/littles_law.hpp"
@@ -182,11 +183,13 @@ void run_controller::draw_conclusions(result& r) {
   if (guard_replay_) r.found.guard = guard_replay_->counts();
   pool_.tell(r);
   warn_of_unknown_keys(r);
+  check_locks_were_held(r);
   judge_freezes(r, faults_.all());
   if (!job_.has_timeline() && setup_.pacer == nullptr) r.steady = stability_of(r.timeline);
   const auto little =
       stats::check_littles_law(collector_->in_flight_samples(), r.found.clients_in_flight);
-  r.self.littles_law_fails = little.checked && little.failed;
+  // Samples that are skipped while the host is busy would miss the bursts of a timeline.
+  r.self.littles_law_fails = little.checked && little.failed && !job_.has_timeline();
   r.self.littles_law_difference = little.relative_difference;
 }
 

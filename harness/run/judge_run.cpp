@@ -22,9 +22,36 @@ double chance_per_s(const config::job& job, double offered, double window_s) {
   return window_s > 0 ? 3 * std::sqrt(offered * each / window_s) : 0;
 }
 
+bool replayed_whole_trace(const result& r) {
+  const config::job& job = r.job;
+  return r.trace && !r.paced && job.warmup == duration{} && job.trace_from == duration{} &&
+         job.trace_to == duration{} &&
+         static_cast<double>(r.window_ns) * job.trace_speed >
+             static_cast<double>(r.trace->span.count());
+}
+
+// A cap that the job sets is no shortfall, but the reader should know that it applied.
+void note_caps(result& r) {
+  if (r.how != ending::complete || r.paced) return;
+  const auto note = [&r](std::string text) {
+    if (std::ranges::count(r.preflight, text) == 0) r.preflight.push_back(std::move(text));
+  };
+  if (r.trace && !replayed_whole_trace(r)) {
+    note(fmt::format("only {} of the trace's {} requests were measured", r.totals.scheduled,
+                     r.trace->rows));
+  }
+  if (r.attempts() < r.job.stop_samples && r.window_ns >= r.job.stop_at_most.count()) {
+    note(fmt::format("stop.at_most ended the run after {} of the {} attempts in stop.samples",
+                     r.attempts(), r.job.stop_samples));
+  }
+}
+
 // The mean rate that the job requested for the part of it that ran.
 double requested_per_s(const result& r) {
   if (r.window_ns <= 0) return offered_per_s(r.job);
+  if (replayed_whole_trace(r)) {
+    return static_cast<double>(r.trace->rows) / r.window_s() * (1 - r.absent_share);
+  }
   if (r.paced || r.trace) return static_cast<double>(r.totals.scheduled) / r.window_s();
   double per_s = offered_per_s(r.job);
   if (!r.stages.empty()) {
@@ -48,7 +75,7 @@ void measure_delivery(result& r) {
       static_cast<double>(counts[counter::dropped] + counts[counter::in_flight_at_end]);
   m.attempts = r.attempts();
   m.dropped = counts[counter::dropped];
-  m.clients_all_busy = queued > 0;
+  m.clients_all_busy = queued > 0 || counts[counter::in_flight_at_end] > r.job.clients_in_all();
   m.unserved_share = unserved / due;
   m.queued_share = std::min(1.0, (queued + unserved) / due);
   m.offered_per_s = requested_per_s(r);
@@ -175,6 +202,7 @@ void judge_run(result& r, double cores) {
     r.verdict.reasons.insert(r.verdict.reasons.begin(), nothing_measured(r));
   }
   apply_shortfalls(r);
+  note_caps(r);
 }
 
 }  // namespace lockmark::run

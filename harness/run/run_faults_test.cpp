@@ -180,6 +180,7 @@ TEST_F(faulted_runs, are_invalid_if_they_end_before_a_fault_has_had_its_time) {
   };
   EXPECT_THAT(shortfalls("at: 11s, for: 1s"), ElementsAre(HasSubstr("was not injected")));
   EXPECT_THAT(shortfalls("at: 9s, for: 5s"), ElementsAre(HasSubstr("lasted only 1.0 s")));
+  EXPECT_THAT(shortfalls("at: 0s, for: 1h"), IsEmpty());
   EXPECT_THAT(shortfalls("at: 1s, for: 3s, every: 4s"), IsEmpty());
 }
 
