@@ -61,10 +61,18 @@ void judge(const recorded_run& run, const row& r, test_case& c) {
     const std::string status = shown(about.at("status"), "");
     return end(outcome::error, status == "running" ? "incomplete" : status, why);
   }
+  const json limits = run.content.value("limits", json::object());
+  const std::string of_limits = limits.value("verdict", "");
+  if (of_limits == "FAILED") return end(outcome::failed, "threshold", limits.at("text"));
+  if (of_limits == "PASSED") {
+    c.properties.emplace_back("note", limits.at("text"));
+    return;
+  }
   if (!r.valid) {
     return end(outcome::error, "invalid",
                fmt::format("INVALID: {}", fmt::join(texts_of(r.reasons), "; ")));
   }
+  if (of_limits == "UNDECIDED") return end(outcome::error, "undecided", limits.at("text"));
   if (r.untested) return end(outcome::skipped, "untested", text_of(*r.untested));
 }
 

@@ -98,6 +98,7 @@ std::vector<run_line> usual_lines(const row& r, const std::vector<run_line>& ful
   }
   copy_lines(full, "figures", "measurement", lines);
   copy_lines(full, "client", "client", lines);
+  copy_lines(full, "limits", "limits", lines);
   copy_lines(full, "setup", "setup", lines);
   return lines;
 }

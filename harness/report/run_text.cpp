@@ -148,6 +148,7 @@ json excerpt(const json& content, const char* path, std::size_t first) {
 json data_of(const json& content, const row& r) {
   constexpr std::size_t examples_shown = 3;
   json data = content;
+  data["limits"] = content.value("limits", json());
   data["verdict_says"] = verdict_text(content, r);
   data["figures_are"] = figures_text(content, r);
   std::vector<message> of_figures = r.reasons;

@@ -8,6 +8,7 @@
 
 #include "harness/report/junit.hpp"
 #include "harness/report/run_text.hpp"
+#include "harness/result/result_json.hpp"
 #include "program/commands/explain.hpp"
 #include "program/commands/run_summary.hpp"
 #include "program/console/terminal.hpp"
@@ -44,28 +45,17 @@ std::string usual_target(const catalogue& known, const config::job& job) {
   return fmt::format("local:{}", first);
 }
 
-// Returns the exit status.
-int apply_limits(const limit_verdict& limits, report::test_case& verdict, int status_of_run) {
-  using outcome = report::test_case::outcome;
-  const auto conclude = [&](outcome how, const char* type) {
-    verdict.how = how;
-    verdict.type = type;
-    verdict.message = limits.text;
-  };
-  switch (limits.is) {
-    case limit_verdict::outcome::unchanged: break;
-    case limit_verdict::outcome::failed:
-      if (verdict.how != outcome::failed) conclude(outcome::failed, "threshold");
-      return 1;
-    case limit_verdict::outcome::undecided:
-      if (verdict.how != outcome::error) conclude(outcome::error, "undecided");
-      return 3;
-    case limit_verdict::outcome::passed_despite_noise:
-      conclude(outcome::passed, "");
-      verdict.properties.emplace_back("note", limits.text);
-      return 0;
-  }
-  return status_of_run;
+// Adds the verdict on the limits to run.json, so that every later report repeats it. Returns the
+// line to print and the exit status.
+std::pair<std::string, int> record_limits(const limit_verdict& limits, executed& done) {
+  using outcome = limit_verdict::outcome;
+  if (limits.is == outcome::unchanged) return {"", exit_status(done.result)};
+  const auto [word, status] = limits.is == outcome::failed      ? std::pair("FAILED", 1)
+                              : limits.is == outcome::undecided ? std::pair("UNDECIDED", 3)
+                                                                : std::pair("PASSED", 0);
+  done.written.content["limits"] = {{"verdict", word}, {"text", limits.text}};
+  save(done.folder / "run.json", run::dump(done.written.content));
+  return {fmt::format("{}: {}", word, limits.text), status};
 }
 
 int measure_run(const context& c, const run_options& g, runner& runs, const planned_run& plan) {
@@ -73,6 +63,9 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
   const bool can_choose = g.target().empty() && !plan.job.lock.empty();
   const std::string target = can_choose ? usual_target(c.known, plan.job) : g.required_target();
   runs.check(plan.job, target);
+  if (!g.load.duration.empty() && !plan.job.stages.empty()) {
+    print_message("lockmark: warning: --duration has no effect, because the job's stages set it");
+  }
 
   run_request request;
   request.history = g.history;
@@ -82,7 +75,7 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
   request.on_finding = [&runs](const std::string& sentence) {
     runs.say("lockmark: pre-run check: " + sentence);
   };
-  const executed done =
+  executed done =
       runs.measure(plan, runs.servers(target, inject::needs_of(plan.job)), std::move(request));
   if (done.sent_to_gate) return 0;
 
@@ -94,12 +87,9 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
   };
   if (format != "junit") print_result(run_report(c, done.written, done.folder, format, g.verbose));
   print_note("run folder: " + done.folder.string());
-  report::test_case verdict = report::test_case_of(done.written);
-  const limit_verdict judged = judge_limits(limits, done);
-  const int status = apply_limits(judged, verdict, exit_status(done.result));
-  if (!judged.text.empty()) {
-    print_note((status == 0 ? "PASSED: " : status == 1 ? "FAILED: " : "UNDECIDED: ") + judged.text);
-  }
+  const auto [line, status] = record_limits(judge_limits(limits, done), done);
+  if (!line.empty()) print_note(line);
+  const report::test_case verdict = report::test_case_of(done.written);
   if (!done.result.why.empty()) print_message("lockmark: " + done.result.why);
   return runs.finish(format == "junit" ? report::junit_xml({verdict}) : "", {verdict}, status);
 }

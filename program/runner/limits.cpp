@@ -7,6 +7,7 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/report/row.hpp"
+#include "harness/run/client_demand.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -15,6 +16,13 @@ std::string measured_text(const gate::threshold& limit, const report::recorded_r
   const report::figure& f = report::known_figure(limit.figure);
   return fmt::format("{} was {}", f.name,
                      report::cell_text(f, report::read_figure(f, run.content)));
+}
+
+// No lock can serve such a load, however quiet the host is.
+bool overloads_its_keys(const run::result& r) {
+  if (r.job.has_timeline() || r.lock_has.has(feature::optimistic)) return false;
+  const run::arrival_load load = run::arrival_load_of(r.job, r.holders);
+  return load.attempts_per_s * load.hold_s > load.most_holds;
 }
 
 std::string broken_limits_text(const std::vector<gate::threshold>& limits, const executed& done) {
@@ -69,7 +77,8 @@ limit_verdict judge_limits(const std::vector<gate::threshold>& limits, const exe
   using outcome = limit_verdict::outcome;
   const run::result& r = done.result;
   if (limits.empty() || r.how != run::ending::complete) return {};
-  const bool is_measured = r.verdict.valid || r.verdict.invalid_only_for_errors;
+  const bool is_measured = r.verdict.valid || r.verdict.invalid_only_for_errors ||
+                           (r.verdict.only_noise && overloads_its_keys(r));
   if (is_measured) {
     if (std::string broken = broken_limits_text(limits, done); !broken.empty()) {
       return {outcome::failed, std::move(broken)};

@@ -30,6 +30,20 @@ bool was_disturbed(const report::recorded_run& run) {
   return std::ranges::any_of(r.reasons, is_steal) && !r.failed();
 }
 
+// A JUnit file must not be all green if the command did not succeed.
+std::vector<report::test_case> with_ending(std::vector<report::test_case> cases,
+                                           const std::string& command, int exit_status) {
+  using outcome = report::test_case::outcome;
+  const auto has_passed = [](const report::test_case& c) { return c.how == outcome::passed; };
+  if (exit_status == 0 || !std::ranges::all_of(cases, has_passed)) return cases;
+  const bool was_interrupted = runner::is_interrupted();
+  cases.push_back(report::unmeasured(
+      command, "lockmark " + command,
+      was_interrupted ? "interrupted" : fmt::format("ended with exit status {}", exit_status)));
+  if (was_interrupted) cases.back().how = outcome::skipped;
+  return cases;
+}
+
 bool uses_agents(const agent_options& asked) {
   return asked.agents > 0 || !asked.hosts.empty();
 }
@@ -124,7 +138,10 @@ void runner::show(const planned_run& plan, run::progress now, bool is_paced) {
 executed runner::execute_with_enough_clients(resolved_target& where, run_request request) {
   const client_choice choice = size_clients(context_.known, where, request);
   // A table would repeat the note for each of its runs.
-  if (!choice.note.empty() && (!bar_ || choice.note.starts_with("warning"))) {
+  if (choice.note.starts_with("warning")) {
+    clear_progress();
+    print_message("lockmark: " + choice.note);
+  } else if (!choice.note.empty() && !bar_) {
     say("lockmark: " + choice.note);
   }
   const std::uint64_t clients = request.job.clients_in_all();
@@ -294,7 +311,7 @@ int runner::finish(const std::string& text, const std::vector<report::test_case>
   if (!is_interrupted()) folder_.index().exit_status = exit_status;
   save_index();
   is_finished_ = true;
-  if (junit_) junit_.write(report::junit_xml(cases));
+  if (junit_) junit_.write(report::junit_xml(with_ending(cases, command, exit_status)));
   print_result(text);
   if (!command.empty())
     say(fmt::format("{} and run folders: {}", command, folder_.path().string()));

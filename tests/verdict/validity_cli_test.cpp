@@ -109,6 +109,25 @@ TEST_F(validity_cli, a_limit_that_noise_may_have_met_is_undecided) {
   EXPECT_EQ(with_a_stall("max>100ms").status, 3);
 }
 
+TEST_F(validity_cli, an_overloaded_key_fails_its_limit_and_the_saved_run_says_so) {
+  const ended e = finished({"run", "hot_lock", "--rate", "1000", "--set", "load.backlog=0",
+                            "--duration", "2s", "--require", "p50<2s"});
+  EXPECT_EQ(e.status, 1) << e.out << e.err;
+  const std::string folder = only_folder(dir_ / "runs").string();
+  EXPECT_THAT(run(dir_.path(), {"report", folder, "--format", "junit"}).out, HasSubstr("<failure"));
+  for (const char* format : {"text", "md", "html"}) {
+    EXPECT_THAT(run(dir_.path(), {"report", folder, "--format", format}).out, HasSubstr("FAILED"))
+        << format;
+  }
+}
+
+TEST_F(validity_cli, the_gate_does_not_pass_a_limit_on_violations_without_a_test) {
+  const ended e = finished({"gate", "one_client", "--metrics", "commands_per_acquire", "--baseline",
+                            "lock=redis/lua", "--candidate", "lock=redis/lua", "--fail",
+                            "violations>0"});
+  EXPECT_EQ(e.status, 3) << e.out << e.err;
+}
+
 TEST_F(validity_cli, a_limit_on_violations_needs_a_test_of_mutual_exclusion) {
   const ended e = finished({"run", "one_client", "--duration", "1s", "--fail", "violations>0"});
   EXPECT_EQ(e.status, 3) << e.out << e.err;

@@ -76,6 +76,7 @@ void add_verdict(const subject& s, json& data) {
   data["progress_note"] = r.progress_note ? text_of(*r.progress_note) : "";
   data["blocked_keys"] = s.at({"verdict", "progress", "keys"});
   data["error_texts"] = s.at({"verdict", "errors", "texts"});
+  data["limits"] = s.at({"limits"});
   data["only_stale_tokens"] = r.only_stale_tokens;
   data["exposure"] = exposure_text(shown(s.at({"verdict", "exposure", "of"})));
   data["too_few"] = below > 0.5;

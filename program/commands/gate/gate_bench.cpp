@@ -267,11 +267,15 @@ void gate_bench::take_run() {
 
 // A limit is broken if more than half of the candidate's valid runs break it, and at least six do.
 void gate_bench::judge_limits(const report::recorded_run& candidate) {
-  const bool is_valid = report::row_of(candidate).valid;
+  const report::row summary = report::row_of(candidate);
   for (std::size_t i = 0; i < plan_.limits.size(); ++i) {
     const gate::threshold& limit = plan_.limits[i];
     limit_tally& runs = limit_tallies_[i];
-    if (!is_valid) {
+    if (limit.figure == "violations" && summary.untested) {
+      ++runs.unconfirmed;
+      continue;
+    }
+    if (!summary.valid) {
       ++(is_met_despite_noise(limit, candidate) ? runs.met : runs.unconfirmed);
       continue;
     }
@@ -349,8 +353,9 @@ gate::outcome gate_bench::conclude(double took_s) const {
     }
     o.found.how = gate::decision::inconclusive;
     o.found.reasons.push_back(fmt::format(
-        "{} {}: only {} of {} candidate runs met this limit, and too few were valid to fail it",
-        plan_.limits[i].option(), plan_.limits[i].text, runs.met, session_->pairs()));
+        "{} {}: only {} of {} candidate runs met this limit, and too few {} to fail it",
+        plan_.limits[i].option(), plan_.limits[i].text, runs.met, session_->pairs(),
+        plan_.limits[i].figure == "violations" ? "tested mutual exclusion" : "were valid"));
   }
   if (!plan_.stored.empty() && plan_.stored.size() < gate::least_stored) {
     o.found.notes.push_back(
