@@ -70,7 +70,8 @@ std::string medians_text(const conclusion& c) {
   }
   if (ratios.empty()) return "";
   return fmt::format(
-      "The baseline and candidate columns are medians of all blocks. The change compares the "
+      "The baseline and candidate columns are medians of all blocks, or totals for the pooled "
+      "metrics. The change compares the "
       "blocks "
       "{}, so it can differ from the ratio of those medians ({}).",
       c.stored > 0 ? "with each stored run" : "within each pair to cancel drift", joined(ratios));

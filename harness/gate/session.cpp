@@ -174,7 +174,19 @@ bool session::is_final() const {
 bool session::is_last() const {
   if (rounds() >= most_rounds) return true;
   if (!all_.is_paired) return is_look() && pairs_ >= enough_against_stored;
-  return pairs_ >= most_rounds && seconds_ >= most_seconds;
+  return pairs_ >= most_rounds && seconds_ >= most_seconds && !seems_slow_at_times();
+}
+
+// Such a suspicion is worth the remaining rounds.
+bool session::seems_slow_at_times() const {
+  for (std::size_t index = 0; index < metrics_.size(); ++index) {
+    if (!metrics_[index].is_pooled()) continue;
+    const slow_blocks slow = count_slow_blocks(metrics_[index], index, all_);
+    const auto of_candidate = static_cast<double>(slow.of_candidate);
+    const double by_chance = 3 * std::sqrt(of_candidate + slow.of_baseline);
+    if (of_candidate - slow.of_baseline > by_chance) return true;
+  }
+  return false;
 }
 
 // A server's count is exact only if it is steady on both sides.

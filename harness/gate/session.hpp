@@ -105,6 +105,7 @@ class session {
   bool is_round_full() const;
   void after_block();
   bool seems_worse() const;
+  bool seems_slow_at_times() const;
   bool is_look() const;
   bool may_pass() const;
   bool is_final() const;

@@ -100,7 +100,7 @@ std::string session::why_undecided(const finding& f, std::size_t index) const {
   if (stored_runs_ == 1) return "the baseline's variation cannot be estimated from 1 stored run";
   if (!is_last()) return fmt::format("undecided after {}", runs_text(pairs_));
   if (f.of.is_pooled()) {
-    return fmt::format("possibly an intermittent slowdown, but too rare to confirm: {}",
+    return fmt::format("possibly an intermittent slowdown, but chance is not ruled out: {}",
                        slow_blocks_text(f.of, index));
   }
   if (f.suspicious) {

@@ -122,9 +122,9 @@ TEST_F(validity_cli, an_overloaded_key_fails_its_limit_and_the_saved_run_says_so
 }
 
 TEST_F(validity_cli, the_gate_does_not_pass_a_limit_on_violations_without_a_test) {
-  const ended e = finished({"gate", "one_client", "--metrics", "commands_per_acquire", "--baseline",
-                            "lock=redis/lua", "--candidate", "lock=redis/lua", "--fail",
-                            "violations>0"});
+  const ended e =
+      finished({"gate", "one_client", "--metrics", "commands_per_acquire", "--baseline",
+                "lock=redis/lua", "--candidate", "lock=redis/lua", "--fail", "violations>0"});
   EXPECT_EQ(e.status, 3) << e.out << e.err;
 }
 
