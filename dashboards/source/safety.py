@@ -39,7 +39,10 @@ def headline():
         "Contended requests", "short", "Requests made while another client held the key. After n "
         "such requests without a violation, the violation rate is below 3/n with 95 % confidence. "
         "A value of 0 means that mutual exclusion was not tested.",
-        [now(chances, "contended requests")])]
+        [now(chances, "contended requests")]), number(
+        "Unchecked grants", "short", "Grants on keys that were dropped from the safety check "
+        "because it could not keep up.",
+        [now(total(last("lockmark_unchecked_grants_total")), "unchecked grants")])]
 
 
 def violations():

@@ -70,10 +70,9 @@ std::string medians_text(const conclusion& c) {
   }
   if (ratios.empty()) return "";
   return fmt::format(
-      "The baseline and candidate columns are medians of all blocks, or totals for the pooled "
-      "metrics. The change compares the "
-      "blocks "
-      "{}, so it can differ from the ratio of those medians ({}).",
+      "The baseline and candidate columns are medians of all blocks, except for the pooled "
+      "metrics. The change compares the blocks {}, so it can differ from the ratio of those "
+      "medians ({}).",
       c.stored > 0 ? "with each stored run" : "within each pair to cancel drift", joined(ratios));
 }
 

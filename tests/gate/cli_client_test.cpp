@@ -124,7 +124,7 @@ TEST_F(gated_project, blocks_are_long_enough_for_the_faults_of_a_job) {
   };
   EXPECT_THAT(arguments_for("one_client"), HasSubstr("stop.duration=250ms"));
   EXPECT_THAT(arguments_for("contended"), HasSubstr("stop.duration=1s"));
-  EXPECT_THAT(arguments_for("faults/holder_killed"), HasSubstr("stop.duration=6s"));
+  EXPECT_THAT(arguments_for("faults/holder_killed"), HasSubstr("stop.duration=10s"));
   EXPECT_THAT(arguments_for("outage --quick"), HasSubstr("stop.duration=8s"));
 }
 
