@@ -112,8 +112,7 @@ run::local_findings read_findings(const wire::Findings& from, std::size_t client
                                   const std::function<std::int64_t(std::int64_t)>& ours) {
   const auto is_foreign = [keys](std::uint32_t key) { return key >= keys; };
   if (std::cmp_not_equal(from.grants_by_client_size(), clients) ||
-      from.coverage().dropped_keys() > keys ||
-      std::ranges::any_of(from.dirty_keys(), is_foreign) ||
+      from.coverage().dropped_keys() > keys || std::ranges::any_of(from.dirty_keys(), is_foreign) ||
       std::ranges::any_of(from.suspects(), is_foreign, &wire::Findings::Suspect::key)) {
     throw std::runtime_error("the findings refer to clients or keys that the run does not have");
   }

@@ -85,9 +85,23 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
     if (format == "text") return print_result(line + "\n");
     fmt::print(stderr, "{}\n", line);
   };
-  if (format != "junit") print_result(run_report(c, done.written, done.folder, format, g.verbose));
-  print_note("run folder: " + done.folder.string());
-  const auto [line, status] = record_limits(judge_limits(limits, done), done);
+  const auto print_report = [&] {
+    if (format != "junit") {
+      print_result(run_report(c, done.written, done.folder, format, g.verbose));
+    }
+    print_note("run folder: " + done.folder.string());
+  };
+  limit_verdict judged;
+  try {
+    judged = judge_limits(limits, done);
+  } catch (const usage_error&) {
+    print_report();
+    throw;
+  }
+  // The text ends with the verdict on the limits, and the other formats contain it.
+  if (format == "text") print_report();
+  const auto [line, status] = record_limits(judged, done);
+  if (format != "text") print_report();
   if (!line.empty()) print_note(line);
   const report::test_case verdict = report::test_case_of(done.written);
   if (!done.result.why.empty()) print_message("lockmark: " + done.result.why);
