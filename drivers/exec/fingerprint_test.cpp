@@ -26,7 +26,7 @@ class fingerprints : public checkout_test {
     setenv("PYTHONPATH", (folder_ / "site").c_str(), 1);
   }
   static client_code code_of_command(const std::string& command) {
-    return inspect_client({.lock = "exec/lock", .command = command}).value().code;
+    return snapshot_of({.lock = "exec/lock", .command = command}).code;
   }
 };
 
@@ -94,7 +94,7 @@ TEST_F(fingerprints, are_partial_if_code_is_chosen_at_run_time) {
 TEST_F(fingerprints, a_snapshot_notices_an_edit) {
   write("lock.py", "import wire");
   write("wire.py", "1");
-  const auto snapshot = inspect_client({.lock = "exec/lock", .file = folder_ / "lock.py"}).value();
+  const auto snapshot = snapshot_of({.lock = "exec/lock", .file = folder_ / "lock.py"});
   EXPECT_EQ(snapshot.changed_file(), "");
   edit("wire.py", "2");
   EXPECT_EQ(snapshot.changed_file(), "wire.py");

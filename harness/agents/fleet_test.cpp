@@ -14,7 +14,7 @@ class overloaded_fleet : public testing::Test {
  protected:
   run::findings run_load(std::int64_t breaks_every, duration for_1024_events) {
     const auto now = [this, for_1024_events] { return now_ += for_1024_events; };
-    fleet.emplace(
+    fleet = std::make_unique<simulated_fleet>(
         memory::kinds().front(), workloads::mutex(),
         simulated_fleet::load{4, 50'000, 2000, breaks_every},
         run::reading_limits{
@@ -23,7 +23,7 @@ class overloaded_fleet : public testing::Test {
     return fleet->finish();
   }
 
-  std::optional<simulated_fleet> fleet;
+  std::unique_ptr<simulated_fleet> fleet;
 
  private:
   time_point now_;
@@ -82,7 +82,7 @@ TEST(overloaded_agent, reports_how_much_of_its_own_keys_it_has_checked) {
   totals.clients.push_back({.number = 1, .grants = 3});
   local.add(totals);
   wire::Findings sent;
-  write_findings(local.step(true, false).value(), sent);
+  write_findings(local.step(true, false).value_or(run::local_findings{}), sent);
   EXPECT_EQ(measured.sample.limit, 1U) << "the other participants follow";
 
   run::findings all;

@@ -111,11 +111,14 @@ void expect_same_totals(const sampled_check& part, const sampled_check& whole) {
   EXPECT_EQ(part.found.longest_gap_ns, whole.found.longest_gap_ns);
   EXPECT_EQ(part.found.gap_began_ns, whole.found.gap_began_ns);
   EXPECT_EQ(part.found.fairness.longest_wait_ns(), whole.found.fairness.longest_wait_ns());
-  EXPECT_EQ(part.found.clients.lowest_success->attempts,
-            whole.found.clients.lowest_success->attempts);
-  EXPECT_EQ(part.found.clients.lowest_success->granted,
-            whole.found.clients.lowest_success->granted);
-  EXPECT_EQ(part.found.clients.highest_p99->value, whole.found.clients.highest_p99->value);
+  const auto& some = part.found.clients;
+  const auto& all = whole.found.clients;
+  if (!some.lowest_success || !all.lowest_success || !some.highest_p99 || !all.highest_p99) {
+    FAIL() << "the results of the worst clients are missing";
+  }
+  EXPECT_EQ(some.lowest_success->attempts, all.lowest_success->attempts);
+  EXPECT_EQ(some.lowest_success->granted, all.lowest_success->granted);
+  EXPECT_EQ(some.highest_p99->value, all.highest_p99->value);
   EXPECT_EQ(part.attempts_by_half, whole.attempts_by_half);
   EXPECT_EQ(part.found.coverage.checked_grants + part.found.coverage.unchecked_grants,
             whole.found.coverage.checked_grants);

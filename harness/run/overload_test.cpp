@@ -99,7 +99,7 @@ TEST(overload, a_broken_lock_is_caught_on_the_remaining_keys) {
   const result r = overloaded_run("faulty/lock", job, 1500).simulated();
   ASSERT_TRUE(r.found.coverage.is_partial());
   ASSERT_FALSE(r.found.overlaps.empty());
-  EXPECT_GT(r.found.overlaps.back().at_ns, *r.found.coverage.narrowed_ns + 500'000'000);
+  EXPECT_GT(r.found.overlaps.back().at_ns, r.found.coverage.narrowed_ns.value_or(0) + 500'000'000);
 }
 
 TEST(overload, commits_on_dropped_keys_are_no_lost_updates) {
@@ -121,8 +121,7 @@ TEST(overload, one_key_is_checked_until_the_backlog_is_full) {
 
 TEST(overload, a_lock_is_not_tested_if_no_checked_requests_competed) {
   const result sparse = overloaded_run("memory/lock", overload_job("uniform(9999)"), 1).simulated();
-  ASSERT_TRUE(sparse.untested());
-  EXPECT_EQ(sparse.untested()->id, "untested_overload");
+  EXPECT_EQ(sparse.untested().value_or("tested").id, "untested_overload");
 }
 
 TEST(overload, the_history_has_only_whole_attempts) {

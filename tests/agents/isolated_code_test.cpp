@@ -78,7 +78,7 @@ TEST_F(isolated_code, an_old_version_of_an_installed_package_is_named) {
   const std::string install =
       "mkdir site/wire.dist-info; "
       R"(printf 'Name: wire\nVersion: 1.0\n' >site/wire.dist-info/METADATA)";
-  EXPECT_THAT(error_of(1, job_, with_old_wire() + install),
+  EXPECT_THAT(error_of(1, job_, with_old_wire() + install, 3),
               HasSubstr("the dependency wire is 1.0 on this agent and 2.0 on the coordinator"));
 }
 
@@ -91,7 +91,8 @@ TEST_F(isolated_code, an_old_program_at_the_same_path_is_refused) {
   EXPECT_THAT(
       error_of(1, "contended --on local:redis --lock exec/lock --set options.command=" + path,
                fmt::format("mkdir -p {0}; cd {0}; echo '{1}' >adapter; chmod +x adapter",
-                           dir_.path().string(), start)),
+                           dir_.path().string(), start),
+               3),
       AllOf(HasSubstr("on host-1: "), HasSubstr("adapter has different contents")));
 }
 

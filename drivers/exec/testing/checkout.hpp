@@ -6,6 +6,8 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <optional>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -35,8 +37,13 @@ class checkout_test : public testing::Test {
     std::filesystem::last_write_time(folder_ / name, time);
   }
 
+  static client_snapshot snapshot_of(const client_choice& choice) {
+    std::optional<client_snapshot> found = inspect_client(choice);
+    if (!found) throw std::logic_error("the lock is not an external client");
+    return std::move(*found);
+  }
   client_code code_of(const std::string& adapter) const {
-    return inspect_client({.lock = "exec/lock", .file = folder_ / adapter}).value().code;
+    return snapshot_of({.lock = "exec/lock", .file = folder_ / adapter}).code;
   }
   std::string fingerprint_of(const std::string& adapter) const {
     const client_code code = code_of(adapter);
