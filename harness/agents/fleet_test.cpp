@@ -82,7 +82,9 @@ TEST(overloaded_agent, reports_how_much_of_its_own_keys_it_has_checked) {
   totals.clients.push_back({.number = 1, .grants = 3});
   local.add(totals);
   wire::Findings sent;
-  write_findings(local.step(true, false).value_or(run::local_findings{}), sent);
+  const auto reported = local.step(true, false);
+  if (!reported) FAIL() << "the agent reported no findings";
+  write_findings(*reported, sent);
   EXPECT_EQ(measured.sample.limit, 1U) << "the other participants follow";
 
   run::findings all;
