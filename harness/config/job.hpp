@@ -73,7 +73,8 @@ struct job {
   std::map<std::string, std::string> stages;  // "1.duration", "1.target", ...; see stages_of()
   connection_mode connections;
 
-  std::string trace_file;  // empty: no trace
+  std::string trace_file;     // empty: no trace
+  std::string trace_columns;  // how to read the file; empty: by the names of its columns
   double trace_speed{};
   duration trace_from{};
   duration trace_to{};      // 0: the end of the trace

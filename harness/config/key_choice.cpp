@@ -18,11 +18,25 @@ parsed<std::uint64_t> parse_keys(std::string_view text) {
   return keys;
 }
 
+// "0.1" or "10%".
 parsed<double> parse_fraction(std::string_view text) {
-  const auto fraction = parse_number(text);
-  if (!fraction) return fraction.error();
-  if (*fraction < 0 || *fraction > 1) return expected("a fraction from 0 to 1", text);
+  constexpr std::string_view what = "a fraction from 0 to 1 or a percentage";
+  std::string number(text);
+  if (number.ends_with('%')) {
+    number.pop_back();
+    if (number.ends_with(' ')) number.pop_back();
+    number += "e-2";  // a division by 100 would add a rounding error
+  }
+  const auto fraction = parse_number(number);
+  if (!fraction || *fraction < 0 || *fraction > 1) return expected(what, text);
   return fraction;
+}
+
+std::string percentage(double fraction) {
+  std::string number = fmt::format("{:.6f}", 100 * fraction);
+  number.erase(number.find_last_not_of('0') + 1);
+  if (number.ends_with('.')) number.pop_back();
+  return fmt::format("{}%", number);
 }
 
 parsed<key_choice> parse_zipf(const call& split, std::uint64_t keys) {
@@ -34,21 +48,36 @@ parsed<key_choice> parse_zipf(const call& split, std::uint64_t keys) {
   return key_choice{key_choice::shape::zipf, keys, *exponent, 0, 0};
 }
 
+// A whole number above 1 counts the hot keys. A 1 is the fraction "all keys", as it has always
+// been, unless the share is a percentage.
 parsed<key_choice> parse_hotspot(const call& split, std::uint64_t keys) {
-  const auto hot_keys = parse_fraction(split.arguments[1]);
-  if (!hot_keys) return hot_keys.error();
   const auto hot_share = parse_fraction(split.arguments[2]);
   if (!hot_share) return hot_share.error();
+  const auto count = parse_count(split.arguments[1]);
+  if (count && *count <= keys &&
+      (*count > 1 || (*count == 1 && split.arguments[2].ends_with('%')))) {
+    return key_choice{.kind = key_choice::shape::hotspot,
+                      .keys = keys,
+                      .hot_keys = static_cast<double>(*count) / static_cast<double>(keys),
+                      .hot_share = std::round(*hot_share * 1e8) / 1e8,
+                      .hot_keys_as_count = true};
+  }
+  const auto hot_keys = parse_fraction(split.arguments[1]);
+  if (!hot_keys) {
+    return expected(
+        fmt::format("a number of hot keys up to {}, a fraction from 0 to 1 or a percentage", keys),
+        split.arguments[1]);
+  }
   return key_choice{key_choice::shape::hotspot, keys, 0, *hot_keys, *hot_share};
 }
 
+}  // namespace
+
 // At least one key is hot; otherwise the hot share of the attempts would have no key.
-std::uint64_t hot_count(const key_choice& choice, std::uint64_t keys) {
-  const double hot = std::round(choice.hot_keys * static_cast<double>(keys));
+std::uint64_t key_choice::hot_count() const {
+  const double hot = std::round(hot_keys * static_cast<double>(keys));
   return std::clamp<std::uint64_t>(static_cast<std::uint64_t>(hot), 1, keys);
 }
-
-}  // namespace
 
 parsed<key_choice> parse_key_choice(std::string_view text) {
   const auto split = split_call(text);
@@ -79,6 +108,10 @@ std::string print_key_choice(const key_choice& value) {
     case key_choice::shape::uniform: return fmt::format("uniform({})", value.keys);
     case key_choice::shape::zipf: return fmt::format("zipf({}, {})", value.keys, value.exponent);
     case key_choice::shape::hotspot:
+      if (value.hot_keys_as_count) {
+        return fmt::format("hotspot({}, {}, {})", value.keys, value.hot_count(),
+                           percentage(value.hot_share));
+      }
       return fmt::format("hotspot({}, {}, {})", value.keys, value.hot_keys, value.hot_share);
   }
   return "one";
@@ -112,7 +145,7 @@ double zipf_sampler::inverse_area(double area) const {
 key_sampler::key_sampler(const key_choice& choice, std::uint64_t clients)
     : choice_(choice),
       keys_(choice.count(clients)),
-      hot_(hot_count(choice, keys_)),
+      hot_(choice.hot_count()),
       zipf_(keys_, choice.kind == key_choice::shape::zipf ? choice.exponent : 1.0) {}
 
 }  // namespace lockmark::config

@@ -6,6 +6,7 @@
 //   uniform(100)             100 keys, equally likely
 //   zipf(1000, 0.99)         1000 keys; key i (from 1) is wanted in proportion to 1 / i^0.99
 //   hotspot(1000, 0.1, 0.9)  1000 keys, of which the first 10 % get 90 % of the attempts
+//   hotspot(1000, 5, 10%)    1000 keys, of which the first 5 get 10 % of the attempts
 //
 // Key numbers count from 0; the mapping from number to name is not decided here.
 #pragma once
@@ -34,9 +35,12 @@ struct key_choice {
   double exponent = 0;     // zipf: above 0, at most 10
   double hot_keys = 0;     // hotspot: fraction of keys that are hot, 0 to 1
   double hot_share = 0;    // hotspot: fraction of attempts that want a hot key, 0 to 1
+  bool hot_keys_as_count = false;  // hotspot: how the hot keys were written
 
   // Number of keys, given the number of clients of the whole job.
   std::uint64_t count(std::uint64_t clients) const { return kind == shape::own ? clients : keys; }
+  // The number of hot keys of a hotspot, which is at least 1.
+  std::uint64_t hot_count() const;
   // Whether no two clients ever use the same key.
   bool is_private() const { return kind == shape::own || kind == shape::unique; }
 

@@ -23,7 +23,8 @@ std::vector<double> shares(const char* text, std::uint64_t clients) {
 
 TEST(key_choice, survives_the_round_trip) {
   for (const char* text :
-       {"one", "own", "uniform(100)", "zipf(1000, 0.99)", "hotspot(1000, 0.1, 0.9)"}) {
+       {"one", "own", "uniform(100)", "zipf(1000, 0.99)", "hotspot(1000, 0.1, 0.9)",
+        "hotspot(1000000, 5, 10%)", "hotspot(1000, 1, 0.125%)", "hotspot(1000, 1, 0.5)"}) {
     const auto read = parse_key_choice(text);
     ASSERT_TRUE(read) << text << ": " << read.error().sentence;
     EXPECT_EQ(print_key_choice(*read), text);
@@ -34,6 +35,8 @@ TEST(key_choice, says_what_it_expected) {
   const std::string known =
       "expected one, own, unique, uniform(KEYS), zipf(KEYS, EXPONENT) or "
       "hotspot(KEYS, HOT_KEYS, HOT_SHARE), not ";
+  const std::string hot =
+      "expected a number of hot keys up to 10, a fraction from 0 to 1 or a percentage, not ";
   const std::pair<const char*, std::string> cases[] = {
       {"", known + "''"},
       {"two", known + "'two'"},
@@ -45,8 +48,11 @@ TEST(key_choice, says_what_it_expected) {
       {"uniform(10x)", "expected a whole number such as 10000 or 10_000, not '10x'"},
       {"zipf(10, 0)", "expected an exponent above 0 and at most 10, not '0'"},
       {"zipf(10, x)", "expected a number such as 0.5, not 'x'"},
-      {"hotspot(10, 1.5, 0.5)", "expected a fraction from 0 to 1, not '1.5'"},
-      {"hotspot(10, 0.5, -1)", "expected a fraction from 0 to 1, not '-1'"},
+      {"hotspot(10, 1.5, 0.5)", hot + "'1.5'"},
+      {"hotspot(10, 11, 0.5)", hot + "'11'"},
+      {"hotspot(10, 0.5, -1)", "expected a fraction from 0 to 1 or a percentage, not '-1'"},
+      {"hotspot(10, 2, 10)", "expected a fraction from 0 to 1 or a percentage, not '10'"},
+      {"hotspot(10, 2, 101%)", "expected a fraction from 0 to 1 or a percentage, not '101%'"},
   };
   for (const auto& [text, sentence] : cases) {
     const auto read = parse_key_choice(text);
@@ -104,6 +110,20 @@ TEST(key_choice, samples_stay_in_range) {
 }
 
 // 10 % of the keys get 90 % of the attempts, evenly within each part.
+TEST(key_choice, hotspot_takes_a_count_a_fraction_or_a_percentage) {
+  const std::pair<const char*, std::uint64_t> cases[] = {
+      {"hotspot(1000000, 5, 10%)", 5},  {"hotspot(2000000000, 7, 0.1)", 7},
+      {"hotspot(1000, 1, 10 %)", 1},    {"hotspot(1000, 1%, 10%)", 10},
+      {"hotspot(1000, 0.01, 0.1)", 10}, {"hotspot(1000, 1, 0.1)", 1000}};
+  for (const auto& [text, hot] : cases) {
+    const auto read = parse_key_choice(text);
+    ASSERT_TRUE(read) << text;
+    EXPECT_EQ(read->hot_count(), hot) << text;
+    EXPECT_EQ(read->hot_share, 0.1) << text;
+    EXPECT_EQ(*parse_key_choice(print_key_choice(*read)), *read) << text;
+  }
+}
+
 TEST(key_choice, hotspot_has_the_right_shares) {
   const auto drawn = shares("hotspot(100, 0.1, 0.9)", 1);
   EXPECT_NEAR(std::accumulate(drawn.begin(), drawn.begin() + 10, 0.0), 0.9, 0.005);

@@ -23,8 +23,7 @@ std::uint64_t hot_keys_of(const config::key_choice& keys) {
   using enum config::key_choice::shape;
   if (keys.kind == zipf) return std::min(keys.keys, hottest_of_zipf);
   if (keys.kind != hotspot) return 0;
-  const double hot = std::max(1.0, std::round(keys.hot_keys * static_cast<double>(keys.keys)));
-  return keys.hot_share > keys.hot_keys ? static_cast<std::uint64_t>(hot) : 0;
+  return keys.hot_share > keys.hot_keys ? keys.hot_count() : 0;
 }
 
 bool makes_key_dirty(const check::event& e, bool always) {
