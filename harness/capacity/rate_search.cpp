@@ -95,6 +95,13 @@ std::optional<rate_interval> rate_search::found() const {
                        .high = three_digits(edge_quantile(0.975) * blind_spot)};
 }
 
+search_conclusion rate_search::conclusion() const {
+  if (!confirmed_per_s_) return {.ending = search_ending::unsteady};
+  return {.ending = search_ending::confirmed,
+          .confirmed_per_s = confirmed_per_s_,
+          .limit = anything_failed_ ? found() : std::nullopt};
+}
+
 outcome rate_search::tell(const probe_result& r, double took_s) {
   if (!next_) return judge(r);
   const probe done = *std::exchange(next_, std::nullopt);

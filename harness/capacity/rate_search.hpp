@@ -16,6 +16,7 @@
 #include "harness/capacity/edge_estimate.hpp"
 #include "harness/capacity/evidence.hpp"
 #include "harness/capacity/objective.hpp"
+#include "harness/capacity/search_conclusion.hpp"
 
 namespace lockmark::capacity {
 
@@ -55,13 +56,8 @@ struct search_limits {
   double budget_s = 0;
   double step_s = 0;          // the usual length of a refining step
   double longest_step_s = 0;  // for steps that are extended to collect enough attempts
-};
-
-// The limit is between `low` and `high` with a probability of at least 95 %.
-struct rate_interval {
-  double low = 0;
-  double estimate = 0;
-  double high = 0;
+  // If this rate can be confirmed, the limit need not be found. 0: always find the limit.
+  double enough_per_s = 0;
 };
 
 class rate_search {
@@ -78,6 +74,8 @@ class rate_search {
 
   // `low` is the confirmed rate. Nothing if no rate was confirmed.
   std::optional<rate_interval> found() const;
+  // Valid at any time; a search that was interrupted has confirmed nothing.
+  search_conclusion conclusion() const;
   bool anything_failed() const { return anything_failed_; }
   double spent_s() const { return spent_s_; }
 

@@ -9,7 +9,7 @@
 
 #include "harness/capacity/objective.hpp"
 #include "harness/capacity/observation.hpp"
-#include "harness/capacity/rate_search.hpp"
+#include "harness/capacity/probed.hpp"
 #include "harness/capacity/usl.hpp"
 #include "harness/report/output.hpp"
 #include "harness/report/read.hpp"
@@ -43,18 +43,6 @@ struct basics {
   figure crowded_per_s;               // all clients on the job's keys, demand 1.5 times the bound
   figure server_per_s;      // the same clients, each with its own key, holding for no time
   double own_commands = 0;  // for each of these grants; 0: unknown
-};
-
-struct probed {
-  probe what;
-  outcome verdict = outcome::unclear;
-  probe_result found;
-  std::vector<stats::quantile_estimate> quantiles;
-  bounds mean_wait_s;
-  double granted_per_s = 0;
-  bool pool_was_used_up = false;  // all clients were busy at some time
-  bool harness_to_blame = false;  // too many were late, and the load generator lagged
-  std::vector<std::string> runs;
 };
 
 // M/G/1 compared with the measurement.

@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "harness/capacity/report.hpp"
+#include "harness/capacity/probed.hpp"
 #include "harness/capacity/step_meter.hpp"
 
 namespace lockmark::capacity {

@@ -31,9 +31,6 @@ struct settings {
   std::uint64_t repeats = 1;
 };
 
-// An operating point above this share of the edge leaves no room for a busy minute.
-inline constexpr double operating_share = 0.8;
-
 // Throws usage_error for what cannot be studied this way: faults, an objective
 // beyond the wait timeout.
 void check_study(const config::job& job, const std::string& name, const settings& s);
