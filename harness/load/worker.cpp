@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "harness/async/lanes.hpp"
 #include "harness/check/event_ring.hpp"
@@ -68,12 +69,18 @@ void worker::go(time_point start) {
   loop_.post([this, start] {
     start_ = start;
     gone_ = true;
+    is_replaying_ = !setup_.window.is_paced() && !setup_.job.trace_spool.empty();
     go_.set();
   });
 }
 
+// A worker that is late still owes the requests of a trace that were due before the stop.
 void worker::stop() {
-  loop_.post([this] { stop_clients(); });
+  loop_.post([this] {
+    if (!is_replaying_) return stop_clients();
+    replay_until_ = std::min(replay_until_, loop_.now());
+    go_.set();
+  });
 }
 
 void worker::stop_clients() {
@@ -302,17 +309,20 @@ task<void> worker::dispatch() {
   for (auto next = plan.next(); next && !stopping_;) {
     if (is_paced) follow_speed(playing, next->due);
     const time_point intended = playing.time_of(next->due);
+    if (intended > replay_until_) break;
     if (const time_point now = loop_.now(); intended > now) {
       const time_point until = is_paced ? std::min(intended, now + speed_check_every) : intended;
       go_.clear();
       co_await go_.wait_until(until);
-      if (stopping_ || until < intended) continue;
+      if (stopping_ || until < intended || replay_until_ < intended) continue;
     } else if (++arrivals % arrivals_per_turn == 0) {
       co_await loop_.yield();
     }
     assign(intended, *next);
     next = plan.next();
   }
+  is_replaying_ = false;
+  if (std::exchange(replay_until_, time_point::max()) != time_point::max()) stop_clients();
 }
 
 // A pause drops the backlog, so that an overload does not carry over into the next rate.

@@ -143,6 +143,8 @@ class worker {
   bool closing_ = false;
   bool looked_stuck_ = false;
   bool stopping_ = false;
+  bool is_replaying_ = false;  // dispatch() has requests of a trace left
+  time_point replay_until_ = time_point::max();
   bool over_ = false;  // no client is running; heartbeat and tick may end
   std::atomic<bool> ready_{false};
   std::atomic<bool> quiet_{false};
