@@ -268,8 +268,11 @@ option_table<job> load_keys() {
             "number of child processes that run the instances, so that faults can kill or pause "
             "them; 0 runs all instances in the main process"),
       declare("trace.file", &job::trace_file, "",
-              "CSV or JSON Lines file with the time, key and hold time of requests to replay; "
-              "it replaces load.loop, load.rate and keys"),
+              "file with the requests to replay, in CSV, in JSON or from Redis MONITOR; it "
+              "replaces load.loop, load.rate and keys"),
+      declare("trace.columns", &job::trace_columns, "",
+              "which columns of the trace have the time, the key and the hold time, such as "
+              "time=ts,key=order_id,hold=elapsed:ms; if omitted, their names decide"),
       declare("trace.speed", &job::trace_speed, "1", {0.001, 1'000'000.0},
               "how many times faster than recorded the requests arrive; hold times do not change"),
       declare("trace.from", &job::trace_from, "0s", {0s, longest_duration},
@@ -393,6 +396,8 @@ job job_file::resolve(const std::vector<std::string>& assignments) const {
     result.stop_at_most = std::max(result.stop_at_most, result.stop_duration);
   }
   follow_timeline(result);
+  if (result.trace_file.empty() && !result.trace_columns.empty())
+    throw config_error("trace.file: is required when trace.columns is set; use --trace FILE");
   if (const auto wrong = find_misfit(result)) {
     throw config_error(
         fmt::format("{}{}: {}", place_of(where, wrong->key, name_), wrong->key, wrong->sentence));
@@ -437,6 +442,7 @@ std::string print_job(const job& printed) {
   std::erase(settings, std::pair<std::string, std::string>{"prefix", ""});
   std::erase(settings, std::pair<std::string, std::string>{"connections", "auto"});
   std::erase(settings, std::pair<std::string, std::string>{"cooldown", "false"});
+  std::erase(settings, std::pair<std::string, std::string>{"trace.columns", ""});
   std::erase_if(settings, [&](const auto& s) {
     return printed.trace_file.empty() && s.first.starts_with("trace.");
   });

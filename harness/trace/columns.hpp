@@ -1,33 +1,48 @@
-// Recognizes the time, key and hold columns of a trace by their names.
+// Decides which columns of a trace have which role, from the user's mapping, the names of the
+// columns and the first records. If that takes a guess, it fails and suggests a mapping.
 #pragma once
 
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "harness/time/clock.hpp"
+#include "harness/trace/records.hpp"
 
 namespace lockmark::trace {
 
 struct column {
   std::size_t index = 0;
-  std::optional<duration> unit;  // as in "hold_ms" or "Duration (s)"
+  std::optional<duration> unit;
 };
 
-struct columns {
-  std::optional<column> time;
-  std::optional<column> key;
-  std::optional<column> hold;
-  std::string ambiguity;  // not empty if two names fit one role equally well
+struct column_plan {
+  // Empty if no column has the role. JSON objects may use different names for it.
+  by_role<std::vector<column>> columns;
+  value_list acquire;  // both are empty if the usual words identify the events
+  value_list release;
+  value_list wanted;
+  // Columns that had only acquire events or only release events in the first records.
+  std::vector<std::size_t> one_sided;
+  // A column that reports failures, although all rows are replayed.
+  std::optional<std::size_t> reports_failures;
+  std::size_t sampled_records = 0;
 
-  bool is_complete() const { return time && key; }
+  bool has(role r) const { return !columns[r].empty(); }
+  std::size_t index(role r) const { return columns[r].front().index; }
+  // The role of the column that determines when a request arrives.
+  role source_of_time() const {
+    if (has(role::time)) return role::time;
+    return has(role::start) ? role::start : role::end;
+  }
 };
 
-// Ignores case and punctuation.
-columns match_columns(const std::vector<std::string>& names);
+// Throws usage_error.
+column_plan plan_columns(reading& file, const std::vector<record>& first_records);
 
-// For the error about a trace that lacks a column.
-inline constexpr const char* column_help =
-    "name the columns time, key and, optionally, hold with a unit, as in time,key,hold_ms";
+// A complete mapping that selects this plan.
+std::string mapping_of(const column_plan& plan, const reading& file);
+
+// Finds a column by its name or, in CSV, by its number.
+std::optional<std::size_t> find_column(const table_shape& shape, const column_name& name);
 
 }  // namespace lockmark::trace

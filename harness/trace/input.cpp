@@ -6,8 +6,10 @@
 #include <cerrno>
 #include <memory>
 #include <system_error>
+#include <utility>
 
 #include "harness/base/errors.hpp"
+#include "harness/trace/display.hpp"
 
 namespace lockmark::trace {
 namespace {
@@ -31,7 +33,7 @@ void append_utf8(std::string& out, unsigned unit) {
 byte_source open_file(const std::string& path) {
   gzFile opened = gzopen(path.c_str(), "rbe");
   if (opened == nullptr)
-    throw usage_error("trace {}: cannot be opened: {}", path,
+    throw usage_error("trace {}: cannot be opened: {}", displayable(path),
                       std::generic_category().message(errno));
   return [path, file = std::shared_ptr<gzFile_s>(opened, gzclose)] {
     std::string bytes(chunk_bytes, '\0');
@@ -40,7 +42,7 @@ byte_source open_file(const std::string& path) {
     int status = Z_OK;
     gzerror(file.get(), &status);
     if (size < 0 || status != Z_OK) {
-      throw usage_error("trace {}: cannot be read: {}", path,
+      throw usage_error("trace {}: cannot be read: {}", displayable(path),
                         status == Z_ERRNO ? std::generic_category().message(system_error)
                                           : "the compressed data is damaged or incomplete");
     }
@@ -58,24 +60,32 @@ line_reader::line_reader(byte_source source, std::string name)
   }
   if (raw_.starts_with("PK\x03\x04"))
     fail(1, "this is a workbook or a ZIP archive; export it as CSV");
+  for (const std::string_view magic : {"\x28\xb5\x2f\xfd", "\xfd\x37zX", "BZh9"}) {
+    if (raw_.starts_with(magic)) fail(1, "only gzip compression is supported; decompress the file");
+  }
   if (raw_.starts_with("\xef\xbb\xbf")) {
     raw_.erase(0, 3);
   } else if (raw_.starts_with("\xff\xfe") || raw_.starts_with("\xfe\xff")) {
     encoding_ = raw_.front() == '\xff' ? encoding::utf16_le : encoding::utf16_be;
     raw_.erase(0, 2);
+  } else if (raw_.size() >= 4 && raw_[1] == '\0' && raw_[3] == '\0') {
+    encoding_ = encoding::utf16_le;
   }
   decode();
 }
 
-void line_reader::fail(std::uint64_t line, std::string_view cause) const {
-  throw usage_error("trace {}:{}: {}", name_, line, cause);
+void line_reader::fail(std::uint64_t line, std::string_view cause, std::string_view mapping) const {
+  const std::string text = displayable(fmt::format("trace {}:{}: {}", name_, line, cause));
+  if (mapping.empty()) throw usage_error(text);
+  throw usage_error("{}; check this mapping and add it to the command:\n  {}", text,
+                    columns_option(mapping));
 }
 
 void line_reader::decode() {
-  text_.clear();
-  at_ = 0;
+  text_.erase(0, std::exchange(at_, 0));
   if (encoding_ == encoding::utf8) {
-    text_.swap(raw_);
+    text_ += raw_;
+    raw_.clear();
     return;
   }
   const std::size_t low = encoding_ == encoding::utf16_le ? 0 : 1;
@@ -85,35 +95,38 @@ void line_reader::decode() {
   raw_.erase(0, i);
 }
 
-bool line_reader::fill() {
-  while (at_ == text_.size()) {
-    const std::string more = source_();
-    if (more.empty()) return false;
-    raw_ += more;
-    decode();
-  }
-  return true;
+bool line_reader::read_more() {
+  const std::string more = source_();
+  raw_ += more;
+  decode();
+  return !more.empty();
+}
+
+std::string_view line_reader::peek(std::size_t bytes) {
+  while (text_.size() - at_ < bytes && read_more()) continue;
+  return std::string_view{text_}.substr(at_);
+}
+
+std::optional<std::string_view> line_reader::next_piece() {
+  if (std::exchange(after_cr_, false) && peek(1).starts_with('\n')) ++at_;
+  const std::string_view rest = peek(1);
+  if (rest.empty()) return std::nullopt;
+  const auto* const end = std::ranges::find_if(rest, [](char c) { return c == '\n' || c == '\r'; });
+  const std::string_view piece{rest.begin(), end};
+  if (line_ended_) ++number_;
+  at_ += piece.size();
+  line_ended_ = end != rest.end();
+  if (line_ended_) after_cr_ = text_[at_++] == '\r';
+  return piece;
 }
 
 bool line_reader::next(std::string& line) {
   line.clear();
-  while (fill()) {
-    if (std::exchange(after_cr_, false) && text_[at_] == '\n') {
-      ++at_;
-      continue;
-    }
-    const std::string_view rest = std::string_view{text_}.substr(at_);
-    const auto* const end =
-        std::ranges::find_if(rest, [](char c) { return c == '\n' || c == '\r'; });
-    line.append(rest.begin(), end);
-    at_ += static_cast<std::size_t>(end - rest.begin());
-    if (line.size() > max_line_bytes) fail(number_ + 1, "the line is longer than 1 MiB");
-    if (end == rest.end()) continue;
-    after_cr_ = text_[at_++] == '\r';
-    ++number_;
-    return true;
+  while (const auto piece = next_piece()) {
+    line += *piece;
+    if (line.size() > max_line_bytes) fail(number_, "the line is longer than 1 MiB");
+    if (line_ended_) return true;
   }
-  if (!line.empty()) ++number_;
   return !line.empty();
 }
 

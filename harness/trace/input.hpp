@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -25,16 +26,26 @@ class line_reader {
 
   // Returns false at the end. Throws usage_error for a line that is too long.
   bool next(std::string& line);
-  // Of the last line, from 1.
+  // The next part of a line of any length, without the line ending. The view is valid until the
+  // next call. Returns nothing at the end.
+  std::optional<std::string_view> next_piece();
+  // Of the last line or piece, from 1.
   std::uint64_t number() const { return number_; }
+  // Whether a line ending followed the last line or piece.
+  bool line_ended() const { return line_ended_; }
 
-  // Throws a usage_error of the form "trace FILE:LINE: cause".
-  [[noreturn]] void fail(std::uint64_t line, std::string_view cause) const;
+  // Returns at least this much of the unread text, unless the file ends first.
+  std::string_view peek(std::size_t bytes);
+
+  // Throws a usage_error of the form "trace FILE:LINE: cause". A mapping follows on its own
+  // line, as an option that can be pasted into a shell.
+  [[noreturn]] void fail(std::uint64_t line, std::string_view cause,
+                         std::string_view mapping = {}) const;
 
  private:
   enum class encoding : std::uint8_t { utf8, utf16_le, utf16_be };
 
-  bool fill();
+  bool read_more();
   void decode();
 
   byte_source source_;
@@ -44,6 +55,7 @@ class line_reader {
   std::string text_;
   std::size_t at_ = 0;
   bool after_cr_ = false;
+  bool line_ended_ = true;
   std::uint64_t number_ = 0;
 };
 

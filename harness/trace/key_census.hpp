@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <string_view>
 #include <unordered_map>
+#include <vector>
 
 #include "harness/trace/summary.hpp"
 
@@ -14,17 +15,22 @@ namespace lockmark::trace {
 
 class key_census {
  public:
-  // Counts a request and returns the number of its key.
-  std::uint32_t add(std::string_view key);
+  static std::size_t hash_of(std::string_view key) { return std::hash<std::string_view>{}(key); }
 
-  // Sets `keys` and `hottest`.
+  // Counts a request and returns the number of its key.
+  std::uint32_t add(std::size_t hash, std::string_view name);
+
+  // Known for the first keys and for frequent ones.
+  std::string_view name_of(std::size_t hash) const;
+
+  // Sets `keys`, `estimated_keys` and `hottest`.
   void describe(summary& trace) const;
 
  private:
   // Both are indexed by the hash of the key.
   std::unordered_map<std::size_t, hot_key> first_;
   std::unordered_map<std::size_t, hot_key> frequent_;
-  bool overflowed_ = false;
+  std::vector<std::uint8_t> sketch_;  // a HyperLogLog of the keys that are not among the first
 };
 
 // Maps a key's number into a key space of `size` keys.

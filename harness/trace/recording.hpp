@@ -5,6 +5,7 @@
 #include <string>
 
 #include "harness/trace/input.hpp"
+#include "harness/trace/mapping.hpp"
 #include "harness/trace/spool.hpp"
 #include "harness/trace/summary.hpp"
 
@@ -12,12 +13,9 @@ namespace lockmark::trace {
 
 class recording {
  public:
-  // A row may be this many rows away from its place. The newest row may also come first.
-  static constexpr std::size_t sort_window = 100'000;
-
   // Calls `on_progress` with the number of rows now and then; it may throw to cancel. Throws
   // usage_error with the line and the cause.
-  explicit recording(line_reader lines,
+  explicit recording(line_reader lines, const mapping& columns = {},
                      const std::function<void(std::uint64_t rows)>& on_progress = {});
 
   const trace::summary& summary() const { return summary_; }

@@ -4,99 +4,21 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstdlib>
-#include <filesystem>
-#include <span>
-#include <system_error>
-
-#include "harness/base/errors.hpp"
 
 namespace lockmark::trace {
-namespace {
-
-constexpr std::uint64_t block_records = 4096;
-
-[[noreturn]] void fail_spool(std::string_view action) {
-  throw usage_error(
-      "trace: cannot {} the temporary copy, which takes 16 bytes per row: {}; set TMPDIR to a "
-      "folder with enough space",
-      action, std::generic_category().message(errno));
-}
-
-off_t position_of(std::uint64_t row) {
-  return static_cast<off_t>(row * sizeof(spool_record));
-}
-
-std::vector<spool_record> read_records(int file, std::uint64_t first, std::uint64_t count) {
-  std::vector<spool_record> records(count);
-  if (pread(file, records.data(), count * sizeof(spool_record), position_of(first)) !=
-      position_of(count))
-    fail_spool("read");
-  return records;
-}
-
-void write_records(int file, std::uint64_t first, std::span<const spool_record> records) {
-  errno = ENOSPC;  // the cause of a short write
-  if (pwrite(file, records.data(), records.size_bytes(), position_of(first)) !=
-      position_of(records.size()))
-    fail_spool("write");
-}
-
-unique_fd create_unnamed_file() {
-  std::error_code ignored;
-  const std::filesystem::path folder = std::filesystem::temp_directory_path(ignored);
-  std::string name = (folder.empty() ? "/tmp" : folder) / "lockmark-trace-XXXXXX";
-  unique_fd file{mkostemp(name.data(), O_CLOEXEC)};
-  if (file.get() < 0) fail_spool("create");
-  unlink(name.c_str());
-  return file;
-}
-
-}  // namespace
-
-spool_writer::spool_writer() : file_(create_unnamed_file()) {}
-
-void spool_writer::append(const spool_record& record) {
-  pending_.push_back(record);
-  if (pending_.size() == block_records) flush();
-}
-
-void spool_writer::flush() {
-  write_records(file_.get(), written_, pending_);
-  written_ += pending_.size();
-  pending_.clear();
-}
-
-void spool_writer::finish(bool reverse) {
-  flush();
-  for (std::uint64_t low = 0; reverse && low < written_ / 2; low += block_records) {
-    const std::uint64_t count = std::min(block_records, (written_ / 2) - low);
-    const std::uint64_t high = written_ - low - count;
-    auto front = read_records(file_.get(), low, count);
-    auto back = read_records(file_.get(), high, count);
-    std::ranges::reverse(front);
-    std::ranges::reverse(back);
-    write_records(file_.get(), low, back);
-    write_records(file_.get(), high, front);
-  }
-}
-
-std::string spool_writer::path() const {
-  return fmt::format("/proc/{}/fd/{}", getpid(), file_.get());
-}
 
 spool_reader::spool_reader(const std::string& path)
     : file_(open(path.c_str(), O_RDONLY | O_CLOEXEC)) {
-  if (file_.get() < 0) fail_spool("open");
+  if (file_.get() < 0) fail_temporary_file("open");
   rows_ = static_cast<std::uint64_t>(lseek(file_.get(), 0, SEEK_END)) / sizeof(spool_record);
-  origin_ns_ = read_records(file_.get(), 0, 1).front().time_ns;
+  origin_ns_ = read_records<spool_record>(file_.get(), 0, 1).front().time_ns;
 }
 
 request spool_reader::at(std::uint64_t row) {
   if (row < block_start_ || row >= block_start_ + block_.size()) {
     block_start_ = row - (row % block_records);
-    block_ = read_records(file_.get(), block_start_, std::min(block_records, rows_ - block_start_));
+    block_ = read_records<spool_record>(file_.get(), block_start_,
+                                        std::min(block_records, rows_ - block_start_));
   }
   const spool_record& record = block_[row - block_start_];
   request r{.at = duration{record.time_ns - origin_ns_}, .key = record.key, .hold = {}};

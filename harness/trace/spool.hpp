@@ -9,6 +9,7 @@
 
 #include "harness/time/clock.hpp"
 #include "harness/trace/key_census.hpp"
+#include "harness/trace/record_file.hpp"
 #include "harness/unique_fd.hpp"
 
 namespace lockmark::trace {
@@ -21,24 +22,7 @@ struct spool_record {
   std::uint32_t hold_us = no_hold;
 };
 
-// The file has no name, so it disappears with the process. All methods throw usage_error.
-class spool_writer {
- public:
-  spool_writer();
-
-  void append(const spool_record& record);
-  // Writes the remaining records. With `reverse`, also reverses the order of all records.
-  void finish(bool reverse);
-  // Opens the file in this process and its children for as long as this object exists.
-  std::string path() const;
-
- private:
-  void flush();
-
-  unique_fd file_;
-  std::vector<spool_record> pending_;
-  std::uint64_t written_ = 0;
-};
+using spool_writer = record_file<spool_record>;
 
 struct request {
   duration at{};  // since the first request

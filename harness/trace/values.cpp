@@ -109,12 +109,8 @@ std::optional<parsed<long double>> parse_decimal(std::string_view text,
 }
 
 std::optional<timestamp> from_number(long double value, std::optional<duration> unit) {
-  constexpr std::array<std::pair<long double, std::int64_t>, 3> epochs{
-      {{1e17L, 1}, {1e14L, 1'000}, {1e11L, 1'000'000}}};
-  const auto* const epoch =
-      std::ranges::find_if(epochs, [&](const auto& e) { return value >= e.first; });
-  const std::int64_t guessed_ns = epoch == epochs.end() ? second_ns : epoch->second;
-  const long double ns = value * static_cast<long double>(unit ? unit->count() : guessed_ns);
+  const long double ns =
+      value * static_cast<long double>(unit.value_or(unit_by_size(value)).count());
   if (ns > latest_ns) return std::nullopt;
   return timestamp{.ns = std::llround(ns),
                    .since = ns >= 1e17L ? origin::utc : origin::trace_start};
@@ -226,7 +222,7 @@ parsed<duration> parse_any_hold(std::string_view text, const number_format& form
   if (**number == 0) return duration{};
   if (!format.unit) {
     return problem{fmt::format(
-        "{} has no unit; write it like 5ms, or put the unit in the column's name, as in hold_ms",
+        "{} has no unit; write it like 5ms, or name the unit, as in --columns hold=NAME:ms",
         config::in_quotes(text))};
   }
   return duration{
@@ -234,6 +230,25 @@ parsed<duration> parse_any_hold(std::string_view text, const number_format& form
 }
 
 }  // namespace
+
+duration unit_by_size(long double value) {
+  if (value >= 1e17L) return std::chrono::nanoseconds{1};
+  if (value >= 1e14L) return std::chrono::microseconds{1};
+  if (value >= 1e11L) return std::chrono::milliseconds{1};
+  return std::chrono::seconds{1};
+}
+
+std::optional<long double> parse_plain_number(std::string_view text) {
+  const auto number = parse_decimal(text, {});
+  if (!number || !*number) return std::nullopt;
+  return **number;
+}
+
+bool is_missing(std::string_view text) {
+  constexpr std::array<std::string_view, 8> spellings{"",  "NULL", "null", "\\N",
+                                                      "-", "N/A",  "NaN",  "(null)"};
+  return text.size() <= 6 && std::ranges::find(spellings, text) != spellings.end();
+}
 
 parsed<timestamp> parse_time(std::string_view text, const number_format& format) {
   if (const auto number = parse_decimal(text, format)) {

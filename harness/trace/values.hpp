@@ -24,6 +24,15 @@ struct number_format {
   bool comma_may_group = false;
 };
 
+// The unit of a Unix time of this size, or seconds for a small number.
+duration unit_by_size(long double value);
+
+// Returns nothing unless the text is a number without a sign.
+std::optional<long double> parse_plain_number(std::string_view text);
+
+// Whether the text is empty or a usual way to write a missing value, such as NULL.
+bool is_missing(std::string_view text);
+
 // Accepts ISO 8601, other unambiguous dates with a time, a time of day, and numbers. A number
 // without a unit is a Unix time if its size fits seconds, ms, us or ns, and otherwise seconds.
 config::parsed<timestamp> parse_time(std::string_view text, const number_format& format);

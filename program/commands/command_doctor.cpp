@@ -14,6 +14,7 @@
 #include "program/runner/commands.hpp"
 #include "program/runner/execute.hpp"
 #include "program/runner/job_template.hpp"
+#include "program/runner/traces.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -53,6 +54,7 @@ doctor_report diagnose_target(const catalogue& known, const resolved_target& whe
 int examine(const context& c, const doctor_options& g) {
   interrupts();  // the checks are short, so Ctrl-C lets them finish and clean up
   const config::job job = job_template(g.job).resolve(g);
+  preview_trace(job);
   const doctor_report r = diagnose_target(c.known, resolve_target(g.required_target()), job);
   const std::size_t width =
       isatty(STDOUT_FILENO) != 0 ? width_of(stdout) : std::numeric_limits<int>::max();

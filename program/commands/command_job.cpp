@@ -10,6 +10,7 @@
 #include "program/options/declare.hpp"
 #include "program/options/groups.hpp"
 #include "program/runner/job_template.hpp"
+#include "program/runner/traces.hpp"
 #include "workloads/jobs.hpp"
 
 namespace lockmark::cli {
@@ -44,6 +45,7 @@ int tell(const job_options& g) {
   if (g.what == "show") {
     print_result(config::print_job(job.job));
   } else {
+    preview_trace(job.job);
     print_columns(explained(job, idea_of(found.yaml)));
   }
   return 0;

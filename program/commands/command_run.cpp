@@ -19,6 +19,7 @@
 #include "program/runner/job_template.hpp"
 #include "program/runner/limits.hpp"
 #include "program/runner/runner.hpp"
+#include "program/runner/traces.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -112,6 +113,7 @@ int run_one_job(const context& c, const run_options& g) {
   const job_template source = job_or_replay(g.job, g);
   const planned_run plan{.row = source.name(), .scenario = source.name(), .job = source.resolve(g)};
   if (g.explain) {
+    preview_trace(plan.job);
     print_columns(explained({source.name(), plan.job}, idea_of(source.text().yaml)));
     return 0;
   }

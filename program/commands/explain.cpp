@@ -86,6 +86,7 @@ std::string attempt_of(const job& j) {
   const std::string hold = config::print_distribution(j.hold);
   std::string text = j.hold.always_zero() ? "A client releases the lock as soon as it is granted"
                                           : fmt::format("A client holds the lock for {}", hold);
+  if (!j.trace_file.empty()) text += ", unless the trace has a hold time for the request";
   text += fmt::format(
       ". An attempt times out after {}. If the lock uses a lease, the lease lasts {}{}",
       print_duration(j.wait), print_duration(j.lease), j.renew ? " and is renewed" : "");

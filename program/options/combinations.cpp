@@ -16,12 +16,12 @@ constexpr auto all_refusals = std::to_array<refusal>({
     {"capacity", "--rate --stage", "",
      "the search chooses the rates; use --want for the rate to plan for"},
     {"capacity", "--duration", "", "the search has many steps; use --budget to set its length"},
-    {"faults", "--trace --speed", "",
+    {"faults", "--trace --columns --speed", "",
      "a scenario needs its own steady load when the fault begins; use lockmark run with a job "
      "that has faults"},
     {"claims",
      "--on --prefix --locks --client --clients --keys --hold --rate --stage --wait --lease "
-     "--duration --trace --speed --connections --set",
+     "--duration --trace --columns --speed --connections --set",
      "", "each claim defines its own servers, locks and load"},
     {"", "--trace", "--rate --keys --stage",
      "the trace has its own times and keys; use --speed to change the rate"},

@@ -152,8 +152,10 @@ void declare_load(CLI::App& app, command_options& to) {
           "measure each run for exactly this long after the warm-up, ignoring the job's stop "
           "conditions; a number without a unit means seconds");
   declare(app, "--trace", load.trace, "FILE",
-          "replay the requests in this CSV or JSON Lines file, which has a time, a key and a hold "
-          "time in each row");
+          "replay the requests in this file: CSV, JSON or the output of Redis MONITOR");
+  declare(app, "--columns", load.columns, "MAPPING",
+          "which columns of the trace to use, such as 'time=ts,key=order_id,hold=elapsed:ms' "
+          "(same as --set trace.columns=MAPPING)");
   declare(app, "--speed", load.speed, "FACTOR",
           "replay the trace this many times faster, such as 10");
   declare(app, "--connections", load.connections, "MODE",

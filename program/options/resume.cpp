@@ -57,6 +57,7 @@ struct option_value {
   std::string key() const { return name == "--set" ? value.substr(0, value.find('=')) : name; }
   std::string saved_value() const {
     if (!matches_any(options_with_secrets, name)) return value;
+    if (key() == "trace.columns") return value;  // "time=ts:ms,key=@lock" resembles a login
     if (matches_any("--baseline --candidate", name) && is_side_without_secrets(value)) return value;
     return name == "--push" ? without_logins(value) : without_secrets(value);
   }

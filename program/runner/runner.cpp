@@ -82,7 +82,7 @@ int runner::conduct(const std::string& suite, const std::string& name,
 
 void runner::check(config::job job, const std::string& target) const {
   refuse_hidden(job);
-  if (!job.trace_file.empty()) recording_of(job.trace_file);
+  present_trace(job, given_.output.quiet);
   resolved_target expected;
   expected.redacted = config::redacted_argument(target);
   expected.form = expected_form(target);
@@ -157,6 +157,8 @@ executed runner::execute_with_enough_clients(resolved_target& where, run_request
 }
 
 executed runner::measure(const planned_run& plan, resolved_target& where, run_request request) {
+  if (!plan.job.trace_file.empty()) clear_progress();
+  present_trace(plan.job, given_.output.quiet);
   start();
   if (bar_) {
     bar_->show(plan.row);

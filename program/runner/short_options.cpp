@@ -60,6 +60,7 @@ void add_trace(std::vector<std::string>& set, const short_options& given) {
   if (!given.trace.empty()) {
     set.insert(set.end(), {"trace.file=" + given.trace, "warmup=0s", "stop.duration=0s"});
   }
+  if (!given.columns.empty()) set.push_back("trace.columns=" + given.columns);
   if (given.speed.empty()) return;
   const std::string factor =
       given.speed.substr(0, given.speed.size() - (given.speed.ends_with('x') ? 1 : 0));

@@ -20,6 +20,7 @@ struct short_options {
   std::string lease;
   std::vector<std::string> stages;
   std::string trace;
+  std::string columns;
   std::string speed;
   std::string connections;
   std::string prefix;

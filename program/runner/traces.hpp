@@ -8,8 +8,15 @@
 
 namespace lockmark::cli {
 
-// Reads a trace file the first time it is requested. Throws usage_error.
-const trace::recording& recording_of(const std::string& path);
+// Reads the job's trace the first time it is requested. Throws usage_error.
+const trace::recording& recording_of(const config::job& job);
+
+// Reads the job's trace, if it has one, and prints to stderr how it was understood, once per
+// process. If `quiet`, prints only the rows that were skipped or changed. Throws usage_error.
+void present_trace(const config::job& job, bool quiet);
+
+// The same for a command that makes no run. It also fails if a run could not replay the trace.
+void preview_trace(config::job job);
 
 // Sets the job's keys, rate and length from its trace, and returns the trace's summary. A lock that
 // needs a row for each key gets a smaller key space. Throws usage_error.

@@ -56,5 +56,55 @@ TEST(trace_replay, reports_a_bad_row_before_any_load) {
   }
 }
 
+TEST(trace_replay, counts_a_burst_at_the_very_end) {
+  const scratch dir;
+  {
+    std::ofstream trace(dir / "trace.csv");
+    trace << "time,key,hold_ms\n";
+    for (int n = 0; n < 6000; ++n) trace << (n < 10 ? 0 : 0.01) << ",order:" << n << ",0\n";
+  }
+  const auto r = result_of_run({"--trace", dir / "trace.csv", "--columns", "spread=none", "--on",
+                                "memory:", "--clients", "64"});
+  EXPECT_EQ(r["durations"]["hold"]["count"], 6000);
+}
+
+TEST(trace_replay, suggests_a_mapping_that_works_in_a_shell) {
+  const scratch dir;
+  std::ofstream(dir / "trace.csv") << "@timestamp,buyer's $order.id,took (ms)\n"
+                                      "1772357400000,a,2\n1772357400050,b,2\n1772357400070,,2\n";
+  const ended refused = run(dir.path(), {"run", "--trace", dir / "trace.csv", "--explain"});
+  ASSERT_EQ(refused.status, 2);
+  const std::string option = refused.err.substr(refused.err.rfind("--columns"));
+  const std::string script =
+      "\"$0\" run --trace \"$1\" --on memory: --out \"$2\" --format json " + option;
+  const ended e =
+      program({"/bin/sh", "-c", script, lockmark({}).front(), dir / "trace.csv", dir / "runs"},
+              dir.path())
+          .wait(run_limit);
+  EXPECT_THAT(e.err, testing::HasSubstr("2 distinct keys"));
+  const auto trace = nlohmann::json::parse(e.out).at("trace");
+  EXPECT_EQ(trace["median_hold_ns"], 2'000'000);
+  EXPECT_EQ(trace["skipped"][0]["first_line"], 4);
+
+  // The saved job has the mapping, and --quiet still reports the lost row.
+  const ended again = run(dir.path(), {"run", only_folder(dir / "runs") / "job.yaml", "--on",
+                                       "memory:", "--quiet", "--out", dir / "again"});
+  EXPECT_THAT(again.status, testing::AnyOf(0, 3));
+  EXPECT_THAT(again.err, testing::AllOf(testing::HasSubstr("skipped 1 row: no key (line 4)"),
+                                        testing::Not(testing::HasSubstr("distinct keys"))));
+}
+
+TEST(trace_replay, commands_without_load_describe_the_trace) {
+  const scratch dir;
+  std::ofstream(dir / "trace.csv") << "time,key,hold_ms\n0,a,30\n1,b,30\n";
+  for (std::vector<std::string> words : std::vector<std::vector<std::string>>{
+           {"run", "--explain"}, {"job", "explain", "replay"}, {"doctor", "memory:"}}) {
+    words.insert(words.end(), {"--trace", dir / "trace.csv"});
+    const ended e = run(dir.path(), words);
+    EXPECT_EQ(e.status, 0) << e.err;
+    EXPECT_THAT(e.err, testing::HasSubstr("hold_ms in ms; median 30 ms")) << words.front();
+  }
+}
+
 }  // namespace
 }  // namespace lockmark::cli

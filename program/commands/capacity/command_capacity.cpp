@@ -65,7 +65,7 @@ void set_budget(capacity::settings& s, const capacity_options& g) {
 
 // The search repeats the busiest minute of the trace, unless the job selects a period.
 capacity::replayed_trace choose_period(config::job& job) {
-  const trace::recording& recorded = recording_of(job.trace_file);
+  const trace::recording& recorded = recording_of(job);
   if (job.trace_from == duration{} && job.trace_to == duration{}) {
     const trace::row_range busiest =
         trace::busiest_period(recorded.spool_path(), std::chrono::minutes{1});

@@ -1,0 +1,163 @@
+// Chooses the key column of a trace.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <tuple>
+
+#include "harness/trace/column_search.hpp"
+
+namespace lockmark::trace {
+namespace {
+
+constexpr int generic_key_rank = 2;  // "name"
+
+bool names_a_lock(const column_search& search, std::size_t index) {
+  const auto match = match_name(search.name(index), role::key);
+  const word_list words(search.name(index));
+  return (match && words.has(" lock lockkey lockname lockid ")) ||
+         (words.has(" lock mutex ") && words.ends_with(" key name id path resource "));
+}
+
+bool identifies_something_else(const word_list& words) {
+  return words.has(
+      " trace span request req correlation thread process parent event session transaction host "
+      "client worker owner token service pid message msg level ");
+}
+
+// How likely a column is to be the key, from least to most.
+enum class key_fit : std::uint8_t {
+  impossible,
+  unlikely,
+  number,
+  constant_key,
+  varying_text,
+  name,
+  entity_id,  // such as order_id
+  other_key,  // such as partition_key
+  usual_key,
+  lock_key
+};
+
+key_fit fit_as_key(const column_search& search, std::size_t index) {
+  const column_profile& values = search.rows[index];
+  const std::string& name = search.name(index);
+  const word_list words(name);
+  const auto match = match_name(name, role::key);
+  if (values.filled == 0) return key_fit::impossible;
+  if (names_a_lock(search, index)) return key_fit::lock_key;
+  if (match && match->rank_of_last_part() < generic_key_rank)
+    return values.distinct > 1 ? key_fit::usual_key : key_fit::constant_key;
+  if (words.ends_with(" key "))
+    return values.distinct > 1 ? key_fit::other_key : key_fit::constant_key;
+  // A bare "id" or "_id" numbers the rows.
+  const bool is_id = words.ends_with(" id uuid sku ") && !identifies_something_else(words);
+  if (is_id && name.size() <= 3 && !words.has(" sku ")) return key_fit::unlikely;
+  if (is_id && values.distinct > 1) return key_fit::entity_id;
+  if (values.mostly(values.dated) || values.mostly(values.durations) || names_a_duration(name) ||
+      match_name(name, role::time) || values.mostly(values.acquires + values.releases))
+    return key_fit::impossible;
+  if (values.mostly(values.numbers) && values.first.find_first_of(".,") != std::string_view::npos)
+    return key_fit::impossible;
+  if (values.mostly(values.sentences) && !match && !words.ends_with(" label "))
+    return key_fit::impossible;
+  if (values.distinct == 1 || identifies_something_else(words))
+    return match ? key_fit::number : key_fit::unlikely;
+  if (match || words.ends_with(" label ")) return key_fit::name;
+  return values.mostly(values.numbers) ? key_fit::number : key_fit::varying_text;
+}
+
+std::optional<std::size_t> likeliest_key(const column_search& search) {
+  const auto merit = [&](std::size_t i) {
+    return std::tuple(fit_as_key(search, i), search.rows[i].distinct);
+  };
+  const std::vector<std::size_t> unused = search.unused();
+  const auto best = std::ranges::max_element(unused, {}, merit);
+  if (best == unused.end() || fit_as_key(search, *best) == key_fit::impossible) return std::nullopt;
+  return *best;
+}
+
+bool have_same_values(const column_search& search, std::size_t a, std::size_t b) {
+  return std::ranges::all_of(search.rows.records(), [&](const record* r) {
+    return (*r)[a] == (*r)[b] || (*r)[b].empty();
+  });
+}
+
+// Whether `other` has a claim to be the key although `chosen` has a usual name.
+bool rivals_key(const column_search& search, std::size_t chosen, std::size_t other) {
+  if (have_same_values(search, chosen, other)) return false;
+  const key_fit likelihood = fit_as_key(search, other);
+  const bool varies = search.rows[other].distinct > 1;
+  const bool is_lock = names_a_lock(search, chosen);
+  const bool is_resource = !is_lock && word_list(search.name(chosen)).has(" resource ");
+  if (search.rows[chosen].distinct <= 1 && varies &&
+      likelihood >= (is_resource ? key_fit::entity_id : key_fit::other_key))
+    return true;
+  if (is_resource) return likelihood >= key_fit::other_key;
+  const auto match = match_name(search.name(chosen), role::key);
+  if (!match || match->is_nested()) return varies && likelihood >= fit_as_key(search, chosen);
+  return !is_lock && varies && likelihood == key_fit::lock_key;
+}
+
+void choose_specific_key(column_search& search, const std::vector<named_column>& candidates) {
+  search.assign_best(role::key, candidates);
+  const std::size_t chosen = candidates.front().index;
+  for (const std::size_t other : search.unused()) {
+    if (fit_as_key(search, other) < key_fit::entity_id || !rivals_key(search, chosen, other))
+      continue;
+    const bool is_constant = search.rows[chosen].distinct <= 1;
+    std::string doubt = fmt::format("both {} and {} could be the key column", search.label(chosen),
+                                    search.label(other));
+    if (std::ranges::count(search.doubts, doubt) == 0) search.doubts.push_back(std::move(doubt));
+    if (is_constant || fit_as_key(search, other) > fit_as_key(search, chosen))
+      search.assign(role::key, {.index = other, .match = {}});
+    return;
+  }
+}
+
+// A span, a logger or a request also has a name, so it is the key only if nothing else can be.
+bool is_name_the_key(const column_search& search, const named_column& name) {
+  const column_profile& values = search.rows[name.index];
+  if (name.match.is_nested() ||
+      values.mostly(values.acquires + values.releases + values.other_steps + values.sentences))
+    return values.distinct > 5 && !name.match.is_nested() && likeliest_key(search) == name.index;
+  return std::ranges::none_of(search.unused(), [&](std::size_t other) {
+    const key_fit likelihood = fit_as_key(search, other);
+    return other != name.index &&
+           (likelihood >= key_fit::entity_id ||
+            (likelihood > key_fit::impossible && search.rows[other].distinct > values.distinct &&
+             !search.rows[other].mostly(search.rows[other].numbers)));
+  });
+}
+
+}  // namespace
+
+void choose_key(column_search& search) {
+  const std::vector<named_column> all = search.named(role::key);
+  std::vector<named_column> specific = all;
+  std::erase_if(specific, [&](const named_column& c) {
+    const column_profile& values = search.rows[c.index];
+    return c.match.rank_of_last_part() == generic_key_rank ||
+           (c.match.is_nested() && fit_as_key(search, c.index) < key_fit::usual_key) ||
+           (values.has_both_events() && values.distinct <= 3 && !search.file.shape.has_header);
+  });
+  std::ranges::stable_partition(specific, [&](const named_column& c) {
+    return !c.match.is_nested() || names_a_lock(search, c.index);
+  });
+  if (!specific.empty()) return choose_specific_key(search, specific);
+  if (!all.empty() && all.front().match.rank == generic_key_rank &&
+      is_name_the_key(search, all.front())) {
+    search.assign_best(role::key, all);
+    search.note(fmt::format("{} is used as the key, because no other column can be",
+                            search.label(all.front().index)));
+    return;
+  }
+  const auto guess = likeliest_key(search);
+  if (!guess) search.fail_without(role::key);
+  search.assign(role::key, {.index = *guess, .match = {}});
+  const bool has_name = !all.empty() && all.front().match.rank == generic_key_rank;
+  search.doubts.push_back(
+      has_name ? fmt::format("{} may not be the key of the lock", search.label(all.front().index))
+               : "no column is named as the key");
+}
+
+}  // namespace lockmark::trace

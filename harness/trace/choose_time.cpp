@@ -1,0 +1,162 @@
+// Chooses the time column of a trace.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "harness/trace/column_search.hpp"
+#include "harness/trace/values.hpp"
+
+namespace lockmark::trace {
+namespace {
+
+bool has_dates(const column_search& search, std::size_t index) {
+  return search.rows[index].mostly(search.rows[index].dated);
+}
+
+// Whether the numbers rise or fall with few exceptions, as times do and durations do not.
+bool is_ordered_column(const column_search& search, std::size_t index) {
+  std::size_t rises = 0;
+  std::size_t falls = 0;
+  std::optional<std::int64_t> last_ns;
+  for (const record* const r : search.rows.records()) {
+    const auto time = parse_time((*r)[index], {});
+    if (!time) continue;
+    if (last_ns && time->ns != *last_ns) ++(time->ns > *last_ns ? rises : falls);
+    last_ns = time->ns;
+  }
+  return rises > 4 * falls || falls > (4 * rises) + 4;
+}
+
+void guess_time_column(column_search& search) {
+  std::vector<std::size_t> unused = search.unused();
+  std::erase_if(unused, [&](std::size_t i) {
+    return !search.rows[i].mostly(search.rows[i].times) ||
+           (!has_dates(search, i) && !is_ordered_column(search, i));
+  });
+  if (unused.empty()) search.fail_without(role::time);
+  std::ranges::stable_partition(unused, [&](std::size_t i) { return has_dates(search, i); });
+  search.plan.columns[role::time] = {{unused.front(), unit_in_name(search.name(unused.front()))}};
+  search.doubts.emplace_back("no column is named as the time");
+}
+
+void choose_named_time(column_search& search) {
+  std::vector<named_column> candidates = search.named(role::time);
+  std::erase_if(candidates, [&](const named_column& c) {
+    return c.match.is_nested() && !search.rows[c.index].mostly(search.rows[c.index].times);
+  });
+  if (candidates.empty()) return guess_time_column(search);
+  // A column named "time" can also be a duration.
+  const std::size_t best = candidates.front().index;
+  if (!has_dates(search, best) && !is_ordered_column(search, best)) {
+    for (const std::size_t other : search.unused()) {
+      if (!has_dates(search, other) || !is_ordered_column(search, other)) continue;
+      search.plan.columns[role::time] = {{other, unit_in_name(search.name(other))}};
+      search.doubts.push_back(fmt::format("both {} and {} could be the time column",
+                                          search.label(best), search.label(other)));
+      return;
+    }
+  }
+  search.assign_best(role::time, candidates);
+}
+
+// A row with a start and an end may also have the time at which it was written.
+void choose_start_and_end(column_search& search) {
+  const auto with_times = [&](role r) {
+    std::vector<named_column> found = search.named(r);
+    std::erase_if(found, [&](const named_column& c) {
+      const column_profile& values = search.rows[c.index];
+      return values.filled > 0 && !values.mostly(values.times);
+    });
+    return found;
+  };
+  if (search.is_open(role::end) && search.is_open(role::hold) && !search.plan.has(role::event)) {
+    const auto holds = search.named(role::hold);
+    const auto is_usable = [&](const named_column& c) {
+      return c.match.rank_of_last_part() == 0 ||
+             (!c.match.is_nested() && (c.match.unit || search.rows[c.index].numbers == 0));
+    };
+    const auto ends = with_times(role::end);
+    if (!ends.empty() && std::ranges::none_of(holds, is_usable))
+      search.assign_best(role::end, ends);
+  }
+  const auto starts = with_times(role::start);
+  if (!search.plan.has(role::end) || !search.is_open(role::start) || starts.empty()) return;
+  if (!search.is_open(role::time) && starts.front().match.rank_of_last_part() > 0) return;
+  search.assign_best(role::start, starts);
+  if (!search.is_open(role::time)) return;
+  for (const named_column& c : search.named(role::time)) {
+    if (word_list(search.name(c.index)).has(" requested request arrival start started "))
+      return search.assign(role::time, c);
+  }
+}
+
+void choose_date(column_search& search) {
+  const std::string_view time = search.rows[search.plan.index(role::time)].first;
+  const auto of_day = parse_time(time, {});
+  if (!of_day || of_day->since != timestamp::origin::midnight) return;
+  for (const named_column& c : search.named(role::date)) {
+    if (parse_time(fmt::format("{} {}", search.rows[c.index].first, time), {}))
+      return search.assign(role::date, c);
+    if (search.rows[c.index].distinct < 2) continue;
+    search.file.lines.fail(search.file.shape.first_line,
+                           fmt::format("the dates in {} are ambiguous; export them as YYYY-MM-DD",
+                                       search.label(c.index)));
+  }
+}
+
+// A number without a unit is either a Unix time or a small offset in seconds.
+void check_time_unit(column_search& search, column& time) {
+  const column_profile& values = search.rows[time.index];
+  if (!values.mostly(values.numbers)) return;
+  const duration by_size = unit_by_size(values.largest);
+  const long double seconds = values.largest * static_cast<long double>(by_size.count()) / 1e9L;
+  const bool is_unix_time = seconds > 9.4e8L && seconds < 4e9L;
+  if (time.unit) {
+    if (!is_unix_time || *time.unit == by_size) return;
+    search.file.read_as.warnings.push_back(
+        fmt::format("{} is read in {}, although its values look like Unix times in {}",
+                    search.label(time.index), unit_name(*time.unit), unit_name(by_size)));
+    return;
+  }
+  if (is_unix_time) {
+    if (!search.doubts.empty()) time.unit = by_size;
+    return;
+  }
+  const long double first = parse_plain_number(values.first).value_or(0);
+  const bool counts_days = first > 40'000 && values.largest < 60'000 &&
+                           values.largest - first < 1 && values.largest > first &&
+                           values.first.size() > 10;
+  if (values.largest < 1e7L && !counts_days) return;
+  time.unit = values.largest >= 1e12L ? std::chrono::nanoseconds{1} : std::chrono::milliseconds{1};
+  if (counts_days) {
+    search.file.lines.fail(
+        search.file.shape.first_line,
+        fmt::format("{} looks like a spreadsheet's count of days; format it as a date and time, or "
+                    "give its unit with --columns time=COLUMN:s",
+                    search.label(time.index)));
+  }
+  search.doubts.push_back(fmt::format("{} is not a Unix time and has no unit (ns, us, ms or s)",
+                                      search.label(time.index)));
+}
+
+}  // namespace
+
+void choose_time(column_search& search) {
+  column_plan& plan = search.plan;
+  choose_start_and_end(search);
+  const bool follows_from_end = plan.has(role::end) && plan.has(role::hold);
+  if (!plan.has(role::time) && !plan.has(role::start) && !follows_from_end)
+    choose_named_time(search);
+  if (plan.has(role::time) && search.is_open(role::date)) choose_date(search);
+  // "start_ms,end" has one unit.
+  std::optional<duration> unit;
+  for (const role r : {role::time, role::start, role::end}) {
+    if (!plan.has(r)) continue;
+    column& c = plan.columns[r].front();
+    if (!c.unit && search.rows[c.index].dated == 0) c.unit = unit;
+    check_time_unit(search, c);
+    if (search.rows[c.index].dated == 0) unit = c.unit;
+  }
+}
+
+}  // namespace lockmark::trace

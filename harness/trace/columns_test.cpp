@@ -1,0 +1,109 @@
+// Choosing the columns of a trace.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "harness/trace/testing/read_text.hpp"
+
+namespace lockmark::trace {
+namespace {
+
+using testing::HasSubstr;
+
+constexpr const char* two_requests = "0 a 30000;50 b 20000;";
+
+TEST(trace_columns, the_hold_is_the_end_minus_the_start) {
+  EXPECT_EQ(rows_in("start,end,key\n2026-03-01T09:30:00.000Z,2026-03-01T09:30:00.030Z,a\n"
+                    "2026-03-01T09:30:00.050Z,2026-03-01T09:30:00.070Z,b\n"),
+            two_requests);
+  EXPECT_EQ(rows_in("timestamp,start_ms,end_ms,key\n9,0,30,a\n9,50,70,b\n"), two_requests);
+  EXPECT_EQ(rows_in("requested_at,acquired_at,released_at,key\n0,0.01,0.04,a\n0.05,0.08,0.1,b\n"),
+            two_requests);
+  EXPECT_EQ(rows_in("ts,key,took\n30,a,30\n70,b,20\n", "end=ts:ms,hold=took:ms"), two_requests);
+}
+
+TEST(trace_columns, a_mapping_selects_columns_by_name_or_number) {
+  EXPECT_EQ(rows_in("x,30,a,0\ny,20,b,50\n", "time=4:ms,key=3,hold=2:ms"), two_requests);
+  EXPECT_EQ(rows_in("Wann;\"Was, genau\";Dauer\n0;a;0,03\n0,05;b;0,02\n",
+                    R"(time=wann,key="Was, genau",hold=3:s)"),
+            two_requests);
+  EXPECT_THAT(rows_in("time,key\n0,a\n", "hold=took"),
+              HasSubstr("found no column took for the hold; the columns are time, key"));
+}
+
+TEST(trace_columns, a_doubt_is_an_error_with_a_mapping_that_works) {
+  for (const std::string text : {
+           "created_at,order_id,processing_ms\n0,a,30\n0.05,b,20\n",
+           "time,key,latency\n0,a,30ms\n0.05,b,20ms\n",
+           "time,key,hold\n0,a,30\n0.05,b,20\n",
+           "time,key,duration_ms,lock_held_ms\n0,a,90,30\n0.05,b,90,20\n",
+           "time,key,updated\n1772357400,a,1772357400.03\n1772357400.05,b,1772357400.07\n",
+           "time,name,order_id,hold_ms\n0,checkout,a,30\n0.05,refund,b,20\n",
+           "time,key,lock_name,hold_ms\n0,x,a,30\n0.05,y,b,20\n",
+           "time,resource,order_id,hold_ms\n0,POST,a,30\n0.05,POST,b,20\n",
+           "time,key,hold_ms\n500000000,a,30\n500000050,b,20\n",
+           "created_at,key,time\n1772357400000,a,30ms\n1772357400050,b,20ms\n",
+           "1772357400000,web,a,30\n1772357400050,web,b,20\n",
+           "time,key,msg,hold_ms\n0,a,lock released,30\n0,x,cache miss,\n0.05,b,lock released,20\n",
+           "time,key,op\n0,a,加锁\n0.03,a,解锁\n0.05,b,加锁\n0.07,b,解锁\n",
+           "time,key,phase\n0,a,begin\n0.03,a,end\n0.05,b,begin\n0.07,b,end\n",
+       }) {
+    EXPECT_EQ(rows_as_suggested(text), two_requests) << text << description_of(text);
+  }
+}
+
+TEST(trace_columns, a_column_can_be_ignored) {
+  const std::string text = "time,key,render_ms\n0,a,30\n";
+  EXPECT_THAT(rows_in(text), HasSubstr("hold=none"));
+  EXPECT_EQ(rows_in(text, "hold=none"), "0 a -1;");
+  EXPECT_EQ(rows_in("time,key,op\n0,a,lock\n1,a,unlock\n", "event=none"), "0 a -1;1000 a -1;");
+}
+
+TEST(trace_columns, other_columns_need_no_mapping) {
+  for (const std::string text : {
+           "time,name,hold_ms\n0,a,30\n0.05,b,20\n",
+           "time,key,hold_ms,wait_ms,total_ms,user_id\n0,a,30,1,40,7\n0.05,b,20,2,30,8\n",
+           "time,key,lock,hold_ms\n0,a,redis,30\n0.05,b,redis,20\n",
+           "time,key,hold_ms,status\n0,a,30,acquired\n0.05,b,20,acquired\n",
+           "{\"ts\":0,\"key\":\"a\",\"hold_ms\":30}\n{\"time\":0.05,\"key\":\"b\",\"hold_us\":"
+           "20000}",
+       }) {
+    EXPECT_EQ(rows_in(text), two_requests) << text;
+  }
+  EXPECT_EQ(rows_in("time,key,request_id,ttl_ms\n0,a,r1,900\n1,a,r2,900\n"), "0 a -1;1000 a -1;");
+}
+
+TEST(trace_columns, times_of_day_can_pass_midnight) {
+  const std::string expected = "0 a -1;2000 b -1;";
+  EXPECT_EQ(rows_in("Date,Time,Key\n2026-03-01,23:59:59,a\n2026-03-02,00:00:01,b\n"), expected);
+  EXPECT_EQ(rows_in("time,key\n23:59:59,a\n00:00:01,b\n"), expected);
+}
+
+TEST(trace_columns, columns_and_events_may_first_appear_late) {
+  std::string banner;
+  std::string plain;
+  std::string acquires = "time,key,event\n";
+  for (int n = 0; n < 5000; ++n) {
+    banner += "{\"time\":0,\"msg\":\"starting\"}\n";
+    plain += fmt::format("{{\"time\":{},\"key\":\"a\"}}\n", n);
+    acquires += fmt::format("{},k{},acquire\n", n, n);
+  }
+  EXPECT_THAT(description_of(banner + plain), HasSubstr("skipped 5000 rows: no key"));
+  EXPECT_THAT(description_of(plain + R"({"time":5000,"key":"a","hold_ms":7})"),
+              HasSubstr("median 7 ms"));
+  EXPECT_EQ(suggestion_for(plain + R"({"time":5000,"key":"a","took_ms":7})"),
+            "time=time,key=key,hold=took_ms:ms");
+  EXPECT_EQ(suggestion_for(acquires + "5000,k4999,release\n"), "time=time,key=key,event=event");
+}
+
+TEST(trace_columns, failed_requests_are_reported) {
+  const std::string text =
+      "time,key,hold_ms,success\n0,a,30,true\n0.02,a,0,false\n0.05,b,20,true\n";
+  EXPECT_THAT(description_of(text),
+              HasSubstr("failed attempts are replayed like the others (1 row)"));
+  EXPECT_EQ(rows_in(text, "outcome=success"), two_requests);
+}
+
+}  // namespace
+}  // namespace lockmark::trace

@@ -1,0 +1,19 @@
+// Makes the text of a trace safe to print.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace lockmark::trace {
+
+// Replaces control characters and invalid UTF-8 with '?'. Longer text is cut and ends with "...".
+std::string displayable(std::string_view text, std::size_t max_bytes = std::string_view::npos);
+
+// "--columns 'MAPPING'", quoted for a shell.
+std::string columns_option(std::string_view mapping);
+
+// "1 row" or "2 rows".
+std::string counted(std::uint64_t count, std::string_view noun);
+
+}  // namespace lockmark::trace
