@@ -59,11 +59,25 @@ json trace_section(const result& r) {
          {"requests", key.requests},
          {"share", ratio(static_cast<double>(key.requests), static_cast<double>(r.trace->rows))}});
   }
+  const trace::interpretation& read_as = r.trace->read_as;
+  json skipped = json::array();
+  for (const trace::skipped_rows& s : read_as.skipped)
+    skipped.push_back({{"reason", s.reason}, {"rows", s.count}, {"first_line", s.first_line}});
+  const auto median_hold = r.trace->median_hold;
   return {{"file", r.job.trace_file},
           {"rows", r.trace->rows},
           {"span_s", in_seconds(r.trace->span)},
           {"speed", r.paced ? json() : json(r.job.trace_speed)},
-          {"hottest_keys", std::move(hottest)}};
+          {"hottest_keys", std::move(hottest)},
+          {"distinct_keys", r.trace->estimated_keys},
+          {"median_hold_ns", median_hold ? json(median_hold->count()) : json()},
+          {"read_as",
+           {{"format", read_as.format},
+            {"time", read_as.time},
+            {"key", read_as.key},
+            {"hold", median_hold ? json(read_as.hold) : json()}}},
+          {"skipped", std::move(skipped)},
+          {"warnings", read_as.warnings}};
 }
 
 }  // namespace lockmark::run
