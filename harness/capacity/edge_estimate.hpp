@@ -1,51 +1,43 @@
-// The probable edge: the rate at which exactly as many attempts are late as an objective allows,
-// estimated from all probes together.
+// Estimates the limit from all steps together. The limit, or edge, is the rate at which exactly as
+// many attempts are late as an objective allows.
 //
-// The log odds of late attempts are assumed to rise in a straight line over the log rate. Queues
-// come close to that around the edge, so a probe counts for less the further its share was from the
-// edge. Computes the posterior of the edge and of the line's slope on a grid; both priors are flat
-// in the logarithm.
+// The odds of a late attempt, relative to the allowed odds, are modeled as
+//   floor + (1 - floor) * x * exp(steepness * (x - 1)),   where x = rate / limit.
+// The floor does not depend on the rate, and the second term is the tail of the wait in a queue.
+// There is no limit if the floor is 1 or more. The posterior of all three is computed on a grid.
 #pragma once
 
+#include <span>
 #include <vector>
 
-#include "harness/capacity/evidence.hpp"
+#include "harness/capacity/objective.hpp"
+#include "harness/capacity/probe.hpp"
 
 namespace lockmark::capacity {
 
 class edge_estimate {
  public:
-  // `allowed`: share of attempts that may be late.
-  explicit edge_estimate(double allowed) : allowed_(allowed) {}
+  edge_estimate() = default;
+  // `stall_s`: the usual time for which one stall makes all attempts late.
+  // REQUIRES: a step.
+  edge_estimate(const objective& goal, std::span<const step_sample> steps, double stall_s);
 
-  void add(double rate_per_s, const share_bounds& late);
-
-  // The edge lies below this rate with probability `q`. REQUIRES: a probe.
+  // True after the default constructor. The other functions REQUIRE that it is false.
+  bool is_empty() const { return below_.empty(); }
+  // The probability that the floor alone breaks the objective.
+  double chance_of_no_limit() const { return no_limit_; }
+  // The probability that this rate breaks the objective, for either reason.
+  double chance_of_missing(double rate_per_s) const;
+  // If there is a limit, it lies below this rate with probability `q`.
   double quantile_per_s(double q) const;
-
-  // The probability that a new run of this rate and length meets the objective. REQUIRES: a probe.
-  double chance_of_passing(double rate_per_s, double length_s) const;
-  // How steeply the log odds of being late rise with the log rate. REQUIRES: a probe.
-  double slope() const;
+  // How steeply the log odds of being late rise with the log rate at the limit.
+  double slope() const { return slope_; }
 
  private:
-  struct seen {
-    double rate_per_s;
-    share_bounds late;
-    double weight = 0;  // in independent attempts
-  };
-  struct belief {
-    double log_edge;
-    double slope;
-    double probability;
-  };
-  double worth_of_an_attempt(double rate_per_s) const;
-  double log_likelihood(double log_edge, double slope) const;
-  void find_posterior();
-
-  double allowed_;
-  std::vector<seen> seen_;
-  std::vector<belief> posterior_;  // in the order of log_edge
+  std::vector<double> log_rates_;  // the borders of the grid's cells
+  std::vector<double> below_;      // if there is a limit, the probability that it is below each
+  double no_limit_ = 0;
+  double slope_ = 1;
 };
 
 }  // namespace lockmark::capacity

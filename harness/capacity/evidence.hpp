@@ -28,6 +28,10 @@ struct stretches {
   double part_s = 0;
 };
 
+// Without any stall or drift, late attempts can vary between a few steps by this multiple of the
+// variance of independent attempts.
+inline constexpr double chance_variation = 4;
+
 struct share_bounds {
   double share = 0;
   double low = 0;  // each is wrong with the requested probability

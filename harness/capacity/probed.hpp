@@ -25,7 +25,7 @@ struct probed {
   bounds mean_wait_s;
   double granted_per_s = 0;
   bool pool_was_used_up = false;  // all clients were busy at some time
-  bool harness_to_blame = false;  // too many were late, and the load generator lagged
+  bool harness_to_blame = false;  // it missed an objective, and `noise` is enough to explain that
   step_noise noise;
   std::vector<std::string> runs;
 };

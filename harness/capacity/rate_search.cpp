@@ -8,218 +8,248 @@
 namespace lockmark::capacity {
 namespace {
 
-constexpr double enough_granted = 0.99;
-// Multiples of the guess. Beyond them, the ramp rises by `ramp_factor`.
-constexpr std::array ramp_shares{0.1, 0.2, 0.35, 0.5, 0.7, 0.9, 1.1};
-constexpr double ramp_factor = 1.3;
+// Multiples of the guess. The ramp doubles the rate up to `gentle_from`.
+constexpr double first_share = 0.1;
+constexpr double gentle_from = 0.39;
 constexpr double highest_share = 20;
-constexpr double descent_factor = 3;
+constexpr double ramp_factor = 1.4;
+constexpr double descent_factor = 4;
 // Refining steps alternate between these distances from the limit, in log odds of being late.
 // Steps above the limit see more late attempts and therefore carry more information.
-constexpr std::array refine_offsets{0.9, -0.3};
-constexpr double largest_offset_factor = 1.6;
+constexpr std::array refine_offsets{1.0, -0.3};
+constexpr std::array scarce_offsets{1.9, 1.2};  // if attempts are scarce
 constexpr int fewest_refinements = 6;
-// Refining ends early once high / low of the interval is this small. The value applies to a budget
+// Refining ends early once high / low of the posterior is this small. The value applies to a budget
 // of `reference_budget_s`, and a larger budget asks for more precision.
 constexpr double tight_interval = 0.06;
 constexpr double reference_budget_s = 120;
-// A step of a few seconds cannot detect an overload of less than this factor.
-constexpr double blind_spot = 1.03;
-constexpr double confirm_share = 0.2;  // of the budget
-constexpr int most_confirmations = 3;
-constexpr double retreat_factor = 0.85;
-// One minute at `margin` times the reported rate should pass with this probability.
-constexpr double margin = 0.9;
-constexpr double wanted_chance = 0.97;
+// Shares of the budget. The confirmation gets more than the least if it needs more attempts.
+constexpr double least_confirming = 0.4;
+constexpr double most_confirming = 0.7;
+constexpr double confirming_enough = 0.25;  // of `enough_per_s`, if the blocks leave no doubt
+constexpr double separating = 1.0 / 120;    // each step between two blocks
+constexpr double usual_blocks = 6;
+constexpr double usual_pause_s = 0.2;
+constexpr double shortest_step_s = 0.4;
 
-// Rounds down to three significant digits, so that the reported rate is the one that was tested.
-double three_digits(double per_s) {
-  const double unit = std::max(0.001, std::pow(10, std::floor(std::log10(per_s)) - 2));
-  return std::round(std::max(1.0, std::floor((per_s / unit) + 1e-9)) * unit * 1000) / 1000;
-}
-
-bool could_not_keep_up(const probe_result& r) {
-  return r.overloaded || r.dropped > 0;
+// A step that fails by less may have met a stall, and a higher rate shows whether the load matters.
+bool is_far_above(const probe_result& r) {
+  const auto is_within_reach = [](const probe_result::against& o) {
+    return o.late.share / (1 - o.late.share) < 5 * o.allowed / (1 - o.allowed);
+  };
+  const bool has_failures = r.overloaded || r.dropped > 0 || r.granted_share < enough_granted;
+  return judge(r) == outcome::fails &&
+         (has_failures || !std::ranges::all_of(r.objectives, is_within_reach));
 }
 
 }  // namespace
-
-std::string name_of(outcome o) {
-  switch (o) {
-    case outcome::passes: return "passes";
-    case outcome::fails: return "fails";
-    case outcome::unclear: return "unclear";
-  }
-  return "?";
-}
-
-std::string name_of(search_phase phase) {
-  switch (phase) {
-    case search_phase::ramp: return "ramp";
-    case search_phase::refine: return "refine";
-    case search_phase::confirm: return "confirm";
-  }
-  return "?";
-}
-
-outcome judge(const probe_result& r) {
-  const auto surely_late = [](const auto& o) { return o.late.low > o.allowed; };
-  const auto surely_in_time = [](const auto& o) { return o.late.high < o.allowed; };
-  if (could_not_keep_up(r) || std::ranges::any_of(r.objectives, surely_late)) return outcome::fails;
-  if (r.granted_share < enough_granted) return outcome::unclear;
-  return std::ranges::all_of(r.objectives, surely_in_time) ? outcome::passes : outcome::unclear;
-}
-
-bool lies_within(const probe_result& r) {
-  return !could_not_keep_up(r) && r.granted_share >= enough_granted &&
-         std::ranges::all_of(r.objectives, [](const auto& o) { return o.late.share <= o.allowed; });
-}
 
 rate_search::rate_search(std::vector<objective> objectives, double guess_per_s,
                          search_limits limits)
     : objectives_(std::move(objectives)), guess_per_s_(guess_per_s), limits_(limits) {
   for (const objective& o : objectives_) {
-    edges_.emplace_back(o.allowed());
+    evidence_.emplace_back(o);
     attempts_needed_ = std::max(attempts_needed_, static_cast<double>(o.attempts_needed()));
   }
-  try_next(search_phase::ramp, ramp_shares.front() * guess_per_s_);
-}
-
-std::optional<rate_interval> rate_search::found() const {
-  if (!confirmed_per_s_) return std::nullopt;
-  const double rate = *confirmed_per_s_;
-  if (!anything_failed_) return rate_interval{.low = rate, .estimate = rate, .high = rate};
-  const double low = std::min(rate, three_digits(edge_quantile(0.025) / blind_spot));
-  return rate_interval{.low = low,
-                       .estimate = three_digits(edge_quantile(0.5)),
-                       .high = three_digits(edge_quantile(0.975) * blind_spot)};
-}
-
-search_conclusion rate_search::conclusion() const {
-  if (!confirmed_per_s_) return {.ending = search_ending::unsteady};
-  return {.ending = search_ending::confirmed,
-          .confirmed_per_s = confirmed_per_s_,
-          .limit = anything_failed_ ? found() : std::nullopt};
+  limits_.step_s = std::min(limits_.step_s, limits_.budget_s / 16);
+  const double sparse_per_s = attempts_needed_ / limits_.budget_s;
+  floor_per_s_ = std::min(guess_per_s_ / 20, std::max(guess_per_s_ / 50, 3 * sparse_per_s));
+  if (limits_.enough_per_s > 0)
+    enough_per_s_ = three_digits_up(std::max(limits_.enough_per_s, 2 * sparse_per_s));
+  try_next(search_phase::ramp, first_share * guess_per_s_);
 }
 
 outcome rate_search::tell(const probe_result& r, double took_s) {
   if (!next_) return judge(r);
   const probe done = *std::exchange(next_, std::nullopt);
   spent_s_ += took_s;
-  learn(done.rate_per_s, r);
-  if (done.phase == search_phase::ramp) {
-    ramp(done.rate_per_s, judge(r) == outcome::fails);
-  } else if (done.phase == search_phase::refine) {
-    refine();
-  } else if (lies_within(r)) {
-    confirmed_per_s_ = done.rate_per_s;
-    return outcome::passes;
+  highest_per_s_ = std::max(highest_per_s_, done.rate_per_s);
+  for (std::size_t i = 0; i < evidence_.size(); ++i)
+    evidence_[i].add(sample_of(done.rate_per_s, r, i));
+  const bool is_block = done.phase == search_phase::confirm;
+  if (is_block && confirmation_) confirmation_->add(r);
+  if (is_confirming_) {
+    confirm(done);
+  } else if (done.phase == search_phase::ramp) {
+    ramp(done, r);
   } else {
-    anything_failed_ = true;
-    if (confirmations_ < most_confirmations) confirm(retreat_factor * done.rate_per_s);
-    return outcome::fails;
+    refine();
   }
-  return judge(r);
+  if (!is_confirmed_ && is_hopeless()) next_.reset();
+  if (!is_block) return judge(r);
+  return lies_within(r) ? outcome::passes : outcome::fails;
 }
 
-// An overloaded step would end with every attempt late if it lasted long enough. So would one in
-// which too many attempts failed, even if a low percentile does not show them.
-void rate_search::learn(double rate_per_s, const probe_result& r) {
-  for (std::size_t i = 0; i < edges_.size(); ++i) {
-    share_bounds late = r.objectives[i].late;
-    const bool too_many_failed =
-        r.granted_share < enough_granted && r.objectives[i].allowed > 1.001 * (1 - enough_granted);
-    if (could_not_keep_up(r) || too_many_failed) {
-      late.share = 1;
-      late.worth = static_cast<double>(late.attempts);
-    }
-    edges_[i].add(rate_per_s, late);
+void rate_search::ramp(const probe& last, const probe_result& r) {
+  const bool is_broken = is_far_above(r);
+  (is_broken ? anything_failed_ : anything_held_) = true;
+  const double rate = last.rate_per_s;
+  const double share_spent = spent_s_ / limits_.budget_s;
+  if (is_broken && !anything_held_ && share_spent < most_confirming && descend(rate, r)) return;
+  const bool shows_enough = operating_share * rate >= enough_per_s_ * (1 - 1e-9);
+  if (anything_failed_ || share_spent >= least_confirming || rate >= highest_share * guess_per_s_) {
+    refine();
+  } else if (!shows_enough) {
+    try_next(search_phase::ramp, rate * (rate < gentle_from * guess_per_s_ ? 2 : ramp_factor));
+  } else if (std::ranges::all_of(r.objectives,
+                                 [](auto& o) { return o.late.share < o.allowed / 4; })) {
+    start_confirmation(enough_per_s_);
+  } else {
+    try_next(search_phase::refine, rate);
   }
 }
 
-void rate_search::ramp(double last_per_s, bool broken) {
-  (broken ? anything_failed_ : anything_held_) = true;
-  if (anything_failed_ && anything_held_) {
-    refine();
-  } else if (broken) {
-    const double lower = last_per_s / descent_factor;
-    if (lower * limits_.budget_s >= attempts_needed_ / 2) try_next(search_phase::ramp, lower);
-  } else if (last_per_s >= highest_share * guess_per_s_ ||
-             spent_s_ >= (1 - confirm_share) * limits_.budget_s) {
-    confirm(last_per_s);
-  } else {
-    const auto* const listed =
-        std::ranges::upper_bound(ramp_shares, 1.01 * last_per_s / guess_per_s_);
-    try_next(search_phase::ramp,
-             listed == ramp_shares.end() ? ramp_factor * last_per_s : *listed * guess_per_s_);
-  }
+// Returns false if a lower rate would show nothing new.
+bool rate_search::descend(double from_per_s, const probe_result& r) {
+  constexpr double fewest_attempts = 8;
+  const double rate = three_digits(from_per_s / descent_factor);
+  const double usual_s = length_of(search_phase::ramp, rate);
+  const bool has_queue = r.overloaded || r.granted_share < enough_granted;
+  const bool is_mostly_late =
+      std::ranges::any_of(r.objectives, [](const auto& o) { return o.late.share > 0.5; });
+  if (!has_queue && !is_mostly_late && rate < floor_per_s_) return false;
+  if (fewest_attempts / rate > (has_queue ? limits_.budget_s / 6 : usual_s)) return false;
+  floor_per_s_ = std::min(floor_per_s_, rate);
+  try_next(search_phase::ramp, rate, std::max(usual_s, fewest_attempts / rate));
+  return true;
 }
 
 void rate_search::refine() {
-  const double width = (edge_quantile(0.975) / edge_quantile(0.025)) - 1;
-  const bool is_tight = refinements_ >= fewest_refinements &&
-                        width <= tight_interval * std::sqrt(reference_budget_s / limits_.budget_s);
-  const double left_s = ((1 - confirm_share) * limits_.budget_s) - spent_s_;
-  if (is_tight || left_s < limits_.step_s / 2) {
-    confirm(HUGE_VAL);
+  const edge_estimate& edge = tightest().edge();
+  const double planned = planned_per_s();
+  const double budget_s = limits_.budget_s;
+  const auto turn = static_cast<std::size_t>(refinements_++);
+  if (suspects_floor()) {
+    try_next(search_phase::refine, floor_per_s_ * (turn % 4 == 3 ? 8 : 1));
     return;
   }
-  const edge_estimate& lowest = *std::ranges::min_element(
-      edges_, {}, [](const edge_estimate& e) { return e.quantile_per_s(0.5); });
-  const double offset =
-      refine_offsets.at(static_cast<std::size_t>(refinements_++) % refine_offsets.size());
-  const double factor = std::min(largest_offset_factor, std::exp(offset / lowest.slope()));
-  try_next(search_phase::refine, factor * lowest.quantile_per_s(0.5));
+  const double width = (edge.quantile_per_s(0.975) / edge.quantile_per_s(0.025)) - 1;
+  const bool is_tight = refinements_ > fewest_refinements &&
+                        width <= tight_interval * std::sqrt(reference_budget_s / budget_s);
+  const double needed_s = confirmation_s(planned);
+  const double reserved_s =
+      std::clamp(1.08 * needed_s, least_confirming * budget_s, most_confirming * budget_s);
+  const bool is_at_top = tightest().estimate_per_s() >= highest_share * guess_per_s_;
+  // A confirmation also needs a limit to keep its margin from, while there is time to find one.
+  const bool is_due = left_s() - (limits_.step_s / 2) <= reserved_s &&
+                      (tightest().limit() || left_s() < 0.7 * reserved_s);
+  if ((is_tight || is_due || is_at_top || planned >= 0.999999 * enough_per_s_) &&
+      needed_s <= left_s()) {
+    start_confirmation(planned);
+    return;
+  }
+  const bool is_scarce = needed_s > budget_s / 4 && edge.slope() < 2;
+  const double offset = (is_scarce ? scarce_offsets : refine_offsets).at(turn % 2);
+  double wanted = edge.quantile_per_s(0.5) * std::exp(offset / edge.slope());
+  if (offset < 0) wanted = std::min(wanted, edge.quantile_per_s(0.25));
+  const double rate = std::min(std::max(wanted, floor_per_s_ / 2), ramp_factor * highest_per_s_);
+  double length_s = length_of(search_phase::refine, rate);
+  if (left_s() > reserved_s)
+    length_s = std::min(length_s, std::max(left_s() - reserved_s, limits_.step_s / 2));
+  try_next(search_phase::refine, rate, length_s);
 }
 
-void rate_search::confirm(double at_most_per_s) {
-  try_next(search_phase::confirm,
-           anything_failed_ ? std::min(at_most_per_s, safe_rate()) : at_most_per_s);
-  ++confirmations_;
+void rate_search::start_confirmation(double rate_per_s) {
+  confirmation_.emplace(three_digits(rate_per_s));
+  chosen_from_per_s_ = tightest().estimate_per_s();
+  is_confirming_ = true;
+  try_block();
 }
 
-void rate_search::try_next(search_phase phase, double rate_per_s) {
+// The rest of the budget goes to the confirmation even if the limit is clear, because only time
+// reveals rare stalls.
+void rate_search::confirm(const probe& last) {
+  if (!confirmation_) return;
+  if (last.phase != search_phase::confirm) {
+    try_block();
+  } else if (should_start_again(*confirmation_)) {
+    // Another confirmation would discard a block that the host disturbed, so none may follow.
+    failed_per_s_ = confirmation_->was_disturbed() ? 0 : confirmation_->rate_per_s();
+    is_confirming_ = false;
+    refine();
+  } else {
+    const double rate = confirmation_->rate_per_s();
+    const double budget_s = limits_.budget_s;
+    const double measured_s = static_cast<double>(confirmation_->attempts()) / rate;
+    const bool is_enough = rate >= enough_per_s_ &&
+                           measured_s >= 0.8 * confirming_enough * budget_s &&
+                           holds(*confirmation_);
+    if (!is_enough && left_s() > (3 * separator_s()) + (2 * usual_pause_s))
+      try_next(search_phase::refine, rate / operating_share, separator_s());
+  }
+  is_confirmed_ = !next_ && is_confirming_ && holds(*confirmation_);
+}
+
+bool rate_search::holds(const confirmation& blocks) const {
+  return static_cast<double>(blocks.attempts()) >= attempts_needed_ && blocks.holds(evidence_);
+}
+
+bool rate_search::should_start_again(const confirmation& blocks) const {
+  if (suspects_floor()) return true;
+  const double rate = blocks.rate_per_s();
+  const bool is_too_high = blocks.is_lost(rate * left_s()) || blocks.is_marginal() ||
+                           tightest().edge().quantile_per_s(0.4) < rate;
+  const double lower = std::min(planned_per_s(), operating_share * rate);
+  const bool has_time = std::max(confirmation_s(lower), limits_.budget_s / 5) <= left_s();
+  // A lower rate does not help against the host.
+  return is_too_high && has_time && !blocks.was_disturbed();
+}
+
+double rate_search::separator_s() const {
+  return std::max(shortest_step_s, separating * limits_.budget_s);
+}
+
+// Divides the time for the confirmation evenly among its remaining blocks.
+void rate_search::try_block() {
+  if (!confirmation_) return;
+  const double rate = confirmation_->rate_per_s();
+  const double budget_s = limits_.budget_s;
+  const double gap_s = separator_s() + (2 * usual_pause_s);
+  const double usual_s = least_confirming * budget_s / usual_blocks;
+  const double missing = confirmation::fewest_blocks - static_cast<double>(confirmation_->blocks());
+  const double blocks = std::max({1.0, missing, std::round(left_s() / (usual_s + gap_s))});
+  double length_s = ((left_s() - usual_pause_s + gap_s) / blocks) - gap_s;
+  if (rate >= enough_per_s_) {
+    const double wanted_s = std::max(confirming_enough * budget_s, 1.25 * attempts_needed_ / rate);
+    length_s = std::min(length_s, wanted_s / 4);
+  }
+  try_next(search_phase::confirm, rate, std::max(length_s, shortest_step_s));
+}
+
+// Ends the search instead if the budget has no room for the step.
+void rate_search::try_next(search_phase phase, double rate_per_s, double length_s) {
+  if (phase == search_phase::ramp)
+    rate_per_s = std::min(rate_per_s, three_digits_up(enough_per_s_ / operating_share));
   const double rate = three_digits(rate_per_s);
-  next_ = probe{.rate_per_s = rate, .length_s = length_of(phase, rate), .phase = phase};
+  if (length_s <= 0) length_s = length_of(phase, rate);
+  if (spent_s_ > 0) {
+    if (left_s() - usual_pause_s < std::min(length_s, shortest_step_s)) return;
+    length_s = std::min(length_s, left_s() - usual_pause_s);
+  }
+  next_ = probe{.rate_per_s = rate, .length_s = length_s, .phase = phase};
 }
 
 double rate_search::length_of(search_phase phase, double rate_per_s) const {
-  const double budget_s = limits_.budget_s;
-  if (phase == search_phase::confirm) {
-    return std::max(limits_.step_s, confirm_share * budget_s / (confirmations_ == 0 ? 1 : 2));
-  }
   // A queue needs time to grow to a long latency limit.
   const auto longest_ns = std::ranges::max(objectives_, {}, &objective::limit_ns).limit_ns;
   const double wanted_s =
       std::max(1.2 * attempts_needed_ / rate_per_s, 20 * static_cast<double>(longest_ns) / 1e9);
-  if (phase == search_phase::ramp) {
-    return std::max(limits_.step_s / 2,
-                    std::min({wanted_s, budget_s / 24, limits_.longest_step_s}));
-  }
-  const double length_s =
-      std::max(limits_.step_s, std::min({wanted_s, budget_s / 8, limits_.longest_step_s}));
-  return std::min(length_s, ((1 - confirm_share) * budget_s) - spent_s_);
+  const bool is_ramp = phase == search_phase::ramp;
+  return std::max(
+      limits_.step_s / (is_ramp ? 2 : 1),
+      std::min({wanted_s, limits_.budget_s / (is_ramp ? 30 : 12), limits_.longest_step_s}));
 }
 
-double rate_search::edge_quantile(double q) const {
-  double lowest = HUGE_VAL;
-  for (const edge_estimate& e : edges_) lowest = std::min(lowest, e.quantile_per_s(q));
-  return lowest;
+// The time that a confirmation of this rate needs for its attempts, including the gaps.
+double rate_search::confirmation_s(double rate_per_s) const {
+  const double gaps_s = (usual_blocks - 1) * (separator_s() + (2.5 * usual_pause_s));
+  return ((attempts_needed_ + (2.5 * std::sqrt(attempts_needed_))) / rate_per_s) + gaps_s;
 }
 
-// At low rates, one minute has so few attempts that it often fails just below the limit. The rate
-// is lowered for that, but by 30 % at most.
-double rate_search::safe_rate() const {
-  constexpr int most_reductions = 12;
-  constexpr double reduction = 0.97;
-  double rate = edge_quantile(0.025) / blind_spot;
-  for (int i = 0; i < most_reductions; ++i) {
-    const auto is_likely = [rate](const edge_estimate& e) {
-      return e.chance_of_passing(margin * rate, 60) >= wanted_chance;
-    };
-    if (std::ranges::all_of(edges_, is_likely)) break;
-    rate *= reduction;
-  }
+// A rate that failed its confirmation counts as an upper bound of the limit.
+double rate_search::planned_per_s() const {
+  double rate = std::min(enough_per_s_, operating_share * failed_per_s_);
+  for (const objective_evidence& e : evidence_) rate = std::min(rate, e.planned_per_s());
   return rate;
 }
 

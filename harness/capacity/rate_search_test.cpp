@@ -3,118 +3,229 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cmath>
 #include <functional>
 #include <vector>
-
-#include "harness/capacity/step_meter.hpp"
-#include "harness/measure/recorder.hpp"
 
 namespace lockmark::capacity {
 namespace {
 
 constexpr objective p99_in_20_ms{.quantile = 0.99, .limit_ns = 20'000'000};
+constexpr search_limits two_minutes{.budget_s = 120, .step_s = 4, .longest_step_s = 60};
 
-probe_result step_result(bool passes) {
-  const share_bounds late =
-      passes ? share_bounds{.share = 0, .low = 0, .high = 0.002, .attempts = 4000, .worth = 4000}
-             : share_bounds{.share = 0.5, .low = 0.4, .high = 0.6, .attempts = 4000, .worth = 1000};
+// A step with this share of independent late attempts.
+probe_result late_by(const probe& step, double share) {
+  const double attempts = std::ceil(step.rate_per_s * step.length_s);
+  const double margin = 3 * std::sqrt((share + (1 / attempts)) / attempts);
   probe_result r;
-  r.objectives.push_back({.allowed = 0.01, .late = late});
+  r.objectives.push_back({.allowed = 0.01,
+                          .late = {.share = share,
+                                   .low = share - margin,
+                                   .high = share + margin,
+                                   .attempts = std::llround(attempts),
+                                   .worth = attempts}});
+  return r;
+}
+
+probe_result overloaded_from(double limit_per_s, const probe& step) {
+  probe_result r = late_by(step, step.rate_per_s < limit_per_s ? 0 : 0.6);
+  r.overloaded = step.rate_per_s >= limit_per_s;
+  return r;
+}
+
+probe_result stalled_for(double stall_s, const probe& step) {
+  probe_result r = late_by(step, stall_s / step.length_s);
+  r.objectives[0].late.worth = step.length_s / stall_s;
+  r.objectives[0].stalls_s = {stall_s};
   return r;
 }
 
 struct scripted_search {
-  explicit scripted_search(const std::function<bool(const probe&)>& passes, double budget_s = 120)
-      : search({p99_in_20_ms}, 1000, {.budget_s = budget_s, .step_s = 4, .longest_step_s = 60}) {
+  explicit scripted_search(const std::function<probe_result(const probe&)>& result_of,
+                           search_limits limits = two_minutes)
+      : search({p99_in_20_ms}, 1000, limits) {
     while (const auto step = search.next()) {
+      EXPECT_FALSE(search.conclusion().confirmed_per_s);
       steps.push_back(*step);
-      search.tell(step_result(passes(*step)), step->length_s);
+      search.tell(result_of(*step), step->length_s + 0.15);
     }
-    found = search.found().value_or(rate_interval{});
+    end = search.conclusion();
+    confirmed = end.confirmed_per_s.value_or(0);
+    limit = end.limit.value_or(rate_interval{});
+    EXPECT_LE(search.spent_s(), limits.budget_s);
+  }
+  explicit scripted_search(double limit_per_s, search_limits limits = two_minutes)
+      : scripted_search([=](const probe& p) { return overloaded_from(limit_per_s, p); }, limits) {}
+
+  double highest_per_s() const {
+    return std::ranges::max(steps, {}, &probe::rate_per_s).rate_per_s;
   }
 
   rate_search search;
   std::vector<probe> steps;
-  rate_interval found;
+  search_conclusion end;
+  double confirmed = 0;
+  rate_interval limit;
 };
 
-TEST(rate_search, confirms_a_rate_just_below_a_sharp_limit) {
-  const scripted_search s([](const probe& p) { return p.rate_per_s < 610; });
-  EXPECT_GT(s.found.low, 0.8 * 610);
-  EXPECT_LT(s.found.low, 610);
-  EXPECT_LT(s.found.high, 1.1 * 610);
-  EXPECT_EQ(s.steps.back().phase, search_phase::confirm);
-  EXPECT_LE(s.search.spent_s(), 120);
+TEST(rate_search, confirms_the_operating_share_of_a_sharp_limit_in_separated_blocks) {
+  const scripted_search s(610);
+  EXPECT_EQ(s.end.ending, search_ending::confirmed);
+  EXPECT_NEAR(s.confirmed, operating_share * s.limit.estimate, 2);
+  EXPECT_LE(s.confirmed, operating_share * s.limit.estimate);
+  EXPECT_GT(s.limit.low, 0.9 * 610);
+  EXPECT_LT(s.limit.low, 610);
+  EXPECT_GT(s.limit.high, 610);
+  EXPECT_LT(s.limit.high, 1.1 * 610);
+  EXPECT_FALSE(s.end.blames_host);
+  EXPECT_GE(std::ranges::count(s.steps, search_phase::confirm, &probe::phase), 4);
+  const auto are_blocks = [](const probe& a, const probe& b) {
+    return a.phase == search_phase::confirm && b.phase == search_phase::confirm;
+  };
+  EXPECT_EQ(std::ranges::adjacent_find(s.steps, are_blocks), s.steps.end());
 }
 
 TEST(rate_search, stops_raising_the_load_once_the_objective_is_broken) {
-  const scripted_search s([](const probe& p) { return p.rate_per_s < 300; });
-  EXPECT_LT(std::ranges::max(s.steps, {}, &probe::rate_per_s).rate_per_s, 400);
+  EXPECT_LE(scripted_search(300).highest_per_s(), 400);
 }
 
 TEST(rate_search, descends_if_the_first_step_fails) {
-  const scripted_search s([](const probe& p) { return p.rate_per_s < 20; });
-  EXPECT_GT(s.found.low, 12);
-  EXPECT_LT(s.found.low, 20);
+  const scripted_search s(20);
+  EXPECT_GT(s.confirmed, 12);
+  EXPECT_LT(s.confirmed, 20);
 }
 
-TEST(rate_search, finds_no_rate_if_every_step_fails) {
-  const scripted_search s([](const probe&) { return false; });
-  EXPECT_FALSE(s.search.found());
-  EXPECT_LT(s.search.spent_s(), 60);
+TEST(rate_search, finds_a_limit_far_above_the_guess_with_a_short_budget) {
+  const scripted_search s(3000, {.budget_s = 20, .step_s = 4, .longest_step_s = 60});
+  EXPECT_NEAR(s.confirmed, operating_share * 3000, 300);
+}
+
+TEST(rate_search, finds_no_rate_quickly_if_every_attempt_is_late) {
+  const scripted_search s([](const probe& p) { return late_by(p, 1); });
+  EXPECT_EQ(s.end.ending, search_ending::no_rate);
+  EXPECT_FALSE(s.end.limit);
+  EXPECT_FALSE(s.end.blames_host);
+  EXPECT_LT(s.search.spent_s(), 30);
+}
+
+TEST(rate_search, does_not_mistake_an_overload_at_every_step_for_a_floor) {
+  EXPECT_NE(scripted_search(0.01).end.ending, search_ending::no_rate);
+}
+
+TEST(rate_search, finds_no_rate_if_the_floor_breaks_the_objective) {
+  for (const bool disturbed : {false, true}) {
+    const scripted_search s([=](const probe& p) {
+      probe_result r = late_by(p, 0.03);
+      r.disturbed = disturbed;
+      return r;
+    });
+    EXPECT_EQ(s.end.ending, search_ending::no_rate);
+    EXPECT_GT(s.end.floor.low, 0.01);
+    EXPECT_GT(s.end.floor.high, 0.03);
+    EXPECT_EQ(s.end.blames_host, disturbed);
+  }
 }
 
 TEST(rate_search, reports_no_rate_that_fails_its_confirmation) {
-  const scripted_search s(
-      [](const probe& p) { return p.phase != search_phase::confirm && p.rate_per_s < 600; });
-  EXPECT_FALSE(s.search.found());
-  EXPECT_EQ(std::ranges::count(s.steps, search_phase::confirm, &probe::phase), 3);
+  const scripted_search s([](const probe& p) {
+    return overloaded_from(p.phase == search_phase::confirm ? 0 : 600, p);
+  });
+  EXPECT_FALSE(s.end.confirmed_per_s);
 }
 
 TEST(rate_search, retreats_after_a_failed_confirmation) {
-  const scripted_search s(
-      [](const probe& p) { return p.rate_per_s < (p.phase == search_phase::confirm ? 520 : 600); });
-  EXPECT_GT(s.found.low, 400);
-  EXPECT_LT(s.found.low, 520);
+  const scripted_search s([](const probe& p) {
+    const bool is_too_fast = p.phase == search_phase::confirm && p.rate_per_s > 450;
+    return is_too_fast ? late_by(p, 0.012) : overloaded_from(600, p);
+  });
+  EXPECT_GT(s.confirmed, 250);
+  EXPECT_LT(s.confirmed, 450);
+}
+
+TEST(rate_search, does_not_trust_a_quiet_confirmation_after_a_long_stall) {
+  for (const double stall_s : {0.05, 1.0}) {
+    int step = 0;
+    const scripted_search s([&](const probe& p) {
+      return ++step == 2 ? stalled_for(stall_s, p) : overloaded_from(600, p);
+    });
+    EXPECT_EQ(s.end.ending, stall_s < 1 ? search_ending::confirmed : search_ending::unsteady);
+    EXPECT_EQ(s.end.floor.high > 0.01, stall_s >= 1);
+    EXPECT_TRUE(!s.end.limit || s.limit.high > 600);
+  }
+}
+
+TEST(rate_search, does_not_confirm_blocks_that_pass_only_on_average) {
+  double end_s = 0;
+  const scripted_search s([&](const probe& p) {
+    end_s += p.length_s + 0.15;
+    return end_s > 119 ? late_by(p, 0.04) : overloaded_from(600, p);
+  });
+  EXPECT_GE(std::ranges::count(s.steps, search_phase::confirm, &probe::phase), 5);
+  EXPECT_EQ(s.end.ending, search_ending::unsteady);
+}
+
+TEST(rate_search, keeps_a_block_that_the_host_disturbed) {
+  int block = 0;
+  const scripted_search s([&](const probe& p) {
+    if (p.phase != search_phase::confirm || ++block > 1) return overloaded_from(600, p);
+    probe_result r = late_by(p, 0.09);
+    r.disturbed = true;
+    return r;
+  });
+  EXPECT_EQ(s.end.ending, search_ending::unsteady);
+  EXPECT_TRUE(s.end.blames_host);
+}
+
+TEST(rate_search, blames_the_host_for_a_limit_of_the_load_generator) {
+  const scripted_search s([](const probe& p) {
+    probe_result r = overloaded_from(600, p);
+    r.disturbed = r.overloaded;
+    return r;
+  });
+  EXPECT_NEAR(s.confirmed, operating_share * 600, 20);
+  EXPECT_TRUE(s.end.blames_host);
 }
 
 TEST(rate_search, ends_if_nothing_fails) {
-  const scripted_search s([](const probe&) { return true; });
-  EXPECT_FALSE(s.search.anything_failed());
-  EXPECT_GE(s.found.low, 20'000);
+  const scripted_search s(HUGE_VAL);
+  EXPECT_FALSE(s.end.limit);
+  EXPECT_GE(s.confirmed, operating_share * 20'000);
 }
 
-// A step of 1,000 attempts per second for 4 s, with this response time in ms at each second.
-probe_result measured_step(const std::function<double(double at_s)>& response_ms) {
-  step_meter meter({.rate_per_s = 1000, .length_s = 4}, 0,
-                   {{.quantile = 0.9, .limit_ns = 900'000'000}}, 1'000'000'000);
-  for (std::int64_t ms = 0; ms < 4000; ++ms) {
-    const double took_ms = response_ms(static_cast<double>(ms) / 1000);
-    meter.see({.due_ns = ms * 1'000'000, .took_ns = std::llround(took_ms * 1e6), .granted = true});
+TEST(rate_search, confirms_a_rate_that_is_enough_without_finding_the_limit) {
+  search_limits limits = two_minutes;
+  limits.enough_per_s = 333.3;
+  const scripted_search easy(600, limits);
+  EXPECT_EQ(easy.confirmed, 334);
+  EXPECT_FALSE(easy.end.limit);
+  EXPECT_LE(easy.highest_per_s(), 418);
+  EXPECT_LT(easy.search.spent_s(), 60);
+  const scripted_search tight(380, limits);
+  EXPECT_NEAR(tight.confirmed, operating_share * 380, 15);
+  EXPECT_TRUE(tight.end.limit);
+}
+
+TEST(rate_search, names_a_budget_that_has_enough_attempts) {
+  const scripted_search s(12, {.budget_s = 30, .step_s = 4, .longest_step_s = 60});
+  EXPECT_EQ(s.end.ending, search_ending::too_few_attempts);
+  EXPECT_GT(s.end.attempts_needed, s.end.confirmation_attempts);
+  const scripted_search longer(
+      12, {.budget_s = s.end.needed_budget_s, .step_s = 4, .longest_step_s = 60});
+  EXPECT_EQ(longer.end.ending, search_ending::confirmed);
+  EXPECT_GE(longer.end.confirmation_attempts, longer.end.attempts_needed);
+  EXPECT_EQ(longer.end.needed_budget_s, 0);
+}
+
+TEST(rate_search, is_limited_by_the_tightest_objective) {
+  rate_search search({{.quantile = 0.9, .limit_ns = 5'000'000}, p99_in_20_ms}, 1000, two_minutes);
+  while (const auto step = search.next()) {
+    probe_result r = late_by(*step, 0.02);
+    r.objectives[0].allowed = 0.1;
+    const double share = std::min(0.9, 0.01 * std::pow(step->rate_per_s / 500, 8));
+    r.objectives.push_back(late_by(*step, share).objectives[0]);
+    search.tell(r, step->length_s);
   }
-  return meter.result(meter.observed());
-}
-
-TEST(step_meter, detects_a_growing_queue_before_it_reaches_the_limit) {
-  const probe_result growing = measured_step([](double at_s) { return 1 + (100 * at_s); });
-  EXPECT_EQ(growing.objectives[0].late.share, 0);
-  EXPECT_EQ(judge(growing), outcome::fails);
-}
-
-TEST(step_meter, ignores_arrivals_that_the_pause_after_it_drops) {
-  step_meter meter({.rate_per_s = 1000, .length_s = 4}, 0, {p99_in_20_ms}, 1'000'000'000);
-  run::interval half_second;
-  half_second.end_ns = 500'000'000;
-  half_second.counts[run::counter::dropped] = 7;
-  meter.see(half_second, 3'600'000'000);
-  EXPECT_EQ(meter.observed().dropped, 0U);
-  meter.see(half_second, 2'000'000'000);
-  EXPECT_EQ(meter.observed().dropped, 7U);
-}
-
-TEST(step_meter, does_not_mistake_a_stall_or_a_slow_network_for_overload) {
-  EXPECT_FALSE(measured_step([](double at_s) { return at_s > 3.7 ? 300 : 1; }).overloaded);
-  EXPECT_FALSE(measured_step([](double) { return 400; }).overloaded);
+  EXPECT_NEAR(search.conclusion().confirmed_per_s.value_or(0), operating_share * 500, 20);
 }
 
 }  // namespace

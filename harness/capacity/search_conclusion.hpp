@@ -9,10 +9,12 @@
 
 namespace lockmark::capacity {
 
-// The only margin of a plan: the confirmed rate is at most this share of the estimated limit.
+// The only margin of a plan: the confirmed rate is this share of the estimated limit, or the lower
+// one-sided 95 % bound of the limit if that is lower.
 inline constexpr double operating_share = 0.8;
 
-// The limit is between `low` and `high` with a probability of at least 95 %.
+// The limit is between `low` and `high` with a probability of at least 95 %. `low` is 0 if the
+// floor alone may break the objective.
 struct rate_interval {
   double low = 0;
   double estimate = 0;

@@ -9,16 +9,19 @@
 
 #include "harness/capacity/probed.hpp"
 #include "harness/capacity/step_meter.hpp"
+#include "harness/measure/host.hpp"
 
 namespace lockmark::capacity {
 
 class stepper final : public run::pacer {
  public:
   using listener = std::function<void(probed, observation)>;
+  using host_sampler = std::function<run::host_sample()>;
 
   // REQUIRES: `search` has a next step, and outlives this object.
+  // `sample_host` reads the load generator's host. Without it, steps report no CPU steal.
   stepper(rate_search& search, std::vector<objective> objectives, std::int64_t wait_ns,
-          listener on_step);
+          listener on_step, host_sampler sample_host = {});
 
   double warmup_rate() const override { return step_.rate_per_s; }
   std::optional<double> rate(std::int64_t now_ns, bool idle) override;
@@ -32,6 +35,8 @@ class stepper final : public run::pacer {
   std::vector<objective> objectives_;
   std::int64_t wait_ns_;
   listener on_step_;
+  host_sampler sample_host_;
+  run::host_sample host_before_;
   probe step_;
   std::optional<step_meter> meter_;  // empty between steps
   std::int64_t started_ns_ = 0;

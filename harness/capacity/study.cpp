@@ -147,8 +147,8 @@ void study::search() {
 
 void study::conclude(const rate_search& search) {
   const probed& last = found_.probes.back();
-  const auto rate = search.found();
-  if (!rate) {
+  const search_conclusion end = search.conclusion();
+  if (!end.confirmed_per_s) {
     grown_(found_);
     throw usage_error(
         "--slo {}: the objective could not be confirmed at any rate down to {:.4g}/s (run {}){}",
@@ -156,9 +156,11 @@ void study::conclude(const rate_search& search) {
         last.harness_to_blame ? "; the load generator lagged, so use a less busy machine"
                               : "; try a higher latency limit or a longer --budget");
   }
-  found_.rate = figure{rate->low, rate->low, rate->high, last.runs};
+  const double confirmed = *end.confirmed_per_s;
+  const auto rate = std::optional{end.limit.value_or(rate_interval{confirmed, confirmed, confirmed})};
+  found_.rate = figure{confirmed, rate->low, rate->high, last.runs};
   found_.estimate_per_s = rate->estimate;
-  found_.nothing_failed = !search.anything_failed();
+  found_.nothing_failed = !end.limit;
   const auto missed =
       std::ranges::count_if(found_.probes, [](const probed& p) { return !lies_within(p.found); });
   const auto lagged = std::ranges::count(found_.probes, true, &probed::harness_to_blame);

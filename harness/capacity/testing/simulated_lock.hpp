@@ -5,13 +5,25 @@
 #include <cmath>
 #include <cstdint>
 #include <functional>
+#include <numbers>
 #include <queue>
+#include <utility>
 #include <vector>
 
 #include "harness/measure/pacer.hpp"
 #include "harness/stats/random.hpp"
 
 namespace lockmark::capacity {
+
+// Times at which the whole server stops.
+struct stall_behavior {
+  double every_s = 0;   // the mean time between clusters of stalls; 0: none
+  double length_s = 0;  // each stall lasts 0.5 to 1.5 times this long
+  int cluster = 1;      // stalls in a cluster, which are about four lengths apart
+  // The frequency swings by this share of its mean, with a period of `period_s`.
+  double drift = 0;
+  double period_s = 90;
+};
 
 struct lock_behavior {
   const char* name = "";
@@ -20,8 +32,14 @@ struct lock_behavior {
   bool polls = false;        // waiters retry after 1 to 20 ms instead of queuing
   std::size_t keys = 1;
   double wait_s = 1;
+  double latency_s = 0;  // added to every response
+  stall_behavior stalls{};
+  // Like a cgroup's CPU quota: a server with one key works for this share of each 100 ms.
+  double quota = 1;
 
-  double most_per_s() const { return static_cast<double>(keys) / (constant_s + exponential_s); }
+  double most_per_s() const {
+    return static_cast<double>(keys) * quota / (constant_s + exponential_s);
+  }
 };
 
 class simulated_lock {
@@ -29,7 +47,11 @@ class simulated_lock {
   using sink = std::function<void(const run::finished_attempt&)>;
 
   simulated_lock(const lock_behavior& behavior, std::uint64_t seed)
-      : behavior_(behavior), random_(seed), free_s_(behavior.keys) {}
+      : behavior_(behavior), random_(seed), free_s_(behavior.keys) {
+    if (behavior_.stalls.every_s <= 0) return;
+    phase_ = 2 * std::numbers::pi * random_.uniform01();
+    plan_stall(0);
+  }
 
   // Offers this rate for another 10 ms, and reports the attempts that finish.
   void tick(double rate_per_s, const sink& finished) {
@@ -79,10 +101,46 @@ class simulated_lock {
     bool operator>(const event& other) const { return at_s > other.at_s; }
   };
 
+  void plan_stall(double after_s) {
+    const stall_behavior& s = behavior_.stalls;
+    double from_s = after_s;
+    if (++in_cluster_ < s.cluster && after_s > 0) {
+      from_s = after_s + random_.exponential(4 * s.length_s);
+    } else {
+      in_cluster_ = 0;
+      double frequency = 0;
+      while (frequency <= (1 + s.drift) * random_.uniform01()) {
+        from_s += random_.exponential(s.every_s / (1 + s.drift));
+        frequency = 1 + (s.drift * std::sin(phase_ + (2 * std::numbers::pi * from_s / s.period_s)));
+      }
+    }
+    stalls_.emplace_back(from_s, from_s + (s.length_s * (0.5 + random_.uniform01())));
+  }
+
+  // The first time from `at_s` on at which the server is running.
+  double after_stalls(double at_s) {
+    if (stalls_.empty()) return at_s;
+    while (stalls_.back().second <= at_s) plan_stall(stalls_.back().second);
+    auto stall = stalls_.rbegin();
+    while (stall != stalls_.rend() && stall->first > at_s) ++stall;
+    return stall == stalls_.rend() ? at_s : std::max(at_s, stall->second);
+  }
+
+  double after_throttling(double at_s) {
+    constexpr double period_s = 0.1;
+    if (behavior_.quota >= 1) return at_s;
+    if (worked_s_ >= behavior_.quota * period_s) at_s = std::max(at_s, period_end_s_);
+    if (at_s >= period_end_s_) {
+      period_end_s_ = period_s * (std::floor((at_s / period_s) + 1e-9) + 1);
+      worked_s_ = 0;
+    }
+    return at_s;
+  }
+
   void advance(event e, const sink& finished) {
     if (e.is_decided) {
       finished({.due_ns = std::llround(e.due_s * 1e9),
-                .took_ns = std::llround((e.at_s - e.due_s) * 1e9),
+                .took_ns = std::llround((e.at_s - e.due_s + behavior_.latency_s) * 1e9),
                 .granted = e.granted});
       return;
     }
@@ -91,13 +149,15 @@ class simulated_lock {
     if (behavior_.polls && free_s > e.at_s && e.at_s < deadline_s) {
       e.at_s += 0.001 + (0.019 * random_.uniform01());
     } else {
-      const double start_s = std::max(e.at_s, free_s);
+      const double start_s = after_stalls(after_throttling(std::max(e.at_s, free_s)));
       e.is_decided = true;
       e.granted = start_s < deadline_s;
       e.at_s = std::max(e.at_s, std::min(start_s, deadline_s));
-      if (e.granted)
+      if (e.granted) {
         free_s =
             start_s + behavior_.constant_s + (behavior_.exponential_s * random_.exponential(1));
+        worked_s_ += free_s - start_s;
+      }
     }
     events_.push(e);
   }
@@ -107,6 +167,11 @@ class simulated_lock {
   std::vector<double> free_s_;  // when each key becomes free
   std::priority_queue<event, std::vector<event>, std::greater<>> events_;
   double now_s_ = 0;
+  std::vector<std::pair<double, double>> stalls_;  // start and end, in time order
+  int in_cluster_ = 0;
+  double phase_ = 0;
+  double period_end_s_ = 0;
+  double worked_s_ = 0;  // in the period of the quota
 };
 
 }  // namespace lockmark::capacity
