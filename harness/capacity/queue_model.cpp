@@ -23,14 +23,14 @@ double waiting::quantile_s(double q) const {
   return mean_s / utilisation * std::log(utilisation / (1 - q));
 }
 
+double waiting::share_beyond(double wait_s) const {
+  return mean_s > 0 ? utilisation * std::exp(-wait_s * utilisation / mean_s) : 0;
+}
+
 std::optional<waiting> predict(const service_time& s, double rate_per_s) {
   const double utilisation = rate_per_s * s.mean_s;
   if (utilisation >= 1) return std::nullopt;
   return waiting{utilisation, rate_per_s * s.second_moment_s2 / (2 * (1 - utilisation))};
-}
-
-std::uint64_t shards_for(const service_time& s, double rate_per_s, double share) {
-  return static_cast<std::uint64_t>(std::max(1.0, std::ceil(rate_per_s * s.mean_s / share)));
 }
 
 }  // namespace lockmark::capacity

@@ -6,7 +6,6 @@
 // holds, up to 18 % too high for constant ones, at utilisations of 0.5 to 0.95).
 #pragma once
 
-#include <cstdint>
 #include <optional>
 
 namespace lockmark::capacity {
@@ -31,14 +30,12 @@ struct waiting {
   double mean_s = 0;       // of the wait for the lock, without hold
   // The wait that a share q of the attempts does not exceed.
   double quantile_s(double q) const;
+  // The share of the attempts that wait longer than this.
+  double share_beyond(double wait_s) const;
 };
 
 // For attempts that arrive at random at `rate_per_s`. Nothing at or above the highest rate: the
 // queue grows without bound.
 std::optional<waiting> predict(const service_time& s, double rate_per_s);
-
-// The number of keys to split a lock into, by key hash, so that each is used at most a `share` of
-// its time.
-std::uint64_t shards_for(const service_time& s, double rate_per_s, double share);
 
 }  // namespace lockmark::capacity

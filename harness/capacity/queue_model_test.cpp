@@ -81,10 +81,10 @@ TEST(queue_model, says_that_most_do_not_wait_at_an_idle_lock) {
   EXPECT_DOUBLE_EQ(w->quantile_s(0.9), 0);
 }
 
-TEST(queue_model, counts_shards) {
-  EXPECT_EQ(shards_for(constant, 100, 0.7), 1U);
-  EXPECT_EQ(shards_for(constant, 1000, 0.7), 8U);
-  EXPECT_EQ(shards_for(constant, 0, 0.7), 1U);
+TEST(queue_model, gives_the_share_that_waits_longer) {
+  const waiting queue = predict(constant, 140).value_or(waiting{});
+  EXPECT_NEAR(queue.share_beyond(queue.quantile_s(0.99)), 0.01, 1e-9);
+  EXPECT_DOUBLE_EQ(queue.share_beyond(0), queue.utilisation);
 }
 
 }  // namespace
