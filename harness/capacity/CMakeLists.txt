@@ -1,9 +1,12 @@
 lockmark_library(lm_capacity
-  SOURCES confirmation.cpp floor_estimate.cpp objective_evidence.cpp probe.cpp
-    rate_search_conclusion.cpp edge_estimate.cpp evidence.cpp objective.cpp observed.cpp plan.cpp
-    queue_model.cpp rate_search.cpp report_json.cpp report_output.cpp report_pages.cpp
-    step_meter.cpp stepper.cpp study.cpp study_calibration.cpp study_sweep.cpp usl.cpp
-  USES lm_config lm_measure lm_report lm_stats fmt::fmt nlohmann_json::nlohmann_json)
+  SOURCES answer.cpp confirmation.cpp deployment.cpp edge_estimate.cpp evidence.cpp
+    floor_estimate.cpp json_text.cpp key_demand.cpp key_limit.cpp objective.cpp
+    objective_evidence.cpp observed.cpp plan.cpp plan_timeouts.cpp probe.cpp queue_model.cpp
+    rate_search.cpp rate_search_conclusion.cpp report_chart.cpp report_comparison.cpp
+    report_json.cpp report_output.cpp report_pages.cpp report_summary.cpp step_meter.cpp stepper.cpp
+    study.cpp study_calibration.cpp study_sweep.cpp usl.cpp words.cpp
+  USES lm_config lm_measure lm_report lm_run lm_stats lm_trace fmt::fmt
+    nlohmann_json::nlohmann_json)
 lockmark_test(capacity_test
   SOURCES edge_estimate_test.cpp evidence_test.cpp objective_test.cpp queue_model_test.cpp
     floor_estimate_test.cpp rate_search_test.cpp step_meter_test.cpp study_test.cpp usl_test.cpp

@@ -13,7 +13,7 @@
 namespace lockmark::capacity {
 
 struct observation {
-  std::string run;            // name of its folder
+  std::string run;  // name of its folder
 
   double granted_per_s = 0;   // optimistic: commits
   double granted_share = 1;   // of all attempts
@@ -30,9 +30,11 @@ struct observation {
   stats::histogram loop_lag;
   double commands_per_grant = 0;  // 0: unknown
   bool counted_by_server = false;
-  bool valid = true;             // false: partly distorted by the harness
-  std::string bottleneck;        // its kind, as in run.json
-  std::string advice;            // what to change about the bottleneck
+  double tries_per_grant = 1;
+  bool server_was_saturated = false;  // by the server's own counters
+  bool valid = true;                  // false: partly distorted by the harness
+  std::string bottleneck;             // its kind, as in run.json
+  std::string advice;                 // what to change about the bottleneck
   std::vector<std::string> reasons;
 };
 

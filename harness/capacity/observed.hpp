@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "harness/capacity/findings.hpp"
 #include "harness/capacity/queue_model.hpp"
-#include "harness/capacity/report.hpp"
 #include "harness/config/key_choice.hpp"
 
 namespace lockmark::capacity {

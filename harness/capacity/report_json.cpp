@@ -1,10 +1,18 @@
 // The report for programs. Times in seconds, as everywhere in harness/capacity; null: unknown.
+#include <algorithm>
+
+#include "harness/capacity/answer.hpp"
+#include "harness/capacity/deployment.hpp"
 #include "harness/capacity/report.hpp"
 
 namespace lockmark::capacity {
 namespace {
 
 using json = nlohmann::ordered_json;
+
+json optional_json(const std::optional<double>& value) {
+  return value ? json(*value) : json();
+}
 
 json figure_json(const figure& f) {
   return {{"value", f.value}, {"low", f.low}, {"high", f.high}, {"runs", f.runs}};
@@ -71,6 +79,9 @@ json probe_json(const probed& p, const std::vector<objective>& objectives) {
   j["overloaded"] = p.found.overloaded;
   j["all_clients_were_busy"] = p.pool_was_used_up;
   j["harness_to_blame"] = p.harness_to_blame;
+  j["noise"] = {{"timer_lag_s", p.noise.timer_lag_s},
+                {"longest_lag_s", p.noise.longest_lag_s},
+                {"steal_share", optional_json(p.noise.steal_share)}};
   j["runs"] = p.runs;
   return j;
 }
@@ -114,15 +125,86 @@ json scaling_json(const scaling& s) {
   return j;
 }
 
+// The confirmed rate is a lower bound of the limit, and `high` is an upper bound.
+std::optional<figure> confirmed_figure(const search_findings& search) {
+  const std::optional<double> rate = search.confirmed_per_s();
+  if (!rate) return std::nullopt;
+  const double high = std::max(*rate, search.limit().value_or(rate_interval{}).high);
+  return figure{.value = *rate, .low = *rate, .high = high, .runs = {search.run}};
+}
+
+const char* name_of_ending(search_ending ending) {
+  switch (ending) {
+    case search_ending::confirmed: return "confirmed";
+    case search_ending::no_rate: return "no_rate";
+    case search_ending::too_few_attempts: return "too_few_attempts";
+    case search_ending::unsteady: break;
+  }
+  return "unsteady";
+}
+
+json conclusion_json(const findings& r, const search_conclusion& c) {
+  return {{"ending", name_of_ending(c.ending)},
+          {"margin", 1 - operating_share},
+          {"floor_share", bounds_json(c.floor)},
+          {"floor_objective", print_objective(r.objectives.at(c.floor_objective))},
+          {"confirmation_attempts", c.confirmation_attempts},
+          {"attempts_needed", c.attempts_needed},
+          {"needed_budget_s", c.needed_budget_s > 0 ? json(c.needed_budget_s) : json()}};
+}
+
+// The first search has these fields at the top level of the study.
+void add_search(const findings& r, const search_findings& search, json& j) {
+  const std::optional<figure> rate = confirmed_figure(search);
+  const std::optional<rate_interval> limit = search.limit();
+  const limit_cause cause = cause_of(r, search);
+  j["keys"] = search.keys;
+  j["highest_rate_per_s"] = rate ? figure_json(*rate) : json();
+  j["estimated_limit_per_s"] = limit ? json(limit->estimate) : rate ? json(rate->value) : json();
+  j["limit_per_s"] = limit ? bounds_json({limit->estimate, limit->low, limit->high}) : json();
+  j["limited_by"] = name_of(cause);
+  j["conclusion"] = search.conclusion ? conclusion_json(r, *search.conclusion) : json();
+  j["clients"] = search.saturated.clients;
+  j["bottleneck"] = search.saturated.advice;
+  j["nothing_failed"] = rate && !limit;
+  j["limited_by_harness"] = search.blames_host();
+  j["generator_saturated"] =
+      cause == limit_cause::load_generator && search.saturated.bottleneck == "load_generator";
+  j["probes"] = json::array();
+  for (const probed& p : search.probes) j["probes"].push_back(probe_json(p, r.objectives));
+}
+
+json answer_json(const std::optional<answer>& a) {
+  if (!a) return nullptr;
+  return {{"verdict", name_of(a->is)}, {"cause", a->cause}, {"reason", a->reason}, {"fix", a->fix}};
+}
+
+json hottest_key_json(const findings& r) {
+  if (r.demand.groups.empty()) return nullptr;
+  const key_group& key = r.demand.groups.front();
+  json j = {{"name", r.demand.hottest_name.empty() ? json() : json(r.demand.hottest_name)},
+            {"share", key.share},
+            {"hold_s", key.hold_s},
+            {"most_per_s", r.demand.holders / key.hold_s}};
+  if (!r.wanted_per_s) return j;
+  j["demand_per_s"] = *r.wanted_per_s * key.share;
+  j["utilization"] = r.demand.utilization(*r.wanted_per_s);
+  j["fitting_split"] = fitting_split(r.demand, *r.wanted_per_s);
+  j["fitting_hold_s"] = fitting_hold_s(r.demand, *r.wanted_per_s);
+  return j;
+}
+
 json trace_json(const findings& r, const replayed_trace& t) {
   json j = {{"file", t.file},
             {"rows", t.summary.rows},
             {"from_s", t.from_s},
             {"to_s", t.to_s},
             {"rate_per_s", t.rate_per_s}};
-  j["headroom"] = r.rate ? bounds_json({r.rate->value / t.rate_per_s, r.rate->low / t.rate_per_s,
-                                        r.rate->high / t.rate_per_s})
-                         : json();
+  j["headroom"] = nullptr;
+  if (const std::optional<figure> rate = confirmed_figure(r.search)) {
+    j["headroom"] = bounds_json(
+        {rate->value / t.rate_per_s, rate->low / t.rate_per_s, rate->high / t.rate_per_s});
+  }
   j["hottest_keys"] = json::array();
   for (const trace::hot_key& key : t.summary.hottest) {
     j["hottest_keys"].push_back(
@@ -150,7 +232,11 @@ json plan_json(const std::vector<plan_line>& plan) {
 
 json to_json(const findings& r) {
   json j;
-  j["capacity_schema_version"] = "1.3";
+  j["capacity_schema_version"] = schema_version;
+  j["answer"] = answer_json(answer_to(r));
+  j["wanted_per_s"] = optional_json(r.wanted_per_s);
+  j["required"] = r.is_required;
+  j["workload"] = r.workload;
   j["lock"] = r.what.lock;
   j["topology"] = r.what.topology;
   j["target"] = r.what.target;
@@ -163,17 +249,18 @@ json to_json(const findings& r) {
   j["arguments"] = r.arguments;
   j["job"] = r.job;
   j["basics"] = r.base ? basics_json(*r.base) : json();
-  j["highest_rate_per_s"] = r.rate ? figure_json(*r.rate) : json();
-  j["estimated_limit_per_s"] = r.rate ? json(r.estimate_per_s) : json();
-  j["clients"] = r.clients;
-  j["bottleneck"] = r.bottleneck;
+  j["hottest_key"] = hottest_key_json(r);
   j["trace"] = r.trace ? trace_json(r, *r.trace) : json();
   j["replayed"] = nullptr;  // a released field that no longer has a value
-  j["nothing_failed"] = r.nothing_failed;
-  j["limited_by_harness"] = r.limited_by_harness;
-  j["generator_saturated"] = r.generator_saturated;
-  j["probes"] = json::array();
-  for (const probed& p : r.probes) j["probes"].push_back(probe_json(p, r.objectives));
+  add_search(r, r.search, j);
+  j["unconfirmed"] = answer_json(why_unconfirmed(r));
+  j["server_search"] = nullptr;
+  if (r.server_search) add_search(r, *r.server_search, j["server_search"]);
+  j["complete"] = r.is_complete;
+  j["ended_early"] = nullptr;
+  if (r.ended_early) {
+    j["ended_early"] = {{"why", r.ended_early->why}, {"exit_status", r.ended_early->exit_status}};
+  }
   j["model"] = json::array();
   for (const comparison& c : r.model) j["model"].push_back(comparison_json(c));
   j["sweep"] = json::array();
@@ -181,6 +268,7 @@ json to_json(const findings& r) {
   j["scaling"] = json::array();
   for (const scaling& s : r.scalings) j["scaling"].push_back(scaling_json(s));
   j["plan"] = plan_json(r.plan);
+  j["invalid_runs"] = r.invalid_runs;
   j["notes"] = r.notes;
   return j;
 }

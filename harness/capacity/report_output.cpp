@@ -1,9 +1,11 @@
 // A new or saved capacity study in every format.
+#include <algorithm>
 #include <memory>
 
 #include "harness/base/lists.hpp"
 #include "harness/capacity/report.hpp"
 #include "harness/capacity/report_pages.hpp"
+#include "harness/capacity/report_summary.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/record.hpp"
 #include "harness/report/row.hpp"
@@ -12,8 +14,6 @@
 namespace lockmark::capacity {
 namespace {
 
-using json = nlohmann::ordered_json;
-using report::look;
 using report::record;
 
 // For a study without runs. The job is YAML as lockmark prints it.
@@ -73,7 +73,8 @@ void check_fields(const json& study, const std::string& file) {
   }
 }
 
-// `kind` is "result", "step" or "sweep". `values` has the fields that apply to that kind.
+// `kind` is "result", "step", "server_step" or "sweep". `values` has the fields that apply to that
+// kind.
 record study_record(const json& study, const char* kind, const json& values) {
   record fields{{"kind", kind}};
   for (const char* name : {"lock", "name", "topology", "scenario", "objectives"}) {
@@ -85,6 +86,10 @@ record study_record(const json& study, const char* kind, const json& values) {
     fields.emplace_back(name, look(values, {name}));
   }
   report::append_fields(report::provenance_fields(report::provenance_of_fields(study)), fields);
+  for (const char* name :
+       {"answer", "wanted_per_s", "limit_low_per_s", "limited_by", "shards", "servers"}) {
+    fields.emplace_back(name, look(values, {name}));
+  }
   return fields;
 }
 
@@ -92,10 +97,10 @@ json first_of(const json& list) {
   return list.is_array() && !list.empty() ? list.front() : list;
 }
 
-std::string study_csv(const json& study) {
+record result_record(const json& study) {
   const json& rate = look(study, {"highest_rate_per_s"});
   const json& failure = look(study, {"lock_failure", "type"});
-  const json result{
+  json result{
       {"clients", look(study, {"clients"})},
       {"verdict",
        failure.is_string() ? failure : json(rate.is_object() ? "confirmed" : "not confirmed")},
@@ -103,20 +108,39 @@ std::string study_csv(const json& study) {
       {"low_per_s", look(rate, {"low"})},
       {"high_per_s", look(rate, {"high"})},
       {"estimated_limit_per_s", look(study, {"estimated_limit_per_s"})},
-      {"runs", look(rate, {"runs"})}};
-  std::vector<record> records{study_record(study, "result", result)};
-  for (json step : study.at("probes")) {
+      {"runs", look(rate, {"runs"})},
+      {"answer", look(study, {"answer", "verdict"})},
+      {"wanted_per_s", look(study, {"wanted_per_s"})},
+      {"limit_low_per_s", look(study, {"limit_per_s", "low"})},
+      {"limited_by", look(study, {"limited_by"})}};
+  for (const json& line : study.at("plan")) {
+    for (const char* name : {"shards", "servers"}) {
+      if (const json& count = look(line, {"data", name}); count.is_number()) result[name] = count;
+    }
+  }
+  return study_record(study, "result", result);
+}
+
+void add_step_records(const json& study, const json& search, const char* kind,
+                      std::vector<record>& records) {
+  for (json step : look(search, {"probes"})) {
     if (!step.is_object()) continue;
     const json quantile = first_of(look(step, {"quantiles_of_last_run"}));
     const json late = first_of(look(step, {"late"}));
-    step["clients"] = look(study, {"clients"});
+    step["clients"] = look(search, {"clients"});
     step["quantile"] = look(quantile, {"q"});
     const json& time = look(quantile, {"value", "s"});
     step["quantile_s"] =
         report::is_true(look(quantile, {"value", "at_least"})) ? json("> " + time.dump()) : time;
     step["late_share"] = look(late, {"share"});
-    records.push_back(study_record(study, "step", step));
+    records.push_back(study_record(study, kind, step));
   }
+}
+
+void add_records(const json& study, std::vector<record>& records) {
+  records.push_back(result_record(study));
+  add_step_records(study, study, "step", records);
+  add_step_records(study, look(study, {"server_search"}), "server_step", records);
   for (json cell : study.at("sweep")) {
     if (!cell.is_object()) continue;
     const json granted = look(cell, {"granted_per_s"});
@@ -126,55 +150,127 @@ std::string study_csv(const json& study) {
     cell["runs"] = look(granted, {"runs"});
     records.push_back(study_record(study, "sweep", cell));
   }
-  return report::csv_document(records.front(), records);
 }
 
-report::test_case study_case(const json& study) {
-  const std::vector<std::string> answer = answer_of(study);
+// Neither the answer nor the search reached a conclusion.
+bool is_inconclusive(const json& study) {
+  const std::string verdict = verdict_of(study);
+  if (verdict == "YES" || verdict == "NO") return false;
+  if (text_at(look(study, {"unconfirmed"}), "verdict") == "NO") return false;
+  return !look(study, {"highest_rate_per_s"}).is_object() ||
+         is_true(look(study, {"limited_by_harness"}));
+}
+
+bool meets_no_rate(const json& study) {
+  return text_at(look(study, {"unconfirmed"}), "verdict") == "NO";
+}
+
+report::test_case study_case(const json& study, bool is_required) {
+  using result = report::test_case::outcome;
+  const std::vector<std::string> summary = summary_of(study);
+  const std::string verdict = verdict_of(study);
   report::test_case c;
-  c.scenario = "capacity " + report::shown(look(study, {"scenario"}), "");
-  c.name = report::shown(study.at("name")) + " on " + report::shown(study.at("topology"));
-  c.report = joined(answer, {}, "\n") + "\n";
+  c.scenario = "capacity " + text_at(study, "scenario");
+  c.name = label_of(study);
+  c.report = joined(summary, {}, "\n") + "\n";
   report::add_provenance(report::provenance_of_fields(study), c);
+  const auto end_as = [&c](result how, std::string type, std::string message) {
+    c.how = how;
+    c.type = std::move(type);
+    c.message = std::move(message);
+  };
   const json& rate = look(study, {"highest_rate_per_s", "value"});
   if (const json& failure = look(study, {"lock_failure"}); failure.is_object()) {
-    c.how = report::test_case::outcome::failed;
-    c.type = report::shown(look(failure, {"type"}));
-    c.message = report::shown(look(failure, {"message"}));
-  } else if (rate.is_null() || report::is_true(look(study, {"limited_by_harness"}))) {
-    c.how = report::test_case::outcome::skipped;
-    c.type = "inconclusive";
-    c.message = answer.front();
-  } else {
+    end_as(result::failed, text_at(failure, "type"), text_at(failure, "message"));
+  } else if (is_required && verdict == "NO") {
+    end_as(result::failed, "capacity", summary.front());
+  } else if (look(study, {"ended_early", "exit_status"}) == 2) {
+    end_as(result::error, "unmeasured", text_at(look(study, {"ended_early"}), "why"));
+  } else if (meets_no_rate(study)) {
+    end_as(result::error, "no_rate", summary.front());
+  } else if (is_inconclusive(study) || (is_required && verdict != "YES")) {
+    end_as(result::skipped, "inconclusive", summary.front());
+  } else if (!rate.is_null()) {
     c.properties.emplace_back("highest_rate_per_s", rate.dump());
   }
+  if (!verdict.empty()) c.properties.emplace_back("answer", verdict);
   return c;
 }
 
-report::output study_output(json content, std::string document) {
-  const auto study = std::make_shared<const json>(std::move(content));
-  return {.fill = [study](report::sheet& to) { fill_study(*study, to); },
-          .json = [text = std::move(document)] { return text; },
-          .csv = [study] { return study_csv(*study); },
-          .cases = {study_case(*study)}};
+report::output studies_output(std::vector<json> content, std::string document) {
+  const auto studies = std::make_shared<const std::vector<json>>(std::move(content));
+  report::output result{.fill =
+                            [studies](report::sheet& to) {
+                              studies->size() == 1 ? fill_study(studies->front(), to)
+                                                   : fill_comparison(*studies, to);
+                            },
+                        .json = [text = std::move(document)] { return text; },
+                        .csv =
+                            [studies] {
+                              std::vector<record> records;
+                              for (const json& study : *studies) add_records(study, records);
+                              return report::csv_document(records.front(), records);
+                            }};
+  for (const json& study : *studies) {
+    result.cases.push_back(study_case(study, is_true(look(study, {"required"}))));
+  }
+  return result;
+}
+
+int study_status(const json& study) {
+  const bool is_required = is_true(look(study, {"required"}));
+  const std::string verdict = verdict_of(study);
+  if (is_required && verdict == "NO") return 1;
+  if (const json& early = look(study, {"ended_early", "exit_status"}); early.is_number_integer()) {
+    return early.get<int>();
+  }
+  return is_inconclusive(study) || (is_required && verdict != "YES") ? 3 : 0;
 }
 
 }  // namespace
 
-report::output output_of(const findings& r, const std::vector<report::recorded_run>& runs) {
+json study_json(const findings& r, const std::vector<report::recorded_run>& runs) {
   json study = to_json(r);
   add_run_fields(runs, study);
   // Parsing turns the numbers that are not finite into null, as in a saved file.
-  const std::string document = report::json_document(study);
-  return study_output(json::parse(document), document);
+  return json::parse(report::json_document(study));
+}
+
+report::output output_of(const std::vector<json>& studies) {
+  if (studies.size() == 1) return studies_output(studies, report::json_document(studies.front()));
+  const json all{{"capacity_schema_version", schema_version}, {"studies", studies}};
+  return studies_output(studies, report::json_document(all));
+}
+
+int exit_status_of(const std::vector<json>& studies) {
+  const std::vector<int> statuses = distinct(studies, study_status);
+  const auto has = [&statuses](int status) { return std::ranges::count(statuses, status) > 0; };
+  if (has(1)) return 1;
+  if (has(2) || std::ranges::all_of(studies, meets_no_rate)) return 2;
+  return has(3) ? 3 : 0;
+}
+
+std::vector<json> read_studies(std::string_view json_text, const std::string& file) {
+  json all = report::parse_result(json_text, file, "capacity_schema_version", "a capacity.json");
+  const json& listed = look(all, {"studies"});
+  if (!listed.is_null() && (!listed.is_array() || listed.empty())) {
+    report::refuse_result(file, "studies is not a list of studies");
+  }
+  std::vector<json> studies;
+  if (listed.is_null()) {
+    studies.push_back(std::move(all));
+  } else {
+    studies.assign(listed.begin(), listed.end());
+  }
+  for (const json& study : studies) check_fields(study, file);
+  return studies;
 }
 
 report::output read_output(std::string_view json_text, const std::string& file,
                            const std::vector<report::recorded_run>& runs) {
-  json study = report::parse_result(json_text, file, "capacity_schema_version", "a capacity.json");
-  check_fields(study, file);
-  add_run_fields(runs, study);
-  return study_output(std::move(study), std::string(json_text));
+  std::vector<json> studies = read_studies(json_text, file);
+  for (json& study : studies) add_run_fields(runs, study);
+  return studies_output(std::move(studies), std::string(json_text));
 }
 
 }  // namespace lockmark::capacity

@@ -3,81 +3,23 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cmath>
 #include <utility>
 
-#include "harness/base/lists.hpp"
+#include "harness/capacity/json_text.hpp"
 #include "harness/capacity/objective.hpp"
-#include "harness/report/formats.hpp"
+#include "harness/capacity/report_chart.hpp"
+#include "harness/capacity/report_summary.hpp"
 #include "harness/report/provenance.hpp"
 #include "harness/report/text.hpp"
 
 namespace lockmark::capacity {
 namespace {
 
-using json = nlohmann::ordered_json;
-using report::is_true;
-using report::look;
 using report::medium;
-using report::real_of;
 using report::sheet_cell;
 using report::sheet_table;
 using report::text_role;
 using cell_list = std::vector<sheet_cell>;
-using number_format = std::string (*)(const json&);
-
-// These functions return "-" for a value that is unknown.
-
-std::string as_time(const json& s) {
-  if (!s.is_number()) return "-";
-  return report::duration_text(std::llround(std::clamp(real_of(s), 0.0, 1e9) * 1e9));
-}
-
-std::string as_rate(const json& per_s) {
-  return per_s.is_number() ? report::rate_text(real_of(per_s)) : "-";
-}
-
-std::string as_rate_with_unit(const json& per_s) {
-  return per_s.is_number() ? as_rate(per_s) + "/s" : "-";
-}
-
-// Two digits: most shares are fractions of a percent, and their distance from 1 % matters.
-std::string as_late_share(const json& share) {
-  if (!share.is_number()) return "-";
-  const double percent = 100 * real_of(share);
-  return percent < 10 ? fmt::format("{:.2g} %", percent) : fmt::format("{:.0f} %", percent);
-}
-
-std::string as_error(const json& share) {
-  return share.is_number() ? fmt::format("{:+.0f} %", 100 * real_of(share)) : "-";
-}
-
-std::string as_digits(const json& value, int digits) {
-  return value.is_number() ? fmt::format("{:.{}g}", real_of(value), digits) : "-";
-}
-
-std::string as_quantile_time(const json& time) {
-  return (is_true(look(time, {"at_least"})) ? "> " : "") + as_time(look(time, {"s"}));
-}
-
-std::string text_at(const json& object, const char* name) {
-  return report::shown(look(object, {name}), "");
-}
-
-std::string low_to_high(const json& figure, number_format format) {
-  return format(look(figure, {"low"})) + " to " + format(look(figure, {"high"}));
-}
-
-// "12 ms (11 ms to 14 ms)"
-std::string with_interval(const json& figure, number_format format, const char* name = "value") {
-  const json& value = look(figure, {name});
-  return value.is_null() ? "-" : fmt::format("{} ({})", format(value), low_to_high(figure, format));
-}
-
-std::string list_at(const json& object, const char* name, std::string_view between = ", ") {
-  return joined(
-      look(object, {name}), [](const json& one) { return report::shown(one); }, between);
-}
 
 // Scripts look plan lines up by their names in the JSON report, so only the display differs.
 std::string plan_name(const json& line) {
@@ -91,9 +33,13 @@ std::string step_result(const json& step) {
          (is_true(look(step, {"harness_to_blame"})) ? ", load generator lagged" : "");
 }
 
-const json& element_at(const json& list, std::size_t index) {
-  static const json none;
-  return list.is_array() && index < list.size() ? list[index] : none;
+std::string noise_text(const json& step) {
+  const json& noise = look(step, {"noise"});
+  if (!noise.is_object()) return "-";
+  const json& steal = look(noise, {"steal_share"});
+  return fmt::format("{}, {}{}", as_time(look(noise, {"timer_lag_s"})),
+                     as_time(look(noise, {"longest_lag_s"})),
+                     steal.is_number() ? ", " + as_late_share(steal) : "");
 }
 
 void add_model_columns(sheet_table& to) {
@@ -136,27 +82,30 @@ std::string scaling_text(const json& scaling, bool is_brief) {
 
 class study_page {
  public:
-  study_page(const json& study, report::sheet& to)
-      : study_(study), to_(to), is_brief_(to.made_for == medium::terminal) {
+  // `prefix` comes before the title of each section.
+  study_page(const json& study, report::sheet& to, std::string prefix = "")
+      : study_(study),
+        to_(to),
+        prefix_(std::move(prefix)),
+        is_brief_(to.made_for == medium::terminal) {
     for (const json& text : at("objectives")) {
       objectives_.push_back(*parse_objective(text.get<std::string>()));
     }
   }
 
-  void fill() {
-    add_summary();
-    add_curve();
+  void add_details() {
     add_hottest_keys();
     add_plan();
     if (!is_brief_) {
       add_basics();
-      add_search();
+      add_search("Search", study_);
+      add_search("Search with keys that do not contend", at("server_search"));
       add_model();
     }
     add_sweep();
     add_random_arrivals();
     report::sheet_section& scaling =
-        to_.add_section("Scaling with many keys (Universal Scalability Law)");
+        to_.add_section(prefix_ + "Scaling with many keys (Universal Scalability Law)");
     for (const json& one : at("scaling"))
       scaling.add({scaling_text(one, is_brief_), text_role::item});
   }
@@ -164,70 +113,19 @@ class study_page {
  private:
   const json& at(const char* name) const { return look(study_, {name}); }
 
-  void add_summary() {
-    to_.title =
-        fmt::format("Capacity of {} on {}", text_at(study_, "name"), text_at(study_, "topology"));
-    to_.markdown_title = to_.title;
-    to_.starts_with_conclusion = true;
-    to_.verdict =
-        at("highest_rate_per_s").is_object() ? report::tone::good : report::tone::doubtful;
-    if (at("lock_failure").is_object()) to_.verdict = report::tone::bad;
-    text_role role = text_role::headline;
-    for (const std::string& sentence : answer_of(study_)) {
-      to_.conclusion.add({sentence, std::exchange(role, text_role::paragraph)});
-    }
-    for (const json& note : at("notes")) to_.conclusion.add({report::shown(note)});
-    std::string setup =
-        fmt::format("job {} on {}", text_at(study_, "scenario"), text_at(study_, "target"));
-    if (real_of(at("clients")) > 0)
-      setup += fmt::format(", with {} clients", text_at(study_, "clients"));
-    to_.method = {setup};
-    to_.add_method(report::provenance_lines(report::provenance_of_fields(study_)));
-  }
-
-  void add_curve() {
-    if (objectives_.empty()) return;
-    report::sheet_chart chart{
-        .title = "Latency versus throughput",
-        .x = {"grants per second", report::unit::rate, {}, report::axis_kind::linear},
-        .y = {"response time", report::unit::time, {}, report::axis_kind::logarithmic},
-        .series = {{quantile_name(objectives_.front().quantile)}, {"p50"}},
-        .joins_points = false,
-        .limit =
-            report::chart_limit{"objective", static_cast<double>(objectives_.front().limit_ns)}};
-    for (const json& step : at("probes")) {
-      const json& per_s = look(step, {"granted_per_s"});
-      const auto add = [&per_s](const json& quantile, report::chart_series& series) {
-        const json& s = look(quantile, {"value", "s"});
-        if (!s.is_number()) return;
-        series.points.push_back({real_of(per_s), std::max(1e3, real_of(s) * 1e9),
-                                 as_time(s) + " at " + as_rate_with_unit(per_s)});
-      };
-      const json& quantiles = look(step, {"quantiles_of_last_run"});
-      add(element_at(quantiles, 0), chart.series[0]);
-      for (const json& quantile : quantiles) {
-        if (real_of(look(quantile, {"q"})) == 0.5) add(quantile, chart.series[1]);
-      }
-    }
-    if (chart.series[0].points.empty() && chart.series[1].points.empty()) return;
-    const json& rate = at("highest_rate_per_s");
-    if (rate.is_object()) {
-      chart.band = report::chart_band{"confirmed rate", real_of(look(rate, {"value"})),
-                                      real_of(look(rate, {"high"}))};
-    }
-    report::sheet_section& section = to_.add_section();
-    section.add_chart(std::move(chart));
-    if (to_.made_for != medium::html) return;
-    section.add(
-        {"Each point is one step of the search. The shaded band is the 95 % interval of the "
-         "limit, and its left edge is the confirmed rate.",
-         text_role::note});
+  std::string runs_text(const json& figure) const {
+    const json& invalid = at("invalid_runs");
+    const json& run = element_at(look(figure, {"runs"}), 0);
+    const bool is_invalid = std::find(invalid.begin(), invalid.end(), run) != invalid.end();
+    return list_at(figure, "runs") + (is_invalid ? " (INVALID)" : "");
   }
 
   // Returns null if the table has no rows.
-  report::sheet_section* add_table(std::string title, sheet_table table) {
+  report::sheet_section* add_table(const std::string& title, sheet_table table,
+                                   bool is_evidence = true) {
     if (table.rows.empty()) return nullptr;
-    report::sheet_section& section = to_.add_section(std::move(title));
+    report::sheet_section& section =
+        to_.add_section(prefix_ + title, is_evidence && !prefix_.empty() && !is_brief_);
     section.add_table(std::move(table));
     return &section;
   }
@@ -264,8 +162,9 @@ class study_page {
       if (!look(line, {"runs"}).empty())
         runs.push_back(plan_name(line) + ": " + list_at(line, "runs"));
     }
-    add_table("Plan", std::move(table));
-    to_.add_section("Runs that the plan is based on", true).add_all(runs, text_role::line);
+    add_table("Plan", std::move(table), false);
+    to_.add_section(prefix_ + "Runs that the plan is based on", true)
+        .add_all(runs, text_role::line);
   }
 
   void add_basics() {
@@ -277,7 +176,7 @@ class study_page {
       table.rows.push_back({{words},
                             {format(look(figure, {"value"}))},
                             {low_to_high(figure, format)},
-                            {list_at(figure, "runs")}});
+                            {runs_text(figure)}});
     };
     add("lone_wait_s", "mean acquire time without contention", as_time);
     add("hold_s", "mean hold time", as_time);
@@ -293,7 +192,7 @@ class study_page {
     add_table("Basic measurements", std::move(table));
   }
 
-  void add_search() {
+  void add_search(const char* title, const json& search) {
     sheet_table table{"", {{"", "rate"}, {"", "phase", false}}};
     for (const objective& o : objectives_) {
       table.columns.push_back({"", quantile_name(o.quantile)});
@@ -301,11 +200,11 @@ class study_page {
           {"", fmt::format("slower than {} ({} allowed)", report::duration_text(o.limit_ns),
                            as_late_share(o.allowed()))});
     }
-    for (const char* name : {"granted", "success", "backlog growth"})
+    for (const char* name : {"granted", "success", "backlog growth", "host noise"})
       table.columns.push_back({"", name});
     table.columns.push_back({"", "result", false});
     const json* last = &study_;
-    for (const json& step : at("probes")) {
+    for (const json& step : look(search, {"probes"})) {
       cell_list& cells = table.rows.emplace_back();
       cells.push_back({as_rate_with_unit(look(step, {"rate_per_s"}))});
       cells.push_back({report::shown(look(step, {"phase"}), "-")});
@@ -319,16 +218,18 @@ class study_page {
       cells.push_back({report::shown_share(look(step, {"granted_share"}))});
       const auto two_digits = [](const json& value) { return as_digits(value, 2); };
       cells.push_back({low_to_high(look(step, {"backlog_growth_per_s"}), two_digits) + "/s"});
+      cells.push_back({noise_text(step)});
       cells.push_back({step_result(step)});
       last = &step;
     }
-    report::sheet_section* const section = add_table("Search", std::move(table));
+    report::sheet_section* const section = add_table(title, std::move(table));
     if (section == nullptr) return;
     section->add(
         {fmt::format("The estimate combines all steps, including those that are too short to be "
                      "conclusive alone. The limits shown for slow attempts and backlog growth each "
                      "have a one-sided confidence of {:.1f} %. Percentiles have 95 % confidence "
-                     "intervals. Run: {}",
+                     "intervals. Host noise is the load generator's timer lag at the first "
+                     "objective's percentile, its longest lag, and the CPU steal time. Run: {}",
                      100 * (1 - real_of(look(*last, {"doubt"}))), list_at(*last, "runs")),
          text_role::note});
   }
@@ -381,7 +282,7 @@ class study_page {
       cells.push_back({as_time(look(cell, {"hold_mean_s"})) + " + " +
                        (real_of(handoff) == 0 ? "-" : as_time(handoff))});
       cells.push_back({as_rate(look(cell, {"bound_per_s"}))});
-      cells.push_back({list_at(granted, "runs")});
+      cells.push_back({runs_text(granted)});
     }
     add_table("Contention sweep (closed loop, no think time)", std::move(table));
   }
@@ -405,56 +306,50 @@ class study_page {
 
   const json& study_;
   report::sheet& to_;
+  std::string prefix_;
   bool is_brief_;  // a terminal gets the answer and the plan, without the evidence
   std::vector<objective> objectives_;
 };
 
+void add_curve(const json& study, report::sheet& to) {
+  report::sheet_chart chart = latency_chart("Latency versus throughput", study);
+  chart.series = {objective_series(study, study), median_series(study)};
+  if (chart.series[0].points.empty() && chart.series[1].points.empty()) return;
+  if (const json& rate = look(study, {"highest_rate_per_s"}); rate.is_object()) {
+    chart.band = report::chart_band{"confirmed rate", real_of(look(rate, {"value"})),
+                                    real_of(look(rate, {"high"}))};
+  }
+  report::sheet_section& section = to.add_section();
+  section.add_chart(std::move(chart));
+  if (to.made_for != medium::html) return;
+  section.add(
+      {"Each point is one step of the search. The shaded band runs from the confirmed rate "
+       "to the upper end of the limit's 95 % interval.",
+       text_role::note});
+}
+
 }  // namespace
 
-std::vector<std::string> answer_of(const json& study) {
-  const auto at = [&study](const char* name) -> const json& { return look(study, {name}); };
-  const std::string name = text_at(study, "name");
-  if (at("lock_failure").is_object()) {
-    return {fmt::format("{} failed, so it has no capacity to plan with.", name),
-            text_at(at("lock_failure"), "message")};
-  }
-  const std::string objectives = list_at(study, "objectives", " and ");
-  const json& rate = at("highest_rate_per_s");
-  if (!rate.is_object()) {
-    return {fmt::format("No rate has been confirmed for {} with {}.", name, objectives)};
-  }
-  const bool may_be_higher = is_true(at("nothing_failed")) || is_true(at("limited_by_harness")) ||
-                             is_true(at("generator_saturated"));
-  std::vector<std::string> lines{fmt::format("{} sustains {}{} with {}.", name,
-                                             may_be_higher ? "at least " : "",
-                                             as_rate_with_unit(look(rate, {"value"})), objectives)};
-  if (const json& trace = at("trace"); trace.is_object()) {
-    const double headroom = real_of(look(trace, {"headroom", "value"}));
-    lines.push_back(fmt::format(
-        "That is {:.{}f} times the traffic in the trace, which has {} from {:.0f} s to {:.0f} s.{}",
-        headroom, headroom < 10 ? 2 : 1, as_rate_with_unit(look(trace, {"rate_per_s"})),
-        real_of(look(trace, {"from_s"})), real_of(look(trace, {"to_s"})),
-        headroom < 1 ? " There is no headroom." : ""));
-  }
-  if (!is_true(at("nothing_failed"))) {
-    const std::string range = low_to_high(rate, as_rate_with_unit);
-    const json& estimate = at("estimated_limit_per_s");
-    lines.push_back(estimate.is_number() ? fmt::format("The limit is about {} (95 % interval: {}).",
-                                                       as_rate_with_unit(estimate), range)
-                                         : fmt::format("The limit is in the range of {}.", range));
-  }
-  if (is_true(at("limited_by_harness"))) {
-    lines.emplace_back(
-        "The load generator started attempts late, so the lock may sustain a higher rate. Add "
-        "cores or use --agents.");
-  } else if (const std::string bottleneck = text_at(study, "bottleneck"); !bottleneck.empty()) {
-    lines.push_back(fmt::format("Bottleneck at full load: {}.", bottleneck));
-  }
-  return lines;
+void add_details(const json& study, const std::string& prefix, report::sheet& to) {
+  study_page(study, to, prefix).add_details();
 }
 
 void fill_study(const json& study, report::sheet& to) {
-  study_page(study, to).fill();
+  to.title = "Capacity of " + label_of(study);
+  if (verdict_of(study).empty()) to.markdown_title = to.title;
+  to.starts_with_conclusion = true;
+  to.verdict = tone_of(study);
+  text_role role = text_role::headline;
+  for (const std::string& sentence : summary_of(study)) {
+    const bool is_answer = role == text_role::headline && !verdict_of(study).empty();
+    to.conclusion.add({sentence, std::exchange(role, text_role::paragraph),
+                       is_answer ? to.verdict : report::tone::plain});
+  }
+  for (const json& note : look(study, {"notes"})) to.conclusion.add({report::shown(note)});
+  to.method = {setup_of(study)};
+  to.add_method(report::provenance_lines(report::provenance_of_fields(study)));
+  add_curve(study, to);
+  add_details(study, "", to);
 }
 
 }  // namespace lockmark::capacity

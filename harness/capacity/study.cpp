@@ -6,10 +6,13 @@
 #include <cmath>
 
 #include "harness/base/errors.hpp"
-#include "harness/base/lists.hpp"
+#include "harness/capacity/deployment.hpp"
 #include "harness/capacity/observed.hpp"
+#include "harness/capacity/plan.hpp"
 #include "harness/capacity/stepper.hpp"
+#include "harness/capacity/words.hpp"
 #include "harness/config/redaction.hpp"
+#include "harness/run/client_demand.hpp"
 
 namespace lockmark::capacity {
 namespace {
@@ -20,6 +23,39 @@ constexpr std::uint64_t largest_backlog = 1'000'000;
 
 double seconds_in(duration d) {
   return std::chrono::duration<double>(d).count();
+}
+
+// A block that offered less than its rate proves nothing about that rate.
+bool was_delivered(const std::vector<const probed*>& blocks) {
+  double due = 0;
+  double granted = 0;
+  for (const probed* block : blocks) {
+    due += block->what.rate_per_s * block->what.length_s;
+    granted += block->granted_per_s * block->what.length_s;
+  }
+  return granted >= (0.95 * due) - (4 * std::sqrt(due));
+}
+
+// Keeps the observations of the blocks at the confirmed rate. There is one for each step.
+void keep_confirmation(std::vector<observation> seen, bool is_trace, search_findings& search) {
+  if (!search.conclusion) return;
+  std::vector<const probed*> blocks;
+  for (std::size_t i = 0; i < search.probes.size(); ++i) {
+    const probed& step = search.probes[i];
+    if (step.what.phase != search_phase::confirm ||
+        step.what.rate_per_s != search.conclusion->confirmed_per_s) {
+      continue;
+    }
+    blocks.push_back(&step);
+    seen[i].run = search.run;
+    search.confirming.push_back(std::move(seen[i]));
+    if (step.mean_wait_s.value >= search.mean_wait_s.value) search.mean_wait_s = step.mean_wait_s;
+  }
+  if (is_trace || was_delivered(blocks)) return;
+  search.confirming.clear();
+  search.conclusion->confirmed_per_s.reset();
+  search.conclusion->ending = search_ending::unsteady;
+  search.conclusion->blames_host = true;
 }
 
 }  // namespace
@@ -42,15 +78,35 @@ void check_study(const config::job& job, const std::string& name, const settings
   }
 }
 
-study::study(subject what, config::job job, settings s, runner run, listener grown)
+findings first_findings(subject what, const config::job& job, const settings& s,
+                        std::optional<replayed_trace> trace) {
+  findings f;
+  f.what = std::move(what);
+  f.objectives = s.objectives;
+  f.wanted_per_s = s.wanted_per_s;
+  f.is_required = s.is_required;
+  f.pause_s = seconds_in(s.pause);
+  f.wait_s = seconds_in(job.wait);
+  f.job = config::print_job(config::redacted(job));
+  f.search.keys = trace ? "trace" : config::print_key_choice(job.keys);
+  if (trace) {
+    f.demand = demand_of_trace(job, trace->spool, trace->summary, f.what.holders, s.objectives);
+    f.wanted_per_s = s.wanted_per_s.value_or(trace->rate_per_s);
+  } else {
+    f.demand = demand_of(job, f.what.holders, s.objectives);
+  }
+  f.trace = std::move(trace);
+  f.workload = workload_text(job, f);
+  return f;
+}
+
+study::study(findings& found, config::job job, settings s, runner run, listener grown)
     : settings_(std::move(s)),
       job_(std::move(job)),
       searched_(job_),
       run_(std::move(run)),
-      grown_(std::move(grown)) {
-  found_.what = std::move(what);
-  found_.objectives = settings_.objectives;
-  found_.job = config::print_job(config::redacted(job_));
+      grown_(std::move(grown)),
+      found_(found) {
   job_.stages.clear();
   searched_.stages.clear();
 }
@@ -108,67 +164,19 @@ double study::budget_s() const {
 }
 
 void study::find_rate() {
-  measure_basics();
-  search();
-}
-
-void study::search() {
-  const double guess = found_.base->crowded_per_s.value;
-  rate_search search(settings_.objectives, guess,
-                     {.budget_s = budget_s(),
-                      .step_s = seconds_in(settings_.probe),
-                      .longest_step_s = seconds_in(settings_.probe_at_most)});
-  config::job job = open_job(searched_, guess, settings_.budget);
-  job.instances = job_.instances;
+  if (!measure_basics()) return;
+  // Under an objective, busy keys allow far less than their throughput.
+  constexpr double error_of_the_model = 3;
+  double guess_per_s = crowded_.granted_per_s;
+  if (!found_.demand.held_beyond_s.empty()) {
+    const double by_keys = key_limit_per_s(found_.demand, overhead_of(found_));
+    guess_per_s = std::clamp(error_of_the_model * by_keys, guess_per_s / 10, guess_per_s);
+  }
+  config::job job = searched_;
   job.clients = job_.clients;
-  job.floor = 0s;
-  // A full backlog would hide how long attempts wait.
-  job.backlog =
-      std::max(job.backlog,
-               std::min(largest_backlog, static_cast<std::uint64_t>(guess * seconds_in(job.wait))));
-  stepper steps(search, settings_.objectives, job.wait.count(),
-                [this](probed step, observation seen) {
-                  if (step.what.phase == search_phase::confirm) confirming_ = {std::move(seen)};
-                  found_.probes.push_back(std::move(step));
-                  grown_(found_);
-                });
-  const observation whole = run(job, "search", &steps);
-  for (probed& step : found_.probes) {
-    step.runs = {whole.run};
-    step.pool_was_used_up = whole.clients_all_busy && step.found.overloaded;
-  }
-  for (observation& o : confirming_) {
-    o.run = whole.run;
-    o.commands_per_grant = whole.commands_per_grant;
-    o.counted_by_server = whole.counted_by_server;
-  }
-  conclude(search);
-}
-
-void study::conclude(const rate_search& search) {
-  const probed& last = found_.probes.back();
-  const search_conclusion end = search.conclusion();
-  if (!end.confirmed_per_s) {
-    grown_(found_);
-    throw usage_error(
-        "--slo {}: the objective could not be confirmed at any rate down to {:.4g}/s (run {}){}",
-        joined(settings_.objectives, print_objective), last.what.rate_per_s, last.runs.back(),
-        last.harness_to_blame ? "; the load generator lagged, so use a less busy machine"
-                              : "; try a higher latency limit or a longer --budget");
-  }
-  const double confirmed = *end.confirmed_per_s;
-  const auto rate = std::optional{end.limit.value_or(rate_interval{confirmed, confirmed, confirmed})};
-  found_.rate = figure{confirmed, rate->low, rate->high, last.runs};
-  found_.estimate_per_s = rate->estimate;
-  found_.nothing_failed = !end.limit;
-  const auto missed =
-      std::ranges::count_if(found_.probes, [](const probed& p) { return !lies_within(p.found); });
-  const auto lagged = std::ranges::count(found_.probes, true, &probed::harness_to_blame);
-  const bool near_saturation = rate->high > 0.7 * found_.base->crowded_per_s.value;
-  found_.limited_by_harness = 2 * lagged > missed;
-  found_.generator_saturated = generator_saturates_ && near_saturation;
+  search(job, guess_per_s, {.budget_s = budget_s()}, found_.search);
   const auto& bound = found_.base->bound_per_s;
-  if (bound && rate->low > bound->high) {
+  if (bound && found_.search.confirmed_per_s() > bound->high) {
     found_.notes.push_back(
         fmt::format("The confirmed rate is above the theoretical limit of {:.4g}/s. Holds or "
                     "hand-offs were slower in the run used to calculate that limit (run {}), so "
@@ -176,7 +184,59 @@ void study::conclude(const rate_search& search) {
                     bound->value, bound->runs.front()));
   }
   compare_with_model();
-  grown_(found_);
+  grown_(nullptr);
+}
+
+void study::find_server_rate() {
+  constexpr std::uint64_t keys_without_contention = 1'000'000;
+  constexpr double share_of_budget = 0.5;
+  constexpr double shortest_budget_s = 20;
+  const double wanted = found_.wanted_per_s.value_or(0);
+  const bool is_hidden_by_keys =
+      keys_may_limit(found_) || find_overload(found_.demand, wanted).has_value();
+  if (wanted <= found_.search.confirmed_per_s().value_or(0) || !found_.base || !is_hidden_by_keys ||
+      (!found_.trace && job_.keys.kind == config::key_choice::shape::uniform &&
+       job_.keys.keys >= keys_without_contention)) {
+    return;
+  }
+  config::job job = job_;
+  job.keys = {.kind = config::key_choice::shape::uniform, .keys = keys_without_contention};
+  search_findings& to = found_.server_search.emplace();
+  to.keys = config::print_key_choice(job.keys);
+  const double enough_per_s = wanted * polling_cost_of(found_);
+  // The throughput without holds and contention is a rough upper bound.
+  const double busy = cycle_s(found_) *
+                      std::min(enough_per_s / operating_share, 2 * found_.base->server_per_s.value);
+  const observation full = saturate(job, run::clients_with_headroom(1.5 * busy), to.saturated);
+  const double budget = std::max(shortest_budget_s, share_of_budget * seconds_in(settings_.budget));
+  search(job, full.granted_per_s, {.budget_s = budget, .enough_per_s = enough_per_s}, to);
+  grown_(nullptr);
+}
+
+void study::search(const config::job& like, double guess_per_s, search_limits limits,
+                   search_findings& to) {
+  limits.step_s = seconds_in(settings_.probe);
+  limits.longest_step_s = seconds_in(settings_.probe_at_most);
+  rate_search search(settings_.objectives, guess_per_s, limits);
+  config::job job = open_job(like, guess_per_s, duration{std::llround(limits.budget_s * 1e9)});
+  job.floor = 0s;
+  // A full backlog would hide how long attempts wait.
+  const auto waiting = static_cast<std::uint64_t>(to.saturated.per_s.value * seconds_in(job.wait));
+  job.backlog = std::max(job.backlog, std::min(largest_backlog, waiting));
+  std::vector<observation> seen;
+  stepper steps(search, settings_.objectives, job.wait.count(), [&](probed step, observation o) {
+    seen.push_back(std::move(o));
+    to.probes.push_back(std::move(step));
+    grown_(&to.probes.back());
+  });
+  const observation whole = run(job, &to == &found_.search ? "search" : "server search", &steps);
+  to.run = whole.run;
+  for (probed& step : to.probes) {
+    step.runs = {whole.run};
+    step.pool_was_used_up = whole.clients_all_busy && step.found.overloaded;
+  }
+  to.conclusion = search.conclusion();
+  keep_confirmation(std::move(seen), !job.trace_file.empty(), to);
 }
 
 // One line for each step that passed.
@@ -184,7 +244,7 @@ void study::compare_with_model() {
   const auto keys = equal_keys(job_.keys, job_.clients_in_all());
   if (!keys || found_.what.optimistic || found_.trace || job_.loop == config::loop_kind::open)
     return;
-  for (const probed& p : found_.probes) {
+  for (const probed& p : found_.search.probes) {
     if (p.verdict != outcome::passes) continue;
     if (const auto c = compare(p, *keys)) found_.model.push_back(*c);
   }
@@ -202,21 +262,21 @@ std::optional<comparison> study::compare(const probed& p, double keys) const {
   return c;
 }
 
-// Leases so short that they are renewed many times, by clients that do not contend.
+// Renewals are measured with short leases, by clients that do not contend.
 void study::plan() {
-  if (!found_.rate || !found_.base) return;
+  if (!found_.base) return;
   std::optional<observation> renewing;
-  if (found_.what.renewable) {
+  if (found_.what.renewable && found_.search.confirmed_per_s()) {
     config::job j = calibration_job();
     j.keys = {config::key_choice::shape::own};
+    j.clients = searched_.clients;
     j.renew = true;
     j.lease = 600ms;
     j.hold = {config::distribution::shape::constant, 1s, {}, 0};
     renewing = run(j, "renewing leases");
   }
-  const double wanted = settings_.wanted_per_s.value_or(operating_share * found_.rate->value);
-  found_.plan = make_plan(found_, confirming_, renewing ? &*renewing : nullptr, wanted);
-  grown_(found_);
+  found_.plan = make_plan(found_, crowded_, renewing ? &*renewing : nullptr);
+  grown_(nullptr);
 }
 
 }  // namespace lockmark::capacity

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "harness/capacity/report.hpp"
+#include "harness/capacity/findings.hpp"
 #include "harness/config/job.hpp"
 #include "harness/measure/pacer.hpp"
 
@@ -14,16 +14,19 @@ namespace lockmark::capacity {
 
 inline constexpr duration usual_probe = std::chrono::seconds{4};
 inline constexpr duration usual_budget = std::chrono::minutes{2};
+inline constexpr duration usual_pause = std::chrono::seconds{5};
 
 struct settings {
   std::vector<objective> objectives;
-  duration probe = usual_probe;  // usual length of a probe
-  duration probe_at_most{};      // for rates at which the samples take longer
+  duration probe = usual_probe;    // usual length of a probe
+  duration probe_at_most{};        // for rates at which the samples take longer
   duration budget = usual_budget;  // of the search
   duration longest_budget{};       // if the objectives need more attempts than `budget` allows
   bool sizes_clients = true;
   duration cell{};  // length of each run of the sweep; calibration runs take half as long
-  std::optional<double> wanted_per_s;  // nothing: the lock's capacity with a margin
+  std::optional<double> wanted_per_s;  // nothing: the rate of a trace, or else the confirmed rate
+  bool is_required = false;
+  duration pause = usual_pause;  // the longest pause or failover that a holder has to survive
   bool sweeps = true;
   std::vector<std::uint64_t> clients;
   std::vector<config::key_choice> keys;  // none: the job's
@@ -35,6 +38,10 @@ struct settings {
 // beyond the wait timeout.
 void check_study(const config::job& job, const std::string& name, const settings& s);
 
+// What is known before any load. Throws usage_error if a trace cannot be read.
+findings first_findings(subject what, const config::job& job, const settings& s,
+                        std::optional<replayed_trace> trace = std::nullopt);
+
 class study {
  public:
   // Makes a run and returns its observation; `title` is for the progress line. May throw to end the
@@ -43,27 +50,30 @@ class study {
   // A run with a pacer lasts until the pacer ends it.
   using runner = std::function<observation(const config::job& job, const std::string& title,
                                            run::pacer* pacer)>;
-  // Called with the report as it grows, so that early findings survive later failures.
-  using listener = std::function<void(const findings&)>;
+  // Called as the findings grow, so that early ones survive later failures. `step` is the step of a
+  // search that has just ended, or null.
+  using listener = std::function<void(const probed* step)>;
 
-  study(subject what, config::job job, settings s, runner run, listener grown);
+  // `found` comes from first_findings(), and must outlive the study.
+  study(findings& found, config::job job, settings s, runner run, listener grown);
 
-  // Throws usage_error if no rate can hold the objectives, or the samples are out of reach.
+  // Throws usage_error if the samples that the objectives need are out of reach.
   void find_rate();
-  void sweep();
+  // Searches again without contention if the keys hide whether the server sustains the wanted rate.
+  void find_server_rate();
   void plan();
-  const findings& found() const { return found_; }
-  findings& found() { return found_; }
+  void sweep();
 
  private:
   observation run(config::job job, const std::string& title, run::pacer* pacer = nullptr);
   config::job calibration_job() const;
-  observation saturate(double lone_per_s);
-  void measure_basics();
-  void refuse_what_is_hopeless(const observation& lone) const;
+  observation run_at_full_load(const config::job& like, std::uint64_t clients);
+  observation saturate(config::job& job, std::uint64_t first_clients, full_load& to);
+  bool measure_basics();
+  std::optional<search_conclusion> find_hopeless(const observation& lone) const;
   double budget_s() const;
-  void search();
-  void conclude(const rate_search& search);
+  void search(const config::job& like, double guess_per_s, search_limits limits,
+              search_findings& to);
   void compare_with_model();
   std::optional<comparison> compare(const probed& p, double keys) const;
   void sweep_cell(std::uint64_t clients, const config::key_choice& keys,
@@ -80,16 +90,10 @@ class study {
   config::job searched_;
   runner run_;
   listener grown_;
-  findings found_;
-  std::vector<observation> confirming_;  // the runs of the confirmation
-  std::uint64_t made_ = 0;               // runs so far
-
-  bool generator_saturates_ = false;
+  findings& found_;
+  observation crowded_;  // the job at full load
+  double lone_per_s_ = 0;
+  std::uint64_t made_ = 0;  // runs so far
 };
-
-// The plan's lines from the measurements. `confirming`: the runs at the confirmed rate; `renewing`:
-// one in which leases were renewed, or null.
-std::vector<plan_line> make_plan(const findings& r, const std::vector<observation>& confirming,
-                                 const observation* renewing, double wanted_per_s);
 
 }  // namespace lockmark::capacity

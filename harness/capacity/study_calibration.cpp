@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "harness/base/errors.hpp"
+#include "harness/capacity/deployment.hpp"
 #include "harness/capacity/observed.hpp"
 #include "harness/capacity/study.hpp"
 
@@ -19,19 +20,30 @@ constexpr double worthwhile_gain = 1.15;
 
 // A closed loop cannot replay a trace. Equal keys that are each as busy as the trace's hottest key
 // saturate at about the same rate.
-void approximate_trace(config::job& job, const trace::summary& summary) {
-  constexpr std::uint64_t most_keys = 100'000;
-  const std::uint64_t hottest =
-      summary.hottest.empty() ? 1 : std::max<std::uint64_t>(1, summary.hottest.front().requests);
-  job.keys = {.kind = config::key_choice::shape::uniform,
-              .keys = std::clamp<std::uint64_t>(summary.rows / hottest, 1, most_keys)};
-  if (summary.mean_hold)
-    job.hold = {.kind = config::distribution::shape::constant, .first = *summary.mean_hold};
+void approximate_trace(config::job& job, const findings& f) {
+  constexpr double most_keys = 100'000;
+  const double keys = 1 / std::max(1 / most_keys, f.demand.hottest_share());
+  job.keys = {.kind = config::key_choice::shape::uniform, .keys = static_cast<std::uint64_t>(keys)};
+  if (f.demand.longest_hold_s > 0) {
+    job.hold = {.first = duration{std::llround(1e9 * f.demand.mean_hold_s)}};
+  }
   job.trace_file.clear();
   job.trace_spool.clear();
   job.trace_speed = 1;
   job.trace_from = {};
   job.trace_to = {};
+}
+
+// Some locks need a row for each key, and a million rows take longer to load than a calibration run
+// takes. This keeps only as many of the rarely used keys as avoid contention among them.
+config::key_choice with_fewer_keys(config::key_choice keys, std::uint64_t clients) {
+  using shape = config::key_choice::shape;
+  constexpr std::uint64_t keys_per_client = 100;
+  if (keys.kind != shape::uniform && keys.kind != shape::hotspot) return keys;
+  const std::uint64_t hot = keys.kind == shape::hotspot ? keys.hot_count() : 0;
+  keys.keys = std::min(keys.keys, hot + (keys_per_client * clients));
+  keys.hot_keys = static_cast<double>(hot) / static_cast<double>(keys.keys);
+  return keys;
 }
 
 bool more_clients_may_help(const observation& o) {
@@ -48,62 +60,94 @@ config::job study::calibration_job() const {
   return job;
 }
 
-// Runs all clients on the job's keys, and adds clients while that raises the throughput.
-observation study::saturate(double lone_per_s) {
-  const auto run_with = [&](std::uint64_t clients) {
-    config::job job = calibration_job();
-    job.clients = clients;
-    // Without a pause, a releasing client would often take the lock again at once.
-    const auto all = static_cast<double>(job.clients_in_all());
-    const double demand =
-        oversubscribed * equal_keys(job.keys, job.clients_in_all()).value_or(all) * lone_per_s;
-    const duration pause{std::llround(1e9 * all / demand)};
-    if (pause > std::chrono::microseconds{100})
-      job.think = {.kind = config::distribution::shape::exponential, .first = pause};
-    return run(job, fmt::format("{} clients", job.clients_in_all()));
-  };
-  observation best = run_with(job_.clients);
-  const bool is_sized = settings_.sizes_clients && job_.keys.kind != config::key_choice::shape::own;
-  while (is_sized && more_clients_may_help(best) &&
-         job_.clients_in_all() * client_growth <= most_sized_clients) {
-    try {
-      observation more = run_with(job_.clients * client_growth);
-      if (more.granted_per_s < worthwhile_gain * best.granted_per_s) break;
-      best = std::move(more);
-      job_.clients *= client_growth;
-    } catch (const usage_error& refusal) {
-      found_.notes.push_back(
-          fmt::format("The search used {} clients, because more were refused: {}.",
-                      job_.clients_in_all(), refusal.what()));
-      break;
-    }
-  }
-  return best;
+observation study::run_at_full_load(const config::job& like, std::uint64_t clients) {
+  config::job job = calibration_job();
+  job.clients = clients;
+  job.keys = with_fewer_keys(like.keys, job.clients_in_all());
+  // Without a pause, a releasing client would often take the lock again at once.
+  const auto all = static_cast<double>(job.clients_in_all());
+  const double demand =
+      oversubscribed * equal_keys(job.keys, job.clients_in_all()).value_or(all) * lone_per_s_;
+  const duration pause{std::llround(1e9 * all / demand)};
+  if (pause > std::chrono::microseconds{100})
+    job.think = {.kind = config::distribution::shape::exponential, .first = pause};
+  return run(job, fmt::format("{} clients", job.clients_in_all()));
 }
 
-void study::measure_basics() {
-  if (found_.trace) approximate_trace(job_, found_.trace->summary);
-  config::job lone = calibration_job();
-  lone.instances = 1;
-  lone.clients = 1;
-  lone.participants = 0;
-  const observation alone = run(lone, "one client");
-  refuse_what_is_hopeless(alone);
+// Runs all clients on the job's keys. Starts with `first_clients` in total, and adds more while
+// that raises the throughput or while random arrivals would often find all of them busy.
+observation study::saturate(config::job& job, std::uint64_t first_clients, full_load& to) {
+  to.clients_are_fixed =
+      !settings_.sizes_clients || job.keys.kind == config::key_choice::shape::own;
+  const std::uint64_t most = std::max(job.clients, most_sized_clients / job.instances);
+  const auto try_with = [&](std::uint64_t clients) -> std::optional<observation> {
+    try {
+      return run_at_full_load(job, clients);
+    } catch (const usage_error& refusal) {
+      if (clients <= job.clients) throw;
+      to.refused_clients = clients * job.instances;
+      to.refusal = refusal.what();
+      return std::nullopt;
+    }
+  };
+  std::uint64_t clients = std::clamp(first_clients / job.instances, job.clients, most);
+  if (to.clients_are_fixed) clients = job.clients;
+  std::optional<observation> best = try_with(clients);
+  while (!best) best = try_with(clients = std::max(job.clients, clients * 3 / 4));
+  job.clients = clients;
+  for (bool gained = !to.clients_are_fixed && first_clients == 0; gained;) {
+    const bool lacks_headroom =
+        best->granted_per_s * cycle_s(found_) > 0.4 * static_cast<double>(job.clients_in_all());
+    clients = std::min(most, job.clients * client_growth);
+    if (to.refused_clients > 0) clients = (job.clients + (to.refused_clients / job.instances)) / 2;
+    if ((!lacks_headroom && !more_clients_may_help(*best)) || 4 * clients < 5 * job.clients) break;
+    std::optional<observation> more = try_with(clients);
+    if (!more) continue;
+    gained = more->granted_per_s >= worthwhile_gain * best->granted_per_s;
+    if (gained || lacks_headroom) job.clients = clients;
+    if (gained) best = std::move(more);
+  }
+  to.per_s = granted_figure(*best);
+  to.bottleneck = best->bottleneck;
+  to.advice = best->advice;
+  to.server_was_saturated = best->server_was_saturated;
+  to.clients = job.clients_in_all();
+  if (to.refused_clients > 0) {
+    found_.notes.push_back(fmt::format("The search used {} clients, because more were refused: {}.",
+                                       to.clients, to.refusal));
+  }
+  return std::move(*best);
+}
 
-  const observation crowded = saturate(alone.granted_per_s);
-  found_.clients = job_.clients_in_all();
-  found_.bottleneck = crowded.advice;
-  generator_saturates_ = crowded.bottleneck == "load_generator";
-
+// Returns false if a single client already misses an objective.
+bool study::measure_basics() {
+  if (found_.trace) approximate_trace(job_, found_);
+  // This run comes first, because it also warms up the server.
   config::job own = calibration_job();
   own.keys = {.kind = config::key_choice::shape::own};
   own.hold = {};
   const observation apart = run(own, "one key per client");
 
+  config::job lone = calibration_job();
+  lone.keys = with_fewer_keys(lone.keys, 1);
+  lone.instances = 1;
+  lone.clients = 1;
+  lone.participants = 0;
+  const observation alone = run(lone, "one client");
+  found_.search.conclusion = find_hopeless(alone);
+  if (found_.search.conclusion) {
+    found_.search.run = alone.run;
+    return false;
+  }
+  lone_per_s_ = alone.granted_per_s;
   const bounds wait = bound_mean_wait_s(alone.against, doubt_shown);
-  basics b = basics_of(crowded, wait.value);
+  found_.lone_wait_s = wait.value;
+  crowded_ = saturate(job_, 0, found_.search.saturated);
+
+  basics b = basics_of(crowded_, wait.value);
   b.lone_wait = figure_of(wait, alone.run);
   b.server_per_s = granted_figure(apart);
+  b.server_run_is_valid = apart.valid && apart.bottleneck != "load_generator";
   b.own_commands = apart.commands_per_grant;
   const auto keys = equal_keys(job_.keys, job_.clients_in_all());
   if (keys && b.service.value > 0 && !found_.what.optimistic) {
@@ -113,10 +157,12 @@ void study::measure_basics() {
                            .runs = b.service.runs};
   }
   found_.base = b;
-  grown_(found_);
+  grown_(nullptr);
+  return true;
 }
 
-void study::refuse_what_is_hopeless(const observation& lone) const {
+// Noise on the host can explain a late tail, but not a late median.
+std::optional<search_conclusion> study::find_hopeless(const observation& lone) const {
   if (lone.granted_per_s <= 0) {
     throw usage_error(
         "a single client acquired no lock in {} (run {}); if the hold time is that long, raise "
@@ -126,15 +172,17 @@ void study::refuse_what_is_hopeless(const observation& lone) const {
   for (std::size_t i = 0; i < settings_.objectives.size(); ++i) {
     const objective& o = settings_.objectives[i];
     const stats::quantile_estimate& median = lone.quantiles.back();
-    const share_bounds late = bound_share({&lone.against[i], 1}, rate_search::doubt);
+    const share_bounds late = bound_share({&lone.against[i], 1}, doubt_shown);
     const bool median_is_late =
         o.quantile >= median.q && median.supported && median.interval.low.value_ns > o.limit_ns;
-    if (late.low <= o.allowed() && !median_is_late) continue;
-    throw usage_error(
-        "--slo {}: no rate can meet this objective, because even without contention too many "
-        "attempts take longer than {} (run {})",
-        print_objective(o), config::print_duration(duration{o.limit_ns}), lone.run);
+    if (!median_is_late) continue;
+    return search_conclusion{.ending = search_ending::no_rate,
+                             .floor = {.value = std::max(0.5, late.share),
+                                       .low = std::max(0.5, late.low),
+                                       .high = late.high},
+                             .floor_objective = i};
   }
+  return std::nullopt;
 }
 
 }  // namespace lockmark::capacity

@@ -31,7 +31,7 @@ void study::sweep() {
       }
       s.found = find_usl(points, job_.seed);
       found_.scalings.push_back(std::move(s));
-      grown_(found_);
+      grown_(nullptr);
     }
   }
 }
@@ -65,7 +65,7 @@ void study::sweep_cell(std::uint64_t clients, const config::key_choice& keys,
     if (all > *equal) c.open = random_arrivals(closed, *equal, o);
   }
   found_.cells.push_back(std::move(c));
-  grown_(found_);
+  grown_(nullptr);
 }
 
 // The same lock at 70 % of its bound, with random arrivals, as M/G/1 assumes. The lock then goes

@@ -1,4 +1,4 @@
-// The whole study on simulated runs. Whether its rates hold is in study_simulation_test.cpp.
+// The whole study on simulated runs.
 #include "harness/capacity/study.hpp"
 
 #include <gmock/gmock.h>
@@ -8,6 +8,7 @@
 #include <cmath>
 
 #include "harness/base/errors.hpp"
+#include "harness/capacity/report.hpp"
 #include "harness/capacity/testing/simulated_runs.hpp"
 #include "harness/report/testing/rendered.hpp"
 
@@ -20,15 +21,25 @@ using testing::HasSubstr;
 
 class a_study : public testing::Test {
  protected:
+  // The study adds to `found_`.
   study make(const settings& s, const config::job& job = open_job()) {
     subject what;
     what.lock = "memory/lock";
+    what.topology = "memory";
     what.fair = what.renewable = what.leased = true;
-    return {what, job, s,
+    found_ = first_findings(what, job, s);
+    return {found_, job, s,
             [this, s](const config::job& j, const std::string&, run::pacer* pacer) {
               return simulation_.run(j, s.objectives, pacer);
             },
-            [](const findings&) {}};
+            [](const probed*) {}};
+  }
+  void conduct(const settings& s, const config::job& job = open_job()) {
+    study all = make(s, job);
+    all.find_rate();
+    all.find_server_rate();
+    all.plan();
+    all.sweep();
   }
   std::string why_not(const settings& s) {
     try {
@@ -44,6 +55,7 @@ class a_study : public testing::Test {
     return *found;
   }
   simulated_runs simulation_;
+  findings found_;
 };
 
 TEST_F(a_study, says_what_its_lease_loses) {
@@ -52,46 +64,46 @@ TEST_F(a_study, says_what_its_lease_loses) {
   study all = make(s);
   all.find_rate();
   all.plan();
-  const plan_line& lease = line(all.found(), "lease");
+  const plan_line& lease = line(found_, "lease");
   EXPECT_GT(lease.data["lease_s"].get<double>(), 2 * hold_s);
   const double holds = 3 * 1000 / lease.data["losses_per_s_at_most"].get<double>();
   EXPECT_NEAR(std::remainder(holds, 1000), 0, 1e-6);
   EXPECT_GE(holds, 1000);
   EXPECT_DOUBLE_EQ(lease.data["losses_per_s_of_quantile"].get<double>(),
                    1000 * (1 - lease.data["hold_quantile"].get<double>()));
-  EXPECT_NE(lease.why.find("would outlast this lease and lose the lock"), std::string::npos)
-      << lease.why;
+  EXPECT_THAT(lease.why, HasSubstr("a pause or failover of 5.0 s"));
 }
 
-// A server does so many commands, not so many grants: who polls sends sixteen times as many.
-TEST_F(a_study, counts_servers_by_commands) {
+// One key allows 200/s, and the simulated server 20,000/s.
+TEST_F(a_study, measures_the_server_separately_if_a_key_is_the_limit) {
   settings s = usual("p99<50ms");
-  s.wanted_per_s = 1000;
-  simulation_.polls = 16;
-  study all = make(s);
-  all.find_rate();
-  all.plan();
-  const plan_line& servers = line(all.found(), "servers like this one");
-  // 1,000/s of 16 each, where one server does 5,000/s of 1 and 70 % of that is allowed.
-  EXPECT_EQ(servers.value, "5");
-  EXPECT_NEAR(servers.data["cost"].get<double>(), 16, 1e-9);
-  const plan_line& commands = line(all.found(), "server commands per second");
-  EXPECT_NEAR(commands.data["share_of_server"].get<double>(), 3.2, 0.01);
+  s.sweeps = false;
+  s.wanted_per_s = 50'000;
+  conduct(s);
+  const auto j = to_json(found_);
+  EXPECT_EQ(j["answer"]["verdict"], "NO");
+  EXPECT_EQ(j["limited_by"], "key");
+  EXPECT_EQ(j["server_search"]["limited_by"], "server");
+  EXPECT_THAT(j["server_search"]["highest_rate_per_s"]["value"].get<double>(),
+              AllOf(testing::Gt(12'500), testing::Lt(16'600)));
+  EXPECT_EQ(line(found_, "servers like this one").value, "4");
+
+  s.wanted_per_s = 50;
+  conduct(s);
+  EXPECT_FALSE(found_.server_search);
+  EXPECT_EQ(to_json(found_)["answer"]["verdict"], "YES");
 }
 
 TEST_F(a_study, finds_rate_bound_model_and_plan) {
   settings s = usual("p99<50ms");
   s.wanted_per_s = 1000;
-  study all = make(s);
-  all.find_rate();
-  all.plan();
-  all.sweep();
-  const findings& f = all.found();
-  ASSERT_TRUE(f.rate);
+  conduct(s);
+  const findings& f = found_;
+  const double rate = f.search.confirmed_per_s().value_or(0);
   // Of 200/s: the waits of M/D/1 reach 50 ms at a little above 80 %.
-  EXPECT_GT(f.rate->value, 100);
-  EXPECT_LT(f.rate->value, 180);
-  EXPECT_GT(f.rate->high, f.rate->value);
+  EXPECT_GT(rate, 100);
+  EXPECT_LT(rate, 150);
+  EXPECT_GT(f.search.limit().value_or(rate_interval{}).high, rate);
   ASSERT_TRUE(f.base->bound_per_s);
   EXPECT_NEAR(f.base->bound_per_s->value, 200, 1);
   ASSERT_FALSE(f.model.empty());
@@ -122,16 +134,13 @@ TEST_F(a_study, bounds_a_cell_by_its_own_hand_offs) {
   study all = make(usual("p99<50ms"));
   all.find_rate();
   all.sweep();
-  ASSERT_EQ(all.found().cells[0].clients, 1U);
-  EXPECT_NEAR(all.found().cells[0].bound_per_s.value_or(0), 1 / (hold_s + handoff_s), 1);
+  ASSERT_EQ(found_.cells[0].clients, 1U);
+  EXPECT_NEAR(found_.cells[0].bound_per_s.value_or(0), 1 / (hold_s + handoff_s), 1);
 }
 
 // A run with the arrivals and holds of another one is no independent evidence.
 TEST_F(a_study, makes_no_two_runs_alike) {
-  study all = make(usual("p99<50ms"));
-  all.find_rate();
-  all.plan();
-  all.sweep();
+  conduct(usual("p99<50ms"));
   auto& seeds = simulation_.seeds;
   EXPECT_THAT(seeds.size(), testing::Gt(6U));
   std::ranges::sort(seeds);
@@ -139,30 +148,28 @@ TEST_F(a_study, makes_no_two_runs_alike) {
 }
 
 std::string shown_as(const char* format, const findings& found, std::size_t width = 200) {
-  return report::render(output_of(found, {}), format, {width});
+  return report::render(output_of({study_json(found, {})}), format, {width});
 }
 
 TEST_F(a_study, is_the_same_after_it_was_saved) {
-  study all = make(usual("p99<50ms"));
-  all.find_rate();
-  all.plan();
-  all.sweep();
-  all.found().what.lock = "exec/lock";
-  stats::quantile_estimate& timed_out = all.found().probes.front().quantiles.front();
+  conduct(usual("p99<50ms"));
+  found_.what.lock = "exec/lock";
+  stats::quantile_estimate& timed_out = found_.search.probes.front().quantiles.front();
   timed_out.supported = timed_out.value.censored = true;
   report::recorded_run run{"run", report::sample_origin()};
   run.content["run"]["lock"] = "exec/lock";
   run.content["provenance"]["lock_options"]["client"] = "src/mine.py";
-  const report::output result = output_of(all.found(), {run});
+  const report::output result = output_of({study_json(found_, {run})});
   report::expect_same_formats(result, read_output(report::render(result, "json"), "", {}));
   report::expect_in_every_format(result, report::sample_origin_texts());
   report::expect_in_every_format(result, {"mine.py"});
   EXPECT_THAT(report::render(result, "html"),
               AllOf(HasSubstr(">&gt; "), testing::Not(HasSubstr("&amp;"))));
 
-  auto old = to_json(all.found());
+  auto old = to_json(found_);
   old["capacity_schema_version"] = "1.0";
-  for (const char* name : {"fair", "optimistic", "clients", "estimated_limit_per_s", "trace"})
+  for (const char* name : {"fair", "optimistic", "clients", "estimated_limit_per_s", "trace",
+                           "limit_per_s", "answer", "workload", "conclusion"})
     old.erase(name);
   const report::output read = read_output(old.dump(), "", {run});
   EXPECT_EQ(report::render(read, "json"), old.dump());
@@ -175,33 +182,33 @@ TEST_F(a_study, is_the_same_after_it_was_saved) {
 }
 
 TEST_F(a_study, is_written_for_people_and_for_programs) {
-  study all = make(usual("p99<50ms"));
-  all.find_rate();
-  all.plan();
-  all.sweep();
-  const std::string text = shown_as("md", all.found());
+  conduct(usual("p99<50ms"));
+  const std::string text = shown_as("md", found_);
   EXPECT_THAT(text, AllOf(HasSubstr("# Capacity of memory/lock"), HasSubstr("## Plan"),
                           HasSubstr("| target rate |"), HasSubstr("| headroom |"),
                           HasSubstr("## Basic measurements"), HasSubstr("## Search"),
                           HasSubstr("M/G/1"), HasSubstr("serves its waiters in order")));
-  const auto j = to_json(all.found());
-  EXPECT_DOUBLE_EQ(j.at("highest_rate_per_s").at("value").get<double>(), all.found().rate->value);
-  EXPECT_EQ(j.at("probes").size(), all.found().probes.size());
+  const auto j = to_json(found_);
+  EXPECT_DOUBLE_EQ(j.at("highest_rate_per_s").at("value").get<double>(),
+                   found_.search.confirmed_per_s().value_or(0));
+  EXPECT_EQ(j.at("probes").size(), found_.search.probes.size());
   EXPECT_FALSE(j.at("plan").empty());
   EXPECT_TRUE(j.at("replayed").is_null());
-  const std::string terminal = shown_as("text", all.found(), 80);
+  const std::string terminal = shown_as("text", found_, 80);
   EXPECT_THAT(terminal, testing::StartsWith("memory/lock sustains "));
   EXPECT_LT(terminal.find("* p99  o p50"), terminal.find("Plan"));
   EXPECT_THAT(terminal, testing::Not(testing::ContainsRegex("[^\n]{81}")));
-  EXPECT_THAT(shown_as("html", all.found()),
+  EXPECT_THAT(shown_as("html", found_),
               AllOf(HasSubstr("The limit is about"), HasSubstr("<circle"),
                     testing::Not(HasSubstr("&amp;")), HasSubstr("p99&lt;50ms")));
 }
 
-TEST_F(a_study, refuses_an_objective_that_a_lone_client_breaks) {
+TEST_F(a_study, finds_no_rate_if_a_lone_client_misses_the_objective) {
   simulation_.lone_s = 0.06;
-  EXPECT_THAT(why_not(usual("p99<50ms")),
-              AllOf(HasSubstr("no rate can meet this objective"), HasSubstr("run-1")));
+  conduct(usual("p99<50ms"));
+  EXPECT_EQ(simulation_.runs, 2);
+  EXPECT_THAT(shown_as("text", found_), HasSubstr("No rate meets the objective"));
+  EXPECT_EQ(exit_status_of({study_json(found_, {})}), 2);
 }
 
 TEST_F(a_study, refuses_a_quantile_for_which_samples_are_too_few) {
@@ -235,15 +242,17 @@ TEST_F(a_study, adds_clients_while_they_raise_the_throughput) {
   const auto clients_used = [&](const settings& s) {
     study all = make(s, many);
     all.find_rate();
-    return all.found().clients;
+    return found_.search.saturated.clients;
   };
   settings s = usual("p99<50ms");
   EXPECT_EQ(clients_used(s), 256U);
   simulation_.most_clients = 100;
-  EXPECT_EQ(clients_used(s), 64U);
+  EXPECT_THAT(clients_used(s), AllOf(testing::Ge(80U), testing::Le(100U)));
+  EXPECT_EQ(to_json(found_)["limited_by"], "connections");
   simulation_.most_clients = 10'000;
   s.sizes_clients = false;
   EXPECT_EQ(clients_used(s), 64U);
+  EXPECT_EQ(to_json(found_)["limited_by"], "clients");
 }
 
 TEST_F(a_study, reports_headroom_and_escapes_the_keys_of_a_trace) {
@@ -251,14 +260,14 @@ TEST_F(a_study, reports_headroom_and_escapes_the_keys_of_a_trace) {
   trace::summary summary;
   summary.rows = 3000;
   summary.hottest = {{.name = "<b>|order", .number = 0, .requests = 3000}};
-  all.found().trace = {.file = "t.csv", .summary = summary, .to_s = 60, .rate_per_s = 50};
+  found_.trace = {.file = "t.csv", .spool = "", .summary = summary, .to_s = 60, .rate_per_s = 50};
   all.find_rate();
-  EXPECT_DOUBLE_EQ(to_json(all.found())["trace"]["headroom"]["value"].get<double>(),
-                   all.found().rate->value / 50);
-  EXPECT_THAT(shown_as("text", all.found(), 100),
+  EXPECT_DOUBLE_EQ(to_json(found_)["trace"]["headroom"]["value"].get<double>(),
+                   found_.search.confirmed_per_s().value_or(0) / 50);
+  EXPECT_THAT(shown_as("text", found_, 100),
               AllOf(HasSubstr("times the traffic"), HasSubstr("<b>|order      3000  100 %")));
-  EXPECT_THAT(shown_as("html", all.found()), testing::Not(HasSubstr("<b>")));
-  EXPECT_THAT(shown_as("md", all.found()), testing::Not(HasSubstr("<b>|")));
+  EXPECT_THAT(shown_as("html", found_), testing::Not(HasSubstr("<b>")));
+  EXPECT_THAT(shown_as("md", found_), testing::Not(HasSubstr("<b>|")));
 }
 
 }  // namespace

@@ -6,7 +6,8 @@ lockmark_library(lm_cli
     command_claims.cpp command_clean.cpp command_doctor.cpp command_faults.cpp command_job.cpp
     command_list.cpp report/command_report.cpp report/saved_result.cpp
     command_run.cpp command_try.cpp command_up.cpp
-    doctor_report.cpp explain.cpp capacity/capacity_runs.cpp capacity/command_capacity.cpp
+    doctor_report.cpp explain.cpp capacity/capacity_options.cpp capacity/capacity_rows.cpp
+    capacity/capacity_runs.cpp capacity/command_capacity.cpp
     gate/command_gate.cpp gate/gate_run.cpp gate/gate_side.cpp help/command_completion.cpp
     help/command_help.cpp help/command_line.cpp help/completion.cpp help/help_page.cpp
     help/topics.cpp

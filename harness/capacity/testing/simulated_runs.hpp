@@ -28,7 +28,6 @@ struct simulated_runs {
   int runs = 0;
   double lone_s = capacity::lone_s;
   std::uint64_t most_clients = 100'000;
-  double polls = 1;  // of each grant on a key that others want
 
   observation run(const config::job& job, const std::vector<objective>& objectives,
                   run::pacer* pacer) {
@@ -45,9 +44,9 @@ struct simulated_runs {
       if (job.renew) o.renewal.record(2'000'000);
     }
     const bool own_keys = job.keys.kind == config::key_choice::shape::own;
-    o.commands_per_grant = own_keys ? 2 : 2 * polls;
+    o.commands_per_grant = 2;
     if (pacer != nullptr) {
-      follow(*pacer, job.seed);
+      follow(*pacer, job);
       return o;
     }
     const double length_s = std::chrono::duration<double>(job.stop_duration).count();
@@ -68,8 +67,8 @@ struct simulated_runs {
     return std::min(20'000.0, busy / (hold_s + handoff_s));
   }
 
-  static void follow(run::pacer& pacer, std::uint64_t seed) {
-    simulated_lock lock({.constant_s = hold_s + handoff_s}, seed);
+  static void follow(run::pacer& pacer, const config::job& job) {
+    simulated_lock lock({.constant_s = 1 / saturated_per_s(job)}, job.seed);
     run::interval second;
     second[run::series::hold].record(static_cast<std::int64_t>(hold_s * 1e9), 1000);
     second[run::series::release].record(200'000, 1000);

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <chrono>
+#include <cmath>
 
 #include "harness/capacity/step_meter.hpp"
 #include "harness/load/worker.hpp"
@@ -61,17 +62,18 @@ capacity::observation observe(const run::result& r, const std::string& folder,
   if (r.bottleneck) {
     o.bottleneck = r.bottleneck->kind;
     o.advice = text_of(r.bottleneck->advice);
+    o.server_was_saturated = r.bottleneck->advice.id.starts_with("bottleneck_server_");
   }
   o.reasons = texts_of(r.verdict.reasons);
   return o;
 }
 
 void capacity_runs::show_step(const capacity::probed& step) {
-  if (!is_searching_) return;
-  runner_.say(fmt::format("{:<7} {:>7}/s: {}/s granted{}{}", name_of(step.what.phase),
+  const auto lag_ns = std::llround(1e9 * step.noise.timer_lag_s);
+  runner_.say(fmt::format("{:<7} {:>7}/s: {}/s granted{}, host lag {}{}", name_of(step.what.phase),
                           report::rate_text(step.what.rate_per_s),
                           report::rate_text(step.granted_per_s),
-                          percentile_text(step.quantiles.front()),
+                          percentile_text(step.quantiles.front()), report::duration_text(lag_ns),
                           lies_within(step.found) ? "" : ", objective missed"));
 }
 
@@ -79,11 +81,10 @@ capacity::observation capacity_runs::make(const config::job& job, const std::str
                                           run::pacer* pacer) {
   run_request request;
   request.pacer = pacer;
-  is_searching_ = pacer != nullptr;
+  if (title == "server search") runner_.say("searching again with keys that do not contend");
   planned_run plan{.row = title, .scenario = scenario_, .job = job};
   plan.job.sizes_clients = false;  // the study chooses them
   const executed done = runner_.measure(plan, where_, std::move(request));
-  is_searching_ = false;
   made_.push_back(done.written);
   if (runner::is_interrupted()) throw study_ended("interrupted", 3);
   const std::string& name = done.written.name;

@@ -7,7 +7,7 @@
 
 #include "harness/capacity/objective.hpp"
 #include "harness/capacity/observation.hpp"
-#include "harness/capacity/report.hpp"
+#include "harness/capacity/probed.hpp"
 #include "program/runner/runner.hpp"
 
 namespace lockmark::cli {
@@ -33,7 +33,6 @@ class capacity_runs {
   // Prints a line for the step of the search that has just ended.
   void show_step(const capacity::probed& step);
 
-  bool is_searching() const { return is_searching_; }
   const std::vector<report::recorded_run>& made() const { return made_; }
 
  private:
@@ -42,7 +41,6 @@ class capacity_runs {
   std::string scenario_;
   std::vector<capacity::objective> objectives_;
   std::vector<report::recorded_run> made_;
-  bool is_searching_ = false;
 };
 
 // A run's observation for these objectives.

@@ -1,137 +1,30 @@
-// How much can a lock bear? The highest rate that meets an objective, a contention sweep, a plan.
+// `lockmark capacity`: the highest rate that meets an objective, the answer for a wanted rate, and
+// a plan.
 #include <fmt/core.h>
 
 #include <CLI/CLI.hpp>
 #include <filesystem>
 #include <memory>
 
-#include "harness/capacity/study.hpp"
+#include "deploy/local/error.hpp"
+#include "harness/base/input_file.hpp"
+#include "harness/base/lists.hpp"
+#include "harness/base/redact.hpp"
+#include "harness/capacity/answer.hpp"
+#include "harness/capacity/report.hpp"
+#include "harness/config/redaction.hpp"
+#include "harness/report/formats.hpp"
 #include "harness/report/provenance.hpp"
 #include "harness/report/row.hpp"
+#include "program/commands/capacity/capacity_rows.hpp"
 #include "program/commands/capacity/capacity_runs.hpp"
 #include "program/commands/report/saved_result.hpp"
-#include "program/options/declare.hpp"
+#include "program/console/terminal.hpp"
 #include "program/options/groups.hpp"
-#include "program/runner/job_template.hpp"
-#include "program/runner/traces.hpp"
+#include "program/runner/client_check.hpp"
 
 namespace lockmark::cli {
 namespace {
-
-struct capacity_options : command_options {
-  std::string job;
-  std::vector<std::string> slos;
-  std::string want;
-  std::string probe = config::print_duration(capacity::usual_probe);
-  std::string probe_at_most;
-  std::string budget;
-  std::string cell = "5s";
-  bool sweep = false;
-  bool no_sweep = false;
-  std::vector<std::uint64_t> client_counts;  // empty: the usual ones
-  std::vector<std::string> keys;
-  std::vector<std::string> holds;
-  std::uint64_t repeats = 1;
-};
-
-// The value of an option. Throws a sentence that names the option.
-template <class T>
-T value_of(const char* option, const config::parsed<T>& value) {
-  if (!value) throw usage_error("{}: {}", option, value.error().sentence);
-  return *value;
-}
-
-duration time_of(const char* option, const std::string& text) {
-  const duration d = value_of(option, config::parse_duration(text));
-  if (d >= std::chrono::seconds{4}) return d;
-  throw usage_error("{}: must be at least 4s, not {}", option, text);
-}
-
-// Without --budget, longer steps imply a longer search.
-void set_budget(capacity::settings& s, const capacity_options& g) {
-  constexpr int usual_steps = 15;
-  constexpr int fewest_steps = 5;
-  if (g.budget.empty()) {
-    s.budget = std::max(capacity::usual_budget, usual_steps * s.probe);
-    if (!g.probe_at_most.empty()) s.longest_budget = fewest_steps * s.probe_at_most;
-    return;
-  }
-  s.budget = value_of("--budget", config::parse_duration(g.budget));
-  if (s.budget < fewest_steps * s.probe) {
-    throw usage_error("--budget: must be at least {} for steps of {}, not {}",
-                      config::print_duration(fewest_steps * s.probe), g.probe, g.budget);
-  }
-}
-
-// The search repeats the busiest minute of the trace, unless the job selects a period.
-capacity::replayed_trace choose_period(config::job& job) {
-  const trace::recording& recorded = recording_of(job);
-  if (job.trace_from == duration{} && job.trace_to == duration{}) {
-    const trace::row_range busiest =
-        trace::busiest_period(recorded.spool_path(), std::chrono::minutes{1});
-    job.trace_from = busiest.start;
-    job.trace_to = busiest.start + busiest.length;
-  }
-  job.warmup = {};
-  config::job attached = job;
-  attach_trace(attached, false);
-  const trace::row_range range =
-      trace::spool_reader(recorded.spool_path()).range(job.trace_from, job.trace_to);
-  const auto seconds = [](duration d) { return std::chrono::duration<double>(d).count(); };
-  return {.file = job.trace_file,
-          .summary = recorded.summary(),
-          .from_s = seconds(range.start),
-          .to_s = seconds(range.start + range.length),
-          .rate_per_s = attached.rate->per_second()};
-}
-
-capacity::settings settings_of(const capacity_options& g) {
-  capacity::settings s;
-  for (const std::string& slo : g.slos) {
-    s.objectives.push_back(value_of("--slo", capacity::parse_objective(slo)));
-  }
-  s.probe = time_of("--probe", g.probe);
-  s.probe_at_most = g.probe_at_most.empty() ? config::longest_duration
-                                            : time_of("--probe-at-most", g.probe_at_most);
-  if (s.probe_at_most < s.probe) {
-    throw usage_error("--probe-at-most: {} is shorter than --probe ({})", g.probe_at_most, g.probe);
-  }
-  set_budget(s, g);
-  s.sizes_clients =
-      g.load.clients.empty() && std::ranges::none_of(g.set, [](const std::string& set) {
-        return set.starts_with("load.clients=") || set.starts_with("load.instances=");
-      });
-  s.cell = time_of("--cell", g.cell);
-  if (!g.want.empty()) s.wanted_per_s = value_of("--want", config::parse_rate(g.want)).per_second();
-  s.sweeps =
-      !g.no_sweep && (g.sweep || !g.client_counts.empty() || !g.keys.empty() || !g.holds.empty());
-  s.clients = g.client_counts.empty() ? std::vector<std::uint64_t>{1, 4, 16, 64} : g.client_counts;
-  for (const std::string& k : g.keys) {
-    s.keys.push_back(value_of("--keys", config::parse_key_choice(k)));
-  }
-  for (const std::string& h : g.holds) {
-    s.holds.push_back(value_of("--holds", config::parse_distribution(h)));
-  }
-  s.repeats = g.repeats;
-  return s;
-}
-
-capacity::subject subject_of(const catalogue& known, const resolved_target& where,
-                             const named_job& job) {
-  const lock_kind& lock = known.lock(job.job.lock);
-  capacity::subject what;
-  what.lock = lock.name;
-  what.topology = where.topology;
-  what.target = where.redacted;
-  what.scenario = job.name;
-  what.fair = lock.has.has(feature::fair);
-  what.optimistic = lock.has.has(feature::optimistic);
-  what.renewable = lock.has.has(feature::renewable);
-  what.leased = lock.has.has(feature::lease);
-  what.shares_session = lock.has.has(feature::session_timeout);
-  what.in_memory = where.form == "memory";
-  return what;
-}
 
 void add_notes(capacity::findings& f) {
   if (f.what.in_memory) {
@@ -146,170 +39,213 @@ void add_notes(capacity::findings& f) {
   }
 }
 
-// The steps of a search are judged one by one, but the other runs enter the result as they are.
-void note_invalid_runs(const std::vector<report::recorded_run>& made, capacity::findings& f) {
+// The steps of a search are judged one by one, so its run counts as valid. No confirmed rate rests
+// on the other runs, but the report marks their results.
+void note_runs(const std::vector<report::recorded_run>& made, capacity::findings& f) {
   for (const report::recorded_run& run : made) {
-    const report::row r = report::row_of(run);
-    if (r.valid || !r.complete || r.reasons.empty()) continue;
-    f.notes.push_back(fmt::format("Run {} is INVALID ({}), so results that cite it are uncertain.",
-                                  run.name, text_of(r.reasons.front())));
+    const bool is_search =
+        run.name == f.search.run || (f.server_search && run.name == f.server_search->run);
+    if (!is_search && !report::row_of(run).valid) f.invalid_runs.push_back(run.name);
+  }
+  if (!made.empty() && report::provenance_of_run(made.back().content).relayed) {
+    f.notes.push_back(text_of(message("origin_relayed", {})));
   }
 }
 
-report::output save_study(runner& runs, const capacity::findings& f, const capacity_runs& made) {
-  report::output result = capacity::output_of(f, made.made());
-  for (const char* format : {"md", "html", "json"}) {
-    runs.save(fmt::format("capacity.{}", format), report::render(result, format));
-  }
-  return result;
-}
+class capacity_command_run {
+ public:
+  capacity_command_run(const context& c, const capacity_options& g, runner& runs)
+      : context_(c), given_(g), runner_(runs) {}
 
-// Runs the search and the sweep, and returns the exit status if they end early.
-int conduct_study(capacity::study& all) {
-  try {
-    all.find_rate();
-    all.plan();
-    all.sweep();
-  } catch (const study_ended& end) {
-    fmt::print(stderr, "lockmark: {}\n", end.what());
-    all.found().notes.push_back(fmt::format("Ended early: {}.", end.what()));
-    return end.status;
+  int conduct() {
+    rows_ = capacity_rows(context_.known, given_);
+    settings_ = capacity_settings(given_, rows_.size());
+    if (check_and_record_rows()) {
+      const std::filesystem::path file = runner_.folder().path() / "capacity.json";
+      return runner_.finish(open_result(context_, {"capacity", file}, {}),
+                            runner_.folder().earlier_status().value_or(0));
+    }
+    std::vector<capacity::findings> all;
+    for (capacity_row& row : rows_) {
+      all.push_back(prepare_row(context_.known, settings_, row));
+      all.back().arguments = context_.arguments;
+      studies_.push_back(capacity::study_json(all.back(), {}));
+    }
+    const std::vector<bool> is_done = reuse_complete_studies();
+    announce_overloaded_keys(all);
+    for (std::size_t i = 0; i < rows_.size(); ++i) {
+      if (i > 0 && rows_[i].target != rows_[i - 1].target) runner_.stop_servers();
+      if (!is_done[i]) study_row(i, all[i]);
+    }
+    const report::output result = save(true);
+    const int status = capacity::exit_status_of(studies_);
+    runner_.say("");
+    return runner_.finish(result, status != 1 && runner_.error_status() == 2 ? 2 : status);
   }
-  return 0;
-}
 
-named_job job_to_study(const capacity_options& g, const capacity::settings& s) {
-  const job_template source = job_or_replay(g.job, g);
-  named_job job{source.name(), source.resolve(g)};
-  capacity::check_study(job.job, job.name, s);
-  if (job.job.read_share > 0) {
-    throw usage_error(
-        "read_share: lockmark capacity supports only exclusive locks; remove read_share from the "
-        "job");
+ private:
+  // Returns true if --resume names a folder in which exactly these rows are complete.
+  bool check_and_record_rows() {
+    result_folder& folder = runner_.folder();
+    const std::size_t earlier_jobs = folder.index().jobs.size();
+    for (const capacity_row& row : rows_) {
+      capacity::check_study(row.job.job, row.job.name, settings_);
+      if (row.job.job.read_share > 0) {
+        throw usage_error(
+            "read_share: lockmark capacity supports only exclusive locks; remove read_share from "
+            "the job");
+      }
+      runner_.check(row.job.job, row.target.empty() ? given_.required_target() : row.target);
+      folder.record_job(rows_.size() == 1 ? row.job.name : row.label, row.job.job);
+      folder.record_target(rows_.size() == 1 ? "--on" : row.label, row.target);
+    }
+    // Status 2 means that a study could not be completed.
+    return folder.earlier_status().value_or(2) != 2 && earlier_jobs == rows_.size() &&
+           folder.index().jobs.size() == earlier_jobs;
   }
-  return job;
-}
 
-int find_capacity(const context& c, const capacity_options& g, runner& runs) {
-  const capacity::settings s = settings_of(g);
-  named_job job = job_to_study(g, s);
-  const std::string target = g.required_target();
-  runs.check(job.job, target);
-  runs.folder().record_job(job.name, job.job);
-  runs.folder().record_target("--on", target);
-  // Status 2 means that the study could not be completed.
-  if (const auto status = runs.folder().earlier_status(); status && *status != 2) {
-    const std::filesystem::path file = runs.folder().path() / "capacity.json";
-    return runs.finish(open_result(c, {"capacity", file}, {}), *status);
-  }
-  if (!g.resume.empty()) {
-    runs.say("lockmark: a search is one continuous run, so it starts again from the beginning");
-  }
-  std::optional<capacity::replayed_trace> trace;
-  if (!job.job.trace_file.empty()) trace = choose_period(job.job);
-  resolved_target& where = runs.servers(target, inject::needs_of(job.job));
-  if (job.job.lock.empty()) job.job.lock = c.known.usual_lock(where.form, job.job);
-  capacity_runs made(runs, where, job.name, s.objectives);
-  capacity::study all(
-      subject_of(c.known, where, job), job.job, s,
-      [&made](const config::job& j, const std::string& title, run::pacer* pacer) {
-        return made.make(j, title, pacer);
-      },
-      [&](const capacity::findings& f) {
-        if (!f.probes.empty()) made.show_step(f.probes.back());
-        if (!made.is_searching()) {
-          save_study(runs, f, made);
-          return;
+  // The index records which study belongs to which row. An external client may have changed.
+  std::vector<bool> reuse_complete_studies() {
+    std::vector<bool> is_done(rows_.size(), false);
+    report::json& details = runner_.folder().index().details;
+    const report::json earlier_rows = report::look(details, {"rows"});
+    details["rows"] = report::json::array();
+    for (const capacity_row& row : rows_) details["rows"].push_back(row.label);
+    if (given_.resume.empty()) return is_done;
+    runner_.say("lockmark: a search is one continuous run, so it starts again from the beginning");
+    const std::filesystem::path file = runner_.folder().path() / "capacity.json";
+    if (rows_.size() == 1 || !earlier_rows.is_array() || !std::filesystem::exists(file)) {
+      return is_done;
+    }
+    const auto saved =
+        capacity::read_studies(read_input_file(file, max_result_bytes), file.string());
+    for (std::size_t i = 0; i < rows_.size(); ++i) {
+      for (std::size_t k = 0; k < std::min(saved.size(), earlier_rows.size()); ++k) {
+        if (earlier_rows[k] != rows_[i].label ||
+            !report::is_true(report::look(saved[k], {"complete"})) ||
+            backend_of(rows_[i].job.job.lock) == "exec") {
+          continue;
         }
-        // Rendering the pages would delay the collector, so a search saves only the data.
-        runs.save("capacity.json", report::render(capacity::output_of(f, made.made()), "json"));
-      });
-  capacity::findings& found = all.found();
-  found.trace = trace;
-  found.arguments = c.arguments;
-  add_notes(found);
-  if (found.what.in_memory) runs.say("lockmark: " + found.notes.front());
-  int status = conduct_study(all);
-  if (!made.made().empty() && report::provenance_of_run(made.made().back().content).relayed) {
-    found.notes.push_back(text_of(message("origin_relayed", {})));
+        studies_[i] = saved[k];
+        is_done[i] = true;
+        runner_.say(fmt::format("lockmark: {} is complete", printable(rows_[i].label)));
+      }
+    }
+    return is_done;
   }
-  note_invalid_runs(made.made(), found);
-  const report::output result = save_study(runs, found, made);
-  if (status == 0) status = runs.error_status() == 2 ? 2 : found.limited_by_harness ? 3 : 0;
-  runs.say("");
-  return runs.finish(result, status);
-}
 
-// One value of --clients or --keys means the same as in other commands.
-void apply_single_values(capacity_options& g) {
-  if (g.client_counts.size() == 1) g.load.clients = std::to_string(g.client_counts.front());
-  if (g.keys.size() == 1) g.load.keys = g.keys.front();
-}
+  void announce_overloaded_keys(const std::vector<capacity::findings>& all) {
+    std::vector<std::string> lines;
+    std::string lock;
+    for (const capacity::findings& f : all) {
+      const std::optional<capacity::answer> a = capacity::answer_to(f);
+      if (!a || a->is != capacity::verdict::no) continue;
+      if (lines.empty()) lock = f.what.lock;
+      lines.push_back(printable(fmt::format("NO. {} {}", a->reason, a->fix)));
+    }
+    if (lines.empty()) return;
+    runner_.say(lines.size() == all.size() ? lines.front()
+                                           : printable(lock) + ": " + lines.front());
+    runner_.say("Measuring what the keys and servers sustain, to complete the plan. Ctrl-C stops.");
+  }
 
-void declare_sweep(CLI::App& app, capacity_options& g) {
-  app.add_flag("--sweep", g.sweep,
-               "also run a contention sweep, which varies the clients, keys and hold time and "
-               "takes several minutes (implied by --clients, --keys and --holds)");
-  app.add_flag("--no-sweep", g.no_sweep, "skip the contention sweep even if other options imply it")
-      ->excludes("--sweep");
-  app.add_option("--clients", g.client_counts,
-                 "total number of clients; a comma-separated list applies only to the contention "
-                 "sweep (default: as many as the search needs, and 1,4,16,64 in the sweep)")
-      ->type_name("NUMBER")
-      ->delimiter(',')
-      ->transform([](const std::string& text) {
-        const auto count = config::parse_count(text);
-        return count ? config::print_count(*count) : text;
-      })
-      ->check(CLI::Range(1, 100'000));
-  declare_each(app, "--keys", g.keys, "KEYS",
-               "key distribution, such as one, own or 'uniform(16)'; if it is repeated, it applies "
-               "only to the contention sweep");
-  declare_each(
-      app, "--holds", g.holds, "HOLD",
-      "hold time to use in the contention sweep instead of the job's, such as 1ms (repeatable)");
-  app.add_option("--repeat,--repeats", g.repeats,
-                 "number of runs for each combination in the contention sweep")
-      ->type_name("NUMBER")
-      ->check(CLI::Range(1, 100))
-      ->capture_default_str();
-  declare(app, "--cell", g.cell, "TIME",
-          "length of each sweep run; the calibration runs before the search take half as long");
-}
+  // Rendering the pages would delay the collector, so a search saves only the data.
+  report::output save(bool with_pages) {
+    report::output result = capacity::output_of(studies_);
+    runner_.save("capacity.json", report::render(result, "json"));
+    if (!with_pages) return result;
+    runner_.save("capacity.md", report::render(result, "md"));
+    runner_.save("capacity.html", report::render(result, "html"));
+    return result;
+  }
+
+  void measure(std::size_t index, capacity::findings& found, std::optional<capacity_runs>& made) {
+    capacity_row& row = rows_[index];
+    if (rows_.size() > 1) runner_.say("\n" + printable(row.label));
+    resolved_target& where = runner_.servers(row.target, inject::needs_of(row.job.job));
+    found.what = subject_of(context_.known, where, row.job);
+    found.job = config::print_job(config::redacted(row.job.job));
+    add_notes(found);
+    if (found.what.in_memory) runner_.say("lockmark: " + found.notes.front());
+    capacity_runs& runs = made.emplace(runner_, where, row.job.name, settings_.objectives);
+    capacity::study study(
+        found, row.job.job, settings_,
+        [&runs](const config::job& job, const std::string& title, run::pacer* pacer) {
+          return runs.make(job, title, pacer);
+        },
+        [&](const capacity::probed* step) {
+          if (step != nullptr) runs.show_step(*step);
+          studies_[index] = capacity::study_json(found, runs.made());
+          save(step == nullptr);
+        });
+    study.find_rate();
+    study.find_server_rate();
+    study.plan();
+    study.sweep();
+    found.is_complete = true;
+  }
+
+  // One row that cannot be measured does not stop the others.
+  void study_row(std::size_t index, capacity::findings& found) {
+    std::optional<capacity_runs> made;
+    const auto end_early = [&](const std::exception& error, int status) {
+      const std::string why = without_logins(error.what());
+      runner_.clear_progress();
+      if (!runner::is_interrupted() || made) print_message("lockmark: " + why);
+      found.ended_early = {.why = why, .exit_status = status};
+      const auto a = capacity::answer_to(found);
+      if (!a || a->reason.find(why) == std::string::npos) {
+        found.notes.push_back(fmt::format("Ended early: {}.", why));
+      }
+    };
+    try {
+      if (runner::is_interrupted()) throw study_ended("interrupted", 3);
+      measure(index, found, made);
+    } catch (const study_ended& end) {
+      end_early(end, end.status);
+    } catch (const std::runtime_error& error) {
+      const auto a = capacity::answer_to(found);
+      const bool has_result = found.search.conclusion || (a && a->is == capacity::verdict::no);
+      if (rows_.size() == 1 && !has_result) throw;
+      end_early(error, exit_status_of_error(error.what()));
+    }
+    if (const auto why = capacity::why_unconfirmed(found);
+        why && why->is == capacity::verdict::no) {
+      print_message(
+          fmt::format("lockmark: no rate can meet this objective (run {})", found.search.run));
+    }
+    const std::vector<report::recorded_run> none;
+    note_runs(made ? made->made() : none, found);
+    studies_[index] = capacity::study_json(found, made ? made->made() : none);
+    save(true);
+  }
+
+  const context& context_;
+  const capacity_options& given_;
+  runner& runner_;
+  std::vector<capacity_row> rows_;
+  capacity::settings settings_;
+  std::vector<report::json> studies_;  // one for each row, as far as it has come
+};
 
 }  // namespace
 
 command_action capacity_command(CLI::App& app, const context& c) {
   const auto g = std::make_shared<capacity_options>();
-  app.add_option("job", g->job,
-                 "job file or built-in job, such as hot_lock or many_keys; optional with --trace")
-      ->type_name("JOB");
-  declare_each(app, "--slo", g->slos, "OBJECTIVE",
-               "latency objective that the lock must meet, such as 'p99<20ms' (repeatable)");
-  declare(app, "--budget", g->budget, "TIME",
-          "time to spend on the search; a longer search gives a narrower interval (default: 2m)");
-  declare(app, "--want", g->want, "RATE",
-          "rate to plan for, such as 2000/s (default: 80 % of the highest sustainable rate)");
-  declare(app, "--probe", g->probe, "TIME",
-          "length of each step near the limit; steps of the initial ramp take half as long");
-  declare(app, "--probe-at-most", g->probe_at_most, "TIME",
-          "maximum length of a step that is extended to collect enough samples");
-  declare_sweep(app, *g);
-  g->output.out = "runs/capacity";
-  declare_load_command(app, *g, how_many::one,
-                       "folder for capacity.html, capacity.md, capacity.json and the run folders");
+  declare_capacity_options(app, *g);
   app.footer(
       "Exit status:\n"
-      "  0  the search completed\n"
-      "  1  the lock had a safety violation or was STUCK\n"
-      "  2  usage error, or the server was unreachable\n"
+      "  0  the search completed, whatever the answer\n"
+      "  1  the lock had a safety violation or was STUCK, or --require failed\n"
+      "  2  usage error, unreachable server, or no rate meets the objective\n"
       "  3  the search was inconclusive, interrupted or lost part of its load\n\n"
       "Example:\n"
       "  lockmark capacity many_keys --on local:redis --slo 'p99<20ms' --want 5000/s");
   return checked_action(app, *g, [c, g] {
     apply_single_values(*g);
     runner runs(c, *g, "capacity", g->output.out);
-    return runs.conduct("capacity", "search", [&] { return find_capacity(c, *g, runs); });
+    return runs.conduct("capacity", "search",
+                        [&] { return capacity_command_run(c, *g, runs).conduct(); });
   });
 }
 

@@ -1,0 +1,286 @@
+#include "harness/capacity/answer.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "harness/capacity/deployment.hpp"
+#include "harness/capacity/words.hpp"
+#include "harness/run/client_demand.hpp"
+
+namespace lockmark::capacity {
+namespace {
+
+constexpr const char* quieter_host =
+    "Measure on a quieter machine, or generate the load from other machines with --agents.";
+
+std::string followed_by(const std::string& first, const std::string& second) {
+  return first.empty() || second.empty() ? first + second : first + " " + second;
+}
+
+std::string limit_text(const rate_interval& limit) {
+  return fmt::format("about {} (95 % interval: {} to {})", per_second_text(limit.estimate),
+                     per_second_text(limit.low), per_second_text(limit.high));
+}
+
+std::string budget_option(double seconds) {
+  return seconds < 120 ? fmt::format("--budget {:.0f}s", 10 * std::ceil(seconds / 10))
+                       : fmt::format("--budget {:.0f}m", std::ceil(seconds / 60));
+}
+
+std::uint64_t clients_for(const findings& f, double rate_per_s) {
+  return run::clients_with_headroom(rate_per_s / operating_share * cycle_s(f));
+}
+
+// Two digits, rounded down so that the value still fits.
+std::string fitting_hold_text(const findings& f, double wanted_per_s) {
+  const double hold_s = fitting_hold_s(f.demand, wanted_per_s) - overhead_of(f).per_grant_s;
+  if (!(hold_s >= 1e-6) || hold_s >= 0.95 * f.demand.groups.front().hold_s) return "";
+  const double unit = std::pow(10, std::floor(std::log10(hold_s)) - 1);
+  return fmt::format(", or cut the hold time to {} or less",
+                     seconds_text(unit * std::floor(hold_s / unit)));
+}
+
+std::string key_fix(const findings& f, const deployment& d) {
+  if (d.shards <= 1) return "";
+  return fmt::format("Split {} into {}{} keys{}.", keys_text(f.demand, d.split_keys),
+                     d.shards_are_measured ? "" : "about ", d.shards,
+                     fitting_hold_text(f, d.wanted_per_s));
+}
+
+// The step that would reveal the server's limit if something else hides it.
+std::string fix_for(const findings& f, limit_cause cause, double wanted_per_s) {
+  switch (cause) {
+    case limit_cause::clients:
+      return fmt::format("Use at least {} clients (--clients), each with access to a connection.",
+                         clients_for(f, wanted_per_s));
+    case limit_cause::external_client:
+      return "Check the CPU use of the client's processes and of the server. If the client is "
+             "busy, add processes with --set load.instances=N.";
+    case limit_cause::load_generator:
+      return f.what.in_memory ? "Measure a real server." : quieter_host;
+    case limit_cause::connections:
+      return fmt::format("Allow at least {} connections on the server.",
+                         clients_for(f, wanted_per_s));
+    case limit_cause::unknown:
+    case limit_cause::key:
+    case limit_cause::server: break;
+  }
+  return "";
+}
+
+std::string server_fix(const findings& f, const deployment& d) {
+  const std::string other = fix_for(f, d.server_cause, d.wanted_per_s);
+  if (d.servers == 1U) return d.shards > 1 ? "One server is then enough." : "";
+  if (d.servers) {
+    return followed_by(
+        fmt::format("Divide the keys among {} independent servers like this one.", *d.servers),
+        other.empty() ? "" : "Or measure again after this change: " + other);
+  }
+  if (!f.server_search) return other;
+  if (f.server_search->ended_as(search_ending::no_rate) && !f.server_search->blames_host()) {
+    return "Even then, this server met the objective at no rate.";
+  }
+  const std::string confirmed =
+      d.server_search == &f.search
+          ? "The number of servers is then unknown."
+          : fmt::format("One server then sustains at least {}.", per_second_text(d.server_per_s));
+  return followed_by(confirmed, other.empty() ? "" : "To measure further: " + other);
+}
+
+std::string fixes(const findings& f, const deployment& d) {
+  return followed_by(key_fix(f, d), server_fix(f, d));
+}
+
+std::string overload_reason(const findings& f, const key_overload& overload, double wanted_per_s) {
+  const key_group& hottest = f.demand.groups.front();
+  const std::string keys = keys_text(f.demand, static_cast<std::uint64_t>(hottest.keys));
+  if (overload.late_share) {
+    const objective& goal = f.objectives[overload.objective];
+    return fmt::format(
+        "No server can do this: at least {} of the requests would find their key held for another "
+        "{} or more, and only {} may be that slow.",
+        percent_text(*overload.late_share), seconds_text(static_cast<double>(goal.limit_ns) / 1e9),
+        percent_text(goal.allowed()));
+  }
+  return fmt::format(
+      "No server can do this: {} needs {}, but a key that is held for {} allows at "
+      "most {}.",
+      keys, per_second_text(wanted_per_s * hottest.share), seconds_text(hottest.hold_s),
+      per_second_text(f.demand.holders / hottest.hold_s));
+}
+
+std::optional<answer> answer_from_keys(const findings& f, const deployment& d) {
+  if (f.what.optimistic) return std::nullopt;  // its clients do not wait for keys
+  const std::optional<key_overload> overload = find_overload(f.demand, d.wanted_per_s);
+  if (!overload) return std::nullopt;
+  return answer{verdict::no, "key", overload_reason(f, *overload, d.wanted_per_s), fixes(f, d)};
+}
+
+answer answer_within_confirmed_rate(const findings& f, const deployment& d, double confirmed) {
+  if (d.shards > 1) {
+    return {verdict::unknown, "key",
+            fmt::format("The objective was met, but it does not show that the hottest key is held "
+                        "{} of the time.",
+                        percent_text(f.demand.utilization(d.wanted_per_s))),
+            key_fix(f, d)};
+  }
+  return {verdict::yes, "confirmed",
+          fmt::format("It met the objective at {}.", per_second_text(confirmed)), ""};
+}
+
+// The wanted rate is above the interval of the limit.
+answer answer_above_limit(const findings& f, const deployment& d, const rate_interval& limit) {
+  const limit_cause cause = cause_of(f, f.search);
+  const full_load& full = f.search.saturated;
+  const std::string at = limit_text(limit);
+  answer a{verdict::no, name_of(cause), "", fixes(f, d)};
+  const auto say = [&a](bool is_certain, std::string reason) {
+    a.is = is_certain ? verdict::no : verdict::unknown;
+    a.reason = std::move(reason);
+  };
+  const double least_clients = d.wanted_per_s * f.demand.mean_hold_s;
+  switch (cause) {
+    case limit_cause::key:
+      // The model does not depend on the host, so it can vouch for a disturbed search.
+      say(!f.search.blames_host() || d.wanted_per_s > 2 * key_limit_per_s(f.demand),
+          fmt::format("Waiting for busy keys limits it to {}.", at));
+      break;
+    case limit_cause::clients:
+      say(full.clients_are_fixed || full.bottleneck == "pool",
+          fmt::format("{} clients and their connections limit it to {}.", full.clients, at));
+      break;
+    case limit_cause::connections:
+      say(least_clients >= static_cast<double>(full.refused_clients),
+          fmt::format("{} clients limit it to {}, and {} were refused: {}.", full.clients, at,
+                      full.refused_clients, full.refusal));
+      break;
+    case limit_cause::external_client:
+      say(false, fmt::format("The limit is {}, but it may be that of the client's processes rather "
+                             "than the server.",
+                             at));
+      break;
+    case limit_cause::load_generator:
+      say(false, fmt::format("The load generator or its host limited the search to {}.", at));
+      break;
+    case limit_cause::unknown:
+    case limit_cause::server: say(true, fmt::format("The server's limit is {}.", at)); break;
+  }
+  if (a.is == verdict::unknown && cause == limit_cause::key) {
+    a.reason += " The load generator or its host disturbed the search, so the limit may be higher.";
+    a.fix = quieter_host;
+  }
+  return a;
+}
+
+// Noise on the host blurs the limit under an objective, but not a throughput that is far too low.
+std::optional<answer> answer_from_full_load(const findings& f, const deployment& d) {
+  constexpr double far_too_low = 2;
+  const full_load& full = f.search.saturated;
+  if (!full.server_was_saturated || full.bottleneck != "server" ||
+      d.wanted_per_s < far_too_low * full.per_s.value) {
+    return std::nullopt;
+  }
+  return answer{verdict::no, "server",
+                fmt::format("The server was saturated at {}, even without a latency objective.",
+                            per_second_text(full.per_s.value)),
+                d.servers ? fixes(f, d)
+                          : followed_by(key_fix(f, d),
+                                        "Divide the keys among several independent servers. To "
+                                        "find their number, measure on a quieter machine or with a "
+                                        "longer --budget.")};
+}
+
+answer answer_from_search(const findings& f, const deployment& d) {
+  const std::optional<double> confirmed = f.search.confirmed_per_s();
+  if (confirmed && d.wanted_per_s <= *confirmed) {
+    return answer_within_confirmed_rate(f, d, *confirmed);
+  }
+  const std::optional<answer> unconfirmed = why_unconfirmed(f);
+  if (unconfirmed && f.search.ended_as(search_ending::no_rate)) return *unconfirmed;
+  const std::optional<rate_interval> limit = f.search.limit();
+  if (limit && d.wanted_per_s > limit->high) {
+    answer a = answer_above_limit(f, d, *limit);
+    if (unconfirmed && !d.servers) {
+      a.fix = followed_by(a.fix, fmt::format("No rate was confirmed, so the plan is incomplete. {}",
+                                             a.fix == unconfirmed->fix ? "" : unconfirmed->fix));
+    }
+    return a;
+  }
+  if (unconfirmed) return *unconfirmed;
+  if (!confirmed) {
+    return {verdict::unknown, "incomplete",
+            f.ended_early ? fmt::format("The study ended early: {}.", f.ended_early->why)
+                          : "The search has not finished.",
+            ""};
+  }
+  if (!limit) {
+    return {verdict::unknown, "budget",
+            fmt::format("It met the objective at {}, which is the highest rate that was tried.",
+                        per_second_text(*confirmed)),
+            "Use a longer --budget."};
+  }
+  return {verdict::unknown, "margin",
+          fmt::format("The wanted rate is above the confirmed rate of {} and too close to the "
+                      "limit, which is {}.",
+                      per_second_text(*confirmed), limit_text(*limit)),
+          followed_by(fixes(f, d), d.wanted_per_s <= operating_share * limit->high
+                                       ? "A longer --budget may also confirm the wanted rate."
+                                       : "")};
+}
+
+}  // namespace
+
+std::string name_of(verdict v) {
+  return v == verdict::yes ? "YES" : v == verdict::no ? "NO" : "UNKNOWN";
+}
+
+std::optional<answer> why_unconfirmed(const findings& f) {
+  if (!f.search.conclusion || f.search.confirmed_per_s()) return std::nullopt;
+  const search_conclusion& c = *f.search.conclusion;
+  const objective& goal = f.objectives.at(c.floor_objective);
+  const std::string floor = fmt::format(
+      "at any rate, {} of the requests (95 % interval: {} to {}) take longer than {}, and {} may",
+      percent_text(c.floor.value), percent_text(c.floor.low), percent_text(c.floor.high),
+      seconds_text(static_cast<double>(goal.limit_ns) / 1e9), percent_text(goal.allowed()));
+  const std::string longer = fmt::format(
+      "Use {}.", c.needed_budget_s > 0 ? budget_option(c.needed_budget_s) : "a longer --budget");
+  if (c.ending == search_ending::too_few_attempts) {
+    return answer{
+        verdict::unknown, "budget",
+        fmt::format("The search was too short to confirm a rate, which takes {} attempts.",
+                    c.attempts_needed),
+        longer};
+  }
+  if (c.blames_host) {
+    return {{verdict::unknown, "load_generator",
+             "No rate was confirmed, because the load generator or its host stalled too often.",
+             quieter_host}};
+  }
+  if (c.ending == search_ending::no_rate) {
+    return answer{verdict::no, "floor", fmt::format("No rate meets the objective: {}.", floor),
+                  "More servers or keys would not help. Relax the objective, or remove the stalls "
+                  "or the latency of the server and the network."};
+  }
+  return answer{
+      verdict::unknown, "unsteady",
+      fmt::format("No rate was confirmed, because the latency varied too much: {}.", floor),
+      longer};
+}
+
+std::optional<answer> answer_to(const findings& f) {
+  if (!f.wanted_per_s) return std::nullopt;
+  if (f.ended_early && f.ended_early->exit_status == 1) {
+    return answer{verdict::no, "lock_failure",
+                  fmt::format("The lock failed: {}.", f.ended_early->why),
+                  "Repair the lock or choose another one."};
+  }
+  const deployment d = size_deployment(f, *f.wanted_per_s);
+  if (auto by_keys = answer_from_keys(f, d)) return by_keys;
+  answer searched = answer_from_search(f, d);
+  if (searched.is != verdict::unknown) return searched;
+  return answer_from_full_load(f, d).value_or(std::move(searched));
+}
+
+}  // namespace lockmark::capacity

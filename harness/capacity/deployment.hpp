@@ -1,0 +1,57 @@
+// Decides what limits a workload, and how many key shards and servers the wanted rate needs.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "harness/capacity/findings.hpp"
+#include "harness/capacity/key_limit.hpp"
+
+namespace lockmark::capacity {
+
+enum class limit_cause : std::uint8_t {
+  unknown,  // no limit was found
+  key,
+  server,
+  connections,      // the server refused more
+  clients,          // or the connection pool that they share
+  external_client,  // or the server, which cannot be told apart
+  load_generator,
+};
+
+std::string name_of(limit_cause cause);
+
+lock_overhead overhead_of(const findings& f);
+
+// Whether contention for keys could explain the result of the first search.
+bool keys_may_limit(const findings& f);
+// `search` is one of the two in `f`.
+limit_cause cause_of(const findings& f, const search_findings& search);
+
+// The time for which a request occupies a client if it does not wait for its key.
+double cycle_s(const findings& f);
+
+struct deployment {
+  double wanted_per_s = 0;
+  // Each of the `split_keys` busiest keys becomes this many keys.
+  std::uint64_t shards = 1;
+  std::uint64_t split_keys = 0;
+  bool shards_are_measured = false;  // otherwise they come from the queue model
+  // The rate that one server has confirmed, or 0, and the search that confirmed it.
+  double server_per_s = 0;
+  const search_findings* server_search = nullptr;
+  // Waiters that poll send more commands than the clients in a search without contention.
+  double polling_cost = 1;
+  // Nothing unless one server is enough, or the server is known to be the limit.
+  std::optional<std::uint64_t> servers;
+  limit_cause server_cause = limit_cause::unknown;
+};
+
+// The wanted rate, or else the highest rate that needs no change. Nothing if neither is known.
+std::optional<double> rate_to_plan(const findings& f);
+// The result refers to `f`.
+deployment size_deployment(const findings& f, double wanted_per_s);
+double polling_cost_of(const findings& f);
+
+}  // namespace lockmark::capacity
