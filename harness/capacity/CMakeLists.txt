@@ -9,7 +9,8 @@ lockmark_library(lm_capacity
     nlohmann_json::nlohmann_json)
 lockmark_test(capacity_test
   SOURCES edge_estimate_test.cpp evidence_test.cpp objective_test.cpp queue_model_test.cpp
-    floor_estimate_test.cpp rate_search_test.cpp step_meter_test.cpp study_test.cpp usl_test.cpp
+    answer_test.cpp floor_estimate_test.cpp key_demand_test.cpp plan_test.cpp rate_search_test.cpp
+    report_comparison_test.cpp step_meter_test.cpp study_test.cpp usl_test.cpp
   USES lm_capacity LABELS unit)
 lockmark_test(capacity_simulation_test
   SOURCES rate_search_simulation_test.cpp USES lm_capacity LABELS simulation LONG)
