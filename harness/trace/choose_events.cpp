@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <set>
 #include <tuple>
@@ -73,8 +74,10 @@ bool is_newest_first(const column_search& search) {
   return first && last && first->ns > last->ns;
 }
 
-void guess_event_column(column_search& search) {
+void guess_event_column(column_search& search, bool has_holds) {
   for (const std::size_t index : event_candidates(search)) {
+    if (has_holds && (search.rows[index].acquires == 0 || !alternating_values(search, index)))
+      continue;
     auto values = begin_and_end_values(search, index);
     if (!values) {
       values = alternating_values(search, index);
@@ -82,6 +85,8 @@ void guess_event_column(column_search& search) {
       if (is_newest_first(search)) std::swap(values->first, values->second);
     }
     search.assign(role::event, {.index = index, .match = {}});
+    search.plan.columns[role::hold].clear();
+    search.plan.columns[role::end].clear();
     search.plan.acquire = {values->first};
     search.plan.release = {values->second};
     search.doubts.push_back(
@@ -89,6 +94,34 @@ void guess_event_column(column_search& search) {
                     search.label(index)));
     return;
   }
+}
+
+// A log may report both the call ("acquire") and its result ("acquired").
+void check_repeated_steps(column_search& search, std::size_t index) {
+  constexpr std::array<std::string_view, 6> results{"*acquired*", "*granted*",  "*obtained*",
+                                                    "locked",     "*released*", "*unlocked*"};
+  constexpr std::size_t most_values = 4;
+  std::map<std::pair<event_kind, bool>, std::set<std::string>> values;  // true for results
+  for (const record* const r : search.rows.records()) {
+    const std::string_view value = (*r)[index];
+    const auto* const result = std::ranges::find_if(
+        results, [&](std::string_view part) { return is_listed(value, {std::string{part}}); });
+    const bool is_result = result != results.end();
+    auto& known = values[{event_kind_of(value), is_result}];
+    if (known.size() < most_values) known.insert(displayable(is_result ? *result : value));
+  }
+  const auto has_both = [&](event_kind kind) {
+    return values.contains({kind, true}) && values.contains({kind, false});
+  };
+  if (!has_both(event_kind::acquire) && !has_both(event_kind::release)) return;
+  const auto best = [&](event_kind kind, bool is_result) {
+    const auto& chosen = values[{kind, values.contains({kind, is_result}) == is_result}];
+    return value_list(chosen.begin(), chosen.end());
+  };
+  search.plan.acquire = best(event_kind::acquire, true);
+  search.plan.release = best(event_kind::release, false);
+  search.doubts.push_back(
+      fmt::format("{} has several rows for one acquire or release", search.label(index)));
 }
 
 void choose_event_column(column_search& search) {
@@ -107,9 +140,10 @@ void choose_event_column(column_search& search) {
     }
     search.plan.columns[role::hold].clear();
     search.plan.columns[role::end].clear();
-    return search.assign(role::event, {.index = index, .match = {}});
+    search.assign(role::event, {.index = index, .match = {}});
+    return check_repeated_steps(search, index);
   }
-  if (!has_holds && search.named(role::hold).empty()) guess_event_column(search);
+  guess_event_column(search, has_holds || !search.named(role::hold).empty());
 }
 
 // An owner is useful only if a release names the same one as its acquire.
@@ -202,6 +236,14 @@ void choose_events(column_search& search) {
   if (search.is_open(role::outcome)) choose_outcome(search);
   if (plan.has(role::event)) return;
   for (const std::size_t index : event_candidates(search)) check_single_step(search, index);
+  if (plan.has(role::where) || !search.is_open(role::where)) return;
+  for (const std::size_t index : search.unused()) {
+    const std::string& name = search.name(index);
+    if ((name != "name" && name != "operationName") || search.rows[index].distinct < 2) continue;
+    search.note(fmt::format(
+        "rows with different values in '{0}' are all replayed; to select some, map where={0}:VALUE",
+        name));
+  }
 }
 
 }  // namespace lockmark::trace

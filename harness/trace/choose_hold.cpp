@@ -35,11 +35,20 @@ std::optional<std::size_t> first_time_column(const column_plan& plan) {
 bool looks_like_end(const column_search& search, std::size_t index) {
   const column_profile& values = search.rows[index];
   const auto start = first_time_column(search.plan);
-  if (!start || !values.mostly(values.dated)) return false;
+  if (!start || !values.mostly(values.times)) return false;
+  duration longest = std::chrono::hours{1};
+  if (!values.mostly(values.dated)) {
+    // Any number could be an offset, so it must closely follow the time.
+    if (word_list(search.name(index)).ends_with(" id seq index n no number row line "))
+      return false;
+    const long double span_s =
+        search.rows[*start].largest - parse_plain_number(search.rows[*start].first).value_or(0);
+    longest = duration{static_cast<std::int64_t>(std::clamp(span_s / 10, 0.0L, 3600.0L) * 1e9L)};
+  }
   const auto later = std::ranges::count_if(search.rows.records(), [&](const record* r) {
     const auto from = parse_time((*r)[*start], {});
     const auto to = parse_time((*r)[index], {});
-    return from && to && to->ns > from->ns && duration{to->ns - from->ns} < std::chrono::hours{1};
+    return from && to && to->ns > from->ns && duration{to->ns - from->ns} < longest;
   });
   return values.mostly(static_cast<std::size_t>(later));
 }
@@ -115,6 +124,7 @@ void check_hold_unit(column_search& search) {
   if (search.plan.has(role::where) && values.largest < 1e6L && search.plan.wanted.size() == 1 &&
       word_list(search.name(hold.index)).ends_with(" value "))
     hold.unit = std::chrono::milliseconds{1};  // as in k6
+  if (word_list(search.name(hold.index)).ends_with(" min ")) hold.unit = std::chrono::minutes{1};
   search.doubts.push_back(fmt::format("{} has no unit (ns, us, ms or s), so {} is only a guess",
                                       search.label(hold.index), unit_name(*hold.unit)));
 }
@@ -128,6 +138,15 @@ void note_unused_columns(column_search& search) {
   if (!labels.empty())
     search.note(fmt::format("durations that are not used: {}", fmt::join(labels, ", ")));
   const column_plan& plan = search.plan;
+  if (labels.empty() && !plan.has(role::hold) && !plan.has(role::end) && !plan.has(role::event)) {
+    for (const std::size_t index : search.unused()) {
+      const column_profile& values = search.rows[index];
+      if (values.mostly(values.numbers) && labels.size() < most_listed)
+        labels.push_back(search.label(index));
+    }
+    if (!labels.empty())
+      search.note(fmt::format("numbers that are not used: {}", fmt::join(labels, ", ")));
+  }
   const auto has_releases = [&](std::size_t i) { return search.rows[i].releases > 0; };
   if (!plan.has(role::hold) || !plan.has(role::time) || !search.is_open(role::time) ||
       std::ranges::none_of(plan.one_sided, has_releases))

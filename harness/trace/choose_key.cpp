@@ -47,7 +47,7 @@ key_fit fit_as_key(const column_search& search, std::size_t index) {
   if (names_a_lock(search, index)) return key_fit::lock_key;
   if (match && match->rank_of_last_part() < generic_key_rank)
     return values.distinct > 1 ? key_fit::usual_key : key_fit::constant_key;
-  if (words.ends_with(" key "))
+  if (words.ends_with(" key ") || (words.has(" resource ") && words.ends_with(" name ")))
     return values.distinct > 1 ? key_fit::other_key : key_fit::constant_key;
   // A bare "id" or "_id" numbers the rows.
   const bool is_id = words.ends_with(" id uuid sku ") && !identifies_something_else(words);
@@ -60,8 +60,8 @@ key_fit fit_as_key(const column_search& search, std::size_t index) {
     return key_fit::impossible;
   if (values.mostly(values.sentences) && !match && !words.ends_with(" label "))
     return key_fit::impossible;
-  if (values.distinct == 1 || identifies_something_else(words))
-    return match ? key_fit::number : key_fit::unlikely;
+  if (values.distinct == 1) return match ? key_fit::unlikely : key_fit::impossible;
+  if (identifies_something_else(words)) return key_fit::unlikely;
   if (match || words.ends_with(" label ")) return key_fit::name;
   return values.mostly(values.numbers) ? key_fit::number : key_fit::varying_text;
 }
@@ -82,51 +82,93 @@ bool have_same_values(const column_search& search, std::size_t a, std::size_t b)
   });
 }
 
+bool has_digit(std::string_view text) {
+  return text.find_first_of("0123456789") != std::string_view::npos;
+}
+
+// A column named "lock" may only say whether there is one, or of which kind.
+bool has_too_few_keys(const column_profile& values) {
+  return values.distinct <= 1 ||
+         (values.distinct == 2 &&
+          is_listed(values.first, {"true", "false", "t", "f", "yes", "no"}));
+}
+
 // Whether `other` has a claim to be the key although `chosen` has a usual name.
 bool rivals_key(const column_search& search, std::size_t chosen, std::size_t other) {
-  if (have_same_values(search, chosen, other)) return false;
-  const key_fit likelihood = fit_as_key(search, other);
+  const key_fit fit = fit_as_key(search, other);
+  if (fit < key_fit::entity_id || have_same_values(search, chosen, other)) return false;
+  const column_profile& values = search.rows[chosen];
   const bool varies = search.rows[other].distinct > 1;
-  const bool is_lock = names_a_lock(search, chosen);
-  const bool is_resource = !is_lock && word_list(search.name(chosen)).has(" resource ");
-  if (search.rows[chosen].distinct <= 1 && varies &&
-      likelihood >= (is_resource ? key_fit::entity_id : key_fit::other_key))
+  // A single lock such as "order:17" is likelier than a single lock such as "order".
+  if (has_too_few_keys(values) && varies && (fit >= key_fit::other_key || !has_digit(values.first)))
     return true;
-  if (is_resource) return likelihood >= key_fit::other_key;
+  const word_list words(search.name(chosen));
+  const bool is_lock = names_a_lock(search, chosen);
+  const bool numbers_grants = words.ends_with(" id ") && values.distinct == values.filled &&
+                              search.rows[other].distinct < values.distinct && varies;
+  if (numbers_grants || (!is_lock && words.has(" resource "))) return fit >= key_fit::other_key;
   const auto match = match_name(search.name(chosen), role::key);
-  if (!match || match->is_nested()) return varies && likelihood >= fit_as_key(search, chosen);
-  return !is_lock && varies && likelihood == key_fit::lock_key;
+  if (!match || match->is_nested()) return varies && fit >= fit_as_key(search, chosen);
+  return !is_lock && varies && fit == key_fit::lock_key;
 }
 
 void choose_specific_key(column_search& search, const std::vector<named_column>& candidates) {
   search.assign_best(role::key, candidates);
   const std::size_t chosen = candidates.front().index;
-  for (const std::size_t other : search.unused()) {
-    if (fit_as_key(search, other) < key_fit::entity_id || !rivals_key(search, chosen, other))
-      continue;
-    const bool is_constant = search.rows[chosen].distinct <= 1;
+  std::vector<std::size_t> others = search.unused();
+  std::ranges::stable_sort(others, std::greater{},
+                           [&](std::size_t i) { return fit_as_key(search, i); });
+  for (const std::size_t other : others) {
+    if (!rivals_key(search, chosen, other)) continue;
     std::string doubt = fmt::format("both {} and {} could be the key column", search.label(chosen),
                                     search.label(other));
     if (std::ranges::count(search.doubts, doubt) == 0) search.doubts.push_back(std::move(doubt));
-    if (is_constant || fit_as_key(search, other) > fit_as_key(search, chosen))
+    if (has_too_few_keys(search.rows[chosen]) || word_list(search.name(chosen)).ends_with(" id ") ||
+        fit_as_key(search, other) > fit_as_key(search, chosen))
       search.assign(role::key, {.index = other, .match = {}});
     return;
   }
+  if (others.empty() || fit_as_key(search, others.front()) < key_fit::other_key) return;
+  search.note(fmt::format("{} is not part of the key", search.label(others.front())));
+}
+
+// Such as "GET /orders", "db.query" or a single "checkout".
+bool names_operations(const column_search& search, std::size_t index) {
+  constexpr std::size_t most_operations = 8;
+  const column_profile& values = search.rows[index];
+  if (values.distinct == 1 && values.filled > 1) return !has_digit(values.first);
+  return values.distinct <= most_operations &&
+         std::ranges::any_of(search.rows.records(), [&](const record* r) {
+           const std::string_view value = (*r)[index];
+           return !has_digit(value) && (value.find_first_of(" ./") != std::string_view::npos ||
+                                        word_list(value).has(" acquire release unlock "));
+         });
 }
 
 // A span, a logger or a request also has a name, so it is the key only if nothing else can be.
-bool is_name_the_key(const column_search& search, const named_column& name) {
-  const column_profile& values = search.rows[name.index];
-  if (name.match.is_nested() ||
-      values.mostly(values.acquires + values.releases + values.other_steps + values.sentences))
-    return values.distinct > 5 && !name.match.is_nested() && likeliest_key(search) == name.index;
-  return std::ranges::none_of(search.unused(), [&](std::size_t other) {
-    const key_fit likelihood = fit_as_key(search, other);
-    return other != name.index &&
-           (likelihood >= key_fit::entity_id ||
-            (likelihood > key_fit::impossible && search.rows[other].distinct > values.distinct &&
-             !search.rows[other].mostly(search.rows[other].numbers)));
-  });
+bool is_name_the_key(const column_search& search, std::size_t name) {
+  const std::size_t distinct = search.rows[name].distinct;
+  return !names_operations(search, name) &&
+         std::ranges::none_of(search.unused(), [&](std::size_t other) {
+           const key_fit fit = fit_as_key(search, other);
+           const column_profile& values = search.rows[other];
+           const bool can_rival = distinct == 1 || !values.mostly(values.numbers);
+           return other != name &&
+                  (fit >= key_fit::entity_id ||
+                   (fit > key_fit::impossible && values.distinct > distinct && can_rival));
+         });
+}
+
+// "fields.key" is a key of the record itself, but "cache.key" is that of something else.
+bool is_nested_key_plausible(const column_search& search, std::size_t index) {
+  const key_fit fit = fit_as_key(search, index);
+  const std::string& name = search.name(index);
+  return fit == key_fit::lock_key ||
+         (fit == key_fit::usual_key &&
+          word_list(name.substr(0, name.rfind('.')))
+              .ends_with(
+                  " attributes attrs fields tags labels meta result source data extra context "
+                  "ctx mdc properties payload json "));
 }
 
 }  // namespace
@@ -137,7 +179,7 @@ void choose_key(column_search& search) {
   std::erase_if(specific, [&](const named_column& c) {
     const column_profile& values = search.rows[c.index];
     return c.match.rank_of_last_part() == generic_key_rank ||
-           (c.match.is_nested() && fit_as_key(search, c.index) < key_fit::usual_key) ||
+           (c.match.is_nested() && !is_nested_key_plausible(search, c.index)) ||
            (values.has_both_events() && values.distinct <= 3 && !search.file.shape.has_header);
   });
   std::ranges::stable_partition(specific, [&](const named_column& c) {
@@ -145,7 +187,7 @@ void choose_key(column_search& search) {
   });
   if (!specific.empty()) return choose_specific_key(search, specific);
   if (!all.empty() && all.front().match.rank == generic_key_rank &&
-      is_name_the_key(search, all.front())) {
+      is_name_the_key(search, all.front().index)) {
     search.assign_best(role::key, all);
     search.note(fmt::format("{} is used as the key, because no other column can be",
                             search.label(all.front().index)));

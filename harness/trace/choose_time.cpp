@@ -35,7 +35,13 @@ void guess_time_column(column_search& search) {
   });
   if (unused.empty()) search.fail_without(role::time);
   std::ranges::stable_partition(unused, [&](std::size_t i) { return has_dates(search, i); });
-  search.plan.columns[role::time] = {{unused.front(), unit_in_name(search.name(unused.front()))}};
+  const std::size_t best = unused.front();
+  const auto holds = search.named(role::hold);
+  const bool is_end = match_name(search.name(best), role::end) && !holds.empty() &&
+                      search.is_open(role::hold) && search.is_open(role::end) &&
+                      !search.plan.has(role::event);
+  search.plan.columns[is_end ? role::end : role::time] = {{best, unit_in_name(search.name(best))}};
+  if (is_end) search.assign(role::hold, holds.front());
   search.doubts.emplace_back("no column is named as the time");
 }
 
@@ -104,8 +110,20 @@ void choose_date(column_search& search) {
   }
 }
 
+void warn_of_sparse_offsets(column_search& search, role r) {
+  constexpr long double usual_gap_s = 10;
+  const std::size_t index = search.plan.index(r);
+  const column_profile& values = search.rows[index];
+  const long double span_s = values.largest - parse_plain_number(values.first).value_or(0);
+  if (values.filled < 10 || span_s < usual_gap_s * static_cast<long double>(values.filled)) return;
+  search.file.read_as.warnings.push_back(fmt::format(
+      "{} has no unit and is read in seconds; if that is wrong, map it with a unit, as in {}={}:ms",
+      search.label(index), role_name(r), search.file.shape.columns[index].spelled));
+}
+
 // A number without a unit is either a Unix time or a small offset in seconds.
-void check_time_unit(column_search& search, column& time) {
+void check_time_unit(column_search& search, role r) {
+  column& time = search.plan.columns[r].front();
   const column_profile& values = search.rows[time.index];
   if (!values.mostly(values.numbers)) return;
   const duration by_size = unit_by_size(values.largest);
@@ -113,10 +131,13 @@ void check_time_unit(column_search& search, column& time) {
   const bool is_unix_time = seconds > 9.4e8L && seconds < 4e9L;
   if (time.unit) {
     if (!is_unix_time || *time.unit == by_size) return;
-    search.file.read_as.warnings.push_back(
-        fmt::format("{} is read in {}, although its values look like Unix times in {}",
-                    search.label(time.index), unit_name(*time.unit), unit_name(by_size)));
-    return;
+    std::string text =
+        fmt::format("{} has the unit {}, but its values look like Unix times in {}",
+                    search.label(time.index), unit_name(*time.unit), unit_name(by_size));
+    const auto& given = search.file.given.columns[r];
+    if (given && given->unit) return search.file.read_as.warnings.push_back(std::move(text));
+    time.unit = by_size;
+    return search.doubts.push_back(std::move(text));
   }
   if (is_unix_time) {
     if (!search.doubts.empty()) time.unit = by_size;
@@ -126,7 +147,7 @@ void check_time_unit(column_search& search, column& time) {
   const bool counts_days = first > 40'000 && values.largest < 60'000 &&
                            values.largest - first < 1 && values.largest > first &&
                            values.first.size() > 10;
-  if (values.largest < 1e7L && !counts_days) return;
+  if (values.largest < 1e7L && !counts_days) return warn_of_sparse_offsets(search, r);
   time.unit = values.largest >= 1e12L ? std::chrono::nanoseconds{1} : std::chrono::milliseconds{1};
   if (counts_days) {
     search.file.lines.fail(
@@ -154,7 +175,7 @@ void choose_time(column_search& search) {
     if (!plan.has(r)) continue;
     column& c = plan.columns[r].front();
     if (!c.unit && search.rows[c.index].dated == 0) c.unit = unit;
-    check_time_unit(search, c);
+    check_time_unit(search, r);
     if (search.rows[c.index].dated == 0) unit = c.unit;
   }
 }

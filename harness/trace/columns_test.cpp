@@ -47,10 +47,25 @@ TEST(trace_columns, a_doubt_is_an_error_with_a_mapping_that_works) {
            "1772357400000,web,a,30\n1772357400050,web,b,20\n",
            "time,key,msg,hold_ms\n0,a,lock released,30\n0,x,cache miss,\n0.05,b,lock released,20\n",
            "time,key,op\n0,a,加锁\n0.03,a,解锁\n0.05,b,加锁\n0.07,b,解锁\n",
+           "time,key,EXECTIME\n0,a,30\n0.05,b,20\n",
+           "time,key,order_id,hold_ms\n0,order,a,30\n0.05,order,b,20\n",
+           "time,lock,order_id,hold_ms\n0,true,a,30\n0.05,false,b,20\n",
+           "time,cache.key,hold_ms\n0,a,30\n0.05,b,20\n",
+           "msec,uri,request_time\n1772357400.000,a,0.030\n1772357400.050,b,0.020\n",
+           "released_at,key,hold_ms\n0.03,a,30\n0.07,b,20\n",
+           "time,key,e\n0,a,acquire\n0,a,acquired\n0.03,a,release\n0.05,b,acquired\n0.07,b,"
+           "release\n",
+           "time,key,op,hold_ms\n0,a,lock,1\n0.03,a,free,1\n0.05,b,lock,1\n0.07,b,free,1\n",
            "time,key,phase\n0,a,begin\n0.03,a,end\n0.05,b,begin\n0.07,b,end\n",
        }) {
     EXPECT_EQ(rows_as_suggested(text), two_requests) << text << description_of(text);
   }
+}
+
+TEST(trace_columns, the_name_of_an_operation_is_a_doubtful_key) {
+  EXPECT_THAT(rows_in("time,name\n0,checkout\n1,checkout\n"), HasSubstr("may not be the key"));
+  EXPECT_THAT(rows_in("time,name\n0,GET /a\n1,db.query\n"), HasSubstr("may not be the key"));
+  EXPECT_EQ(suggestion_for("time,key,done\n0,a,0.03\n1,b,1.02\n"), "time=time,end=done,key=key");
 }
 
 TEST(trace_columns, a_column_can_be_ignored) {

@@ -1,6 +1,7 @@
 #include "harness/trace/csv_splitter.hpp"
 
 #include <string>
+#include <utility>
 
 #include "harness/base/strings.hpp"
 
@@ -37,7 +38,8 @@ csv_splitter::state csv_splitter::split_line(std::string_view line) {
       line.remove_prefix(end + 1);
     }
   }
-  if (start(line, true) == state::complete) return state::complete;
+  is_reusable_ = start(line, true) == state::complete;
+  if (is_reusable_) return state::complete;
   const auto fits = [this](state s) {
     return s == state::complete && (expected_ == 0 || record_.fields().size() == expected_);
   };
@@ -48,6 +50,7 @@ csv_splitter::state csv_splitter::split_line(std::string_view line) {
 
 csv_splitter::state csv_splitter::start(std::string_view line, bool is_strict) {
   record_.clear();
+  if (std::exchange(is_reusable_, false) && is_strict) return feed(line);
   csv_free(&parser_);
   csv_init(&parser_, is_strict ? CSV_REPALL_NL | CSV_STRICT : CSV_REPALL_NL);
   csv_set_delim(&parser_, static_cast<unsigned char>(separator_));

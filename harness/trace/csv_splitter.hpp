@@ -39,6 +39,7 @@ class csv_splitter {
   char separator_;
   std::size_t expected_;
   csv_parser parser_{};
+  bool is_reusable_ = false;  // the parser is strict and between records
   record record_;
   state state_ = state::complete;
 };

@@ -154,10 +154,19 @@ std::optional<duration> unit_in_name(std::string_view name) {
 
 bool names_a_duration(std::string_view name) {
   const word_list words(name);
-  return unit_in_name(name) || match_name(name, role::hold) ||
-         words.has(
-             " duration dur elapsed latency took taken spent hold held holding runtime rt ") ||
-         words.ends_with(" time dauer ");
+  // Some names have no word boundaries, such as "EXECTIME".
+  const std::string lower = lower_case(name);
+  for (const std::string_view part :
+       {"duration", "elapsed", "latency", "millis", "timems", "耗时", "时长", "毫秒"}) {
+    if (lower.find(part) != std::string::npos) return true;
+  }
+  // Unlike "items" and "params".
+  const bool ends_with_ms =
+      lower.size() > 3 && lower.ends_with("ms") &&
+      std::string_view{"aeiours"}.find(lower[lower.size() - 3]) == std::string_view::npos;
+  return ends_with_ms || lower.ends_with("time") || unit_in_name(name) ||
+         match_name(name, role::hold) || words.has(" dur took taken spent hold held holding rt ") ||
+         words.has(" dauer ");
 }
 
 bool names_a_wait_or_lease(std::string_view name) {
