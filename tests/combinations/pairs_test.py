@@ -81,7 +81,7 @@ def arguments_of(command, pair, port, gateway):
     login = f"app:{PASSWORD}@" if "--prefix" in pair else ""
     values = {
         "--client": ["--client", "my_lock.py"],
-        "--trace": ["--trace", "trace.csv"],
+        "--trace": ["--trace", "trace.csv", "--columns", 'time=1:s,key="key"'],
         "--stage": ["--stage", "0s:80/s", "--stage", f"{6 if command == 'faults' else 1}s:120/s"],
         "--connections": ["--connections", "pool(2)"],
         "--prefix": ["--prefix", "app:"],

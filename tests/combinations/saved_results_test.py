@@ -142,6 +142,16 @@ class SavedResults(unittest.TestCase):
         for run in self.space.runs("out"):
             self.assertIn("hold: 7ms", run["provenance"]["job"])
 
+    def test_resume_keeps_the_column_mapping(self):
+        (self.space.path / "odd.csv").write_text("@at,@order\n0,a\n200,b\n")
+        mapping = "time=@at:ms,key=@order"
+        for out, option in (("a", ["--columns", mapping]),
+                            ("b", ["--set", f"trace.columns={mapping}"])):
+            self.space.output(*TABLE, "--trace", "odd.csv", *option, "--repeats", "1", "--out", out)
+            self.space.output("table", "--resume", out, "--repeats", "2")
+            self.assertEqual([run["trace"]["read_as"]["key"] for run in self.space.runs(out)],
+                             ["@order", "@order"])
+
     def test_resume_refuses_a_changed_job_option_or_file(self):
         self.space.output(*TABLE, "--trace", "trace.csv", "--repeats", "1", "--out", "out")
         before = self.contents("out")
