@@ -241,7 +241,8 @@ std::optional<answer> why_unconfirmed(const findings& f) {
   const search_conclusion& c = *f.search.conclusion;
   const objective& goal = f.objectives.at(c.floor_objective);
   const std::string floor = fmt::format(
-      "at any rate, {} of the requests (95 % interval: {} to {}) take longer than {}, and {} may",
+      "at any rate, {} of the requests (95 % interval: {} to {}) take longer than {}, and {} are "
+      "allowed to",
       percent_text(c.floor.value), percent_text(c.floor.low), percent_text(c.floor.high),
       seconds_text(static_cast<double>(goal.limit_ns) / 1e9), percent_text(goal.allowed()));
   const std::string longer = fmt::format(
@@ -263,10 +264,10 @@ std::optional<answer> why_unconfirmed(const findings& f) {
                   "More servers or keys would not help. Relax the objective, or remove the stalls "
                   "or the latency of the server and the network."};
   }
-  return answer{
-      verdict::unknown, "unsteady",
-      fmt::format("No rate was confirmed, because the latency varied too much: {}.", floor),
-      longer};
+  return answer{verdict::unknown, "unsteady",
+                fmt::format("No rate was confirmed, because the latency varied too much{}.",
+                            c.floor.value > 0 && c.floor.high > goal.allowed() ? ": " + floor : ""),
+                longer};
 }
 
 std::optional<answer> answer_to(const findings& f) {

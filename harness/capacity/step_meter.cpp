@@ -96,6 +96,8 @@ void step_meter::see(const run::interval& measured, std::int64_t at_ns) {
   if (middle_ns < from_ns_ || middle_ns >= stop_ns_) return;
   // The pause after a step drops the backlog, which says nothing about the step.
   if (end_ns < stop_ns_) seen_.dropped += measured.counts[run::counter::dropped];
+  tries_ += measured.counts[run::counter::tries];
+  answers_ += measured.counts.answered();
   seen_.hold.merge(measured[run::series::hold]);
   seen_.release.merge(measured[run::series::release]);
   seen_.loop_lag.merge(measured[run::series::loop_lag]);
@@ -171,6 +173,8 @@ observation step_meter::observed() const {
                     static_cast<double>(std::max<std::int64_t>(1, stop_ns_ - from_ns_));
   if (all.count() > 0)
     o.granted_share = static_cast<double>(responses_.count()) / static_cast<double>(all.count());
+  if (answers_ > 0)
+    o.tries_per_grant = std::max(1.0, static_cast<double>(tries_) / static_cast<double>(answers_));
   o.valid = std::ranges::none_of(objectives_, [this](const objective& goal) {
     return timer_lag_.value_at_quantile(goal.quantile) > goal.limit_ns / 2;
   });

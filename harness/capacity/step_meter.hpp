@@ -58,6 +58,8 @@ class step_meter {
   stats::histogram timer_lag_;
   stats::histogram loop_lag_;
   std::int64_t failed_ = 0;
+  std::uint64_t tries_ = 0;
+  std::uint64_t answers_ = 0;                  // in the same intervals as the tries
   std::vector<std::vector<double>> stalls_s_;  // per objective
   std::int64_t last_grant_ns_;
   std::optional<std::int64_t> intervals_until_ns_;

@@ -9,7 +9,6 @@
 #include "harness/capacity/deployment.hpp"
 #include "harness/capacity/observed.hpp"
 #include "harness/capacity/plan.hpp"
-#include "harness/capacity/stepper.hpp"
 #include "harness/capacity/words.hpp"
 #include "harness/config/redaction.hpp"
 #include "harness/run/client_demand.hpp"
@@ -175,6 +174,7 @@ void study::find_rate() {
   config::job job = searched_;
   job.clients = job_.clients;
   search(job, guess_per_s, {.budget_s = budget_s()}, found_.search);
+  check_whole_trace(job);
   const auto& bound = found_.base->bound_per_s;
   if (bound && found_.search.confirmed_per_s() > bound->high) {
     found_.notes.push_back(
@@ -213,22 +213,29 @@ void study::find_server_rate() {
   grown_(nullptr);
 }
 
+config::job study::search_job(const config::job& like, double rate_per_s, double length_s,
+                              const search_findings& of) const {
+  config::job job = open_job(like, rate_per_s, duration{std::llround(length_s * 1e9)});
+  job.floor = 0s;
+  // A full backlog would hide how long attempts wait.
+  const auto waiting = static_cast<std::uint64_t>(of.saturated.per_s.value * seconds_in(job.wait));
+  job.backlog = std::max(job.backlog, std::min(largest_backlog, waiting));
+  return job;
+}
+
 void study::search(const config::job& like, double guess_per_s, search_limits limits,
                    search_findings& to) {
   limits.step_s = seconds_in(settings_.probe);
   limits.longest_step_s = seconds_in(settings_.probe_at_most);
   rate_search search(settings_.objectives, guess_per_s, limits);
-  config::job job = open_job(like, guess_per_s, duration{std::llround(limits.budget_s * 1e9)});
-  job.floor = 0s;
-  // A full backlog would hide how long attempts wait.
-  const auto waiting = static_cast<std::uint64_t>(to.saturated.per_s.value * seconds_in(job.wait));
-  job.backlog = std::max(job.backlog, std::min(largest_backlog, waiting));
+  const config::job job = search_job(like, guess_per_s, limits.budget_s, to);
   std::vector<observation> seen;
-  stepper steps(search, settings_.objectives, job.wait.count(), [&](probed step, observation o) {
+  const auto on_step = [&](probed step, observation o) {
     seen.push_back(std::move(o));
     to.probes.push_back(std::move(step));
     grown_(&to.probes.back());
-  });
+  };
+  stepper steps(search, settings_.objectives, job.wait.count(), on_step, settings_.sample_host);
   const observation whole = run(job, &to == &found_.search ? "search" : "server search", &steps);
   to.run = whole.run;
   for (probed& step : to.probes) {

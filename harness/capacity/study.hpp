@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "harness/capacity/findings.hpp"
+#include "harness/capacity/stepper.hpp"
 #include "harness/config/job.hpp"
 #include "harness/measure/pacer.hpp"
 
@@ -32,6 +33,7 @@ struct settings {
   std::vector<config::key_choice> keys;  // none: the job's
   std::vector<config::distribution> holds;
   std::uint64_t repeats = 1;
+  stepper::host_sampler sample_host;  // may be empty
 };
 
 // Throws usage_error for what cannot be studied this way: faults, an objective
@@ -74,6 +76,10 @@ class study {
   double budget_s() const;
   void search(const config::job& like, double guess_per_s, search_limits limits,
               search_findings& to);
+  config::job search_job(const config::job& like, double rate_per_s, double length_s,
+                         const search_findings& of) const;
+  void check_whole_trace(const config::job& like);
+  observation replay_period(const config::job& like, double rate_per_s, double period_s);
   void compare_with_model();
   std::optional<comparison> compare(const probed& p, double keys) const;
   void sweep_cell(std::uint64_t clients, const config::key_choice& keys,

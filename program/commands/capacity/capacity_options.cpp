@@ -140,6 +140,7 @@ capacity::settings capacity_settings(const capacity_options& g, std::size_t rows
     s.holds.push_back(value_of("--holds", config::parse_distribution(h)));
   }
   s.repeats = g.repeats;
+  s.sample_host = run::sample_host;
   return s;
 }
 
