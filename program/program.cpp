@@ -66,7 +66,7 @@ constexpr row commands[] = {
     {heading::performance, "table", "benchmark several locks and print a comparison table",
      table_command},
     {heading::performance, "capacity",
-     "find the highest rate at which a lock meets a latency objective", capacity_command},
+     "check whether a lock sustains a rate, and plan keys, servers and leases", capacity_command},
     {heading::performance, "gate", "detect regressions between two client builds, locks or servers",
      gate_command},
     {heading::performance, "report", "print a saved result again, or compare two tables",

@@ -1,9 +1,12 @@
 #!/bin/bash
 # Usage: results/compare/capacity.sh OUT
 #
-# Runs `lockmark capacity hot_lock` on local servers, and then validates each confirmed rate with
-# additional runs. Takes about 4 minutes per lock and prints a Markdown report. See
-# results/capacity/README.md for the method and published results.
+# Runs `lockmark capacity hot_lock` on local servers, and then follows each plan in additional runs.
+# Takes about 4 minutes per lock and prints a Markdown report. See results/capacity/README.md for
+# the method and published results.
+#
+# For the lock redis/sharded, it starts two Redis servers that each get a share of a core, which
+# needs permission to create cgroups. It searches on one server and validates on both.
 #
 # Environment variables:
 #   LOCKS         space-separated locks (default: redis/lua redis/redisson zookeeper/sequential)
@@ -14,7 +17,9 @@
 #   REPEAT        runs for each point of a contention sweep (default: no sweep)
 #   LATER         number of validation runs (default: 1)
 #   LATER_FOR     length of each validation run (default: 60s)
-#   LATER_AT      rate of the validation runs, as a share of the confirmed rate (default: 0.9)
+#   LATER_AT      rate of the validation runs, as a share of the planned rate (default: 1)
+#   CORE_PERCENT  CPU quota of each server for redis/sharded (default: 10)
+#   PORT          the first of their two ports (default: 16380)
 #
 # Reports and run folders are written to OUT, in one subfolder per lock. If OUT already contains a
 # completed search, only the validation is repeated.
@@ -24,6 +29,8 @@ out=$1
 probe=${PROBE:-4s} slo=${SLO:-p99<20ms} want=${WANT:-1000/s} later=${LATER:-1}
 later_for=${LATER_FOR:-60s} keys=${KEYS:-one}
 need /usr/bin/time time
+servers=() groups=()
+trap 'stop_limited_servers; clean_up' EXIT
 limit_ms=${slo#*<}
 limit_ms=${limit_ms%ms}
 q=0.${slo%%<*}
@@ -38,6 +45,43 @@ study() { # NAME TOPOLOGY LOCK
   "$bin/lockmark" down >/dev/null
 }
 
+# limited_redis PORT: starts a server in a cgroup of its own, with a quota for every 10 ms.
+limited_redis() {
+  local quota_us=$((${CORE_PERCENT:-10} * 100)) group=/sys/fs/cgroup/cpu/lockmark-$$-$1
+  [ -d /sys/fs/cgroup/cpu ] || group=/sys/fs/cgroup/lockmark-$$-$1
+  mkdir "$group" || die "cannot create the cgroup $group"
+  groups+=("$group")
+  if [ -e "$group/cpu.max" ]; then
+    echo "$quota_us 10000" >"$group/cpu.max"
+  else
+    echo 10000 >"$group/cpu.cfs_period_us"
+    echo "$quota_us" >"$group/cpu.cfs_quota_us"
+  fi
+  redis-server --bind 127.0.0.1 --port "$1" --save '' --dir "$work" >"$work/redis-$1.log" &
+  servers+=("$!")
+  echo "$!" >"$group/cgroup.procs"
+  until grep -q 'Ready to accept' "$work/redis-$1.log"; do
+    kill -0 "$!" || die "Redis did not start on port $1"
+    sleep 0.1
+  done
+}
+
+stop_limited_servers() {
+  [ "${#servers[@]}" = 0 ] || { kill "${servers[@]}" || true; wait "${servers[@]}" || true; }
+  [ "${#groups[@]}" = 0 ] || rmdir "${groups[@]}"
+  servers=() groups=()
+}
+
+study_sharded() {
+  local first=${PORT:-16380} second=$((${PORT:-16380} + 1))
+  need redis-server redis-server
+  limited_redis "$first"
+  limited_redis "$second"
+  [ -e "$out/sharded/whole" ] || measure sharded "redis://127.0.0.1:$first" redis/set_nx_px
+  check sharded "redis+independent://127.0.0.1:$first,127.0.0.1:$second" redis/sharded 2
+  stop_limited_servers
+}
+
 measure() { # NAME TARGET LOCK
   local status=0 sweep=()
   [ -z "${REPEAT:-}" ] || sweep=(--clients '1,2,4,8,16,32,48,64' --keys one --keys own --repeat "$REPEAT")
@@ -49,16 +93,20 @@ measure() { # NAME TARGET LOCK
   touch "$out/$1/whole"
 }
 
-# Runs at a share of the confirmed rate, with the clients that the search used.
-check() { # NAME TARGET LOCK
-  local rate limit high clients seconds kilobytes held=0 i value
+# Runs at the confirmed rate for each server, with the clients that the search used.
+check() { # NAME TARGET LOCK [SERVERS]
+  local rate limit high clients seconds kilobytes held=0 i value copies=${4:-1}
   run_json=$out/$1/capacity.json
+  if grep -q '^  "highest_rate_per_s": null' "$run_json"; then
+    printf '| `%s` | `%s` | none | | | | | | see %s |\n' "$3" "$keys" "$out/$1/capacity.md"
+    return
+  fi
   rate=$(value_in highest_rate_per_s value) high=$(value_in highest_rate_per_s high)
   limit=$(value estimated_limit_per_s) clients=$(value clients)
   read -r seconds kilobytes <"$out/$1/cost"
   for ((i = 1; i <= later; ++i)); do
-    "$bin/lockmark" run hot_lock --on "$2" --lock "$3" --keys "$keys" --clients "$clients" \
-      --rate "$(calc 3 "${LATER_AT:-0.9} * $rate")/s" --duration "$later_for" \
+    "$bin/lockmark" run hot_lock --on "$2" --lock "$3" --keys "$keys" --clients "$((copies * clients))" \
+      --rate "$(calc 3 "${LATER_AT:-1} * $copies * $rate")/s" --duration "$later_for" \
       --set "seed=$((1000 + i))" \
       --out "$out/$1/later" --quiet >/dev/null || [ $? = 3 ] || die "a validation run of $3 failed"
     run_json=$(ls -t "$out/$1/later"/*/run.json | head -1)
@@ -77,5 +125,9 @@ environment
 echo "| lock | keys | confirmed/s | limit/s | upper end | clients | s | MB | validated ($slo) |"
 echo '|---|---|---:|---:|---:|---:|---:|---:|---|'
 for lock in ${LOCKS:-redis/lua redis/redisson zookeeper/sequential}; do
-  study "${lock#*/}" "${lock%%/*}" "$lock"
+  if [ "$lock" = redis/sharded ]; then
+    study_sharded
+  else
+    study "${lock#*/}" "${lock%%/*}" "$lock"
+  fi
 done

@@ -41,6 +41,11 @@ TEST(capacity_usage, wrong_input_gets_one_sentence) {
       {{"hot_lock", "--on", "memory:", "--slo", "p99<20ms", "--probe", "1s"},
        "--probe: must be at least 4s, not 1s"},
       {{"hot_lock", "--on", "memory:", "--slo", "p99<20ms", "--want", "x"}, "--want: expected"},
+      {{"hot_lock", "--on", "memory:", "--slo", "p99<20ms", "--pause", "x"}, "--pause: expected"},
+      {{"hot_lock", "--on", "memory:", "--require", "p99<20ms"}, "there is no rate to require"},
+      {{"hot_lock", "--on", "memory:", "--require", "tps<5"}, "--require: expected yes"},
+      {{"hot_lock", "--on", "memory:", "--slo", "p99<20ms", "--lock", "memory/lock,redis/lua"},
+       "redis/lua runs on none of these targets"},
       {{"hot_lock", "--on", "memory:", "--slo", "p99<20ms", "--keys", "two"}, "--keys: expected"},
   };
   for (const wrong& w : all) {
@@ -127,6 +132,56 @@ TEST(capacity, keeps_its_steps_when_it_is_interrupted) {
   const auto found = read_json(dir / "out" / "capacity.json");
   EXPECT_TRUE(found.at("highest_rate_per_s").is_null());
   EXPECT_FALSE(found.at("probes").empty());
+}
+
+// The keys alone decide this answer, so it does not depend on the speed of the machine.
+TEST(capacity, says_no_before_any_load_and_keeps_a_row_for_each_lock) {
+  const scratch dir;
+  program p(
+      lockmark({"capacity", "many_keys", "--require", "tps>=20000/s", "--hold", "30ms", "--keys",
+                "hotspot(1000000, 5, 10%)", "--slo", "p99<100ms", "--on", "memory:", "--on",
+                "local:redis", "--lock", "redis/lua,redis/redisson", "--out", dir / "out"}),
+      dir.path());
+  ASSERT_TRUE(p.says("each of the 5 busiest keys needs 400/s"));
+  p.signal(SIGINT);
+  const ended e = p.wait(20s);
+  EXPECT_EQ(e.status, 1) << e.err;
+  EXPECT_THAT(e.out, testing::StartsWith("**NO for memory/lock on memory, redis/lua on redis, "
+                                         "redis/redisson on redis."));
+  EXPECT_EQ(read_json(dir / "out" / "capacity.json").at("studies").size(), 3U);
+  EXPECT_THAT(run(dir.path(), {"report", dir / "out", "--format", "md"}).out,
+              HasSubstr("| redis/redisson on redis | **NO** |"));
+}
+
+TEST(capacity, says_yes_for_one_target_although_another_is_unreachable) {
+  const scratch dir;
+  const ended e = run(dir.path(),
+                      {"capacity", "many_keys", "--want", "20/s", "--slo", "p50<900ms", "--on",
+                       "redis://127.0.0.1:1", "--on", "local:redis", "--cell", "4s", "--pause",
+                       "20s", "--format", "json", "--out", dir / "out"},
+                      300s);
+  EXPECT_EQ(e.status, 2) << e.err;
+  const auto studies = nlohmann::json::parse(e.out).at("studies");
+  EXPECT_EQ(studies.at(0).at("answer").at("verdict"), "UNKNOWN");
+  EXPECT_EQ(studies.at(1).at("answer").at("verdict"), "YES") << e.err;
+  EXPECT_THAT(studies.at(1).at("plan").dump(), HasSubstr(R"("lease_s":21.0)"));
+}
+
+// For 3 of 30 seconds, one key gets twice the requests that it can serve. Those are 60 % of all
+// requests, and most of them wait for more than 200 ms.
+TEST(capacity, does_not_overlook_a_burst_in_a_trace) {
+  const scratch dir;
+  {
+    std::ofstream trace(dir / "trace.csv");
+    trace << "time,key,hold_ms\n";
+    for (int ms = 0; ms < 30'000; ms += ms < 27'000 ? 70 : 5) trace << (ms / 1000.0) << ",a,10\n";
+  }
+  const ended e =
+      run(dir.path(),
+          {"capacity", "--trace", dir / "trace.csv", "--on", "memory:", "--slo", "p90<200ms",
+           "--cell", "4s", "--budget", "20s", "--format", "json", "--out", dir / "out"},
+          300s);
+  EXPECT_NE(nlohmann::json::parse(e.out).at("answer").at("verdict"), "YES") << e.err;
 }
 
 // Half of the 20 requests per second hold one key for 10 ms, so it saturates at ten times that.
