@@ -99,8 +99,8 @@ std::string overload_reason(const findings& f, const key_overload& overload, dou
   if (overload.late_share) {
     const objective& goal = f.objectives[overload.objective];
     return fmt::format(
-        "No server can do this: at least {} of the requests would find their key held for another "
-        "{} or more, and only {} may be that slow.",
+        "No server can do this: at least {} of the requests would wait more than {} for their key, "
+        "and only {} may be that slow.",
         percent_text(*overload.late_share), seconds_text(static_cast<double>(goal.limit_ns) / 1e9),
         percent_text(goal.allowed()));
   }

@@ -5,6 +5,8 @@
 #include <functional>
 #include <unordered_map>
 
+#include "harness/capacity/key_limit.hpp"
+#include "harness/capacity/trace_queues.hpp"
 #include "harness/run/client_demand.hpp"
 #include "harness/stats/random.hpp"
 #include "harness/trace/spool.hpp"
@@ -120,6 +122,42 @@ std::vector<key_group> groups_of(const std::vector<key_total>& totals, double re
   return groups;
 }
 
+// The requests for as many of the busiest keys as fit in a bounded amount of memory.
+trace_queues queues_of(trace::spool_reader& reader, const trace::row_range& period,
+                       const std::vector<key_total>& busiest, double usual_hold_s) {
+  constexpr std::size_t most_requests = 500'000;
+  std::unordered_map<std::uint32_t, std::uint32_t> numbers;
+  double requests = 0;
+  for (const key_total& total : busiest) {
+    if (requests > 0 && requests + total.requests > most_requests) break;
+    requests += total.requests;
+    numbers.emplace(total.key, static_cast<std::uint32_t>(numbers.size()));
+  }
+  trace_queues queues{.requests = {},
+                      .keys = static_cast<std::uint32_t>(numbers.size()),
+                      .all_requests = static_cast<double>(period.rows),
+                      .length_s = seconds_of(period.length)};
+  for (std::uint64_t i = 0; i < period.rows && queues.requests.size() < most_requests; ++i) {
+    const trace::request request = reader.at(period.first + i);
+    const auto number = numbers.find(request.key);
+    if (number == numbers.end()) continue;
+    queues.requests.push_back({.at_s = seconds_of(request.at - period.start),
+                               .hold_s = request.hold ? seconds_of(*request.hold) : usual_hold_s,
+                               .key = number->second});
+  }
+  return queues;
+}
+
+void describe_bursts(const trace_queues& queues, key_demand& demand) {
+  double limit_per_s = HUGE_VAL;
+  for (const objective& goal : demand.objectives) {
+    limit_per_s = std::min(limit_per_s, queues.limit_per_s(goal));
+    demand.hopeless_per_s.push_back(queues.hopeless_per_s(goal, hopeless_share(goal)));
+  }
+  const double factor = key_limit_per_s(demand) / limit_per_s;
+  if (std::isfinite(factor)) demand.burst_factor = std::max(1.0, factor);
+}
+
 }  // namespace
 
 double key_demand::utilization(double rate_per_s) const {
@@ -166,6 +204,7 @@ key_demand demand_of_trace(const config::job& job, const std::string& spool,
   if (holders == 0) shared.clear();
   demand.groups = groups_of(shared, requests);
   if (shared.empty()) return demand;
+  if (holders == 1) describe_bursts(queues_of(reader, period, shared, usual_hold_s), demand);
   const auto named = std::ranges::find(summary.hottest, shared[0].key, &trace::hot_key::number);
   if (named != summary.hottest.end()) demand.hottest_name = named->name;
   return demand;

@@ -2,6 +2,7 @@
 // any load is generated, and no server can change it.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -30,12 +31,21 @@ struct key_demand {
   // For each objective, the mean time by which a hold outlasts its limit. Empty unless arrivals are
   // independent of each other.
   std::vector<double> held_beyond_s;
+  // The keys of a trace queue like those of independent arrivals at this multiple of the rate.
+  double burst_factor = 1;
+  // For each objective, the rate above which a trace's bursts make `hopeless_share()` late.
+  std::vector<double> hopeless_per_s;
   double holders = 1;  // of one key at a time
 
   // The share of the time for which the hottest key would have to be held. It can exceed 1.
   double utilization(double rate_per_s) const;
   double hottest_share() const { return groups.empty() ? 0 : groups.front().share; }
 };
+
+// Far enough above the allowed share that no order of service could avoid missing the objective.
+inline double hopeless_share(const objective& goal) {
+  return std::min(2 * goal.allowed(), (1 + goal.allowed()) / 2);
+}
 
 // `holders` may hold one key at a time; 0 means any number.
 key_demand demand_of(const config::job& job, std::uint32_t holders,

@@ -101,5 +101,24 @@ TEST(key_demand, of_a_trace_counts_each_key_with_its_own_holds) {
   EXPECT_FALSE(find_overload(demand, 45));
 }
 
+// On average, the key is held for a third of the time. In a burst, it gets twice what it can serve.
+TEST(key_demand, of_a_trace_includes_its_bursts) {
+  trace::spool_writer spool;
+  trace::summary summary;
+  for (std::int64_t ms = 0; ms < 30'000; ms += ms < 27'000 ? 70 : 5, ++summary.rows) {
+    spool.append({.time_ns = ms * 1'000'000, .key = 1, .hold_us = 10'000});
+  }
+  spool.finish(false);
+  summary.mean_hold = std::chrono::milliseconds{10};
+  const key_demand demand = demand_of_trace(config::default_job(), spool.path(), summary, 1,
+                                            {*parse_objective("p90<200ms")});
+  const double recorded_per_s = static_cast<double>(summary.rows) / 30;
+  EXPECT_NEAR(demand.utilization(recorded_per_s), 0.33, 0.01);
+  EXPECT_TRUE(find_overload(demand, recorded_per_s));
+  EXPECT_FALSE(find_overload(demand, recorded_per_s / 2));
+  EXPECT_NEAR(key_limit_per_s(demand) / recorded_per_s, 0.52, 0.02);
+  EXPECT_EQ(fitting_split(demand, recorded_per_s), 3U);
+}
+
 }  // namespace
 }  // namespace lockmark::capacity

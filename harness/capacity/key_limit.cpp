@@ -16,6 +16,7 @@ constexpr double highest_key_limit_per_s = 1e12;
 // Infinite if a key cannot keep up.
 double lateness(const key_demand& demand, std::span<const key_group> groups, double rate_per_s,
                 const lock_overhead& lock) {
+  rate_per_s *= demand.burst_factor;
   double worst = 0;
   for (const objective& goal : demand.objectives) {
     // A polling client also waits for its next try, for which half of the limit is set aside.
@@ -59,6 +60,10 @@ double largest_that_fits(double high, Fits fits) {
 std::optional<key_overload> find_overload(const key_demand& demand, double rate_per_s) {
   constexpr double sampling_error = 1.1;
   if (demand.utilization(rate_per_s) >= 1) return key_overload{};
+  for (std::size_t i = 0; i < demand.hopeless_per_s.size(); ++i) {
+    if (rate_per_s <= demand.hopeless_per_s[i]) continue;
+    return key_overload{.late_share = hopeless_share(demand.objectives[i]), .objective = i};
+  }
   for (std::size_t i = 0; i < demand.held_beyond_s.size(); ++i) {
     double late = 0;
     for (const key_group& group : demand.groups) {

@@ -11,8 +11,8 @@ namespace lockmark::capacity {
 
 // A proof that no server can sustain a rate.
 struct key_overload {
-  // Set if the hottest key could keep up, but at least this share of all requests would find their
-  // key held for longer than the objective allows.
+  // Set if the hottest key could keep up, but at least this share of all requests would wait for
+  // their key for longer than the objective allows.
   std::optional<double> late_share;
   std::size_t objective = 0;
 };

@@ -37,7 +37,8 @@ plan_line shards_line(const findings& f, const deployment& d) {
   const double confirmed_key_per_s = f.search.confirmed_per_s().value_or(0) * share;
   const std::uint64_t least =
       d.shards_are_measured ? fewest_units(f.search, d.wanted_per_s, d.shards) : d.shards;
-  std::string why = "No key needs to be split.";
+  std::string why = d.shards_are_measured ? "No key needs to be split."
+                                          : "By calculation, no key needs to be split.";
   if (d.shards > 1) {
     why = fmt::format(
         "Split {} into this many keys. The busiest then gets {}{}",

@@ -167,7 +167,7 @@ void study::find_rate() {
   // Under an objective, busy keys allow far less than their throughput.
   constexpr double error_of_the_model = 3;
   double guess_per_s = crowded_.granted_per_s;
-  if (!found_.demand.held_beyond_s.empty()) {
+  if (found_.trace || !found_.demand.held_beyond_s.empty()) {
     const double by_keys = key_limit_per_s(found_.demand, overhead_of(found_));
     guess_per_s = std::clamp(error_of_the_model * by_keys, guess_per_s / 10, guess_per_s);
   }

@@ -7,6 +7,7 @@
 #include <numbers>
 #include <utility>
 
+#include "harness/capacity/answer.hpp"
 #include "harness/capacity/observed.hpp"
 #include "harness/capacity/step_meter.hpp"
 #include "harness/capacity/study.hpp"
@@ -58,7 +59,12 @@ double lower_rate(double rate_per_s, double wanted_per_s) {
 // The search overestimated the limit, which lies below the rate of this replay.
 void withdraw_rate(const probed& replay, search_conclusion& c) {
   const double rate = replay.what.rate_per_s;
-  const bool is_clear = replay.verdict == outcome::fails && !replay.harness_to_blame;
+  // The arrivals are the same in every replay, so a burst of late requests is not bad luck.
+  const bool is_far_off = std::ranges::any_of(replay.found.objectives, [](const auto& o) {
+    return o.late.share > std::min(3 * o.allowed, (1 + o.allowed) / 2);
+  });
+  const bool is_clear =
+      (replay.verdict == outcome::fails || is_far_off) && !replay.harness_to_blame;
   const double high =
       is_clear ? three_digits(0.99 * rate) : c.limit.value_or(rate_interval{.high = 2 * rate}).high;
   c.limit = {.low = 0, .estimate = three_digits(rate / std::numbers::sqrt2), .high = high};
@@ -94,20 +100,35 @@ observation study::replay_period(const config::job& like, double rate_per_s, dou
   return seen;
 }
 
+// The confirmed rate, unless one of its blocks covered the period. If there is none, a replay at
+// the wanted rate may still decide the answer.
+std::optional<double> study::first_replay_per_s(double requests) const {
+  const search_findings& search = found_.search;
+  if (const std::optional<double> confirmed = search.confirmed_per_s()) {
+    const auto covers_period = [&](const probed& step) {
+      return step.what.phase == search_phase::confirm && step.what.rate_per_s == confirmed &&
+             0.9 * step.what.length_s * step.what.rate_per_s >= requests;
+    };
+    return std::ranges::any_of(search.probes, covers_period) ? std::nullopt : confirmed;
+  }
+  const bool is_open = answer_to(found_).value_or(answer{}).is == verdict::unknown;
+  if (!is_open || !search.ended_as(search_ending::too_few_attempts) ||
+      requests < attempts_needed()) {
+    return std::nullopt;
+  }
+  return three_digits_up(found_.wanted_per_s.value_or(0));
+}
+
 void study::check_whole_trace(const config::job& like) {
   search_findings& search = found_.search;
-  if (!found_.trace || !search.conclusion || !search.conclusion->confirmed_per_s) return;
-  const double first_per_s = *search.conclusion->confirmed_per_s;
-  const replayed_trace& trace = *found_.trace;
-  const double requests = (trace.to_s - trace.from_s) * trace.rate_per_s / like.trace_speed;
-  const auto covers_period = [&](const probed& step) {
-    return step.what.phase == search_phase::confirm && step.what.rate_per_s == first_per_s &&
-           0.9 * step.what.length_s * first_per_s >= requests;
-  };
-  if (std::ranges::any_of(search.probes, covers_period)) return;
-  const double longest_s = std::max(2.1 * (trace.to_s - trace.from_s),
-                                    std::chrono::duration<double>(settings_.budget).count());
-  const double wanted = found_.wanted_per_s.value_or(trace.rate_per_s);
+  if (!found_.trace || !search.conclusion) return;
+  const double period_s = found_.trace->to_s - found_.trace->from_s;
+  const double requests = period_s * found_.trace->rate_per_s / like.trace_speed;
+  const double first_per_s = first_replay_per_s(requests).value_or(0);
+  if (first_per_s <= 0) return;
+  const double longest_s =
+      std::max(2.1 * period_s, std::chrono::duration<double>(settings_.budget).count());
+  const double wanted = found_.wanted_per_s.value_or(0);
   if (requests / first_per_s > longest_s && wanted > first_per_s) {
     found_.notes.push_back(fmt::format(
         "Only parts of the trace were replayed at the confirmed rate. To replay all of it, use "
@@ -116,7 +137,8 @@ void study::check_whole_trace(const config::job& like) {
     return;
   }
   // Nothing counts as confirmed if the study is interrupted during a replay.
-  search_conclusion c = *std::exchange(search.conclusion, std::nullopt);
+  search_conclusion c = *search.conclusion;
+  search.conclusion.reset();
   search.confirming.clear();
   for (double rate = first_per_s; rate == first_per_s || requests / rate <= longest_s;
        rate = lower_rate(rate, wanted)) {
@@ -128,20 +150,22 @@ void study::check_whole_trace(const config::job& like) {
       continue;
     }
     if (!c.confirmed_per_s && c.limit) {
-      c.limit->low = rate;
-      c.limit->estimate = std::max(rate, c.limit->estimate);
+      c.limit->low = std::max(c.limit->low, rate);
+      c.limit->estimate = std::max(c.limit->estimate, rate);
+      c.limit->high = std::max(c.limit->high, rate);
     }
     c.ending = search_ending::confirmed;
     c.confirmed_per_s = rate;
+    c.needed_budget_s = 0;
     search.confirming = {std::move(seen)};
     search.mean_wait_s = replay.mean_wait_s;
     break;
   }
   search.conclusion = c;
   if (c.confirmed_per_s != first_per_s) {
-    found_.notes.push_back(fmt::format(
-        "Parts of the trace met the objective at {}, but a replay with all its bursts did not.",
-        per_second_text(first_per_s)));
+    found_.notes.push_back(
+        fmt::format("A replay of the trace with all its bursts missed the objective at {}.",
+                    per_second_text(first_per_s)));
   }
 }
 

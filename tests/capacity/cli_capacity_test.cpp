@@ -181,7 +181,13 @@ TEST(capacity, does_not_overlook_a_burst_in_a_trace) {
           {"capacity", "--trace", dir / "trace.csv", "--on", "memory:", "--slo", "p90<200ms",
            "--cell", "4s", "--budget", "20s", "--format", "json", "--out", dir / "out"},
           300s);
-  EXPECT_NE(nlohmann::json::parse(e.out).at("answer").at("verdict"), "YES") << e.err;
+  const auto found = nlohmann::json::parse(e.out);
+  EXPECT_EQ(found.at("answer").at("verdict"), "NO") << e.err;
+  EXPECT_EQ(found.at("answer").at("cause"), "key");
+  // The burst fits at half the recorded speed, which is 16.5/s.
+  if (!found.at("highest_rate_per_s").is_null() && found.at("notes").size() == 1) {
+    EXPECT_THAT(found.at("highest_rate_per_s").at("value").get<double>(), Lt(18)) << e.err;
+  }
 }
 
 // Half of the 20 requests per second hold one key for 10 ms, so it saturates at ten times that.

@@ -7,6 +7,7 @@
 #include <cmath>
 
 #include "harness/capacity/step_meter.hpp"
+#include "harness/capacity/words.hpp"
 #include "harness/load/worker.hpp"
 #include "harness/report/text.hpp"
 
@@ -69,12 +70,16 @@ capacity::observation observe(const run::result& r, const std::string& folder,
 }
 
 void capacity_runs::show_step(const capacity::probed& step) {
+  std::string latency = percentile_text(step.quantiles.front());
+  if (latency.empty()) {
+    latency =
+        fmt::format(", {} late", capacity::percent_text(step.found.objectives.front().late.share));
+  }
   const auto lag_ns = std::llround(1e9 * step.noise.timer_lag_s);
-  runner_.say(fmt::format("{:<7} {:>7}/s: {}/s granted{}, host lag {}{}", name_of(step.what.phase),
-                          report::rate_text(step.what.rate_per_s),
-                          report::rate_text(step.granted_per_s),
-                          percentile_text(step.quantiles.front()), report::duration_text(lag_ns),
-                          lies_within(step.found) ? "" : ", objective missed"));
+  runner_.say(fmt::format(
+      "{:<7} {:>7}/s: {}/s granted{}, host lag {}{}", name_of(step.what.phase),
+      report::rate_text(step.what.rate_per_s), report::rate_text(step.granted_per_s), latency,
+      report::duration_text(lag_ns), lies_within(step.found) ? "" : ", objective missed"));
 }
 
 capacity::observation capacity_runs::make(const config::job& job, const std::string& title,
