@@ -69,7 +69,7 @@ double confirmation::highest_share(std::size_t objective) const {
 }
 
 bool confirmation::holds(std::span<const objective_evidence> evidence) const {
-  // The rate was chosen as a 95 % bound, so later steps only have to roughly agree.
+  // The rate was chosen as a lower bound, so later steps only have to roughly agree.
   constexpr double most_chance_of_missing = 0.15;
   constexpr double most_chance_of_no_limit = 0.04;
   if (blocks_.size() < fewest_blocks || attempts() == 0 || is_lost(0)) return false;

@@ -42,7 +42,7 @@ constexpr double far_above = 10;
 // Any step can fail badly for a reason that the model lacks, with a probability of exp(-this).
 constexpr double outlier_penalty = 6;
 // Cells that fit this much worse than the best one are not evaluated to the end.
-constexpr double negligible_penalty = 14;
+constexpr double negligible_penalty = 12;
 
 double odds_of(double share) {
   return share / std::max(1e-3, 1 - share);
@@ -54,14 +54,16 @@ struct burst_count {
   double level = 0;       // the observed odds, relative to the allowed ones
   double bursts = 0;      // the expected count at a level of 1
   bool at_least = false;  // the true level may be higher
+  bool overloaded = false;
+  double weight = 1;
 
   // The negative log likelihood, relative to that of a perfect fit.
   double penalty(double predicted) const {
     if (at_least && predicted >= level) return 0;
     predicted = std::clamp(predicted, 1e-9, 3 * far_above);
-    if (level <= 0) return bursts * predicted;
+    if (level <= 0) return weight * bursts * predicted;
     const double misfit = bursts * (predicted - level - (level * std::log(predicted / level)));
-    return at_least ? std::min(misfit, outlier_penalty) : misfit;
+    return weight * (at_least ? std::min(misfit, outlier_penalty) : misfit);
   }
 };
 
@@ -84,7 +86,9 @@ double crowding_near(double rate_per_s, std::span<const step_sample> steps, doub
 
 burst_count count_bursts(const step_sample& s, std::span<const step_sample> steps, double allowed,
                          double stall_s) {
-  if (s.overloaded) return {.rate_per_s = s.rate_per_s, .level = 4, .bursts = 2, .at_least = true};
+  if (s.overloaded)
+    return {
+        .rate_per_s = s.rate_per_s, .level = 4, .bursts = 2, .at_least = true, .overloaded = true};
   if (s.late.worth <= 0) return {.rate_per_s = s.rate_per_s};
   const double level = odds_of(s.late.share) / odds_of(allowed);
   const bool is_far = level > far_above;
@@ -191,6 +195,10 @@ std::vector<cell_fit> fit_cells(const floor_table& floors, std::span<const burst
   return fits;
 }
 
+double least_penalty_of(std::span<const cell_fit> fits) {
+  return std::ranges::min(fits, {}, &cell_fit::least_penalty).least_penalty;
+}
+
 }  // namespace
 
 edge_estimate::edge_estimate(const objective& goal, std::span<const step_sample> steps,
@@ -201,9 +209,16 @@ edge_estimate::edge_estimate(const objective& goal, std::span<const step_sample>
   for (const step_sample& s : steps)
     counts.push_back(count_bursts(s, steps, goal.allowed(), stall_s));
   std::ranges::stable_sort(counts, std::greater<>(), &burst_count::bursts);
-  const std::vector<cell_fit> fits =
-      fit_cells(floors_given_stalls(steps, goal), counts, log_rates_);
-  const double best = std::ranges::min(fits, {}, &cell_fit::least_penalty).least_penalty;
+  const floor_table floors = floors_given_stalls(steps, goal);
+  std::vector<cell_fit> fits = fit_cells(floors, counts, log_rates_);
+  // If the steps contradict each other even at the best fit, they count for less.
+  const auto informative = std::ranges::count_if(counts, [](auto& c) { return c.level > 0; });
+  const double dispersion = 2 * least_penalty_of(fits) / static_cast<double>(informative + 3);
+  if (dispersion > 1) {
+    for (burst_count& c : counts) c.weight = c.overloaded ? 1 : 1 / dispersion;
+    fits = fit_cells(floors, counts, log_rates_);
+  }
+  const double best = least_penalty_of(fits);
   double log_slopes = 0;
   for (std::size_t n = 0; n < fits.size(); ++n) {
     const std::size_t cell = n / steepnesses.size();

@@ -34,8 +34,13 @@ void objective_evidence::estimate() {
   edge_ = {goal_, steps_, usual_stall_s(steps_, low_per_s())};
 }
 
+// A bad step lowers the median at once, and would then exclude itself. A high quantile is steadier.
 double objective_evidence::low_per_s() const {
-  return 1.05 * operating_share * estimate_per_s();
+  double limit_per_s = std::min(edge_.quantile_per_s(0.9), highest_per_s());
+  for (const step_sample& s : steps_) {
+    if (s.overloaded) limit_per_s = std::min(limit_per_s, s.rate_per_s);
+  }
+  return 1.02 * operating_share * std::max(limit_per_s, estimate_per_s());
 }
 
 double objective_evidence::highest_per_s() const {
@@ -64,19 +69,25 @@ double objective_evidence::lower_bound_per_s(double doubt) const {
   return median / std::exp(error);
 }
 
+// The confirmation rejects about half of the rates that are too high. With this doubt, a confirmed
+// rate is below the limit with a probability of more than 95 %.
 double objective_evidence::planned_per_s() const {
-  return std::min(operating_share * estimate_per_s(), lower_bound_per_s(0.05));
+  constexpr double doubt = 0.08;
+  return std::min(operating_share * estimate_per_s(), lower_bound_per_s(doubt));
 }
 
 std::optional<rate_interval> objective_evidence::limit() const {
   constexpr double tail = 0.025;
+  // With stalls, lateness rises gently at first, which leads the model to underestimate the limit.
+  constexpr double high_tail = 0.004;
   const double no_limit = edge_.chance_of_no_limit();
   const double high_per_s = edge_.quantile_per_s(1 - tail);
   if (no_limit > 0.5 || high_per_s > blind_spot * highest_per_s()) return std::nullopt;
   const bool may_be_none = no_limit >= tail || stalls_may_break_it();
-  return rate_interval{.low = may_be_none ? 0 : lower_bound_per_s(tail - no_limit),
-                       .estimate = estimate_per_s(),
-                       .high = high_per_s * blind_spot};
+  return rate_interval{
+      .low = may_be_none ? 0 : lower_bound_per_s(tail - no_limit),
+      .estimate = estimate_per_s(),
+      .high = std::min(edge_.quantile_per_s(1 - high_tail), 1.2 * high_per_s) * blind_spot};
 }
 
 bool objective_evidence::stalls_may_break_it() const {

@@ -28,7 +28,7 @@ class objective_evidence {
   double estimate_per_s() const;
   // Up to this rate, the load alone should not break the objective.
   double low_per_s() const;
-  // `operating_share` of the estimate, or the lower 95 % bound of the limit if that is lower.
+  // `operating_share` of the estimate, or a lower confidence bound of the limit if that is lower.
   double planned_per_s() const;
   // Nothing unless the limit is probably within the rates that were tried.
   std::optional<rate_interval> limit() const;

@@ -51,7 +51,9 @@ rate_search::rate_search(std::vector<objective> objectives, double guess_per_s,
     evidence_.emplace_back(o);
     attempts_needed_ = std::max(attempts_needed_, static_cast<double>(o.attempts_needed()));
   }
-  limits_.step_s = std::min(limits_.step_s, limits_.budget_s / 16);
+  // The time to compute an estimate grows with the number of steps.
+  const double shortest_s = std::min(limits_.budget_s / 60, limits_.longest_step_s);
+  limits_.step_s = std::clamp(limits_.step_s, shortest_s, limits_.budget_s / 16);
   const double sparse_per_s = attempts_needed_ / limits_.budget_s;
   floor_per_s_ = std::min(guess_per_s_ / 20, std::max(guess_per_s_ / 50, 3 * sparse_per_s));
   if (limits_.enough_per_s > 0)
@@ -187,7 +189,8 @@ bool rate_search::holds(const confirmation& blocks) const {
 bool rate_search::should_start_again(const confirmation& blocks) const {
   if (suspects_floor()) return true;
   const double rate = blocks.rate_per_s();
-  const bool is_too_high = blocks.is_lost(rate * left_s()) || blocks.is_marginal() ||
+  const bool is_first = std::isinf(failed_per_s_);
+  const bool is_too_high = blocks.is_lost(rate * left_s()) || (is_first && blocks.is_marginal()) ||
                            tightest().edge().quantile_per_s(0.4) < rate;
   const double lower = std::min(planned_per_s(), operating_share * rate);
   const bool has_time = std::max(confirmation_s(lower), limits_.budget_s / 5) <= left_s();

@@ -22,7 +22,7 @@ namespace lockmark::capacity {
 
 struct search_limits {
   double budget_s = 0;
-  double step_s = 0;          // the usual length of a refining step; a short budget reduces it
+  double step_s = 0;          // the usual length of a refining step; adapted to extreme budgets
   double longest_step_s = 0;  // for steps that are extended to collect enough attempts
   // If this rate can be confirmed, the limit need not be found. 0: always find the limit.
   // A rate too low to collect the attempts for a confirmation within the budget is raised.

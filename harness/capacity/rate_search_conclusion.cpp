@@ -85,14 +85,15 @@ void rate_search::conclude_floor(search_conclusion& c) const {
   for (std::size_t i = 0; i < evidence_.size(); ++i) {
     const objective_evidence& e = evidence_[i];
     bounds floor = bound_floor(e.steps(), floor_steps_per_s(), interval_tail);
+    const bounds stalled = bound_stalled_share(e.steps(), e.low_per_s(), interval_tail);
     const bool breaks = !is_confirmed_ && !next_ && floor.low > e.allowed();
     if (!breaks && (confirmation_ || floor.high >= 1)) {
       const double low_per_s = confirmation_ ? confirmation_->rate_per_s() : e.estimate_per_s();
       floor = bound_floor(e.steps(), low_per_s, interval_tail);
       floor.low = std::min(floor.low, e.allowed());
+      floor.value = std::clamp(stalled.value, floor.value, std::max(floor.value, floor.high));
     }
-    floor.high =
-        std::max(floor.high, bound_stalled_share(e.steps(), e.low_per_s(), interval_tail).high);
+    floor.high = std::max(floor.high, stalled.high);
     const double danger = breaks ? HUGE_VAL : floor.high / e.allowed();
     if (danger <= worst) continue;
     worst = danger;

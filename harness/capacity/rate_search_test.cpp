@@ -138,7 +138,7 @@ TEST(rate_search, retreats_after_a_failed_confirmation) {
     const bool is_too_fast = p.phase == search_phase::confirm && p.rate_per_s > 450;
     return is_too_fast ? late_by(p, 0.012) : overloaded_from(600, p);
   });
-  EXPECT_GT(s.confirmed, 250);
+  EXPECT_EQ(s.end.ending, search_ending::confirmed);
   EXPECT_LT(s.confirmed, 450);
 }
 

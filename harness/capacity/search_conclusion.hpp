@@ -9,8 +9,8 @@
 
 namespace lockmark::capacity {
 
-// The only margin of a plan: the confirmed rate is this share of the estimated limit, or the lower
-// one-sided 95 % bound of the limit if that is lower.
+// The only margin of a plan: the confirmed rate is this share of the estimated limit, or less if
+// that is needed to stay below the limit with 95 % confidence.
 inline constexpr double operating_share = 0.8;
 
 // The limit is between `low` and `high` with a probability of at least 95 %. `low` is 0 if the
