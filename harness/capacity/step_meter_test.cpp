@@ -108,7 +108,8 @@ TEST(stepper, waits_for_the_lag_of_a_failed_step_and_reports_cpu_steal) {
   rate_search search({p99_within_20_ms}, 10'000,
                      {.budget_s = 120, .step_s = 4, .longest_step_s = 60});
   std::vector<probed> steps;
-  run::host_sample host{.steal_ticks = 0, .total_ticks = 0};
+  run::host_sample host;
+  host.steal_ticks = host.total_ticks = 0;
   stepper pacer(
       search, {p99_within_20_ms}, 1'000'000'000,
       [&steps](const probed& step, const observation&) { steps.push_back(step); },
@@ -121,7 +122,8 @@ TEST(stepper, waits_for_the_lag_of_a_failed_step_and_reports_cpu_steal) {
       const std::int64_t took_ms = ms >= 500 ? 800 - ms : 1;
       pacer.see({.due_ns = now_ns, .took_ns = took_ms * 1'000'000, .granted = true});
     }
-    host = {.steal_ticks = 1, .total_ticks = 100};
+    host.steal_ticks = 1;
+    host.total_ticks = 100;
   }
   EXPECT_TRUE(steps[0].harness_to_blame);
   EXPECT_NEAR(steps[0].noise.longest_lag_s, 0.3, 0.001);
