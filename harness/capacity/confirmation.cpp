@@ -58,11 +58,16 @@ double confirmation::highest_share(std::size_t objective) const {
   const auto n = static_cast<double>(blocks_.size());
   const double share = late(objective) / all;
   double squares = 0;
+  double worth = 0;
   for (const probe_result& b : blocks_) {
     const share_bounds& seen = b.objectives[objective].late;
     squares += std::pow((seen.share - share) * static_cast<double>(seen.attempts), 2);
+    worth += seen.worth;
   }
-  const double excess = (squares * n / (n - 1)) - (chance_variation * all * share * (1 - share));
+  // A short queue delays attempts in twos and threes. Longer bursts must fit into the bound.
+  const double burst = std::min(2.0, all / std::max(1.0, worth));
+  const double excess =
+      (squares * n / (n - 1)) - (chance_variation * burst * all * share * (1 - share));
   const double variance = std::max(0.0, excess) / (all * all);
   const double minutes = std::min(1.0, all / rate_per_s_ / minute_s);
   return share + (student_quantile(0.1, n - 1) * std::sqrt(variance * (1 + minutes)));

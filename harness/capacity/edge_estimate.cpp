@@ -174,14 +174,16 @@ cell_fit fit_floors(const floor_table& floors, std::span<const burst_count> coun
   return fit;
 }
 
-// One fit for each cell and steepness. High limits come first, because they are ruled out less
-// often than low ones and so give an early bound for the rest.
+// One fit for each cell and steepness. They are visited in a scattered order, because a good
+// fit that is found early saves most of the work on the bad ones.
 std::vector<cell_fit> fit_cells(const floor_table& floors, std::span<const burst_count> counts,
                                 std::span<const double> borders) {
   std::vector<cell_fit> fits((borders.size() - 1) * steepnesses.size());
   std::vector<double> rises(counts.size());
   double best = HUGE_VAL;
-  for (std::size_t n = fits.size(); n-- > 0;) {
+  constexpr std::size_t stride = 10'007;  // a prime above any realistic number of cells
+  for (std::size_t visited = 0; visited < fits.size(); ++visited) {
+    const std::size_t n = visited * stride % fits.size();
     const std::size_t cell = n / steepnesses.size();
     const double steepness = steepnesses.at(n % steepnesses.size());
     const double limit_per_s = std::exp((borders[cell] + borders[cell + 1]) / 2);
@@ -208,7 +210,8 @@ edge_estimate::edge_estimate(const objective& goal, std::span<const step_sample>
   counts.reserve(steps.size());
   for (const step_sample& s : steps)
     counts.push_back(count_bursts(s, steps, goal.allowed(), stall_s));
-  std::ranges::stable_sort(counts, std::greater<>(), &burst_count::bursts);
+  std::ranges::stable_sort(counts, std::greater<>(),
+                           [](const burst_count& c) { return c.bursts * std::max(1.0, c.level); });
   const floor_table floors = floors_given_stalls(steps, goal);
   std::vector<cell_fit> fits = fit_cells(floors, counts, log_rates_);
   // If the steps contradict each other even at the best fit, they count for less.

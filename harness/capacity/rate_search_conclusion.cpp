@@ -135,11 +135,12 @@ void rate_search::explain_failure(search_conclusion& c) const {
   const objective_evidence& e = tightest();
   const double rate = 0.7 * e.estimate_per_s();
   // The confirmation should pass nine times in ten, although its rate is close to the limit.
-  const double level = std::clamp(std::pow(operating_share, e.edge().slope()), 0.2, 0.72);
+  const double slope = std::max(1.0, e.edge().slope() / 1.5);
+  const double level = std::clamp(std::pow(operating_share, slope), 0.2, 0.72);
   const double bursts = level * std::pow(1.8 / (1 - level), 2);
   const double attempts = std::max(attempts_needed_, bursts / e.allowed());
   // Less than half of a budget is spent in blocks.
-  const double needed_s = 2.5 * attempts / rate;
+  const double needed_s = 2.8 * attempts / rate;
   const bool may_have_floor =
       chance_of_no_limit() > 0.2 || suspects_floor() ||
       std::ranges::any_of(evidence_, &objective_evidence::stalls_may_break_it);
