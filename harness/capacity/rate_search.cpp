@@ -17,7 +17,7 @@ constexpr double descent_factor = 4;
 // Refining steps alternate between these distances from the limit, in log odds of being late.
 // Steps above the limit see more late attempts and therefore carry more information.
 constexpr std::array refine_offsets{1.0, -0.3};
-constexpr std::array scarce_offsets{1.2, 1.0, 2.0, 1.1};  // if attempts are scarce
+constexpr std::array scarce_offsets{1.9, 1.2};  // if attempts are scarce
 constexpr int fewest_refinements = 6;
 // Refining ends early once high / low of the posterior is this small. The value applies to a budget
 // of `reference_budget_s`, and a larger budget asks for more precision.
@@ -140,9 +140,17 @@ void rate_search::refine() {
     start_confirmation(planned);
     return;
   }
+  // If time is slightly short for the attempts, the blocks can judge a slightly higher rate.
+  if (is_due && !confirmation_ && needed_s < 1.25 * left_s()) {
+    const double stretched = 1.05 * planned * needed_s / left_s();
+    if (stretched <= operating_share * tightest().estimate_per_s() &&
+        confirmation_s(stretched) <= left_s()) {
+      start_confirmation(stretched);
+      return;
+    }
+  }
   const bool is_scarce = needed_s > budget_s / 4 && edge.slope() < 2;
-  const double offset = is_scarce ? scarce_offsets.at(turn % scarce_offsets.size())
-                                  : refine_offsets.at(turn % refine_offsets.size());
+  const double offset = (is_scarce ? scarce_offsets : refine_offsets).at(turn % 2);
   double wanted = edge.quantile_per_s(0.5) * std::exp(offset / edge.slope());
   if (offset < 0) wanted = std::min(wanted, edge.quantile_per_s(0.25));
   const double rate = std::min(std::max(wanted, floor_per_s_ / 2), ramp_factor * highest_per_s_);
