@@ -76,7 +76,7 @@ std::string server_fix(const findings& f, const deployment& d) {
   if (d.servers) {
     return followed_by(
         fmt::format("Divide the keys among {} independent servers like this one.", *d.servers),
-        other.empty() ? "" : "Or measure again after this change: " + other);
+        other.empty() ? "" : "Fewer may do after this change: " + other);
   }
   if (!f.server_search) return other;
   if (f.server_search->ended_as(search_ending::no_rate) && !f.server_search->blames_host()) {
@@ -84,9 +84,10 @@ std::string server_fix(const findings& f, const deployment& d) {
   }
   const std::string confirmed =
       d.server_search == &f.search
-          ? "The number of servers is then unknown."
-          : fmt::format("One server then sustains at least {}.", per_second_text(d.server_per_s));
-  return followed_by(confirmed, other.empty() ? "" : "To measure further: " + other);
+          ? "The number of servers is unknown."
+          : fmt::format("One server then sustains at least {}, but its limit is unknown.",
+                        per_second_text(d.server_per_s));
+  return followed_by(confirmed, other.empty() ? "Use a longer --budget." : other);
 }
 
 std::string fixes(const findings& f, const deployment& d) {

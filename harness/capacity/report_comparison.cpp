@@ -59,13 +59,16 @@ void add_answers(const study_list& studies, report::sheet& to) {
   to.verdict = tones.size() == 1 ? tones.front() : report::tone::doubtful;
   const std::string reason = common_part(studies, "reason");
   const bool has_question = !verdict_of(first).empty();
-  const std::string headline =
-      has_question
-          ? fmt::format("{} Wanted: {}.{}", verdicts_text(studies), question_of(first),
-                        reason.empty() ? "" : " " + reason)
-          : fmt::format("The highest rates with {}.", list_at(first, "objectives", " and "));
-  to.conclusion.add(
-      {headline, report::text_role::headline, has_question ? to.verdict : report::tone::plain});
+  if (has_question) {
+    add_answer(first,
+               fmt::format("{} Wanted: {}.{}", verdicts_text(studies), question_of(first),
+                           reason.empty() ? "" : " " + reason),
+               to);
+  } else {
+    to.conclusion.add(
+        {fmt::format("The highest rates with {}.", list_at(first, "objectives", " and ")),
+         report::text_role::headline});
+  }
   to.conclusion.add({workload_of(first)});
   for (const json& study : studies) {
     std::vector<std::string> parts;
@@ -118,7 +121,9 @@ void add_rows(const study_list& studies, report::sheet& to) {
     const char* const servers = "servers like this one";
     cells.insert(cells.begin() + 1, {verdict_of(study), tone_of(study), verdict_of(study)});
     cells.push_back({report::shown(plan_data(study, "shards of the lock", "shards"), "-")});
-    cells.push_back({as_rate_with_unit(plan_data(study, servers, "confirmed_server_per_s"))});
+    const json& each = plan_data(study, servers, "confirmed_server_per_s");
+    const bool is_bound = each.is_number() && plan_data(study, servers, "servers").is_null();
+    cells.push_back({(is_bound ? ">= " : "") + as_rate_with_unit(each)});
     cells.push_back({report::shown(plan_data(study, servers, "servers"), "-")});
   }
   to.add_section().add_table(std::move(table));

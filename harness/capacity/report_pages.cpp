@@ -341,9 +341,12 @@ void fill_study(const json& study, report::sheet& to) {
   to.verdict = tone_of(study);
   text_role role = text_role::headline;
   for (const std::string& sentence : summary_of(study)) {
-    const bool is_answer = role == text_role::headline && !verdict_of(study).empty();
-    to.conclusion.add({sentence, std::exchange(role, text_role::paragraph),
-                       is_answer ? to.verdict : report::tone::plain});
+    const text_role own_role = std::exchange(role, text_role::paragraph);
+    if (own_role == text_role::headline && !verdict_of(study).empty()) {
+      add_answer(study, sentence, to);
+    } else {
+      to.conclusion.add({sentence, own_role});
+    }
   }
   for (const json& note : look(study, {"notes"})) to.conclusion.add({report::shown(note)});
   to.method = {setup_of(study)};

@@ -142,4 +142,12 @@ std::vector<std::string> summary_of(const json& study) {
   return lines;
 }
 
+void add_answer(const json& study, const std::string& text, report::sheet& to) {
+  const std::string question = question_of(study) + ". ";
+  const std::size_t at = to.made_for == report::medium::html ? text.find(question) : text.npos;
+  const std::size_t end = at == text.npos ? text.size() : at + question.size() - 1;
+  to.conclusion.add({text.substr(0, end), report::text_role::headline, to.verdict});
+  if (end < text.size()) to.conclusion.add({text.substr(end + 1)});
+}
+
 }  // namespace lockmark::capacity

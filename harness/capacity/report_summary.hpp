@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "harness/capacity/json_text.hpp"
-#include "harness/report/style.hpp"
+#include "harness/report/sheet/sheet.hpp"
 
 namespace lockmark::capacity {
 
@@ -23,5 +23,9 @@ std::string question_of(const json& study);
 std::string workload_of(const json& study);
 // The result in a few paragraphs, the most important first.
 std::vector<std::string> summary_of(const json& study);
+
+// Adds the first paragraph of an answer in the color of the page. A page's headline is large, so
+// there it ends after the objectives.
+void add_answer(const json& study, const std::string& text, report::sheet& to);
 
 }  // namespace lockmark::capacity

@@ -19,6 +19,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::uint64_t largest_backlog = 1'000'000;
+constexpr double shortest_budget_s = 20;
 
 double seconds_in(duration d) {
   return std::chrono::duration<double>(d).count();
@@ -152,8 +153,15 @@ double study::budget_s() const {
   constexpr double budget_per_confirmation = 5;
   const double rate = std::max(1e-9, found_.base->crowded_per_s.value);
   const double needed_s = budget_per_confirmation * attempts_needed() / rate;
-  const double usual_s = seconds_in(settings_.budget);
+  double usual_s = seconds_in(settings_.budget);
   const double allowed_s = std::max(usual_s, seconds_in(settings_.longest_budget));
+  // If the keys have already decided the answer, time is better spent on the server's search.
+  if (find_overload(found_.demand, found_.wanted_per_s.value_or(0))) {
+    constexpr double plenty = 30;
+    const double plenty_s =
+        plenty * attempts_needed() / key_limit_per_s(found_.demand, overhead_of(found_));
+    usual_s = std::min(usual_s, std::max({shortest_budget_s, 0.6 * usual_s, plenty_s}));
+  }
   if (needed_s <= allowed_s) return std::max(usual_s, needed_s);
   const auto most = std::ranges::max_element(settings_.objectives, {}, &objective::quantile);
   throw usage_error(
@@ -190,7 +198,6 @@ void study::find_rate() {
 void study::find_server_rate() {
   constexpr std::uint64_t keys_without_contention = 1'000'000;
   constexpr double share_of_budget = 0.5;
-  constexpr double shortest_budget_s = 20;
   const double wanted = found_.wanted_per_s.value_or(0);
   const bool is_hidden_by_keys =
       keys_may_limit(found_) || find_overload(found_.demand, wanted).has_value();
@@ -204,10 +211,13 @@ void study::find_server_rate() {
   search_findings& to = found_.server_search.emplace();
   to.keys = config::print_key_choice(job.keys);
   const double enough_per_s = wanted * polling_cost_of(found_);
+  const auto clients_for = [this](double per_s) {
+    return run::clients_with_headroom(1.5 * per_s * cycle_s(found_));
+  };
   // The throughput without holds and contention is a rough upper bound.
-  const double busy = cycle_s(found_) *
-                      std::min(enough_per_s / operating_share, 2 * found_.base->server_per_s.value);
-  const observation full = saturate(job, run::clients_with_headroom(1.5 * busy), to.saturated);
+  const std::uint64_t most = clients_for(enough_per_s / operating_share);
+  const std::uint64_t first = std::min(most, clients_for(2 * found_.base->server_per_s.value));
+  const observation full = saturate(job, {.first = first, .most = most}, to.saturated);
   const double budget = std::max(shortest_budget_s, share_of_budget * seconds_in(settings_.budget));
   search(job, full.granted_per_s, {.budget_s = budget, .enough_per_s = enough_per_s}, to);
   grown_(nullptr);

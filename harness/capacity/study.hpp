@@ -67,10 +67,16 @@ class study {
   void sweep();
 
  private:
+  // Numbers of clients in total. Neither lowers the job's own number.
+  struct client_range {
+    std::uint64_t first = 0;
+    std::uint64_t most = UINT64_MAX;
+  };
+
   observation run(config::job job, const std::string& title, run::pacer* pacer = nullptr);
   config::job calibration_job() const;
   observation run_at_full_load(const config::job& like, std::uint64_t clients);
-  observation saturate(config::job& job, std::uint64_t first_clients, full_load& to);
+  observation saturate(config::job& job, client_range range, full_load& to);
   bool measure_basics();
   std::optional<search_conclusion> find_hopeless(const observation& lone) const;
   double budget_s() const;

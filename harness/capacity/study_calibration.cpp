@@ -74,12 +74,13 @@ observation study::run_at_full_load(const config::job& like, std::uint64_t clien
   return run(job, fmt::format("{} clients", job.clients_in_all()));
 }
 
-// Runs all clients on the job's keys. Starts with `first_clients` in total, and adds more while
-// that raises the throughput or while random arrivals would often find all of them busy.
-observation study::saturate(config::job& job, std::uint64_t first_clients, full_load& to) {
+// Runs all clients on the job's keys. Adds clients while that raises the throughput, or while
+// random arrivals would often find all of them busy.
+observation study::saturate(config::job& job, client_range range, full_load& to) {
   to.clients_are_fixed =
       !settings_.sizes_clients || job.keys.kind == config::key_choice::shape::own;
-  const std::uint64_t most = std::max(job.clients, most_sized_clients / job.instances);
+  const std::uint64_t most =
+      std::max(job.clients, std::min(range.most, most_sized_clients) / job.instances);
   const auto try_with = [&](std::uint64_t clients) -> std::optional<observation> {
     try {
       return run_at_full_load(job, clients);
@@ -90,12 +91,12 @@ observation study::saturate(config::job& job, std::uint64_t first_clients, full_
       return std::nullopt;
     }
   };
-  std::uint64_t clients = std::clamp(first_clients / job.instances, job.clients, most);
+  std::uint64_t clients = std::clamp(range.first / job.instances, job.clients, most);
   if (to.clients_are_fixed) clients = job.clients;
   std::optional<observation> best = try_with(clients);
   while (!best) best = try_with(clients = std::max(job.clients, clients * 3 / 4));
   job.clients = clients;
-  for (bool gained = !to.clients_are_fixed && first_clients == 0; gained;) {
+  for (bool gained = !to.clients_are_fixed; gained;) {
     const bool lacks_headroom =
         best->granted_per_s * cycle_s(found_) > 0.4 * static_cast<double>(job.clients_in_all());
     clients = std::min(most, job.clients * client_growth);
@@ -142,7 +143,7 @@ bool study::measure_basics() {
   lone_per_s_ = alone.granted_per_s;
   const bounds wait = bound_mean_wait_s(alone.against, doubt_shown);
   found_.lone_wait_s = wait.value;
-  crowded_ = saturate(job_, 0, found_.search.saturated);
+  crowded_ = saturate(job_, {}, found_.search.saturated);
 
   basics b = basics_of(crowded_, wait.value);
   b.lone_wait = figure_of(wait, alone.run);
