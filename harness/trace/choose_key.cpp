@@ -112,6 +112,59 @@ bool rivals_key(const column_search& search, std::size_t chosen, std::size_t oth
   return !is_lock && varies && fit == key_fit::lock_key;
 }
 
+// Such as "GET /v2/orders/17" or "SELECT * FROM orders".
+bool starts_with_verb(std::string_view value) {
+  const std::size_t space = value.find(' ');
+  return space != std::string_view::npos &&
+         is_listed(value.substr(0, space), {"get", "post", "put", "patch", "delete", "head",
+                                            "options", "select", "insert", "update"});
+}
+
+// Such as "GET /orders", "db.query" or a single "checkout".
+bool names_operations(const column_search& search, std::size_t index) {
+  constexpr std::size_t most_operations = 8;
+  const column_profile& values = search.rows[index];
+  const auto with_verb = std::ranges::count_if(
+      search.rows.records(), [&](const record* r) { return starts_with_verb((*r)[index]); });
+  if (values.mostly(static_cast<std::size_t>(with_verb))) return true;
+  if (values.distinct == 1 && values.filled > 1) return !has_digit(values.first);
+  return values.distinct <= most_operations &&
+         std::ranges::any_of(search.rows.records(), [&](const record* r) {
+           const std::string_view value = (*r)[index];
+           return !has_digit(value) && (value.find_first_of(" ./") != std::string_view::npos ||
+                                        word_list(value).has(" acquire release unlock "));
+         });
+}
+
+// A "resource" can also be the route or the query of a span.
+bool is_generic_key(const column_search& search, std::size_t index) {
+  return !names_a_lock(search, index) && word_list(search.name(index)).has(" resource resourceid ");
+}
+
+// `others` has the unused columns, the likeliest key first. Returns whether there is a doubt.
+bool doubt_generic_key(column_search& search, std::size_t chosen,
+                       const std::vector<std::size_t>& others) {
+  constexpr std::size_t far_more = 4;
+  if (!is_generic_key(search, chosen)) return false;
+  const bool has_operations = names_operations(search, chosen);
+  const auto rival = std::ranges::find_if(others, [&](std::size_t other) {
+    const key_fit fit = fit_as_key(search, other);
+    if (have_same_values(search, chosen, other)) return false;
+    if (has_operations && fit >= key_fit::entity_id) return true;
+    return fit >= key_fit::varying_text &&
+           search.rows[other].distinct >= far_more * search.rows[chosen].distinct;
+  });
+  if (!has_operations && rival == others.end()) return false;
+  const std::string reason =
+      has_operations
+          ? "its values look like routes or operations"
+          : fmt::format("it has far fewer distinct values than {}", search.label(*rival));
+  search.doubts.push_back(
+      fmt::format("{} may not be the key of the lock, because {}", search.label(chosen), reason));
+  if (rival != others.end()) search.assign(role::key, {.index = *rival, .match = {}});
+  return true;
+}
+
 void choose_specific_key(column_search& search, const std::vector<named_column>& candidates) {
   search.assign_best(role::key, candidates);
   const std::size_t chosen = candidates.front().index;
@@ -124,25 +177,14 @@ void choose_specific_key(column_search& search, const std::vector<named_column>&
                                     search.label(other));
     if (std::ranges::count(search.doubts, doubt) == 0) search.doubts.push_back(std::move(doubt));
     if (has_too_few_keys(search.rows[chosen]) || word_list(search.name(chosen)).ends_with(" id ") ||
-        fit_as_key(search, other) > fit_as_key(search, chosen))
+        fit_as_key(search, other) > fit_as_key(search, chosen) ||
+        (is_generic_key(search, chosen) && names_operations(search, chosen)))
       search.assign(role::key, {.index = other, .match = {}});
     return;
   }
+  if (doubt_generic_key(search, chosen, others)) return;
   if (others.empty() || fit_as_key(search, others.front()) < key_fit::other_key) return;
   search.note(fmt::format("{} is not part of the key", search.label(others.front())));
-}
-
-// Such as "GET /orders", "db.query" or a single "checkout".
-bool names_operations(const column_search& search, std::size_t index) {
-  constexpr std::size_t most_operations = 8;
-  const column_profile& values = search.rows[index];
-  if (values.distinct == 1 && values.filled > 1) return !has_digit(values.first);
-  return values.distinct <= most_operations &&
-         std::ranges::any_of(search.rows.records(), [&](const record* r) {
-           const std::string_view value = (*r)[index];
-           return !has_digit(value) && (value.find_first_of(" ./") != std::string_view::npos ||
-                                        word_list(value).has(" acquire release unlock "));
-         });
 }
 
 // A span, a logger or a request also has a name, so it is the key only if nothing else can be.

@@ -120,5 +120,20 @@ TEST(trace_columns, failed_requests_are_reported) {
   EXPECT_EQ(rows_in(text, "outcome=success"), two_requests);
 }
 
+TEST(trace_columns, a_resource_is_as_doubtful_as_a_name) {
+  for (const std::string text : {
+           "time,Resource,hold_ms,order_id\n0,GET /orders,30,a\n0.05,POST /pay,20,b\n",
+           "time,resource_id,hold_ms,order_id\n0,GET /v1/x,30,a\n0.05,PUT /v1/y,20,b\n",
+           "time,resource,hold_ms,shard_key\n0,db.query,30,a\n0.05,db.commit,20,b\n",
+       }) {
+    EXPECT_EQ(rows_as_suggested(text), two_requests) << text;
+  }
+  EXPECT_THAT(rows_in("time,resource\n0,GET /a\n1,GET /b\n"), HasSubstr("routes or operations"));
+  std::string tables = "time,resource,item\n";
+  for (int n = 0; n < 8; ++n) tables += fmt::format("{0},table{1},i{0}\n", n, n % 2);
+  EXPECT_EQ(suggestion_for(tables), "time=time,key=item,hold=none");
+  EXPECT_EQ(rows_in("time,resource,hold_ms,user_id\n0,a,30,7\n0.05,b,20,8\n"), two_requests);
+}
+
 }  // namespace
 }  // namespace lockmark::trace
