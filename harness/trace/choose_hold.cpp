@@ -4,11 +4,18 @@
 
 #include <algorithm>
 
+#include "harness/config/quantity.hpp"
 #include "harness/trace/column_search.hpp"
 #include "harness/trace/values.hpp"
 
 namespace lockmark::trace {
 namespace {
+
+bool has_readable_durations(const column_profile& values) {
+  const bool is_interval = values.first.starts_with("00:") || values.first.starts_with("0:");
+  return values.filled == 0 || values.mostly(values.numbers) || values.mostly(values.durations) ||
+         (is_interval && parse_hold(values.first, {}));
+}
 
 bool looks_like_duration(const column_search& search, std::size_t index) {
   const column_profile& values = search.rows[index];
@@ -19,9 +26,13 @@ bool looks_like_duration(const column_search& search, std::size_t index) {
       !word_list(name).has(" duration elapsed hold held ns nanos "))
     return false;
   const bool is_metric = search.plan.has(role::where) && word_list(name).ends_with(" value ");
-  const bool is_interval = values.first.starts_with("00:") || values.first.starts_with("PT");
-  return (values.mostly(values.numbers) || is_interval) &&
-         (names_a_duration(name) || is_metric || !search.file.shape.has_header);
+  if (has_readable_durations(values))
+    return names_a_duration(name) || is_metric || !search.file.shape.has_header;
+  if (word_list(name).has(" duration elapsed latency ")) return true;
+  // "log_time" has dates, and "runtime" may have words.
+  const bool has_digit = values.first.find_first_of("0123456789") != std::string_view::npos;
+  return names_a_duration(name) && !values.mostly(values.dated) &&
+         (has_digit || unit_in_name(name) || match_name(name, role::hold));
 }
 
 std::optional<std::size_t> first_time_column(const column_plan& plan) {
@@ -53,11 +64,28 @@ bool looks_like_end(const column_search& search, std::size_t index) {
   return values.mostly(static_cast<std::size_t>(later));
 }
 
-void guess_hold_column(column_search& search, std::size_t index) {
-  search.plan.columns[role::hold] = {{index, unit_in_name(search.name(index))}};
-  search.doubts.push_back(
-      fmt::format("{} looks like a duration but is not used (to ignore it, use hold=none)",
-                  search.label(index)));
+// `durations` has the likeliest hold first.
+void guess_hold_column(column_search& search, const std::vector<std::size_t>& durations) {
+  const std::size_t index = durations.front();
+  if (has_readable_durations(search.rows[index])) {
+    search.plan.columns[role::hold] = {{index, unit_in_name(search.name(index))}};
+    search.doubts.push_back(
+        fmt::format("{} looks like a duration but is not used (to ignore it, use hold=none)",
+                    search.label(index)));
+  } else {
+    search.doubts.push_back(fmt::format(
+        "{} is named like a duration, but values such as {} cannot be read (export them as plain "
+        "numbers, or ignore them with hold=none)",
+        search.label(index), config::in_quotes(search.rows[index].first)));
+  }
+  if (durations.size() < 2) return;
+  std::vector<std::string> labels;
+  labels.reserve(durations.size());
+  for (const std::size_t i : durations) {
+    labels.push_back(search.label(i) +
+                     (names_a_wait_or_lease(search.name(i)) ? " (a wait or a limit)" : ""));
+  }
+  search.doubts.push_back(fmt::format("the durations are {}", fmt::join(labels, ", ")));
 }
 
 // The unused columns that look like durations, the likeliest hold first.
@@ -66,7 +94,8 @@ std::vector<std::size_t> unused_durations(const column_search& search) {
   std::erase_if(found, [&](std::size_t i) { return !looks_like_duration(search, i); });
   std::ranges::stable_sort(found, {}, [&](std::size_t i) {
     const word_list words(search.name(i));
-    if (names_a_wait_or_lease(search.name(i))) return 3;
+    if (names_a_wait_or_lease(search.name(i))) return 4;
+    if (!has_readable_durations(search.rows[i])) return 3;
     if (words.has(" hold held holding critical ")) return 0;
     return words.has(" duration elapsed ") ? 1 : 2;
   });
@@ -81,19 +110,22 @@ void detect_hold(column_search& search) {
   };
   std::erase_if(named, [&](const named_column& c) {
     return c.match.is_nested() && c.match.rank_of_last_part() > 0 &&
-           !search.name(search.plan.index(role::key)).starts_with(parent(c.index));
+           (names_a_wait_or_lease(search.name(c.index)) ||
+            !search.name(search.plan.index(role::key)).starts_with(parent(c.index)));
   });
   const std::vector<std::size_t> durations = unused_durations(search);
   if (!named.empty()) {
     const std::size_t best = named.front().index;
     const bool has_rival = named.front().match.rank_of_last_part() > 0 && !durations.empty() &&
                            durations[0] != best &&
+                           !names_a_wait_or_lease(search.name(durations[0])) &&
                            word_list(search.name(durations[0])).has(" hold held holding critical ");
-    if (has_rival) return guess_hold_column(search, durations[0]);
+    if (has_rival) return guess_hold_column(search, durations);
     return search.assign_best(role::hold, named);
   }
   if (!durations.empty() && !names_a_wait_or_lease(search.name(durations[0])))
-    return guess_hold_column(search, durations[0]);
+    guess_hold_column(search, durations);
+  if (search.plan.has(role::hold)) return;
   for (const std::size_t index : search.unused()) {
     if (!search.is_open(role::end) || names_a_wait_or_lease(search.name(index)) ||
         !looks_like_end(search, index))

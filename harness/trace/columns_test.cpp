@@ -135,5 +135,25 @@ TEST(trace_columns, a_resource_is_as_doubtful_as_a_name) {
   EXPECT_EQ(rows_in("time,resource,hold_ms,user_id\n0,a,30,7\n0.05,b,20,8\n"), two_requests);
 }
 
+TEST(trace_columns, a_duration_that_cannot_be_read_is_a_doubt) {
+  const std::string text = "time,key,event.duration\n0,a,a few seconds\n";
+  EXPECT_THAT(rows_in(text), HasSubstr("'event.duration' is named like a duration"));
+  EXPECT_EQ(rows_as_suggested(text), "0 a -1;");
+  EXPECT_EQ(rows_in("time,key,runtime,log_time\n0,a,go,2026-03-01T09:30:00Z\n"), "0 a -1;");
+  std::string log;
+  for (int n = 0; n < 2001; ++n) log += fmt::format("{{\"time\":{},\"key\":\"a\"}}\n", n);
+  EXPECT_EQ(suggestion_for(log + R"({"time":2001,"key":"a","took_ms":"<1"})"),
+            "time=time,key=key,hold=none");
+}
+
+TEST(trace_columns, a_wait_is_not_suggested_as_the_hold) {
+  for (const std::string wait : {"acquire_duration_ms", "lockAcquisitionMs", "WAITTIME_MS"}) {
+    const std::string text = fmt::format("time,key,{},work_ms\n0,a,1,30\n0.05,b,2,20\n", wait);
+    EXPECT_EQ(rows_as_suggested(text), two_requests) << wait;
+    EXPECT_THAT(rows_in(text), HasSubstr(fmt::format("the durations are 'work_ms', '{}'", wait)));
+  }
+  EXPECT_EQ(rows_as_suggested("time,key,acquire_to_release_ms\n0,a,30\n0.05,b,20\n"), two_requests);
+}
+
 }  // namespace
 }  // namespace lockmark::trace

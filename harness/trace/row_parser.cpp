@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "harness/config/quantity.hpp"
 #include "harness/trace/display.hpp"
 
 namespace lockmark::trace {
@@ -199,9 +200,17 @@ void row_parser::watch_new_columns(const record& r) {
     }
     const bool is_end = match_name(name, role::end) && !file_->given.columns[role::end] &&
                         parse_time(r.text(f), {});
-    const bool is_duration = names_a_duration(name) && !names_a_wait_or_lease(name) &&
-                             parse_hold(r.text(f), {.unit = std::chrono::nanoseconds{1}});
-    if (!is_end && !is_duration) continue;
+    if (!is_end && (!names_a_duration(name) || names_a_wait_or_lease(name))) continue;
+    if (!is_end && !parse_hold(r.text(f), {.unit = std::chrono::nanoseconds{1}})) {
+      if (!hold && parse_time(r.text(f), {})) continue;
+      if (!hold && !unit_in_name(name) && !word_list(name).has(" duration elapsed latency "))
+        continue;
+      file_->lines.fail(r.line,
+                        fmt::format("{} first appears here and is named like a duration, but {} "
+                                    "cannot be read",
+                                    config::in_quotes(name), config::in_quotes(r.text(f))),
+                        mapping_of(plan_, *file_));
+    }
     const role as = is_end ? role::end : role::hold;
     plan_.columns[as] = {{f.column, unit_in_name(name)}};
     if (!is_end && !unit_in_name(name)) plan_.columns[as][0].unit = std::chrono::milliseconds{1};

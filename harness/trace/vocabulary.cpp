@@ -170,9 +170,17 @@ bool names_a_duration(std::string_view name) {
 }
 
 bool names_a_wait_or_lease(std::string_view name) {
-  return word_list(name).has(
-      " wait waited waiting queue queued ttl lease timeout expire expires expiry expiration "
-      "deadline retry backoff observed ingested ");
+  const word_list words(name);
+  if (words.has(" wait waited waiting queue queued ttl lease timeout expire expires expiry "
+                "expiration deadline retry backoff observed ingested "))
+    return true;
+  // "acquire_to_release_ms" is a hold.
+  if (words.has(" hold held holding release released ")) return false;
+  const std::string lower = lower_case(name);
+  for (const std::string_view part : {"acquir", "acquisition", "wait", "queue"}) {
+    if (lower.find(part) != std::string::npos) return true;
+  }
+  return words.has(" acq obtain blocked blocking contention pending ");
 }
 
 event_kind event_kind_of(std::string_view value) {

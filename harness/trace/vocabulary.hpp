@@ -41,7 +41,7 @@ class word_list {
 // The unit that a name ends with, as in "processing_ms".
 std::optional<duration> unit_in_name(std::string_view name);
 bool names_a_duration(std::string_view name);
-// Whether the name is that of a wait, a lease or a limit, and therefore not of a hold.
+// Whether the name is that of an acquire, a wait, a lease or a limit, and therefore not of a hold.
 bool names_a_wait_or_lease(std::string_view name);
 
 enum class event_kind : std::uint8_t {
