@@ -121,11 +121,32 @@ void warn_of_sparse_offsets(column_search& search, role r) {
       search.label(index), role_name(r), search.file.shape.columns[index].spelled));
 }
 
+// Up to a month of dates from 2009 to 2064, with enough decimals to tell seconds apart.
+bool counts_days(const column_search& search, std::size_t index) {
+  const column_profile& values = search.rows[index];
+  return values.smallest > 40'000 && values.largest < 60'000 &&
+         values.largest - values.smallest < 32 &&
+         std::ranges::any_of(search.rows.records(),
+                             [&](const record* r) { return (*r)[index].size() > 10; });
+}
+
+// In "timestamp_ms", the unit of a compact date is only its resolution.
+void check_compact_times(column_search& search, role r) {
+  column& time = search.plan.columns[r].front();
+  const auto& given = search.file.given.columns[r];
+  if (!given || !given->unit) return time.unit.reset();
+  search.file.read_as.warnings.push_back(fmt::format(
+      "{} is read as a number, but its values look like YYYYMMDDhhmmss; to read them as dates, map "
+      "it without a unit",
+      search.label(time.index)));
+}
+
 // A number without a unit is either a Unix time or a small offset in seconds.
 void check_time_unit(column_search& search, role r) {
   column& time = search.plan.columns[r].front();
   const column_profile& values = search.rows[time.index];
-  if (!values.mostly(values.numbers)) return;
+  if (values.compact > 0 && values.numbers == 0) return check_compact_times(search, r);
+  if (values.numbers == 0 || !values.mostly(values.numbers + values.compact)) return;
   const duration by_size = unit_by_size(values.largest);
   const long double seconds = values.largest * static_cast<long double>(by_size.count()) / 1e9L;
   const bool is_unix_time = seconds > 9.4e8L && seconds < 4e9L;
@@ -143,19 +164,14 @@ void check_time_unit(column_search& search, role r) {
     if (!search.doubts.empty()) time.unit = by_size;
     return;
   }
-  const long double first = parse_plain_number(values.first).value_or(0);
-  const bool counts_days = first > 40'000 && values.largest < 60'000 &&
-                           values.largest - first < 1 && values.largest > first &&
-                           values.first.size() > 10;
-  if (values.largest < 1e7L && !counts_days) return warn_of_sparse_offsets(search, r);
-  time.unit = values.largest >= 1e12L ? std::chrono::nanoseconds{1} : std::chrono::milliseconds{1};
-  if (counts_days) {
-    search.file.lines.fail(
-        search.file.shape.first_line,
-        fmt::format("{} looks like a spreadsheet's count of days; format it as a date and time, or "
-                    "give its unit with --columns time=COLUMN:s",
+  if (counts_days(search, time.index)) {
+    time.unit = std::chrono::days{1};
+    return search.doubts.push_back(
+        fmt::format("{} looks like a spreadsheet's count of days rather than seconds",
                     search.label(time.index)));
   }
+  if (values.largest < 1e7L) return warn_of_sparse_offsets(search, r);
+  time.unit = values.largest >= 1e12L ? std::chrono::nanoseconds{1} : std::chrono::milliseconds{1};
   search.doubts.push_back(fmt::format("{} is not a Unix time and has no unit (ns, us, ms or s)",
                                       search.label(time.index)));
 }

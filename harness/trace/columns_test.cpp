@@ -155,5 +155,31 @@ TEST(trace_columns, a_wait_is_not_suggested_as_the_hold) {
   EXPECT_EQ(rows_as_suggested("time,key,acquire_to_release_ms\n0,a,30\n0.05,b,20\n"), two_requests);
 }
 
+TEST(trace_columns, compact_times_are_dates) {
+  for (const std::string text : {
+           "time,key\n20260301235959,a\n20260302000001,b\n",
+           "time,key\n20260301235959.25,a\n20260302000001.25,b\n",
+           "time_ms,key\n20260301235959250,a\n20260302000001250,b\n",
+           "time,key\n20260301T235959Z,a\n20260302T010001+0100,b\n",
+           "date,time,key\n20260301,23:59:59,a\n20260302,00:00:01,b\n",
+       }) {
+    EXPECT_EQ(rows_in(text), "0 a -1;2000 b -1;") << text;
+  }
+  EXPECT_THAT(description_of("time,key\n20260301093000,a\n20260301093001,b\n", "time=time:ns"),
+              testing::AllOf(HasSubstr("look like YYYYMMDDhhmmss"),
+                             HasSubstr("more than 10 million per second")));
+  // A monotonic clock can look like a date by chance.
+  EXPECT_EQ(rows_in("time_ns,key\n20260301093000,a\n20260351093000,b\n"), "0 a -1;50 b -1;");
+}
+
+TEST(trace_columns, a_spreadsheet_counts_days) {
+  const std::string text = "time,key,hold_ms\n46400.500000579,b,20\n46400.5,a,30\n";
+  EXPECT_EQ(suggestion_for(text), "time=time:d,key=key,hold=hold_ms:ms");
+  EXPECT_EQ(rows_as_suggested(text), two_requests);
+  EXPECT_EQ(rows_as_suggested("start,end,key\n46400.500000000,46400.500000347,a\n"
+                              "46400.500000579,46400.500000810,b\n"),
+            two_requests);
+}
+
 }  // namespace
 }  // namespace lockmark::trace

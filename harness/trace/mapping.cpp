@@ -15,12 +15,13 @@ namespace {
 using config::parsed;
 using config::problem;
 
-constexpr std::array<std::pair<std::string_view, duration>, 5> mapping_units{
+constexpr std::array<std::pair<std::string_view, duration>, 6> mapping_units{
     {{"ns", std::chrono::nanoseconds{1}},
      {"us", std::chrono::microseconds{1}},
      {"ms", std::chrono::milliseconds{1}},
      {"s", std::chrono::seconds{1}},
-     {"min", std::chrono::minutes{1}}}};
+     {"min", std::chrono::minutes{1}},
+     {"d", std::chrono::days{1}}}};
 
 // Splits at the separators that are not in double quotes, and trims the pieces.
 std::vector<std::string_view> split_outside_quotes(std::string_view text, char separator,
@@ -90,7 +91,7 @@ std::optional<problem> read_column_item(mapping& to, role r, std::string_view te
     for (const auto& [name, unit] : mapping_units) {
       if (name == lower_case(parts[1])) choice.unit = unit;
     }
-    if (!choice.unit) return config::expected("the unit ns, us, ms, s or min", parts[1]);
+    if (!choice.unit) return config::expected("the unit ns, us, ms, s, min or d", parts[1]);
   }
   return std::nullopt;
 }

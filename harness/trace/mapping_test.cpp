@@ -25,7 +25,7 @@ TEST(trace_mapping, says_what_is_wrong) {
       {"when=ts", "'when': is unknown"},
       {"key=a,key=b", "given twice"},
       {"key=none", "the name or number of a column"},
-      {"hold=x:weeks", "the unit ns, us, ms, s or min"},
+      {"hold=x:weeks", "the unit ns, us, ms, s, min or d"},
       {"key=a:b", "takes no unit"},
       {"key=\"a", "never closed"},
       {"acquire=x", "must be given together"},

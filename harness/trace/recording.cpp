@@ -144,6 +144,15 @@ void check_hold_resolution(const reading& file, const summary& trace, duration u
       print_mapping(without_holds));
 }
 
+void warn_of_absurd_rate(summary& trace) {
+  constexpr double most_per_s = 1e7;
+  const double span_s = std::chrono::duration<double>(trace.span).count();
+  if (span_s <= 0 || static_cast<double>(trace.rows - 1) <= most_per_s * span_s) return;
+  trace.read_as.warnings.push_back(
+      fmt::format("{} within {} are more than 10 million per second; check the unit of the times",
+                  counted(trace.rows, "request"), config::print_duration(trace.span)));
+}
+
 }  // namespace
 
 recording::recording(line_reader lines, const mapping& columns,
@@ -175,6 +184,7 @@ recording::recording(line_reader lines, const mapping& columns,
                     config::print_duration(unit)));
   }
   summary_.span = spool_reader(spool_path()).at(summary_.rows - 1).at;
+  warn_of_absurd_rate(summary_);
 }
 
 }  // namespace lockmark::trace

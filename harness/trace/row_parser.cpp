@@ -29,7 +29,7 @@ std::string describe_time_form(std::string_view example, std::optional<duration>
   const auto time = parse_time(example, {.unit = unit});
   if (!time) return "";
   const auto number = parse_plain_number(example);
-  if (number) {
+  if (number && time->since != timestamp::origin::local) {
     const std::string_view name = unit_name(unit.value_or(unit_by_size(*number)));
     if (time->since == timestamp::origin::utc) return fmt::format(" (Unix time in {})", name);
     return fmt::format(" (offset in {}{})", name, unit ? "" : ", because no unit is given");

@@ -16,7 +16,12 @@ void add_to_profile(column_profile& to, std::string_view value, std::size_t coun
   const auto time = parse_time(value, {});
   if (time) to.times += count;
   if (time && time->since != timestamp::origin::trace_start) to.dated += count;
+  if (is_compact_time(value)) {
+    to.compact += count;
+    return;
+  }
   if (const auto number = parse_plain_number(value.substr(value.starts_with('-') ? 1 : 0))) {
+    to.smallest = to.numbers == 0 ? *number : std::min(to.smallest, *number);
     to.numbers += count;
     to.largest = std::max(to.largest, *number);
     return;

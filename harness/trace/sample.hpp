@@ -18,6 +18,7 @@ struct column_profile {
   std::size_t durations = 0;  // with a unit, as in "5ms"
   std::size_t times = 0;      // anything that parse_time accepts
   std::size_t dated = 0;      // times that are not offsets
+  std::size_t compact = 0;    // dates such as 20260301093000, which do not count as numbers
   std::size_t sentences = 0;
   std::size_t acquires = 0;
   std::size_t releases = 0;
@@ -25,6 +26,7 @@ struct column_profile {
   std::size_t other_steps = 0;
   std::string_view first;   // value
   long double largest = 0;  // number
+  long double smallest = 0;
 
   bool mostly(std::size_t count) const { return count * 2 > filled; }
   bool has_both_events() const { return acquires > 0 && releases > 0; }

@@ -6,6 +6,7 @@
 #include <array>
 #include <chrono>
 #include <cmath>
+#include <string>
 
 #include "harness/config/quantity.hpp"
 
@@ -109,6 +110,13 @@ std::optional<parsed<long double>> parse_decimal(std::string_view text,
 }
 
 std::optional<timestamp> from_number(long double value, std::optional<duration> unit) {
+  constexpr long double days_until_1970 = 25'569;  // in a spreadsheet
+  if (unit == std::chrono::days{1} && value >= days_until_1970) {
+    // Spreadsheets keep milliseconds, so further digits are rounding errors.
+    const long double ms = (value - days_until_1970) * 86'400'000;
+    if (ms * 1e6L > latest_ns) return std::nullopt;
+    return timestamp{.ns = std::llround(ms) * 1'000'000, .since = origin::local};
+  }
   const long double ns =
       value * static_cast<long double>(unit.value_or(unit_by_size(value)).count());
   if (ns > latest_ns) return std::nullopt;
@@ -205,6 +213,27 @@ parsed<timestamp> parse_date_and_time(std::string_view text) {
   return time;
 }
 
+// "202603010930", "20260301093000.250", "20260301093000250" or "20260301T093000Z".
+std::optional<timestamp> parse_compact_time(std::string_view text) {
+  constexpr std::string_view digits = "0123456789";
+  const std::size_t run = std::min(text.find_first_not_of(digits), text.size());
+  const bool is_joined = run == 12 || (run >= 14 && run <= 23 && (run - 14) % 3 == 0);
+  const bool is_split = run == 8 && text.size() > 12 &&
+                        std::string_view{"Tt _-"}.find(text[8]) != std::string_view::npos;
+  if (!is_joined && !is_split) return std::nullopt;
+  if (!text.starts_with("19") && !text.starts_with("20")) return std::nullopt;
+  std::string clock{text.substr(is_split ? 9 : 8)};
+  const std::size_t size = std::min(clock.find_first_not_of(digits), clock.size());
+  if (size == 4 && clock.find_first_of(".,") != std::string::npos) return std::nullopt;
+  if (size > 6) clock.insert(6, ".");
+  if (size > 4) clock.insert(4, ":");
+  if (size > 2) clock.insert(2, ":");
+  const auto time = parse_date_and_time(
+      fmt::format("{}-{}-{}T{}", text.substr(0, 4), text.substr(4, 2), text.substr(6, 2), clock));
+  if (!time) return std::nullopt;
+  return *time;
+}
+
 std::optional<std::int64_t> parse_time_of_day(std::string_view text) {
   cursor at(text);
   const auto ns = take_time_of_day(at);
@@ -244,6 +273,10 @@ std::optional<long double> parse_plain_number(std::string_view text) {
   return **number;
 }
 
+bool is_compact_time(std::string_view text) {
+  return parse_compact_time(text).has_value();
+}
+
 bool is_missing(std::string_view text) {
   constexpr std::array<std::string_view, 8> spellings{"",  "NULL", "null", "\\N",
                                                       "-", "N/A",  "NaN",  "(null)"};
@@ -251,7 +284,11 @@ bool is_missing(std::string_view text) {
 }
 
 parsed<timestamp> parse_time(std::string_view text, const number_format& format) {
-  if (const auto number = parse_decimal(text, format)) {
+  const auto number = parse_decimal(text, format);
+  if (!number || !format.unit) {
+    if (const auto time = parse_compact_time(text)) return *time;
+  }
+  if (number) {
     if (!*number) return number->error();
     const auto time = from_number(**number, format.unit);
     if (!time) return not_a_time(text);
