@@ -55,5 +55,6 @@ void choose_key(column_search& search);
 void choose_time(column_search& search);
 void choose_events(column_search& search);
 void choose_hold(column_search& search);
+void choose_marks(column_search& search);
 
 }  // namespace lockmark::trace

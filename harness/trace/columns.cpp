@@ -90,6 +90,7 @@ std::string mapping_of(const column_plan& plan, const reading& file) {
   complete.acquire = plan.acquire;
   complete.release = plan.release;
   complete.wanted = plan.wanted;
+  if (plan.decimal_mark) complete.decimal_mark = plan.decimal_mark;
   return print_mapping(complete);
 }
 
@@ -104,6 +105,7 @@ column_plan plan_columns(reading& file, const std::vector<record>& first_records
   choose_time(search);
   choose_events(search);
   choose_hold(search);
+  choose_marks(search);
   if (search.doubts.empty()) return std::move(search.plan);
   file.lines.fail(file.shape.first_line, fmt::format("{}", fmt::join(search.doubts, "; ")),
                   mapping_of(search.plan, file));

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "harness/trace/digit_groups.hpp"
 #include "harness/trace/records.hpp"
 
 namespace lockmark::trace {
@@ -13,6 +14,7 @@ namespace lockmark::trace {
 struct column {
   std::size_t index = 0;
   std::optional<duration> unit;
+  std::optional<number_marks> marks{};
 };
 
 struct column_plan {
@@ -21,6 +23,7 @@ struct column_plan {
   value_list acquire;  // both are empty if the usual words identify the events
   value_list release;
   value_list wanted;
+  std::optional<char> decimal_mark;  // to suggest
   // Columns that had only acquire events or only release events in the first records.
   std::vector<std::size_t> one_sided;
   // A column that reports failures, although all rows are replayed.

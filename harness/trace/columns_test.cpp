@@ -181,5 +181,34 @@ TEST(trace_columns, a_spreadsheet_counts_days) {
             two_requests);
 }
 
+TEST(trace_columns, grouped_digits_are_read_if_the_column_is_clear) {
+  const std::string text = "time,key,event.duration\n0,a,\"30,000,000\"\n0.05,b,\"950,000\"\n";
+  EXPECT_EQ(rows_as_suggested(text), "0 a 30000;50 b 950;");
+  EXPECT_EQ(rows_in("time;key;hold_us\n0;a;30.000,0\n0,05;b;20.000\n"), two_requests);
+  EXPECT_THAT(rows_in("time;key;hold_us\n0;a;1.000.000\n1;b;0.5\n"), HasSubstr("t:2: hold"));
+}
+
+TEST(trace_columns, a_mark_that_may_group_digits_is_a_doubt) {
+  for (const std::string text : {
+           "time;key;hold_us\n0;a;30.000\n0,05;b;20.000\n",
+           "time_ms;key;hold_us\n0;a;30.000\n50;b;20.000\n",
+           "time_ms;key;hold_ms\n0;a;30.000\n50;b;20.000\n",
+           "time,key,hold_us\n0,a,\"30,000\"\n0.05,b,\"20,000\"\n",
+           "time\tkey\thold_us\n0\ta\t30,000\n0.05\tb\t20,000\n",
+       }) {
+    EXPECT_EQ(rows_as_suggested(text), two_requests) << text;
+  }
+  const std::string fine = "time,key,hold_us\n0,a,30.000\n";
+  EXPECT_THAT(rows_in(fine), HasSubstr("thousands separator"));
+  EXPECT_EQ(rows_in(fine, "decimal=point"), "0 a 30;");
+  EXPECT_EQ(rows_in(fine, "decimal=comma"), "0 a 30000;");
+  EXPECT_EQ(rows_in("time,key,hold_ms\n0,a,30.000\n0.05,b,20.000\n"), two_requests);
+  EXPECT_EQ(rows_in("time;key;hold_ms\n0;a;30,000\n0,05;b;20,000\n"), two_requests);
+  EXPECT_EQ(rows_in("time;key;hold_ms\n0;a;30.000\n0.05;b;20.0\n"), two_requests);
+  std::string late = "time;key;hold_us\n";
+  for (int n = 0; n < 2000; ++n) late += fmt::format("{};a;900\n", n);
+  EXPECT_THAT(rows_in(late + "2000;a;1.040\n"), HasSubstr("t:2002: hold: '1.040' may have"));
+}
+
 }  // namespace
 }  // namespace lockmark::trace

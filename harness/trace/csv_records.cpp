@@ -167,7 +167,7 @@ void read_csv_records(reading& file, const std::vector<std::string>& head,
   file.read_as.format = describe_layout(*layout);
   file.shape = {.columns = name_csv_columns(*layout),
                 .has_header = layout->has_header,
-                .comma_may_group = layout->separator == ',',
+                .separator = layout->separator,
                 .first_line = layout->title_lines + 1};
   csv_reader(file, std::move(*layout), sink).read();
 }

@@ -103,6 +103,11 @@ std::optional<problem> read_mapping_item(mapping& to, std::string_view name,
     (name == "acquire" ? to.acquire : to.release) = parse_value_list(text);
     return std::nullopt;
   }
+  if (name == "decimal") {
+    if (text != "point" && text != "comma") return config::expected("point or comma", text);
+    to.decimal_mark = text == "point" ? '.' : ',';
+    return std::nullopt;
+  }
   if (name == "spread") {
     const auto unit = config::parse_duration(text == "none" ? "0s" : text);
     if (!unit || *unit > std::chrono::hours{24})
@@ -115,7 +120,7 @@ std::optional<problem> read_mapping_item(mapping& to, std::string_view name,
   }
   return problem{
       "is unknown; use time, date, start, end, key, hold, event, acquire, release, owner, outcome, "
-      "where or spread"};
+      "where, decimal or spread"};
 }
 
 std::optional<problem> find_contradiction(const mapping& m) {
@@ -191,6 +196,8 @@ std::string print_mapping(const mapping& columns) {
                           print_value_list(columns.release));
     }
   }
+  if (columns.decimal_mark)
+    items.emplace_back(*columns.decimal_mark == '.' ? "decimal=point" : "decimal=comma");
   if (columns.spread) {
     const bool is_off = *columns.spread == duration{};
     items.push_back("spread=" + (is_off ? "none" : config::print_duration(*columns.spread)));

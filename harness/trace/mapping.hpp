@@ -57,8 +57,9 @@ struct mapping {
   by_role<std::optional<column_choice>> columns;  // a role without a choice is detected
   value_list acquire;                             // values of the event column
   value_list release;
-  value_list wanted;               // values of the `where` column
-  std::optional<duration> spread;  // the resolution of the times; zero keeps them as they are
+  value_list wanted;                 // values of the `where` column
+  std::optional<duration> spread;    // the resolution of the times; zero keeps them as they are
+  std::optional<char> decimal_mark;  // '.' or ','; the other one separates thousands
 
   bool ignores(role r) const { return columns[r] && columns[r]->name.spelled.empty(); }
   bool names(role r) const { return columns[r] && !ignores(r); }

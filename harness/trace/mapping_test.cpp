@@ -26,6 +26,7 @@ TEST(trace_mapping, says_what_is_wrong) {
       {"key=a,key=b", "given twice"},
       {"key=none", "the name or number of a column"},
       {"hold=x:weeks", "the unit ns, us, ms, s, min or d"},
+      {"decimal=dot", "point or comma"},
       {"key=a:b", "takes no unit"},
       {"key=\"a", "never closed"},
       {"acquire=x", "must be given together"},

@@ -61,7 +61,7 @@ struct table_shape {
   std::vector<column_name> columns;
   bool is_json = false;
   bool has_header = true;
-  bool comma_may_group = false;  // see number_format
+  char separator = 0;  // of CSV
   std::uint64_t first_line = 1;
 };
 

@@ -44,8 +44,7 @@ std::string describe_time_form(std::string_view example, std::optional<duration>
 row_parser::cell row_parser::cell_of(const record& r, role of) const {
   for (const column& c : plan_.columns[of]) {
     const std::string_view text = r[c.index];
-    if (!is_missing(text))
-      return {text, {.unit = c.unit, .comma_may_group = file_->shape.comma_may_group}};
+    if (!is_missing(text)) return {text, {.unit = c.unit, .marks = c.marks}};
   }
   return {};
 }

@@ -47,7 +47,7 @@ TEST(trace_rows, names_the_line_and_the_cause) {
       {"time,key,hold\n0,a,5\n", "t:1: 'hold' has no unit"},
       {"time,key\n03/04/2026 10:00:00,a\n", "t:2: .*the month or the day"},
       {"time,key\n1.77236E+12,a\n", "t:2: .*rounded by a spreadsheet"},
-      {"time,key,hold_ms\n0,a,\"1,250\"\n", "t:2: .*thousands separator"},
+      {"time,key,hold_ms\n0,a,\"1,250\"\n", "t:1: .*thousands separator"},
       {"time,ts,key\n0,0,a\n", "t:1: both .* could be the time column"},
       {"time,key,hold_ms\n0,a,1\n1,b,long\n", "t:3: hold"},
       {"time,key,note\n0,a,\"x\n1,b,y\n2,c,z\"\n", "t:2: .*never closed before the row in line 3"},
@@ -153,6 +153,23 @@ TEST(trace_rows, reads_back_random_files_in_any_chunks) {
   for (int i = 0; i < 300; ++i) {
     const auto [text, expected] = random_csv(random);
     ASSERT_EQ(rows_in(text, "", 1 + (random() % 40)), expected) << text;
+  }
+}
+
+TEST(trace_rows, reads_back_random_grouped_numbers) {
+  std::mt19937 random(4);
+  for (int i = 0; i < 200; ++i) {
+    const std::string separator = std::array{",", ".", " ", "'", "\u202f"}.at(random() % 5);
+    std::string text = "time;key;hold_us\n";
+    std::string expected;
+    int second = 0;
+    for (const auto hold : {random() % 1000, random() % 1'000'000, 1'000'000 + (random() >> 4U)}) {
+      std::string digits = std::to_string(hold);
+      for (std::size_t at = digits.size(); at > 3; at -= 3) digits.insert(at - 3, separator);
+      text += fmt::format("{};a;{}\n", second, digits);
+      expected += fmt::format("{} a {};", 1000 * second++, hold);
+    }
+    ASSERT_EQ(rows_in(text), expected) << text;
   }
 }
 

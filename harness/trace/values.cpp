@@ -75,8 +75,7 @@ class cursor {
 };
 
 // Nothing if the text is not a number. A long double has enough digits for a Unix time in ns.
-std::optional<parsed<long double>> parse_decimal(std::string_view text,
-                                                 const number_format& format) {
+std::optional<parsed<long double>> parse_ungrouped(std::string_view text) {
   cursor at(text);
   const std::int64_t head = at.digits(10);
   auto value = static_cast<long double>(std::max<std::int64_t>(head, 0));
@@ -86,13 +85,6 @@ std::optional<parsed<long double>> parse_decimal(std::string_view text,
   const std::size_t decimals = at.size();
   if (mark != 0) value += at.fraction();
   if (head < 0 && decimals == at.size()) return std::nullopt;
-  if (mark == ',' && at.done() && decimals == 3 && head > 0 && head < 1000 &&
-      format.comma_may_group) {
-    return problem{
-        fmt::format("the comma in {} could be a decimal mark or a thousands separator; export "
-                    "numbers with a decimal point and without grouping",
-                    config::in_quotes(text))};
-  }
   const std::size_t mantissa = text.size() - at.size();
   if (at.take("eE") != 0) {
     const bool negative = at.take("+-") == '-';
@@ -107,6 +99,27 @@ std::optional<parsed<long double>> parse_decimal(std::string_view text,
   }
   if (!at.done()) return std::nullopt;
   return value;
+}
+
+std::optional<parsed<long double>> parse_decimal(std::string_view text,
+                                                 const number_format& format) {
+  const auto grouped = parse_grouped(text);
+  if (!format.marks) return parse_ungrouped(grouped && grouped->is_certain ? grouped->plain : text);
+  const number_marks& marks = *format.marks;
+  if (!grouped) {
+    auto number = parse_ungrouped(text);
+    if (!number || marks.group == 0 || text.find(marks.group) == std::string_view::npos)
+      return number;
+    return problem{fmt::format("'{}' separates thousands in this column, but not in {}",
+                               marks.group, config::in_quotes(text))};
+  }
+  if (grouped->mark == marks.group || grouped->mark == ' ') return parse_ungrouped(grouped->plain);
+  if (!grouped->is_certain && marks.doubtful.find(grouped->mark) == std::string_view::npos)
+    return parse_ungrouped(text);
+  return problem{fmt::format(
+      "{} may have a thousands separator, unlike the first rows; use one form in all rows, and "
+      "name the decimal mark with --columns decimal=point or decimal=comma",
+      config::in_quotes(text))};
 }
 
 std::optional<timestamp> from_number(long double value, std::optional<duration> unit) {

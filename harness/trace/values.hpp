@@ -7,6 +7,7 @@
 
 #include "harness/config/parsed.hpp"
 #include "harness/time/clock.hpp"
+#include "harness/trace/digit_groups.hpp"
 
 namespace lockmark::trace {
 
@@ -20,8 +21,8 @@ struct timestamp {
 
 struct number_format {
   std::optional<duration> unit;  // from the column's name
-  // In a comma-separated file, "1,250" could be either 1250 or 1.25.
-  bool comma_may_group = false;
+  // Without these, a mark is a decimal mark unless it can only be a thousands separator.
+  std::optional<number_marks> marks{};
 };
 
 // The unit of a Unix time of this size, or seconds for a small number.
