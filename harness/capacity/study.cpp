@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <iterator>
 
 #include "harness/base/errors.hpp"
 #include "harness/capacity/deployment.hpp"
@@ -182,6 +183,7 @@ void study::find_rate() {
   config::job job = searched_;
   job.clients = job_.clients;
   search(job, guess_per_s, {.budget_s = budget_s()}, found_.search);
+  confirm_wanted_rate(job, guess_per_s);
   check_whole_trace(job);
   const auto& bound = found_.base->bound_per_s;
   if (bound && found_.search.confirmed_per_s() > bound->high) {
@@ -193,6 +195,37 @@ void study::find_rate() {
   }
   compare_with_model();
   grown_(nullptr);
+}
+
+// A failed confirmation near the limit says nothing about a much lower wanted rate. Stalls that
+// might break the objective at any rate get no second chance, because a short search can miss them.
+void study::confirm_wanted_rate(const config::job& like, double guess_per_s) {
+  search_findings& first = found_.search;
+  if (!found_.wanted_per_s || !first.conclusion || first.confirmed_per_s()) return;
+  search_conclusion& c = *first.conclusion;
+  const bool had_enough_attempts =
+      static_cast<double>(c.confirmation_attempts) >= attempts_needed();
+  if (c.ending == search_ending::no_rate ||
+      (c.ending != search_ending::unsteady && !had_enough_attempts))
+    return;
+  const double wanted = *found_.wanted_per_s;
+  const bool has_low_floor = c.floor.high < settings_.objectives.at(c.floor_objective).allowed();
+  if (2 * wanted > (c.limit ? c.limit->estimate : guess_per_s) || !(has_low_floor || c.blames_host))
+    return;
+  search_findings second;
+  second.saturated = first.saturated;
+  search(like, std::min(guess_per_s, 4 * wanted),
+         {.budget_s = seconds_in(settings_.budget), .enough_per_s = wanted}, second);
+  std::ranges::move(second.probes, std::back_inserter(first.probes));
+  if (second.confirmed_per_s() < wanted) return;
+  c.ending = search_ending::confirmed;
+  c.confirmed_per_s = second.confirmed_per_s();
+  c.needed_budget_s = 0;
+  first.run = second.run;
+  first.confirming = std::move(second.confirming);
+  first.mean_wait_s = second.mean_wait_s;
+  found_.notes.emplace_back(
+      "The confirmation near the limit failed, so only the wanted rate was confirmed.");
 }
 
 void study::find_server_rate() {
@@ -246,7 +279,7 @@ void study::search(const config::job& like, double guess_per_s, search_limits li
     grown_(&to.probes.back());
   };
   stepper steps(search, settings_.objectives, job.wait.count(), on_step, settings_.sample_host);
-  const observation whole = run(job, &to == &found_.search ? "search" : "server search", &steps);
+  const observation whole = run(job, found_.server_search ? "server search" : "search", &steps);
   to.run = whole.run;
   for (probed& step : to.probes) {
     step.runs = {whole.run};

@@ -84,6 +84,7 @@ class study {
               search_findings& to);
   config::job search_job(const config::job& like, double rate_per_s, double length_s,
                          const search_findings& of) const;
+  void confirm_wanted_rate(const config::job& like, double guess_per_s);
   std::optional<double> first_replay_per_s(double requests) const;
   void check_whole_trace(const config::job& like);
   observation replay_period(const config::job& like, double rate_per_s, double period_s);

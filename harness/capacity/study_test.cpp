@@ -94,6 +94,31 @@ TEST_F(a_study, measures_the_server_separately_if_a_key_is_the_limit) {
   EXPECT_EQ(to_json(found_)["answer"]["verdict"], "YES");
 }
 
+TEST_F(a_study, confirms_a_low_wanted_rate_if_the_confirmation_near_the_limit_fails) {
+  settings s = usual("p99<50ms");
+  s.sweeps = false;
+  s.wanted_per_s = 30;
+  simulation_.slow_from_tick = 10'500;
+  conduct(s);
+  EXPECT_EQ(found_.search.confirmed_per_s(), 30);
+  EXPECT_EQ(to_json(found_)["answer"]["verdict"], "YES");
+}
+
+// The stalls make 2 % of the requests late at any rate.
+TEST_F(a_study, gives_a_stalling_server_no_second_chance) {
+  settings s = usual("p99<50ms");
+  s.sweeps = false;
+  s.wanted_per_s = 30;
+  simulation_.stalls = {.every_s = 20, .length_s = 0.45};
+  config::job job = open_job();
+  for (job.seed = 100; job.seed < 600; job.seed += 100) {
+    simulation_.runs = 0;
+    conduct(s, job);
+    EXPECT_NE(to_json(found_)["answer"]["verdict"], "YES") << job.seed;
+    EXPECT_EQ(simulation_.runs, 4) << job.seed;
+  }
+}
+
 TEST_F(a_study, finds_rate_bound_model_and_plan) {
   settings s = usual("p99<50ms");
   s.wanted_per_s = 1000;

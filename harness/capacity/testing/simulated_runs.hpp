@@ -28,6 +28,8 @@ struct simulated_runs {
   int runs = 0;
   double lone_s = capacity::lone_s;
   std::uint64_t most_clients = 100'000;
+  stall_behavior stalls{};
+  std::int64_t slow_from_tick = INT64_MAX;  // of each search; the lock then has other load as well
 
   observation run(const config::job& job, const std::vector<objective>& objectives,
                   run::pacer* pacer) {
@@ -67,15 +69,16 @@ struct simulated_runs {
     return std::min(20'000.0, busy / (hold_s + handoff_s));
   }
 
-  static void follow(run::pacer& pacer, const config::job& job) {
-    simulated_lock lock({.constant_s = 1 / saturated_per_s(job)}, job.seed);
+  void follow(run::pacer& pacer, const config::job& job) const {
+    simulated_lock lock({.constant_s = 1 / saturated_per_s(job), .stalls = stalls}, job.seed);
     run::interval second;
     second[run::series::hold].record(static_cast<std::int64_t>(hold_s * 1e9), 1000);
     second[run::series::release].record(200'000, 1000);
     for (std::int64_t ticks = 0;; ++ticks) {
       const auto rate = pacer.rate(ticks * 10'000'000, true);
       if (!rate) return;
-      lock.tick(*rate, [&pacer](const run::finished_attempt& a) { pacer.see(a); });
+      lock.tick(ticks >= slow_from_tick ? 1.5 * *rate : *rate,
+                [&pacer](const run::finished_attempt& a) { pacer.see(a); });
       if (ticks % 100 == 0) pacer.see(second, ticks * 10'000'000);
     }
   }

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <filesystem>
 #include <memory>
 
@@ -43,8 +44,11 @@ void add_notes(capacity::findings& f) {
 // on the other runs, but the report marks their results.
 void note_runs(const std::vector<report::recorded_run>& made, capacity::findings& f) {
   for (const report::recorded_run& run : made) {
-    const bool is_search =
-        run.name == f.search.run || (f.server_search && run.name == f.server_search->run);
+    const auto is_in_run = [&run](const capacity::probed& step) {
+      return std::ranges::count(step.runs, run.name) > 0;
+    };
+    const bool is_search = std::ranges::any_of(f.search.probes, is_in_run) ||
+                           (f.server_search && run.name == f.server_search->run);
     if (!is_search && !report::row_of(run).valid) f.invalid_runs.push_back(run.name);
   }
   if (!made.empty() && report::provenance_of_run(made.back().content).relayed) {
