@@ -4,8 +4,8 @@ lockmark_library(lm_capacity
     objective_evidence.cpp observed.cpp plan.cpp plan_timeouts.cpp probe.cpp queue_model.cpp
     rate_search.cpp rate_search_conclusion.cpp report_chart.cpp report_comparison.cpp
     report_json.cpp report_output.cpp report_pages.cpp report_summary.cpp step_meter.cpp stepper.cpp
-    study.cpp study_calibration.cpp study_replay.cpp study_sweep.cpp trace_queues.cpp usl.cpp
-    words.cpp
+    study.cpp study_calibration.cpp study_inputs.cpp study_replay.cpp study_sweep.cpp
+    trace_queues.cpp usl.cpp words.cpp
   USES lm_config lm_measure lm_report lm_run lm_stats lm_trace fmt::fmt
     nlohmann_json::nlohmann_json)
 lockmark_test(capacity_test

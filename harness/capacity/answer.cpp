@@ -34,19 +34,18 @@ std::uint64_t clients_for(const findings& f, double rate_per_s) {
 }
 
 // Two digits, rounded down so that the value still fits.
-std::string fitting_hold_text(const findings& f, double wanted_per_s) {
-  const double hold_s = fitting_hold_s(f.demand, wanted_per_s) - overhead_of(f).per_grant_s;
-  if (!(hold_s >= 1e-6) || hold_s >= 0.95 * f.demand.groups.front().hold_s) return "";
+std::string fitting_hold_text(double hold_s) {
+  if (hold_s < 1e-6) return "";
   const double unit = std::pow(10, std::floor(std::log10(hold_s)) - 1);
   return fmt::format(", or cut the hold time to {} or less",
                      seconds_text(unit * std::floor(hold_s / unit)));
 }
 
-std::string key_fix(const findings& f, const deployment& d) {
+std::string key_fix(const deployment& d) {
   if (d.shards <= 1) return "";
-  return fmt::format("Split {} into {}{} keys{}.", keys_text(f.demand, d.split_keys),
+  return fmt::format("Split {} into {}{} keys{}.", keys_text(*d.keys, d.split_keys),
                      d.shards_are_measured ? "" : "about ", d.shards,
-                     fitting_hold_text(f, d.wanted_per_s));
+                     fitting_hold_text(d.fitting_hold_s));
 }
 
 // The step that would reveal the server's limit if something else hides it.
@@ -91,41 +90,68 @@ std::string server_fix(const findings& f, const deployment& d) {
 }
 
 std::string fixes(const findings& f, const deployment& d) {
-  return followed_by(key_fix(f, d), server_fix(f, d));
+  return followed_by(key_fix(d), server_fix(f, d));
 }
 
-std::string overload_reason(const findings& f, const key_overload& overload, double wanted_per_s) {
-  const key_group& hottest = f.demand.groups.front();
-  const std::string keys = keys_text(f.demand, static_cast<std::uint64_t>(hottest.keys));
+std::string overload_text(const key_demand& demand, const key_overload& overload,
+                          double rate_per_s) {
   if (overload.late_share) {
-    const objective& goal = f.objectives[overload.objective];
+    const objective& goal = demand.objectives[overload.objective];
     return fmt::format(
-        "No server can do this: at least {} of the requests would wait more than {} for their key, "
-        "and only {} may be that slow.",
+        "at least {} of the requests would wait more than {} for their key, and only {} may be "
+        "that "
+        "slow",
         percent_text(*overload.late_share), seconds_text(static_cast<double>(goal.limit_ns) / 1e9),
         percent_text(goal.allowed()));
   }
-  return fmt::format(
-      "No server can do this: {} needs {}, but a key that is held for {} allows at "
-      "most {}.",
-      keys, per_second_text(wanted_per_s * hottest.share), seconds_text(hottest.hold_s),
-      per_second_text(f.demand.holders / hottest.hold_s));
+  const key_group& hottest = demand.groups.front();
+  return fmt::format("{} needs {}, but a key that is held for {} allows at most {}",
+                     keys_text(demand, static_cast<std::uint64_t>(hottest.keys)),
+                     per_second_text(rate_per_s * hottest.share), seconds_text(hottest.hold_s),
+                     per_second_text(demand.holders / hottest.hold_s));
+}
+
+std::string period_text(const key_period& period) {
+  return fmt::format("from {:.0f} s to {:.0f} s of the trace", period.from_s, period.to_s);
+}
+
+std::string period_fix(const key_period& period) {
+  return fmt::format("To measure that period, use --set trace.from={:.0f}s --set trace.to={:.0f}s.",
+                     period.from_s, period.to_s);
 }
 
 std::optional<answer> answer_from_keys(const findings& f, const deployment& d) {
   if (f.what.optimistic) return std::nullopt;  // its clients do not wait for keys
-  const std::optional<key_overload> overload = find_overload(f.demand, d.wanted_per_s);
+  const auto no_because = [&](const std::string& why, const std::string& fix) {
+    return answer{verdict::no, "key", fmt::format("No server can do this: {}.", why),
+                  followed_by(fixes(f, d), fix)};
+  };
+  if (const auto overload = find_overload(f.demand, d.wanted_per_s)) {
+    return no_because(overload_text(f.demand, *overload, d.wanted_per_s), "");
+  }
+  if (!f.hottest_period) return std::nullopt;
+  const key_period& period = *f.hottest_period;
+  const double rate_per_s = d.wanted_per_s * period.relative_rate;
+  const auto overload = find_overload(period.demand, rate_per_s);
   if (!overload) return std::nullopt;
-  return answer{verdict::no, "key", overload_reason(f, *overload, d.wanted_per_s), fixes(f, d)};
+  return no_because(
+      period_text(period) + ", " + overload_text(period.demand, *overload, rate_per_s),
+      period_fix(period));
 }
 
 answer answer_within_confirmed_rate(const findings& f, const deployment& d, double confirmed) {
+  if (f.hottest_period && d.keys == &f.hottest_period->demand) {
+    return {verdict::unknown, "key",
+            fmt::format("The busiest minute met the objective, but a key may be too busy {}.",
+                        period_text(*f.hottest_period)),
+            period_fix(*f.hottest_period)};
+  }
   if (d.shards > 1) {
     return {verdict::unknown, "key",
             fmt::format("The objective was met, but it does not show that the hottest key is held "
                         "{} of the time.",
                         percent_text(f.demand.utilization(d.wanted_per_s))),
-            key_fix(f, d)};
+            key_fix(d)};
   }
   return {verdict::yes, "confirmed",
           fmt::format("It met the objective at {}.", per_second_text(confirmed)), ""};
@@ -187,7 +213,7 @@ std::optional<answer> answer_from_full_load(const findings& f, const deployment&
                 fmt::format("The server was saturated at {}, even without a latency objective.",
                             per_second_text(full.per_s.value)),
                 d.servers ? fixes(f, d)
-                          : followed_by(key_fix(f, d),
+                          : followed_by(key_fix(d),
                                         "Divide the keys among several independent servers. To "
                                         "find their number, measure on a quieter machine or with a "
                                         "longer --budget.")};
@@ -242,8 +268,10 @@ std::optional<answer> why_unconfirmed(const findings& f) {
   const search_conclusion& c = *f.search.conclusion;
   const objective& goal = f.objectives.at(c.floor_objective);
   const std::string floor = fmt::format(
-      "at any rate, {} of the requests (95 % interval: {} to {}) take longer than {}, and {} are "
+      "{}, {} of the requests (95 % interval: {} to {}) fail or take longer than {}, and "
+      "{} are "
       "allowed to",
+      c.ending == search_ending::no_rate ? "at any rate" : "even in the slower steps",
       percent_text(c.floor.value), percent_text(c.floor.low), percent_text(c.floor.high),
       seconds_text(static_cast<double>(goal.limit_ns) / 1e9), percent_text(goal.allowed()));
   const std::string longer = fmt::format(

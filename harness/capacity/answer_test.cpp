@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "harness/capacity/testing/made_up_findings.hpp"
+#include "harness/trace/spool.hpp"
 
 namespace lockmark::capacity {
 namespace {
@@ -97,6 +98,47 @@ TEST(capacity_answer, is_never_yes_for_a_hot_key_that_the_percentile_hides) {
     EXPECT_THAT(answer_line(f), AllOf(StartsWith(wanted < 7000 ? "UNKNOWN key" : "NO key"),
                                       HasSubstr("Split the hottest key")));
   }
+}
+
+// Without retries, every request that finds the key held fails, long before the key is saturated.
+TEST(capacity_answer, blames_a_key_if_the_server_does_far_more_with_other_keys) {
+  findings f = question(100, "one", "2ms");
+  f.search = search_with_limit(f, 5);
+  EXPECT_TRUE(keys_may_limit(f));
+  f.server_search = search_with_limit(f, 5000);
+  EXPECT_THAT(answer_line(f), AllOf(StartsWith("NO key"), HasSubstr("into 25 keys"),
+                                    HasSubstr("hold time to 80.0 us")));
+  f.server_search = search_with_limit(f, 5.5);
+  EXPECT_THAT(answer_line(f), StartsWith("NO server"));
+}
+
+// The first minute has the most requests. Later, fewer requests all want one key for 30 ms.
+findings trace_with_a_late_sale(std::int64_t gap_ms) {
+  trace::spool_writer spool;
+  replayed_trace trace{.file = "t.csv", .spool = "", .summary = {}, .to_s = 60, .rate_per_s = 100};
+  for (std::int64_t ms = 0; ms < 200'000; ms += ms < 70'000 ? 10 : gap_ms) {
+    const auto key = static_cast<std::uint32_t>(ms < 130'000 ? ms + 1 : 0);
+    spool.append({.time_ns = ms * 1'000'000, .key = key, .hold_us = 30'000});
+    ++trace.summary.rows;
+    trace.summary.span = std::chrono::milliseconds{ms};
+  }
+  spool.finish(false);
+  trace.spool = spool.path();
+  config::job job = config::default_job();
+  job.trace_to = std::chrono::minutes{1};
+  settings s;
+  s.objectives = {*parse_objective("p99<100ms")};
+  findings f = first_findings({}, job, s, trace);
+  f.search = search_with_limit(f, 1000);
+  return f;
+}
+
+TEST(capacity_answer, covers_a_hot_key_outside_the_busiest_minute_of_a_trace) {
+  EXPECT_THAT(answer_line(trace_with_a_late_sale(17)),
+              AllOf(StartsWith("NO key"), HasSubstr("s of the trace"), HasSubstr("Split")));
+  EXPECT_THAT(answer_line(trace_with_a_late_sale(40)),
+              AllOf(StartsWith("UNKNOWN key"), HasSubstr("--set trace.from=")));
+  EXPECT_THAT(answer_line(trace_with_a_late_sale(1000)), StartsWith("YES"));
 }
 
 TEST(capacity_answer, sets_the_first_line_the_color_and_the_required_status) {

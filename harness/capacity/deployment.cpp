@@ -45,6 +45,24 @@ double unseen_key_limit_per_s(const findings& f) {
                                                              : operating_share / utilization;
 }
 
+// No search replays that period, so it gets twice the margin.
+double other_period_limit_per_s(const findings& f) {
+  if (!f.hottest_period) return HUGE_VAL;
+  return operating_share * operating_share *
+         key_limit_per_s(f.hottest_period->demand, overhead_of(f)) /
+         f.hottest_period->relative_rate;
+}
+
+// Without a second search, the queue model and the calibration have to decide. The factors allow
+// for the error of the model.
+bool keys_seem_to_limit(const findings& f, const rate_interval& limit) {
+  const full_load& full = f.search.saturated;
+  const bool has_idle_server = f.base && 10 * limit.high < f.base->server_per_s.value;
+  return 2 * limit.high >= key_limit_per_s(f.demand, overhead_of(f)) ||
+         (full.bottleneck == "hot_key" &&
+          (has_idle_server || limit.high >= 0.4 * full.per_s.value));
+}
+
 // Splitting the keys n ways gives each part the load that the whole key has at an nth of the rate.
 void size_shards(const findings& f, deployment& d) {
   const lock_overhead lock = overhead_of(f);
@@ -59,8 +77,23 @@ void size_shards(const findings& f, deployment& d) {
     unsplit_per_s = unseen;
     d.shards_are_measured = false;
   }
+  d.keys = &f.demand;
+  double rate_per_s = d.wanted_per_s;
+  if (const double elsewhere = other_period_limit_per_s(f);
+      f.hottest_period && elsewhere < std::min(unsplit_per_s, d.wanted_per_s)) {
+    unsplit_per_s = elsewhere;
+    d.shards_are_measured = false;
+    d.keys = &f.hottest_period->demand;
+    rate_per_s *= f.hottest_period->relative_rate;
+  }
+  d.hottest_key_per_s = rate_per_s * d.keys->hottest_share();
   d.shards = units_for(d.wanted_per_s, unsplit_per_s);
-  if (d.shards > 1) d.split_keys = busy_keys(f.demand, d.wanted_per_s, lock);
+  if (d.shards == 1 || d.keys->groups.empty()) return;
+  d.split_keys = busy_keys(*d.keys, rate_per_s, lock);
+  // A shorter hold fits if it leaves the key as idle as the split would.
+  const double occupied_s = d.keys->groups.front().hold_s + (2 * lock.per_grant_s);
+  d.fitting_hold_s =
+      std::max(0.0, (occupied_s * unsplit_per_s / d.wanted_per_s) - (2 * lock.per_grant_s));
 }
 
 void size_servers(const findings& f, deployment& d) {
@@ -91,6 +124,7 @@ void size_servers(const findings& f, deployment& d) {
   if (const std::uint64_t parts = units_for(key_per_s, d.server_per_s); parts > d.shards) {
     d.shards = parts;
     d.split_keys = busy_keys(f.demand, d.wanted_per_s, overhead_of(f));
+    d.fitting_hold_s = 0;
     d.shards_are_measured = false;
   }
   const double part_per_s = key_per_s / static_cast<double>(d.shards);
@@ -124,14 +158,18 @@ double cycle_s(const findings& f) {
   return f.demand.mean_hold_s + (2 * overhead_of(f).per_grant_s);
 }
 
-// The factors allow for the error of the queue model.
+// A request that finds its key free is not late because of that key.
 bool keys_may_limit(const findings& f) {
-  if (f.demand.groups.empty()) return false;
-  const full_load& full = f.search.saturated;
   const std::optional<rate_interval> limit = f.search.limit();
-  if (!limit) return false;
-  return 2 * limit->high >= key_limit_per_s(f.demand, overhead_of(f)) ||
-         (full.bottleneck == "hot_key" && limit->high >= 0.4 * full.per_s.value);
+  if (f.demand.groups.empty() || !limit) return false;
+  double contended = 0;
+  for (const key_group& group : f.demand.groups) {
+    const double occupied_s = group.hold_s + (3 * f.lone_wait_s);
+    contended += group.keys * group.share * group.share * limit->high * occupied_s;
+  }
+  const double allowed = std::min(
+      1 - enough_granted, std::ranges::max(f.objectives, {}, &objective::quantile).allowed());
+  return 3 * contended * f.demand.burst_factor >= allowed || keys_seem_to_limit(f, *limit);
 }
 
 limit_cause cause_of(const findings& f, const search_findings& search) {
@@ -140,12 +178,16 @@ limit_cause cause_of(const findings& f, const search_findings& search) {
   const limit_cause other = cause_beside_keys(f, search, limit->estimate);
   if (&search != &f.search || !keys_may_limit(f)) return other;
   if (other == limit_cause::clients && search.saturated.bottleneck != "hot_key") return other;
-  // The keys are not the limit if spreading them gained nothing.
+  // The keys are the limit if spreading them gained something.
   constexpr double clear_gain = 1.25;
-  const auto spread = f.server_search ? f.server_search->limit() : std::nullopt;
-  const bool gained_nothing = spread && spread->estimate < clear_gain * limit->estimate &&
-                              f.demand.utilization(limit->estimate) < 0.5;
-  return gained_nothing ? other : limit_cause::key;
+  const bool seem_to = keys_seem_to_limit(f, *limit);
+  if (!f.server_search) return seem_to ? limit_cause::key : other;
+  const std::optional<rate_interval> spread = f.server_search->limit();
+  if (f.server_search->confirmed_per_s() > limit->high) return limit_cause::key;
+  if (!spread) return seem_to ? limit_cause::key : other;
+  const bool has_gained =
+      spread->estimate >= clear_gain * limit->estimate && (seem_to || spread->low > limit->high);
+  return has_gained || f.demand.utilization(limit->estimate) >= 0.5 ? limit_cause::key : other;
 }
 
 // Each further try is about one more command.

@@ -24,7 +24,7 @@ std::string name_of(limit_cause cause);
 
 lock_overhead overhead_of(const findings& f);
 
-// Whether contention for keys could explain the result of the first search.
+// Whether requests met busy keys often enough to explain the limit of the first search.
 bool keys_may_limit(const findings& f);
 // `search` is one of the two in `f`.
 limit_cause cause_of(const findings& f, const search_findings& search);
@@ -37,6 +37,10 @@ struct deployment {
   // Each of the `split_keys` busiest keys becomes this many keys.
   std::uint64_t shards = 1;
   std::uint64_t split_keys = 0;
+  // The demand that decided the split, and the rate of its hottest key before the split.
+  const key_demand* keys = nullptr;
+  double hottest_key_per_s = 0;
+  double fitting_hold_s = 0;         // instead of a split; 0 if no hold time is short enough
   bool shards_are_measured = false;  // otherwise they come from the queue model
   // The rate that one server has confirmed, or 0, and the search that confirmed it.
   double server_per_s = 0;

@@ -98,7 +98,16 @@ struct replayed_trace {
   trace::summary summary;
   double from_s = 0;  // the replayed period of the trace
   double to_s = 0;
+  bool is_users_period = false;
   double rate_per_s = 0;  // of that period, at the requested speed
+};
+
+// A period of a trace that is not replayed, although it has the busiest key.
+struct key_period {
+  double from_s = 0;
+  double to_s = 0;
+  double relative_rate = 0;  // as a multiple of the rate of the replayed period
+  key_demand demand;
 };
 
 // The closed loop with all clients that precedes a search.
@@ -151,7 +160,9 @@ struct findings {
   std::string workload;  // in words
   std::optional<replayed_trace> trace;
   key_demand demand;
-  double lone_wait_s = 0;  // the mean acquire time without contention; 0 until it is measured
+  std::optional<key_period> hottest_period;
+  // The mean acquire time without contention. Until it is measured, the job's added latency.
+  double lone_wait_s = 0;
   std::optional<basics> base;
   search_findings search;  // of the job as it is
   // The same job with keys that do not contend. Only if the keys limit the first search to less

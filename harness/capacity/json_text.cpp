@@ -17,7 +17,7 @@ std::string as_rate(const json& per_s) {
 }
 
 std::string as_rate_with_unit(const json& per_s) {
-  return per_s.is_number() ? as_rate(per_s) + "/s" : "-";
+  return per_s.is_number() ? per_second_text(real_of(per_s)) : "-";
 }
 
 std::string as_late_share(const json& share) {

@@ -6,6 +6,7 @@
 #include <unordered_map>
 
 #include "harness/capacity/key_limit.hpp"
+#include "harness/capacity/observed.hpp"
 #include "harness/capacity/trace_queues.hpp"
 #include "harness/run/client_demand.hpp"
 #include "harness/stats/random.hpp"
@@ -13,10 +14,6 @@
 
 namespace lockmark::capacity {
 namespace {
-
-double seconds_of(duration d) {
-  return std::chrono::duration<double>(d).count();
-}
 
 // The hottest keys are groups of their own. Later groups grow by a tenth of the keys before them.
 std::uint64_t group_size(std::uint64_t first_rank, std::uint64_t keys) {
@@ -60,10 +57,10 @@ void describe_holds(const config::job& job, key_demand& demand) {
   stats::random_source random(1);
   double squares = 0;
   for (int i = 0; i < samples; ++i) {
-    const double hold_s = seconds_of(job.hold.sample(random));
+    const double hold_s = seconds_in(job.hold.sample(random));
     squares += hold_s * hold_s / samples;
     for (std::size_t k = 0; k < demand.objectives.size(); ++k) {
-      const double limit_s = seconds_of(duration{demand.objectives[k].limit_ns});
+      const double limit_s = seconds_in(duration{demand.objectives[k].limit_ns});
       demand.held_beyond_s[k] += std::max(0.0, hold_s - limit_s) / samples;
     }
   }
@@ -88,10 +85,14 @@ class key_totals {
     constexpr std::size_t most_keys = 200'000;
     key_total& total = by_key_[key];
     total = {.key = key, .requests = total.requests + 1, .held_s = total.held_s + hold_s};
+    if (total.requests > 1) most_load_ = std::max(most_load_, total.load());
     if (by_key_.size() < most_keys) return;
     const std::vector<key_total> all = busiest_first();
     for (std::size_t i = most_keys / 2; i < all.size(); ++i) by_key_.erase(all[i].key);
   }
+
+  // Of a key with more than one request.
+  double most_load() const { return most_load_; }
 
   std::vector<key_total> busiest_first() const {
     std::vector<key_total> all;
@@ -104,6 +105,7 @@ class key_totals {
 
  private:
   std::unordered_map<std::uint32_t, key_total> by_key_;
+  double most_load_ = 0;
 };
 
 std::vector<key_group> groups_of(const std::vector<key_total>& totals, double requests) {
@@ -136,13 +138,13 @@ trace_queues queues_of(trace::spool_reader& reader, const trace::row_range& peri
   trace_queues queues{.requests = {},
                       .keys = static_cast<std::uint32_t>(numbers.size()),
                       .all_requests = static_cast<double>(period.rows),
-                      .length_s = seconds_of(period.length)};
+                      .length_s = seconds_in(period.length)};
   for (std::uint64_t i = 0; i < period.rows && queues.requests.size() < most_requests; ++i) {
     const trace::request request = reader.at(period.first + i);
     const auto number = numbers.find(request.key);
     if (number == numbers.end()) continue;
-    queues.requests.push_back({.at_s = seconds_of(request.at - period.start),
-                               .hold_s = request.hold ? seconds_of(*request.hold) : usual_hold_s,
+    queues.requests.push_back({.at_s = seconds_in(request.at - period.start),
+                               .hold_s = request.hold ? seconds_in(*request.hold) : usual_hold_s,
                                .key = number->second});
   }
   return queues;
@@ -189,7 +191,7 @@ key_demand demand_of_trace(const config::job& job, const std::string& spool,
   double squares = 0;
   for (std::uint64_t row = 0; row < summary.rows; ++row) {
     const trace::request request = reader.at(row);
-    const double hold_s = request.hold ? seconds_of(*request.hold) : usual_hold_s;
+    const double hold_s = request.hold ? seconds_in(*request.hold) : usual_hold_s;
     if (request.hold) demand.longest_hold_s = std::max(demand.longest_hold_s, hold_s);
     if (row < period.first || row >= period.first + period.rows) continue;
     totals.add(request.key, hold_s);
@@ -208,6 +210,25 @@ key_demand demand_of_trace(const config::job& job, const std::string& spool,
   const auto named = std::ranges::find(summary.hottest, shared[0].key, &trace::hot_key::number);
   if (named != summary.hottest.end()) demand.hottest_name = named->name;
   return demand;
+}
+
+duration hottest_moment(const std::string& spool, std::uint64_t rows, double usual_hold_s) {
+  constexpr duration window = std::chrono::seconds{10};
+  trace::spool_reader reader(spool);
+  duration hottest{};
+  double most_load = 0;
+  for (std::uint64_t row = 0; row < rows;) {
+    const duration start = reader.at(row).at;
+    key_totals totals;
+    for (; row < rows && reader.at(row).at < start + window; ++row) {
+      const trace::request request = reader.at(row);
+      totals.add(request.key, request.hold ? seconds_in(*request.hold) : usual_hold_s);
+    }
+    if (totals.most_load() <= most_load) continue;
+    most_load = totals.most_load();
+    hottest = start + (window / 2);
+  }
+  return hottest;
 }
 
 }  // namespace lockmark::capacity

@@ -55,4 +55,8 @@ key_demand demand_of_trace(const config::job& job, const std::string& spool,
                            const trace::summary& summary, std::uint32_t holders,
                            const std::vector<objective>& objectives);
 
+// The middle of the ten seconds of a trace in which one key is held the longest. `usual_hold_s`
+// applies to requests without a hold time. Throws usage_error.
+duration hottest_moment(const std::string& spool, std::uint64_t rows, double usual_hold_s);
+
 }  // namespace lockmark::capacity

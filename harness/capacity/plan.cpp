@@ -33,7 +33,7 @@ std::vector<std::string> runs_of(const search_findings& search) {
 
 plan_line shards_line(const findings& f, const deployment& d) {
   const double share = f.demand.hottest_share();
-  const double key_per_s = d.wanted_per_s * share / static_cast<double>(d.shards);
+  const double key_per_s = d.hottest_key_per_s / static_cast<double>(d.shards);
   const double confirmed_key_per_s = f.search.confirmed_per_s().value_or(0) * share;
   const std::uint64_t least =
       d.shards_are_measured ? fewest_units(f.search, d.wanted_per_s, d.shards) : d.shards;
@@ -42,7 +42,7 @@ plan_line shards_line(const findings& f, const deployment& d) {
   if (d.shards > 1) {
     why = fmt::format(
         "Split {} into this many keys. The busiest then gets {}{}",
-        keys_text(f.demand, d.split_keys), per_second_text(key_per_s),
+        keys_text(*d.keys, d.split_keys), per_second_text(key_per_s),
         d.shards_are_measured
             ? fmt::format(", and {} was confirmed.", per_second_text(confirmed_key_per_s))
             : ". This number is calculated, so measure the split keys to confirm it.");
@@ -124,7 +124,7 @@ std::optional<loaded_unit> unit_of(const search_findings& search, double each_pe
 
 // Keys and servers each have a limit, and the closer one counts.
 std::optional<plan_line> headroom_line(const findings& f, const deployment& d) {
-  if (!d.servers) return std::nullopt;
+  if (!d.servers || (d.shards > 1 && !d.shards_are_measured)) return std::nullopt;
   auto tightest =
       unit_of(*d.server_search, d.wanted_per_s * d.polling_cost / static_cast<double>(*d.servers));
   if (cause_of(f, f.search) == limit_cause::key) {
@@ -139,11 +139,11 @@ std::optional<plan_line> headroom_line(const findings& f, const deployment& d) {
   const double least = 100 * (1 - (u.each_per_s / u.low_per_s));
   return plan_line{
       "distance from the edge",
-      fmt::format("{:.0f} %", least),
+      fmt::format("{}{:.0f} %", u.has_limit ? "" : "at least ", least),
       fmt::format("{:.0f} to {:.0f} %", least, 100 * (1 - (u.each_per_s / u.high_per_s))),
       fmt::format(
           "The load can grow by a factor of {:.2f} before it reaches {}.", u.growth(),
-          u.has_limit ? "the interval of the limit" : "the highest rate that was confirmed"),
+          u.has_limit ? "the interval of the limit" : "the rate at which the search stopped"),
       runs_of(*u.search),
       {{"each_per_s", u.each_per_s},
        {"share_of_edge_low", u.each_per_s / u.high_per_s},

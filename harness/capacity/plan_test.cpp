@@ -122,8 +122,9 @@ void expect_a_plan_that_fits(const random_system& system) {
   EXPECT_GT(planned(f, "lease")["lease_s"].get<double>(), f.pause_s + f.demand.mean_hold_s);
   EXPECT_GE(planned(f, "connections")["connections_high"].get<double>(),
             wanted * f.demand.mean_hold_s);
-  EXPECT_GE(planned(f, "distance from the edge")["growth_factor_low"].get<double>(),
-            shards["measured"] == true ? 1 : 0.9);
+  if (const auto headroom = planned(f, "distance from the edge"); !headroom.is_null()) {
+    EXPECT_GE(headroom["growth_factor_low"].get<double>(), 1);
+  }
 }
 
 TEST(capacity_plan, keeps_its_invariants_for_random_systems) {

@@ -187,8 +187,7 @@ std::string requests_text(double requests) {
 
 plan_line crash_line(const findings& f, const deployment& d, const lease_basis& b,
                      const expiry& e) {
-  const double key_per_s =
-      d.wanted_per_s * f.demand.hottest_share() / static_cast<double>(d.shards);
+  const double key_per_s = d.hottest_key_per_s / static_cast<double>(d.shards);
   plan_line line{"key blocked after a crash", "", "", "", b.runs, {}};
   line.data = {{"blocked_s", nullptr},
                {"key_per_s", key_per_s},
@@ -214,7 +213,7 @@ plan_line crash_line(const findings& f, const deployment& d, const lease_basis& 
                          d.shards > 1 ? " after the split" : "");
   if (queued >= 1.5 && f.wait_s < blocked_s) {
     line.why += fmt::format(
-        " With the job's wait timeout of {}, {:.0f} wait at a time and {} fail.",
+        " With the job's wait timeout of {}, the queue reaches {:.0f}, and {} of them fail.",
         seconds_text(f.wait_s), std::ceil(waiting), percent_text(1 - (waiting / queued)));
   }
   line.data["blocked_s"] = blocked_s;
@@ -233,7 +232,8 @@ std::vector<plan_line> plan_timeouts(const findings& f, const deployment& d,
   if (!basis) return lines;
   const expiry e(f, *basis);
   lines.push_back(lease_line(f, *basis, e, d.wanted_per_s));
-  if (!f.what.optimistic) lines.push_back(crash_line(f, d, *basis, e));
+  // A dead holder blocks no key that has room for others.
+  if (!f.what.optimistic && f.what.holders == 1) lines.push_back(crash_line(f, d, *basis, e));
   return lines;
 }
 

@@ -98,15 +98,13 @@ void add_rows(const study_list& studies, report::sheet& to) {
   const bool has_question = !verdict_of(studies.front()).empty();
   report::sheet_table table{
       .title = "",
-      .columns = {{"", "lock", false},
-                  {"", "confirmed"},
-                  {.group = "", .name = "limit", .drop_order = 3},
-                  {.group = "", .name = "limited by", .is_number = false, .drop_order = 2}},
-      .range_note = "The ranges are 95 % intervals."};
+      .columns = {{"", "lock", false}, {"", "confirmed"}, {"", "limit"}, {"", "limited by", false}},
+      .range_note = "The ranges are 95 % intervals.",
+      .keeps_ranges = true};
   if (has_question) {
     table.columns.insert(table.columns.begin() + 1, {"", "answer", false});
     table.columns.push_back({"", "shards"});
-    table.columns.push_back({.group = "", .name = "per server", .drop_order = 1});
+    table.columns.push_back({"", "per server"});
     table.columns.push_back({"", "servers"});
   }
   for (const json& study : studies) {

@@ -9,7 +9,7 @@
 
 namespace lockmark::capacity {
 
-// "redis/lua on redis"
+// "LOCK on TOPOLOGY"
 std::string label_of(const json& study);
 // The job, the target and the clients.
 std::string setup_of(const json& study);

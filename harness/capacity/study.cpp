@@ -5,13 +5,12 @@
 #include <algorithm>
 #include <cmath>
 #include <iterator>
+#include <numeric>
 
 #include "harness/base/errors.hpp"
 #include "harness/capacity/deployment.hpp"
 #include "harness/capacity/observed.hpp"
 #include "harness/capacity/plan.hpp"
-#include "harness/capacity/words.hpp"
-#include "harness/config/redaction.hpp"
 #include "harness/run/client_demand.hpp"
 
 namespace lockmark::capacity {
@@ -21,10 +20,6 @@ using namespace std::chrono_literals;
 
 constexpr std::uint64_t largest_backlog = 1'000'000;
 constexpr double shortest_budget_s = 20;
-
-double seconds_in(duration d) {
-  return std::chrono::duration<double>(d).count();
-}
 
 // A block that offered less than its rate proves nothing about that rate.
 bool was_delivered(const std::vector<const probed*>& blocks) {
@@ -59,47 +54,44 @@ void keep_confirmation(std::vector<observation> seen, bool is_trace, search_find
   search.conclusion->blames_host = true;
 }
 
+// Whether the steps that the host did not disturb had stalls, or late attempts near this rate, that
+// come anywhere near the allowed share.
+bool may_fail_at(double rate_per_s, const search_findings& search) {
+  constexpr double safe_part = 0.25;
+  const std::size_t objectives =
+      search.probes.empty() ? 0 : search.probes[0].found.objectives.size();
+  for (std::size_t i = 0; i < objectives; ++i) {
+    double stalled_beyond_s = 0;
+    double late_beyond = 0;
+    for (const probed& step : search.probes) {
+      if (step.found.disturbed) continue;
+      const probe_result::against& o = step.found.objectives[i];
+      const auto attempts = static_cast<double>(o.late.attempts);
+      stalled_beyond_s += std::reduce(o.stalls_s.begin(), o.stalls_s.end()) -
+                          (safe_part * o.allowed * attempts / step.what.rate_per_s);
+      if (step.what.rate_per_s <= 1.5 * rate_per_s)
+        late_beyond += attempts * (o.late.share - o.allowed);
+    }
+    if (stalled_beyond_s > 0 || late_beyond > 0) return true;
+  }
+  return false;
+}
+
+// Even the slowest steps of a search can be too fast for a key that is held for long.
+void discount_floor_of_keys(const findings& f, search_findings& search) {
+  if (!search.conclusion || !search.ended_as(search_ending::no_rate)) return;
+  double lowest_per_s = HUGE_VAL;
+  for (const probed& step : search.probes)
+    lowest_per_s = std::min(lowest_per_s, step.what.rate_per_s);
+  const double key_limit = key_limit_per_s(f.demand, overhead_of(f));
+  if (2 * lowest_per_s < key_limit || search.conclusion->floor.value > 0.5) return;
+  constexpr double budget_per_confirmation = 5;
+  search.conclusion->ending = search_ending::too_few_attempts;
+  search.conclusion->needed_budget_s =
+      budget_per_confirmation * static_cast<double>(search.conclusion->attempts_needed) / key_limit;
+}
+
 }  // namespace
-
-void check_study(const config::job& job, const std::string& name, const settings& s) {
-  if (s.objectives.empty()) {
-    throw usage_error("--slo: an objective is required, such as --slo 'p99<20ms'");
-  }
-  if (!job.faults.empty()) {
-    throw usage_error("job {}: a capacity search cannot inject faults; remove them from the job",
-                      name);
-  }
-  for (const objective& o : s.objectives) {
-    if (o.limit_ns < job.wait.count()) continue;
-    throw usage_error(
-        "--slo {}: attempts time out after {}, so this objective cannot be checked; use --set "
-        "wait=TIME with a time longer than {}",
-        print_objective(o), config::print_duration(job.wait),
-        config::print_duration(duration{o.limit_ns}));
-  }
-}
-
-findings first_findings(subject what, const config::job& job, const settings& s,
-                        std::optional<replayed_trace> trace) {
-  findings f;
-  f.what = std::move(what);
-  f.objectives = s.objectives;
-  f.wanted_per_s = s.wanted_per_s;
-  f.is_required = s.is_required;
-  f.pause_s = seconds_in(s.pause);
-  f.wait_s = seconds_in(job.wait);
-  f.job = config::print_job(config::redacted(job));
-  f.search.keys = trace ? "trace" : config::print_key_choice(job.keys);
-  if (trace) {
-    f.demand = demand_of_trace(job, trace->spool, trace->summary, f.what.holders, s.objectives);
-    f.wanted_per_s = s.wanted_per_s.value_or(trace->rate_per_s);
-  } else {
-    f.demand = demand_of(job, f.what.holders, s.objectives);
-  }
-  f.trace = std::move(trace);
-  f.workload = workload_text(job, f);
-  return f;
-}
 
 study::study(findings& found, config::job job, settings s, runner run, listener grown)
     : settings_(std::move(s)),
@@ -183,6 +175,7 @@ void study::find_rate() {
   config::job job = searched_;
   job.clients = job_.clients;
   search(job, guess_per_s, {.budget_s = budget_s()}, found_.search);
+  discount_floor_of_keys(found_, found_.search);
   confirm_wanted_rate(job, guess_per_s);
   check_whole_trace(job);
   const auto& bound = found_.base->bound_per_s;
@@ -209,8 +202,7 @@ void study::confirm_wanted_rate(const config::job& like, double guess_per_s) {
       (c.ending != search_ending::unsteady && !had_enough_attempts))
     return;
   const double wanted = *found_.wanted_per_s;
-  const bool has_low_floor = c.floor.high < settings_.objectives.at(c.floor_objective).allowed();
-  if (2 * wanted > (c.limit ? c.limit->estimate : guess_per_s) || !(has_low_floor || c.blames_host))
+  if (2 * wanted > (c.limit ? c.limit->estimate : guess_per_s) || may_fail_at(wanted, first))
     return;
   search_findings second;
   second.saturated = first.saturated;
@@ -292,7 +284,8 @@ void study::search(const config::job& like, double guess_per_s, search_limits li
 // One line for each step that passed.
 void study::compare_with_model() {
   const auto keys = equal_keys(job_.keys, job_.clients_in_all());
-  if (!keys || found_.what.optimistic || found_.trace || job_.loop == config::loop_kind::open)
+  if (!keys || found_.what.optimistic || found_.what.holders != 1 || found_.trace ||
+      job_.loop == config::loop_kind::open)
     return;
   for (const probed& p : found_.search.probes) {
     if (p.verdict != outcome::passes) continue;

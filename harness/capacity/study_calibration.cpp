@@ -66,8 +66,8 @@ observation study::run_at_full_load(const config::job& like, std::uint64_t clien
   job.keys = with_fewer_keys(like.keys, job.clients_in_all());
   // Without a pause, a releasing client would often take the lock again at once.
   const auto all = static_cast<double>(job.clients_in_all());
-  const double demand =
-      oversubscribed * equal_keys(job.keys, job.clients_in_all()).value_or(all) * lone_per_s_;
+  const double demand = oversubscribed * equal_keys(job.keys, job.clients_in_all()).value_or(all) *
+                        lone_per_s_ * (found_.what.holders == 0 ? all : found_.what.holders);
   const duration pause{std::llround(1e9 * all / demand)};
   if (pause > std::chrono::microseconds{100})
     job.think = {.kind = config::distribution::shape::exponential, .first = pause};
@@ -151,7 +151,7 @@ bool study::measure_basics() {
   b.server_run_is_valid = apart.valid && apart.bottleneck != "load_generator";
   b.own_commands = apart.commands_per_grant;
   const auto keys = equal_keys(job_.keys, job_.clients_in_all());
-  if (keys && b.service.value > 0 && !found_.what.optimistic) {
+  if (keys && b.service.value > 0 && !found_.what.optimistic && found_.what.holders == 1) {
     b.bound_per_s = figure{.value = *keys / b.service.value,
                            .low = *keys / b.service.high,
                            .high = *keys / std::max(1e-9, b.service.low),
@@ -173,14 +173,18 @@ std::optional<search_conclusion> study::find_hopeless(const observation& lone) c
   for (std::size_t i = 0; i < settings_.objectives.size(); ++i) {
     const objective& o = settings_.objectives[i];
     const stats::quantile_estimate& median = lone.quantiles.back();
-    const share_bounds late = bound_share({&lone.against[i], 1}, doubt_shown);
     const bool median_is_late =
         o.quantile >= median.q && median.supported && median.interval.low.value_ns > o.limit_ns;
     if (!median_is_late) continue;
+    double attempts = 0;
+    double late = 0;
+    for (const stretch& part : lone.against[i].parts) {
+      attempts += static_cast<double>(part.attempts);
+      late += static_cast<double>(part.late);
+    }
+    const double share = std::max(0.5, late / std::max(1.0, attempts));
     return search_conclusion{.ending = search_ending::no_rate,
-                             .floor = {.value = std::max(0.5, late.share),
-                                       .low = std::max(0.5, late.low),
-                                       .high = late.high},
+                             .floor = {.value = share, .low = 0.5, .high = 1},
                              .floor_objective = i};
   }
   return std::nullopt;

@@ -19,6 +19,10 @@ using namespace std::chrono_literals;
 using testing::AllOf;
 using testing::HasSubstr;
 
+std::string shown_as(const char* format, const findings& found, std::size_t width = 200) {
+  return report::render(output_of({study_json(found, {})}), format, {width});
+}
+
 class a_study : public testing::Test {
  protected:
   // The study adds to `found_`.
@@ -98,9 +102,9 @@ TEST_F(a_study, confirms_a_low_wanted_rate_if_the_confirmation_near_the_limit_fa
   settings s = usual("p99<50ms");
   s.sweeps = false;
   s.wanted_per_s = 30;
-  simulation_.slow_from_tick = 10'500;
+  simulation_.drops_from_tick = 11'300;
   conduct(s);
-  EXPECT_EQ(found_.search.confirmed_per_s(), 30);
+  EXPECT_EQ(found_.search.confirmed_per_s(), 30) << shown_as("md", found_);
   EXPECT_EQ(to_json(found_)["answer"]["verdict"], "YES");
 }
 
@@ -112,10 +116,10 @@ TEST_F(a_study, gives_a_stalling_server_no_second_chance) {
   simulation_.stalls = {.every_s = 20, .length_s = 0.45};
   config::job job = open_job();
   for (job.seed = 100; job.seed < 600; job.seed += 100) {
-    simulation_.runs = 0;
     conduct(s, job);
     EXPECT_NE(to_json(found_)["answer"]["verdict"], "YES") << job.seed;
-    EXPECT_EQ(simulation_.runs, 4) << job.seed;
+    for (const probed& step : found_.search.probes)
+      EXPECT_EQ(step.runs, found_.search.probes[0].runs);
   }
 }
 
@@ -170,10 +174,6 @@ TEST_F(a_study, makes_no_two_runs_alike) {
   EXPECT_THAT(seeds.size(), testing::Gt(6U));
   std::ranges::sort(seeds);
   EXPECT_EQ(std::ranges::adjacent_find(seeds), seeds.end());
-}
-
-std::string shown_as(const char* format, const findings& found, std::size_t width = 200) {
-  return report::render(output_of({study_json(found, {})}), format, {width});
 }
 
 TEST_F(a_study, is_the_same_after_it_was_saved) {

@@ -33,7 +33,7 @@ std::string seconds_text(double s) {
 }
 
 std::string per_second_text(double per_s) {
-  return report::rate_text(per_s) + "/s";
+  return per_s == 0 ? "0/s" : report::rate_text(per_s) + "/s";
 }
 
 std::string percent_text(double share) {

@@ -29,7 +29,7 @@ struct simulated_runs {
   double lone_s = capacity::lone_s;
   std::uint64_t most_clients = 100'000;
   stall_behavior stalls{};
-  std::int64_t slow_from_tick = INT64_MAX;  // of each search; the lock then has other load as well
+  std::int64_t drops_from_tick = INT64_MAX;  // of each search, which then loses arrivals
 
   observation run(const config::job& job, const std::vector<objective>& objectives,
                   run::pacer* pacer) {
@@ -77,8 +77,8 @@ struct simulated_runs {
     for (std::int64_t ticks = 0;; ++ticks) {
       const auto rate = pacer.rate(ticks * 10'000'000, true);
       if (!rate) return;
-      lock.tick(ticks >= slow_from_tick ? 1.5 * *rate : *rate,
-                [&pacer](const run::finished_attempt& a) { pacer.see(a); });
+      lock.tick(*rate, [&pacer](const run::finished_attempt& a) { pacer.see(a); });
+      if (ticks == drops_from_tick) second.counts[run::counter::dropped] = 1;
       if (ticks % 100 == 0) pacer.see(second, ticks * 10'000'000);
     }
   }

@@ -48,7 +48,8 @@ std::vector<lock_choice> lock_choices(const catalogue& known, const capacity_opt
 // The search repeats the busiest minute of the trace, unless the job selects a period.
 capacity::replayed_trace choose_period(config::job& job) {
   const trace::recording& recorded = recording_of(job);
-  if (job.trace_from == duration{} && job.trace_to == duration{}) {
+  const bool is_users_period = job.trace_from != duration{} || job.trace_to != duration{};
+  if (!is_users_period) {
     const trace::row_range busiest =
         trace::busiest_period(recorded.spool_path(), std::chrono::minutes{1});
     job.trace_from = busiest.start;
@@ -65,6 +66,7 @@ capacity::replayed_trace choose_period(config::job& job) {
           .summary = recorded.summary(),
           .from_s = seconds(range.start),
           .to_s = seconds(range.start + range.length),
+          .is_users_period = is_users_period,
           .rate_per_s = attached.rate->per_second()};
 }
 

@@ -43,14 +43,20 @@ void add_notes(capacity::findings& f) {
 // The steps of a search are judged one by one, so its run counts as valid. No confirmed rate rests
 // on the other runs, but the report marks their results.
 void note_runs(const std::vector<report::recorded_run>& made, capacity::findings& f) {
+  std::string untested;
   for (const report::recorded_run& run : made) {
     const auto is_in_run = [&run](const capacity::probed& step) {
       return std::ranges::count(step.runs, run.name) > 0;
     };
     const bool is_search = std::ranges::any_of(f.search.probes, is_in_run) ||
                            (f.server_search && run.name == f.server_search->run);
-    if (!is_search && !report::row_of(run).valid) f.invalid_runs.push_back(run.name);
+    const report::row r = report::row_of(run);
+    if (!is_search && !r.valid) f.invalid_runs.push_back(run.name);
+    if (run.name == f.search.run && r.untested && text_of(*r.untested).starts_with("not tested")) {
+      untested = text_of(*r.untested);
+    }
   }
+  if (!untested.empty()) f.notes.push_back(fmt::format("Mutual exclusion was {}.", untested));
   if (!made.empty() && report::provenance_of_run(made.back().content).relayed) {
     f.notes.push_back(text_of(message("origin_relayed", {})));
   }
