@@ -103,6 +103,7 @@ TEST(capacity_answer, is_never_yes_for_a_hot_key_that_the_percentile_hides) {
 // Without retries, every request that finds the key held fails, long before the key is saturated.
 TEST(capacity_answer, blames_a_key_if_the_server_does_far_more_with_other_keys) {
   findings f = question(100, "one", "2ms");
+  f.what.polls = true;
   f.search = search_with_limit(f, 5);
   EXPECT_TRUE(keys_may_limit(f));
   f.server_search = search_with_limit(f, 5000);

@@ -63,6 +63,20 @@ bool keys_seem_to_limit(const findings& f, const rate_interval& limit) {
           (has_idle_server || limit.high >= 0.4 * full.per_s.value));
 }
 
+// The hold time that makes room for the rate, of which the keys now sustain only `share`. Waiters
+// that poll need a key that is as idle as it is now. In a queue, shorter holds allow a busier key.
+double shorter_hold_s(const key_demand& keys, double rate_per_s, double share,
+                      const lock_overhead& lock) {
+  const double overhead_s = 2 * lock.per_grant_s;
+  double occupied_s = share * (keys.groups.front().hold_s + overhead_s);
+  if (!lock.polls) {
+    const double model_share = operating_share * key_limit_per_s(keys, lock) / rate_per_s;
+    const double model_error = std::max(1.0, model_share / share);
+    occupied_s = std::max(occupied_s, fitting_hold_s(keys, model_error * rate_per_s));
+  }
+  return std::max(0.0, occupied_s - overhead_s);
+}
+
 // Splitting the keys n ways gives each part the load that the whole key has at an nth of the rate.
 void size_shards(const findings& f, deployment& d) {
   const lock_overhead lock = overhead_of(f);
@@ -90,10 +104,7 @@ void size_shards(const findings& f, deployment& d) {
   d.shards = units_for(d.wanted_per_s, unsplit_per_s);
   if (d.shards == 1 || d.keys->groups.empty()) return;
   d.split_keys = busy_keys(*d.keys, rate_per_s, lock);
-  // A shorter hold fits if it leaves the key as idle as the split would.
-  const double occupied_s = d.keys->groups.front().hold_s + (2 * lock.per_grant_s);
-  d.fitting_hold_s =
-      std::max(0.0, (occupied_s * unsplit_per_s / d.wanted_per_s) - (2 * lock.per_grant_s));
+  d.fitting_hold_s = shorter_hold_s(*d.keys, rate_per_s, unsplit_per_s / d.wanted_per_s, lock);
 }
 
 void size_servers(const findings& f, deployment& d) {
