@@ -70,7 +70,7 @@ std::string fix_for(const findings& f, limit_cause cause, double wanted_per_s) {
 }
 
 std::string server_fix(const findings& f, const deployment& d) {
-  const std::string other = fix_for(f, d.server_cause, d.wanted_per_s);
+  std::string other = fix_for(f, d.server_cause, d.wanted_per_s);
   if (d.servers == 1U) return d.shards > 1 ? "One server is then enough." : "";
   if (d.servers) {
     return followed_by(

@@ -17,7 +17,7 @@ using study_list = std::vector<json>;
 
 // Two targets of one kind have the same topology, but not the same address.
 std::string row_label(const study_list& studies, const json& study) {
-  const std::string label = label_of(study);
+  std::string label = label_of(study);
   if (std::ranges::count(studies, label, label_of) == 1) return label;
   return text_at(study, "name") + " on " + text_at(study, "target");
 }

@@ -93,7 +93,7 @@ std::string label_of(const json& study) {
 }
 
 std::string setup_of(const json& study) {
-  const std::string setup =
+  std::string setup =
       fmt::format("job {} on {}", text_at(study, "scenario"), text_at(study, "target"));
   if (real_of(look(study, {"clients"})) <= 0) return setup;
   return fmt::format("{}, with {} clients", setup, text_at(study, "clients"));

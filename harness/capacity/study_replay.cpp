@@ -139,13 +139,14 @@ void study::check_whole_trace(const config::job& like) {
   search_conclusion c = *search.conclusion;
   search.conclusion.reset();
   search.confirming.clear();
-  for (double rate = first_per_s; rate == first_per_s || requests / rate <= longest_s;
-       rate = lower_rate(rate, wanted)) {
+  double rate = first_per_s;
+  while (rate == first_per_s || requests / rate <= longest_s) {
     observation seen = replay_period(like, rate, requests / rate);
     const probed& replay = search.probes.back();
     grown_(&replay);
     if (replay.verdict != outcome::passes) {
       withdraw_rate(replay, c);
+      rate = lower_rate(rate, wanted);
       continue;
     }
     if (!c.confirmed_per_s && c.limit) {

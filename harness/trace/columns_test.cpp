@@ -53,8 +53,8 @@ TEST(trace_columns, a_doubt_is_an_error_with_a_mapping_that_works) {
            "time,cache.key,hold_ms\n0,a,30\n0.05,b,20\n",
            "msec,uri,request_time\n1772357400.000,a,0.030\n1772357400.050,b,0.020\n",
            "released_at,key,hold_ms\n0.03,a,30\n0.07,b,20\n",
-           "time,key,e\n0,a,acquire\n0,a,acquired\n0.03,a,release\n0.05,b,acquired\n0.07,b,"
-           "release\n",
+           ("time,key,e\n0,a,acquire\n0,a,acquired\n0.03,a,release\n0.05,b,acquired\n"
+            "0.07,b,release\n"),
            "time,key,op,hold_ms\n0,a,lock,1\n0.03,a,free,1\n0.05,b,lock,1\n0.07,b,free,1\n",
            "time,key,phase\n0,a,begin\n0.03,a,end\n0.05,b,begin\n0.07,b,end\n",
        }) {
@@ -81,8 +81,8 @@ TEST(trace_columns, other_columns_need_no_mapping) {
            "time,key,hold_ms,wait_ms,total_ms,user_id\n0,a,30,1,40,7\n0.05,b,20,2,30,8\n",
            "time,key,lock,hold_ms\n0,a,redis,30\n0.05,b,redis,20\n",
            "time,key,hold_ms,status\n0,a,30,acquired\n0.05,b,20,acquired\n",
-           "{\"ts\":0,\"key\":\"a\",\"hold_ms\":30}\n{\"time\":0.05,\"key\":\"b\",\"hold_us\":"
-           "20000}",
+           ("{\"ts\":0,\"key\":\"a\",\"hold_ms\":30}\n"
+            "{\"time\":0.05,\"key\":\"b\",\"hold_us\":20000}"),
        }) {
     EXPECT_EQ(rows_in(text), two_requests) << text;
   }

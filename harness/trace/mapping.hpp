@@ -61,7 +61,10 @@ struct mapping {
   std::optional<duration> spread;    // the resolution of the times; zero keeps them as they are
   std::optional<char> decimal_mark;  // '.' or ','; the other one separates thousands
 
-  bool ignores(role r) const { return columns[r] && columns[r]->name.spelled.empty(); }
+  bool ignores(role r) const {
+    const std::optional<column_choice>& choice = columns[r];
+    return choice && choice->name.spelled.empty();
+  }
   bool names(role r) const { return columns[r] && !ignores(r); }
   bool operator==(const mapping&) const = default;
 };

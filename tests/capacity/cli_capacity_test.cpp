@@ -165,6 +165,10 @@ TEST(capacity, says_yes_for_one_target_although_another_is_unreachable) {
   EXPECT_EQ(studies.at(0).at("answer").at("verdict"), "UNKNOWN");
   EXPECT_EQ(studies.at(1).at("answer").at("verdict"), "YES") << e.err;
   EXPECT_THAT(studies.at(1).at("plan").dump(), HasSubstr(R"("lease_s":21.0)"));
+  // Only the row that failed is tried again.
+  const ended resumed = run(dir.path(), {"capacity", "--resume", dir / "out"}, 60s);
+  EXPECT_EQ(resumed.status, 2) << resumed.err;
+  EXPECT_EQ(nlohmann::json::parse(resumed.out).at("studies").at(1), studies.at(1));
 }
 
 // For 3 of 30 seconds, one key gets twice the requests that it can serve. Those are 60 % of all

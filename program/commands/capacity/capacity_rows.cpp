@@ -67,7 +67,7 @@ capacity::replayed_trace choose_period(config::job& job) {
           .from_s = seconds(range.start),
           .to_s = seconds(range.start + range.length),
           .is_users_period = is_users_period,
-          .rate_per_s = attached.rate->per_second()};
+          .rate_per_s = attached.rate ? attached.rate->per_second() : 0};
 }
 
 }  // namespace

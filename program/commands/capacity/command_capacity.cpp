@@ -114,7 +114,17 @@ class capacity_command_run {
            folder.index().jobs.size() == earlier_jobs;
   }
 
-  // The index records which study belongs to which row. An external client may have changed.
+  // The file may be that of an earlier command, and an external client may have changed.
+  bool can_reuse(const report::json& saved, std::size_t index) const {
+    const auto is_same = [&](const char* field) {
+      return report::look(saved, {field}) == report::look(studies_[index], {field});
+    };
+    return report::is_true(report::look(saved, {"complete"})) && is_same("job") &&
+           is_same("objectives") && is_same("wanted_per_s") &&
+           backend_of(rows_[index].job.job.lock) != "exec";
+  }
+
+  // The index records which study belongs to which row.
   std::vector<bool> reuse_complete_studies() {
     std::vector<bool> is_done(rows_.size(), false);
     report::json& details = runner_.folder().index().details;
@@ -131,11 +141,7 @@ class capacity_command_run {
         capacity::read_studies(read_input_file(file, max_result_bytes), file.string());
     for (std::size_t i = 0; i < rows_.size(); ++i) {
       for (std::size_t k = 0; k < std::min(saved.size(), earlier_rows.size()); ++k) {
-        if (earlier_rows[k] != rows_[i].label ||
-            !report::is_true(report::look(saved[k], {"complete"})) ||
-            backend_of(rows_[i].job.job.lock) == "exec") {
-          continue;
-        }
+        if (earlier_rows[k] != rows_[i].label || !can_reuse(saved[k], i)) continue;
         studies_[i] = saved[k];
         is_done[i] = true;
         runner_.say(fmt::format("lockmark: {} is complete", printable(rows_[i].label)));
