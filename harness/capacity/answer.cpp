@@ -153,8 +153,14 @@ answer answer_within_confirmed_rate(const findings& f, const deployment& d, doub
                         percent_text(f.demand.utilization(d.wanted_per_s))),
             key_fix(d)};
   }
-  return {verdict::yes, "confirmed",
-          fmt::format("It met the objective at {}.", per_second_text(confirmed)), ""};
+  double searched_s = 0;
+  for (const probed& step : f.search.probes) searched_s += step.what.length_s;
+  return {
+      verdict::yes, "confirmed",
+      fmt::format("It met the objective at {}. A search of {:.0f} s cannot rule out stalls that "
+                  "occur less often than every {:.0f} s.",
+                  per_second_text(confirmed), searched_s, searched_s / 3),
+      ""};
 }
 
 // The wanted rate is above the interval of the limit.

@@ -84,8 +84,13 @@ std::optional<rate_interval> objective_evidence::limit() const {
   const double high_per_s = edge_.quantile_per_s(1 - tail);
   if (no_limit > 0.5 || high_per_s > blind_spot * highest_per_s()) return std::nullopt;
   const bool may_be_none = no_limit >= tail || stalls_may_break_it();
+  // Stalls come in clusters, so a search that met any may have met far fewer than usual. The
+  // allowance was chosen by simulation.
+  const bool has_stalls = std::ranges::any_of(
+      steps_, [](const step_sample& s) { return !s.overloaded && !s.stalls_s.empty(); });
+  const double unseen_stalls = has_stalls ? 0.85 : 1;
   return rate_interval{
-      .low = may_be_none ? 0 : lower_bound_per_s(tail - no_limit),
+      .low = may_be_none ? 0 : unseen_stalls * lower_bound_per_s(tail - no_limit),
       .estimate = estimate_per_s(),
       .high = std::min(edge_.quantile_per_s(1 - high_tail), 1.2 * high_per_s) * blind_spot};
 }

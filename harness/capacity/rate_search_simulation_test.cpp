@@ -27,7 +27,6 @@ struct known_lock {
   double budget_s = 120;
   double guess_factor = 1;
   int searches = 100;
-  double coverage = 0.95;
   double lowest_median_share = 0;  // of the true limit, for the planned rate
   double most_confirmed = 0.05;    // share of the searches, if no rate meets the objective
   double fewest_refused = 0;       // share of the searches that end with `no_rate`
@@ -105,7 +104,7 @@ TEST_P(rate_search_on, covers_the_true_limit_and_plans_below_it) {
   std::ranges::sort(planned);
   const double median = (planned[(planned.size() / 2) - 1] + planned[planned.size() / 2]) / 2;
   // The tolerance is two standard errors.
-  EXPECT_GE(covered, (lock.coverage * intervals) - (2 * std::sqrt(0.95 * 0.05 * intervals)));
+  EXPECT_GE(covered, (0.95 * intervals) - (2 * std::sqrt(0.95 * 0.05 * intervals)));
   EXPECT_GE(intervals, 0.75 * searches);
   EXPECT_LE(above, 0.05 * searches);
   EXPECT_GE(median, lock.lowest_median_share);
@@ -143,10 +142,8 @@ const known_lock known_locks[] = {
      .lowest_median_share = 0.5},
     {.behavior = stalling("drifting_stalls", {.every_s = 5, .length_s = 0.03, .drift = 0.9}),
      .lowest_median_share = 0.4},
-    // A search meets only about six clusters. The interval falls short of its level here.
     {.behavior = stalling("clustered_stalls", {.every_s = 20, .length_s = 0.03, .cluster = 5}),
-     .searches = 60,
-     .coverage = 0.9},
+     .searches = 60},
     {.behavior = cpu_quota, .budget_s = 40, .guess_factor = 10, .lowest_median_share = 0.75},
     {.behavior = twenty_keys, .slo = "p99<50ms", .budget_s = 20, .lowest_median_share = 0.7},
     {.behavior = saturated_server,
