@@ -8,6 +8,7 @@
 #include <cmath>
 
 #include "harness/base/errors.hpp"
+#include "harness/capacity/deployment.hpp"
 #include "harness/capacity/report.hpp"
 #include "harness/capacity/testing/simulated_runs.hpp"
 #include "harness/report/testing/rendered.hpp"
@@ -121,6 +122,27 @@ TEST_F(a_study, gives_a_stalling_server_no_second_chance) {
     for (const probed& step : found_.search.probes)
       EXPECT_EQ(step.runs, found_.search.probes[0].runs);
   }
+}
+
+TEST_F(a_study, applies_no_bound_or_crash_cost_of_a_mutex_to_a_semaphore) {
+  study all = make(usual("p99<50ms"));
+  found_.what.holders = 10;
+  all.find_rate();
+  all.plan();
+  EXPECT_TRUE(to_json(found_)["basics"]["bound_per_s"].is_null());
+  EXPECT_TRUE(found_.model.empty());
+  EXPECT_THAT(shown_as("md", found_),
+              AllOf(HasSubstr("| lease |"), testing::Not(HasSubstr("after a crash"))));
+}
+
+// Each grant occupies the key for the hold of 4 ms and a round trip of 16 ms.
+TEST_F(a_study, counts_added_latency_in_its_first_estimate) {
+  settings s = usual("p99<500ms");
+  s.wanted_per_s = 1000;
+  config::job job = open_job();
+  job.rtt = 16ms;
+  make(s, job);
+  EXPECT_GT(size_deployment(found_, 1000).shards, 20U);
 }
 
 TEST_F(a_study, finds_rate_bound_model_and_plan) {

@@ -155,16 +155,18 @@ TEST(capacity, says_no_before_any_load_and_keeps_a_row_for_each_lock) {
 
 TEST(capacity, says_yes_for_one_target_although_another_is_unreachable) {
   const scratch dir;
-  const ended e = run(dir.path(),
-                      {"capacity", "many_keys", "--want", "20/s", "--slo", "p50<900ms", "--on",
-                       "redis://127.0.0.1:1", "--on", "local:redis", "--cell", "4s", "--pause",
-                       "20s", "--format", "json", "--out", dir / "out"},
-                      300s);
+  const ended e =
+      run(dir.path(), {"capacity", "many_keys",   "--set",     "keys=unique", "--want",
+                       "20/s",     "--slo",       "p50<900ms", "--on",        "redis://127.0.0.1:1",
+                       "--on",     "local:redis", "--cell",    "4s",          "--pause",
+                       "20s",      "--format",    "json",      "--out",       dir / "out"},
+          300s);
   EXPECT_EQ(e.status, 2) << e.err;
   const auto studies = nlohmann::json::parse(e.out).at("studies");
   EXPECT_EQ(studies.at(0).at("answer").at("verdict"), "UNKNOWN");
   EXPECT_EQ(studies.at(1).at("answer").at("verdict"), "YES") << e.err;
   EXPECT_THAT(studies.at(1).at("plan").dump(), HasSubstr(R"("lease_s":21.0)"));
+  EXPECT_THAT(studies.at(1).at("notes").dump(), HasSubstr("Mutual exclusion was not tested"));
   // Only the row that failed is tried again.
   const ended resumed = run(dir.path(), {"capacity", "--resume", dir / "out"}, 60s);
   EXPECT_EQ(resumed.status, 2) << resumed.err;
