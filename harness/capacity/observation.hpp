@@ -27,9 +27,7 @@ struct observation {
   stats::histogram transfer;        // hand-offs to another client
   stats::histogram self_reacquire;  // and back to the releasing client
   stats::histogram renewal;
-  stats::histogram loop_lag;
   double commands_per_grant = 0;  // 0: unknown
-  bool counted_by_server = false;
   double tries_per_grant = 1;
   bool server_was_saturated = false;  // by the server's own counters
   bool valid = true;                  // false: partly distorted by the harness

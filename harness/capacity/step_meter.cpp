@@ -100,7 +100,6 @@ void step_meter::see(const run::interval& measured, std::int64_t at_ns) {
   answers_ += measured.counts.answered();
   seen_.hold.merge(measured[run::series::hold]);
   seen_.release.merge(measured[run::series::release]);
-  seen_.loop_lag.merge(measured[run::series::loop_lag]);
 }
 
 bool step_meter::awaits_interval() const {

@@ -40,7 +40,6 @@ struct simulated_runs {
     for (int i = 0; i < 1000; ++i) {
       o.hold.record(static_cast<std::int64_t>(hold_s * 1e9));
       o.release.record(200'000);
-      o.loop_lag.record(50'000);
       (job.clients_in_all() > 1 ? o.transfer : o.self_reacquire)
           .record(static_cast<std::int64_t>(handoff_s * 1e9));
       if (job.renew) o.renewal.record(2'000'000);

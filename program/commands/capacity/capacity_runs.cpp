@@ -49,12 +49,10 @@ capacity::observation observe(const run::result& r, const std::string& folder,
   o.hold = r.totals[run::series::hold];
   o.release = r.totals[run::series::release];
   o.renewal = r.totals[run::series::renewal];
-  o.loop_lag = r.totals[run::series::loop_lag];
   o.transfer = r.found.transfer;
   o.self_reacquire = r.found.self_reacquire;
   const auto commands = r.server.find("commands");
-  o.counted_by_server = commands != r.server.end();
-  const std::uint64_t sent = o.counted_by_server ? commands->second : r.sent.commands;
+  const std::uint64_t sent = commands != r.server.end() ? commands->second : r.sent.commands;
   if (r.grants_in_all > 0) {
     o.commands_per_grant = static_cast<double>(sent) / static_cast<double>(r.grants_in_all);
   }
