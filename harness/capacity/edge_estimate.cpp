@@ -204,8 +204,8 @@ double least_penalty_of(std::span<const cell_fit> fits) {
 }  // namespace
 
 edge_estimate::edge_estimate(const objective& goal, std::span<const step_sample> steps,
-                             double stall_s)
-    : log_rates_(cell_borders(steps)), below_(log_rates_.size()) {
+                             double stall_s, double ceiling_per_s)
+    : log_rates_(cell_borders(steps)), below_(log_rates_.size()), ceiling_per_s_(ceiling_per_s) {
   std::vector<burst_count> counts;
   counts.reserve(steps.size());
   for (const step_sample& s : steps)
@@ -240,6 +240,7 @@ edge_estimate::edge_estimate(const objective& goal, std::span<const step_sample>
 }
 
 double edge_estimate::chance_of_missing(double rate_per_s) const {
+  if (rate_per_s >= ceiling_per_s_) return 1;
   const double at = std::clamp(std::log(rate_per_s), log_rates_.front(), log_rates_.back());
   const auto i = static_cast<std::size_t>(
       std::lower_bound(log_rates_.begin() + 1, log_rates_.end(), at) - log_rates_.begin());
@@ -251,7 +252,7 @@ double edge_estimate::quantile_per_s(double q) const {
   const auto i = static_cast<std::size_t>(
       std::lower_bound(below_.begin() + 1, below_.end() - 1, q) - below_.begin());
   const double part = (q - below_[i - 1]) / (below_[i] - below_[i - 1]);
-  return std::exp(std::lerp(log_rates_[i - 1], log_rates_[i], part));
+  return std::min(ceiling_per_s_, std::exp(std::lerp(log_rates_[i - 1], log_rates_[i], part)));
 }
 
 }  // namespace lockmark::capacity

@@ -7,6 +7,7 @@
 // There is no limit if the floor is 1 or more. The posterior of all three is computed on a grid.
 #pragma once
 
+#include <cmath>
 #include <span>
 #include <vector>
 
@@ -19,8 +20,10 @@ class edge_estimate {
  public:
   edge_estimate() = default;
   // `stall_s`: the usual time for which one stall makes all attempts late.
+  // `ceiling_per_s`: the limit is known to be no higher, whatever the steps show.
   // REQUIRES: a step.
-  edge_estimate(const objective& goal, std::span<const step_sample> steps, double stall_s);
+  edge_estimate(const objective& goal, std::span<const step_sample> steps, double stall_s,
+                double ceiling_per_s = HUGE_VAL);
 
   // True after the default constructor. The other functions REQUIRE that it is false.
   bool is_empty() const { return below_.empty(); }
@@ -36,6 +39,7 @@ class edge_estimate {
  private:
   std::vector<double> log_rates_;  // the borders of the grid's cells
   std::vector<double> below_;      // if there is a limit, the probability that it is below each
+  double ceiling_per_s_ = HUGE_VAL;
   double no_limit_ = 0;
   double slope_ = 1;
 };

@@ -20,7 +20,7 @@ void objective_evidence::add(step_sample step) {
 }
 
 objective_evidence objective_evidence::undisturbed() const {
-  objective_evidence rest(goal_);
+  objective_evidence rest(goal_, ceiling_per_s_);
   for (const step_sample& s : steps_) {
     if (!s.disturbed || (!s.overloaded && s.late.share <= allowed())) rest.steps_.push_back(s);
   }
@@ -30,8 +30,8 @@ objective_evidence objective_evidence::undisturbed() const {
 
 // Near the limit, bursts of late attempts come from the queue. Well below it, they are stalls.
 void objective_evidence::estimate() {
-  if (edge_.is_empty()) edge_ = {goal_, steps_, usual_stall_s(steps_, 0)};
-  edge_ = {goal_, steps_, usual_stall_s(steps_, low_per_s())};
+  if (edge_.is_empty()) edge_ = {goal_, steps_, usual_stall_s(steps_, 0), ceiling_per_s_};
+  edge_ = {goal_, steps_, usual_stall_s(steps_, low_per_s()), ceiling_per_s_};
 }
 
 // A bad step lowers the median at once, and would then exclude itself. A high quantile is steadier.
@@ -82,7 +82,9 @@ std::optional<rate_interval> objective_evidence::limit() const {
   constexpr double high_tail = 0.004;
   const double no_limit = edge_.chance_of_no_limit();
   const double high_per_s = edge_.quantile_per_s(1 - tail);
-  if (no_limit > 0.5 || high_per_s > blind_spot * highest_per_s()) return std::nullopt;
+  const bool is_located = high_per_s <= blind_spot * highest_per_s() ||
+                          highest_per_s() >= operating_share * ceiling_per_s_;
+  if (no_limit > 0.5 || !is_located) return std::nullopt;
   const bool may_be_none = no_limit >= tail || stalls_may_break_it();
   // Stalls come in clusters, so a search that met any may have met far fewer than usual. The
   // allowance was chosen by simulation.

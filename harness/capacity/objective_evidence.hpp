@@ -1,6 +1,7 @@
 // All steps of a rate search for one objective, and what follows from them.
 #pragma once
 
+#include <cmath>
 #include <optional>
 #include <span>
 #include <vector>
@@ -13,7 +14,9 @@ namespace lockmark::capacity {
 
 class objective_evidence {
  public:
-  explicit objective_evidence(const objective& goal) : goal_(goal) {}
+  // The limit is known to be at most `ceiling_per_s`.
+  explicit objective_evidence(const objective& goal, double ceiling_per_s = HUGE_VAL)
+      : goal_(goal), ceiling_per_s_(ceiling_per_s) {}
 
   void add(step_sample step);
   // The same without the steps that missed the objective because of the load generator or its host.
@@ -30,7 +33,7 @@ class objective_evidence {
   double low_per_s() const;
   // `operating_share` of the estimate, or a lower confidence bound of the limit if that is lower.
   double planned_per_s() const;
-  // Nothing unless the limit is probably within the rates that were tried.
+  // Nothing unless the limit is probably within the rates that were tried, or near the ceiling.
   std::optional<rate_interval> limit() const;
   // Whether stalls are too long or too many to rule out that they alone break the objective.
   bool stalls_may_break_it() const;
@@ -41,6 +44,7 @@ class objective_evidence {
   double highest_per_s() const;
 
   objective goal_;
+  double ceiling_per_s_;
   std::vector<step_sample> steps_;
   edge_estimate edge_;
 };

@@ -34,6 +34,7 @@ struct probe_result {
   };
   std::vector<against> objectives;
   double granted_share = 1;  // of the attempts that were due
+  double granted_per_s = 0;  // during the step, without the queue that it left behind
   std::uint64_t dropped = 0;
   growth_bounds backlog;
   bool overloaded = false;  // the queue kept growing

@@ -32,6 +32,11 @@ constexpr double usual_blocks = 6;
 constexpr double usual_pause_s = 0.2;
 constexpr double shortest_step_s = 0.4;
 
+// A queue that starts empty needs this time to grow to the latency limit at a slight overload.
+double queue_growth_s(const objective& goal) {
+  return 20 * static_cast<double>(goal.limit_ns) / 1e9;
+}
+
 // A step that fails by less may have met a stall, and a higher rate shows whether the load matters.
 bool is_far_above(const probe_result& r) {
   const auto is_within_reach = [](const probe_result::against& o) {
@@ -46,9 +51,11 @@ bool is_far_above(const probe_result& r) {
 
 rate_search::rate_search(std::vector<objective> objectives, double guess_per_s,
                          search_limits limits)
-    : objectives_(std::move(objectives)), guess_per_s_(guess_per_s), limits_(limits) {
+    : objectives_(std::move(objectives)),
+      guess_per_s_(std::min(guess_per_s, limits.ceiling_per_s)),
+      limits_(limits) {
   for (const objective& o : objectives_) {
-    evidence_.emplace_back(o);
+    evidence_.emplace_back(o, limits_.ceiling_per_s);
     attempts_needed_ = std::max(attempts_needed_, static_cast<double>(o.attempts_needed()));
   }
   // The time to compute an estimate grows with the number of steps.
@@ -66,8 +73,7 @@ outcome rate_search::tell(const probe_result& r, double took_s) {
   const probe done = *std::exchange(next_, std::nullopt);
   spent_s_ += took_s;
   highest_per_s_ = std::max(highest_per_s_, done.rate_per_s);
-  for (std::size_t i = 0; i < evidence_.size(); ++i)
-    evidence_[i].add(sample_of(done.rate_per_s, r, i));
+  for (std::size_t i = 0; i < evidence_.size(); ++i) evidence_[i].add(evidence_of(done, r, i));
   const bool is_block = done.phase == search_phase::confirm;
   if (is_block && confirmation_) confirmation_->add(r);
   if (is_confirming_) {
@@ -82,6 +88,19 @@ outcome rate_search::tell(const probe_result& r, double took_s) {
   return lies_within(r) ? outcome::passes : outcome::fails;
 }
 
+// A short step can meet the objective far above the limit, because it ends while its queue is still
+// growing. It therefore shows only that the lock sustains the rate that was granted.
+step_sample rate_search::evidence_of(const probe& step, const probe_result& r,
+                                     std::size_t objective) const {
+  step_sample sample = sample_of(step.rate_per_s, r, objective);
+  const auto& goal = objectives_[objective];
+  if (limits_.has_steady_arrivals && step.length_s < queue_growth_s(goal) && r.granted_per_s > 0 &&
+      !sample.overloaded && sample.late.share <= goal.allowed()) {
+    sample.rate_per_s = std::min(sample.rate_per_s, r.granted_per_s);
+  }
+  return sample;
+}
+
 void rate_search::ramp(const probe& last, const probe_result& r) {
   const bool is_broken = is_far_above(r);
   (is_broken ? anything_failed_ : anything_held_) = true;
@@ -89,7 +108,8 @@ void rate_search::ramp(const probe& last, const probe_result& r) {
   const double share_spent = spent_s_ / limits_.budget_s;
   if (is_broken && !anything_held_ && share_spent < most_confirming && descend(rate, r)) return;
   const bool shows_enough = operating_share * rate >= enough_per_s_ * (1 - 1e-9);
-  if (anything_failed_ || share_spent >= least_confirming || rate >= highest_share * guess_per_s_) {
+  const bool is_at_top = rate >= std::min(highest_share * guess_per_s_, limits_.ceiling_per_s);
+  if (anything_failed_ || share_spent >= least_confirming || is_at_top) {
     refine();
   } else if (!shows_enough) {
     try_next(search_phase::ramp, rate * (rate < gentle_from * guess_per_s_ ? 2 : ramp_factor));
@@ -242,10 +262,8 @@ void rate_search::try_next(search_phase phase, double rate_per_s, double length_
 }
 
 double rate_search::length_of(search_phase phase, double rate_per_s) const {
-  // A queue needs time to grow to a long latency limit.
-  const auto longest_ns = std::ranges::max(objectives_, {}, &objective::limit_ns).limit_ns;
-  const double wanted_s =
-      std::max(1.2 * attempts_needed_ / rate_per_s, 20 * static_cast<double>(longest_ns) / 1e9);
+  const double growth_s = queue_growth_s(std::ranges::max(objectives_, {}, &objective::limit_ns));
+  const double wanted_s = std::max(1.2 * attempts_needed_ / rate_per_s, growth_s);
   const bool is_ramp = phase == search_phase::ramp;
   return std::max(
       limits_.step_s / (is_ramp ? 2 : 1),

@@ -27,6 +27,10 @@ struct search_limits {
   // If this rate can be confirmed, the limit need not be found. 0: always find the limit.
   // A rate too low to collect the attempts for a confirmation within the budget is raised.
   double enough_per_s = 0;
+  // The limit is known to be no higher, because a key would have to be held all the time.
+  double ceiling_per_s = HUGE_VAL;
+  // False if the arrival rate changes within a step, as it does in a trace.
+  bool has_steady_arrivals = true;
 };
 
 class rate_search {
@@ -47,6 +51,8 @@ class rate_search {
   double spent_s() const { return spent_s_; }
 
  private:
+  step_sample evidence_of(const probe& step, const probe_result& r, std::size_t objective) const;
+
   // Choosing the next step, in rate_search.cpp.
   void ramp(const probe& last, const probe_result& r);
   bool descend(double from_per_s, const probe_result& r);

@@ -126,9 +126,10 @@ void rate_search::conclude_limit(search_conclusion& c) const {
     if (without && !c.blames_host) limit->high = std::max(limit->high, without->high);
   }
   const double estimate = three_digits_up(limit->estimate);
+  const double high = std::min(limit->high, limits_.ceiling_per_s);
   c.limit = {.low = limit->low > 0 ? three_digits(std::min(limit->low, estimate)) : 0,
              .estimate = estimate,
-             .high = std::max(estimate, three_digits_up(limit->high))};
+             .high = std::max(estimate, three_digits_up(high))};
 }
 
 void rate_search::explain_failure(search_conclusion& c) const {

@@ -26,6 +26,7 @@ struct known_lock {
   const char* slo = "p99<20ms";
   double budget_s = 120;
   double guess_factor = 1;
+  bool has_known_ceiling = false;  // as if the holds alone occupied the key
   int searches = 100;
   double lowest_median_share = 0;  // of the true limit, for the planned rate
   double most_confirmed = 0.05;    // share of the searches, if no rate meets the objective
@@ -66,8 +67,9 @@ search_conclusion search_on(const known_lock& lock, int number) {
   mallopt(M_TRIM_THRESHOLD, 1 << 28);  // NOLINT(concurrency-mt-unsafe)
   const double guess =
       lock.guess_factor * lock.behavior.most_per_s() * (0.7 + (0.04 * (number % 10)));
-  rate_search search({lock.goal()}, guess,
-                     {.budget_s = lock.budget_s, .step_s = 4, .longest_step_s = 300});
+  search_limits limits{.budget_s = lock.budget_s, .step_s = 4, .longest_step_s = 300};
+  if (lock.has_known_ceiling) limits.ceiling_per_s = lock.behavior.most_per_s();
+  rate_search search({lock.goal()}, guess, limits);
   stepper steps(search, {lock.goal()}, std::llround(lock.behavior.wait_s * 1e9),
                 [](const probed&, const observation&) {});
   const std::uint64_t seed = first_seed + static_cast<std::uint64_t>(number);
@@ -138,6 +140,15 @@ const known_lock known_locks[] = {
      .slo = "p90<900ms",
      .searches = 60,
      .lowest_median_share = 0.75},
+    {.behavior = {.name = "long_holds", .constant_s = 0.03},
+     .slo = "p90<900ms",
+     .budget_s = 30,
+     .has_known_ceiling = true,
+     .lowest_median_share = 0.6},
+    {.behavior = {.name = "slow_handoffs", .constant_s = 0.03},
+     .slo = "p90<900ms",
+     .budget_s = 30,
+     .lowest_median_share = 0.6},
     {.behavior = stalling("steady_stalls", {.every_s = 3, .length_s = 0.025}),
      .lowest_median_share = 0.5},
     {.behavior = stalling("drifting_stalls", {.every_s = 5, .length_s = 0.03, .drift = 0.9}),

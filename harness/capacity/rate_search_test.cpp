@@ -4,8 +4,12 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstdint>
 #include <functional>
 #include <vector>
+
+#include "harness/capacity/stepper.hpp"
+#include "harness/capacity/testing/simulated_lock.hpp"
 
 namespace lockmark::capacity {
 namespace {
@@ -67,6 +71,23 @@ struct scripted_search {
   double confirmed = 0;
   rate_interval limit;
 };
+
+// The lock grants at most 33/s. Even at 50/s, its queue needs 2 s to grow to the latency limit.
+TEST(rate_search, is_not_misled_by_steps_that_end_before_their_queue_has_grown) {
+  constexpr objective p50_in_900_ms{.quantile = 0.5, .limit_ns = 900'000'000};
+  constexpr lock_behavior slow{.constant_s = 0.03};
+  int confirmed = 0;
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    rate_search search({p50_in_900_ms}, 30, {.budget_s = 30, .step_s = 4, .longest_step_s = 60});
+    stepper steps(search, {p50_in_900_ms}, 1'000'000'000, [](const probed&, const observation&) {});
+    simulated_lock(slow, seed).follow(steps);
+    const search_conclusion end = search.conclusion();
+    EXPECT_LT(end.limit.value_or(rate_interval{}).low, slow.most_per_s()) << seed;
+    EXPECT_LT(end.confirmed_per_s.value_or(0), slow.most_per_s()) << seed;
+    confirmed += end.confirmed_per_s ? 1 : 0;
+  }
+  EXPECT_GE(confirmed, 15);
+}
 
 TEST(rate_search, confirms_the_operating_share_of_a_sharp_limit_in_separated_blocks) {
   const scripted_search s(610);

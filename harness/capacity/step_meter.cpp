@@ -226,6 +226,7 @@ probe_result step_meter::result(const observation& o, double steal_share) const 
         {.allowed = objectives_[i].allowed(), .late = late, .stalls_s = stalls_s_[i]});
   }
   r.granted_share = o.granted_share;
+  r.granted_per_s = o.granted_per_s;
   r.dropped = o.dropped;
   r.backlog = bound_growth({o.against.data(), 1}, rate_search::doubt);
   r.overloaded = is_overloaded();

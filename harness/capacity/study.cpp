@@ -174,7 +174,8 @@ void study::find_rate() {
   }
   config::job job = searched_;
   job.clients = job_.clients;
-  search(job, guess_per_s, {.budget_s = budget_s()}, found_.search);
+  search(job, guess_per_s, {.budget_s = budget_s(), .ceiling_per_s = found_.demand.ceiling_per_s()},
+         found_.search);
   discount_floor_of_keys(found_, found_.search);
   confirm_wanted_rate(job, guess_per_s);
   check_whole_trace(job);
@@ -207,7 +208,10 @@ void study::confirm_wanted_rate(const config::job& like, double guess_per_s) {
   search_findings second;
   second.saturated = first.saturated;
   search(like, std::min(guess_per_s, 4 * wanted),
-         {.budget_s = seconds_in(settings_.budget), .enough_per_s = wanted}, second);
+         {.budget_s = seconds_in(settings_.budget),
+          .enough_per_s = wanted,
+          .ceiling_per_s = found_.demand.ceiling_per_s()},
+         second);
   std::ranges::move(second.probes, std::back_inserter(first.probes));
   if (second.confirmed_per_s() < wanted) return;
   c.ending = search_ending::confirmed;
@@ -262,6 +266,7 @@ void study::search(const config::job& like, double guess_per_s, search_limits li
                    search_findings& to) {
   limits.step_s = seconds_in(settings_.probe);
   limits.longest_step_s = seconds_in(settings_.probe_at_most);
+  limits.has_steady_arrivals = like.trace_file.empty();
   rate_search search(settings_.objectives, guess_per_s, limits);
   const config::job job = search_job(like, guess_per_s, limits.budget_s, to);
   std::vector<observation> seen;
