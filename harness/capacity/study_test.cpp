@@ -124,6 +124,35 @@ TEST_F(a_study, gives_a_stalling_server_no_second_chance) {
   }
 }
 
+TEST_F(a_study, confirms_no_rate_that_the_load_generator_did_not_offer) {
+  simulation_.offered_share = 0.7;
+  make(usual("p99<10ms")).find_rate();
+  EXPECT_FALSE(found_.search.confirmed_per_s());
+  EXPECT_TRUE(found_.search.conclusion.value_or(search_conclusion{}).blames_host);
+}
+
+// A hold of 40 ms breaks the objective from 0.5/s on, which is below every step of the search.
+TEST_F(a_study, reports_a_floor_only_if_long_holds_cannot_explain_it) {
+  simulation_.stalls = {.every_s = 0.15, .length_s = 0.05};
+  config::job job = open_job();
+  make(usual("p99<20ms"), job).find_rate();
+  EXPECT_TRUE(found_.search.ended_as(search_ending::no_rate));
+  job.hold.first = 40ms;
+  make(usual("p99<20ms"), job).find_rate();
+  EXPECT_TRUE(found_.search.ended_as(search_ending::too_few_attempts));
+}
+
+// The simulated steps pass up to 200/s, but a key that is held for 20 ms allows only 50/s.
+TEST_F(a_study, reports_no_limit_above_what_the_keys_allow) {
+  config::job job = open_job();
+  job.hold.first = 20ms;
+  make(usual("p50<900ms"), job).find_rate();
+  const rate_interval limit = found_.search.limit().value_or(rate_interval{});
+  EXPECT_THAT(limit.estimate, AllOf(testing::Gt(45), testing::Le(50)));
+  EXPECT_LE(limit.high, 50);
+  EXPECT_THAT(found_.search.confirmed_per_s().value_or(0), AllOf(testing::Gt(30), testing::Le(40)));
+}
+
 TEST_F(a_study, applies_no_bound_or_crash_cost_of_a_mutex_to_a_semaphore) {
   study all = make(usual("p99<50ms"));
   found_.what.holders = 10;

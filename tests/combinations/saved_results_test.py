@@ -92,7 +92,13 @@ class SavedResults(unittest.TestCase):
             self.assertLessEqual(run["run"]["instances"] * run["run"]["clients_per_instance"], 8)
         # One key that is held for 30 ms allows 33 grants a second.
         saved = json.loads((self.space.path / "out/capacity.json").read_text())
-        self.assertTrue(0 < saved["highest_rate_per_s"]["value"] <= 1 / 0.030, saved["highest_rate_per_s"])
+        self.assertAlmostEqual(saved["hottest_key"]["most_per_s"], 1 / 0.030)
+        job = (self.space.path / "out" / saved["probes"][0]["runs"][0] / "job.yaml").read_text()
+        self.assertIn("\nkeys: one\nhold: 30ms\n", job)
+        # A busy machine can keep the search from confirming a rate, but never raise the limit.
+        confirmed, limit = saved["highest_rate_per_s"], saved["limit_per_s"]
+        self.assertTrue(0 < confirmed["value"] < 33.4 if confirmed else saved["unconfirmed"], printed)
+        self.assertTrue(not limit or limit["high"] <= 33.4, printed)
         runs = self.space.index("out")["runs"]
         self.assertEqual(self.space.output("capacity", "--resume", "out"), printed)
         self.assertEqual(self.space.index("out")["runs"], runs)

@@ -29,6 +29,7 @@ struct simulated_runs {
   double lone_s = capacity::lone_s;
   std::uint64_t most_clients = 100'000;
   stall_behavior stalls{};
+  double offered_share = 1;                  // of the rate that a search asks for
   std::int64_t drops_from_tick = INT64_MAX;  // of each search, which then loses arrivals
 
   observation run(const config::job& job, const std::vector<objective>& objectives,
@@ -76,7 +77,7 @@ struct simulated_runs {
     for (std::int64_t ticks = 0;; ++ticks) {
       const auto rate = pacer.rate(ticks * 10'000'000, true);
       if (!rate) return;
-      lock.tick(*rate, [&pacer](const run::finished_attempt& a) { pacer.see(a); });
+      lock.tick(offered_share * *rate, [&pacer](const run::finished_attempt& a) { pacer.see(a); });
       if (ticks == drops_from_tick) second.counts[run::counter::dropped] = 1;
       if (ticks % 100 == 0) pacer.see(second, ticks * 10'000'000);
     }
