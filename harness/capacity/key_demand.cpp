@@ -66,6 +66,17 @@ void describe_holds(const config::job& job, key_demand& demand) {
   }
   if (demand.mean_hold_s <= 0) return;
   demand.hold_second_moment = std::max(1.0, squares / (demand.mean_hold_s * demand.mean_hold_s));
+  if (job.hold.kind != config::distribution::shape::lognormal) return;
+  // Samples miss much of a heavy tail.
+  constexpr double longest_sample_s = 3600;
+  demand.hold_sigma = job.hold.sigma;
+  const auto excess_s = [&demand](double time_s) {
+    return lognormal_excess_s(demand.mean_hold_s, demand.hold_sigma, time_s);
+  };
+  for (std::size_t k = 0; k < demand.objectives.size(); ++k) {
+    const double limit_s = seconds_in(duration{demand.objectives[k].limit_ns});
+    demand.held_beyond_s[k] = std::max(0.0, excess_s(limit_s) - excess_s(longest_sample_s));
+  }
 }
 
 struct key_total {
@@ -182,6 +193,7 @@ key_demand demand_of_trace(const config::job& job, const std::string& spool,
                            const std::vector<objective>& objectives) {
   key_demand demand = demand_of(job, holders, objectives);
   demand.held_beyond_s.clear();
+  if (summary.mean_hold) demand.hold_sigma = 0;
   const double usual_hold_s = demand.mean_hold_s;
   trace::spool_reader reader(spool);
   const trace::row_range period = reader.range(job.trace_from, job.trace_to);

@@ -27,6 +27,7 @@ struct key_demand {
   std::string hottest_name;  // empty unless a trace names the key
   double mean_hold_s = 0;
   double hold_second_moment = 1;  // the mean square, in units of the squared mean
+  double hold_sigma = 0;          // of lognormal holds; 0 for others
   double longest_hold_s = 0;      // of a trace that has hold times
   std::vector<objective> objectives;
   // For each objective, the mean time by which a hold outlasts its limit. Empty unless arrivals are

@@ -3,7 +3,9 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cmath>
+#include <string>
 
 #include "harness/capacity/key_limit.hpp"
 #include "harness/capacity/testing/made_up_findings.hpp"
@@ -70,6 +72,30 @@ TEST(key_demand, agrees_with_a_simulated_lock) {
       EXPECT_GT(late_at(rejected), goal.allowed()) << slo << " " << is_constant;
       const auto parts = static_cast<double>(fitting_split(demand, 1000));
       EXPECT_LT(late_at(1000 / parts), goal.allowed()) << slo << " " << is_constant;
+    }
+  }
+}
+
+TEST(key_demand, gives_advice_that_works_for_heavy_tailed_holds) {
+  for (const double sigma : {1.0, 1.5, 2.0}) {
+    const auto late_share = [sigma](double per_s, double mean_hold_s) {
+      constexpr int requests = 400'000;
+      stats::random_source random(7);
+      double wait_s = 0;
+      double late = 0;
+      for (int i = 0; i < requests; ++i) {
+        late += wait_s > 1 ? 1 : 0;
+        const double hold_s = mean_hold_s * random.lognormal(-sigma * sigma / 2, sigma);
+        wait_s = std::max(0.0, wait_s + hold_s - random.exponential(1 / per_s));
+      }
+      return late / requests;
+    };
+    const std::string hold = fmt::format("lognormal(5ms, {})", sigma);
+    const key_demand demand = demand_on("one", hold.c_str(), "p99<1s");
+    for (const double per_s : {8.0, 200.0}) {
+      const auto parts = static_cast<double>(fitting_split(demand, per_s));
+      EXPECT_LT(late_share(per_s / parts, demand.mean_hold_s), 0.01) << sigma << " " << per_s;
+      EXPECT_LT(late_share(per_s, fitting_hold_s(demand, per_s)), 0.01) << sigma << " " << per_s;
     }
   }
 }

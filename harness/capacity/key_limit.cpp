@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <numbers>
 #include <span>
 
 #include "harness/capacity/queue_model.hpp"
@@ -33,7 +34,14 @@ double lateness(const key_demand& demand, std::span<const key_group> groups, dou
       if (!queue) return HUGE_VAL;
       // The model underestimates short waits behind a hold of constant length.
       const double behind_one_hold = rate_per_s * group.share * (service.mean_s - patience_s);
-      late += group.keys * group.share * std::max(behind_one_hold, queue->share_beyond(patience_s));
+      double waits = std::max(behind_one_hold, queue->share_beyond(patience_s));
+      // It also underestimates long waits behind the rare long holds of a heavy tail.
+      if (demand.hold_sigma > 0 && hold_s > 0) {
+        const double blocked =
+            rate_per_s * group.share * lognormal_excess_s(hold_s, demand.hold_sigma, patience_s);
+        waits = std::max(waits, blocked / (1 - queue->utilisation + blocked));
+      }
+      late += group.keys * group.share * waits;
     }
     worst = std::max(worst, late / goal.allowed());
   }
@@ -53,6 +61,12 @@ double largest_that_fits(double high, Fits fits) {
 }
 
 }  // namespace
+
+double lognormal_excess_s(double mean_s, double sigma, double time_s) {
+  const auto below = [](double z) { return std::erfc(-z / std::numbers::sqrt2) / 2; };
+  const double z = (std::log(mean_s / time_s) / sigma) + (sigma / 2);
+  return std::max(0.0, (mean_s * below(z)) - (time_s * below(z - sigma)));
+}
 
 // With independent arrivals, the probability that a request finds its key held for at least another
 // time t equals the share of the time for which that is so: the key's rate times the mean of

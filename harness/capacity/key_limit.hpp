@@ -18,6 +18,9 @@ struct key_overload {
 };
 std::optional<key_overload> find_overload(const key_demand& demand, double rate_per_s);
 
+// The mean time by which a lognormal hold with this mean outlasts `time_s`.
+double lognormal_excess_s(double mean_s, double sigma, double time_s);
+
 // What a real lock adds to an ideal one, which serves its waiters in order and takes no time.
 struct lock_overhead {
   double per_grant_s = 0;
