@@ -29,8 +29,11 @@ std::string budget_option(double seconds) {
                        : fmt::format("--budget {:.0f}m", std::ceil(seconds / 60));
 }
 
-std::uint64_t clients_for(const findings& f, double rate_per_s) {
-  return run::clients_with_headroom(rate_per_s / operating_share * cycle_s(f));
+// The mean rate of a trace does not show how many clients its bursts need.
+std::string clients_text(const findings& f, double rate_per_s) {
+  if (f.trace) return "more";
+  return fmt::format("at least {}",
+                     run::clients_with_headroom(rate_per_s / operating_share * cycle_s(f)));
 }
 
 // Two digits, rounded down so that the value still fits.
@@ -52,16 +55,15 @@ std::string key_fix(const deployment& d) {
 std::string fix_for(const findings& f, limit_cause cause, double wanted_per_s) {
   switch (cause) {
     case limit_cause::clients:
-      return fmt::format("Use at least {} clients (--clients), each with access to a connection.",
-                         clients_for(f, wanted_per_s));
+      return fmt::format("Use {} clients (--clients), each with access to a connection.",
+                         clients_text(f, wanted_per_s));
     case limit_cause::external_client:
       return "Check the CPU use of the client's processes and of the server. If the client is "
              "busy, add processes with --set load.instances=N.";
     case limit_cause::load_generator:
       return f.what.in_memory ? "Measure a real server." : quieter_host;
     case limit_cause::connections:
-      return fmt::format("Allow at least {} connections on the server.",
-                         clients_for(f, wanted_per_s));
+      return fmt::format("Allow {} connections on the server.", clients_text(f, wanted_per_s));
     case limit_cause::unknown:
     case limit_cause::key:
     case limit_cause::server: break;
@@ -111,11 +113,11 @@ std::string overload_text(const key_demand& demand, const key_overload& overload
                      per_second_text(demand.holders / hottest.hold_s));
 }
 
-std::string period_text(const key_period& period) {
+std::string period_text(const trace_period& period) {
   return fmt::format("from {:.0f} s to {:.0f} s of the trace", period.from_s, period.to_s);
 }
 
-std::string period_fix(const key_period& period) {
+std::string period_fix(const trace_period& period) {
   return fmt::format("To measure that period, use --set trace.from={:.0f}s --set trace.to={:.0f}s.",
                      period.from_s, period.to_s);
 }
@@ -135,23 +137,30 @@ std::optional<answer> answer_from_keys(const findings& f, const deployment& d) {
   const auto overload = find_overload(period.demand, rate_per_s);
   if (!overload) return std::nullopt;
   return no_because(
-      period_text(period) + ", " + overload_text(period.demand, *overload, rate_per_s),
-      period_fix(period));
+      period_text(period.when) + ", " + overload_text(period.demand, *overload, rate_per_s),
+      period_fix(period.when));
 }
 
 answer answer_within_confirmed_rate(const findings& f, const deployment& d, double confirmed) {
   if (f.hottest_period && d.keys == &f.hottest_period->demand) {
     return {verdict::unknown, "key",
             fmt::format("The busiest minute met the objective, but a key may be too busy {}.",
-                        period_text(*f.hottest_period)),
-            period_fix(*f.hottest_period)};
+                        period_text(f.hottest_period->when)),
+            period_fix(f.hottest_period->when)};
   }
   if (d.shards > 1) {
     return {verdict::unknown, "key",
             fmt::format("The objective was met, but it does not show that the hottest key is held "
                         "{} of the time.",
-                        percent_text(f.demand.utilization(d.wanted_per_s))),
+                        percent_text(d.wanted_per_s / key_ceiling_per_s(f))),
             key_fix(d)};
+  }
+  if (f.unmeasured_burst) {
+    return {verdict::unknown, "burst",
+            fmt::format("The busiest minute met the objective, but a burst {} needs a higher "
+                        "throughput than that minute has shown.",
+                        period_text(*f.unmeasured_burst)),
+            period_fix(*f.unmeasured_burst)};
   }
   double searched_s = 0;
   for (const probed& step : f.search.probes) searched_s += step.what.length_s;
@@ -285,7 +294,8 @@ std::optional<answer> why_unconfirmed(const findings& f) {
   if (c.ending == search_ending::too_few_attempts) {
     return answer{
         verdict::unknown, "budget",
-        fmt::format("The search was too short to confirm a rate, which takes {} attempts.",
+        fmt::format("The search was too short to find the limit and then confirm a rate with {} "
+                    "attempts.",
                     c.attempts_needed),
         longer};
   }

@@ -31,6 +31,21 @@ void change_conclusion(findings& f, search_conclusion to) {
   f.search.conclusion = to;
 }
 
+TEST(capacity_answer, is_unknown_if_the_confirmed_rate_does_not_cover_a_burst) {
+  findings f = many_keys_with_limit(1000, 2000);
+  EXPECT_THAT(answer_line(f), StartsWith("YES"));
+  f.unmeasured_burst = {.from_s = 87, .to_s = 147};
+  EXPECT_THAT(answer_line(f), AllOf(StartsWith("UNKNOWN burst"), HasSubstr("trace.from=87s")));
+}
+
+TEST(capacity_answer, derives_no_number_of_clients_from_the_mean_rate_of_a_trace) {
+  findings f = many_keys_with_limit(1000, 500);
+  f.search.saturated.bottleneck = "pool";
+  EXPECT_THAT(answer_line(f), AllOf(StartsWith("NO clients"), HasSubstr("Use at least ")));
+  f.trace.emplace();
+  EXPECT_THAT(answer_line(f), HasSubstr("Use more clients"));
+}
+
 TEST(capacity_answer, is_no_before_any_load_if_a_key_cannot_fit) {
   EXPECT_THAT(answer_line(question(20'000, "hotspot(1000000, 5, 10%)", "30ms")),
               AllOf(StartsWith("NO key"), HasSubstr("each of the 5 busiest keys needs 400/s"),

@@ -40,9 +40,7 @@ double unseen_key_limit_per_s(const findings& f) {
   const bool would_show = std::ranges::any_of(f.objectives, [&f](const objective& goal) {
     return f.demand.hottest_share() >= std::min(1.0, shares_that_show * goal.allowed());
   });
-  const double utilization = f.demand.utilization(1);
-  return would_show || f.what.optimistic || utilization <= 0 ? HUGE_VAL
-                                                             : operating_share / utilization;
+  return would_show ? HUGE_VAL : operating_share * key_ceiling_per_s(f);
 }
 
 // No search replays that period, so it gets twice the margin.
@@ -162,7 +160,14 @@ std::string name_of(limit_cause cause) {
 }
 
 lock_overhead overhead_of(const findings& f) {
-  return {.per_grant_s = f.lone_wait_s, .polls = f.what.polls};
+  return {.per_grant_s = std::max(f.lone_wait_s, f.least_handoff_s), .polls = f.what.polls};
+}
+
+double key_ceiling_per_s(const findings& f) {
+  if (f.what.optimistic || f.demand.groups.empty()) return HUGE_VAL;
+  const key_group& hottest = f.demand.groups.front();
+  const double occupied_s = hottest.share * (hottest.hold_s + f.least_handoff_s);
+  return occupied_s > 0 ? f.demand.holders / occupied_s : HUGE_VAL;
 }
 
 double cycle_s(const findings& f) {
@@ -175,7 +180,7 @@ bool keys_may_limit(const findings& f) {
   if (f.demand.groups.empty() || !limit) return false;
   double contended = 0;
   for (const key_group& group : f.demand.groups) {
-    const double occupied_s = group.hold_s + (3 * f.lone_wait_s);
+    const double occupied_s = group.hold_s + (3 * overhead_of(f).per_grant_s);
     contended += group.keys * group.share * group.share * limit->high * occupied_s;
   }
   const double allowed = std::min(

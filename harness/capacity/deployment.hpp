@@ -23,6 +23,8 @@ enum class limit_cause : std::uint8_t {
 std::string name_of(limit_cause cause);
 
 lock_overhead overhead_of(const findings& f);
+// The rate at which the hottest key is never free. It can be infinite.
+double key_ceiling_per_s(const findings& f);
 
 // Whether requests met busy keys often enough to explain the limit of the first search.
 bool keys_may_limit(const findings& f);

@@ -102,10 +102,14 @@ struct replayed_trace {
   double rate_per_s = 0;  // of that period, at the requested speed
 };
 
-// A period of a trace that is not replayed, although it has the busiest key.
-struct key_period {
+struct trace_period {
   double from_s = 0;
   double to_s = 0;
+};
+
+// A period of a trace that is not replayed, although it has the busiest key.
+struct key_period {
+  trace_period when;
   double relative_rate = 0;  // as a multiple of the rate of the replayed period
   key_demand demand;
 };
@@ -161,8 +165,11 @@ struct findings {
   std::optional<replayed_trace> trace;
   key_demand demand;
   std::optional<key_period> hottest_period;
+  std::optional<trace_period> unmeasured_burst;  // the confirmed rate does not cover it
   // The mean acquire time without contention. Until it is measured, the job's added latency.
   double lone_wait_s = 0;
+  // A key stays blocked for at least this long between two holds, however many clients wait.
+  double least_handoff_s = 0;
   std::optional<basics> base;
   search_findings search;  // of the job as it is
   // The same job with keys that do not contend. Only if the keys limit the first search to less

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <algorithm>
-#include <cmath>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -41,8 +40,6 @@ struct key_demand {
 
   // The share of the time for which the hottest key would have to be held. It can exceed 1.
   double utilization(double rate_per_s) const;
-  // The rate at which that share is 1. It can be infinite.
-  double ceiling_per_s() const { return utilization(1) > 0 ? 1 / utilization(1) : HUGE_VAL; }
   double hottest_share() const { return groups.empty() ? 0 : groups.front().share; }
 };
 

@@ -124,7 +124,9 @@ std::optional<loaded_unit> unit_of(const search_findings& search, double each_pe
 
 // Keys and servers each have a limit, and the closer one counts.
 std::optional<plan_line> headroom_line(const findings& f, const deployment& d) {
-  if (!d.servers || (d.shards > 1 && !d.shards_are_measured)) return std::nullopt;
+  if (!d.servers || !f.search.confirmed_per_s() || (d.shards > 1 && !d.shards_are_measured)) {
+    return std::nullopt;
+  }
   auto tightest =
       unit_of(*d.server_search, d.wanted_per_s * d.polling_cost / static_cast<double>(*d.servers));
   if (cause_of(f, f.search) == limit_cause::key) {
@@ -137,13 +139,14 @@ std::optional<plan_line> headroom_line(const findings& f, const deployment& d) {
   if (!tightest) return std::nullopt;
   const loaded_unit& u = *tightest;
   const double least = 100 * (1 - (u.each_per_s / u.low_per_s));
+  const bool is_interval = u.search->limit().value_or(rate_interval{}).low >= u.low_per_s;
+  const char* const border = is_interval ? "the interval of the limit" : "the confirmed rate";
   return plan_line{
       "distance from the edge",
       fmt::format("{}{:.0f} %", u.has_limit ? "" : "at least ", least),
       fmt::format("{:.0f} to {:.0f} %", least, 100 * (1 - (u.each_per_s / u.high_per_s))),
-      fmt::format(
-          "The load can grow by a factor of {:.2f} before it reaches {}.", u.growth(),
-          u.has_limit ? "the interval of the limit" : "the rate at which the search stopped"),
+      fmt::format("The load can grow by a factor of {:.2f} before it reaches {}.", u.growth(),
+                  u.has_limit ? border : "the rate at which the search stopped"),
       runs_of(*u.search),
       {{"each_per_s", u.each_per_s},
        {"share_of_edge_low", u.each_per_s / u.high_per_s},
@@ -174,8 +177,9 @@ plan_line connections_line(const findings& f, const deployment& d) {
           std::to_string(std::max<std::uint64_t>(1, pool(wait.high))),
           fmt::format("{} to {}", pool(wait.low), pool(wait.high)),
           fmt::format("On average, {:.{}f} clients in total are waiting for or holding a lock. One "
-                      "pool of this size is exhausted about 0.1 % of the time.{}",
+                      "pool of this size is exhausted about 0.1 % of the time{}.{}",
                       busy, busy < 10 ? 2 : 0,
+                      f.trace ? " if requests arrive at random. Bursts need more" : "",
                       f.what.shares_session
                           ? " With this lock, all clients in a process share one session."
                           : ""),

@@ -135,9 +135,10 @@ std::vector<std::string> summary_of(const json& study) {
     const std::string fix = text_at(answer, "fix");
     if (text_at(answer, "cause") == "key" &&
         real_of(look(study, {"estimated_limit_per_s"})) > real_of(look(study, {"wanted_per_s"}))) {
-      lines.insert(lines.begin(),
-                   "The following rates are too high for that key, which has too small a part in "
-                   "the search to show in the percentile.");
+      lines.insert(
+          lines.begin(),
+          "The following rates are too high for that key, because the search sent it too few "
+          "requests to affect the percentile.");
     }
     lines.insert(lines.begin(), {fmt::format("{}: {} {} {}. {}{}", verdict, label_of(study), verb,
                                              question_of(study), text_at(answer, "reason"),

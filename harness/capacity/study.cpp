@@ -11,6 +11,7 @@
 #include "harness/capacity/deployment.hpp"
 #include "harness/capacity/observed.hpp"
 #include "harness/capacity/plan.hpp"
+#include "harness/capacity/trace_bursts.hpp"
 #include "harness/run/client_demand.hpp"
 
 namespace lockmark::capacity {
@@ -154,6 +155,7 @@ double study::budget_s() const {
     const double plenty_s =
         plenty * attempts_needed() / key_limit_per_s(found_.demand, overhead_of(found_));
     usual_s = std::min(usual_s, std::max({shortest_budget_s, 0.6 * usual_s, plenty_s}));
+    if (needed_s > allowed_s) return usual_s;
   }
   if (needed_s <= allowed_s) return std::max(usual_s, needed_s);
   const auto most = std::ranges::max_element(settings_.objectives, {}, &objective::quantile);
@@ -174,11 +176,16 @@ void study::find_rate() {
   }
   config::job job = searched_;
   job.clients = job_.clients;
-  search(job, guess_per_s, {.budget_s = budget_s(), .ceiling_per_s = found_.demand.ceiling_per_s()},
+  search(job, guess_per_s, {.budget_s = budget_s(), .ceiling_per_s = key_ceiling_per_s(found_)},
          found_.search);
   discount_floor_of_keys(found_, found_.search);
   confirm_wanted_rate(job, guess_per_s);
   check_whole_trace(job);
+  const std::optional<double> confirmed = found_.search.confirmed_per_s();
+  if (found_.trace && !job.trace_file.empty() && confirmed && found_.wanted_per_s) {
+    found_.unmeasured_burst =
+        find_unmeasured_burst(*found_.trace, found_.objectives, *confirmed, *found_.wanted_per_s);
+  }
   const auto& bound = found_.base->bound_per_s;
   if (bound && found_.search.confirmed_per_s() > bound->high) {
     found_.notes.push_back(
@@ -210,7 +217,7 @@ void study::confirm_wanted_rate(const config::job& like, double guess_per_s) {
   search(like, std::min(guess_per_s, 4 * wanted),
          {.budget_s = seconds_in(settings_.budget),
           .enough_per_s = wanted,
-          .ceiling_per_s = found_.demand.ceiling_per_s()},
+          .ceiling_per_s = key_ceiling_per_s(found_)},
          second);
   std::ranges::move(second.probes, std::back_inserter(first.probes));
   if (second.confirmed_per_s() < wanted) return;

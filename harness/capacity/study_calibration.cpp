@@ -46,6 +46,15 @@ config::key_choice with_fewer_keys(config::key_choice keys, std::uint64_t client
   return keys;
 }
 
+// Hand-offs include the pauses of polling clients and the lag of a busy load generator, so this
+// takes a fast one. It is no longer than the slower call of a client without contention.
+double least_handoff_s(const observation& crowded, const observation& lone, double lone_wait_s) {
+  const double fast_s = static_cast<double>(crowded.transfer.value_at_quantile(0.1)) / 1e9;
+  const double call_s = std::max(lone_wait_s, moments_of(lone.release).mean_s);
+  constexpr double scheduling_noise_s = 0.001;
+  return std::max(0.0, std::min(fast_s, call_s) - scheduling_noise_s);
+}
+
 bool more_clients_may_help(const observation& o) {
   return o.bottleneck == "clients" || o.bottleneck == "server";
 }
@@ -144,6 +153,9 @@ bool study::measure_basics() {
   const bounds wait = bound_mean_wait_s(alone.against, doubt_shown);
   found_.lone_wait_s = wait.value;
   crowded_ = saturate(job_, {}, found_.search.saturated);
+  if (!crowded_.transfer.empty()) {
+    found_.least_handoff_s = least_handoff_s(crowded_, alone, wait.value);
+  }
 
   basics b = basics_of(crowded_, wait.value);
   b.lone_wait = figure_of(wait, alone.run);

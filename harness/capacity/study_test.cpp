@@ -151,6 +151,39 @@ TEST_F(a_study, reports_no_limit_above_what_the_keys_allow) {
   EXPECT_THAT(limit.estimate, AllOf(testing::Gt(45), testing::Le(50)));
   EXPECT_LE(limit.high, 50);
   EXPECT_THAT(found_.search.confirmed_per_s().value_or(0), AllOf(testing::Gt(30), testing::Le(40)));
+
+  study optimistic = make(usual("p50<900ms"), job);
+  found_.what.optimistic = true;
+  optimistic.find_rate();
+  EXPECT_GT(found_.search.confirmed_per_s(), 100);
+}
+
+// Each grant blocks the hot key for 4 ms and a release of 96 ms, so it is saturated at 500/s.
+TEST_F(a_study, says_no_if_slow_handoffs_overload_a_key_with_a_small_share) {
+  settings s = usual("p99<4s");
+  s.sweeps = false;
+  s.wanted_per_s = 550;
+  config::job job = open_job();
+  job.keys = *config::parse_key_choice("hotspot(1000000, 1, 2%)");
+  simulation_.handoff_s = 0.096;
+  simulation_.release_ns = 96'000'000;
+  conduct(s, job);
+  EXPECT_EQ(to_json(found_)["answer"]["verdict"], "NO") << shown_as("text", found_);
+  EXPECT_EQ(to_json(found_)["answer"]["cause"], "key");
+  EXPECT_NEAR(found_.search.limit().value_or(rate_interval{}).high, 500, 10);
+  EXPECT_EQ(line(found_, "shards of the lock").value, "2");
+
+  // A release that returns late does not block the key.
+  simulation_.handoff_s = 0.001;
+  conduct(s, job);
+  EXPECT_EQ(to_json(found_)["answer"]["verdict"], "YES") << shown_as("text", found_);
+}
+
+TEST_F(a_study, needs_no_samples_for_an_answer_that_the_keys_decide) {
+  settings s = usual("p99.999<50ms");
+  s.wanted_per_s = 1000;
+  EXPECT_EQ(why_not(s), "");
+  EXPECT_EQ(to_json(found_)["answer"]["verdict"], "NO");
 }
 
 TEST_F(a_study, applies_no_bound_or_crash_cost_of_a_mutex_to_a_semaphore) {

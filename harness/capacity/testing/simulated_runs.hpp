@@ -28,6 +28,8 @@ struct simulated_runs {
   int runs = 0;
   double lone_s = capacity::lone_s;
   std::uint64_t most_clients = 100'000;
+  double handoff_s = capacity::handoff_s;  // in closed loops; searches are not affected
+  std::int64_t release_ns = 200'000;
   stall_behavior stalls{};
   double offered_share = 1;                  // of the rate that a search asks for
   std::int64_t drops_from_tick = INT64_MAX;  // of each search, which then loses arrivals
@@ -40,7 +42,7 @@ struct simulated_runs {
     seeds.push_back(job.seed);
     for (int i = 0; i < 1000; ++i) {
       o.hold.record(static_cast<std::int64_t>(hold_s * 1e9));
-      o.release.record(200'000);
+      o.release.record(release_ns);
       (job.clients_in_all() > 1 ? o.transfer : o.self_reacquire)
           .record(static_cast<std::int64_t>(handoff_s * 1e9));
       if (job.renew) o.renewal.record(2'000'000);
@@ -66,7 +68,7 @@ struct simulated_runs {
   static double saturated_per_s(const config::job& job) {
     const auto busy = static_cast<double>(
         std::min(job.clients_in_all(), std::max<std::uint64_t>(1, job.keys.keys)));
-    return std::min(20'000.0, busy / (hold_s + handoff_s));
+    return std::min(20'000.0, busy / (hold_s + capacity::handoff_s));
   }
 
   void follow(run::pacer& pacer, const config::job& job) const {
