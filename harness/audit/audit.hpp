@@ -17,6 +17,8 @@ struct audit_plan {
   std::vector<std::string> only{};  // globs of case ids; empty selects all cases
   bool lists_only = false;          // the cases are found, but not run
   std::uint32_t lanes = 12;
+  std::uint64_t seed = 1;  // of the generated sequences
+  duration budget{};       // more sequences are generated until the audit has taken this long
   const std::atomic<int>* interrupts = nullptr;
   // Marks the run as in progress on a user's server. May be empty.
   std::function<std::unique_ptr<server_admin>(loop&, const std::string& run_id)> make_admin{};

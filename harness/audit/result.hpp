@@ -25,6 +25,10 @@ struct attempt {
   verdict is = verdict::pass;
   std::string finding{};  // or the reason to skip; empty for a pass
   std::vector<trace_event> events{};
+  // The stable ids of the broken rules, such as "exclusion". The finding is about the first.
+  std::vector<std::string> rules{};
+  // Equal for failures that probably have the same cause. Empty in older results.
+  std::string cause{};
 };
 
 struct case_result {
@@ -35,6 +39,7 @@ struct case_result {
   std::uint32_t failures = 0;
   duration took{};
   bool is_accepted = false;  // a FAIL that the user's file of accepted findings lists
+  std::string replay_id{};   // of a generated sequence, after shrinking; --case accepts it
 
   bool fails_audit() const { return shown.is == verdict::fail && !is_accepted; }
 };
@@ -51,6 +56,8 @@ struct audit_result {
   duration session_timeout{};
   duration took{};
   bool is_complete = true;  // false: interrupted
+  std::string doubt{};      // why the cases cannot support a pass; empty if they can
+  std::uint64_t seed = 0;   // of the generated sequences
   std::vector<case_result> cases{};
   std::vector<std::string> notes{};
   std::string client_file{};  // options.client

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -59,6 +60,14 @@ struct subject {
 
   // Kills the server and starts it again. Empty if lockmark does not own the server.
   std::function<void()> restart_server{};
+
+  // Kills the primary or leader, waits until another server has taken over, and starts the killed
+  // one again. It blocks. Empty unless lockmark owns a cluster that can fail over.
+  std::function<void()> fail_over{};
+
+  // Counts what the whole server stores, by plural noun: ("keys", 12), ("leases", 3). It blocks,
+  // and throws std::runtime_error. Empty if lockmark does not own the server.
+  std::function<std::map<std::string, std::uint64_t>()> count_state{};
 
   // The number of leader elections so far. An election can leave calls in doubt.
   std::function<std::uint64_t()> elections{};

@@ -26,6 +26,7 @@ struct trace_event {
   std::string reply{};
   std::uint32_t repeats = 1;  // of a polling loop
   std::string request_name{};
+  bool is_proof = false;  // a shortened trace must keep it
 };
 
 class trace {
