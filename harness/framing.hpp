@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,7 +24,7 @@ enum class wire_role : std::uint8_t {
 };
 
 struct wire_message {
-  std::string bytes;  // exactly as received
+  std::string bytes;  // exactly as received, except after framer::fail
   wire_role role = wire_role::background;
   std::uint64_t exchange = 0;  // numbers the requests of the connection, from 1
   // The kind of request, without keys, owners or other values that vary between calls: "SET",
@@ -34,14 +35,21 @@ struct wire_message {
   std::string text{};
 };
 
-// Both functions append the messages that `bytes` completes. The `bytes` of a direction's messages,
-// concatenated, are always a prefix of that direction's input, and only an incomplete message is
-// kept back. Input that cannot be parsed, such as TLS, is passed on as it arrives.
+// from_client and from_server append the messages that `bytes` completes. Unless `fail` is used,
+// the `bytes` of a direction's messages, concatenated, are a prefix of that direction's input. Only
+// an incomplete request or reply is kept back. Input that cannot be parsed, such as TLS, is passed
+// on as it arrives.
 class framer {
  public:
   virtual ~framer() = default;
   virtual void from_client(std::string_view bytes, std::vector<wire_message>& out) = 0;
   virtual void from_server(std::string_view bytes, std::vector<wire_message>& out) = 0;
+
+  // Makes a request fail with a transient error. The server must not have received the request or
+  // anything after it. Returns a harmless substitute to send in its place, and from_server later
+  // turns the server's response to that into the error reply. Returns nothing, and has no effect,
+  // if this request cannot fail in the way that it would on a real server.
+  virtual std::optional<std::string> fail(const wire_message& /*request*/) { return std::nullopt; }
 };
 
 // Creates the framer for a new connection.

@@ -21,6 +21,10 @@ class etcd_parser final : public parser {
     return chosen_->server_message(input, message);
   }
 
+  std::optional<std::string> fail(const wire_message& request) override {
+    return chosen_ ? chosen_->fail(request) : std::nullopt;
+  }
+
  private:
   std::unique_ptr<parser> chosen_;
 };

@@ -2,6 +2,8 @@
 //
 // A request or a reply is its body or first chunk, or its head if there is no body. Heads are
 // passed on at once, because a client may wait for "100 Continue".
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <deque>
 #include <vector>
@@ -106,6 +108,15 @@ std::string gateway_reply_text(std::string_view method, std::string_view json) {
   return with_gateway_keys(std::move(text), json);
 }
 
+std::string gateway_unavailable(bool closes) {
+  constexpr std::string_view body =
+      R"({"error":"etcdserver: leader changed","code":14,"message":"etcdserver: leader changed"})";
+  return fmt::format(
+      "HTTP/1.1 503 Service Unavailable\r\nContent-Type: application/json\r\n{}"
+      "Content-Length: {}\r\n\r\n{}",
+      closes ? "Connection: close\r\n" : "", body.size(), body);
+}
+
 class gateway_parser final : public parser {
  public:
   parsed client_message(std::string_view input, wire_message& message) override {
@@ -122,7 +133,11 @@ class gateway_parser final : public parser {
       const std::string method = std::exchange(unreported_, {});
       const auto exchange =
           mark_request(message, method, gateway_request_text(method, part.content));
-      if (!pending_.empty()) pending_.back().exchange = exchange;
+      if (pending_.empty()) return result;
+      pending_.back().exchange = exchange;
+      if (part.content.starts_with('{')) {
+        pending_.back().json_offset = static_cast<std::size_t>(part.content.data() - input.data());
+      }
     }
     return result;
   }
@@ -143,6 +158,7 @@ class gateway_parser final : public parser {
         result.then_opaque = !part.has_length;  // the body ends when the connection closes
       }
     }
+    if (first.fails) return replace_response(input, result, part, message);
     if (first.exchange != 0 && (!is_head || part.is_last)) {
       const bool has_result = status_ == 200 && !part.content.empty();
       mark_reply(message, first.exchange,
@@ -156,12 +172,47 @@ class gateway_parser final : public parser {
     return result;
   }
 
+  // The server has the head with the body's length already, so the substitute is the same body
+  // with invalid JSON. The gateway does not report that as an error for a streaming call.
+  std::optional<std::string> fail(const wire_message& request) override {
+    call* const sent = find_call(pending_, request);
+    if (!sent || !sent->json_offset) return std::nullopt;
+    const std::string& method = sent->method;
+    if (!method.starts_with("KV/") && !method.starts_with("Lease/") &&
+        !method.starts_with("Lock/")) {
+      return std::nullopt;
+    }
+    std::string bytes = request.bytes;
+    bytes.at(*sent->json_offset) = '!';
+    sent->fails = true;
+    return bytes;
+  }
+
  private:
   struct call {
     std::string method;
     bool is_head = false;
     std::uint64_t exchange = 0;
+    std::optional<std::size_t> json_offset{};  // in the request
+    bool fails = false;
+    bool closes = false;  // the server ends the connection after the replaced response
   };
+
+  // Drops the parts of the server's response, and puts the error in place of the last one.
+  parsed replace_response(std::string_view input, parsed result, const http_part& part,
+                          wire_message& message) {
+    call& first = pending_.front();
+    if (!part.start_line.empty()) {
+      const std::string head = upper_case(input.substr(0, result.size));
+      first.closes = result.then_opaque || head.starts_with("HTTP/1.0") ||
+                     head.find("\r\nCONNECTION: CLOSE") != std::string::npos;
+    }
+    if (!part.is_last) return replaced(result, message, "");
+    mark_reply(message, first.exchange, "HTTP 503");
+    result = replaced(result, message, gateway_unavailable(first.closes));
+    pending_.pop_front();
+    return result;
+  }
 
   http_splitter client_;
   http_splitter server_;

@@ -8,6 +8,7 @@
 #include <map>
 
 #include "drivers/framing/byte_reader.hpp"
+#include "drivers/framing/byte_writer.hpp"
 #include "drivers/framing/etcd_text.hpp"
 #include "drivers/framing/hpack.hpp"
 #include "drivers/framing/parser.hpp"
@@ -16,14 +17,23 @@
 namespace lockmark::framing {
 namespace {
 
-enum class http2_type : std::uint8_t { data = 0, headers = 1, reset = 3, continuation = 9 };
+enum class http2_type : std::uint8_t {
+  data = 0,
+  headers = 1,
+  reset = 3,
+  settings = 4,
+  window_update = 8,
+  continuation = 9,
+};
 
 constexpr std::string_view http2_preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 constexpr std::size_t http2_header_size = 9;
 constexpr std::uint8_t http2_end_stream = 0x01;
+constexpr std::uint8_t http2_ack = 0x01;
 constexpr std::uint8_t http2_end_headers = 0x04;
 constexpr std::uint8_t http2_padded = 0x08;
 constexpr std::uint8_t http2_priority = 0x20;
+constexpr std::uint64_t http2_cancel = 8;  // an error code
 constexpr std::size_t grpc_prefix_size = 5;
 
 // "/etcdserverpb.KV/Txn" becomes "KV/Txn". Background calls have an empty name.
@@ -45,8 +55,30 @@ std::string grpc_status_text(std::string_view status) {
   return code < names.size() ? "ERROR " + std::string{names[code]} : "ERROR";
 }
 
+std::string http2_encode(http2_type type, std::uint64_t flags, std::uint64_t stream,
+                         const std::string& payload) {
+  return big_endian(payload.size(), 3) + static_cast<char>(type) + big_endian(flags, 1) +
+         big_endian(stream, 4) + payload;
+}
+
+// A header that leaves the client's HPACK table unchanged. Both strings are below 127 bytes.
+std::string hpack_literal(const std::string& name, const std::string& value) {
+  return zeros(1) + big_endian(name.size(), 1) + name + big_endian(value.size(), 1) + value;
+}
+
+std::string grpc_unavailable(std::uint64_t stream, bool has_response_headers) {
+  std::string block;
+  if (!has_response_headers) {
+    block = hpack_literal(":status", "200") + hpack_literal("content-type", "application/grpc");
+  }
+  block += hpack_literal("grpc-status", "14");
+  block += hpack_literal("grpc-message", "etcdserver: leader changed");
+  return http2_encode(http2_type::headers, http2_end_stream | http2_end_headers, stream, block);
+}
+
 struct grpc_stream {
   std::string method{};
+  bool has_response_headers = false;
   std::array<std::string, 2> partial{};  // an incomplete gRPC message, by direction
   std::deque<std::uint64_t> waiting{};   // exchanges without a reply, except watch cancellations
   std::map<std::uint64_t, std::uint64_t> cancellations{};  // exchanges by watch id
@@ -65,7 +97,26 @@ class grpc_parser final : public parser {
     return frame(input, server, message);
   }
 
+  // The server has the call's headers already, so the substitute resets the stream. It also sends
+  // empty SETTINGS, whose acknowledgement marks the place for the error in the server's output.
+  std::optional<std::string> fail(const wire_message& request) override {
+    byte_reader in{request.bytes};
+    const std::uint64_t size = in.big_endian(3);
+    in.take(2);  // type, flags
+    const std::uint64_t id = in.big_endian(4) & 0x7fffffffU;
+    if (!streams_.contains(id)) return std::nullopt;
+    failures_.push_back({.stream = id, .exchange = request.exchange, .size = size});
+    return http2_encode(http2_type::reset, 0, id, big_endian(http2_cancel, 4)) +
+           http2_encode(http2_type::settings, 0, 0, "");
+  }
+
  private:
+  struct failure {
+    std::uint64_t stream = 0;
+    std::uint64_t exchange = 0;
+    std::uint64_t size = 0;  // of the DATA frame that the server did not get
+  };
+
   enum side : std::uint8_t { client, server };
 
   struct header_block {
@@ -98,10 +149,26 @@ class grpc_parser final : public parser {
       handle_data(id, from, payload, message);
     } else if (type == http2_type::reset) {
       close_stream(id);
+    } else if (type == http2_type::settings && from == server && (flags & http2_ack) != 0 &&
+               !failures_.empty()) {
+      return replaced(result, message, finish_failure(message));
     }
     const bool over_limit = buffered_ > max_message_size || waiting_ > max_pending_requests ||
                             streams_.size() > max_pending_requests;
     return {.size = result.size, .then_opaque = over_limit};
+  }
+
+  std::string finish_failure(wire_message& message) {
+    failure failed = failures_.front();
+    failures_.pop_front();
+    // The client has charged the frame to the connection's flow-control window.
+    std::string bytes = http2_encode(http2_type::window_update, 0, 0, big_endian(failed.size, 4));
+    if (const auto found = streams_.find(failed.stream); found != streams_.end()) {
+      bytes += grpc_unavailable(failed.stream, found->second.has_response_headers);
+      mark_reply(message, failed.exchange, grpc_status_text("14"));
+      close_stream(failed.stream);
+    }
+    return bytes;
   }
 
   void handle_headers(std::uint64_t id, side from, wire_message& message) {
@@ -109,9 +176,9 @@ class grpc_parser final : public parser {
     if (from == client) {
       std::string method = grpc_method(headers.path);
       if (!method.empty()) streams_[id].method = std::move(method);
-    } else if (blocks_[from].ends_stream) {
-      const auto found = streams_.find(id);
-      if (found == streams_.end()) return;
+    } else if (const auto found = streams_.find(id); found != streams_.end()) {
+      found->second.has_response_headers = true;
+      if (!blocks_[from].ends_stream) return;
       reply_to_oldest(found->second, grpc_status_text(headers.status), message);
       close_stream(id);
     }
@@ -206,6 +273,7 @@ class grpc_parser final : public parser {
   }
 
   bool has_preface_ = false;
+  std::deque<failure> failures_;
   std::array<header_block, 2> blocks_;
   std::map<std::uint64_t, grpc_stream> streams_;  // without background calls
   std::size_t buffered_ = 0;                      // bytes of partial messages in all streams

@@ -8,6 +8,7 @@
 #include <deque>
 #include <map>
 
+#include "drivers/framing/byte_writer.hpp"
 #include "drivers/framing/mysql_values.hpp"
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/sql.hpp"
@@ -40,6 +41,8 @@ struct mysql_statement {
   sql_statement sql{};
   std::uint64_t parameters = 0;  // estimated from the text until the server reports it
   bool has_long_data = false;
+  bool server_lacks_types = false;  // an execution was replaced, which may have declared them
+  std::string declared_types{};     // of the parameters, as the client last sent them
   mysql_types parameter_types{};
   mysql_types column_types{};  // MariaDB omits column definitions that it has sent before
 };
@@ -49,6 +52,8 @@ struct mysql_call {
   mysql_command command = mysql_command::query;
   std::uint64_t exchange = 0;
   std::shared_ptr<mysql_statement> statement{};  // null for a background command
+  bool can_fail = true;
+  std::string error{};  // replaces the response
   bool started = false;
   std::uint64_t columns = 0;
   std::uint64_t skipped_definitions = 0;  // of parameters, still to come
@@ -59,6 +64,22 @@ struct mysql_call {
 parsed mysql_packet(std::string_view input) {
   if (input.size() < mysql_header_size) return incomplete;
   return sized_message(input, mysql_header_size + byte_reader{input}.little_endian(3));
+}
+
+std::string mysql_encode(std::uint8_t sequence, const std::string& packet) {
+  return little_endian(packet.size(), 3) + little_endian(sequence, 1) + packet;
+}
+
+std::string mysql_error(std::uint64_t code, const std::string& state, const std::string& text) {
+  return '\xff' + little_endian(code, 2) + '#' + state + text;
+}
+
+// Statements that a real server does not interrupt. If they failed, pipelined statements would run
+// in the wrong transaction.
+bool only_controls_transaction(const sql_statement& sql) {
+  if (sql.has_more) return false;
+  return sql.control == sql_control::begin || sql.control == sql_control::rollback ||
+         upper_case(sql.text).starts_with("SET AUTOCOMMIT");
 }
 
 std::string mysql_error_text(std::string_view packet, bool secret) {
@@ -83,6 +104,7 @@ class mysql_parser final : public parser {
       result.then_opaque = (requested & mysql_tls) != 0;
     } else if (input[3] == 0 && !in.empty()) {
       add_command(in, message);
+      result.is_replaced = !message.bytes.empty();
     }
     return result;
   }
@@ -108,8 +130,42 @@ class mysql_parser final : public parser {
     }
     // After a request for a local file, the client's sequence ids can wrap around to 0.
     result.then_opaque = starts_response && packet[0] == '\xfb';
+    if (!current_.error.empty()) {
+      const std::string error = std::exchange(current_.error, {});
+      finish(message, mysql_error_text(error, false));
+      return replaced(result, message, mysql_encode(1, error));
+    }
     if (current_.statement) handle_response(packet, message);
     return result;
+  }
+
+  // Each substitute has a response of one packet.
+  std::optional<std::string> fail(const wire_message& request) override {
+    mysql_call* const call = find_call(pending_, request);
+    if (!call || !call->can_fail) return std::nullopt;
+    mysql_statement& statement = *call->statement;
+    const bool prepares = call->command == mysql_command::prepare;
+    if (!prepares && only_controls_transaction(statement.sql)) return std::nullopt;
+    if (call->command == mysql_command::execute && statement.parameters > 0) {
+      // A pipelined execution may rely on the types that this one declares.
+      const auto relies_on_it = [&](const mysql_call& other) {
+        return other.statement == call->statement && other.exchange > call->exchange;
+      };
+      if (std::any_of(pending_.begin(), pending_.end(), relies_on_it)) return std::nullopt;
+      statement.server_lacks_types = true;
+    }
+    if (!prepares && statement.sql.control == sql_control::commit) {
+      // A COMMIT that fails ends the transaction, as after a conflict in a Galera cluster.
+      call->error = mysql_error(
+          1213, "40001", "Deadlock found when trying to get lock; try restarting transaction");
+      const bool has_attributes = (capabilities_ & mysql_query_attributes) != 0;
+      return mysql_encode(0, '\x03' + (has_attributes ? zeros(1) + '\x01' : "") + "ROLLBACK");
+    }
+    call->error = mysql_error(1317, "70100", "Query execution was interrupted");
+    // Preparation must fail on the server too. Otherwise, MariaDB would apply a pipelined "execute
+    // the last statement" to an earlier one. The other substitute resets statement 0, which never
+    // exists.
+    return mysql_encode(0, prepares ? "\x16the error injected by lockmark" : '\x1a' + zeros(4));
   }
 
  private:
@@ -132,6 +188,7 @@ class mysql_parser final : public parser {
   }
 
   void add_command(byte_reader& in, wire_message& message) {
+    const std::string_view packet = in.rest();
     mysql_call call{.command = static_cast<mysql_command>(in.byte())};
     std::string prefix;
     std::string parameters;
@@ -151,11 +208,14 @@ class mysql_parser final : public parser {
         break;
       case mysql_command::execute:
         call.statement = find_statement(in.little_endian(4));
+        call.can_fail = !call.statement->has_long_data;  // the server would keep that data
+        message.bytes = restore_types(packet, *call.statement);
         parameters = read_parameters(in, *call.statement);
         break;
       case mysql_command::fetch: prefix = "FETCH "; [[fallthrough]];
       case mysql_command::bulk_execute: call.statement = find_statement(in.little_endian(4)); break;
     }
+    if (call.command == mysql_command::bulk_execute) call.can_fail = false;
     if (call.statement && !call.statement->sql.name.empty()) {
       const sql_statement& sql = call.statement->sql;
       call.exchange = mark_request(message, prefix + sql.name, prefix + sql_text(sql, parameters));
@@ -176,6 +236,30 @@ class mysql_parser final : public parser {
     mysql_integer(in);  // the number of parameter sets, always 1
     mysql_types types;
     mysql_parameters(in, count, true, types);
+  }
+
+  // Clients declare parameter types only in the first execution. If that one was replaced, returns
+  // the next one with the types added. Otherwise returns an empty string.
+  std::string restore_types(std::string_view execution, mysql_statement& statement) const {
+    if (statement.parameters == 0) return "";
+    byte_reader in{execution};
+    in.take(10);  // command, statement id, flags, iteration count
+    const bool named = (capabilities_ & mysql_query_attributes) != 0;
+    const std::uint64_t count = named ? mysql_integer(in) : statement.parameters;
+    in.take((count + 7) / 8);  // null bitmap
+    const std::string_view head = execution.substr(0, execution.size() - in.rest().size());
+    const bool declares_types = in.byte() != 0;
+    const std::string_view tail = in.rest();
+    const bool is_needed = std::exchange(statement.server_lacks_types, false);
+    if (declares_types) {
+      for (std::uint64_t i = 0; i < count && in.ok(); ++i) {
+        in.take(2);
+        if (named) in.take(mysql_integer(in));
+      }
+      statement.declared_types = tail.substr(0, tail.size() - in.rest().size());
+    }
+    if (declares_types || !is_needed || statement.declared_types.empty()) return "";
+    return mysql_encode(0, fmt::format("{}\x01{}{}", head, statement.declared_types, tail));
   }
 
   std::string read_parameters(byte_reader& in, mysql_statement& statement) const {

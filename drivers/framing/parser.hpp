@@ -1,9 +1,11 @@
 // The interface between the buffering framer and the parser of one protocol.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -20,6 +22,7 @@ inline constexpr std::size_t max_pending_requests = std::size_t{1} << 14;
 struct parsed {
   std::size_t size = 0;      // of the first message, or 0 if there is no complete one
   bool then_opaque = false;  // nothing after these `size` bytes can be parsed, in either direction
+  bool is_replaced = false;  // the parser has set the bytes to pass on, which may be none
 };
 inline constexpr parsed incomplete{};
 inline constexpr parsed unparsable{.then_opaque = true};
@@ -32,6 +35,8 @@ class parser {
   virtual ~parser() = default;
   virtual parsed client_message(std::string_view input, wire_message& message) = 0;
   virtual parsed server_message(std::string_view input, wire_message& message) = 0;
+  // See framer::fail.
+  virtual std::optional<std::string> fail(const wire_message& request) = 0;
 
  protected:
   // Returns the new exchange number.
@@ -64,6 +69,22 @@ class parser {
 inline parsed sized_message(std::string_view input, std::uint64_t size) {
   if (size > max_message_size) return unparsable;
   return input.size() < size ? incomplete : parsed{.size = size};
+}
+
+// Passes on `bytes` instead of the message that `original` describes.
+inline parsed replaced(parsed original, wire_message& message, std::string bytes) {
+  message.bytes = std::move(bytes);
+  original.is_replaced = true;
+  return original;
+}
+
+// The element of `calls` that waits for the reply to `request`, or null.
+template <class Calls>
+typename Calls::value_type* find_call(Calls& calls, const wire_message& request) {
+  const auto found = std::find_if(calls.begin(), calls.end(), [&](const auto& call) {
+    return call.exchange == request.exchange;
+  });
+  return found == calls.end() ? nullptr : &*found;
 }
 
 std::unique_ptr<parser> make_redis_parser();

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "drivers/framing/byte_reader.hpp"
+#include "drivers/framing/byte_writer.hpp"
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/sql.hpp"
 #include "drivers/framing/text.hpp"
@@ -57,6 +58,21 @@ std::string pg_error_text(byte_reader& in, bool secret) {
   return text;
 }
 
+std::string pg_encode(char type, const std::string& body) {
+  return type + big_endian(body.size() + 4, 4) + body;
+}
+
+std::string pg_transient_error(bool at_commit) {
+  std::string fields;
+  for (const char* field :
+       {"SERROR", "VERROR", at_commit ? "C40001" : "C57014",
+        at_commit ? "Mcould not serialize access due to read/write dependencies among transactions"
+                  : "Mcanceling statement due to statement timeout"}) {
+    fields += field + zeros(1);
+  }
+  return pg_encode('E', fields + zeros(1));
+}
+
 // Prepared statements or portals, by name.
 class pg_statements {
  public:
@@ -77,6 +93,14 @@ class pg_statements {
   std::map<std::string, sql_statement> known_;
 };
 
+// The message of a request at which an injected error occurs: the first that executes more than
+// BEGIN, or else the first Parse.
+struct pg_failure_point {
+  char type = 0;  // 0 if there is none
+  std::size_t offset = 0;
+  sql_control control = sql_control::none;
+};
+
 // A simple query, or the messages of an extended query.
 struct pg_request {
   std::uint64_t exchange = 0;
@@ -84,6 +108,10 @@ struct pg_request {
   bool ends_with_ready = true;
   bool secret = false;
   bool skip_begin = false;  // the result of BEGIN is not the interesting one
+  pg_failure_point failure_point{};
+  bool fails = false;
+  bool rolls_back = false;  // the substitute ends with an extra ROLLBACK query
+  bool is_muted = false;    // that query is running
 };
 
 struct pg_description {
@@ -91,7 +119,9 @@ struct pg_description {
   std::string text{};
   std::string prepared_name{};  // used if nothing is executed
   std::string prepared_text{};
+  pg_failure_point first_parse{};
   bool executes = false;
+  std::size_t offset = 0;  // of the message that is being read
 };
 
 class postgres_parser final : public parser {
@@ -121,6 +151,11 @@ class postgres_parser final : public parser {
     if (result.size == 0) return result;
     const char type = input[0];
     byte_reader in{input.substr(pg_header_size, result.size - pg_header_size)};
+    if (type != 'A' && type != 'S' && !pending_.empty() && pending_.front().fails) {
+      if (auto bytes = replace_response(type, message)) {
+        return replaced(result, message, std::move(*bytes));
+      }
+    }
     if (type == 'A') {
       in.int32();  // process id
       std::string text = "NOTIFY";
@@ -137,7 +172,48 @@ class postgres_parser final : public parser {
     return result;
   }
 
+  // The server itself must raise an error, so that it aborts the transaction and skips to the next
+  // Sync. The steps before the failure point still run, as they do before a real timeout.
+  std::optional<std::string> fail(const wire_message& request) override {
+    pg_request* const sent = find_call(pending_, request);
+    if (!sent || !can_fail(*sent)) return std::nullopt;
+    const pg_failure_point& point = sent->failure_point;
+    std::string bytes = request.bytes.substr(0, point.offset);
+    if (point.type == 'Q') {
+      const std::string begin = point.control == sql_control::begin ? "BEGIN; " : "";
+      bytes += pg_encode('Q', begin + "SELECT 'error injected by lockmark'::integer" + zeros(1));
+    } else {
+      bytes += pg_encode('E', "error injected by lockmark" + zeros(5));  // an unknown portal
+      bytes += sent->ends_with_ready ? pg_encode('S', "") : pg_encode('H', "");
+    }
+    sent->fails = true;
+    // A COMMIT that fails ends the transaction.
+    sent->rolls_back = point.control == sql_control::commit;
+    if (sent->rolls_back) bytes += pg_encode('Q', "ROLLBACK" + zeros(1));
+    return bytes;
+  }
+
  private:
+  static bool can_fail(const pg_request& request) {
+    const pg_failure_point& point = request.failure_point;
+    if (point.type == 0 || point.control == sql_control::rollback) return false;
+    return point.control != sql_control::commit || request.ends_with_ready;
+  }
+
+  // The bytes to pass on instead of a response to a substitute, if they differ.
+  std::optional<std::string> replace_response(char type, wire_message& message) {
+    pg_request& request = pending_.front();
+    if (type == 'E' && request.exchange != 0) {
+      std::string error = pg_transient_error(request.rolls_back);
+      byte_reader fields{std::string_view{error}.substr(pg_header_size)};
+      mark_reply(message, request.exchange, pg_error_text(fields, false));
+      return error;
+    }
+    if (type == 'Z') request.is_muted = std::exchange(request.rolls_back, false);
+    if (request.is_muted && type != 'E') return "";
+    return std::nullopt;
+  }
+
   parsed startup_message(std::string_view input) {
     if (input.size() < 4) return incomplete;
     byte_reader in{input};
@@ -160,6 +236,7 @@ class postgres_parser final : public parser {
     pg_request request{.ends_with_ready = last_type == 'S' || last_type == 'Q' || last_type == 'F'};
     pg_description about;
     for (byte_reader all{bytes}; !all.empty();) {
+      about.offset = bytes.size() - all.rest().size();
       const auto type = static_cast<char>(all.byte());
       byte_reader in{all.take(all.big_endian(4) - 4)};
       if (is_pg_extended(type)) ++request.steps;
@@ -168,6 +245,11 @@ class postgres_parser final : public parser {
     if (!about.executes) {
       about.name = about.prepared_name;
       about.text = about.prepared_text;
+      request.failure_point = about.first_parse;
+    }
+    // After an error in an extended query, the server would skip a simple one.
+    if (request.failure_point.type != 'Q' && last_type != 'S' && last_type != 'H') {
+      request.failure_point = {};
     }
     // A Sync after a Flush commits the implicit transaction.
     if (last_type == 'S' && request.steps == 0) about.name = about.text = "Sync";
@@ -183,6 +265,7 @@ class postgres_parser final : public parser {
       statements_.set(name, statement);
       request.secret |= statement.secret;
       if (statement.name.empty()) return;
+      if (about.first_parse.type == 0) about.first_parse = {type, about.offset};
       about.prepared_name = "PREPARE " + statement.name;
       about.prepared_text = "PREPARE " + sql_text(statement);
     } else if (type == 'B') {
@@ -196,20 +279,24 @@ class postgres_parser final : public parser {
       pg_statements& closed = in.byte() == 'S' ? statements_ : portals_;
       closed.erase(in.c_string());
     } else if (type == 'E') {
-      add_execution(portals_.get(in.c_string()), request, about);
+      add_execution(type, portals_.get(in.c_string()), request, about);
     } else if (type == 'Q') {
       sql_statement statement = summarize_sql(in.c_string(), sql_dialect::postgres);
       statement.text = sql_text(statement);
-      add_execution(statement, request, about);
+      add_execution(type, statement, request, about);
     }
   }
 
   // Drivers send BEGIN together with the first statement, which then names the request.
-  static void add_execution(const sql_statement& statement, pg_request& request,
+  static void add_execution(char type, const sql_statement& statement, pg_request& request,
                             pg_description& about) {
     about.executes = true;
     request.secret |= statement.secret;
     if (statement.name.empty()) return;
+    const bool only_begins = statement.control == sql_control::begin && !statement.has_more;
+    if (request.failure_point.type == 0 && !only_begins) {
+      request.failure_point = {type, about.offset, statement.control};
+    }
     if (about.name.starts_with("BEGIN ")) request.skip_begin = true;
     if (about.name.empty() || about.name.starts_with("BEGIN ")) about.name = statement.name;
     append_item(about.text, statement.text, "; ");
@@ -217,6 +304,7 @@ class postgres_parser final : public parser {
 
   void handle_result(char type, byte_reader& in, wire_message& message) {
     pg_request& request = pending_.front();
+    if (request.fails) return;  // its reply is the injected error
     if (type == 'D' && request.exchange != 0) {
       mark_reply(message, request.exchange,
                  sql_row_text('(' + pg_values(in) + ')', request.secret));

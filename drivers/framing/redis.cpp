@@ -20,6 +20,11 @@ constexpr auto redis_subscriptions = std::to_array<std::string_view>(
     {"SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "UNSUBSCRIBE", "PUNSUBSCRIBE", "SUNSUBSCRIBE"});
 constexpr auto redis_publications =
     std::to_array<std::string_view>({"MESSAGE", "PMESSAGE", "SMESSAGE"});
+// A server that is busy with a script still executes these.
+constexpr auto redis_never_busy =
+    std::to_array<std::string_view>({"MULTI", "DISCARD", "WATCH", "UNWATCH"});
+constexpr std::string_view redis_busy =
+    "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.";
 
 bool is_listed(std::span<const std::string_view> list, std::string_view word) {
   return std::find(list.begin(), list.end(), word) != list.end();
@@ -95,15 +100,30 @@ class redis_parser final : public parser {
   }
 
   parsed server_message(std::string_view input, wire_message& message) override {
-    const parsed result = server_.value(input);
+    parsed result = server_.value(input);
     if (result.size == 0) return result;
-    const std::string_view value = input.substr(0, result.size);
+    std::string_view value = input.substr(0, result.size);
     if (handle_out_of_band(value, message) || pending_.empty()) return result;
     command& first = pending_.front();
+    if (!first.error.empty()) {
+      result = replaced(result, message, first.error);
+      value = first.error;
+    }
     if (first.verb == "RESET") subscribed_ = shard_subscribed_ = false;
     mark_reply(message, first.exchange, first.hide_reply ? "(hidden)" : resp_text(value));
     pending_.pop_front();
     return result;
+  }
+
+  std::optional<std::string> fail(const wire_message& request) override {
+    command* const sent = find_call(pending_, request);
+    if (!sent || is_listed(redis_never_busy, sent->verb)) return std::nullopt;
+    const bool is_exec = sent->verb == "EXEC";
+    const std::string prefix = is_exec ? "-EXECABORT Transaction discarded because of: " : "-";
+    *sent = {
+        .verb = "", .exchange = sent->exchange, .error = prefix + std::string{redis_busy} + "\r\n"};
+    // The server rejects GET without a key. Like any rejected command, it aborts a transaction.
+    return is_exec ? "*1\r\n$7\r\nDISCARD\r\n" : "*1\r\n$3\r\nGET\r\n";
   }
 
  private:
@@ -112,6 +132,7 @@ class redis_parser final : public parser {
     std::uint64_t exchange = 0;
     std::size_t channels = 0;  // named by a pub/sub command and not yet confirmed
     bool hide_reply = false;
+    std::string error{};  // replaces the reply
   };
 
   void add_command(const std::string& verb, redis_arguments arguments, wire_message& message) {

@@ -76,12 +76,20 @@ bool mentions_credentials(std::string_view sql) {
   return upper.find('@', upper.find("://")) != std::string::npos;
 }
 
+sql_control control_of(std::string_view keyword) {
+  if (keyword == "BEGIN" || keyword == "START") return sql_control::begin;
+  if (keyword == "COMMIT" || keyword == "END") return sql_control::commit;
+  if (keyword == "ROLLBACK" || keyword == "ABORT") return sql_control::rollback;
+  return sql_control::none;
+}
+
 }  // namespace
 
 sql_statement summarize_sql(std::string_view sql, sql_dialect dialect) {
   sql_statement statement{.name = "", .text = "", .secret = mentions_credentials(sql)};
   std::string keyword;
   std::string shape;
+  bool first_has_ended = false;
   for (bool after_blank = false; !sql.empty();) {
     const auto [kind, size] = next_sql_token(sql, dialect);
     const std::string_view token = sql.substr(0, size);
@@ -93,14 +101,18 @@ sql_statement summarize_sql(std::string_view sql, sql_dialect dialect) {
       append_item(statement.literals, token, ", ");
       continue;
     }
+    if (token == ";" && !keyword.empty()) first_has_ended = true;
+    if (kind == sql_kind::word && first_has_ended) statement.has_more = true;
     if (kind == sql_kind::word && keyword.empty()) keyword = upper_case(token.substr(0, 20));
     std::remove_copy_if(token.begin(), token.end(), std::back_inserter(shape), is_sql_digit);
   }
   if (keyword.empty()) return {.name = "", .text = "", .secret = statement.secret};
+  statement.control = control_of(keyword);
+  statement.name = keyword + ' ' + short_hash(statement.secret ? keyword : upper_case(shape));
   if (statement.secret) {
-    return {.name = keyword + ' ' + short_hash(keyword), .text = keyword + " (hidden)"};
+    statement.text = keyword + " (hidden)";
+    statement.literals.clear();
   }
-  statement.name = keyword + ' ' + short_hash(upper_case(shape));
   return statement;
 }
 

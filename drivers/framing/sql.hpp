@@ -13,6 +13,9 @@ inline constexpr std::size_t max_statements = 4096;
 
 enum class sql_dialect : std::uint8_t { mysql, postgres };
 
+// How the first statement of a query controls the transaction.
+enum class sql_control : std::uint8_t { none, begin, commit, rollback };
+
 // A summary of bounded size. The default stands for a statement whose text was not seen.
 struct sql_statement {
   // The first keyword and a hash of the statement without literals and digits: "SELECT 8c01d2".
@@ -22,6 +25,8 @@ struct sql_statement {
   std::string literals{};        // strings and numbers, for when `text` must be shortened
   // The statement may contain a credential. Its parameters, rows and errors must not be shown.
   bool secret = true;
+  sql_control control = sql_control::none;
+  bool has_more = false;  // other statements follow the first
 };
 
 sql_statement summarize_sql(std::string_view sql, sql_dialect dialect);

@@ -51,6 +51,11 @@ class stream_framer final : public framer {
     out.push_back(std::move(message));
   }
 
+  std::optional<std::string> fail(const wire_message& request) override {
+    if (!parser_ || request.role != wire_role::request) return std::nullopt;
+    return parser_->fail(request);
+  }
+
  private:
   using parse_function = parsed (parser::*)(std::string_view, wire_message&);
 
@@ -70,11 +75,11 @@ class stream_framer final : public framer {
       const bool too_large = result.size == 0 && input.size() == max_message_size;
       if (result.then_opaque || too_large) parser_.reset();
       if (result.size == 0) break;
-      message.bytes = input.substr(0, result.size);
+      if (!result.is_replaced) message.bytes = input.substr(0, result.size);
       message.name = printable(message.name, max_name_size);
       message.text = printable(message.text, max_text_size);
       if (message.role == wire_role::request) last_exchange_ = message.exchange;
-      out.push_back(std::move(message));
+      if (!message.bytes.empty()) out.push_back(std::move(message));
       done += result.size;
     }
     buffer.erase(0, done);

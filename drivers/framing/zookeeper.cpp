@@ -5,6 +5,7 @@
 #include <map>
 
 #include "drivers/framing/byte_reader.hpp"
+#include "drivers/framing/byte_writer.hpp"
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/text.hpp"
 
@@ -25,13 +26,15 @@ struct zk_operation {
 
 constexpr std::int32_t zk_create_ttl = 21;
 constexpr std::int32_t zk_watch_event_xid = -1;
+constexpr std::int32_t zk_exists = 3;
+constexpr std::int32_t zk_operation_timeout = -7;
 
 // From ZooDefs.OpCode. All others are background, including ping, auth, sasl, setWatches, reconfig
 // and closeSession.
 constexpr zk_operation zk_operations[] = {
     {1, "create", zk_fields::create, zk_result::path},
     {2, "delete", zk_fields::version},
-    {3, "exists", zk_fields::watch},
+    {zk_exists, "exists", zk_fields::watch},
     {4, "getData", zk_fields::watch, zk_result::data},
     {5, "setData", zk_fields::data_version},
     {6, "getACL"},
@@ -64,7 +67,7 @@ std::string zk_error_name(std::int32_t code) {
   switch (code) {
     case -4: return "ConnectionLoss";
     case -6: return "Unimplemented";
-    case -7: return "OperationTimeout";
+    case zk_operation_timeout: return "OperationTimeout";
     case -8: return "BadArguments";
     case -101: return "NoNode";
     case -102: return "NoAuth";
@@ -107,6 +110,14 @@ std::string_view zk_event_name(std::int32_t type) {
 // A length of -1 stands for null.
 std::string_view jute_buffer(byte_reader& in) {
   return in.take(static_cast<std::uint64_t>(std::max(in.int32(), 0)));
+}
+
+std::string jute_integer(std::int32_t value) {
+  return big_endian(static_cast<std::uint32_t>(value), 4);
+}
+
+std::string with_jute_length(const std::string& bytes) {
+  return big_endian(bytes.size(), 4) + bytes;
 }
 
 std::string zk_simple_request(const zk_operation& operation, byte_reader& in) {
@@ -200,7 +211,7 @@ class zookeeper_parser final : public parser {
     if (result.size == 0 || !std::exchange(connected_, true)) return result;
     byte_reader in{input.substr(4, result.size - 4)};
     const std::int32_t xid = in.int32();
-    in.take(8);  // zxid
+    const std::string zxid{in.take(8)};
     const std::int32_t error = in.int32();
     if (xid == zk_watch_event_xid) {
       std::string text{zk_event_name(in.int32())};
@@ -209,16 +220,33 @@ class zookeeper_parser final : public parser {
       mark_push(message, std::move(text));
     } else if (auto node = pending_.extract(xid)) {
       call& request = node.mapped();
+      if (request.fails) {
+        mark_reply(message, request.exchange, zk_error_name(zk_operation_timeout));
+        const std::string header = jute_integer(xid) + zxid + jute_integer(zk_operation_timeout);
+        return replaced(result, message, with_jute_length(header));
+      }
       mark_reply(message, request.exchange,
                  error != 0 ? zk_error_name(error) : zk_reply_text(request.result, in));
     }
     return result;
   }
 
+  // The substitute is a read without a watch. The server replies to requests in order.
+  std::optional<std::string> fail(const wire_message& request) override {
+    for (auto& [xid, sent] : pending_) {
+      if (sent.exchange != request.exchange) continue;
+      sent.fails = true;
+      return with_jute_length(jute_integer(xid) + jute_integer(zk_exists) + with_jute_length("/") +
+                              zeros(1));
+    }
+    return std::nullopt;
+  }
+
  private:
   struct call {
     std::uint64_t exchange = 0;
     zk_result result = zk_result::other;
+    bool fails = false;
   };
 
   std::map<std::int32_t, call> pending_;  // by xid

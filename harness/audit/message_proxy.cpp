@@ -4,6 +4,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <deque>
@@ -41,6 +42,40 @@ class watched_socket final : private socket_watch::listener {
   socket_watch watch_;
 };
 
+struct queued_message {
+  wire_message message;
+  time_point arrival;
+};
+
+// Calls a function at the earliest of the times that were requested since its last call.
+class wake_up_timer final : private timer {
+ public:
+  wake_up_timer(loop& l, std::function<void()> on_time) : loop_(l), on_time_(std::move(on_time)) {}
+  ~wake_up_timer() { loop_.remove_timer(*this); }
+  wake_up_timer(const wake_up_timer&) = delete;
+  wake_up_timer& operator=(const wake_up_timer&) = delete;
+  wake_up_timer(wake_up_timer&&) = delete;
+  wake_up_timer& operator=(wake_up_timer&&) = delete;
+
+  void request(time_point when) {
+    if (armed() && due_ <= when) return;
+    loop_.remove_timer(*this);
+    due_ = when;
+    loop_.add_timer(*this, when);
+  }
+
+ private:
+  // The handler may destroy this object, so it runs from a copy.
+  void fire() override {
+    const std::function<void()> handler = on_time_;
+    handler();
+  }
+
+  loop& loop_;
+  std::function<void()> on_time_;
+  time_point due_{};
+};
+
 }  // namespace
 
 struct message_proxy::door {
@@ -55,11 +90,12 @@ struct message_proxy::direction {
   bool is_from_client = false;
   int from = -1;
   int to = -1;
-  std::deque<wire_message> waiting{};
+  std::deque<queued_message> waiting{};
   std::size_t waiting_bytes = 0;
   std::string unsent{};
   bool is_stopped = false;
   bool has_ended = false;  // the sender closed its side
+  time_point ended_at{};
 };
 
 struct message_proxy::connection {
@@ -68,6 +104,7 @@ struct message_proxy::connection {
   std::unique_ptr<framer> messages;
   std::optional<watched_socket> client;
   std::optional<watched_socket> server;
+  std::optional<wake_up_timer> delay;
   direction up;
   direction down;
 };
@@ -95,6 +132,20 @@ void message_proxy::set(proxy_mode mode) {
 void message_proxy::set(std::size_t server, proxy_mode mode) {
   cuts_all_ = false;
   change_mode(*doors_.at(server), mode);
+}
+
+void message_proxy::set_latency(duration each_way) {
+  latency_ = each_way;
+  for (auto next = connections_.begin(); next != connections_.end();) {
+    const std::uint64_t number = next->first;
+    carry(*next->second);  // may remove connections
+    next = connections_.upper_bound(number);
+  }
+}
+
+std::size_t message_proxy::open_connections() const {
+  const auto is_open = [](const auto& entry) { return !entry.second->up.has_ended; };
+  return static_cast<std::size_t>(std::count_if(connections_.begin(), connections_.end(), is_open));
 }
 
 void message_proxy::change_mode(door& at, proxy_mode mode) {
@@ -137,6 +188,7 @@ void message_proxy::accept_all(door& at) {
     c.up = {.is_from_client = true, .from = client.get(), .to = server.get()};
     c.down = {.is_from_client = false, .from = server.get(), .to = client.get()};
     for (const int fd : {c.up.from, c.up.to}) faults::set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
+    c.delay.emplace(loop_, [this, &c] { carry(c); });
     c.client.emplace(loop_, std::move(client), [this, &c] { carry(c); });
     c.server.emplace(loop_, std::move(server), [this, &c] { carry(c); });
   }
@@ -151,8 +203,8 @@ void message_proxy::carry(connection& c) {
   }
   if (!is_open || !forward(c, c.down)) return drop(number);
   if (at.mode == proxy_mode::hold || at.mode == proxy_mode::silent) return;
-  const auto is_over = [](const direction& way) {
-    return way.has_ended && way.waiting.empty() && way.unsent.empty();
+  const auto is_over = [this, &c](const direction& way) {
+    return way.has_ended && way.waiting.empty() && way.unsent.empty() && is_due(c, way.ended_at);
   };
   if (is_over(c.up)) shutdown(c.up.to, SHUT_WR);
   if (is_over(c.down)) connections_.erase(number);
@@ -167,6 +219,7 @@ bool message_proxy::receive(connection& c, direction& way) {
     if (size < 0 && errno == EINTR) continue;
     if (size < 0 && errno == EAGAIN) return true;
     way.has_ended = size <= 0;
+    if (way.has_ended) way.ended_at = loop_.now();
     if (way.has_ended || c.through->mode == proxy_mode::silent) continue;
     const std::string_view bytes(buffer.data(), static_cast<std::size_t>(size));
     messages.clear();
@@ -175,7 +228,7 @@ bool message_proxy::receive(connection& c, direction& way) {
     for (wire_message& message : messages) {
       if (!way.is_from_client && on_message) on_message(c.number, message);
       way.waiting_bytes += message.bytes.size();
-      way.waiting.push_back(std::move(message));
+      way.waiting.push_back({std::move(message), loop_.now()});
     }
   }
   if (way.has_ended && way.is_from_client && state_.matched && c.number == stopped_connection_) {
@@ -187,8 +240,8 @@ bool message_proxy::receive(connection& c, direction& way) {
 // Returns false if the receiver is gone.
 bool message_proxy::forward(connection& c, direction& way) {
   if (c.through->mode == proxy_mode::hold) return true;
-  while (!way.waiting.empty() && !way.is_stopped) {
-    wire_message& next = way.waiting.front();
+  while (!way.waiting.empty() && !way.is_stopped && is_due(c, way.waiting.front().arrival)) {
+    wire_message& next = way.waiting.front().message;
     if (way.is_from_client && on_message) on_message(c.number, next);
     way.is_stopped = stops_at(c, next);
     next.role = wire_role::background;  // it has been reported
@@ -199,10 +252,23 @@ bool message_proxy::forward(connection& c, direction& way) {
   }
   while (!way.unsent.empty()) {
     const ssize_t sent = send(way.to, way.unsent.data(), way.unsent.size(), MSG_NOSIGNAL);
-    if (sent < 0) return errno == EAGAIN || errno == EINTR;
+    if (sent < 0 && (errno == EAGAIN || errno == EINTR)) return true;
+    if (sent < 0) {
+      // Delayed messages that the receiver sent before it left must still arrive.
+      const direction& back = way.is_from_client ? c.down : c.up;
+      way.unsent.clear();
+      return latency_ > duration::zero() && !back.waiting.empty() && !back.is_stopped;
+    }
     way.unsent.erase(0, static_cast<std::size_t>(sent));
   }
   return true;
+}
+
+// If the latency has not passed yet, arranges for the connection to be carried when it has.
+bool message_proxy::is_due(connection& c, time_point arrival) {
+  if (loop_.now() >= arrival + latency_) return true;
+  if (c.delay) c.delay->request(arrival + latency_);
+  return false;
 }
 
 bool message_proxy::stops_at(connection& c, const wire_message& message) {
@@ -242,6 +308,19 @@ void message_proxy::resume() {
 void message_proxy::reset_stopped_connection() {
   drop(stopped_connection_);
   stop_at({});
+}
+
+bool message_proxy::fail_stopped_request() {
+  const auto stopped = connections_.find(stopped_connection_);
+  if (stopped == connections_.end() || !stopped->second->up.is_stopped) return false;
+  connection& c = *stopped->second;
+  std::optional<std::string> substitute = c.messages->fail(stopped_request_);
+  if (!substitute) return false;
+  std::string& bytes = c.up.waiting.front().message.bytes;
+  c.up.waiting_bytes = c.up.waiting_bytes - bytes.size() + substitute->size();
+  bytes = std::move(*substitute);
+  resume();
+  return true;
 }
 
 void message_proxy::drop(std::uint64_t number) {

@@ -1,12 +1,13 @@
 // A proxy between one client and its servers that can stop at a chosen request or reply.
 //
-// It runs on the audit's event loop and listens on 127.0.0.1 only. It delays or drops traffic, and
-// never changes or adds any.
+// It runs on the audit's event loop and listens on 127.0.0.1 only. It delays or drops traffic.
+// Only fail_stopped_request changes any.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -52,6 +53,13 @@ class message_proxy {
   void set(proxy_mode mode);
   void set(std::size_t server, proxy_mode mode);
 
+  // Delays all traffic by this time in each direction, in order. It also applies to traffic that is
+  // already waiting, so zero delivers that at once.
+  void set_latency(duration each_way);
+
+  // Connections that neither the client nor the server has closed, and that were not reset.
+  std::size_t open_connections() const;
+
   // Only one direction of one connection stops. Other connections are not affected.
   void stop_at(breakpoint where);
   const breakpoint_state& state() const { return state_; }
@@ -59,6 +67,11 @@ class message_proxy {
   // resets the connection.
   void resume();
   void reset_stopped_connection();
+  // Removes the breakpoint and gives the client a transient error as the reply to the stopped
+  // request, which is not executed. The reply arrives later, in order, and the connection stays
+  // usable. Returns false and changes nothing if the proxy is not stopped before a request, or if
+  // that request cannot fail (see framer::fail).
+  bool fail_stopped_request();
 
   // Called for a request when it is forwarded or stopped, and for other messages when they arrive.
   std::function<void(std::uint64_t connection, const wire_message&)> on_message;
@@ -73,6 +86,7 @@ class message_proxy {
   void carry(connection& c);
   bool receive(connection& c, direction& way);
   bool forward(connection& c, direction& way);
+  bool is_due(connection& c, time_point arrival);
   bool stops_at(connection& c, const wire_message& message);
   void drop(std::uint64_t number);
 
@@ -82,6 +96,7 @@ class message_proxy {
   std::vector<std::unique_ptr<door>> doors_;
   std::map<std::uint64_t, std::unique_ptr<connection>> connections_;
   std::uint64_t last_connection_ = 0;
+  duration latency_{};
   bool cuts_all_ = false;  // drop_replies was set for all servers together
 
   breakpoint breakpoint_;

@@ -23,6 +23,10 @@ class byte_framer final : public framer {
   void from_server(std::string_view bytes, std::vector<wire_message>& out) override {
     for (const char c : bytes) out.push_back({{c}, wire_role::reply, ++replies_, "", {c}});
   }
+  std::optional<std::string> fail(const wire_message& request) override {
+    if (request.name != "b") return std::nullopt;
+    return "??";
+  }
 
  private:
   std::uint64_t requests_ = 0;
@@ -113,6 +117,73 @@ TEST_F(message_proxies, let_a_retry_through_and_notice_it) {
   write_to(client, "b");
   EXPECT_EQ(read_from(server), "b");
   EXPECT_TRUE(proxy->state().client_gave_up);
+}
+
+TEST_F(message_proxies, fail_a_request_by_sending_its_substitute_in_order) {
+  stop_at_b(false);
+  EXPECT_FALSE(proxy->fail_stopped_request());
+  write_to(client, "abc");
+  EXPECT_EQ(read_from(server), "a");
+  EXPECT_TRUE(proxy->fail_stopped_request());
+  EXPECT_EQ(read_from(server), "??c");
+  write_to(client, "b");
+  EXPECT_EQ(read_from(server), "b");
+}
+
+TEST_F(message_proxies, stay_stopped_at_a_request_that_cannot_fail) {
+  proxy->stop_at({[](const wire_message& m) { return m.name == "c"; }});
+  write_to(client, "acd");
+  EXPECT_EQ(read_from(server), "a");
+  EXPECT_FALSE(proxy->fail_stopped_request());
+  EXPECT_TRUE(proxy->state().stopped);
+  proxy->resume();
+  EXPECT_EQ(read_from(server), "cd");
+}
+
+TEST_F(message_proxies, do_not_fail_a_request_that_the_server_has_received) {
+  stop_at_b(true);
+  write_to(client, "b");
+  EXPECT_EQ(read_from(server), "b");
+  write_to(server, "B");
+  run_until([this] { return proxy->state().stopped; });
+  EXPECT_FALSE(proxy->fail_stopped_request());
+}
+
+TEST_F(message_proxies, delay_both_directions_and_the_close) {
+  proxy->set_latency(20ms);
+  const time_point start = l.now();
+  write_to(client, "a");
+  EXPECT_EQ(read_from(server), "a");
+  EXPECT_GE(l.now() - start, 20ms);
+  write_to(server, "A");
+  EXPECT_EQ(read_from(client), "A");
+  EXPECT_GE(l.now() - start, 40ms);
+  client = {};
+  EXPECT_EQ(read_from(server), "closed");
+  EXPECT_GE(l.now() - start, 60ms);
+}
+
+TEST_F(message_proxies, deliver_delayed_traffic_when_the_latency_ends) {
+  proxy->set_latency(1h);
+  write_to(client, "ab");
+  client = {};
+  run_until([this] { return proxy->open_connections() == 0; });
+  char byte = 0;
+  EXPECT_EQ(recv(server.get(), &byte, 1, MSG_DONTWAIT), -1);
+  proxy->set_latency({});
+  EXPECT_EQ(read_from(server), "ab");
+  EXPECT_EQ(read_from(server), "closed");
+}
+
+TEST_F(message_proxies, count_the_connections_that_the_client_keeps_open) {
+  EXPECT_EQ(proxy->open_connections(), 1U);
+  unique_fd first = std::move(client);
+  ASSERT_EQ(connect_client(), 0);
+  run_until([this] { return proxy->open_connections() == 2; });
+  EXPECT_EQ(proxy->open_connections(), 2U);
+  first = {};
+  EXPECT_EQ(read_from(server), "closed");  // the server keeps its side open
+  EXPECT_EQ(proxy->open_connections(), 1U);
 }
 
 TEST_F(message_proxies, refuse_connections_while_cut_and_keep_their_port) {

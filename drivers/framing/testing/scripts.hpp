@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "drivers/framing/byte_writer.hpp"
+
 namespace lockmark::framing::testing {
 
 // Every credential in the samples is this string.
@@ -34,22 +36,6 @@ struct script {
   std::string scheme;
   std::vector<turn> turns;
 };
-
-inline std::string little_endian(std::uint64_t value, std::size_t size) {
-  std::string bytes;
-  for (; size > 0; --size, value >>= 8) bytes += static_cast<char>(value);
-  return bytes;
-}
-
-inline std::string big_endian(std::uint64_t value, std::size_t size) {
-  const std::string bytes = little_endian(value, size);
-  return {bytes.rbegin(), bytes.rend()};
-}
-
-inline std::string zeros(std::size_t size) {
-  std::string bytes(size, '\0');
-  return bytes;
-}
 
 std::vector<script> redis_scripts();
 std::vector<script> zookeeper_scripts();
