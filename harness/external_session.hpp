@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -17,7 +18,7 @@ struct declared_client {
   features has{};
   bool lists_features = false;    // older adapters may declare nothing
   bool has_watchdog = false;      // the library renews the lease by itself
-  bool can_cancel = false;        // an acquire in progress can be cancelled
+  bool can_cancel = false;        // an acquire or a release in progress can be cancelled
   bool reports_validity = false;  // grant::valid_until comes from the library
   bool has_no_timeout = false;    // the library's acquire waits without a limit
 };
@@ -47,8 +48,9 @@ inline declared_client declared_in(const description& about) {
 // The parts of a reply that an outcome does not carry.
 struct reply_details {
   bool confirmed = true;   // false: the library does not report whether the caller owned the lock
-  bool cancelled = false;  // the acquire was refused because of cancel()
+  bool cancelled = false;  // cancel() ended the call: an acquire is refused, a release is in doubt
   std::string error{};     // the library's exception, without secrets
+  bool called_library = true;  // false: the adapter refused by itself, because it had no handle
 };
 
 class external_session : public session {
@@ -56,13 +58,25 @@ class external_session : public session {
   // Sends a signal to the client's process group.
   virtual void send_signal(int number) = 0;
 
-  // Asks the library to abandon this client's acquire. REQUIRES: declared_client::can_cancel.
+  // Asks the library to abandon this client's acquire or release. An abandoned release keeps its
+  // handle and can be repeated. REQUIRES: declared_client::can_cancel.
   virtual void cancel(std::uint32_t client) = 0;
+
+  // If the client's next release or renew has no current handle for its key, it uses the handle
+  // that the client released last, provided that this was for the same key and mode.
+  virtual void use_old_handle(std::uint32_t client) = 0;
 
   // Makes every later call wait for the adapter's reply, however late it is.
   virtual void wait_for_late_replies() = 0;
 
   virtual const reply_details& last_reply(std::uint32_t client) const = 0;
+
+  // Both are optional and are called on the loop, in the adapter's order: a call whose reply came
+  // before the report has already returned.
+  // The library reported the loss of one lock, possibly after its release. `key` is request::key.
+  std::function<void(std::uint32_t client, std::uint32_t key)> on_lost;
+  // The library reported the loss of its session, and so of all its locks.
+  std::function<void()> on_session_lost;
 };
 
 }  // namespace lockmark

@@ -23,20 +23,21 @@ FILES = {
     "java": ["MemoryLock.java"],
 }
 HANG_SECONDS = 120
+KEY = 5
 PASSWORD = 'pass"word'
 
 
 class Process:
     """A running adapter."""
 
-    def __init__(self, file, scheme, options):
+    def __init__(self, file, scheme, options, **hello):
         pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
         self.child = subprocess.Popen([LAUNCH, file], text=True, **pipes)
         self.killer = threading.Timer(HANG_SECONDS, self.child.kill)
         self.killer.start()
         self.last_id = 0
         server = dict(scheme=scheme, hosts=["[::1]:1"], user="", password=PASSWORD, path="")
-        self.write(op="hello", server=server, options=options, prefix="p:", clients=32)
+        self.write(op="hello", server=server, options=options, prefix="p:", clients=32, **hello)
         self.ready = self.read()
 
     def write(self, **message):
@@ -50,7 +51,7 @@ class Process:
     def start(self, op, name, client=0, **more):
         self.last_id += 1
         times = dict(lease_ms=700, wait_ms=0, grace_ms=0)
-        self.write(op=op, id=self.last_id, key=0, name=name, client=client, **times, **more)
+        self.write(op=op, id=self.last_id, key=KEY, name=name, client=client, **times, **more)
         return self.last_id
 
     def call(self, op, name, client=0, **more):
@@ -77,8 +78,8 @@ class Cases:
 
     file: Path
 
-    def adapter(self, scheme="redis", **options):
-        process = Process(self.file, scheme, options)
+    def adapter(self, scheme="redis", hello=None, **options):
+        process = Process(self.file, scheme, options, **(hello or {}))
         self.addCleanup(process.stop)
         return process
 
@@ -145,6 +146,79 @@ class Cases:
         self.assertEqual((reply["id"], reply["why"]), (number, "cancelled"))
         lock.write(op="cancel", id=number, client=0)
         self.assertEqual(lock.result("acquire", "b"), "granted")
+
+    def test_cancelled_release_can_be_repeated(self):
+        lock = self.adapter()
+        lock.call("acquire", "stalls")
+        number = lock.start("release", "stalls")
+        lock.wait_for_log("releasing p:stalls")
+        # This release is cancelled while it is still queued.
+        queued = lock.start("release", "stalls")
+        for cancelled in (queued, number, number):
+            lock.write(op="cancel", id=cancelled, client=0)
+        for cancelled in (number, queued):
+            reply = lock.read()
+            ending = (reply["id"], reply["outcome"], reply["why"], reply["cancelled"])
+            self.assertEqual(ending, (cancelled, "doubt", "lost", True))
+        lock.write(op="cancel", id=number, client=0)
+        self.assertEqual(lock.result("release", "stalls"), "granted")
+        self.assertEqual(lock.result("acquire", "stalls", 1), "granted")
+
+    def test_failed_release_can_be_repeated(self):
+        lock = self.adapter()
+        lock.call("acquire", "flaky")
+        reply = lock.call("release", "flaky")
+        self.assertEqual((reply["outcome"], reply.get("cancelled")), ("doubt", None))
+        self.assertEqual(lock.result("release", "flaky"), "granted")
+
+    def test_old_handle(self):
+        lock = self.adapter()
+
+        def reaches_library(op, name, client=0, **more):
+            reply = lock.call(op, name, client, **more)
+            self.assertEqual(reply["why"], "not_owner")
+            return reply.get("called", True)
+
+        self.assertFalse(reaches_library("release", "a", old_handle=True))
+        for name in ("b", "a"):
+            lock.call("acquire", name)
+            lock.call("release", name)
+        lock.wait_for_log("releasing p:a with 1")
+        for op in ("release", "renew", "release"):
+            self.assertTrue(reaches_library(op, "a", old_handle=True))
+            self.assertFalse(reaches_library(op, "a"))
+            self.assertFalse(reaches_library(op, "a", 1, old_handle=True))
+            self.assertFalse(reaches_library(op, "a", old_handle=True, shared=True))
+            self.assertFalse(reaches_library(op, "b", old_handle=True))
+        lock.wait_for_log("releasing p:a with 1")
+
+    def test_current_handle_comes_before_the_old_one(self):
+        lock = self.adapter(feature="reentrant")
+        for op in ("acquire", "acquire", "release"):
+            lock.call(op, "a")
+        self.assertEqual(lock.call("renew", "a", old_handle=True)["token"], 1)
+
+    def test_loss_is_reported_before_and_after_the_release(self):
+        lock = self.adapter(hello={"accepts": ["lost"]})
+        lock.call("acquire", "a", 3)
+        for released in (False, True):
+            number = lock.start("wipe", "", names=["a"])
+            replies = [lock.read(), lock.read()]
+            self.assertIn({"lost": KEY, "client": 3}, replies)
+            self.assertIn(number, [reply.get("id") for reply in replies])
+            self.assertEqual(lock.call("release", "a", 3).get("called", True), not released)
+
+    def test_loss_follows_its_grant(self):
+        lock = self.adapter(hello={"accepts": ["lost"]})
+        self.assertEqual(lock.result("acquire", "doomed", 2), "granted")
+        self.assertEqual(lock.read(), {"lost": KEY, "client": 2})
+        self.assertEqual(lock.result("acquire", "doomed", 1), "deadline")
+        self.assertEqual(lock.result("acquire", "a", 1), "granted")
+
+    def test_loss_is_not_sent_to_an_older_lockmark(self):
+        lock = self.adapter()
+        self.assertEqual(lock.result("acquire", "doomed"), "granted")
+        self.assertEqual(lock.result("release", "doomed"), "granted")
 
     def test_unconfirmed_release(self):
         lock = self.adapter()

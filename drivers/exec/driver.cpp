@@ -241,7 +241,8 @@ task<std::unique_ptr<session>> exec_driver::open(loop& l, instance who, time_poi
     co_await client->end();
     std::rethrow_exception(failure);
   }
-  co_return std::make_unique<exec_session>(l, std::move(client), renews, who, std::move(namer));
+  co_return std::make_unique<exec_session>(l, std::move(client), renews, who,
+                                           setup_.run_names.keys.size(), std::move(namer));
 }
 
 }  // namespace

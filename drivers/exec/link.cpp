@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <csignal>
+#include <utility>
 
 #include "harness/base/process.hpp"
 #include "harness/base/redact.hpp"
@@ -154,18 +156,34 @@ task<void> link::read_answers() {
     }
     unread_.append(room->data(), static_cast<std::size_t>(got));
     take_lines();
+    if (loss_) co_await report_losses();
   }
   co_await bury("closed its standard output", over_for_reader_);
 }
 
+// A grant and the loss of that lock may arrive together. The caller must see the grant first.
+task<void> link::report_losses() {
+  const auto has_reply = [](const auto& entry) { return entry.second->said.has_value(); };
+  while (const auto report = std::exchange(loss_, std::nullopt)) {
+    while (std::ranges::any_of(waiting_, has_reply)) co_await loop_.yield();
+    const std::string wrong = on_loss(report->said);
+    if (!wrong.empty()) {
+      broke(fmt::format("wrote an invalid protocol line: {}", wrong), report->line, last_request_);
+    }
+    take_lines();
+  }
+}
+
+// Stops after the report of a loss.
 void link::take_lines() {
   std::size_t from = 0;
   for (auto end = unread_.find('\n'); end != unread_.npos; end = unread_.find('\n', from)) {
     take_line(std::string_view{unread_}.substr(from, end - from));
     from = end + 1;
+    if (loss_) break;
   }
   unread_.erase(0, from);
-  if (unread_.size() <= longest_line) return;
+  if (loss_ || unread_.size() <= longest_line) return;
   broke("wrote a line longer than the limit of 1 MiB", unread_, last_request_);
   unread_ = {};
 }
@@ -180,7 +198,11 @@ void link::take_line(std::string_view line) {
   switch (said->what) {
     case answer::kind::ready:
     case answer::kind::failed: return take_ready(*said, line);
-    case answer::kind::alive: alive_ = said->alive; break;
+    case answer::kind::alive:
+      alive_ = said->alive;
+      if (alive_) break;
+      [[fallthrough]];
+    case answer::kind::lost: loss_ = loss_report{*said, std::string{line}}; break;
     case answer::kind::outcome: return deliver(*said, line);
   }
 }

@@ -53,6 +53,10 @@ class link {
   // Called for answers that nobody awaits any more.
   std::function<void(const answer&)> on_late = [](const answer&) {};
 
+  // Called for {"alive":false} and {"lost":...}, after the callers of all earlier replies have
+  // resumed. Returns what is wrong with the report, or nothing. A wrong report kills the child.
+  std::function<std::string(const answer&)> on_loss = [](const answer&) { return std::string{}; };
+
   bool dead() const { return dead_; }
   bool alive() const { return !dead_ && alive_; }
   // Why the child is dead. REQUIRES: dead().
@@ -76,6 +80,11 @@ class link {
     std::optional<answer> said;
   };
 
+  struct loss_report {
+    answer said;
+    std::string line;
+  };
+
   void remember(std::uint64_t id, const std::string& line);
   void write(std::string line);
   void give_up(std::uint64_t id, time_point asked);
@@ -86,6 +95,7 @@ class link {
   task<void> watch_end();
   task<bool> ended_by(signal& over, time_point limit);
   void take_lines();
+  task<void> report_losses();
   void take_line(std::string_view line);
   void take_ready(answer said, std::string_view line);
   void deliver(answer said, std::string_view line);
@@ -118,6 +128,7 @@ class link {
   signal over_for_writer_;
   signal over_for_end_;
   pending hello_;
+  std::optional<loss_report> loss_;  // read, but not yet passed to on_loss
   std::unordered_map<std::uint64_t, pending*> waiting_;
   std::uint64_t last_id_ = 0;
   // Requests that may still be answered though nobody awaits them, with the time they were written.

@@ -1,5 +1,7 @@
 #include "drivers/exec/session.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -14,14 +16,16 @@ constexpr std::string_view no_reply = "the lock client did not reply in time";
 }  // namespace
 
 exec_session::exec_session(loop& l, std::unique_ptr<link> talk, bool renews, const instance& who,
-                           key_namer name_of)
+                           std::uint64_t key_count, key_namer name_of)
     : loop_(l),
       link_(std::move(talk)),
       renews_(renews),
+      key_count_(key_count),
       name_of_(std::move(name_of)),
       on_error_(who.on_error) {
   for (std::uint32_t client = 0; client < who.clients; ++client) clients_.emplace_back(l);
   link_->on_late = [this](const answer& late) { finish_overdue(late); };
+  link_->on_loss = [this](const answer& said) { return report_loss(said); };
 }
 
 task<outcome<grant>> exec_session::acquire(request r) {
@@ -40,6 +44,8 @@ task<outcome<grant>> exec_session::renew(request r) {
 task<outcome<nothing>> exec_session::release(request r) {
   cancel_automatic_release(r);
   const auto gone = co_await call(operation::release, r);
+  // An interrupted release may have reached the server, whatever the adapter says.
+  if (gone.refused() && last_reply(r.client).cancelled) co_return doubt::connection_lost;
   if (!gone.done()) co_return gone.without_value<nothing>();
   co_return nothing{};
 }
@@ -54,10 +60,11 @@ task<outcome<grant>> exec_session::call(operation op, request r) {
   }
   const time_point asked = loop_.now();
   const std::uint64_t id = ++last_id_;
-  std::string line = call_line(op, id, r, r.deadline - asked, r.grace, name(r));
+  client_state& client = clients_.at(r.client);
+  const bool old_handle = op != operation::acquire && std::exchange(client.old_handle, false);
+  std::string line = call_line(op, id, r, r.deadline - asked, r.grace, name(r), old_handle);
   const time_point limit =
       waits_forever_ ? time_point::max() : std::max(r.answer_by(), r.deadline + one_round_trip);
-  client_state& client = clients_.at(r.client);
   client.last_id = id;
   client.last_reply = {};
   const auto said = co_await link_->ask(id, std::move(line), limit);
@@ -71,7 +78,7 @@ task<outcome<grant>> exec_session::call(operation op, request r) {
   const duration pipe = pipe_of(loop_.now() - asked, said->at);
   sent_.pipe_ns += static_cast<std::uint64_t>(pipe.count());
   const bool failed = said->ending->in_doubt() || said->ending->refused(refusal::unavailable);
-  client.last_reply = {said->confirmed, said->cancelled, {}};
+  client.last_reply = {said->confirmed, said->cancelled, {}, said->called_library};
   if (failed && !said->text.empty()) {
     client.last_reply.error = quoted_line(link_->without_secrets(said->text));
     on_error_(client.last_reply.error);
@@ -123,6 +130,25 @@ void exec_session::finish_overdue(const answer& late) {
   }
   client_state& client = clients_.at(r.client);
   if (--client.overdue == 0) client.caught_up.set();
+}
+
+std::string exec_session::report_loss(const answer& said) const {
+  if (said.what == answer::kind::alive) {
+    if (on_session_lost) on_session_lost();
+    return {};
+  }
+  if (said.client >= clients_.size()) {
+    return fmt::format(R"("client" is {}; expected the "client" of an acquire, which is below {})",
+                       said.client, clients_.size());
+  }
+  if (said.key >= key_count_) {
+    return fmt::format(R"("lost" is {}; expected the "key" of an acquire, which is below {})",
+                       said.key, key_count_);
+  }
+  if (on_lost) {
+    on_lost(static_cast<std::uint32_t>(said.client), static_cast<std::uint32_t>(said.key));
+  }
+  return {};
 }
 
 // A client that died while idle has failed as well.

@@ -15,9 +15,9 @@ using key_namer = std::function<std::string(std::uint32_t key)>;
 
 class exec_session final : public external_session {
  public:
-  // `talk` has been greeted. `renews`: the client supports renew.
+  // `talk` has been greeted. `renews`: the client supports renew. `key_count`: of the run.
   exec_session(loop& l, std::unique_ptr<link> talk, bool renews, const instance& who,
-               key_namer name_of = nullptr);
+               std::uint64_t key_count, key_namer name_of = nullptr);
 
   task<outcome<grant>> acquire(request r) override;
   // Throws usage_error if the client does not renew.
@@ -29,6 +29,7 @@ class exec_session final : public external_session {
 
   void send_signal(int number) override { link_->send_signal(number); }
   void cancel(std::uint32_t client) override;
+  void use_old_handle(std::uint32_t client) override { clients_.at(client).old_handle = true; }
   void wait_for_late_replies() override { waits_forever_ = true; }
   const reply_details& last_reply(std::uint32_t client) const override {
     return clients_.at(client).last_reply;
@@ -46,6 +47,7 @@ class exec_session final : public external_session {
     std::size_t overdue = 0;
     signal caught_up;
     std::uint64_t last_id = 0;
+    bool old_handle = false;  // for the next release or renew
     reply_details last_reply;
   };
 
@@ -55,10 +57,12 @@ class exec_session final : public external_session {
   void add_overdue(std::uint64_t id, const overdue_call& late);
   void cancel_automatic_release(const request& r);
   void finish_overdue(const answer& late);
+  std::string report_loss(const answer& said) const;
 
   loop& loop_;
   std::unique_ptr<link> link_;
   const bool renews_;
+  const std::uint64_t key_count_;
   const key_namer name_of_;
   std::uint64_t last_id_ = 0;
   bool waits_forever_ = false;

@@ -44,6 +44,7 @@ std::string hello_line(const greeting& g) {
   const json hello{{"op", "hello"},
                    {"protocol", protocol_version},
                    {"max_protocol", protocol_with_names},
+                   {"accepts", json::array({"lost"})},
                    {"target", g.url},
                    {"server", server_of(g.server)},
                    {"lock", g.lock},
@@ -61,13 +62,13 @@ std::string hello_line(const greeting& g) {
 }
 
 std::string call_line(operation op, std::uint64_t id, const request& r, duration left,
-                      duration more, const std::string& name) {
+                      duration more, const std::string& name, bool old_handle) {
   return fmt::format(
       R"({{"op":"{}","id":{},"key":{},"client":{},"lease_ms":{},"wait_ms":{},"grace_ms":{})"
-      "{}{}}}\n",
+      "{}{}{}}}\n",
       operation_names[static_cast<std::size_t>(op)], id, r.key, r.client, whole_ms(r.lease),
       whole_ms(left), whole_ms(more), name.empty() ? "" : R"(,"name":)" + json(name).dump(),
-      r.shared ? R"(,"shared":true)" : "");
+      r.shared ? R"(,"shared":true)" : "", old_handle ? R"(,"old_handle":true)" : "");
 }
 
 std::string wipe_line(std::uint64_t id, const std::vector<std::string>& names, duration left) {

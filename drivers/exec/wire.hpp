@@ -42,12 +42,12 @@ std::string hello_line(const greeting& g);
 enum class operation : std::uint8_t { acquire, renew, release, wipe };
 
 // `left` is the time until the request's deadline, `more` its grace. `name` is the key's name for
-// version 2, or empty.
+// version 2, or empty. `old_handle` lets the adapter use a handle that was already released.
 std::string call_line(operation op, std::uint64_t id, const request& r, duration left,
-                      duration more, const std::string& name = {});
+                      duration more, const std::string& name = {}, bool old_handle = false);
 // A wipe request of version 2, for one batch of keys.
 std::string wipe_line(std::uint64_t id, const std::vector<std::string>& names, duration left);
-// `id` is that of the acquire to cancel.
+// `id` is that of the acquire or release to cancel.
 std::string cancel_line(std::uint64_t id, std::uint32_t client);
 std::string close_line();
 
@@ -71,7 +71,7 @@ duration pipe_of(duration whole, const std::optional<call_stamps>& at);
 
 // One parsed line from the client.
 struct answer {
-  enum class kind : std::uint8_t { ready, failed, outcome, alive };
+  enum class kind : std::uint8_t { ready, failed, outcome, alive, lost };
   kind what = kind::outcome;
   std::string text{};                   // ready: the client's name and version; otherwise the error
   bool is_ready = true;                 // ready
@@ -80,14 +80,17 @@ struct answer {
   description about{};                  // ready
   std::string label{};                  // ready
   bool alive = true;                    // alive
+  std::uint64_t client = 0;             // lost
+  std::uint64_t key = 0;                // lost
 
   std::uint64_t id = 0;  // outcome
   std::optional<outcome<grant>> ending{};
   std::optional<std::chrono::milliseconds> valid{};  // granted: remaining lease, from ended
   std::optional<std::uint64_t> reconnects{};         // so far, if the client counts them
   std::optional<call_stamps> at{};
-  bool confirmed = true;   // granted: the library checked the owner
-  bool cancelled = false;  // refused
+  bool confirmed = true;       // granted: the library checked the owner
+  bool cancelled = false;      // refused or in doubt
+  bool called_library = true;  // refused
 };
 
 // The parsed line; or how it violates the protocol: "its \"id\" is \"x\"; expected ...". Never

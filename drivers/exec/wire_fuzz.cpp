@@ -19,6 +19,8 @@ bool is_printable(std::string_view text) {
 
 void check_outcome(const answer& a) {
   assert(a.ending);
+  assert(!a.cancelled || !a.ending->done());
+  assert(a.called_library || a.ending->refused());
   if (a.valid) assert(*a.valid + time_point{} < time_point::max());
   if (!a.at) return;
   const std::string wrong = wrong_with(*a.at, from_ns(1'000), from_ns(2'000'000'000));

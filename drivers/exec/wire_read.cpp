@@ -119,6 +119,8 @@ answer read_outcome(const json& j) {
   a.valid = valid_of(j);
   a.at = stamps_of(j);
   a.cancelled = a.ending->refused() && j.at("why") == "cancelled";
+  if (a.ending->in_doubt() && j.contains("cancelled")) a.cancelled = flag_of(j, "cancelled");
+  if (a.ending->refused() && j.contains("called")) a.called_library = flag_of(j, "called");
   if (j.contains("confirmed")) a.confirmed = flag_of(j, "confirmed");
   if (j.contains("reconnects")) a.reconnects = count_of(j, "reconnects");
   if (j.contains("error") && j.at("error").is_string()) a.text = j.at("error").get<std::string>();
@@ -159,7 +161,12 @@ answer read_message(const json& j) {
     return {.what = answer::kind::failed, .text = text_of(j, "failed", "a string with the reason")};
   }
   if (j.contains("alive")) return {.what = answer::kind::alive, .alive = flag_of(j, "alive")};
-  throw wrong_line{"the object needs one of the fields \"id\", \"ready\", \"failed\" or \"alive\""};
+  if (j.contains("lost")) {
+    return {
+        .what = answer::kind::lost, .client = count_of(j, "client"), .key = count_of(j, "lost")};
+  }
+  throw wrong_line{
+      R"(the object needs one of the fields "id", "ready", "failed", "alive" or "lost")"};
 }
 
 json parse_shallow(std::string_view line) {

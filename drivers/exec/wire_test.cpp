@@ -31,6 +31,7 @@ TEST(Wire, HelloTellsTheServerWholeAndTakenApart) {
   EXPECT_EQ(line.find('\n'), line.size() - 1);
   const json j = json::parse(line);
   EXPECT_EQ(j.at("protocol"), 1);
+  EXPECT_EQ(j.at("accepts"), json::array({"lost"}));
   EXPECT_EQ(j.at("target"), url);
   EXPECT_EQ(j.at("server").at("password"), "p@ss");
   EXPECT_EQ(j.at("server").at("hosts").at(1), "[::1]:7");
@@ -120,6 +121,18 @@ TEST(Wire, CancelledAndUnconfirmedReplies) {
   EXPECT_FALSE(read_line(R"({"id":1,"outcome":"granted","confirmed":false})")->confirmed);
   EXPECT_TRUE(read_line(R"({"id":1,"outcome":"granted"})")->confirmed);
   EXPECT_FALSE(read_line(R"({"id":1,"outcome":"granted","confirmed":0})"));
+}
+
+TEST(Wire, ALossNamesItsKeyAndItsClient) {
+  const auto loss = read_line(R"({"lost":3,"client":2})");
+  ASSERT_TRUE(loss && loss->what == answer::kind::lost);
+  EXPECT_EQ(loss->key, 3U);
+  EXPECT_EQ(loss->client, 2U);
+  EXPECT_EQ(why_not(R"({"lost":3})"), R"("client" is missing; expected a non-negative integer)");
+  EXPECT_EQ(why_not(R"({"lost":"k0","client":0})"),
+            R"("lost" is "k0"; expected a non-negative integer)");
+  EXPECT_EQ(why_not(R"({"lost":0,"client":-1})"),
+            R"("client" is -1; expected a non-negative integer)");
 }
 
 TEST(Wire, OtherLines) {

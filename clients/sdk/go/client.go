@@ -19,6 +19,10 @@ type place struct {
 type client struct {
 	*session
 	handles map[place][]Handle
+
+	// The latest release. The handle is nil before the first one.
+	releasedAt place
+	released   Handle
 }
 
 func (c *client) serve(calls <-chan *Call) {
@@ -32,17 +36,24 @@ func (c *client) serve(calls <-chan *Call) {
 		c.cancels.Delete(r.ID)
 		r.Sent = now()
 		send(r)
+		if call.request.Op == "acquire" && r.Outcome == "granted" {
+			call.updateLoss(func(l *loss) { l.holds = true })
+		}
 	}
 }
 
 func (c *client) failure(call *Call, err error) reply {
 	var why Refused
-	if errors.As(err, &why) {
-		return reply{Outcome: "refused", Why: string(why)}
-	}
+	refused := errors.As(err, &why)
 	// Many libraries keep only the text of the context's error.
-	if call.ctx.Err() != nil && strings.Contains(err.Error(), context.Canceled.Error()) {
-		return reply{Outcome: "refused", Why: "cancelled"}
+	if !refused && call.ctx.Err() != nil && strings.Contains(err.Error(), context.Canceled.Error()) {
+		refused, why = true, "cancelled"
+	}
+	if why == "cancelled" && call.request.Op == "release" {
+		return reply{Outcome: "doubt", Why: "lost", Cancelled: true}
+	}
+	if refused {
+		return reply{Outcome: "refused", Why: string(why)}
 	}
 	text := c.describe(err)
 	fmt.Fprintf(os.Stderr, "%s: %s\n", call.request.Op, text)
@@ -60,14 +71,20 @@ func (c *client) invoke(call *Call) (r reply, err error) {
 	}
 	at := place{call.Key, call.Shared}
 	held := c.handles[at]
-	if len(held) > 0 {
+	switch {
+	case len(held) > 0:
 		call.Handle = held[len(held)-1]
+	case call.request.Op == "acquire":
+	case call.request.OldHandle && c.released != nil && c.releasedAt == at:
+		call.Handle = c.released
+	default:
+		return reply{Outcome: "refused", Why: "not_owner", Called: new(bool)}, nil
 	}
 	switch {
+	case call.ctx.Err() != nil:
+		return r, Refused("cancelled")
 	case call.request.Op == "acquire":
 		return c.acquire(call, at)
-	case len(held) == 0:
-		return r, Refused("not_owner")
 	case call.request.Op == "renew":
 		return c.renew(call, held)
 	}
@@ -91,9 +108,6 @@ func isNothing(handle Handle) bool {
 }
 
 func (c *client) acquire(call *Call, at place) (reply, error) {
-	if call.ctx.Err() != nil {
-		return reply{}, Refused("cancelled")
-	}
 	handle, err := c.adapter.Acquire(call.ctx, call)
 	switch {
 	case err != nil:
@@ -120,7 +134,11 @@ func (c *client) renew(call *Call, held []Handle) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
-	held[len(held)-1] = call.Handle
+	if len(held) > 0 {
+		held[len(held)-1] = call.Handle
+	} else {
+		c.released = call.Handle
+	}
 	return ifOwned(owned, call, c.grant(call))
 }
 
@@ -129,6 +147,7 @@ func (c *client) release(call *Call, at place) (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
+	c.releasedAt, c.released = at, call.Handle
 	if held := c.handles[at]; len(held) > 1 {
 		c.handles[at] = held[:len(held)-1]
 	} else {

@@ -7,6 +7,7 @@ package lockmark
 import (
 	"context"
 	"runtime/debug"
+	"sync"
 	"time"
 )
 
@@ -21,7 +22,9 @@ type Adapter struct {
 	// Acquire returns a handle, or nil without the lock. The context has no deadline and ends only
 	// if lockmark cancels the call.
 	Acquire func(context.Context, *Call) (Handle, error)
-	// Release returns whether the client still owned the lock. See also Call.Unconfirmed.
+	// Release returns whether the client still owned the lock. See also Call.Unconfirmed. The
+	// context is as for Acquire. A Release that returns an error keeps its handle. An audit may
+	// also pass a handle that was already released.
 	Release func(context.Context, Handle, *Call) (bool, error)
 	// Renew extends the lease to Call.Lease from now. The result is as for Release.
 	Renew func(context.Context, Handle, *Call) (bool, error)
@@ -70,6 +73,8 @@ type Setup struct {
 	Features map[string]bool `json:"-"`
 	Version  string          `json:"-"`
 	Label    string          `json:"-"`
+
+	acceptsLost bool
 }
 
 // Alive reports that the session was lost or is working again. Any goroutine may call it.
@@ -93,6 +98,30 @@ type Call struct {
 	received    int64
 	ctx         context.Context
 	unconfirmed bool
+	loss        *loss
+}
+
+// loss holds back the report of a lost lock until the grant has been sent.
+type loss struct {
+	sync.Mutex
+	holds, reported bool
+}
+
+// Lost reports that the library said this lock was lost. Any goroutine may call it at any time.
+func (c *Call) Lost() {
+	c.updateLoss(func(l *loss) { l.reported = true })
+}
+
+func (c *Call) updateLoss(change func(*loss)) {
+	if c.loss == nil { // this version of lockmark does not accept the message
+		return
+	}
+	c.loss.Lock()
+	defer c.loss.Unlock()
+	change(c.loss)
+	if c.loss.holds && c.loss.reported {
+		send(map[string]uint64{"lost": c.request.Key, "client": uint64(c.Client)})
+	}
 }
 
 // Unconfirmed is the result of a Release or Renew whose library does not say whether the client

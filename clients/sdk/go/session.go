@@ -19,7 +19,7 @@ type session struct {
 	adapter Adapter
 	setup   *Setup
 	queues  map[int]chan *Call
-	cancels sync.Map // the context.CancelFunc of each acquire in progress, by ID
+	cancels sync.Map // the context.CancelFunc of each acquire or release in progress, by ID
 }
 
 // Run serves lockmark's requests until it closes the adapter, then exits the process.
@@ -107,7 +107,10 @@ func (s *session) start(r request, received int64) {
 		Grace:   milliseconds(r.GraceMs, 0),
 		request: r, received: received, ctx: context.Background(),
 	}
-	if r.Op == "acquire" && s.setup.Features["cancel"] {
+	if s.setup.acceptsLost {
+		call.loss = &loss{holds: r.Op != "acquire"}
+	}
+	if (r.Op == "acquire" || r.Op == "release") && s.setup.Features["cancel"] {
 		// The context outlives the call, because a library may tie the lock to it.
 		ctx, cancel := context.WithCancel(call.ctx)
 		call.ctx = ctx

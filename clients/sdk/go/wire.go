@@ -13,6 +13,7 @@ import (
 type request struct {
 	Op      string   `json:"op"`
 	ID      uint64   `json:"id"`
+	Key     uint64   `json:"key"`
 	Name    string   `json:"name"`
 	Names   []string `json:"names"`
 	Client  int      `json:"client"`
@@ -20,6 +21,8 @@ type request struct {
 	LeaseMs int64    `json:"lease_ms"`
 	WaitMs  int64    `json:"wait_ms"`
 	GraceMs int64    `json:"grace_ms"`
+
+	OldHandle bool `json:"old_handle"`
 }
 
 type ready struct {
@@ -38,6 +41,8 @@ type reply struct {
 	Token     int64  `json:"token,omitempty"`
 	ValidMs   *int64 `json:"valid_ms,omitempty"`
 	Confirmed *bool  `json:"confirmed,omitempty"`
+	Cancelled bool   `json:"cancelled,omitempty"`
+	Called    *bool  `json:"called,omitempty"`
 	Received  int64  `json:"received"`
 	Began     int64  `json:"began"`
 	Ended     int64  `json:"ended"`
@@ -89,12 +94,17 @@ func parseHello(line []byte) (*Setup, error) {
 		LeaseMs   int64 `json:"lease_ms"`
 		SessionMs int64 `json:"session_ms"`
 		WithinMs  int64 `json:"within_ms"`
+
+		Accepts []string `json:"accepts"`
 	}
 	err := json.Unmarshal(line, &hello)
 	setup := &hello.Setup
 	setup.Lease = milliseconds(hello.LeaseMs, 30000)
 	setup.SessionTimeout = milliseconds(hello.SessionMs, 10000)
 	setup.ConnectTimeout = milliseconds(hello.WithinMs, 5000)
+	for _, message := range hello.Accepts {
+		setup.acceptsLost = setup.acceptsLost || message == "lost"
+	}
 	hasSession := setup.Scheme == "zookeeper" || setup.Scheme == "etcd"
 	setup.Features = map[string]bool{
 		"server-side wait": true,

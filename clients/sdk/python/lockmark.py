@@ -6,6 +6,7 @@ standard output for itself. See docs/reference/adapter-helpers.md.
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import queue
@@ -25,6 +26,7 @@ _CLOSE_SECONDS = 2.0
 _COROUTINE_FLAG = 0x80  # inspect.CO_COROUTINE; inspect is slow to import
 _now = time.monotonic_ns
 _writing = threading.Lock()
+_losing = threading.Lock()  # protects Call._holds and Call._lost
 _replies = os.fdopen(os.dup(1), "wb")
 os.dup2(2, 1)
 sys.stdout = sys.stderr
@@ -90,6 +92,7 @@ class Setup:
         self.features: set[str] = _default_features(self.scheme)
         self.version = ""
         self.label = ""
+        self._accepts_lost = "lost" in hello.get("accepts", [])
 
     def alive(self, alive: bool) -> None:
         """Report that the session was lost or is working again. Any thread may call this."""
@@ -103,9 +106,9 @@ class Call:
     handle for this key, or None; renew() may replace it.
     """
 
-    def __init__(self, request: dict[str, Any], prefix: str, received: int) -> None:
+    def __init__(self, request: dict[str, Any], setup: Setup, received: int) -> None:
         self.key: str = request.get("name", "")
-        self.name: str = prefix + self.key
+        self.name: str = setup.prefix + self.key
         self.client: int = request["client"]
         self.shared: bool = request.get("shared", False)
         self.lease: float = request["lease_ms"] / 1000
@@ -117,6 +120,25 @@ class Call:
         self.valid: float | None = None
         self._request = request
         self._received = received
+        self._place = (self.client, self.key, self.shared)
+        self._accepts_lost = setup._accepts_lost
+        self._holds = request["op"] != "acquire"  # an acquire: its grant has been sent
+        self._lost = False
+
+    def lost(self) -> None:
+        """Report that the library said this lock was lost. Any thread may call this at any time."""
+        with _losing:
+            self._lost = True
+            report = self._holds
+        if report and self._accepts_lost:
+            _send({"lost": self._request["key"], "client": self.client})
+
+    def _grant_sent(self) -> None:
+        with _losing:
+            self._holds = True
+            report = self._lost
+        if report:
+            self.lost()
 
 
 class Adapter:
@@ -134,7 +156,11 @@ class Adapter:
         raise NotImplementedError("the adapter has no acquire method")
 
     def release(self, handle: Any, call: Call) -> object:
-        """Return whether the client still owned the lock, or None if the library does not say."""
+        """Return whether the client still owned the lock, or None if the library does not say.
+
+        A release that raises an exception keeps its handle. An audit may also pass a handle that
+        was already released.
+        """
         raise NotImplementedError("the adapter has no release method")
 
     def renew(self, handle: Any, call: Call) -> object:
@@ -150,6 +176,10 @@ class Adapter:
         return None
 
 
+class _NoHandle(Refused):
+    """The request was refused without a call to the adapter."""
+
+
 class _Session:
     """Turns requests into adapter calls and their results into replies."""
 
@@ -157,7 +187,9 @@ class _Session:
         self.adapter = adapter
         self.setup = setup
         self.handles: dict[tuple[int, str, bool], list[Any]] = {}
-        self.acquires: dict[int, Call] = {}
+        # The place and the handle of each client's latest release.
+        self.released: dict[int, tuple[tuple[int, str, bool], Any]] = {}
+        self.cancellable: dict[int, Call] = {}
 
     def describe(self, error: BaseException) -> str:
         text = f"{type(error).__name__}: {error}"
@@ -178,51 +210,64 @@ class _Session:
             if request["op"] == "close":
                 return
             if request["op"] == "cancel":
-                waiting = self.acquires.get(request["id"])
+                waiting = self.cancellable.pop(request["id"], None)
                 if waiting:
                     waiting.cancelled.set()
                     cancel(waiting)
                 continue
-            call = Call(request, self.setup.prefix, received)
-            if request["op"] == "acquire":
-                self.acquires[request["id"]] = call
+            call = Call(request, self.setup, received)
+            if request["op"] in ("acquire", "release"):
+                self.cancellable[request["id"]] = call
             start(call)
 
     def invoke(self, call: Call) -> object:
         op = call._request["op"]
         if op == "wipe":
             return self.adapter.wipe([self.setup.prefix + key for key in call._request["names"]])
-        held = self.handles.get((call.client, call.key, call.shared))
-        call.handle = held[-1] if held else None
+        held = self.handles.get(call._place)
+        if held:
+            call.handle = held[-1]
+        elif op != "acquire":
+            call.handle = self.old_handle(call)
+        if call.cancelled.is_set():
+            raise Refused("cancelled")
         if op == "acquire":
-            if call.cancelled.is_set():
-                raise Refused("cancelled")
             return self.adapter.acquire(call)
-        if not held:
-            raise Refused("not_owner")
         method = self.adapter.renew if op == "renew" else self.adapter.release
         return method(call.handle, call)
 
+    def old_handle(self, call: Call) -> object:
+        place, handle = self.released.get(call.client, (None, None))
+        if place != call._place or not call._request.get("old_handle"):
+            raise _NoHandle("not_owner")
+        return handle
+
     def failure(self, call: Call, error: BaseException) -> dict[str, Any]:
+        if isinstance(error, _NoHandle):
+            return {"outcome": "refused", "why": error.why, "called": False}
         if isinstance(error, Refused):
+            if error.why == "cancelled" and call._request["op"] == "release":
+                return {"outcome": "doubt", "why": "lost", "cancelled": True}
             return {"outcome": "refused", "why": error.why}
         text = self.describe(error)
         print(f"{call._request['op']}: {text}", file=sys.stderr)
         return {"outcome": "doubt", "why": "lost", "error": text}
 
     def outcome(self, call: Call, result: object) -> dict[str, Any]:
-        op, place = call._request["op"], (call.client, call.key, call.shared)
+        op, place = call._request["op"], call._place
         if op == "wipe":
             return {"outcome": "granted"}
         if op == "acquire":
             return self._acquired(call, result)
-        held = self.handles[place]
-        if op == "renew":
+        held = self.handles.get(place)
+        if not held:
+            self.released[call.client] = (place, call.handle)
+        elif op == "renew":
             held[-1] = call.handle
-        elif len(held) > 1:
-            held.pop()
         else:
-            del self.handles[place]
+            self.released[call.client] = (place, held.pop())
+            if not held:
+                del self.handles[place]
         if result is not None and not result:
             return {"outcome": "refused", "why": "not_owner"}
         reply = self._grant(call) if op == "renew" else {"outcome": "granted"}
@@ -235,7 +280,7 @@ class _Session:
         if handle is None or handle is False:
             why = "deadline" if "server-side wait" in features else "busy"
             return {"outcome": "refused", "why": "cancelled" if call.cancelled.is_set() else why}
-        held = self.handles.setdefault((call.client, call.key, call.shared), [])
+        held = self.handles.setdefault(call._place, [])
         if "reentrant" not in features:
             held.clear()
         held.append(handle)
@@ -253,9 +298,11 @@ class _Session:
 
     def reply(self, call: Call, began: int, reply: dict[str, Any]) -> None:
         ended, number = _now(), call._request["id"]
-        self.acquires.pop(number, None)
+        self.cancellable.pop(number, None)
         reply.update(id=number, received=call._received, began=began, ended=ended, sent=_now())
         _send(reply)
+        if call._request["op"] == "acquire" and reply["outcome"] == "granted":
+            call._grant_sent()
 
     def fail(self, error: BaseException) -> NoReturn:
         _send({"failed": self.describe(error)})
@@ -300,6 +347,17 @@ async def _settled(result: object) -> object:
     return await result if isinstance(result, Awaitable) else result
 
 
+async def _clear_cancellation(task: asyncio.Task[None]) -> None:
+    import asyncio
+
+    # A library that delays a cancellation cancels the task again before it returns.
+    with contextlib.suppress(asyncio.CancelledError):
+        await asyncio.sleep(0)
+    if sys.version_info >= (3, 11):
+        while task.uncancel():
+            pass
+
+
 async def _serve_in_tasks(session: _Session) -> None:
     import asyncio
 
@@ -322,8 +380,8 @@ async def _serve_in_tasks(session: _Session) -> None:
             except Exception as error:
                 reply = session.failure(call, error)
             running.remove(call)
-            if call.cancelled.is_set() and sys.version_info >= (3, 11):
-                tasks[call.client].uncancel()
+            if call.cancelled.is_set():
+                await _clear_cancellation(tasks[call.client])
             session.reply(call, began, reply)
 
     def start(call: Call) -> None:

@@ -3,6 +3,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import lockmark.Adapter;
 import lockmark.Call;
@@ -10,6 +11,8 @@ import lockmark.Setup;
 
 public class MemoryLock extends Adapter<Long> {
   private final Map<String, List<Integer>> holders = new ConcurrentHashMap<>();
+  private final Map<String, Call> grants = new ConcurrentHashMap<>();
+  private final Set<String> tried = ConcurrentHashMap.newKeySet();
 
   @Override
   public void connect(Setup setup) throws IOException {
@@ -22,16 +25,13 @@ public class MemoryLock extends Adapter<Long> {
   @Override
   public Long acquire(Call call) throws IOException {
     System.out.println("acquiring " + call.name);
-    try {
-      Thread.sleep(call.key.equals("waits") ? Long.MAX_VALUE : 0);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException(e);
-    }
+    waitIf(call.key.equals("waits"));
     if (call.key.equals("throws")) throw new IOException("broken");
+    if (call.key.equals("doomed")) call.lost();
     List<Integer> held = holders.computeIfAbsent(call.name, name -> new ArrayList<>());
     if (!held.isEmpty() && !call.shared && !held.contains(call.client)) return null;
     held.add(call.client);
+    grants.put(call.name, call);
     call.token = held.size();
     return call.token;
   }
@@ -43,14 +43,30 @@ public class MemoryLock extends Adapter<Long> {
   }
 
   @Override
-  public Boolean release(Long handle, Call call) {
+  public Boolean release(Long handle, Call call) throws IOException {
+    System.out.println("releasing " + call.name + " with " + handle);
+    boolean isFirst = tried.add(call.key);
+    waitIf(isFirst && call.key.equals("stalls"));
+    if (isFirst && call.key.equals("flaky")) throw new IOException("broken");
     if (!holders.get(call.name).remove((Integer) call.client)) return false;
     return call.key.equals("silent") ? null : true;
   }
 
   @Override
   public void wipe(List<String> names) {
-    for (String name : names) holders.get(name).clear();
+    for (String name : names) {
+      holders.get(name).clear();
+      grants.get(name).lost();
+    }
+  }
+
+  private static void waitIf(boolean waits) {
+    try {
+      Thread.sleep(waits ? Long.MAX_VALUE : 0);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IllegalStateException(e);
+    }
   }
 
   public static void main(String[] args) {

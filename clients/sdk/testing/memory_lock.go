@@ -12,6 +12,9 @@ import (
 // The number of holds of each client, by key. The tests never change a key concurrently.
 var holds = map[string]map[int]int64{}
 
+var grants = map[string]*lockmark.Call{}
+var tried = map[string]bool{}
+
 func connect(setup *lockmark.Setup) error {
 	if setup.Options["fail"] != "" {
 		return errors.New("rejected " + setup.Password)
@@ -30,6 +33,8 @@ func acquire(ctx context.Context, call *lockmark.Call) (lockmark.Handle, error) 
 		return nil, ctx.Err()
 	case "throws":
 		return nil, errors.New("broken")
+	case "doomed":
+		call.Lost()
 	}
 	if holds[call.Name] == nil {
 		holds[call.Name] = map[int]int64{}
@@ -40,6 +45,7 @@ func acquire(ctx context.Context, call *lockmark.Call) (lockmark.Handle, error) 
 		}
 	}
 	holds[call.Name][call.Client]++
+	grants[call.Name] = call
 	call.Token = holds[call.Name][call.Client]
 	return call.Token, nil
 }
@@ -49,7 +55,19 @@ func renew(_ context.Context, handle lockmark.Handle, call *lockmark.Call) (bool
 	return holds[call.Name][call.Client] > 0, nil
 }
 
-func release(_ context.Context, _ lockmark.Handle, call *lockmark.Call) (bool, error) {
+func release(ctx context.Context, handle lockmark.Handle, call *lockmark.Call) (bool, error) {
+	isFirst := !tried[call.Key]
+	tried[call.Key] = true
+	fmt.Println("releasing", call.Name, "with", handle)
+	if isFirst && call.Key == "stalls" {
+		<-ctx.Done()
+	}
+	if ctx.Err() != nil {
+		return false, ctx.Err()
+	}
+	if isFirst && call.Key == "flaky" {
+		return false, errors.New("broken")
+	}
 	if holds[call.Name][call.Client] == 0 {
 		return false, nil
 	}
@@ -63,6 +81,7 @@ func release(_ context.Context, _ lockmark.Handle, call *lockmark.Call) (bool, e
 func wipe(_ context.Context, names []string) error {
 	for _, name := range names {
 		delete(holds, name)
+		grants[name].Lost()
 	}
 	return nil
 }

@@ -21,7 +21,11 @@ public abstract class Adapter<H> {
   /** Returns a handle, or null without the lock. A cancellation interrupts the thread. */
   public abstract H acquire(Call call) throws Exception;
 
-  /** Returns whether the client still owned the lock, or null if the library does not say. */
+  /**
+   * Returns whether the client still owned the lock, or null if the library does not say. A
+   * cancellation interrupts the thread. A release that throws keeps its handle. An audit may also
+   * pass a handle that was already released.
+   */
   public abstract Boolean release(H handle, Call call) throws Exception;
 
   /** Extends the lease to {@code call.lease} from now. The result is as for {@link #release}. */

@@ -25,20 +25,39 @@ public final class Call {
   final long id;
   final long received;
   volatile boolean cancelled;
+  boolean acquired;
+  private final boolean acceptsLost;
   private Thread caller;
+  private boolean holds; // an acquire: its grant has been sent
+  private boolean lost;
 
-  Call(Json request, String prefix, long received) {
+  Call(Json request, Setup setup, long received) {
     this.request = request;
     this.received = received;
     op = request.text("op");
     id = request.number("id");
     key = request.text("name");
-    name = prefix.concat(key);
+    name = setup.prefix.concat(key);
     client = (int) request.number("client");
     shared = request.flag("shared");
     lease = Duration.ofMillis(request.number("lease_ms"));
     wait = Duration.ofMillis(request.number("wait_ms"));
     grace = Duration.ofMillis(request.number("grace_ms"));
+    acceptsLost = setup.acceptsLost;
+    holds = !op.equals("acquire");
+  }
+
+  /** Reports that the library said this lock was lost. Any thread may call this at any time. */
+  public synchronized void lost() {
+    lost = true;
+    if (holds && acceptsLost) {
+      new Message().put("lost", request.number("key")).put("client", client).send();
+    }
+  }
+
+  synchronized void grantSent() {
+    holds = true;
+    if (lost) lost();
   }
 
   synchronized void begin() {

@@ -19,6 +19,8 @@ final class Client<H> implements Runnable {
   private final Set<String> features;
   private final Map<String, Deque<H>> exclusiveHandles = new HashMap<>();
   private final Map<String, Deque<H>> sharedHandles = new HashMap<>();
+  private Call lastRelease;
+  private H releasedHandle;
 
   Client(Session<H> session) {
     this.session = session;
@@ -48,9 +50,10 @@ final class Client<H> implements Runnable {
     }
     long ended = System.nanoTime();
     call.end();
-    session.acquires.remove(call.id);
+    session.cancellable.remove(call.id);
     reply.put("id", call.id).put("received", call.received).put("began", began);
     reply.put("ended", ended).put("sent", System.nanoTime()).send();
+    if (call.acquired) call.grantSent();
   }
 
   private Message invoke(Call call) throws Exception {
@@ -62,12 +65,24 @@ final class Client<H> implements Runnable {
     Deque<H> held = handles.get(call.key);
     if (held != null) call.handle = held.peek();
     if (call.op.equals("acquire")) return acquire(call, handles);
-    if (held == null) return refused("not_owner");
-    if (call.op.equals("renew")) return renew(call, held);
-    Boolean owned = adapter.release(held.peek(), call);
-    held.pop();
-    if (held.isEmpty()) handles.remove(call.key);
+    if (held == null && !usesOldHandle(call)) return refused("not_owner").put("called", false);
+    H handle = held == null ? releasedHandle : held.peek();
+    call.handle = handle;
+    if (call.op.equals("renew")) return renew(call, handle, held);
+    if (call.cancelled) return cancelled(call);
+    Boolean owned = adapter.release(handle, call);
+    lastRelease = call;
+    releasedHandle = handle;
+    if (held != null) {
+      held.pop();
+      if (held.isEmpty()) handles.remove(call.key);
+    }
     return ifOwned(owned, granted());
+  }
+
+  private boolean usesOldHandle(Call call) {
+    return call.request.flag("old_handle") && lastRelease != null
+        && lastRelease.key.equals(call.key) && lastRelease.shared == call.shared;
   }
 
   private Message acquire(Call call, Map<String, Deque<H>> handles) throws Exception {
@@ -80,13 +95,16 @@ final class Client<H> implements Runnable {
       handles.put(call.key, new ArrayDeque<>(1));
     }
     handles.get(call.key).push(handle);
+    call.acquired = true;
     return grant(call);
   }
 
   @SuppressWarnings("unchecked")
-  private Message renew(Call call, Deque<H> held) throws Exception {
-    Boolean owned = adapter.renew(held.peek(), call);
-    if (call.handle != null) {
+  private Message renew(Call call, H handle, Deque<H> held) throws Exception {
+    Boolean owned = adapter.renew(handle, call);
+    if (call.handle != null && held == null) {
+      releasedHandle = (H) call.handle;
+    } else if (call.handle != null) {
       held.pop();
       held.push((H) call.handle);
     }
@@ -102,8 +120,10 @@ final class Client<H> implements Runnable {
   }
 
   private Message failure(Call call, Throwable error) {
-    if (error instanceof Refused) return refused(error.getMessage());
-    if (call.cancelled && isInterruption(error)) return refused("cancelled");
+    if (error instanceof Refused) {
+      return "cancelled".equals(error.getMessage()) ? cancelled(call) : refused(error.getMessage());
+    }
+    if (call.cancelled && isInterruption(error)) return cancelled(call);
     String text = session.setup.describe(error);
     System.err.println(call.op + ": " + text);
     return new Message().put("outcome", "doubt").put("why", "lost").put("error", text);
@@ -118,6 +138,12 @@ final class Client<H> implements Runnable {
   private static Message ifOwned(Boolean owned, Message granted) {
     if (owned == null) return granted.put("confirmed", false);
     return owned ? granted : refused("not_owner");
+  }
+
+  /** An abandoned release may have reached the server. */
+  private static Message cancelled(Call call) {
+    if (!call.op.equals("release")) return refused("cancelled");
+    return new Message().put("outcome", "doubt").put("why", "lost").put("cancelled", true);
   }
 
   private static Message granted() {

@@ -14,7 +14,7 @@ final class Session<H> {
 
   final Adapter<H> adapter;
   final Setup setup;
-  final Map<Long, Call> acquires = new ConcurrentHashMap<>();
+  final Map<Long, Call> cancellable = new ConcurrentHashMap<>();
   private final Map<Integer, Client<H>> clients = new HashMap<>();
 
   private Session(Adapter<H> adapter, Setup setup) {
@@ -67,12 +67,12 @@ final class Session<H> {
     String op = request.text("op");
     if (op.equals("close")) return false;
     if (op.equals("cancel")) {
-      Call waiting = acquires.get(request.number("id"));
+      Call waiting = cancellable.remove(request.number("id"));
       if (waiting != null) waiting.cancel();
       return true;
     }
-    Call call = new Call(request, setup.prefix, received);
-    if (op.equals("acquire")) acquires.put(call.id, call);
+    Call call = new Call(request, setup, received);
+    if (op.equals("acquire") || op.equals("release")) cancellable.put(call.id, call);
     Client<H> client = clients.get(call.client);
     if (client == null) {
       client = new Client<>(this);

@@ -37,6 +37,8 @@ public final class Setup {
   public String version = "";
   public String label = "";
 
+  final boolean acceptsLost;
+
   Setup(Json hello) {
     Json server = hello.object("server");
     url = hello.text("target");
@@ -63,6 +65,7 @@ public final class Setup {
     lease = millis(hello.number("lease_ms"), 30_000);
     sessionTimeout = millis(hello.number("session_ms"), 10_000);
     connectTimeout = millis(hello.number("within_ms"), 5_000);
+    acceptsLost = hello.texts("accepts").contains("lost");
     features.add("server-side wait");
     if (scheme.startsWith("redis")) features.add("lease");
     if (scheme.equals("zookeeper") || scheme.equals("etcd")) {

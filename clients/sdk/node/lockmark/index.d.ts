@@ -41,7 +41,7 @@ export interface Call<Handle = unknown> {
   readonly lease: number;
   readonly wait: number;
   readonly grace: number;
-  /** Aborted when lockmark cancels this acquire. */
+  /** Aborted when lockmark cancels this acquire or release. */
   readonly signal: AbortSignal;
   /** The client's latest handle for this key. `renew` may replace it. */
   handle?: Handle;
@@ -49,6 +49,8 @@ export interface Call<Handle = unknown> {
   token?: number | bigint;
   /** Set this to report the remaining lease. */
   valid?: number;
+  /** Reports that the library said this lock was lost. It may be called at any time. */
+  readonly lost: () => void;
 }
 
 type Awaitable<T> = T | Promise<T>;
@@ -58,7 +60,11 @@ export interface Adapter<Handle = unknown> {
   connect?(setup: Setup): unknown;
   /** Returns a handle, which can be any value, or nothing without the lock. */
   acquire(call: Call<Handle>): Awaitable<Handle | null | undefined | false>;
-  /** Returns whether the client still owned the lock, or nothing if the library does not say. */
+  /**
+   * Returns whether the client still owned the lock, or nothing if the library does not say. A
+   * release that throws keeps its handle. An audit may also pass a handle that was already
+   * released.
+   */
   release(handle: Handle, call: Call<Handle>): unknown;
   /** Extends the lease to `call.lease` from now. The result is as for `release`. */
   renew?(handle: Handle, call: Call<Handle>): unknown;

@@ -73,9 +73,21 @@ class Call {
   // Creates its signal on first use, which keeps calls that ignore it cheap.
   controller = new AbortController();
   cancelled = false;
+  wasLost = false;
 
-  /** @param {Message} request @param {string} prefix @param {bigint} received */
-  constructor(request, prefix, received) {
+  // A property, so that an adapter can pass it to a library as a callback.
+  lost = () => {
+    this.wasLost = true;
+    if (this.holds && this.acceptsLost) send({ lost: this.request.key, client: this.client });
+  };
+
+  /**
+   * @param {Message} request @param {string} prefix @param {bigint} received
+   * @param {boolean} acceptsLost
+   */
+  constructor(request, prefix, received, acceptsLost) {
+    this.acceptsLost = acceptsLost;
+    this.holds = request.op !== "acquire"; // an acquire: its grant has been sent
     this.request = request;
     this.received = received;
     this.key = request.name ?? "";
@@ -92,6 +104,11 @@ class Call {
     return this.controller.signal;
   }
 
+  grantSent() {
+    this.holds = true;
+    if (this.wasLost) this.lost();
+  }
+
   /** @param {any} error */
   wasCancelledWith(error) {
     const isAbort = (/** @type {any} */ e) => e?.name === "AbortError" || e?.code === "ABORT_ERR";
@@ -102,13 +119,16 @@ class Call {
 /** Turns requests into adapter calls and their results into replies. */
 class Session {
   /** @type {Map<string, unknown[]>} */ handles = new Map();
-  /** @type {Map<number, Call>} */ acquires = new Map();
+  /** @type {Map<number, Call>} */ cancellable = new Map();
+  // The latest release of each client.
+  /** @type {Map<number, {place: string, handle: unknown}>} */ released = new Map();
   /** @type {Map<number, Promise<void>>} */ lastCalls = new Map();
 
-  /** @param {Adapter} adapter @param {Setup} setup */
-  constructor(adapter, setup) {
+  /** @param {Adapter} adapter @param {Message} hello */
+  constructor(adapter, hello) {
     this.adapter = adapter;
-    this.setup = setup;
+    this.setup = setupOf(hello);
+    this.acceptsLost = hello.accepts?.includes("lost") ?? false;
   }
 
   async connect() {
@@ -133,14 +153,16 @@ class Session {
   /** @param {Message} request @param {bigint} received */
   accept(request, received) {
     if (request.op === "cancel") {
-      const waiting = this.acquires.get(request.id);
+      const waiting = this.cancellable.get(request.id);
       if (!waiting) return;
       waiting.cancelled = true;
       waiting.controller.abort();
       return;
     }
-    const call = new Call(request, this.setup.prefix, received);
-    if (request.op === "acquire") this.acquires.set(request.id, call);
+    const call = new Call(request, this.setup.prefix, received, this.acceptsLost);
+    if (request.op === "acquire" || request.op === "release") {
+      this.cancellable.set(request.id, call);
+    }
     const previous = this.lastCalls.get(call.client) ?? Promise.resolve();
     this.lastCalls.set(call.client, previous.then(() => this.serve(call)));
   }
@@ -150,17 +172,21 @@ class Session {
     const began = now();
     const { token, ...reply } = await this.invoke(call).catch((e) => this.failure(call, e));
     const ended = now();
-    this.acquires.delete(call.request.id);
+    this.cancellable.delete(call.request.id);
     // JSON.stringify cannot write 64-bit integers.
     const start = JSON.stringify({ id: call.request.id, ...reply }).slice(0, -1);
     const times = `"received":${call.received},"began":${began},"ended":${ended},"sent":${now()}`;
     writeReply(`${start},${token === undefined ? "" : `"token":${token},`}${times}}\n`);
+    if (call.request.op === "acquire" && reply.outcome === "granted") call.grantSent();
   }
 
   /** @param {Call} call @param {unknown} error @returns {Message} */
   failure(call, error) {
-    if (error instanceof Refused) return refusal(error.why);
-    if (call.wasCancelledWith(error)) return refusal("cancelled");
+    if (error instanceof Refused && error.why !== "cancelled") return refusal(error.why);
+    if (error instanceof Refused || call.wasCancelledWith(error)) {
+      if (call.request.op !== "release") return refusal("cancelled");
+      return { outcome: "doubt", why: "lost", cancelled: true };
+    }
     const text = this.describe(error);
     console.error(`${call.request.op}: ${text}`);
     return { outcome: "doubt", why: "lost", error: text };
@@ -176,7 +202,11 @@ class Session {
     const held = this.handles.get(call.place) ?? [];
     call.handle = held.at(-1);
     if (op === "acquire") return this.acquire(call, held);
-    if (held.length === 0) return refusal("not_owner");
+    if (held.length === 0) {
+      const old = call.request.old_handle ? this.released.get(call.client) : undefined;
+      if (!old || old.place !== call.place) return { ...refusal("not_owner"), called: false };
+      call.handle = old.handle;
+    }
     const owned = await (op === "renew" ? this.renew(call, held) : this.release(call, held));
     if (owned !== undefined && !owned) return refusal("not_owner");
     const reply = op === "renew" ? this.grant(call) : { outcome: "granted" };
@@ -199,13 +229,16 @@ class Session {
   async renew(call, held) {
     if (!this.adapter.renew) throw new Error("the adapter has no renew function");
     const owned = await this.adapter.renew(call.handle, call);
-    held[held.length - 1] = call.handle;
+    if (held.length > 0) held[held.length - 1] = call.handle;
+    else this.released.set(call.client, { place: call.place, handle: call.handle });
     return owned;
   }
 
   /** @param {Call} call @param {unknown[]} held */
   async release(call, held) {
+    if (call.cancelled) throw new Refused("cancelled");
     const owned = await this.adapter.release(call.handle, call);
+    this.released.set(call.client, { place: call.place, handle: call.handle });
     held.pop();
     if (held.length === 0) this.handles.delete(call.place);
     return owned;
@@ -230,7 +263,7 @@ function run(adapter) {
     const received = now();
     const request = JSON.parse(line);
     if (!session) {
-      session = new Session(adapter, setupOf(request));
+      session = new Session(adapter, request);
       session.connect();
     } else if (request.op === "close") {
       lines.close();
