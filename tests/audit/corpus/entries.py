@@ -1,0 +1,32 @@
+"""Decorators that name a lock. The first line of its docstring describes it."""
+
+from collections import namedtuple
+
+RULES = {
+    *("exclusion", "harm", "renewal", "release", "validity", "tokens", "false-loss", "leftover"),
+    *("wake-up", "early-refusal", "timeout", "order", "recovery", "watchdog", "leak"),
+}
+
+# `rules` is empty for a correct lock.
+Entry = namedtuple("Entry", "name backend type description rules source")
+LOCKS = {}
+
+
+def _entry(name, rules, source):
+    def add(lock):
+        assert name not in LOCKS and rules <= RULES, name
+        description = lock.__doc__.splitlines()[0]
+        LOCKS[name] = Entry(name, name.split("-")[0], lock, description, rules, source)
+        return lock
+
+    return add
+
+
+def correct(name):
+    """Add a correct lock. Its name starts with its backend."""
+    return _entry(name, set(), "")
+
+
+def defect(name, rules, source=""):
+    """Add a lock with one defect. `rules` lists the right reasons to fail it."""
+    return _entry(name, set(rules.split()), source)
