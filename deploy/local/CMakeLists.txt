@@ -9,7 +9,7 @@ lockmark_library(lm_local
     mariadb_tls.cpp mysql.cpp ports.cpp postgres.cpp postgres_pgbouncer.cpp
     postgres_replicated.cpp postgres_tls.cpp probe.cpp process.cpp record.cpp redis.cpp
     redis_cluster.cpp redis_sentinel.cpp redis_tls.cpp registry.cpp roles.cpp settings.cpp
-    shell.cpp topology.cpp versions.cpp zookeeper.cpp
+    leader_crash.cpp shell.cpp state_counts.cpp topology.cpp versions.cpp zookeeper.cpp
   USES lm_base lm_time fmt::fmt nlohmann_json::nlohmann_json)
 lockmark_templates(lm_local lockmark::local)
 add_dependencies(lm_local lockmark_session)
@@ -23,6 +23,8 @@ lockmark_test(local_server_test
     zookeeper_test.cpp
   USES lm_local_testing LABELS extended)
 lockmark_test(local_fail_over_test SOURCES fail_over_test.cpp
+  USES lm_local LABELS extended)
+lockmark_test(local_audit_support_test SOURCES leader_crash_test.cpp state_counts_test.cpp
   USES lm_local LABELS extended)
 lockmark_test(local_mariadb_test
   SOURCES mariadb_test.cpp

@@ -30,6 +30,7 @@ void keeper::start() {
   remove_abandoned_directories();
   site where{directory_.path(), ports_};
   where.keeps_data = with_.keeps_data;
+  where.counts_state = with_.counts_state;
   plan planned = topology_.make(where);
   target_ = planned.target;
   for (server_spec& spec : planned.servers) {

@@ -69,6 +69,7 @@ void add_mariadb_words(server_spec& server, const site& where, int id) {
             {{"folder", where.folder(server.name).string()},
              {"port", server.port},
              {"is_root", geteuid() == 0},
+             {"counts_state", where.counts_state},
              {"id", id}});
 }
 

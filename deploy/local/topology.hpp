@@ -82,6 +82,8 @@ struct options {
   // Both or none; the preload shim (link_shim/) redirects the servers to those ports.
   go_between between = {};
   std::string link_shim = {};
+  // Turns on the instrumentation that count_state() needs. It slows MariaDB down.
+  bool counts_state = false;
 };
 
 // The place of a plan, and the look-up of its programs.
@@ -92,6 +94,7 @@ struct site {
   look_up program = find_program;
   look_up needed_file = need_file;
   bool keeps_data = false;  // see options
+  bool counts_state = false;
 
   std::filesystem::path folder(std::string_view server) const { return directory / server; }
   std::filesystem::path log(std::string_view server) const;

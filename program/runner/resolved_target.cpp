@@ -60,7 +60,8 @@ resolved_target at_local(const std::string& url, const std::string& topology) {
 
 }  // namespace
 
-resolved_target resolve_target(const std::string& target, const inject::fault_needs& needs) {
+resolved_target resolve_target(const std::string& target, const inject::fault_needs& needs,
+                               local::options with) {
   const connection_string::translation given = parse(target);
   for (const std::string& note : given.notes) fmt::print(stderr, "note: {}\n", note);
   const config::target& wanted = given.target;
@@ -70,7 +71,6 @@ resolved_target resolve_target(const std::string& target, const inject::fault_ne
     const bool fits = up.topology == wanted.path && !needs.own_servers && !parts;
     if (fits) return at_local(up.target, wanted.path);
   }
-  local::options with;
   with.keeps_data = needs.kept_data;
   if (needs.clock_shim) with.clock_shim = inject::clock_shim_path();
   std::unique_ptr<inject::server_links> between;

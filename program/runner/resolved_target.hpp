@@ -24,7 +24,9 @@ struct resolved_target {
 
 // Reads "redis://...", "memory:", ... ; starts the servers of "local:NAME", unless `lockmark up`
 // runs them already and they can serve the job's faults. Throws usage_error and local::start_error.
-resolved_target resolve_target(const std::string& target, const inject::fault_needs& needs = {});
+// `with` applies to the servers that it starts, in addition to `needs`.
+resolved_target resolve_target(const std::string& target, const inject::fault_needs& needs = {},
+                               local::options with = {});
 
 // The form that resolve_target will return, as far as the name tells; starts nothing.
 std::string expected_form(const std::string& target);

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "deploy/local/leader_crash.hpp"
+#include "deploy/local/state_counts.hpp"
 #include "drivers/exec/wire.hpp"
 #include "drivers/framing/framing.hpp"
 #include "harness/base/redact.hpp"
@@ -65,6 +67,14 @@ void add_servers(resolved_target& where, const config::target& server, audit::su
   const auto& servers = where.own->servers();
   if (servers.size() == 1) {
     s.restart_server = [&where, name = servers.front().name] { where.own->restart(name); };
+  }
+  const local::cluster_info& cluster = where.own->info();
+  if (local::survives_leader_crash(cluster.topology)) {
+    s.fail_over = [&own = *where.own] { local::crash_leader(own); };
+  }
+  // The copy stays valid while another thread restarts a server.
+  if (local::can_count_state(cluster)) {
+    s.count_state = [cluster] { return local::count_state(cluster); };
   }
   if (server.scheme.find("+sentinel") == std::string::npos &&
       server.scheme.find("+cluster") == std::string::npos) {
