@@ -7,8 +7,8 @@ lockmark_library(lm_audit
     cases/waiting.cpp
   USES lm_async lm_base lm_config lm_housekeeping lm_proxy fmt::fmt)
 lockmark_library(lm_audit_report
-  SOURCES report/accepted.cpp report/html.cpp report/machine_formats.cpp report/output.cpp
-    report/summary.cpp report/text.cpp
+  SOURCES report/accepted.cpp report/findings.cpp report/html.cpp report/machine_formats.cpp
+    report/output.cpp report/shortened_trace.cpp report/summary.cpp report/text.cpp
   USES lm_async lm_config lm_report)
 lockmark_templates(lm_audit_report lockmark::audit report)
 

@@ -267,11 +267,13 @@ class auditor {
 }  // namespace
 
 audit_result run_audit(const subject& s, const audit_plan& plan) {
+  audit_plan chosen = plan;
+  if (plan.lanes == 0) chosen.lanes = audit_plan{}.lanes;
   const real_clock clock;
   loop l{clock};
   const time_point began = l.now();
   audit_result result;
-  auditor the_audit(l, s, plan);
+  auditor the_audit(l, s, chosen);
   run_to_end(l, the_audit.run(result));
   result.took = l.now() - began;
   return result;

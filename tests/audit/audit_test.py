@@ -167,6 +167,8 @@ class Outputs(InFolder):
             (["audit", "--on", "memory:", "--case", "nothing"], "no case matches nothing"),
             (["audit", "--on", "memory:", "--set", "hold=1s"], "audit accepts only"),
             (["audit", "--on", "memory:", "--lease", "1ms"], "between 1s and 10s"),
+            (["audit", "--on", "memory:", "--seed", "-1"], "--seed: must be a whole number"),
+            (["audit", "--on", "memory:", "--budget", "5"], "--budget: expected a duration"),
             (["audit", "--on", "memory:", "--accept", "bad.txt"], "bad.txt, line 1"),
             (["audit", "--on", "exec:python3 x.py"], "the target must be the server"),
             (["audit", "--on", "local:redis", "--client", "no.py"], "neither a file nor"),

@@ -8,12 +8,16 @@
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string text(data, data + size);
-  std::vector<std::string> patterns;
+  std::vector<lockmark::audit::accepted_line> lines;
   try {
-    patterns = lockmark::audit::read_accepted(text, "file");
+    lines = lockmark::audit::read_accepted(text, "file");
   } catch (const lockmark::usage_error&) {
     return 0;
   }
-  assert(lockmark::audit::read_accepted(lockmark::joined(patterns, {}, "\n"), "file") == patterns);
+  std::string again;
+  for (const auto& line : lines) {
+    again += line.pattern + " " + lockmark::joined(line.rules, {}, " ") + "\n";
+  }
+  assert(lockmark::audit::read_accepted(again, "file") == lines);
   return 0;
 }

@@ -38,6 +38,7 @@ page_data diagram_data(const std::vector<trace_event>& events) {
                               {"reply", is_from_server ? e.text : e.reply},
                               {"remark", is_request || is_from_server ? "" : e.text},
                               {"is_fault", e.kind == event_kind::intervention},
+                              {"is_proof", e.is_proof},
                               {"repeats", e.repeats > 1 ? std::to_string(e.repeats) : ""}});
   }
   return data;
@@ -52,6 +53,11 @@ page_data group_data(const audit_result& r, const finding_group& g) {
   for (const case_result* c : g.cases) {
     page_data one{{"id", c->id},
                   {"about", c->title},
+                  {"own_finding", c->shown.finding == g.finding ? "" : c->shown.finding},
+                  {"rules", rules_line(*c)},
+                  {"is_accepted_alone", c->is_accepted && !g.is_accepted},
+                  {"starts_others", g.is == verdict::fail && g.cases.size() > 1 && c == g.cases[1]},
+                  {"has_proof", std::ranges::any_of(c->shown.events, &trace_event::is_proof)},
                   {"is_open", c == g.cases.front() && c->fails_audit()},
                   {"is_skipped", g.is == verdict::skip},
                   {"rerun", rerun_hint(r, *c) + " " + rerun_command(r, *c)}};
@@ -65,6 +71,7 @@ page_data group_data(const audit_result& r, const finding_group& g) {
 
 std::string audit_html(const audit_result& r) {
   page_data data{{"summary", summary_of(r)},
+                 {"doubt", doubt_of(r)},
                  {"overall", report::box_class(overall_tone(r))},
                  {"method", method_of(r)},
                  {"notes", r.notes}};

@@ -28,7 +28,8 @@ nlohmann::ordered_json case_json(const case_result& c) {
                       {"kind", event_kinds.at(static_cast<std::size_t>(e.kind))},
                       {"text", e.text},
                       {"reply", e.reply},
-                      {"repeats", e.repeats}});
+                      {"repeats", e.repeats},
+                      {"proof", e.is_proof}});
   }
   return {{"id", c.id},
           {"title", c.title},
@@ -38,7 +39,19 @@ nlohmann::ordered_json case_json(const case_result& c) {
           {"attempts", c.attempts},
           {"failures", c.failures},
           {"seconds", in_seconds(c.took)},
-          {"trace", std::move(events)}};
+          {"trace", std::move(events)},
+          {"rules", c.shown.rules},
+          {"cause", report::text_or_null(c.shown.cause)},
+          {"replay", report::text_or_null(c.replay_id)}};
+}
+
+nlohmann::ordered_json finding_json(const finding_group& g) {
+  const case_result& shown = *g.cases.front();
+  return {{"finding", g.finding},
+          {"cause", report::text_or_null(shown.shown.cause)},
+          {"rules", shown.shown.rules},
+          {"accepted", g.is_accepted},
+          {"cases", distinct(g.cases, &case_result::id)}};
 }
 
 report::record case_record(const audit_result& r, const case_result& c) {
@@ -54,6 +67,11 @@ report::record case_record(const audit_result& r, const case_result& c) {
                         {"failures", c.failures},
                         {"seconds", in_seconds(c.took)}};
   report::append_fields(report::provenance_fields(provenance_of(r)), fields);
+  fields.emplace_back("rules", joined(c.shown.rules, {}, " "));
+  fields.emplace_back("cause", c.shown.cause);
+  fields.emplace_back("replay", c.replay_id);
+  fields.emplace_back("doubt", r.doubt);
+  fields.emplace_back("seed", has_generated_cases(r) ? std::to_string(r.seed) : "");
   return fields;
 }
 
@@ -67,6 +85,11 @@ std::uint32_t count_in(const nlohmann::ordered_json& value) {
   return static_cast<std::uint32_t>(report::whole_count(value));
 }
 
+// Empty if the field is null, or missing as in older versions.
+std::string optional_text_in(const nlohmann::ordered_json& saved, const char* name) {
+  return report::shown(report::look(saved, {name}), "");
+}
+
 case_result case_in(const nlohmann::ordered_json& saved, const std::string& file) {
   case_result c{saved.at("id"), saved.at("title")};
   const auto result = saved.at("result").get<std::string>();
@@ -74,6 +97,9 @@ case_result case_in(const nlohmann::ordered_json& saved, const std::string& file
   if (is == all_verdicts.end()) report::refuse_result(file, "unknown result " + result);
   c.shown.is = *is;
   c.shown.finding = saved.at("finding");
+  c.shown.rules = saved.value("rules", std::vector<std::string>{});
+  c.shown.cause = optional_text_in(saved, "cause");
+  c.replay_id = optional_text_in(saved, "replay");
   c.is_accepted = saved.at("accepted");
   c.attempts = count_in(saved.at("attempts"));
   c.failures = count_in(saved.at("failures"));
@@ -85,6 +111,7 @@ case_result case_in(const nlohmann::ordered_json& saved, const std::string& file
     c.shown.events.push_back({duration_in(e.at("ms"), 1), e.at("client"),
                               static_cast<event_kind>(kind - event_kinds.begin()), e.at("text"),
                               e.at("reply"), count_in(e.at("repeats"))});
+    c.shown.events.back().is_proof = e.value("proof", false);
   }
   return c;
 }
@@ -92,7 +119,7 @@ case_result case_in(const nlohmann::ordered_json& saved, const std::string& file
 }  // namespace
 
 std::string audit_json(const audit_result& r) {
-  nlohmann::ordered_json all{{"schema", "1.1"},
+  nlohmann::ordered_json all{{"schema", "1.2"},
                              {"lock", r.lock},
                              {"client", r.client},
                              {"features", r.features},
@@ -112,14 +139,17 @@ std::string audit_json(const audit_result& r) {
   all["cpu"] = report::text_or_null(r.cpu);
   all["server_version"] = report::text_or_null(r.server_version);
   all["lockmark_version"] = report::text_or_null(r.lockmark_version);
+  all["doubt"] = report::text_or_null(r.doubt);
+  all["seed"] = r.seed;
+  all["findings"] = nlohmann::ordered_json::array();
+  for (const finding_group& g : grouped(r, verdict::fail)) {
+    all["findings"].push_back(finding_json(g));
+  }
   return report::json_document(all);
 }
 
 audit_result read_audit(std::string_view json_text, const std::string& file) {
   const auto saved = report::parse_result(json_text, file, "schema", "an audit.json");
-  const auto optional = [&saved](const char* name) {
-    return report::shown(report::look(saved, {name}), "");
-  };
   audit_result r;
   try {
     r.lock = saved.at("lock");
@@ -132,16 +162,18 @@ audit_result read_audit(std::string_view json_text, const std::string& file) {
     r.lease = duration_in(saved.at("lease_s"), 1000);
     r.session_timeout = duration_in(saved.at("session_timeout_s"), 1000);
     r.is_complete = saved.at("complete");
+    if (report::look(saved, {"seed"}).is_number_unsigned()) r.seed = saved.at("seed");
     for (const auto& note : saved.at("notes")) r.notes.push_back(note.get<std::string>());
     for (const auto& one : saved.at("cases")) r.cases.push_back(case_in(one, file));
   } catch (const nlohmann::ordered_json::exception& e) {
     report::refuse_result(file, e.what());
   }
-  r.client_file = optional("client_file");
-  r.rerun = optional("rerun");
-  r.cpu = optional("cpu");
-  r.server_version = optional("server_version");
-  r.lockmark_version = optional("lockmark_version");
+  r.client_file = optional_text_in(saved, "client_file");
+  r.rerun = optional_text_in(saved, "rerun");
+  r.cpu = optional_text_in(saved, "cpu");
+  r.server_version = optional_text_in(saved, "server_version");
+  r.lockmark_version = optional_text_in(saved, "lockmark_version");
+  r.doubt = optional_text_in(saved, "doubt");
   r.saved_json = json_text;
   return r;
 }
@@ -153,7 +185,7 @@ std::string audit_csv(const audit_result& r) {
   return report::csv_document(case_record(r, case_result{}), records);
 }
 
-// Only a FAIL that is not accepted turns a CI job red.
+// Only a FAIL that is not accepted, or a doubt about the whole audit, turns a CI job red.
 std::vector<report::test_case> audit_cases(const audit_result& r) {
   using outcome = report::test_case::outcome;
   constexpr std::size_t report_width = 200;
@@ -161,7 +193,6 @@ std::vector<report::test_case> audit_cases(const audit_result& r) {
   std::vector<report::test_case> all;
   for (const case_result& c : r.cases) {
     report::test_case one;
-    one.scenario = "audit of " + lock_name_of(r);
     one.name = c.id;
     one.how = c.fails_audit()               ? outcome::failed
               : c.shown.is == verdict::pass ? outcome::passed
@@ -171,12 +202,25 @@ std::vector<report::test_case> audit_cases(const audit_result& r) {
     one.report = c.title + "\n";
     if (c.shown.is != verdict::pass && c.shown.is != verdict::skip) {
       one.report += joined(trace_lines(c.shown.events, report_width, report_events), {}, "\n");
+      if (!c.shown.rules.empty()) one.report += "\n" + rules_line(c);
       one.report += "\n" + rerun_hint(r, c) + " " + rerun_command(r, c) + "\n";
     }
     one.seconds = in_seconds(c.took);
+    all.push_back(std::move(one));
+  }
+  if (!r.doubt.empty()) {
+    report::test_case whole;
+    whole.name = "audit";
+    whole.how = outcome::error;
+    whole.type = name_of(verdict::inconclusive);
+    whole.message = doubt_of(r);
+    whole.report = summary_of(r) + "\n";
+    all.push_back(std::move(whole));
+  }
+  for (report::test_case& one : all) {
+    one.scenario = "audit of " + lock_name_of(r);
     one.properties = {{"target", r.target}, {"client", r.client}};
     report::add_provenance(provenance_of(r), one);
-    all.push_back(std::move(one));
   }
   return all;
 }

@@ -44,6 +44,13 @@ audit_result audit_of_a_client() {
   r.lockmark_version = "0.9.9";
   r.took = std::chrono::microseconds{2'500'400};
   r.cases.back().is_accepted = true;
+  r.cases[3].shown.rules = {"harm", "release"};
+  r.cases[3].shown.cause = "harm/DEL";
+  r.cases[3].shown.events.front().is_proof = true;
+  r.cases[3].id = "generated.7";
+  r.cases[3].replay_id = "sequence.a-1";
+  r.seed = UINT64_MAX;
+  r.doubt = "half of the cases were inconclusive";
   r.cases[2].shown.events.back().text = "\033[2J" + std::string(100, 'x');
   return r;
 }
@@ -61,9 +68,13 @@ TEST(audit_report, reads_version_1_0) {
   auto old = nlohmann::ordered_json::parse(audit_json(audit_of_a_client()));
   old["schema"] = "1.0";
   old["lock"] = "exec/lock [orders]";
-  for (const char* name :
-       {"name", "client_file", "rerun", "cpu", "server_version", "lockmark_version"})
+  for (const char* name : {"name", "client_file", "rerun", "cpu", "server_version",
+                           "lockmark_version", "doubt", "seed", "findings"})
     old.erase(name);
+  for (auto& one : old["cases"]) {
+    for (const char* name : {"rules", "cause", "replay"}) one.erase(name);
+    for (auto& event : one["trace"]) event.erase("proof");
+  }
   const report::output result = output_of(read_audit(old.dump(), "audit.json"), false);
   EXPECT_EQ(report::render(result, "json"), old.dump());
   EXPECT_THAT(report::render(result, "text"), testing::StartsWith("orders on memory:"));
@@ -90,7 +101,78 @@ TEST(audit_report, shows_one_trace_for_each_finding) {
                               "       Reproduced 3 of 3 times. Rerun: lockmark audit --case "
                               "release.reset.1\n"
                               "       Also in release.reset.2-3\n"));
-  EXPECT_THAT(text, HasSubstr("3 FAIL, 1 LIMIT, 1 PASS"));
+  EXPECT_THAT(text, HasSubstr("1 finding: 3 FAIL, 1 LIMIT, 1 PASS"));
+}
+
+case_result failure_of(const char* id, const char* cause, std::uint32_t failures,
+                       std::size_t events) {
+  const std::vector<trace_event> all(events, {{}, "A", event_kind::call, std::string("in ") + id});
+  return {
+      id, "title", {verdict::fail, std::string("about ") + id, all, {"harm"}, cause}, 3, failures};
+}
+
+TEST(audit_report, shows_the_most_reliable_and_shortest_case_of_each_cause) {
+  audit_result r;
+  r.cases = {failure_of("long", "x", 3, 5),      failure_of("rare", "x", 2, 1),
+             failure_of("other", "y", 3, 9),     failure_of("best", "x", 3, 4),
+             failure_of("traceless", "x", 3, 0), failure_of("known", "x", 3, 2)};
+  r.cases[2].shown.finding = "about best";
+  r.cases[3].replay_id = "sequence.a-1";
+  r.cases[5].is_accepted = true;
+  const report::output result = output_of(r, false);
+  for (const char* format : {"text", "md"}) {
+    const std::string text = report::render(result, format);
+    for (const char* part : {"2 findings: 6 FAIL (1 accepted)", "best: about best", "in best",
+                             "in other", "Broken rule: harm", "--case sequence.a-1",
+                             "Also in long, rare, traceless\n", "Accepted in known\n"}) {
+      EXPECT_THAT(text, HasSubstr(part));
+    }
+    EXPECT_THAT(text, Not(HasSubstr("about long")));
+  }
+  EXPECT_THAT(audit_html(r), HasSubstr("<details id=\"best\" open>"));
+  EXPECT_THAT(audit_html(r), HasSubstr("<details id=\"long\">"));
+  EXPECT_THAT(audit_junit(r), HasSubstr("failures=\"5\""));
+  const auto findings = nlohmann::json::parse(audit_json(r))["findings"];
+  ASSERT_EQ(findings.size(), 2U);
+  EXPECT_EQ(findings[0]["cases"], nlohmann::json({"best", "long", "rare", "traceless", "known"}));
+  EXPECT_THAT(audit_csv(r), HasSubstr(",rules,cause,replay,doubt,seed"));
+  EXPECT_THAT(audit_csv(r), HasSubstr(",harm,x,sequence.a-1,,"));
+}
+
+TEST(audit_report, is_never_green_with_a_doubt) {
+  audit_result r = sample_audit();
+  r.cases.resize(1);
+  EXPECT_EQ(overall_tone(r), report::tone::good);
+  EXPECT_THAT(audit_junit(r), HasSubstr("errors=\"0\""));
+  r.doubt = "release always throws";
+  EXPECT_EQ(overall_tone(r), report::tone::doubtful);
+  report::expect_in_every_format(output_of(r, false), {r.doubt});
+  EXPECT_THAT(audit_junit(r), HasSubstr("errors=\"1\""));
+}
+
+TEST(audit_report, never_hides_a_fault_a_proof_or_their_neighbors) {
+  std::mt19937 random(64);  // NOLINT(cert-msc51-cpp, bugprone-random-generator-seed)
+  for (int round = 0; round < 500; ++round) {
+    std::vector<trace_event> events(random() % 120);
+    for (trace_event& e : events) {
+      e.is_proof = random() % 40 == 0;
+      if (random() % 40 == 0) e.kind = event_kind::intervention;
+    }
+    std::vector<bool> is_shown;
+    for (const trace_row& row : shortened_trace(events, 24)) {
+      ASSERT_TRUE(row.event == nullptr ? row.hidden > 1 : row.event == &events.at(is_shown.size()));
+      is_shown.insert(is_shown.end(), row.event == nullptr ? row.hidden : 1, row.event != nullptr);
+    }
+    ASSERT_EQ(is_shown.size(), events.size());
+    for (std::size_t n = 0; n < events.size(); ++n) {
+      if (!events[n].is_proof && events[n].kind != event_kind::intervention) continue;
+      for (std::size_t k = n < 2 ? 0 : n - 2; k < std::min(n + 3, events.size()); ++k) {
+        EXPECT_TRUE(is_shown[k]) << "round " << round << ", event " << k;
+      }
+    }
+  }
+  EXPECT_THAT(trace_lines(std::vector<trace_event>(52), 80, 24),
+              testing::Contains(HasSubstr("(28 more events)")));
 }
 
 TEST(audit_report, escapes_what_clients_send) {
@@ -103,7 +185,7 @@ TEST(audit_report, escapes_what_clients_send) {
 
 TEST(accepted_findings, turn_only_their_own_failures_green) {
   audit_result r = sample_audit();
-  apply_accepted(r, {"release.reset.[12]", "exclusion.*", "not.run"});
+  apply_accepted(r, {{"release.reset.[12]"}, {"exclusion.*"}, {"not.run"}});
   EXPECT_EQ(std::ranges::count_if(r.cases, &case_result::fails_audit), 1);
   EXPECT_THAT(r.notes, ElementsAre(HasSubstr("exclusion.* no longer fails")));
   EXPECT_THAT(audit_junit(r), HasSubstr("failures=\"1\""));
@@ -111,9 +193,50 @@ TEST(accepted_findings, turn_only_their_own_failures_green) {
   EXPECT_EQ(std::ranges::count_if(r.cases, &case_result::fails_audit), 0);
 }
 
+audit_result with_accepted(const std::string& file, const char* id = "release.reset.12") {
+  audit_result r;
+  r.cases = {failure_of(id, "x", 3, 1)};
+  r.cases[0].shown.rules = {"harm", "release"};
+  r.cases[0].replay_id = "sequence.a-1.b2";
+  apply_accepted(r, read_accepted(file, "file"));
+  return r;
+}
+
+TEST(accepted_findings, need_all_rules_of_the_failure) {
+  for (const char* file : {"release.reset.12 release harm", "release.* harm release tokens",
+                           "release.reset.N harm release\nrelease.* order",
+                           "release.* harm\n*.N release", "sequence.a-1.b2 harm release"}) {
+    EXPECT_TRUE(with_accepted(file).cases[0].is_accepted) << file;
+    EXPECT_THAT(with_accepted(file).notes, testing::IsEmpty()) << file;
+  }
+  for (const char* file :
+       {"", "release.reset.12 harm", "release.reset.1 harm release", "release.N", "acquire.*"}) {
+    EXPECT_FALSE(with_accepted(file).cases[0].is_accepted) << file;
+  }
+  EXPECT_THAT(with_accepted("release.* release").notes, ElementsAre(HasSubstr("not list harm")));
+  EXPECT_TRUE(with_accepted("generated.7 harm release", "generated.7").cases[0].is_accepted);
+  EXPECT_FALSE(with_accepted("release.N", "release.twice").cases[0].is_accepted);
+}
+
+TEST(accepted_findings, without_rules_accept_any_failure_with_one_note) {
+  const audit_result r = with_accepted("release.reset.12  # old\nrelease.*\nrelease.* order");
+  EXPECT_TRUE(r.cases[0].is_accepted);
+  EXPECT_THAT(r.notes, ElementsAre(HasSubstr("to make it exact")));
+}
+
+TEST(accepted_findings, are_written_with_their_rules_and_on_one_line) {
+  audit_result r = with_accepted("");
+  r.cases[0].shown.finding = "the client threw\n*";
+  EXPECT_THAT(read_accepted(accepted_text(r), "file"),
+              ElementsAre(accepted_line{"release.reset.12", {"harm", "release"}}));
+}
+
 TEST(accepted_findings, name_the_line_of_an_error) {
   EXPECT_THAT([] { read_accepted("a.b\r\n\r\nFAIL a.c\r\n", "known.txt"); },
               testing::ThrowsMessage<usage_error>(HasSubstr("known.txt, line 3")));
+  for (const char* line : {"a.b c.d", "a.N.b", "a.b harm,release", "a.b *"}) {
+    EXPECT_THROW(read_accepted(line, "known.txt"), usage_error) << line;
+  }
 }
 
 TEST(accepted_findings, do_not_depend_on_blanks_comments_or_line_endings) {
@@ -122,15 +245,21 @@ TEST(accepted_findings, do_not_depend_on_blanks_comments_or_line_endings) {
     return std::string(std::data(all)[random() % all.size()]);
   };
   for (int round = 0; round < 500; ++round) {
-    std::vector<std::string> patterns;
+    std::vector<accepted_line> expected;
     std::string text = any_of({"", "\xEF\xBB\xBF"});
     for (auto lines = random() % 6; lines > 0; --lines) {
-      const std::string pattern = any_of({"", "a.b", "wait.*.1", "x-y.[12]"});
-      if (!pattern.empty()) patterns.push_back(pattern);
-      text += any_of({"", " ", "\t"}) + pattern + any_of({"", "  ", " # Any Text, #2"});
+      accepted_line line{
+          any_of({"", "a.b", "wait.*.1", "x-y.[12]", "a.b.N", "generated.7", "sequence.a-1.b"})};
+      text += any_of({"", " ", "\t"}) + line.pattern;
+      for (auto rules = line.pattern.empty() ? 0 : random() % 3; rules > 0; --rules) {
+        line.rules.push_back(any_of({"harm", "false-loss"}));
+        text += any_of({" ", "\t", "  "}) + line.rules.back();
+      }
+      if (!line.pattern.empty()) expected.push_back(line);
+      text += any_of({"", "  ", "#", " # Any Text, #2"});
       text += any_of({"\n", "\r\n", "\r"});
     }
-    EXPECT_EQ(read_accepted(text, "file"), patterns) << text;
+    EXPECT_EQ(read_accepted(text, "file"), expected) << text;
   }
 }
 

@@ -1,4 +1,4 @@
-// The sentences and groups that all formats share.
+// The sentences that all formats share.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -9,19 +9,6 @@
 #include "harness/report/row.hpp"
 
 namespace lockmark::audit {
-
-std::vector<finding_group> grouped(const audit_result& r, verdict is) {
-  std::vector<finding_group> groups;
-  for (const case_result& c : r.cases) {
-    if (c.shown.is != is) continue;
-    auto group = std::ranges::find_if(groups, [&c](const finding_group& g) {
-      return g.finding == c.shown.finding && g.is_accepted == c.is_accepted;
-    });
-    if (group == groups.end()) group = groups.insert(group, {is, c.shown.finding, c.is_accepted});
-    group->cases.push_back(&c);
-  }
-  return groups;
-}
 
 report::tone tone_of(verdict v) {
   if (v == verdict::pass) return report::tone::good;
@@ -47,7 +34,7 @@ report::provenance provenance_of(const audit_result& r) {
 
 report::tone overall_tone(const audit_result& r) {
   if (std::ranges::any_of(r.cases, &case_result::fails_audit)) return report::tone::bad;
-  return r.is_complete ? report::tone::good : report::tone::doubtful;
+  return r.is_complete && r.doubt.empty() ? report::tone::good : report::tone::doubtful;
 }
 
 std::string title_of(const audit_result& r) {
@@ -65,15 +52,31 @@ std::string summary_of(const audit_result& r) {
   }
   const auto accepted = std::ranges::count_if(r.cases, &case_result::is_accepted);
   if (accepted > 0) parts.front() += fmt::format(" ({} accepted)", accepted);
+  if (const std::size_t findings = grouped(r, verdict::fail).size(); findings > 0) {
+    parts.front().insert(0, fmt::format("{} finding{}: ", findings, findings == 1 ? "" : "s"));
+  }
   return fmt::format("{} in {:.0f} s", joined(parts),
                      static_cast<double>(r.took / std::chrono::milliseconds{1}) / 1000);
 }
 
+std::string doubt_of(const audit_result& r) {
+  if (r.doubt.empty()) return "";
+  const bool fails = std::ranges::any_of(r.cases, &case_result::fails_audit);
+  return (fails ? "The audit may have missed other failures: " : "The audit is inconclusive: ") +
+         r.doubt;
+}
+
+bool has_generated_cases(const audit_result& r) {
+  return std::ranges::any_of(r.cases,
+                             [](const case_result& c) { return c.id.starts_with("generated."); });
+}
+
 std::string method_of(const audit_result& r) {
   return fmt::format(
-      "{}: {}. Cases that wait for expiry use a lease of {} and a session timeout of {}.",
+      "{}: {}. Cases that wait for expiry use a lease of {} and a session timeout of {}.{}",
       r.features_are_assumed ? "Assumed features (the adapter declares none)" : "Features",
-      r.features, config::print_duration(r.lease), config::print_duration(r.session_timeout));
+      r.features, config::print_duration(r.lease), config::print_duration(r.session_timeout),
+      has_generated_cases(r) ? fmt::format(" Generated sequences use seed {}.", r.seed) : "");
 }
 
 // Version 1.0 of audit.json does not have the command.
@@ -84,7 +87,8 @@ std::string rerun_hint(const audit_result& r, const case_result& c) {
 }
 
 std::string rerun_command(const audit_result& r, const case_result& c) {
-  return fmt::format("{}{}--case {}", r.rerun, r.rerun.empty() ? "" : " ", c.id);
+  return fmt::format("{}{}--case {}", r.rerun, r.rerun.empty() ? "" : " ",
+                     c.replay_id.empty() ? c.id : c.replay_id);
 }
 
 }  // namespace lockmark::audit

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <limits>
-#include <span>
 #include <utility>
 
 #include "harness/audit/report/formats.hpp"
@@ -15,30 +14,6 @@ namespace lockmark::audit {
 namespace {
 
 constexpr std::size_t verdict_columns = 7;
-constexpr std::size_t usual_trace_events = 24;
-
-// "a.b.1, a.b.2, a.c.1" becomes "a.b.1-2, a.c.1".
-std::string id_list(std::span<const case_result* const> cases) {
-  const auto split = [](const std::string& id) {
-    const auto dot = id.rfind('.');
-    const std::size_t digits = id.size() - (dot + 1);
-    const bool is_numbered = digits > 0 && digits < 9 &&
-                             id.find_first_not_of("0123456789", dot + 1) == std::string::npos;
-    return std::pair{id.substr(0, dot), is_numbered ? std::stoi(id.substr(dot + 1)) : -1};
-  };
-  std::vector<std::string> parts;
-  for (std::size_t first = 0; first < cases.size();) {
-    auto last = split(cases[first]->id);
-    std::size_t next = first + 1;
-    for (; next < cases.size() && split(cases[next]->id) == std::pair{last.first, last.second + 1};
-         ++next) {
-      ++last.second;
-    }
-    parts.push_back(cases[first]->id + (next > first + 1 ? fmt::format("-{}", last.second) : ""));
-    first = next;
-  }
-  return joined(parts);
-}
 
 class text_writer {
  public:
@@ -58,9 +33,11 @@ class text_writer {
     }
     text_ += '\n';
     for (const std::string& note : result_.notes) add_wrapped("Note: " + note, 0);
-    const bool fails = std::ranges::any_of(result_.cases, &case_result::fails_audit);
-    for (const std::string& line : report::terminal_lines(summary_of(result_), width_)) {
-      text_ += look_.paint(line, fails ? report::tone::bad : report::tone::good) + '\n';
+    for (const std::string& conclusion : {summary_of(result_), doubt_of(result_)}) {
+      if (conclusion.empty()) continue;
+      for (const std::string& line : report::terminal_lines(conclusion, width_)) {
+        text_ += look_.paint(line, overall_tone(result_)) + '\n';
+      }
     }
     return text_;
   }
@@ -80,11 +57,12 @@ class text_writer {
     }
   }
 
-  void add_evidence(const case_result& c, std::size_t max_events) {
+  void add_evidence(const case_result& c, std::size_t usual_events) {
     for (const std::string& line :
-         trace_lines(c.shown.events, width_ - verdict_columns, max_events)) {
+         trace_lines(c.shown.events, width_ - verdict_columns, usual_events)) {
       text_ += std::string(verdict_columns, ' ') + line + '\n';
     }
+    if (!c.shown.rules.empty()) add_wrapped(rules_line(c), verdict_columns);
     for (const std::string& line : report::command_lines(
              rerun_hint(result_, c), rerun_command(result_, c), width_ - verdict_columns)) {
       text_ += std::string(verdict_columns, ' ') + line + '\n';
@@ -121,9 +99,7 @@ class text_writer {
     add_verdict(g.is, fmt::format("{}: {}{}", g.cases.front()->id, g.finding,
                                   g.is_accepted ? " (accepted)" : ""));
     if (shows_trace) add_evidence(*g.cases.front(), usual_trace_events);
-    if (g.cases.size() > 1) {
-      add_wrapped("Also in " + id_list(std::span(g.cases).subspan(1)), verdict_columns);
-    }
+    for (const std::string& line : other_cases_of(g)) add_wrapped(line, verdict_columns);
   }
 
   const audit_result& result_;
@@ -139,6 +115,8 @@ std::string shortened(const std::string& text, std::size_t width) {
          "...";
 }
 
+}  // namespace
+
 std::string event_text(const trace_event& e, std::size_t width) {
   const std::string repeats = e.repeats > 1 ? fmt::format(" ({} times)", e.repeats) : "";
   if (e.kind == event_kind::intervention) return "** " + e.text;
@@ -150,19 +128,16 @@ std::string event_text(const trace_event& e, std::size_t width) {
          repeats;
 }
 
-}  // namespace
-
 std::vector<std::string> trace_lines(const std::vector<trace_event>& events, std::size_t width,
-                                     std::size_t max_events) {
+                                     std::size_t usual_events) {
   constexpr std::size_t start_columns = 13;
-  const std::size_t left_out = events.size() - std::min(events.size(), max_events);
   std::vector<std::string> lines;
-  for (std::size_t n = 0; n < events.size(); ++n) {
-    if (left_out > 0 && n == max_events / 2) {
-      lines.push_back(fmt::format("{:>{}}({} more events)", "", start_columns, left_out));
-      n += left_out;
+  for (const trace_row& row : shortened_trace(events, usual_events)) {
+    if (row.event == nullptr) {
+      lines.push_back(fmt::format("{:>{}}({} more events)", "", start_columns, row.hidden));
+      continue;
     }
-    const trace_event& e = events[n];
+    const trace_event& e = *row.event;
     std::string start = shortened(
         fmt::format("{:>5} ms  {:<2} ", e.at / std::chrono::milliseconds{1}, e.who), width / 2);
     const std::size_t indent = report::display_width(start);

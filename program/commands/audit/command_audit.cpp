@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
 #include <cstdlib>
 #include <filesystem>
 #include <memory>
@@ -38,7 +39,9 @@ using namespace std::chrono_literals;
 struct audit_options : command_options {
   std::string lease = "2s";
   std::string session_timeout;
-  audit::audit_plan plan;
+  std::string budget;
+  std::string seed = std::to_string(audit::audit_plan{}.seed);
+  audit::audit_plan plan{.lanes = 0};
   std::string accept;
   bool verbose = false;
 };
@@ -48,6 +51,23 @@ duration read_expiry(std::string_view option, const std::string& text) {
   if (!value) throw usage_error("{}: {}", option, value.error().sentence);
   if (*value < 1s || *value > 10s) throw usage_error("{}: must be between 1s and 10s", option);
   return *value;
+}
+
+duration read_audit_budget(const std::string& text) {
+  if (text.empty()) return {};
+  const auto value = config::parse_duration(text);
+  if (!value) throw usage_error("--budget: {}", value.error().sentence);
+  if (*value > 24h) throw usage_error("--budget: must be at most 24h");
+  return *value;
+}
+
+std::uint64_t read_audit_seed(const std::string& text) {
+  std::uint64_t seed = 0;
+  const auto [rest, error] = std::from_chars(text.data(), text.data() + text.size(), seed);
+  if (error != std::errc{} || rest != text.data() + text.size()) {
+    throw usage_error("--seed: must be a whole number from 0 to {}", UINT64_MAX);
+  }
+  return seed;
 }
 
 // The audit has no load, so most job keys would be ignored.
@@ -81,6 +101,7 @@ std::string rerun_command(const context& c, const audit_options& g) {
   for (const std::string& setting : g.set) add("--set", config::redacted_argument(setting));
   add("--lease", g.lease == audit_options{}.lease ? "" : g.lease);
   add("--session-timeout", g.session_timeout);
+  add("--seed", g.seed == audit_options{}.seed ? "" : g.seed);
   return command;
 }
 
@@ -129,11 +150,14 @@ audit::audit_result audit_target(const context& c, const audit_options& g,
   const duration lease = read_expiry("--lease", g.lease);
   const duration session_timeout =
       read_expiry("--session-timeout", g.session_timeout.empty() ? "4s" : g.session_timeout);
+  audit::audit_plan plan = g.plan;
+  plan.budget = read_audit_budget(g.budget);
+  plan.seed = read_audit_seed(g.seed);
   progress_display display("audit", g.output.quiet);
   inject::fault_needs needs;
   needs.own_servers = true;
   needs.kept_data = true;
-  resolved_target where = resolve_target(g.target(), needs);
+  resolved_target where = resolve_target(g.target(), needs, {.counts_state = true});
   audit::subject s = audit_subject(c.known, where, job);
   s.lease = lease;
   s.session_timeout = g.session_timeout.empty() && where.own ? 3s : session_timeout;
@@ -141,7 +165,8 @@ audit::audit_result audit_target(const context& c, const audit_options& g,
     create_private_folders(folder);
     s.client_log = folder / "adapter.log";
   }
-  audit::audit_plan plan = g.plan;
+  // A user's server may limit its connections.
+  if (plan.lanes == 0 && !where.own) plan.lanes = audit::audit_plan{}.lanes;
   plan.interrupts = &interrupts();
   plan.make_admin = [&where, &job](loop& l, const std::string& run_id) {
     const admin_maker make = admin_for(where, job, run_id);
@@ -171,7 +196,7 @@ int audit_lock(const context& c, const audit_options& g) {
     throw usage_error("--on is required; for example, --on local:redis starts a temporary server");
   }
   check_settings(g.set);
-  std::vector<std::string> accepted;
+  std::vector<audit::accepted_line> accepted;
   if (!g.accept.empty()) {
     accepted = audit::read_accepted(read_input_file(g.accept, max_config_bytes), g.accept);
   }
@@ -201,14 +226,14 @@ int audit_lock(const context& c, const audit_options& g) {
   if (is_saved && !g.output.quiet)
     fmt::print(stderr, "report: {}\n", (folder / "audit.html").string());
   if (std::ranges::any_of(result.cases, &audit::case_result::fails_audit)) return 1;
-  if (!result.is_complete) return 3;
+  if (!result.is_complete || !result.doubt.empty()) return 3;
   return is_saved ? 0 : 2;
 }
 
 void declare_audit_outputs(CLI::App& app, audit_options& g) {
   declare(app, "--accept", g.accept, "FILE",
-          "do not fail on the cases that this file lists, such as a copy of accept.txt from an "
-          "earlier audit");
+          "do not fail on the cases and rules that this file lists, such as a copy of accept.txt "
+          "from an earlier audit");
   g.output = {.format = "text", .out = "runs", .junit = ""};
   declare_output(app, g,
                  "parent of the folder for audit.html, audit.json, accept.txt and adapter.log");
@@ -229,22 +254,28 @@ command_action audit_command(CLI::App& app, const context& c) {
   declare(app, "--lease", g->lease, "TIME", "lease for the cases that let it expire");
   declare(app, "--session-timeout", g->session_timeout, "TIME",
           "session timeout for those cases (default: 3s on local: servers, otherwise 4s)");
-  app.add_option("--parallel", g->plan.lanes, "number of cases that run at the same time")
+  declare(app, "--budget", g->budget, "TIME",
+          "keep generating sequences of calls and faults until the audit has taken this long");
+  declare(app, "--seed", g->seed, "N", "seed of the generated sequences");
+  app.add_option("--parallel", g->plan.lanes,
+                 "number of cases that run at the same time (default: automatic on local: "
+                 "servers, otherwise 12)")
       ->type_name("N")
-      ->check(CLI::Range(1, 64))
-      ->capture_default_str();
+      ->check(CLI::Range(1, 64));
   declare_audit_outputs(app, *g);
   app.footer(
-      "Faults are injected only into lockmark's own connections and client processes. Only a "
-      "local: server is restarted. --set accepts options.NAME, prefix and connections.\n\n"
+      "Faults are injected only into lockmark's own connections and client processes. Only "
+      "local: servers are killed and restarted. --set accepts options.NAME, prefix and "
+      "connections.\n\n"
       "Exit status:\n"
       "  0  no case failed, apart from accepted ones\n"
       "  1  a case failed\n"
       "  2  usage error, or the client could not acquire a free lock\n"
-      "  3  interrupted\n\n"
+      "  3  no case failed, but the cases cannot support a pass, or interrupted\n\n"
       "Examples:\n"
       "  lockmark audit --on local:redis --client my_lock.py\n"
       "  lockmark audit --on local:redis --client redisson --case 'acquire.*'\n"
+      "  lockmark audit --on local:redis --client my_lock.py --budget 10m --seed 7\n"
       "  lockmark audit --on local:zookeeper --junit audit.xml --accept known.txt");
   return checked_action(app, *g, [c, g] { return audit_lock(c, *g); });
 }

@@ -94,7 +94,8 @@ table:     the most severe status of any row, in the order 1, 2, 3, 0
 capacity:  0 if the search completed, 1 for a safety violation, a STUCK lock or
            a NO with --require, 2 if no rate meets the objective
 gate:      0 for PASS or WARNING, 1 for REGRESSION, 3 for INCONCLUSIVE or INVALID
-audit:     1 if a case failed and is not accepted, otherwise 0
+audit:     1 if a case failed and is not accepted, otherwise 3 if the cases
+           cannot support a pass, otherwise 0
 faults:    1 for a violation (even an expected one) or a STUCK lock
 claims:    0 if all experiments ran, regardless of their results
 doctor:    0 if no check failed, otherwise 1
