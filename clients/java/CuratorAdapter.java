@@ -87,10 +87,15 @@ public final class CuratorAdapter extends Adapter<Object> {
       lease.close();
       return null;
     }
-    InterProcessLock lock = (InterProcessLock) handle;
-    if (!lock.isAcquiredInThisProcess()) return false;
-    lock.release();
-    return null;
+    try {
+      ((InterProcessLock) handle).release();
+      return null;
+    } catch (IllegalMonitorStateException notHeld) {
+      return false;
+    } catch (IllegalStateException error) {
+      if ("Not acquired".equals(error.getMessage())) return false;  // InterProcessSemaphoreMutex
+      throw error;
+    }
   }
 
   private InterProcessLock lock(String path, boolean shared) {

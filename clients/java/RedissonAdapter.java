@@ -3,6 +3,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import lockmark.Adapter;
 import lockmark.Call;
@@ -61,6 +62,9 @@ public final class RedissonAdapter extends Adapter<RLock> {
       return true;
     } catch (IllegalMonitorStateException notOwner) {
       return false;
+    } catch (CompletionException error) {  // from a multi-lock of an older version
+      if (error.getCause() instanceof IllegalMonitorStateException) return false;
+      throw error;
     }
   }
 

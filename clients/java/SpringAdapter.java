@@ -72,7 +72,8 @@ public final class SpringAdapter extends Adapter<SpringAdapter.Hold> {
   public Boolean release(Hold hold, Call call) {
     try {
       hold.lock.unlock();
-      return hold.nested ? null : true;  // a nested unlock does not ask the server
+      // A nested unlock does not ask the server, and an interrupted one does not wait for it.
+      return hold.nested || Thread.currentThread().isInterrupted() ? null : true;
     } catch (IllegalStateException | ConcurrentModificationException notOwner) {
       return false;
     }

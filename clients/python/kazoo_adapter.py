@@ -44,7 +44,9 @@ class Kazoo(lockmark.Adapter):
         return kind(self.zookeeper, name, identity, extra_lock_patterns=["-lock-"])
 
     def acquire(self, call: lockmark.Call) -> Lock | None:
-        lock = (self.new_lock if call.handle else self.recent_lock)(call.client, call.name)
+        lock = self.recent_lock(call.client, call.name)
+        if lock.is_acquired:  # still held, or its release failed
+            lock = self.new_lock(call.client, call.name)
         try:
             return lock if lock.acquire(timeout=max(call.wait, 0.001)) else None
         except LockTimeout:

@@ -16,8 +16,12 @@ import (
 
 const module = "go.etcd.io/etcd/client/v3"
 
-// The text of concurrency.ErrSessionExpired, which version 3.4 lacks.
-const sessionExpired = "mutex: session is expired"
+// The texts of errors, because older versions lack some of their variables.
+const (
+	sessionExpired = "mutex: session is expired"
+	lockReleased   = "mutex: lock has already been released"
+	leaseNotFound  = "etcdserver: requested lease not found"
+)
 
 // unlock is the handle of a held lock.
 type unlock func(context.Context) error
@@ -60,6 +64,11 @@ func (l *library) acquire(ctx context.Context, call *lockmark.Call) (lockmark.Ha
 	held, err := l.lock(ctx, session, call)
 	if errors.Is(err, context.DeadlineExceeded) {
 		return nil, nil
+	}
+	if err != nil && err.Error() == leaseNotFound {
+		// The session has expired, but its next keep-alive has not noticed yet.
+		session.Orphan()
+		return l.acquire(ctx, call)
 	}
 	if err != nil && err.Error() == sessionExpired {
 		return nil, lockmark.Refused("unavailable")
@@ -108,7 +117,11 @@ func lockWithin(ctx context.Context, take, drop func() error) (unlock, error) {
 func release(ctx context.Context, held lockmark.Handle, call *lockmark.Call) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, call.Wait+call.Grace)
 	defer cancel()
-	return call.Unconfirmed(held.(unlock)(ctx))
+	err := held.(unlock)(ctx)
+	if err != nil && err.Error() == lockReleased {
+		return false, nil
+	}
+	return call.Unconfirmed(err)
 }
 
 func (l *library) wipe(ctx context.Context, _ []string) error {

@@ -70,7 +70,7 @@ func (s *sessions) ended(client int, session *concurrency.Session) {
 	}
 	delete(s.live, client)
 	s.lost[client] = true
-	if len(s.lost) == 1 && !s.closed {
+	if !s.closed {
 		s.setup.Alive(false)
 	}
 }

@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"hash/fnv"
 	"net/url"
 	"sync"
@@ -20,10 +21,16 @@ type place struct {
 	key    string
 }
 
+// connection is a lock with its own connection. Only its client uses it.
+type connection struct {
+	pglock.Lock
+	holds []*lockmark.Call // the acquires that have not been released
+}
+
 type library struct {
 	setup *lockmark.Setup
 	db    *sql.DB
-	locks sync.Map // the connected *pglock.Lock of each place, held or not
+	locks sync.Map // the *connection of each place, held or not
 }
 
 // idOf is the number that postgres/advisory locks for this key: see advisory_id() in
@@ -57,20 +64,27 @@ func (l *library) connect(setup *lockmark.Setup) (err error) {
 	return l.db.PingContext(ctx)
 }
 
-func (l *library) lockOf(ctx context.Context, call *lockmark.Call) (*pglock.Lock, error) {
+func (l *library) lockOf(ctx context.Context, call *lockmark.Call) (*connection, error) {
 	if lock, ok := l.locks.Load(place{call.Client, call.Key}); ok {
-		return lock.(*pglock.Lock), nil
+		return lock.(*connection), nil
 	}
 	lock, err := pglock.NewLock(ctx, idOf(l.setup.Prefix, l.setup.Run, call.Key), l.db)
-	if err != nil {
+	if errors.Is(err, context.Canceled) {
+		return nil, err
+	} else if err != nil {
 		return nil, lockmark.Refused("unavailable")
 	}
-	l.locks.Store(place{call.Client, call.Key}, &lock)
-	return &lock, nil
+	opened := &connection{Lock: lock}
+	l.locks.Store(place{call.Client, call.Key}, opened)
+	return opened, nil
 }
 
-// discard closes a lock whose connection is no longer usable.
-func (l *library) discard(lock *pglock.Lock, call *lockmark.Call) {
+// discard closes a lock whose connection is no longer usable, which ends its holds.
+func (l *library) discard(lock *connection, call *lockmark.Call) {
+	for _, hold := range lock.holds {
+		hold.Lost()
+	}
+	lock.holds = nil
 	lock.Close()
 	at := place{call.Client, call.Key}
 	if current, _ := l.locks.Load(at); current == lock {
@@ -87,6 +101,7 @@ func (l *library) acquire(ctx context.Context, call *lockmark.Call) (lockmark.Ha
 	}
 	// lib/pq closes the connection when the context ends, even if it then reports success.
 	if err = lock.WaitAndLock(ctx); err == nil && ctx.Err() == nil {
+		lock.holds = append(lock.holds, call)
 		return lock, nil
 	}
 	if ctx.Err() != nil {
@@ -99,10 +114,19 @@ func (l *library) acquire(ctx context.Context, call *lockmark.Call) (lockmark.Ha
 func (l *library) release(ctx context.Context, h lockmark.Handle, c *lockmark.Call) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.Wait+c.Grace)
 	defer cancel()
-	lock := h.(*pglock.Lock)
+	lock := h.(*connection)
+	if len(lock.holds) > 0 {
+		lock.holds = lock.holds[:len(lock.holds)-1]
+	}
 	err := lock.Unlock(ctx)
-	if err != nil {
+	if err != nil || ctx.Err() != nil {
 		l.discard(lock, c)
+	}
+	if errors.Is(err, sql.ErrConnDone) {
+		return false, nil // an earlier call closed the connection
+	}
+	if err != nil && errors.Is(ctx.Err(), context.Canceled) {
+		return false, ctx.Err() // lib/pq returns the server's error instead
 	}
 	return c.Unconfirmed(err)
 }

@@ -67,7 +67,7 @@ func (l *library) acquire(_ context.Context, call *lockmark.Call) (lockmark.Hand
 // release tries once, like the usual `defer lock.Unlock()`.
 func release(_ context.Context, lock lockmark.Handle, _ *lockmark.Call) (bool, error) {
 	err := lock.(*zk.Lock).Unlock()
-	if errors.Is(err, zk.ErrNoNode) {
+	if errors.Is(err, zk.ErrNoNode) || errors.Is(err, zk.ErrNotLocked) {
 		return false, nil
 	}
 	return err == nil, err
