@@ -46,6 +46,10 @@ TEST(adapter_helpers, keep_their_released_paths) {
   expect_script_passes("clients/test_paths.py", {"Scripts"});
 }
 
+TEST(known_bugs, judges_audits_by_case_and_rule) {
+  expect_script_passes("results/audit/known-bugs/test_audits.py", {});
+}
+
 #elif AUDIT_TIER == 2
 
 TEST(audit, passes_the_built_in_locks) {

@@ -1,0 +1,186 @@
+"""The published bugs, and the clients that an audit could wrongly fail."""
+
+from dataclasses import dataclass
+
+from installers import HERE, GoModule, Library, Maven, Npm, PyPI, Shipped
+from judge import Pattern
+
+
+@dataclass(frozen=True)
+class Bug:
+    """For each pattern, a matching case must break the rule on every buggy release."""
+
+    name: str
+    library: Library
+    buggy: tuple[str, ...]
+    controls: tuple[str, ...]
+    report: str
+    server: str
+    patterns: tuple[Pattern, ...]
+    options: tuple[str, ...] = ()
+
+    @property
+    def versions(self) -> tuple[str, ...]:
+        return (*self.buggy, *self.controls)
+
+
+@dataclass(frozen=True)
+class FalseAlarm:
+    """For each pattern, no matching case may break the rule."""
+
+    name: str
+    library: Library
+    versions: tuple[str, ...]
+    server: str
+    patterns: tuple[Pattern, ...]
+    options: tuple[str, ...] = ()
+
+
+Row = Bug | FalseAlarm
+
+PGLOCK = GoModule("cirello.io/pglock", "pglock")
+REDIS_SEMAPHORE = Npm("redis-semaphore", "redis_semaphore.js", also=("ioredis@5.9.2",))
+SPRING_JDBC = Maven(
+    "org.springframework.integration:spring-integration-jdbc", "SpringJdbcLock.java",
+    also=("com.zaxxer:HikariCP:6.3.3", "org.mariadb.jdbc:mariadb-java-client:3.5.11"),
+)
+
+BUGS = (
+    Bug(
+        "sherlock", PyPI("sherlock", "sherlock_lock.py", also=("redis==4.6.0",)),
+        buggy=("0.4.0",), controls=("0.4.1",), report="py-sherlock/sherlock#66",
+        server="redis", patterns=(Pattern("renew.keeps", "renewal"),),
+    ),
+    Bug(
+        "node-redlock", Shipped("node_redlock"),
+        buggy=("5.0.0-beta.2",), controls=("4.2.0",), report="mike-marcacci/node-redlock#296",
+        server="redis", patterns=(Pattern("validity.after-wait", "validity"),),
+    ),
+    Bug(
+        "go-zero", GoModule("github.com/zeromicro/go-zero", "go_zero"),
+        buggy=("1.3.1",), controls=("1.3.2",), report="zeromicro/go-zero#1704",
+        server="redis", patterns=(Pattern("renew.extends", "renewal"),),
+    ),
+    Bug(
+        "walrus", PyPI("walrus", "walrus_lock.py", also=("redis==3.5.3",), python="3.7"),
+        buggy=("0.8.0",), controls=("0.8.1",), report="coleifer/walrus#110",
+        server="redis", patterns=(Pattern("holder.killed", "wake-up"),),
+    ),
+    Bug(
+        "redis-py", PyPI("redis", "redis_py_lock.py", python="3.7"),
+        buggy=("2.10.1",), controls=("2.10.2",), report="redis/redis-py#498",
+        server="redis", patterns=(Pattern("timeout.kept", "timeout"),),
+    ),
+    Bug(
+        "python-redis-lock",
+        PyPI("python-redis-lock", "python_redis_lock.py", also=("redis==4.6.0",)),
+        buggy=("3.3.1",), controls=("3.4.0",), report="ionelmc/python-redis-lock#71",
+        server="redis", patterns=(Pattern("wait.race.*", "wake-up"),),
+    ),
+    Bug(
+        "redisson-replicated", Shipped("redisson"), options=(f"config={HERE / 'redisson.yaml'}",),
+        buggy=("3.52.0", "4.7.0"), controls=(), report="redisson/redisson#7367",
+        server="redis", patterns=(Pattern("acquire.late-reply.*", "leftover"),),
+    ),
+    Bug(
+        "redisson-watchdog", Shipped("redisson"), options=("watchdog=true",),
+        buggy=("3.16.2", "3.52.0", "4.7.0"), controls=("3.16.3",), report="redisson/redisson#2714",
+        server="redis", patterns=(Pattern("acquire.cancel.*", "leftover"),),
+    ),
+    Bug(
+        "spring", Shipped("spring"),
+        buggy=("6.1.2",), controls=("6.1.3",), report="spring-projects/spring-integration#8699",
+        server="redis", patterns=(Pattern("release.delayed-reply.*", "harm"),),
+    ),
+    Bug(
+        "redsync", Shipped("redsync"),
+        buggy=("4.0.3",), controls=("4.0.4",), report="go-redsync/redsync#61", server="redis",
+        patterns=(
+            Pattern("renew.after-takeover", "renewal"),
+            Pattern("release.after-takeover", "release"),
+        ),
+    ),
+    Bug(
+        "etcd", Shipped("etcd"),
+        buggy=("3.4.3",), controls=("3.5.9",), report="etcd-io/etcd#11456",
+        server="etcd", patterns=(Pattern("wait.delayed-reply.*", "exclusion"),),
+    ),
+    Bug(
+        "go-zookeeper", Shipped("go_zookeeper", has_lock_name=False),
+        buggy=("1.0.4",), controls=(), report="samuel/go-zookeeper#229",
+        server="zookeeper", patterns=(Pattern("acquire.reset.*", "leftover"),),
+    ),
+    Bug(
+        "redis-py-asyncio", PyPI("redis", "redis_py_async_lock.py"),
+        buggy=("7.1.0",), controls=("7.2.0",), report="redis/redis-py#3847",
+        server="redis", patterns=(Pattern("*", "release"),),
+    ),
+    Bug(
+        "kazoo", PyPI("kazoo", "kazoo_read_write_lock.py", also=("six==1.16.0",)),
+        buggy=("2.8.0",), controls=("2.9.0",), report="python-zk/kazoo#649",
+        server="zookeeper", patterns=(Pattern("*", "wake-up"),),
+    ),
+    Bug(
+        "go-mysql-lock", GoModule("github.com/sanketplus/go-mysql-lock", "go_mysql_lock"),
+        buggy=("0.0.6",), controls=("0.0.7",), report="sanketplus/go-mysql-lock#9",
+        server="mysql", patterns=(Pattern("*", "leak"),),
+    ),
+    Bug(
+        "pglock", PGLOCK,
+        buggy=("1.12.0",), controls=("1.13.0",), report="cirello-io/pglock#40",
+        server="postgres", patterns=(Pattern("*", "false-loss"),),
+    ),
+    Bug(
+        "redis-semaphore", REDIS_SEMAPHORE,
+        buggy=("5.5.0",), controls=("5.5.1",), report="swarthy/redis-semaphore#206",
+        server="redis", patterns=(Pattern("*", "false-loss"),),
+    ),
+    Bug(
+        "redisson-outage", Maven("org.redisson:redisson", "RedissonWatchdog.java"),
+        buggy=("3.13.6",), controls=("3.14.0",), report="redisson/redisson#3194",
+        server="redis", patterns=(Pattern("*", "exclusion"),),
+    ),
+    Bug(
+        "spring-waiters",
+        Maven(
+            "org.springframework.integration:spring-integration-redis", "SpringRedisLock.java",
+            also=("io.lettuce:lettuce-core:6.1.6.RELEASE",),
+        ),
+        buggy=("5.5.7",), controls=("5.5.8",), report="spring-projects/spring-integration#3700",
+        server="redis", patterns=(Pattern("*", "early-refusal"),),
+    ),
+    Bug(
+        "spring-jdbc", SPRING_JDBC,
+        buggy=("6.3.4",), controls=("6.4.0",), report="spring-projects/spring-integration#9292",
+        server="mysql", patterns=(Pattern("release.after-takeover", "release"),),
+    ),
+)
+
+FALSE_ALARMS = (
+    # The acquirer's own lease decides whether a lock has expired.
+    FalseAlarm(
+        "spring-jdbc-expiry", SPRING_JDBC, versions=("6.3.4",), server="mysql",
+        patterns=tuple(Pattern("*", rule) for rule in ("exclusion", "harm", "leftover", "wake-up")),
+    ),
+    # A waiter takes over only after it has watched the row for a whole lease.
+    FalseAlarm(
+        "pglock-takeover", PGLOCK, versions=("1.13.0",), server="postgres",
+        patterns=(Pattern("*", "leftover"), Pattern("*", "wake-up")),
+    ),
+    # A writer cannot time out, so it stays queued and rightly blocks later readers.
+    FalseAlarm(
+        "etcd-rwmutex", Shipped("etcd"), options=("kind=write",), versions=("3.6.5",),
+        server="etcd", patterns=(Pattern("shared.readers-block-writer", "*"),),
+    ),
+    # The library renews its lease, although the adapter does not declare a watchdog.
+    FalseAlarm(
+        "undeclared-watchdog", REDIS_SEMAPHORE, options=("declare_watchdog=false",),
+        versions=("5.5.1",), server="redis",
+        patterns=(
+            Pattern("lease.expires", "*"),
+            Pattern("release.after-takeover", "*"),
+            Pattern("*", "leftover"),
+            Pattern("*", "wake-up"),
+        ),
+    ),
+)
