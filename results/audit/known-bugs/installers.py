@@ -122,7 +122,7 @@ class GoModule:
     adapter: str
 
     def install(self, version: str, cache: Cache) -> Client:
-        folder = cache.folder / "go" / f"{self.adapter}@{version}"
+        folder = cache.folder / "go" / f"{Path(self.adapter).name}@{version}"
         manifest = f"module adapter\n\ngo 1.21\n\nrequire {self.module} v{version}\n"
         return Client(cache.build(folder, ADAPTERS / self.adapter / "main.go", "go.mod", manifest))
 
