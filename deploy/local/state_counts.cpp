@@ -161,7 +161,9 @@ bool can_count_state(const cluster_info& cluster) {
 }
 
 state_counts count_state(const cluster_info& cluster) {
-  const std::vector<std::string> leading = leaders(cluster);
+  // leaders() cannot ask a server that requires TLS.
+  const std::vector<std::string> leading =
+      cluster.servers.size() == 1 ? std::vector{cluster.servers.front().name} : leaders(cluster);
   if (leading.empty()) throw start_error(fmt::format("{} has no leader", cluster.topology));
   const std::string kind = kind_of(cluster.topology);
   state_counts sums;

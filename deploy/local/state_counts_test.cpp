@@ -89,6 +89,13 @@ TEST(state_counts, of_postgres) {
   }
 }
 
+TEST(state_counts, are_steady_in_the_other_topologies) {
+  for (const char* topology : {"redis-independent", "zookeeper-3", "mysql-tls", "mysql-replicated",
+                               "mysql-galera", "postgres-tls"}) {
+    expect_growth(topology, "true", {});
+  }
+}
+
 TEST(state_counts, are_not_guessed_for_a_dead_server) {
   auto servers = cluster::start("redis");
   servers.kill("redis", SIGKILL);
