@@ -3,6 +3,7 @@
 // A request or a reply is the DATA frame that completes its gRPC message. Earlier frames are passed
 // on at once, because flow control may need the peer to see them. A call that fails without a
 // message has its trailers as the reply.
+#include <algorithm>
 #include <array>
 #include <deque>
 #include <map>
@@ -83,6 +84,12 @@ struct grpc_stream {
   std::deque<std::uint64_t> waiting{};   // exchanges without a reply, except watch cancellations
   std::map<std::uint64_t, std::uint64_t> cancellations{};  // exchanges by watch id
 };
+
+bool awaits_reply(const grpc_stream& stream, std::uint64_t exchange) {
+  const auto is_its_cancellation = [&](const auto& entry) { return entry.second == exchange; };
+  return std::ranges::find(stream.waiting, exchange) != stream.waiting.end() ||
+         std::ranges::any_of(stream.cancellations, is_its_cancellation);
+}
 
 class grpc_parser final : public parser {
  public:
@@ -165,7 +172,9 @@ class grpc_parser final : public parser {
     std::string bytes = http2_encode(http2_type::window_update, 0, 0, big_endian(failed.size, 4));
     if (const auto found = streams_.find(failed.stream); found != streams_.end()) {
       bytes += grpc_unavailable(failed.stream, found->second.has_response_headers);
-      mark_reply(message, failed.exchange, grpc_status_text("14"));
+      if (awaits_reply(found->second, failed.exchange)) {
+        mark_reply(message, failed.exchange, grpc_status_text("14"));
+      }
       close_stream(failed.stream);
     }
     return bytes;

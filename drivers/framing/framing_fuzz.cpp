@@ -1,5 +1,6 @@
-// Checks the framer contract for arbitrary conversations. The first byte selects the protocol. The
-// rest is split at each '`' into chunks that alternate between the client and the server.
+// Checks the framer contract for arbitrary conversations. The first byte selects the protocol and
+// whether requests fail. The rest is split at each '`' into chunks that alternate between the
+// client and the server.
 #include <algorithm>
 #include <array>
 #include <cstdint>
@@ -12,10 +13,13 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (size == 0) return 0;
   const std::string_view input{reinterpret_cast<const char*>(data), size};
   lockmark::framing::testing::checked_framer framer{schemes[data[0] % schemes.size()]};
+  const bool fails_requests = data[0] / schemes.size() % 2 == 1;
   bool from_client = true;
   for (std::size_t at = 1; at < size; from_client = !from_client) {
     const std::size_t end = std::min(input.find('`', at), size);
-    framer.feed(from_client, input.substr(at, end - at));
+    for (const auto& message : framer.feed(from_client, input.substr(at, end - at))) {
+      if (from_client && fails_requests) framer.fail(message.exchange);
+    }
     at = end + 1;
   }
   return 0;

@@ -1,7 +1,8 @@
 // Parses the client/server protocol of MySQL and MariaDB.
 //
 // A command has the sequence id 0 and its response starts with 1. The reply to a query with a
-// result set is the first row, or the terminator if there are no rows.
+// result set is the first row, or the terminator if there are no rows. If an error follows, the
+// reply's text is that error.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -9,6 +10,8 @@
 #include <map>
 
 #include "drivers/framing/byte_writer.hpp"
+#include "drivers/framing/mysql_compression.hpp"
+#include "drivers/framing/mysql_response.hpp"
 #include "drivers/framing/mysql_values.hpp"
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/sql.hpp"
@@ -28,14 +31,13 @@ enum class mysql_command : std::uint8_t {
   bulk_execute = 0xfa,  // MariaDB
 };
 
-constexpr std::uint64_t mysql_compression = 1U << 5 | 1U << 26;  // zlib and zstd
+constexpr std::uint64_t mysql_zlib = 1U << 5;
 constexpr std::uint64_t mysql_protocol_41 = 1U << 9;
 constexpr std::uint64_t mysql_tls = 1U << 11;
 constexpr std::uint64_t mysql_deprecate_eof = 1U << 24;
+constexpr std::uint64_t mysql_zstd = 1U << 26;
 constexpr std::uint64_t mysql_query_attributes = 1U << 27;
-constexpr std::uint64_t mysql_cursor_exists = 0x40;          // a status flag
 constexpr std::uint64_t mysql_last_statement = 0xffffffffU;  // MariaDB: the one just prepared
-constexpr std::size_t mysql_header_size = 4;
 
 struct mysql_statement {
   sql_statement sql{};
@@ -53,18 +55,14 @@ struct mysql_call {
   std::uint64_t exchange = 0;
   std::shared_ptr<mysql_statement> statement{};  // null for a background command
   bool can_fail = true;
-  std::string error{};  // replaces the response
+  std::string error{};        // replaces the response
+  std::string final_error{};  // the text of the error that ends the response
   bool started = false;
   std::uint64_t columns = 0;
   std::uint64_t skipped_definitions = 0;  // of parameters, still to come
   std::uint64_t definitions = 0;          // of columns, still to come
   bool expects_eof = false;               // between the definitions and the rows
 };
-
-parsed mysql_packet(std::string_view input) {
-  if (input.size() < mysql_header_size) return incomplete;
-  return sized_message(input, mysql_header_size + byte_reader{input}.little_endian(3));
-}
 
 std::string mysql_encode(std::uint8_t sequence, const std::string& packet) {
   return little_endian(packet.size(), 3) + little_endian(sequence, 1) + packet;
@@ -78,8 +76,9 @@ std::string mysql_error(std::uint64_t code, const std::string& state, const std:
 // in the wrong transaction.
 bool only_controls_transaction(const sql_statement& sql) {
   if (sql.has_more) return false;
-  return sql.control == sql_control::begin || sql.control == sql_control::rollback ||
-         upper_case(sql.text).starts_with("SET AUTOCOMMIT");
+  if (sql.control == sql_control::begin || sql.control == sql_control::rollback) return true;
+  return sql.name.starts_with("SET ") &&
+         upper_case(sql.text).find("AUTOCOMMIT") != std::string::npos;
 }
 
 std::string mysql_error_text(std::string_view packet, bool secret) {
@@ -90,8 +89,10 @@ std::string mysql_error_text(std::string_view packet, bool secret) {
   return text;
 }
 
-class mysql_parser final : public parser {
+class mysql_parser final : public compressible_parser {
  public:
+  bool is_compressed() const override { return logged_in_ && (capabilities_ & mysql_zlib) != 0; }
+
   parsed client_message(std::string_view input, wire_message& message) override {
     if (pending_.size() >= max_pending_requests) return unparsable;
     parsed result = mysql_packet(input);
@@ -118,21 +119,19 @@ class mysql_parser final : public parser {
     if (!std::exchange(greeted_, true)) return read_greeting(packet) ? result : unparsable;
     if (!logged_in_) {
       logged_in_ = packet[0] == 0;
-      result.then_opaque = logged_in_ && (capabilities_ & mysql_compression) != 0;
+      result.then_opaque = logged_in_ && !is_compressed() && (capabilities_ & mysql_zstd) != 0;
       return result;
     }
     // The sequence id also becomes 1 when it wraps around in a long response.
     const bool starts_response = input[3] == 1 && !wrapped_;
+    if (starts_response && !start_response(input)) return incomplete;
     wrapped_ = input[3] == 0 && packet[0] != '\xfe' && packet[0] != '\xff';
-    if (starts_response) {
-      current_ = pending_.empty() ? mysql_call{} : std::move(pending_.front());
-      if (!pending_.empty()) pending_.pop_front();
-    }
     // After a request for a local file, the client's sequence ids can wrap around to 0.
     result.then_opaque = starts_response && packet[0] == '\xfb';
     if (!current_.error.empty()) {
       const std::string error = std::exchange(current_.error, {});
-      finish(message, mysql_error_text(error, false));
+      current_.final_error = mysql_error_text(error, false);
+      finish(message, "");
       return replaced(result, message, mysql_encode(1, error));
     }
     if (current_.statement) handle_response(packet, message);
@@ -272,6 +271,23 @@ class mysql_parser final : public parser {
     return has_long_data ? "" : values;  // values that were sent separately are missing here
   }
 
+  // Returns false, and has no effect, if more input is needed.
+  bool start_response(std::string_view input) {
+    if (pending_.empty()) {
+      current_ = {};
+      return true;
+    }
+    mysql_call& call = pending_.front();
+    if (call.command == mysql_command::query || call.command == mysql_command::execute) {
+      const auto error = scanner_.find_error(input, (capabilities_ & mysql_deprecate_eof) == 0);
+      if (!error) return false;
+      if (!error->empty()) call.final_error = mysql_error_text(*error, call.statement->sql.secret);
+    }
+    current_ = std::move(call);
+    pending_.pop_front();
+    return true;
+  }
+
   void handle_response(std::string_view packet, wire_message& message) {
     mysql_statement& statement = *current_.statement;
     if (packet.starts_with("\xff\xff\xff")) return;  // a MariaDB progress report
@@ -327,6 +343,7 @@ class mysql_parser final : public parser {
 
   // The rest of the response, including further result sets, is background.
   void finish(wire_message& message, std::string text) {
+    if (!current_.final_error.empty()) text = current_.final_error;
     mark_reply(message, current_.exchange, std::move(text));
     current_.statement.reset();
   }
@@ -338,6 +355,7 @@ class mysql_parser final : public parser {
   std::uint64_t capabilities_ = ~std::uint64_t{0};  // those that both sides have
   std::deque<mysql_call> pending_;
   mysql_call current_;
+  mysql_response_scanner scanner_;
   std::map<std::uint64_t, std::shared_ptr<mysql_statement>> statements_;
   std::shared_ptr<mysql_statement> last_prepared_;
 };
@@ -345,7 +363,7 @@ class mysql_parser final : public parser {
 }  // namespace
 
 std::unique_ptr<parser> make_mysql_parser() {
-  return std::make_unique<mysql_parser>();
+  return with_mysql_compression(std::make_unique<mysql_parser>());
 }
 
 }  // namespace lockmark::framing

@@ -18,6 +18,9 @@ namespace lockmark::framing {
 inline constexpr std::size_t max_message_size = std::size_t{4} << 20;
 inline constexpr std::size_t max_pending_requests = std::size_t{1} << 14;
 
+// A reply waits for the end of its response, which may be an error, for at most this many bytes.
+inline constexpr std::size_t max_lookahead = std::size_t{1} << 20;
+
 // The outcome of parsing the start of one direction's input.
 struct parsed {
   std::size_t size = 0;      // of the first message, or 0 if there is no complete one

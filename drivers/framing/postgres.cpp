@@ -1,7 +1,8 @@
 // Parses version 3 of the PostgreSQL frontend/backend protocol.
 //
 // The server executes an Execute message without waiting for Sync, so the messages of an extended
-// query are kept together as one request. The reply is the first row, command tag or error.
+// query are kept together as one request. The reply is the first row, command tag or error. If an
+// error follows the first result, the reply's text is that error.
 #include <deque>
 #include <map>
 
@@ -30,6 +31,11 @@ parsed pg_message(std::string_view input, std::size_t at) {
 // Parse, Bind, Describe, Execute and Close, whose results the server sends only at Sync or Flush.
 bool is_pg_extended(char type) {
   return std::string_view{"PBDEC"}.find(type) != std::string_view::npos;
+}
+
+// Whether this message from the server completes one of those.
+bool completes_pg_step(char type) {
+  return std::string_view{"123TnCIs"}.find(type) != std::string_view::npos;
 }
 
 // The values of a Bind or a DataRow. Types are not tracked, so a value that is not text is shown
@@ -114,6 +120,32 @@ struct pg_request {
   bool is_muted = false;    // that query is running
 };
 
+// Finds the end of the response to a request, and resumes after incomplete input.
+class pg_lookahead {
+ public:
+  // Returns the message that decides the outcome: an error ('E'), the start of COPY FROM ('G'), or
+  // anything else, possibly empty, for success. Returns nothing if more input is needed.
+  std::optional<std::string_view> ending(std::string_view input, const pg_request& request) {
+    std::string_view last;
+    while (offset_ < max_lookahead) {
+      const parsed next = pg_message(input, offset_);
+      if (next.then_opaque) break;
+      if (next.size == 0) return std::nullopt;
+      last = input.substr(offset_, next.size - offset_);
+      offset_ = next.size;
+      if (std::string_view{"EZGW"}.find(last[0]) != std::string_view::npos) break;
+      if (!request.ends_with_ready && completes_pg_step(last[0]) && ++steps_ >= request.steps)
+        break;
+    }
+    offset_ = steps_ = 0;
+    return last;
+  }
+
+ private:
+  std::size_t offset_ = 0;
+  std::size_t steps_ = 0;
+};
+
 struct pg_description {
   std::string name{};
   std::string text{};
@@ -164,11 +196,10 @@ class postgres_parser final : public parser {
       mark_push(message, std::move(text));
     } else if (type == 'Z') {
       finish_request(message);
-    } else if (!pending_.empty()) {
-      handle_result(type, in, message);
+    } else if (!pending_.empty() && !handle_result(input, in, message)) {
+      return incomplete;
     }
-    // During COPY FROM STDIN and replication, the server ignores Sync.
-    result.then_opaque = type == 'G' || type == 'W';
+    result.then_opaque = type == 'W';  // replication
     return result;
   }
 
@@ -298,32 +329,42 @@ class postgres_parser final : public parser {
       request.failure_point = {type, about.offset, statement.control};
     }
     if (about.name.starts_with("BEGIN ")) request.skip_begin = true;
+    if (statement.control == sql_control::begin && statement.has_more) request.skip_begin = true;
     if (about.name.empty() || about.name.starts_with("BEGIN ")) about.name = statement.name;
     append_item(about.text, statement.text, "; ");
   }
 
-  void handle_result(char type, byte_reader& in, wire_message& message) {
+  // Returns false, and has no effect, if more input is needed.
+  bool handle_result(std::string_view input, byte_reader& in, wire_message& message) {
     pg_request& request = pending_.front();
-    if (request.fails) return;  // its reply is the injected error
-    if (type == 'D' && request.exchange != 0) {
-      mark_reply(message, request.exchange,
-                 sql_row_text('(' + pg_values(in) + ')', request.secret));
-    } else if (type == 'C') {
-      const std::string_view tag = in.c_string();
-      if (tag != "BEGIN" || !request.skip_begin) {
-        mark_reply(message, request.exchange, printable(tag));
+    if (request.fails) return true;  // its reply is the injected error
+    const char type = input[0];
+    const bool is_skipped = request.skip_begin && in.rest().starts_with("BEGIN");
+    if (request.exchange != 0 && (type == 'D' || (type == 'C' && !is_skipped))) {
+      const std::optional<std::string_view> ending = ahead_.ending(input, request);
+      if (!ending) return false;
+      if (ending->starts_with('E')) {
+        byte_reader fields{ending->substr(pg_header_size)};
+        mark_reply(message, request.exchange, pg_error_text(fields, request.secret));
+      } else if (!ending->starts_with('G')) {  // the result of COPY comes after the client's data
+        mark_reply(message, request.exchange,
+                   type == 'C' ? printable(in.c_string())
+                               : sql_row_text('(' + pg_values(in) + ')', request.secret));
       }
     } else if (type == 'E') {
       mark_reply(message, request.exchange, pg_error_text(in, request.secret));
-    } else if (type == 'G' || type == 'W') {
+    } else if (type == 'W') {
       mark_reply(message, request.exchange, "COPY");
     }
-    // There is no ReadyForQuery after Flush, so count the message that completes each step.
-    const bool completes_step = std::string_view{"123TnCIs"}.find(type) != std::string_view::npos;
-    if (!request.ends_with_ready && completes_step && --request.steps == 0) {
+    // During COPY FROM, the server ignores the request's Sync. The client sends another one.
+    if (type == 'G' && request.steps > 0) request.ends_with_ready = false;
+    if (completes_pg_step(type) && request.steps > 0) --request.steps;
+    // There is no ReadyForQuery after Flush, so the request ends with its last step.
+    if (!request.ends_with_ready && request.steps == 0) {
       mark_reply(message, request.exchange, "OK");
       pending_.pop_front();
     }
+    return true;
   }
 
   // After an error, the server skips requests until the next Sync.
@@ -337,6 +378,7 @@ class postgres_parser final : public parser {
   bool started_ = false;
   std::size_t negotiations_ = 0;  // encryption requests without a reply
   std::size_t scanned_ = 0;       // bytes of complete messages in the current extended query
+  pg_lookahead ahead_;
   std::deque<pg_request> pending_;
   pg_statements statements_;
   pg_statements portals_;

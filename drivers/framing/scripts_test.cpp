@@ -51,6 +51,8 @@ std::vector<std::string> replay(const script& sample, std::size_t longest, std::
   checked_framer framer{sample.scheme};
   std::vector<std::string> messages;
   for (const turn& next : sample.turns) {
+    if (next.failed_exchange != 0)
+      messages.push_back(framer.fail(next.failed_exchange).value_or(""));
     for (std::size_t at = 0, size = 0; at < next.bytes.size(); at += size) {
       size = longest == 0 ? next.bytes.size() : 1 + random() % longest;
       for (const wire_message& m : framer.feed(next.from_client, next.bytes.substr(at, size))) {
@@ -79,7 +81,11 @@ class FramingScript : public ::testing::TestWithParam<script> {};
 TEST_P(FramingScript, ProducesTheExpectedTraceAndKeepsNothingBack) {
   checked_framer framer{GetParam().scheme};
   for (const turn& next : GetParam().turns) {
-    const std::string trace = trace_of(framer.feed(next.from_client, next.bytes));
+    const std::vector<wire_message> messages = framer.feed(next.from_client, next.bytes);
+    const std::string trace = trace_of(messages);
+    std::string passed = framer.fail(next.failed_exchange).value_or("");
+    for (const wire_message& message : messages) passed += message.bytes;
+    EXPECT_EQ(passed, next.passed.value_or(next.bytes)) << next.trace;
     EXPECT_EQ(trace, next.trace);
     EXPECT_EQ(trace.find(password), std::string::npos);
     EXPECT_EQ(framer.kept_back(), 0U) << next.trace;

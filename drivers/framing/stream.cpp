@@ -22,7 +22,7 @@ class stream_framer final : public framer {
     if (bytes.empty()) return;
     client_ += bytes;
     if (!client_started_) {
-      if (parser_ && could_be_client_hello(client_)) {
+      if (could_be_client_hello(client_)) {
         if (client_.size() < 3) return;
         parser_.reset();
       }
@@ -30,6 +30,7 @@ class stream_framer final : public framer {
     }
     parse(client_, &parser::client_message, out);
     if (parser_ || client_.empty()) return;
+    if (!is_tls_) is_tls_ = could_be_client_hello(client_);
     wire_message message{.bytes = std::exchange(client_, {})};
     if (!awaits_opaque_reply_) {
       awaits_opaque_reply_ = true;
@@ -59,10 +60,11 @@ class stream_framer final : public framer {
  private:
   using parse_function = parsed (parser::*)(std::string_view, wire_message&);
 
-  static void label_opaque(wire_message& message, wire_role role, std::uint64_t exchange) {
+  void label_opaque(wire_message& message, wire_role role, std::uint64_t exchange) const {
     message.role = role;
     message.exchange = exchange;
-    message.text = fmt::format("{} encrypted bytes", message.bytes.size());
+    message.text = fmt::format("{} {} bytes", message.bytes.size(),
+                               is_tls_.value_or(false) ? "encrypted" : "unparsed");
   }
 
   // Moves the complete messages from `buffer` to `out`.
@@ -89,6 +91,7 @@ class stream_framer final : public framer {
   std::string client_;              // bytes that have not been passed on
   std::string server_;
   std::uint64_t last_exchange_ = 0;
+  std::optional<bool> is_tls_;  // decided by the client's first opaque bytes
   bool client_started_ = false;
   bool awaits_opaque_reply_ = false;
 };

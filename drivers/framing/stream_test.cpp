@@ -8,10 +8,11 @@
 namespace lockmark::framing::testing {
 namespace {
 
-void expect_opaque(checked_framer& framer) {
-  const wire_message request = framer.feed(true, "\x16\x03\x01xy").at(0);
+void expect_opaque(checked_framer& framer, bool is_tls = true) {
+  const wire_message request = framer.feed(true, is_tls ? "\x16\x03\x01xy" : "plain").at(0);
   EXPECT_EQ(request.name, "data");
-  EXPECT_EQ(request.text, "5 encrypted bytes");
+  EXPECT_EQ(request.text, is_tls ? "5 encrypted bytes" : "5 unparsed bytes");
+  EXPECT_EQ(framer.fail(request.exchange), std::nullopt);
   EXPECT_EQ(framer.feed(true, "a").at(0).role, wire_role::background);
   EXPECT_EQ(framer.feed(false, "b").at(0).exchange, request.exchange);
   EXPECT_EQ(framer.feed(false, "c").at(0).role, wire_role::background);
@@ -34,13 +35,13 @@ TEST(OpaqueFraming, FollowsAnAcceptedPostgresSslRequest) {
   expect_opaque(framer);
 }
 
-TEST(OpaqueFraming, FollowsMysqlTlsAndCompression) {
+TEST(OpaqueFraming, FollowsMysqlTlsAndZstd) {
   for (const bool is_tls : {true, false}) {
     checked_framer framer{"mysql"};
     framer.feed(false, mysql_scripts()[0].turns[0].bytes);
-    framer.feed(true, little_endian(0x01000020, 4) + little_endian(is_tls ? 0xa00 : 0x220, 32));
+    framer.feed(true, little_endian(0x01000020, 4) + little_endian(is_tls ? 0xa00 : 0x4000200, 32));
     if (!is_tls) framer.feed(false, little_endian(0x02000007, 4) + zeros(7));
-    expect_opaque(framer);
+    expect_opaque(framer, is_tls);
   }
 }
 
@@ -50,6 +51,8 @@ TEST(OpaqueFraming, ContinuesTheNumberingAfterAParseError) {
   ASSERT_EQ(messages.size(), 2U);
   EXPECT_EQ(messages[1].name, "data");
   EXPECT_EQ(messages[1].exchange, 2U);
+  EXPECT_EQ(messages[1].text, "4 unparsed bytes");
+  EXPECT_EQ(framer.feed(false, "+OK\r\n").at(0).text, "5 unparsed bytes");
 }
 
 TEST(OpaqueFraming, FollowsAnEmptyRedisCommandName) {

@@ -190,9 +190,17 @@ parsed zk_packet(std::string_view input) {
   return size < 8 ? unparsable : sized_message(input, 4 + size);
 }
 
+// Such as "srvr", which some clients send on a separate connection to learn the server's version.
+bool is_four_letter_command(std::string_view input) {
+  const auto is_letter = [](char c) { return c >= 'a' && c <= 'z'; };
+  return input.size() >= 4 && std::all_of(input.begin(), input.begin() + 4, is_letter);
+}
+
 class zookeeper_parser final : public parser {
  public:
   parsed client_message(std::string_view input, wire_message& message) override {
+    if (!connect_sent_ && is_four_letter_command(input)) is_text_ = true;
+    if (is_text_) return {.size = 1};
     if (pending_.size() >= max_pending_requests) return unparsable;
     const parsed result = zk_packet(input);
     if (result.size == 0 || !std::exchange(connect_sent_, true)) return result;
@@ -207,6 +215,7 @@ class zookeeper_parser final : public parser {
   }
 
   parsed server_message(std::string_view input, wire_message& message) override {
+    if (is_text_) return {.size = 1};
     const parsed result = zk_packet(input);
     if (result.size == 0 || !std::exchange(connected_, true)) return result;
     byte_reader in{input.substr(4, result.size - 4)};
@@ -253,6 +262,9 @@ class zookeeper_parser final : public parser {
   // The first packet in each direction has no header and carries the session password.
   bool connect_sent_ = false;
   bool connected_ = false;
+  // The connection carries a four-letter command and its output, which are background. The output
+  // has no terminator, so each byte is a message.
+  bool is_text_ = false;
 };
 
 }  // namespace

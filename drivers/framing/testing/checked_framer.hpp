@@ -3,7 +3,8 @@
 
 #include <algorithm>
 #include <array>
-#include <set>
+#include <map>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <vector>
@@ -31,9 +32,19 @@ class checked_framer {
       check(from_client, message);
       passed += message.bytes;
     }
-    require(kept.starts_with(passed), "bytes were changed");
-    kept.erase(0, passed.size());
+    require(has_failed_ || kept.starts_with(passed), "bytes were changed");
+    kept.erase(0, has_failed_ ? kept.size() : passed.size());
     return out;
+  }
+
+  // After a success, the bytes are no longer compared.
+  std::optional<std::string> fail(std::uint64_t exchange) {
+    const auto request = unanswered_.find(exchange);
+    if (request == unanswered_.end()) return std::nullopt;
+    std::optional<std::string> substitute = framer_->fail(request->second);
+    require(!substitute || !substitute->empty(), "empty substitute");
+    has_failed_ = has_failed_ || substitute.has_value();
+    return substitute;
   }
 
   std::size_t kept_back() const { return kept_[0].size() + kept_[1].size(); }
@@ -53,7 +64,7 @@ class checked_framer {
     switch (message.role) {
       case wire_role::request:
         require(from_client && message.exchange == ++requests_, "wrong request number");
-        unanswered_.insert(message.exchange);
+        unanswered_[message.exchange] = message;
         break;
       case wire_role::reply:
         require(!from_client && unanswered_.erase(message.exchange) == 1, "unexpected reply");
@@ -66,7 +77,8 @@ class checked_framer {
   std::unique_ptr<framer> framer_;
   std::array<std::string, 2> kept_;
   std::uint64_t requests_ = 0;
-  std::set<std::uint64_t> unanswered_;
+  std::map<std::uint64_t, wire_message> unanswered_;
+  bool has_failed_ = false;
 };
 
 }  // namespace lockmark::framing::testing

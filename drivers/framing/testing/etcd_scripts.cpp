@@ -66,6 +66,35 @@ std::vector<turn> grpc_calls() {
   };
 }
 
+std::vector<turn> grpc_failures() {
+  const auto literal = [](const std::string& name, const std::string& value) {
+    return zeros(1) + header(name, value).substr(1);
+  };
+  const std::string head = literal(":status", "200") + literal("content-type", "application/grpc");
+  const std::string trailers =
+      literal("grpc-status", "14") + literal("grpc-message", "etcdserver: leader changed");
+  const std::string settings = frame(4, 0, 0, "");
+  const std::string acknowledgement = frame(4, 1, 0, "");
+  return {
+      client("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + settings),
+      server(settings + acknowledgement),
+      client(open_call(1, "KV/Put") + data_frame(1, field(1, "a")), "> 1 KV/Put | KV/Put a"),
+      failure(1, frame(3, 0, 1, big_endian(8, 4)) + settings),
+      passed_as(frame(8, 0, 0, big_endian(8, 4)) + frame(1, 5, 1, head + trailers),
+                server(acknowledgement, "< 1 ERROR Unavailable")),
+      client(open_call(3, "Watch/Watch") + data_frame(3, field(1, field(1, "b"))),
+             "> 2 Watch/Watch | Watch/Watch b"),
+      server(frame(1, 4, 3, "\x88")),
+      failure(2, frame(3, 0, 3, big_endian(8, 4)) + settings),
+      passed_as(frame(8, 0, 0, big_endian(10, 4)) + frame(1, 5, 3, trailers),
+                server(acknowledgement, "< 2 ERROR Unavailable")),
+      client(
+          open_call(5, "KV/Put") + data_frame(5, field(1, "a")) + frame(3, 0, 5, big_endian(8, 4)),
+          "> 3 KV/Put | KV/Put a"),
+      impossible_failure(3),  // the client has cancelled it
+  };
+}
+
 std::string with_body(const std::string& start, const std::string& body) {
   return fmt::format("{}\r\nAuthorization: {}\r\ncontent-length: {}\r\n\r\n{}", start, password,
                      body.size(), body);
@@ -94,13 +123,22 @@ std::vector<turn> gateway_calls() {
       server("0\r\nGrpc-Trailer: x\r\n\r\n"),
       client("GET /x?token=" + password + " HTTP/1.1\r\n\r\n", "> 3 /x | /x"),
       server(with_body("HTTP/1.1 404 Not Found", ""), "< 3 HTTP 404"),
+      client(with_body("POST /v3/kv/put HTTP/1.1", "{}"), "> 4 KV/Put | KV/Put"),
+      failure(4, "!}"),
+      passed_as("HTTP/1.1 503 Service Unavailable\r\nContent-Type: application/json\r\n"
+                "Content-Length: 87\r\n\r\n"
+                R"({"error":"etcdserver: leader changed","code":14,)"
+                R"("message":"etcdserver: leader changed"})",
+                server(with_body("HTTP/1.1 400 Bad Request", "{}"), "< 4 HTTP 503")),
   };
 }
 
 }  // namespace
 
 std::vector<script> etcd_scripts() {
-  return {{"EtcdGrpc", "etcd", grpc_calls()}, {"EtcdGateway", "etcd", gateway_calls()}};
+  return {{"EtcdGrpc", "etcd", grpc_calls()},
+          {"EtcdGrpcFailures", "etcd", grpc_failures()},
+          {"EtcdGateway", "etcd", gateway_calls()}};
 }
 
 }  // namespace lockmark::framing::testing

@@ -28,6 +28,99 @@ std::string error_response(const std::string& text) {
   return typed('E', terminated("SERROR") + terminated("C42601") + terminated('M' + text) + '\0');
 }
 
+std::string simple_query(const std::string& sql) {
+  return typed('Q', terminated(sql));
+}
+
+std::string command_tag(const std::string& tag) {
+  return typed('C', terminated(tag));
+}
+
+std::vector<turn> after_postgres_login(const std::vector<turn>& turns) {
+  std::vector<turn> all{client(big_endian(9, 4) + big_endian(3 << 16, 4) + zeros(1)),
+                        server(typed('R', zeros(4)) + typed('Z', "I"))};
+  all.insert(all.end(), turns.begin(), turns.end());
+  return all;
+}
+
+std::vector<turn> postgres_late_errors() {
+  const std::string ready = typed('Z', "I");
+  const std::string row = typed('D', one_value("t"));
+  const std::string update = parse_message("", "UPDATE t") + bind_and_execute("");
+  const std::string bound = typed('1') + typed('2');
+  return {
+      client(simple_query("SELECT 1; SELECT x"), "> 1 SELECT ###### | SELECT 1; SELECT x"),
+      server(row + command_tag("SELECT 1") + error_response("x") + ready, "< 1 ERROR 42601 x"),
+      client(update + typed('S'), "> 2 UPDATE ###### | UPDATE t"),
+      server(bound + command_tag("UPDATE 1") + error_response("commit") + ready,
+             "< 2 ERROR 42601 commit"),
+      // The error of a pipelined request does not belong to the one before it.
+      client(update + typed('H'), "> 3 UPDATE ###### | UPDATE t"),
+      client(update + typed('S'), "> 4 UPDATE ###### | UPDATE t"),
+      server(bound + command_tag("UPDATE 1") + error_response("y") + ready,
+             "< 3 UPDATE 1\n< 4 ERROR 42601 y"),
+      client(simple_query("BEGIN; SELECT 1"), "> 5 BEGIN ###### | BEGIN; SELECT 1"),
+      server(command_tag("BEGIN") + row + command_tag("SELECT 1") + ready, "< 5 (\"t\")"),
+  };
+}
+
+std::vector<turn> postgres_copy() {
+  const std::string ready = typed('Z', "I");
+  const std::string data = typed('d', password + '\n') + typed('c');
+  return {
+      client(simple_query("TRUNCATE t; COPY t FROM STDIN"),
+             "> 1 TRUNCATE ###### | TRUNCATE t; COPY t FROM STDIN"),
+      server(command_tag("TRUNCATE TABLE") + typed('G', zeros(3))),
+      client(data),
+      server(error_response("x") + ready, "< 1 ERROR 42601 x"),
+      client(parse_message("", "COPY t FROM STDIN") + bind_and_execute("") + typed('S'),
+             "> 2 COPY ###### | COPY t FROM STDIN"),
+      server(typed('1') + typed('2') + typed('G', zeros(3))),
+      client(data + typed('S'), "> 3 Sync | Sync"),
+      server(command_tag("COPY 1") + ready, "< 2 COPY 1\n< 3 OK"),
+      client(simple_query("DELETE FROM t"), "> 4 DELETE ###### | DELETE FROM t"),
+      server(command_tag("DELETE 1") + ready, "< 4 DELETE 1"),
+  };
+}
+
+std::vector<turn> postgres_failures() {
+  const std::string timeout = "canceling statement due to statement timeout";
+  const std::string conflict =
+      "could not serialize access due to read/write dependencies among transactions";
+  const auto injected = [](const std::string& code, const std::string& text) {
+    return typed('E', terminated("SERROR") + terminated("VERROR") + terminated('C' + code) +
+                          terminated('M' + text) + '\0');
+  };
+  const std::string bad_cast = "SELECT 'error injected by lockmark'::integer";
+  const std::string before = parse_message("", "BEGIN") + bind_and_execute("") +
+                             parse_message("", "DELETE FROM t") + typed('B', zeros(8));
+  const std::string begun = typed('1') + typed('2') + command_tag("BEGIN");
+  const std::string aborted = typed('Z', "E");
+  return {
+      client(before + typed('E', zeros(5)) + typed('S'),
+             "> 1 DELETE ###### | BEGIN; DELETE FROM t"),
+      failure(1, before + typed('E', "error injected by lockmark" + zeros(5)) + typed('S')),
+      passed_as(begun + injected("57014", timeout) + aborted,
+                server(begun + error_response("x") + aborted, "< 1 ERROR 57014 " + timeout)),
+      client(simple_query("ROLLBACK") + simple_query("BEGIN"),
+             "> 2 ROLLBACK ###### | ROLLBACK\n> 3 BEGIN ###### | BEGIN"),
+      impossible_failure(2),
+      impossible_failure(3),
+      server(command_tag("ROLLBACK") + typed('Z', "I") + command_tag("BEGIN") + typed('Z', "T"),
+             "< 2 ROLLBACK\n< 3 BEGIN"),
+      client(simple_query("commit;"), "> 4 COMMIT ###### | commit;"),
+      failure(4, simple_query(bad_cast) + simple_query("ROLLBACK")),
+      passed_as(injected("40001", conflict) + typed('Z', "I"),
+                server(error_response("x") + aborted + command_tag("ROLLBACK") + typed('Z', "I"),
+                       "< 4 ERROR 40001 " + conflict)),
+      client(simple_query("BEGIN; DELETE FROM t"), "> 5 BEGIN ###### | BEGIN; DELETE FROM t"),
+      failure(5, simple_query("BEGIN; " + bad_cast)),
+      passed_as(command_tag("BEGIN") + injected("57014", timeout) + aborted,
+                server(command_tag("BEGIN") + error_response("x") + aborted,
+                       "< 5 ERROR 57014 " + timeout)),
+  };
+}
+
 }  // namespace
 
 std::vector<script> postgres_scripts() {
@@ -64,6 +157,9 @@ std::vector<script> postgres_scripts() {
       client(typed('X')),
   };
   return {{"PostgresQueries", "postgresql", std::move(turns)},
+          {"PostgresLateErrors", "postgres", after_postgres_login(postgres_late_errors())},
+          {"PostgresCopy", "postgres", after_postgres_login(postgres_copy())},
+          {"PostgresFailures", "postgres", after_postgres_login(postgres_failures())},
           {"PostgresCancel",
            "postgres",
            {client(big_endian(16, 4) + big_endian(80877102, 4) + zeros(8))}}};

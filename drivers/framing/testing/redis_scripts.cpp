@@ -72,12 +72,31 @@ std::vector<turn> resp3_types() {
   };
 }
 
+std::vector<turn> redis_failures() {
+  const std::string busy =
+      "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.";
+  const std::string aborted = "EXECABORT Transaction discarded because of: " + busy;
+  const std::string rejected = "-ERR wrong number of arguments for 'get' command\r\n";
+  return {
+      client("GET a\r\nSUBSCRIBE b c\r\nGET d\r\n",
+             "> 1 GET | GET a\n> 2 SUBSCRIBE | SUBSCRIBE b c\n> 3 GET | GET d"),
+      failure(2, command({"GET"})),
+      passed_as(":1\r\n-" + busy + "\r\n:3\r\n",
+                server(":1\r\n" + rejected + ":3\r\n", "< 1 1\n< 2 " + busy + "\n< 3 3")),
+      client("MULTI\r\nEXEC\r\n", "> 4 MULTI | MULTI\n> 5 EXEC | EXEC"),
+      impossible_failure(4),
+      failure(5, command({"DISCARD"})),
+      passed_as("+OK\r\n-" + aborted + "\r\n", server("+OK\r\n+OK\r\n", "< 4 OK\n< 5 " + aborted)),
+  };
+}
+
 }  // namespace
 
 std::vector<script> redis_scripts() {
   return {{"RedisLocking", "redis", redis_locking()},
           {"RedisCredentials", "rediss", redis_credentials()},
           {"Resp2Subscription", "redis+sentinel", resp2_subscription()},
+          {"RedisFailures", "redis", redis_failures()},
           {"Resp3Types", "redis+cluster", resp3_types()}};
 }
 

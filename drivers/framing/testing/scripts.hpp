@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,13 +15,17 @@ namespace lockmark::framing::testing {
 // Every credential in the samples is this string.
 inline const std::string password = "hunter2";
 
-// One write by the client or the server.
+// One write by the client or the server, or one call of framer::fail.
 struct turn {
   bool from_client = false;
   std::string bytes;
   // The messages other than background that it completes, separated by newlines:
   // "> 1 NAME | text" for a request, "< 1 text" for a reply and "! text" for a push.
   std::string trace;
+  // The bytes that the framer passes on, if they differ, or the substitute. Empty if the request
+  // cannot fail.
+  std::optional<std::string> passed{};
+  std::uint64_t failed_exchange = 0;
 };
 
 inline turn client(std::string bytes, std::string trace = "") {
@@ -29,6 +34,19 @@ inline turn client(std::string bytes, std::string trace = "") {
 
 inline turn server(std::string bytes, std::string trace = "") {
   return {false, std::move(bytes), std::move(trace)};
+}
+
+inline turn failure(std::uint64_t exchange, std::string substitute) {
+  return {true, "", "", std::move(substitute), exchange};
+}
+
+inline turn impossible_failure(std::uint64_t exchange) {
+  return failure(exchange, "");
+}
+
+inline turn passed_as(std::string bytes, turn original) {
+  original.passed = std::move(bytes);
+  return original;
 }
 
 struct script {

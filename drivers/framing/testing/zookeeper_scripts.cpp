@@ -50,10 +50,16 @@ std::vector<script> zookeeper_scripts() {
                       multi_header(-1, false) + jute_int(0) + multi_header(-1, false) +
                           jute_int(-103) + end),
              "< 4 BadVersion"),
-      client(zk_call(6, -11)),
-      server(zk_reply(6, 0)),
+      client(zk_call(6, 2, remove), "> 5 delete | delete /l/n-1 version 4"),
+      failure(5, zk_call(6, 3, jute("/") + zeros(1))),
+      passed_as(zk_reply(6, -7), server(zk_reply(6, 0, zeros(68)), "< 5 OperationTimeout")),
+      client(zk_call(7, -11)),
+      server(zk_reply(7, 0)),
   };
-  return {{"ZooKeeperLocking", "zookeeper", std::move(turns)}};
+  return {{"ZooKeeperLocking", "zookeeper", std::move(turns)},
+          {"ZooKeeperFourLetters",
+           "zookeeper",
+           {client("srvr"), server("Zookeeper version: 3.8.0\nMode: standalone\n")}}};
 }
 
 }  // namespace lockmark::framing::testing
