@@ -5,15 +5,15 @@
 #include <map>
 
 #include "deploy/local/cluster.hpp"
-#include "drivers/conformance/proxy.hpp"
 #include "drivers/conformance/refused_attempt.hpp"
 #include "drivers/etcd/testing/test_world.hpp"
+#include "harness/audit/message_proxy.hpp"
 
 namespace lockmark::etcd {
 namespace {
 
-using conformance::proxy;
-using conformance::proxy_mode;
+using audit::message_proxy;
+using audit::proxy_mode;
 using conformance::refused_attempt;
 using testing::HasSubstr;
 using testing::IsEmpty;
@@ -142,7 +142,7 @@ TEST(mutex, keeps_its_lease_alive) {
 // it; the holder's next acquire has another lease.
 TEST(mutex, expired_holder) {
   world{mutex(), server_target()}.run([](world& w) -> task<void> {
-    proxy between{"127.0.0.1", server_port()};
+    message_proxy between{w.here, {{"127.0.0.1", server_port()}}};
     const auto a = co_await w.open("etcd://" + between.address());
     const auto b = co_await w.open();
     const auto held = co_await a->acquire(w.ask(seconds(20)));
@@ -169,7 +169,7 @@ TEST(mutex, expired_holder) {
 // A short interruption costs a waiter nothing: its key stays, and it watches again.
 TEST(mutex, waiter_survives_an_interruption) {
   world{mutex(), server_target()}.run([](world& w) -> task<void> {
-    proxy between{"127.0.0.1", server_port()};
+    message_proxy between{w.here, {{"127.0.0.1", server_port()}}};
     const auto a = co_await w.open();
     const auto b = co_await w.open("etcd://" + between.address());
     const auto held = co_await a->acquire(w.ask(seconds(20)));
@@ -198,7 +198,7 @@ TEST(mutex, waiter_survives_an_interruption) {
 TEST(mutex, doubt_is_cleaned_up) {
   world{mutex(), server_target()}.run([](world& w) -> task<void> {
     w.session_timeout = seconds(60);
-    proxy between{"127.0.0.1", server_port()};
+    message_proxy between{w.here, {{"127.0.0.1", server_port()}}};
     const auto a = co_await w.open("etcd://" + between.address());
     between.set(proxy_mode::silent);
     const auto unknown = co_await a->acquire(w.ask(milliseconds(300)));

@@ -7,8 +7,8 @@
 #include <array>
 #include <stdexcept>
 
-#include "drivers/conformance/network.hpp"
 #include "harness/async/scope.hpp"
+#include "harness/audit/message_proxy.hpp"
 #include "harness/time/clock.hpp"
 
 namespace lockmark::exec {
@@ -50,12 +50,13 @@ class fighter {
 
   // Opens a session whose connection can be cut.
   task<session*> join_mortal() {
-    network_ = std::make_unique<conformance::shaky_network>(side_.target);
-    through_proxy_ = driver_for(network_->url());
+    network_ =
+        std::make_unique<audit::message_proxy>(loop_, config::parse_target(side_.target)->hosts);
+    through_proxy_ = driver_for(faults::url_by(side_.target, network_->addresses()));
     co_return co_await join(*through_proxy_, mortal_timeout);
   }
 
-  void cut() { network_->set(conformance::proxy_mode::cut); }
+  void cut() { network_->set(audit::proxy_mode::cut); }
 
   task<void> end() {
     co_await close_all(sessions_);
@@ -117,7 +118,7 @@ class fighter {
   const side& side_;
   names names_;
   std::unique_ptr<driver> direct_;
-  std::unique_ptr<conformance::shaky_network> network_;
+  std::unique_ptr<audit::message_proxy> network_;
   std::unique_ptr<driver> through_proxy_;
   std::vector<std::unique_ptr<session>> sessions_;
 };

@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 #include <sys/resource.h>
 
-#include "drivers/conformance/proxy.hpp"
 #include "drivers/zookeeper/testing/test_world.hpp"
+#include "harness/audit/message_proxy.hpp"
 
 namespace lockmark::zookeeper {
 namespace {
@@ -58,7 +58,7 @@ TEST(digest, nodes_are_the_users_own) {
 // The run's nodes belong to the user, so the last acquire succeeds only after a new login.
 TEST(digest, logs_in_again_after_session_expiry_and_reports_the_causes) {
   world{sequential(), as_user("me:s3cret")}.run([](world& w) -> task<void> {
-    conformance::proxy between{"127.0.0.1", server_port()};
+    audit::message_proxy between{w.here, {{"127.0.0.1", server_port()}}};
     const auto proxied = w.driver_for("zookeeper://me:s3cret@" + between.address());
     std::vector<std::string> errors;
     instance who{.id = "a", .session_timeout = seconds(3)};
@@ -67,11 +67,11 @@ TEST(digest, logs_in_again_after_session_expiry_and_reports_the_causes) {
     const auto held = co_await a->acquire(w.ask(seconds(20)));
     EXPECT_TRUE(held.done());
     EXPECT_THAT(errors, IsEmpty());
-    between.set(conformance::proxy_mode::cut);
+    between.set(audit::proxy_mode::cut);
     EXPECT_TRUE(co_await w.queue_of(0));
     const auto cut_off = co_await a->acquire(w.ask(milliseconds(10)));
     EXPECT_TRUE(cut_off.refused(refusal::unavailable));
-    between.set(conformance::proxy_mode::pass);
+    between.set(audit::proxy_mode::pass);
     const auto again = co_await a->acquire(w.ask(seconds(20)));
     EXPECT_TRUE(again.done());
     EXPECT_THAT(errors, testing::ElementsAre(HasSubstr("no connection"), "session expired"));

@@ -1,14 +1,14 @@
 // A session on a real server whose connection breaks.
 #include <gtest/gtest.h>
 
-#include "drivers/conformance/proxy.hpp"
 #include "drivers/zookeeper/testing/test_world.hpp"
+#include "harness/audit/message_proxy.hpp"
 
 namespace lockmark::zookeeper {
 namespace {
 
-using conformance::proxy;
-using conformance::proxy_mode;
+using audit::message_proxy;
+using audit::proxy_mode;
 
 task<void> create_into(handle& zk, std::string path, time_point deadline, reply& result) {
   result = co_await zk.create(path, "", node_kind::ephemeral, deadline);
@@ -16,7 +16,7 @@ task<void> create_into(handle& zk, std::string path, time_point deadline, reply&
 
 // Breaks the connection while a request waits for its reply, and sends on before that is read: the
 // first send is answered with a reset, and the second one fails.
-task<void> fail_to_send(world& w, handle& zk, proxy& between) {
+task<void> fail_to_send(world& w, handle& zk, message_proxy& between) {
   const auto watch = std::make_shared<node_watch>(w.here);
   co_await zk.children(w.key_path(), watch, w.in(seconds(20)));
   reply lost{};
@@ -40,7 +40,7 @@ task<void> fail_to_send(world& w, handle& zk, proxy& between) {
 // that was lost, and end the connection.
 TEST(handle, requests_end_with_their_connection) {
   world{sequential(), server_target()}.run([](world& w) -> task<void> {
-    proxy between{"127.0.0.1", server_port()};
+    message_proxy between{w.here, {{"127.0.0.1", server_port()}}};
     scope tasks{w.here};
     const auto zk = handle::open(w.here, tasks, {between.address(), seconds(10), "", ""});
     EXPECT_TRUE(co_await zk->connected_by(w.in(seconds(10))));

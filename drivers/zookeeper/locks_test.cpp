@@ -2,16 +2,16 @@
 // whose protocol it uses.
 #include <gmock/gmock.h>
 
-#include "drivers/conformance/proxy.hpp"
 #include "drivers/conformance/refused_attempt.hpp"
 #include "drivers/zookeeper/paths.hpp"
 #include "drivers/zookeeper/testing/test_world.hpp"
+#include "harness/audit/message_proxy.hpp"
 
 namespace lockmark::zookeeper {
 namespace {
 
-using conformance::proxy;
-using conformance::proxy_mode;
+using audit::message_proxy;
+using audit::proxy_mode;
 using conformance::refused_attempt;
 using testing::Each;
 using testing::ElementsAre;
@@ -81,7 +81,7 @@ TEST(persistent, outlives_its_holder) {
 // The session expires, the hold does not: its owner can release it through a new session.
 TEST(persistent, survives_its_session) {
   world{persistent(), server_target()}.run([](world& w) -> task<void> {
-    proxy between{"127.0.0.1", server_port()};
+    message_proxy between{w.here, {{"127.0.0.1", server_port()}}};
     const auto a = co_await w.open("zookeeper://" + between.address());
     const auto held = co_await a->acquire(w.ask(seconds(5)));
     EXPECT_TRUE(held.done());
@@ -119,7 +119,7 @@ TEST(ephemeral, wakes_the_herd) {
 // The reply to the create is lost: the node's data identify its owner, and it is used.
 TEST(ephemeral, finds_the_own_node) {
   world{ephemeral(), server_target()}.run([](world& w) -> task<void> {
-    proxy between{"127.0.0.1", server_port()};
+    message_proxy between{w.here, {{"127.0.0.1", server_port()}}};
     const auto a = co_await w.open("zookeeper://" + between.address());
     between.set(proxy_mode::drop_replies);
     scope waiters{w.here};
@@ -138,7 +138,7 @@ TEST(ephemeral, finds_the_own_node) {
 // In doubt, the client's own node is removed in the background; another client's is left alone.
 TEST(ephemeral, sweeps_its_own_node_only) {
   world{ephemeral(), server_target()}.run([](world& w) -> task<void> {
-    proxy between{"127.0.0.1", server_port()};
+    message_proxy between{w.here, {{"127.0.0.1", server_port()}}};
     const auto a = co_await w.open("zookeeper://" + between.address());
     const auto b = co_await w.open();
     between.set(proxy_mode::drop_replies);

@@ -1,14 +1,14 @@
 // prepare() against a real server that hangs up, loses connections, or is shared with other runs.
 #include <gtest/gtest.h>
 
-#include "drivers/conformance/proxy.hpp"
 #include "drivers/zookeeper/testing/test_world.hpp"
+#include "harness/audit/message_proxy.hpp"
 
 namespace lockmark::zookeeper {
 namespace {
 
-using conformance::proxy;
-using conformance::proxy_mode;
+using audit::message_proxy;
+using audit::proxy_mode;
 
 // A chroot that does not exist is created.
 TEST(driver, creates_the_chroot) {
@@ -74,7 +74,7 @@ TEST(driver, prepares_again_what_is_removed_meanwhile) {
 }
 
 // Breaks all connections as soon as the first key of the run is there, and lets new ones pass.
-task<void> break_once(world& w, proxy& between, bool& broken) {
+task<void> break_once(world& w, message_proxy& between, bool& broken) {
   const time_point deadline = w.in(seconds(20));
   while (!broken && w.here.now() < deadline)
     broken = (co_await w.look->exists(w.key_path(), nullptr, deadline)).ok();
@@ -94,7 +94,7 @@ task<void> prepare_through(world& w, driver& through, std::string& refused) {
 TEST(driver, goes_on_with_another_connection) {
   constexpr std::uint32_t keys = 5000;  // far more than the server makes while the test looks
   world{sequential(), server_target(), keys}.run([](world& w) -> task<void> {
-    proxy between{"127.0.0.1", server_port()};
+    message_proxy between{w.here, {{"127.0.0.1", server_port()}}};
     const auto through = w.driver_for("zookeeper://" + between.address());
     co_await w.backend->wipe(w.here, w.in(seconds(20)));
     bool broken = false;
@@ -110,9 +110,9 @@ TEST(driver, goes_on_with_another_connection) {
   });
 }
 
-task<void> pass_after_one_answer_each(loop& l, conformance::proxies& between) {
+task<void> pass_after_one_answer_each(loop& l, message_proxy& between) {
   for (const std::size_t which : {0U, 1U}) {
-    while (between.mode(which) != proxy_mode::cut) co_await l.sleep_for(milliseconds(1));
+    while (between.mode_of(which) != proxy_mode::cut) co_await l.sleep_for(milliseconds(1));
   }
   between.set(proxy_mode::pass);
 }
@@ -121,10 +121,9 @@ task<void> pass_after_one_answer_each(loop& l, conformance::proxies& between) {
 TEST(driver, asks_an_ensemble_again_that_hangs_up) {
   world{sequential(), server_target()}.run([](world& w) -> task<void> {
     const config::host_port real{"127.0.0.1", server_port()};
-    conformance::proxies between{{real, real}};
+    message_proxy between{w.here, {real, real}};
     for (const std::size_t which : {0U, 1U}) between.set(which, proxy_mode::drop_replies);
-    const auto both = w.driver_for("zookeeper://" + config::to_string(between.address(0)) + ',' +
-                                   config::to_string(between.address(1)));
+    const auto both = w.driver_for("zookeeper://" + between.address(0) + ',' + between.address(1));
     scope tasks{w.here};
     tasks.spawn(pass_after_one_answer_each(w.here, between));
     std::string refused;

@@ -3,9 +3,9 @@
 #include <gmock/gmock.h>
 
 #include "deploy/local/cluster.hpp"
-#include "drivers/conformance/proxy.hpp"
 #include "drivers/conformance/refused_attempt.hpp"
 #include "drivers/zookeeper/testing/test_world.hpp"
+#include "harness/audit/message_proxy.hpp"
 
 namespace lockmark::zookeeper {
 
@@ -20,8 +20,8 @@ std::uint16_t server_port() {
 
 namespace {
 
-using conformance::proxy;
-using conformance::proxy_mode;
+using audit::message_proxy;
+using audit::proxy_mode;
 using conformance::refused_attempt;
 using testing::IsEmpty;
 using testing::MatchesRegex;
@@ -140,7 +140,7 @@ TEST(sequential, close_frees) {
 // client gets it; the holder's next acquire opens a new session.
 TEST(sequential, expired_holder) {
   world{sequential(), server_target()}.run([](world& w) -> task<void> {
-    proxy between{"127.0.0.1", server_port()};
+    message_proxy between{w.here, {{"127.0.0.1", server_port()}}};
     const auto a = co_await w.open("zookeeper://" + between.address());
     const auto b = co_await w.open();
     const auto held = co_await a->acquire(w.ask(seconds(5)));
@@ -168,7 +168,7 @@ TEST(sequential, expired_holder) {
 // stays false until the hold's owner has been told.
 TEST(sequential, a_new_session_hides_no_lost_hold) {
   world{sequential(), server_target(), 2}.run([](world& w) -> task<void> {
-    proxy between{"127.0.0.1", server_port()};
+    message_proxy between{w.here, {{"127.0.0.1", server_port()}}};
     const auto a = co_await w.open("zookeeper://" + between.address());
     const auto held = co_await a->acquire(w.ask(seconds(5)));
     EXPECT_TRUE(held.done());
@@ -188,7 +188,7 @@ TEST(sequential, a_new_session_hides_no_lost_hold) {
 // A short interruption costs a waiter nothing: its session, its node and its watch survive.
 TEST(sequential, waiter_survives_an_interruption) {
   world{sequential(), server_target()}.run([](world& w) -> task<void> {
-    proxy between{"127.0.0.1", server_port()};
+    message_proxy between{w.here, {{"127.0.0.1", server_port()}}};
     const auto a = co_await w.open();
     const auto b = co_await w.open("zookeeper://" + between.address());
     const auto held = co_await a->acquire(w.ask(seconds(5)));
@@ -211,7 +211,7 @@ TEST(sequential, waiter_survives_an_interruption) {
 // The reply to the create is lost: the node is found again by its prefix, and used.
 TEST(sequential, protection_finds_the_own_node) {
   world{sequential(), server_target()}.run([](world& w) -> task<void> {
-    proxy between{"127.0.0.1", server_port()};
+    message_proxy between{w.here, {{"127.0.0.1", server_port()}}};
     const auto a = co_await w.open("zookeeper://" + between.address());
     between.set(proxy_mode::drop_replies);
     scope waiters{w.here};
@@ -233,7 +233,7 @@ TEST(sequential, protection_finds_the_own_node) {
 // A create without a reply may have happened; its node is removed later.
 TEST(sequential, doubt_is_cleaned_up) {
   world{sequential(), server_target()}.run([](world& w) -> task<void> {
-    proxy between{"127.0.0.1", server_port()};
+    message_proxy between{w.here, {{"127.0.0.1", server_port()}}};
     const auto a = co_await w.open("zookeeper://" + between.address());
     between.set(proxy_mode::drop_replies);
     const auto unknown = co_await a->acquire(w.ask(milliseconds(300)));

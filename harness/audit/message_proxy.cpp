@@ -42,6 +42,16 @@ class watched_socket final : private socket_watch::listener {
   socket_watch watch_;
 };
 
+class pass_through_framer final : public framer {
+ public:
+  void from_client(std::string_view bytes, std::vector<wire_message>& out) override {
+    out.push_back({.bytes = std::string{bytes}});
+  }
+  void from_server(std::string_view bytes, std::vector<wire_message>& out) override {
+    from_client(bytes, out);
+  }
+};
+
 struct queued_message {
   wire_message message;
   time_point arrival;
@@ -124,6 +134,14 @@ message_proxy::message_proxy(loop& l, const std::vector<config::host_port>& serv
 
 message_proxy::~message_proxy() = default;
 
+std::string message_proxy::address(std::size_t server) const {
+  return config::to_string(config::host_port{"127.0.0.1", doors_.at(server)->port});
+}
+
+proxy_mode message_proxy::mode_of(std::size_t server) const {
+  return doors_.at(server)->mode;
+}
+
 void message_proxy::set(proxy_mode mode) {
   cuts_all_ = true;
   for (const auto& at : doors_) change_mode(*at, mode);
@@ -184,7 +202,7 @@ void message_proxy::accept_all(door& at) {
     connection& c = *(connections_[number] = std::make_unique<connection>());
     c.number = number;
     c.through = &at;
-    c.messages = framing_();
+    c.messages = framing_ ? framing_() : std::make_unique<pass_through_framer>();
     c.up = {.is_from_client = true, .from = client.get(), .to = server.get()};
     c.down = {.is_from_client = false, .from = server.get(), .to = client.get()};
     for (const int fd : {c.up.from, c.up.to}) faults::set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);

@@ -39,8 +39,10 @@ struct breakpoint_state {
 
 class message_proxy {
  public:
-  // Throws std::runtime_error if a host is unknown or no port is free.
-  message_proxy(loop& l, const std::vector<config::host_port>& servers, framer_factory framing);
+  // Throws std::runtime_error if a host is unknown or no port is free. Without `framing`, all
+  // traffic is background, so the modes and the latency work but breakpoints do not.
+  message_proxy(loop& l, const std::vector<config::host_port>& servers,
+                framer_factory framing = {});
   ~message_proxy();
   message_proxy(const message_proxy&) = delete;
   message_proxy& operator=(const message_proxy&) = delete;
@@ -49,9 +51,12 @@ class message_proxy {
 
   // The proxy's address for each server.
   const faults::detours& addresses() const { return addresses_; }
+  // The same for a server by its position, as "127.0.0.1:4242".
+  std::string address(std::size_t server = 0) const;
 
   void set(proxy_mode mode);
   void set(std::size_t server, proxy_mode mode);
+  proxy_mode mode_of(std::size_t server) const;
 
   // Delays all traffic by this time in each direction, in order. It also applies to traffic that is
   // already waiting, so zero delivers that at once.

@@ -5,6 +5,8 @@
 #include <sys/socket.h>
 
 #include <array>
+#include <atomic>
+#include <thread>
 
 #include "harness/async/scope.hpp"
 #include "harness/faults/proxy/sockets.hpp"
@@ -45,15 +47,36 @@ struct message_proxies : testing::Test {
     proxy = std::make_unique<message_proxy>(l, std::vector<config::host_port>{{"127.0.0.1", port}},
                                             [] { return std::make_unique<byte_framer>(); });
     ASSERT_EQ(connect_client(), 0);
-    run_until([this] {
-      return static_cast<bool>(server = unique_fd{accept(door.get(), nullptr, nullptr)});
-    });
+    server = accept_at(door);
   }
 
-  int connect_client() {
-    client = unique_fd{socket(AF_INET, SOCK_STREAM, 0)};
-    const auto at = faults::resolve("127.0.0.1", proxy->addresses().begin()->second.port);
-    return connect(client.get(), at.generic(), at.size);
+  std::uint16_t proxy_port(std::uint16_t server_port) const {
+    return proxy->addresses().at({"127.0.0.1", server_port}).port;
+  }
+
+  // Returns 0 or the error number.
+  int connect_client() { return connect_through(client, port); }
+  int connect_through(unique_fd& caller, std::uint16_t server_port) const {
+    caller = unique_fd{socket(AF_INET, SOCK_STREAM, 0)};
+    const auto at = faults::resolve("127.0.0.1", proxy_port(server_port));
+    return connect(caller.get(), at.generic(), at.size) == 0 ? 0 : errno;
+  }
+
+  unique_fd accept_at(const unique_fd& listener) {
+    unique_fd accepted;
+    run_until([&] {
+      if (!accepted) accepted = unique_fd{accept(listener.get(), nullptr, nullptr)};
+      return static_cast<bool>(accepted);
+    });
+    return accepted;
+  }
+
+  // Whether nothing arrives during a short wait.
+  bool stays_silent(const unique_fd& socket) {
+    const time_point end = l.now() + 30ms;
+    run_until([&] { return l.now() >= end; });
+    char byte = 0;
+    return recv(socket.get(), &byte, 1, MSG_DONTWAIT | MSG_PEEK) < 0 && errno == EAGAIN;
   }
 
   void run_until(const std::function<bool()>& condition) {
@@ -168,8 +191,7 @@ TEST_F(message_proxies, deliver_delayed_traffic_when_the_latency_ends) {
   write_to(client, "ab");
   client = {};
   run_until([this] { return proxy->open_connections() == 0; });
-  char byte = 0;
-  EXPECT_EQ(recv(server.get(), &byte, 1, MSG_DONTWAIT), -1);
+  EXPECT_TRUE(stays_silent(server));
   proxy->set_latency({});
   EXPECT_EQ(read_from(server), "ab");
   EXPECT_EQ(read_from(server), "closed");
@@ -189,9 +211,127 @@ TEST_F(message_proxies, count_the_connections_that_the_client_keeps_open) {
 TEST_F(message_proxies, refuse_connections_while_cut_and_keep_their_port) {
   proxy->set(proxy_mode::cut);
   EXPECT_EQ(read_from(client), "closed");
-  EXPECT_NE(connect_client(), 0);
+  EXPECT_EQ(connect_client(), ECONNREFUSED);
   proxy->set(proxy_mode::pass);
   EXPECT_EQ(connect_client(), 0);
+  write_to(client, "a");
+  EXPECT_EQ(read_from(accept_at(door)), "a");
+}
+
+TEST_F(message_proxies, never_leave_their_port_free_for_another_socket) {
+  const auto at = faults::resolve("127.0.0.1", proxy_port(port));
+  std::atomic<int> taken = 0;
+  std::jthread rival([&](const std::stop_token& stop) {
+    while (!stop.stop_requested()) {
+      const unique_fd other{socket(AF_INET, SOCK_STREAM, 0)};
+      if (bind(other.get(), at.generic(), at.size) == 0) ++taken;
+    }
+  });
+  for (int i = 0; i < 500; ++i) {
+    proxy->set(proxy_mode::cut);
+    proxy->set(proxy_mode::pass);
+  }
+  rival = {};
+  EXPECT_EQ(taken, 0);
+}
+
+TEST_F(message_proxies, discard_traffic_while_silent_and_then_reset_the_connections) {
+  proxy->set(proxy_mode::silent);
+  unique_fd later;
+  ASSERT_EQ(connect_through(later, port), 0);
+  write_to(client, "a");
+  write_to(later, "b");
+  write_to(server, "A");
+  EXPECT_TRUE(stays_silent(accept_at(door)));
+  EXPECT_TRUE(stays_silent(server));
+  EXPECT_TRUE(stays_silent(client));
+  proxy->set(proxy_mode::pass);
+  EXPECT_EQ(read_from(client), "closed");
+  EXPECT_EQ(read_from(later), "closed");
+}
+
+TEST_F(message_proxies, hold_the_traffic_of_old_and_new_connections) {
+  proxy->set(proxy_mode::hold);
+  unique_fd later;
+  ASSERT_EQ(connect_through(later, port), 0);
+  const unique_fd later_server = accept_at(door);
+  write_to(server, "A");
+  write_to(later, "b");
+  EXPECT_TRUE(stays_silent(client));
+  EXPECT_TRUE(stays_silent(later_server));
+  proxy->set(proxy_mode::pass);
+  EXPECT_EQ(read_from(client), "A");
+  EXPECT_EQ(read_from(later_server), "b");
+}
+
+TEST_F(message_proxies, end_the_connection_if_there_is_no_server) {
+  std::uint16_t unused = 0;
+  const unique_fd not_listening = faults::bind_loopback(unused);
+  proxy = std::make_unique<message_proxy>(l, std::vector<config::host_port>{{"127.0.0.1", unused}});
+  ASSERT_EQ(connect_through(client, unused), 0);
+  char byte = 0;
+  bool has_ended = false;
+  run_until([&] {
+    return has_ended = recv(client.get(), &byte, 1, MSG_DONTWAIT) == 0 || errno != EAGAIN;
+  });
+  EXPECT_TRUE(has_ended);
+}
+
+// A proxy without framing, and a second server with a second client.
+struct message_proxies_of_two_servers : message_proxies {
+  void SetUp() override {
+    door = faults::bind_loopback(port);
+    second_door = faults::bind_loopback(second_port);
+    for (const int fd : {door.get(), second_door.get()}) listen(fd, 1);
+    proxy = std::make_unique<message_proxy>(
+        l, std::vector<config::host_port>{{"127.0.0.1", port}, {"127.0.0.1", second_port}});
+    ASSERT_EQ(connect_client(), 0);
+    ASSERT_EQ(connect_through(second_client, second_port), 0);
+    server = accept_at(door);
+    second_server = accept_at(second_door);
+  }
+
+  // What the caller receives after the server has replied to its request.
+  std::string round_trip(const unique_fd& caller, const unique_fd& callee) {
+    write_to(caller, "a");
+    EXPECT_EQ(read_from(callee), "a");
+    write_to(callee, "A");
+    return read_from(caller);
+  }
+
+  std::uint16_t second_port = 0;
+  unique_fd second_door;
+  unique_fd second_client;
+  unique_fd second_server;
+};
+
+TEST_F(message_proxies_of_two_servers, cut_one_or_all) {
+  proxy->set(1, proxy_mode::cut);
+  EXPECT_EQ(read_from(second_client), "closed");
+  EXPECT_EQ(round_trip(client, server), "A");
+  proxy->set(proxy_mode::cut);
+  EXPECT_EQ(read_from(client), "closed");
+  proxy->set(proxy_mode::pass);
+  ASSERT_EQ(connect_through(second_client, second_port), 0);
+  EXPECT_EQ(round_trip(second_client, accept_at(second_door)), "A");
+  EXPECT_EQ(proxy->address(1), "127.0.0.1:" + std::to_string(proxy_port(second_port)));
+}
+
+TEST_F(message_proxies_of_two_servers, drop_the_first_reply_of_any_and_cut_all) {
+  proxy->set(proxy_mode::drop_replies);
+  EXPECT_EQ(round_trip(second_client, second_server), "closed");
+  EXPECT_EQ(proxy->mode_of(0), proxy_mode::cut);
+  EXPECT_EQ(read_from(client), "closed");
+  EXPECT_EQ(connect_client(), ECONNREFUSED);
+}
+
+TEST_F(message_proxies_of_two_servers, drop_one_reply_of_each_if_set_separately) {
+  proxy->set(0, proxy_mode::drop_replies);
+  proxy->set(1, proxy_mode::drop_replies);
+  EXPECT_EQ(round_trip(second_client, second_server), "closed");
+  EXPECT_EQ(proxy->mode_of(0), proxy_mode::drop_replies);
+  EXPECT_EQ(round_trip(client, server), "closed");
+  EXPECT_EQ(proxy->mode_of(0), proxy_mode::cut);
 }
 
 }  // namespace

@@ -103,16 +103,19 @@ TEST(includes, drivers_know_their_contract_only) {
   EXPECT_THAT(includes("drivers/redis/lua.cpp", "workloads/mutex.hpp"), SizeIs(1));
   EXPECT_THAT(includes("drivers/redis/lua.cpp", "harness/async/loop.hpp"), IsEmpty());
   EXPECT_THAT(includes("drivers/redis/server_test.cpp", "deploy/local/cluster.hpp"), IsEmpty());
+  EXPECT_THAT(includes("drivers/redis/x_test.cpp", "harness/audit/message_proxy.hpp"), IsEmpty());
+  EXPECT_THAT(includes("drivers/redis/x.cpp", "harness/audit/message_proxy.hpp"), SizeIs(1));
 }
 
 // Nor another driver. The suite is for tests, and itself knows no driver.
 TEST(includes, drivers_are_apart) {
   EXPECT_THAT(includes("drivers/redis/lua.cpp", "drivers/memory/lock.hpp"), SizeIs(1));
   EXPECT_THAT(includes("drivers/redis/x_test.cpp", "drivers/memory/lock.hpp"), SizeIs(1));
-  EXPECT_THAT(includes("drivers/redis/lua.cpp", "drivers/conformance/proxy.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("drivers/redis/lua.cpp", "drivers/conformance/conformance.hpp"), SizeIs(1));
   EXPECT_THAT(includes("drivers/conformance/stage.cpp", "drivers/redis/redis.hpp"), SizeIs(1));
   EXPECT_THAT(includes("drivers/redis/lua.cpp", "drivers/redis/script.hpp"), IsEmpty());
-  EXPECT_THAT(includes("drivers/redis/x_test.cpp", "drivers/conformance/proxy.hpp"), IsEmpty());
+  EXPECT_THAT(includes("drivers/redis/x_test.cpp", "drivers/conformance/conformance.hpp"),
+              IsEmpty());
   EXPECT_THAT(includes("drivers/faulty/faulty.cpp", "drivers/memory/memory.hpp"), IsEmpty());
   EXPECT_THAT(includes("drivers/mysql/x.cpp", "drivers/sql/pool.hpp"), IsEmpty());
   EXPECT_THAT(includes("drivers/redis/x.cpp", "drivers/sql/pool.hpp"), SizeIs(1));
