@@ -50,6 +50,12 @@ class framer {
   // turns the server's response to that into the error reply. Returns nothing, and has no effect,
   // if this request cannot fail in the way that it would on a real server.
   virtual std::optional<std::string> fail(const wire_message& /*request*/) { return std::nullopt; }
+
+  // The same for a request that refers to a cached script: the reply says that the server has
+  // forgotten the script, so the client should send it again.
+  virtual std::optional<std::string> miss_cache(const wire_message& /*request*/) {
+    return std::nullopt;
+  }
 };
 
 // Creates the framer for a new connection.

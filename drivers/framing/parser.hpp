@@ -40,6 +40,9 @@ class parser {
   virtual parsed server_message(std::string_view input, wire_message& message) = 0;
   // See framer::fail.
   virtual std::optional<std::string> fail(const wire_message& request) = 0;
+  virtual std::optional<std::string> miss_cache(const wire_message& /*request*/) {
+    return std::nullopt;
+  }
 
  protected:
   // Returns the new exchange number.

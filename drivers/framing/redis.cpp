@@ -126,6 +126,14 @@ class redis_parser final : public parser {
     return is_exec ? "*1\r\n$7\r\nDISCARD\r\n" : "*1\r\n$3\r\nGET\r\n";
   }
 
+  std::optional<std::string> miss_cache(const wire_message& request) override {
+    command* const sent = find_call(pending_, request);
+    if (!sent || sent->verb != "EVALSHA") return std::nullopt;
+    std::optional<std::string> substitute = fail(request);
+    sent->error = "-NOSCRIPT No matching script. Please use EVAL.\r\n";
+    return substitute;
+  }
+
  private:
   struct command {
     std::string verb;

@@ -57,6 +57,11 @@ class stream_framer final : public framer {
     return parser_->fail(request);
   }
 
+  std::optional<std::string> miss_cache(const wire_message& request) override {
+    if (!parser_ || request.role != wire_role::request) return std::nullopt;
+    return parser_->miss_cache(request);
+  }
+
  private:
   using parse_function = parsed (parser::*)(std::string_view, wire_message&);
 

@@ -1,7 +1,7 @@
 // A proxy between one client and its servers that can stop at a chosen request or reply.
 //
 // It runs on the audit's event loop and listens on 127.0.0.1 only. It delays or drops traffic.
-// Only fail_stopped_request changes any.
+// Only the two functions that fail a stopped request change any.
 #pragma once
 
 #include <cstddef>
@@ -77,6 +77,8 @@ class message_proxy {
   // usable. Returns false and changes nothing if the proxy is not stopped before a request, or if
   // that request cannot fail (see framer::fail).
   bool fail_stopped_request();
+  // The same with the reply of framer::miss_cache.
+  bool miss_cache_for_stopped_request();
 
   // Called for a request when it is forwarded or stopped, and for other messages when they arrive.
   std::function<void(std::uint64_t connection, const wire_message&)> on_message;
@@ -94,6 +96,7 @@ class message_proxy {
   bool is_due(connection& c, time_point arrival);
   bool stops_at(connection& c, const wire_message& message);
   void drop(std::uint64_t number);
+  bool replace_stopped_request(std::optional<std::string> (framer::*with)(const wire_message&));
 
   loop& loop_;
   framer_factory framing_;
