@@ -1,3 +1,8 @@
+lockmark_library(lm_audit_model
+  SOURCES model/checker.cpp model/claims.cpp model/exclusion_rules.cpp model/history.cpp
+    model/holds.cpp model/outlook.cpp model/progress_rules.cpp model/resource_rules.cpp
+    model/result_rules.cpp
+  USES fmt::fmt)
 lockmark_library(lm_audit
   SOURCES audit.cpp bench.cpp catalogue.cpp hammer.cpp injection.cpp judgement.cpp
     message_proxy.cpp party.cpp recording.cpp stage.cpp stall_monitor.cpp subject.cpp tally.cpp
@@ -12,6 +17,8 @@ lockmark_library(lm_audit_report
   USES lm_async lm_config lm_report)
 lockmark_templates(lm_audit_report lockmark::audit report)
 
+lockmark_test(audit_model_test SOURCES model/progress_test.cpp model/safety_test.cpp
+  USES lm_audit_model LABELS unit)
 lockmark_test(audit_test
   SOURCES message_proxy_test.cpp tally_test.cpp trace_test.cpp report/report_test.cpp
   USES lm_audit lm_audit_report LABELS unit)
