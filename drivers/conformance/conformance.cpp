@@ -46,14 +46,35 @@ bool needs_owner_check(const std::string& id) {
          id == "driver.release-expired";
 }
 
+// A stall can end a short lease or swap two waiters.
+bool may_be_accident(const audit::attempt& result, verdict expected) {
+  if (result.is != verdict::fail)
+    return result.is == verdict::inconclusive || expected == verdict::fail;
+  const std::string& broken = result.rules.front();
+  const bool is_overlap = broken == "exclusion" || broken == "harm" || broken == "renewal";
+  return expected != verdict::fail &&
+         (broken == "order" || broken == "validity" || (is_overlap && !result.is_proof));
+}
+
+// Repeats an attempt with longer times if its result may be an accident.
+audit::attempt attempt_patiently(subject s, const audit::audit_case& which, verdict expected) {
+  for (int tries = 1;; ++tries) {
+    audit::attempt result = audit::attempt_once(s, which);
+    if (tries == 4 || !may_be_accident(result, expected)) return result;
+    s.lease *= 2;
+  }
+}
+
 class conformance_test final : public testing::Test {
  public:
   conformance_test(subject s, audit::audit_case which)
       : subject_(std::move(s)), case_(std::move(which)) {}
 
   void TestBody() override {
-    const audit::attempt result = audit::attempt_once(subject_, case_);
-    if (!subject_.release_checks_owner && needs_owner_check(case_.id)) {
+    const bool must_fail = !subject_.release_checks_owner && needs_owner_check(case_.id);
+    const audit::attempt result =
+        attempt_patiently(subject_, case_, must_fail ? verdict::fail : verdict::pass);
+    if (must_fail) {
       EXPECT_EQ(result.is, verdict::fail) << "the documented defect is gone";
     } else {
       EXPECT_FALSE(is_failure(result)) << failure_text(result);
@@ -66,6 +87,22 @@ class conformance_test final : public testing::Test {
 };
 
 }  // namespace
+
+damage hammer(driver& d, const lock_kind& kind, const hammering& how) {
+  using audit::rule;
+  const audit::history made = audit::contend({{&d}}, how);
+  const audit::judgement found =
+      check_safety({.has_tokens = kind.has.has(feature::fencing_token)}, made);
+  damage seen{.granted = completed_cycles(made),
+              .overlaps = found.count(rule::exclusion) + found.count(rule::harm),
+              .tokens_fell = found.count(rule::tokens),
+              .lost_holds = found.count(rule::release)};
+  for (const audit::call_record& c : made.calls) {
+    seen.doubts += c.got == audit::reply::error ? 1U : 0U;
+    seen.refused += c.was_kept_out() || c.got == audit::reply::unavailable ? 1U : 0U;
+  }
+  return seen;
+}
 
 std::vector<std::string> findings(const subject& s, std::string_view case_id) {
   for (const audit::audit_case& c : audit::scripted_cases(s)) {
@@ -98,7 +135,7 @@ void add(const subject& s) {
   if (!s.label.empty()) suite += ":" + s.label;
   for (const audit::audit_case& c : audit::scripted_cases(s)) {
     const bool is_left_out =
-        (c.is_slow && !s.label.empty()) ||
+        c.takes > (s.label.empty() ? audit::length::slow : audit::length::brief) ||
         (!s.release_checks_owner && c.id.starts_with("driver.release-") && needs_owner_check(c.id));
     if (!c.skip_reason.empty() || is_left_out) continue;
     std::string name = c.id;

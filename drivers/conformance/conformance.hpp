@@ -23,18 +23,30 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/audit/hammer.hpp"
+#include "harness/audit/contention.hpp"
 #include "harness/audit/subject.hpp"
 
 namespace lockmark::conformance {
 
-using audit::hammer;
-using audit::hammering;
 using audit::subject;
+using hammering = audit::contention;
+
+// What the audit's model finds in a load at full speed.
+struct damage {
+  std::uint64_t granted = 0;      // cycles that were granted and released
+  std::uint64_t overlaps = 0;     // grants while the key already had a holder
+  std::uint64_t tokens_fell = 0;  // grants whose fencing token was not above the previous one
+  std::uint64_t lost_holds = 0;   // releases that refused the holder
+  std::uint64_t refused = 0;      // acquires that were certainly not granted
+  std::uint64_t doubts = 0;
+};
+
+// For an exclusive lock. `d` is prepared.
+damage hammer(driver& d, const lock_kind& kind, const hammering& how);
 
 // Adds one test per case that applies: suite "redis/lua" or "redis/lua:label", test
-// "exclusion_stress". A subject with a label leaves out the slow cases. Called before
-// RUN_ALL_TESTS().
+// "exclusion_stress". A subject with a label leaves out the slow cases, and all leave out the
+// lengthy ones, which a full audit runs. Called before RUN_ALL_TESTS().
 void add(const subject& s);
 
 // Adds the cases again for each pooled or shared mode that the lock supports. The pool is smaller

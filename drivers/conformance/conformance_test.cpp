@@ -269,7 +269,7 @@ TEST(broken_loss, of_a_holder_that_stays_is_caught) {
   EXPECT_THAT(findings(open_reader, "driver.close"), Not(IsEmpty()));
   const subject open_writer =
       readers_with(memory_kind("memory/read"), flawed_writer<flaw::never_closes>());
-  EXPECT_THAT(findings(open_writer, "shared.writer-lost"), Not(IsEmpty()));
+  EXPECT_THAT(findings(open_writer, "driver.close-writer"), Not(IsEmpty()));
 }
 
 // Sound locks have no findings; a case that does not apply to the lock cannot be run.

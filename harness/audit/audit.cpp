@@ -3,60 +3,44 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <deque>
+#include <charconv>
 
+#include "harness/audit/calibration.hpp"
+#include "harness/audit/conclusion.hpp"
 #include "harness/audit/exploration.hpp"
-#include "harness/audit/stall_monitor.hpp"
-#include "harness/audit/tally.hpp"
+#include "harness/audit/generated/generator.hpp"
+#include "harness/audit/generated/sequence_id.hpp"
 #include "harness/base/glob.hpp"
-#include "harness/base/lists.hpp"
 #include "harness/housekeeping/housekeeper.hpp"
 #include "harness/housekeeping/survey.hpp"
 
 namespace lockmark::audit {
 namespace {
 
+using namespace std::chrono_literals;
+
 constexpr std::uint32_t keys_per_audit = 3000;
-constexpr std::uint32_t keys_per_case = 48;
-
-task<void> attempt_on_own_run(loop& l, subject s, stage::script play, attempt& result) {
-  bench own(l, std::move(s), keys_per_case, 1);
-  co_await own.prepare();
-  std::exception_ptr failure;
-  try {
-    stage on(own);
-    result = co_await on.play(std::move(play));
-  } catch (...) {
-    failure = std::current_exception();
-  }
-  co_await own.close_sessions();
-  if (failure) std::rethrow_exception(failure);
-  const auto left = co_await own.wipe();
-  if (!left.empty()) result = {verdict::fail, "left on the server: " + joined(left)};
-}
-
-// Also finds out whether a waiting client blocks the other clients of its process.
-task<void> try_client(stage& s) {
-  const party holder = co_await s.join_rival();
-  co_await holder.take();
-  if (!s.about().is_external) co_return;
-  constexpr duration wait = std::chrono::seconds{1};
-  const party waiter = co_await s.join({.clients = 2});
-  const party neighbor = waiter.other_client(1);
-  const call_ptr waiting = waiter.start(operation::acquire, wait, s.about().tolerance);
-  const call_ptr other = neighbor.start(operation::acquire, wait, s.about().tolerance, 2);
-  const bool has_returned = co_await neighbor.finish(other, wait + s.about().tolerance);
-  const bool has_waited = !waiting->is_running() && waiting->ended - waiting->began > wait / 2;
-  if (!has_returned || (has_waited && other->ended >= waiting->ended)) s.run().treat_as_serial();
-}
+constexpr std::uint32_t keys_per_search = 10'000;
+constexpr std::uint64_t usual_sequences = 24;
+constexpr std::string_view generated_prefix = "generated.";
 
 // PHASE.FAULT.N stands for every number.
 bool is_selected(const std::string& glob, const std::string& id) {
   if (matches_glob(glob, id)) return true;
+  if (glob.ends_with(".N") && matches_glob(glob.substr(0, glob.size() - 1) + "[0-9]*", id))
+    return true;
   for (int n = 1; id.ends_with(".N") && n <= 99; ++n) {
     if (matches_glob(glob, fmt::format("{}{}", id.substr(0, id.size() - 1), n))) return true;
   }
   return false;
+}
+
+// The number in "generated.N", or 0.
+std::uint64_t number_in(std::string_view id) {
+  std::uint64_t number = 0;
+  if (!id.starts_with(generated_prefix)) return 0;
+  std::from_chars(id.data() + generated_prefix.size(), id.data() + id.size(), number);
+  return id == fmt::format("{}{}", generated_prefix, number) ? number : 0;
 }
 
 class auditor {
@@ -64,29 +48,29 @@ class auditor {
   auditor(loop& l, const subject& s, const audit_plan& plan)
       : loop_(l),
         plan_(plan),
-        bench_(l, s, keys_per_audit, plan.lanes),
+        began_(l.now()),
+        lanes_(plan.lanes),
+        bench_(l, s, plan.budget > 0s ? keys_per_search : keys_per_audit, std::max(lanes_, 12U)),
         monitor_(bench_),
-        keeper_(l, plan.make_admin ? plan.make_admin(l, bench_.run_names().run) : nullptr),
-        has_work_(l) {}
+        runner_(bench_, monitor_),
+        keeper_(l, plan.make_admin ? plan.make_admin(l, bench_.run_names().run) : nullptr) {
+    runner_.on_progress = plan.on_progress;
+    runner_.is_stopping = [this] {
+      return !keeper_.stop_reason().empty() ||
+             (plan_.interrupts != nullptr && *plan_.interrupts > 0);
+    };
+  }
 
   task<void> run(audit_result& result) {
     co_await bench_.prepare();
     keeper_.start(loop_.now());
-    scope watching{loop_};
     std::exception_ptr failure;
     try {
-      co_await check_client();
-      watching.spawn(monitor_.watch());
-      co_await find_cases();
-      if (!plan_.lists_only) co_await run_cases(isolation::none);
+      co_await find_cases(result.doubt);
+      if (!plan_.lists_only) co_await run_cases();
     } catch (...) {
       failure = std::current_exception();
     }
-    monitor_.stop();
-    co_await watching.join();
-    co_await bench_.close_sessions();
-    is_monitored_ = false;
-    if (!failure && !plan_.lists_only) co_await run_cases(isolation::alone);
     co_await bench_.close_sessions();
     co_await keeper_.finish();
     try {
@@ -100,168 +84,164 @@ class auditor {
   }
 
  private:
-  struct entry {
-    audit_case which;
-    tally attempts{};
-    std::uint32_t outstanding = 0;
-    duration took{};
-    bool is_done = false;
-  };
+  const subject& about() const { return bench_.about(); }
 
-  bool is_stopping() const {
-    return !keeper_.stop_reason().empty() || (plan_.interrupts != nullptr && *plan_.interrupts > 0);
-  }
-
-  bool is_wanted(const audit_case& c) const {
-    return plan_.only.empty() || std::ranges::any_of(plan_.only, [&c](const std::string& glob) {
-             return is_selected(glob, c.id);
+  bool is_wanted(const std::string& id) const {
+    return plan_.only.empty() || std::ranges::any_of(plan_.only, [&id](const std::string& glob) {
+             return is_selected(glob, id);
            });
   }
 
-  task<void> check_client() {
-    stage on(bench_);
-    const attempt first = co_await on.play(try_client);
-    if (first.is != verdict::pass) throw no_server("the audit cannot start: " + first.finding);
-    if (bench_.about().is_serial) co_await bench_.close_sessions();
-  }
-
   task<void> record_phase(phase in, std::vector<audit_case>& cases) {
-    const subject& about = bench_.about();
-    std::string why_none = reason_to_skip(about, in);
-    cases = exploration_cases(about, in, {}, why_none);
-    const auto wanted = [this](const audit_case& c) { return is_wanted(c); };
-    if (!why_none.empty() || std::ranges::none_of(cases, wanted)) co_return;
-    std::vector<request_point> points;
-    attempt recorded{verdict::inconclusive};
+    attempt recorded{verdict::skip, reason_to_skip(about(), in)};
+    cases = exploration_cases(about(), in, {}, recorded);
+    const auto wanted = [this](const audit_case& c) { return is_wanted(c.id); };
+    if (!recorded.finding.empty() || std::ranges::none_of(cases, wanted)) co_return;
+    std::vector<recorded_point> points;
     // The first recording may include requests that happen only once, such as loading a script.
     for (int tries = 0; tries < 2 || (tries < 3 && recorded.is == verdict::inconclusive); ++tries) {
       stage on(bench_);
+      points.clear();
       stage::script play = [in, &points](stage& s) { return record(s, in, points); };
       recorded = co_await on.play(std::move(play));
     }
-    if (recorded.is != verdict::skip) {
-      recorded.finding.insert(0, "the operation does not work without a fault: ");
-    }
-    cases = exploration_cases(about, in, points, recorded.finding);
+    if (recorded.is == verdict::inconclusive) points.clear();
+    cases = exploration_cases(about(), in, points, recorded);
   }
 
-  task<void> find_cases() {
+  task<void> calibrate(std::string& doubt) {
+    doubt = co_await try_client(bench_);
+    if (!doubt.empty()) {
+      doubt.insert(0, "the client cannot acquire and release a lock without any fault: ");
+      co_return;
+    }
+    // Most of a case is waiting, so the limit is the cost of the processes.
+    if (lanes_ == 0) lanes_ = bench_.fastest_start() < 600ms ? 32 : 16;
+    bench_.set_lanes(lanes_);
+    if (about().bypasses_proxy) {
+      doubt =
+          "the client does not use the addresses that lockmark gives it, so no fault reaches it";
+    }
+    co_await calibrate_expiry(bench_);
+  }
+
+  task<void> find_cases(std::string& doubt) {
+    co_await calibrate(doubt);
+    const bool works = doubt.empty() || about().bypasses_proxy;
     std::vector<std::vector<audit_case>> groups(1 + all_phases.size());
-    groups.front() = scripted_cases(bench_.about());
+    groups.front() = scripted_cases(about());
     scope recording{loop_};
     for (std::size_t n = 0; n < all_phases.size(); ++n) {
-      recording.spawn(record_phase(all_phases.at(n), groups[n + 1]));
+      const phase in = all_phases.at(n);
+      groups[n + 1] =
+          exploration_cases(about(), in, {}, {verdict::skip, reason_to_skip(about(), in)});
+      if (works) recording.spawn(record_phase(in, groups[n + 1]));
     }
     co_await recording.join();
+    std::vector<case_entry> all;
     for (const auto& group : groups) {
-      for (const audit_case& c : group) {
-        if (is_wanted(c)) entries_.push_back({.which = c, .is_done = !c.skip_reason.empty()});
-      }
+      for (const audit_case& c : group) all.push_back({c});
+    }
+    add_sequences(all);
+    for (case_entry& e : all) {
+      if (!works) e.which = {e.which.id, e.which.title, {}, e.which.skip_reason, {}, {}, doubt};
+      if (is_wanted(e.which.id)) runner_.add(std::move(e));
     }
     for (const std::string& glob : plan_.only) {
-      const auto selects = [&glob](const entry& e) { return is_selected(glob, e.which.id); };
-      if (std::ranges::any_of(entries_, selects)) continue;
+      const auto selects = [&glob](const case_entry& e) { return is_selected(glob, e.which.id); };
+      if (std::ranges::any_of(runner_.entries(), selects)) continue;
       throw usage_error("--case: no case matches {}; --list shows the cases for this lock", glob);
     }
   }
 
-  // Cases with the same lease run together, so that they can reuse each other's processes.
-  task<void> run_cases(isolation kind) {
-    for (const bool slow : {true, false}) {
-      for (entry& e : entries_) {
-        const bool is_due = (e.which.needs == isolation::alone) == (kind == isolation::alone);
-        if (e.is_done || !is_due || e.which.is_slow != slow) continue;
-        e.outstanding = 1;
-        queue_.push_back(&e);
-      }
-    }
-    scope lanes{loop_};
-    const std::uint32_t count = kind == isolation::alone ? 1 : plan_.lanes;
-    for (std::uint32_t n = 0; n < count; ++n) lanes.spawn(run_lane());
-    co_await lanes.join();
+  case_entry numbered_sequence(std::uint64_t number) const {
+    return generated_case(about(), fmt::format("{}{}", generated_prefix, number),
+                          generate_sequence(about(), plan_.seed, number));
   }
 
-  task<void> run_lane() {
-    while (!is_stopping() && (!queue_.empty() || running_ > 0)) {
-      if (queue_.empty()) {
-        co_await has_work_.wait_until(loop_.now() + std::chrono::seconds{1});
-        continue;
+  void add_sequences(std::vector<case_entry>& all) const {
+    for (std::uint64_t n = 1; n <= usual_sequences; ++n) all.push_back(numbered_sequence(n));
+    for (const std::string& id : plan_.only) {
+      const auto is_there = [&id](const case_entry& e) { return e.which.id == id; };
+      if (std::ranges::any_of(all, is_there)) continue;
+      if (number_in(id) > 0) all.push_back(numbered_sequence(number_in(id)));
+      if (!id.starts_with(sequence_prefix)) continue;
+      const std::optional<sequence> replayed = sequence_with_id(id);
+      if (!replayed) {
+        throw usage_error("--case: {} is not the id of a sequence; copy the whole id from a report",
+                          id);
       }
-      entry& e = *queue_.front();
-      queue_.pop_front();
-      ++running_;
-      std::exception_ptr failure;
-      try {
-        co_await run_attempt(e);
-      } catch (...) {
-        failure = std::current_exception();
-        queue_.clear();
-      }
-      --running_;
-      has_work_.wake_all();
-      if (failure) std::rethrow_exception(failure);
+      all.push_back(generated_case(about(), id, *replayed));
     }
   }
 
-  task<void> run_attempt(entry& e) {
-    const time_point began = loop_.now();
-    attempt done;
-    time_point playing_since = began;
-    if (e.which.needs == isolation::own_run) {
-      co_await attempt_on_own_run(loop_, bench_.about(), e.which.play, done);
-    } else {
-      stage on(bench_);
-      done = co_await on.play(e.which.play);
-      playing_since = std::max(began, on.joined_at());
+  // A sequence may take 20 s, so none starts in the last 20 s of the budget.
+  std::optional<case_entry> next_sequence() {
+    if (loop_.now() + 20s >= began_ + plan_.budget) return std::nullopt;
+    case_entry next = numbered_sequence(last_sequence_ + 1);
+    if (!is_wanted("generated.999999") || !next.can_run()) return std::nullopt;
+    ++last_sequence_;
+    return next;
+  }
+
+  task<void> run_cases() {
+    if (std::ranges::none_of(runner_.entries(), &case_entry::can_run)) co_return;
+    const bool counts_state = about().count_state != nullptr;
+    const std::function<bool(const audit_case&)> is_first = [counts_state](const audit_case& c) {
+      return counts_state && c.needs == isolation::first;
+    };
+    const std::function<bool(const audit_case&)> is_last = [](const audit_case& c) {
+      return c.needs == isolation::last;
+    };
+    const std::function<bool(const audit_case&)> is_usual = std::not_fn(is_last);
+    std::function<std::optional<case_entry>()> more;
+    if (plan_.budget > 0s) more = [this] { return next_sequence(); };
+    co_await runner_.run(1, is_first);
+    scope watching{loop_};
+    watching.spawn(monitor_.watch());
+    std::exception_ptr failure;
+    try {
+      co_await runner_.run(lanes_, is_usual, more);
+      co_await runner_.shrink_new_failures(plan_.budget > 0s ? 60s : 15s);
+    } catch (...) {
+      failure = std::current_exception();
     }
-    e.took += loop_.now() - began;
-    e.attempts.add(std::move(done), is_monitored_ && monitor_.has_stalled_since(playing_since));
-    --e.outstanding;
-    for (; e.outstanding < e.attempts.attempts_needed(); ++e.outstanding) queue_.push_front(&e);
-    e.is_done = e.outstanding == 0;
-    if (!plan_.on_progress) co_return;
-    const auto runs = [](const entry& other) { return other.which.skip_reason.empty(); };
-    const auto is_over = [&runs](const entry& other) { return runs(other) && other.is_done; };
-    plan_.on_progress(static_cast<std::size_t>(std::ranges::count_if(entries_, is_over)),
-                      static_cast<std::size_t>(std::ranges::count_if(entries_, runs)));
+    monitor_.stop();
+    co_await watching.join();
+    if (failure) std::rethrow_exception(failure);
+    co_await bench_.close_sessions();
+    co_await runner_.run(1, is_last);
   }
 
   void conclude(audit_result& result) const {
-    const subject& about = bench_.about();
-    result.lock = about.client.label.empty()
-                      ? std::string(about.kind.name)
-                      : fmt::format("{} [{}]", about.kind.name, about.client.label);
-    result.client = about.client.version == "unknown" ? "" : about.client.version;
-    if (about.options.contains("client")) result.client_file = about.options.at("client");
-    result.features = to_string(about.kind.has) + (about.renews_itself ? ", watchdog" : "");
-    result.features_are_assumed = about.kind.takes_any_option && !about.client.lists_features;
-    result.lease = about.lease;
-    result.session_timeout = about.session_timeout;
+    const subject& lock = about();
+    result.lock = lock.client.label.empty()
+                      ? std::string(lock.kind.name)
+                      : fmt::format("{} [{}]", lock.kind.name, lock.client.label);
+    result.client = lock.client.version == "unknown" ? "" : lock.client.version;
+    if (lock.options.contains("client")) result.client_file = lock.options.at("client");
+    result.features = features_text(lock);
+    result.features_are_assumed = lock.kind.takes_any_option && !lock.client.lists_features;
+    result.lease = lock.lease;
+    result.session_timeout = lock.session_timeout;
+    result.seed = plan_.seed;
+    result.notes.insert(result.notes.end(), bench_.remarks().begin(), bench_.remarks().end());
     if (!keeper_.stop_reason().empty()) result.notes.push_back(keeper_.stop_reason());
-    for (const entry& e : entries_) {
-      case_result one{.id = e.which.id, .title = e.which.title, .took = e.took};
-      if (!e.which.skip_reason.empty()) {
-        one.shown = {verdict::skip, e.which.skip_reason};
-      } else if (e.is_done) {
-        e.attempts.conclude(one);
-      } else if (!plan_.lists_only) {
-        one.shown = {verdict::inconclusive, "the audit was stopped before this case finished"};
-        result.is_complete = false;
-      }
-      result.cases.push_back(std::move(one));
+    if (!plan_.lists_only) return conclude_cases(runner_.entries(), result);
+    for (const case_entry& e : runner_.entries()) {
+      result.cases.push_back({e.which.id, e.which.title, {verdict::skip, e.which.skip_reason}});
     }
   }
 
   loop& loop_;
   const audit_plan& plan_;
+  time_point began_;
+  std::uint32_t lanes_;
   bench bench_;
   stall_monitor monitor_;
+  case_runner runner_;
   housekeeping::housekeeper keeper_;
-  std::deque<entry> entries_;
-  std::deque<entry*> queue_;
-  wait_queue has_work_;
-  std::uint32_t running_ = 0;
-  bool is_monitored_ = true;
+  std::uint64_t last_sequence_ = usual_sequences;
 };
 
 }  // namespace
@@ -282,9 +262,10 @@ audit_result run_audit(const subject& s, const audit_plan& plan) {
 std::vector<audit_case> all_cases(const subject& s) {
   std::vector<audit_case> all = scripted_cases(s);
   for (const phase in : all_phases) {
-    const auto explored = exploration_cases(s, in, {}, reason_to_skip(s, in));
+    const auto explored = exploration_cases(s, in, {}, {verdict::skip, reason_to_skip(s, in)});
     all.insert(all.end(), explored.begin(), explored.end());
   }
+  all.push_back({"generated.N", "a generated sequence of three clients, with up to two faults"});
   return all;
 }
 

@@ -1,4 +1,4 @@
-// Runs the cases of an audit in parallel, and repeats those that fail.
+// An audit from start to end: calibration, the list of cases, and the order in which they run.
 #pragma once
 
 #include <atomic>
@@ -25,8 +25,8 @@ struct audit_plan {
   std::function<void(std::size_t done, std::size_t all)> on_progress{};
 };
 
-// Fills in the fields of the result that describe the lock and the cases. Throws no_server if the
-// client cannot acquire a free lock, and usage_error if a glob matches no case.
+// Fills in the fields of the result that describe the lock and the cases. Throws no_server if no
+// client can be started, and usage_error if a glob matches no case.
 audit_result run_audit(const subject& s, const audit_plan& plan);
 
 // Every case that can be known without a server. Explored faults appear as PHASE.FAULT.N.

@@ -63,6 +63,10 @@ std::uint32_t bench::next_keys(std::uint32_t count) {
   return std::exchange(next_key_, next_key_ + count);
 }
 
+void bench::remark(const std::string& text) {
+  if (std::ranges::count(remarks_, text) == 0) remarks_.push_back(text);
+}
+
 driver& bench::direct(const lock_kind& kind) {
   return &kind == &about_.kind || !other_half_ ? *direct_ : *other_half_;
 }
@@ -105,13 +109,14 @@ task<borrowed_client> bench::borrow(session_profile profile, std::uint32_t clien
     borrowed_client idle = find_idle(profile, avoid);
     if (idle.in) co_return idle;
     const bool must_wait = profile.is_shared && is_opening_shared_;
-    if (!must_wait && opening_ < direct_->logins_at_once()) break;
+    // Many cases wait for a shared process, so it does not queue behind the others.
+    if (!must_wait && (profile.is_shared || opening_ < direct_->logins_at_once())) break;
     co_await may_open_.wait_until(time_point::max());
   }
   const auto unused = std::ranges::find_if(
       pool_, [](const auto& other) { return !other->profile.is_shared && !other->taken.front(); });
   const auto is_exclusive = [](const auto& other) { return !other->profile.is_shared; };
-  const std::uint32_t enough = about_.is_serial ? 4 * lanes_ : lanes_;
+  const std::uint32_t enough = about_.is_serial ? 4 * lanes_ : lanes_ * 3 / 2;
   if (unused != pool_.end() && std::ranges::count_if(pool_, is_exclusive) >= enough)
     retire(*unused);
 
@@ -155,15 +160,24 @@ task<std::shared_ptr<actor>> bench::open(session_profile profile, std::uint32_t 
   who.lease = profile.lease;
   who.connections = about_.connections;
   driver& opener = made->through_proxy ? *made->through_proxy : direct(*profile.kind);
+  const time_point began = loop_.now();
   made->open = co_await opener.open(loop_, std::move(who), loop_.now() + patience);
+  fastest_start_ = std::min(fastest_start_, loop_.now() - began);
   if (about_.is_external) made->external = dynamic_cast<external_session*>(made->open.get());
-  if (made->external != nullptr) made->external->wait_for_late_replies();
+  if (made->external == nullptr) co_return made;
+  made->external->wait_for_late_replies();
+  const auto tell = [in = made.get()](std::optional<std::uint32_t> client, std::uint32_t key) {
+    for (const auto& [first, observe] : in->loss_observers) observe(client, key);
+  };
+  made->external->on_lost = tell;
+  made->external->on_session_lost = [tell] { tell(std::nullopt, 0); };
   co_return made;
 }
 
 task<void> bench::give_back(borrowed_client used, bool is_reusable) {
   actor& in = *used.in;
   in.observers.erase(used.client);
+  in.loss_observers.erase(used.client);
   if (!in.profile.is_shared) in.observers.clear();
   if (in.external == nullptr) {
     std::erase(pool_, used.in);

@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,7 +21,6 @@
 namespace lockmark::audit {
 
 inline constexpr std::uint32_t clients_per_session = 4;
-inline constexpr duration long_lease = std::chrono::seconds{60};
 // The time allowed for a few round trips on a busy machine.
 inline constexpr duration patience = std::chrono::seconds{15};
 
@@ -45,6 +45,10 @@ struct actor {
   bool is_spoiled = false;  // it must not be used again
   // By client, as in `taken`.
   std::map<std::uint32_t, std::function<void(std::uint64_t, const wire_message&)>> observers;
+  // The same for losses. They get no client if the whole session was lost.
+  std::map<std::uint32_t, std::function<void(std::optional<std::uint32_t>, std::uint32_t key)>>
+      loss_observers;
+  std::string last_case{};
 };
 
 struct borrowed_client {
@@ -70,8 +74,15 @@ class bench {
   const description& server() const { return server_; }
   scope& background() { return background_; }
 
-  // From now on, every party has a process of its own.
-  void treat_as_serial() { about_.is_serial = true; }
+  // For calibration, before the cases start.
+  subject& calibrated() { return about_; }
+  void set_lanes(std::uint32_t lanes) { lanes_ = lanes; }
+  // The shortest time that a session took to open.
+  duration fastest_start() const { return fastest_start_; }
+
+  // Remarks for the report. Each is kept once.
+  void remark(const std::string& text);
+  const std::vector<std::string>& remarks() const { return remarks_; }
 
   // Keys are handed out in turn, so that no two attempts meet.
   std::uint32_t next_keys(std::uint32_t count);
@@ -103,6 +114,8 @@ class bench {
   std::unique_ptr<driver> other_half_;
   std::vector<std::shared_ptr<actor>> pool_;
   scope background_;
+  std::vector<std::string> remarks_;
+  duration fastest_start_ = duration::max();
   std::uint32_t next_key_ = 0;
   std::uint32_t opened_ = 0;
   std::uint32_t opening_ = 0;

@@ -12,7 +12,14 @@ namespace lockmark::audit {
 enum class isolation : std::uint8_t {
   none,
   own_run,  // it wipes the run's data
-  alone,    // it disturbs the server, so it runs after all other cases
+  first,    // it counts what the whole server stores, so it runs before all other cases
+  last,     // it disturbs the server, so it runs after all other cases
+};
+
+enum class length : std::uint8_t {
+  brief,
+  slow,     // it waits for a lease or a session to expire
+  lengthy,  // it waits for several, or it adds little to the others for a built-in lock
 };
 
 struct audit_case {
@@ -21,7 +28,8 @@ struct audit_case {
   stage::script play{};
   std::string skip_reason{};  // empty if the case applies
   isolation needs = isolation::none;
-  bool is_slow = false;  // it waits for a lease or a session to expire under a fault
+  length takes = length::brief;
+  std::string doubt{};  // why it cannot be run, although it applies
 };
 
 // Every scripted check, including those that do not apply to this lock.

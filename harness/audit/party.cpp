@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <csignal>
 
 #include "harness/audit/stage.hpp"
@@ -13,17 +12,78 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::array<const char*, 3> operation_names{"acquire", "renew", "release"};
 constexpr duration retry_pause = 10ms;
 
 std::string call_text(const call& c, time_point now) {
-  std::string text = fmt::format("{} returned: {}",
-                                 operation_names.at(static_cast<std::size_t>(c.what)), c.text());
-  if (!c.succeeded() || c.what == operation::release) return text;
+  std::string text = fmt::format("{} returned: {}", name_of(c.record.what), c.text());
+  if (!c.succeeded() || c.record.what == operation::release) return text;
   if (c.granted().token != 0) text += fmt::format(", token {}", c.granted().token);
   if (c.granted().valid_until == time_point::max()) return text;
   const auto left = std::chrono::ceil<std::chrono::milliseconds>(c.granted().valid_until - now);
   return text + fmt::format(", valid for {} ms", std::max<std::int64_t>(left.count(), 0));
+}
+
+void complete_record(call& c, const outcome<grant>& ending, time_point at) {
+  call_record& r = c.record;
+  r.ended = at;
+  r.got = c.details.cancelled ? reply::cancelled : reply_of(ending);
+  r.is_confirmed = c.details.confirmed;
+  r.reached_library = c.details.called_library;
+  r.token = c.granted().token;
+  r.valid_until = c.granted().valid_until;
+}
+
+struct started_call {
+  std::shared_ptr<seat> who;
+  call_ptr made;
+  request asked;
+  std::size_t index;  // in the history
+  bool is_reentrant;
+};
+
+task<void> perform_call(started_call started, std::shared_ptr<recorder> notes) {
+  seat& who = *started.who;
+  actor& in = *who.place.in;
+  call& c = *started.made;
+  try {
+    const auto ending = co_await call_session(*in.open, c.record.what, started.asked);
+    c.ending = ending;
+    if (in.external != nullptr) c.details = in.external->last_reply(started.asked.client);
+    complete_record(c, ending, notes->stamp());
+  } catch (const std::runtime_error& e) {
+    c.crash = e.what();
+    in.is_spoiled = true;
+  }
+  int& holds = who.holds[c.record.key];
+  if (c.record.what == operation::acquire && c.succeeded()) {
+    holds = started.is_reentrant ? holds + 1 : 1;
+  }
+  const bool is_released = c.record.is_definite() || c.record.got == reply::conflict;
+  if (c.record.what == operation::release && is_released) holds = std::max(holds - 1, 0);
+  if (!in.is_spoiled) {
+    notes->events.calls.at(started.index) = c.record;
+    if (c.record.reached_library) {
+      notes->log.add(who.name, event_kind::call, call_text(c, c.record.ended));
+    }
+  }
+  --in.calls_in_progress;
+  c.has_returned.wake_all();
+  notes->has_news.wake_all();
+}
+
+}  // namespace
+
+reply reply_of(const outcome<grant>& ending) {
+  if (ending.done()) return reply::success;
+  if (ending.in_doubt()) return reply::error;
+  switch (ending.why_refused()) {
+    case refusal::busy: return reply::busy;
+    case refusal::deadline: return reply::timed_out;
+    case refusal::not_owner: return reply::not_owner;
+    case refusal::conflict: return reply::conflict;
+    case refusal::unavailable: return reply::unavailable;
+  }
+  return reply::error;
 }
 
 task<outcome<grant>> call_session(session& s, operation what, request r) {
@@ -34,56 +94,50 @@ task<outcome<grant>> call_session(session& s, operation what, request r) {
   co_return released.without_value<grant>();
 }
 
-task<void> perform_call(loop& l, std::shared_ptr<seat> who, call_ptr c, request r,
-                        std::shared_ptr<trace> log) {
-  actor& in = *who->place.in;
-  try {
-    const auto ending = co_await call_session(*in.open, c->what, r);
-    c->ending = ending;
-    if (in.external != nullptr) c->details = in.external->last_reply(r.client);
-  } catch (const std::runtime_error& e) {
-    c->crash = e.what();
-    in.is_spoiled = true;
-  }
-  c->ended = l.now();
-  int& holds = who->holds[c->key];
-  if (c->what == operation::acquire && c->succeeded()) ++holds;
-  if (c->what == operation::release) holds = std::max(holds - 1, 0);
-  if (!in.is_spoiled) log->add(who->name, event_kind::call, call_text(*c, c->ended));
-  --in.calls_in_progress;
-  c->has_returned.wake_all();
-}
-
-}  // namespace
-
 std::string call::text() const {
   if (!ending) return crash.empty() ? "no reply" : crash;
-  if (ending->done()) return what == operation::acquire ? "granted" : "success";
+  if (ending->done()) return record.what == operation::acquire ? "granted" : "success";
   if (details.cancelled) return "cancelled";
   if (ending->refused()) return fmt::format("refused ({})", name_of(ending->why_refused()));
   if (!details.error.empty()) return "error " + details.error;
   return ending->why_in_doubt() == doubt::deadline ? "error (timeout)" : "error (connection lost)";
 }
 
+std::optional<std::uint32_t> party::held_key() const {
+  for (const auto& [key, count] : seat_->holds) {
+    if (count > 0) return key;
+  }
+  return std::nullopt;
+}
+
 party party::other_client(std::uint32_t number) const {
   return on_->other_client_of(*seat_, number);
 }
 
+call_record party::next_acquire(std::uint32_t key) const {
+  return {.client = seat_->number,
+          .process = seat_->process,
+          .key = key,
+          .is_shared = seat_->is_shared,
+          .lease = lease(),
+          .began = on_->notes()->stamp()};
+}
+
 call_ptr party::start(operation what, duration wait, duration grace, std::uint32_t key) const {
-  if (seat_->last_call && seat_->last_call->is_running()) {
-    stage::give_up(fmt::format("an earlier call by {} has not returned", name()));
-  }
-  loop& l = on_->l();
-  auto started = std::make_shared<call>(l);
-  started->what = what;
-  started->key = key;
-  const request r{on_->key(key), seat_->place.client, lease(), l.now() + wait,
-                  grace,         seat_->is_reader};
+  if (is_busy()) stage::give_up(fmt::format("an earlier call by {} has not returned", name()));
+  auto made = std::make_shared<call>(on_->l());
+  made->record = next_acquire(key);
+  made->record.what = what;
+  made->record.wait = wait;
+  std::vector<call_record>& calls = on_->notes()->events.calls;
+  calls.push_back(made->record);
+  const request asked{on_->key(key), seat_->place.client, lease(), made->record.began + wait,
+                      grace,         seat_->is_reader};
   ++process().calls_in_progress;
-  seat_->last_call = started;
-  seat_->is_waiting = false;
-  on_->run().background().spawn(perform_call(l, seat_, started, r, on_->log()));
-  return started;
+  seat_->last_call = made;
+  on_->run().background().spawn(perform_call(
+      {seat_, made, asked, calls.size() - 1, on_->has(feature::reentrant)}, on_->notes()));
+  return made;
 }
 
 task<bool> party::finish(call_ptr running, duration within) const {
@@ -100,10 +154,6 @@ task<call_ptr> party::make_call(operation what, duration wait, duration grace,
   co_return started;
 }
 
-task<call_ptr> party::renew() const {
-  return make_call(operation::renew, patience, 0s);
-}
-
 task<call_ptr> party::release(std::uint32_t key) const {
   return make_call(operation::release, patience, 0s, key);
 }
@@ -113,50 +163,15 @@ task<bool> party::tries_for(duration within, duration wait, std::uint32_t key) c
   const time_point end = on_->in(within);
   // A built-in driver always returns. A library may overrun its timeout, or have none.
   const subject& about = on_->about();
-  const duration overrun = !about.is_external            ? 2 * about.tolerance
-                           : about.client.has_no_timeout ? 1s
-                                                         : 2s;
-  if (seat_->is_waiting && last_call().key != key) {
-    stage::give_up(fmt::format("an earlier call by {} did not return in time", name()));
-  }
+  const duration overrun = about.is_external ? 2s : 2 * about.tolerance;
   while (true) {
-    if (!seat_->is_waiting) start(operation::acquire, wait, on_->about().tolerance, key);
-    const call_ptr attempt = seat_->last_call;
+    const call_ptr attempt = start(operation::acquire, wait, about.tolerance, key);
     const bool has_returned = co_await finish(attempt, end + overrun - l.now());
-    seat_->is_waiting = !has_returned;
     if (attempt->succeeded()) co_return true;
-    if (attempt->is_in_doubt() && !on_->about().is_external) co_await settle();
+    if (attempt->is_in_doubt() && !about.is_external) co_await settle();
     if (!has_returned || l.now() >= end) co_return false;
     co_await l.sleep_for(retry_pause);
   }
-}
-
-task<bool> party::gets_lock_within(duration within, std::uint32_t key) const {
-  const subject& about = on_->about();
-  const time_point end = on_->in(within);
-  // A library without a timeout gets only one attempt, and may sleep in it for its own long lease.
-  if (about.client.has_no_timeout && about.has(feature::lease) && within > about.tolerance) {
-    co_await on_->l().sleep_for(std::min(within - about.tolerance, 2 * about.lease) + 500ms);
-  }
-  co_return co_await tries_for(end - on_->l().now(), std::min<duration>(within, 1s), key);
-}
-
-task<bool> party::is_admitted(std::uint32_t key) const {
-  const subject& about = on_->about();
-  const duration wait = about.is_external ? 300ms : 100ms;
-  const time_point end = on_->in(patience);
-  bool admitted = co_await tries_for(0s, wait, key);
-  // A lost session may need more than one attempt to come back.
-  while (last_call().was_refused(refusal::unavailable) && on_->l().now() < end) {
-    co_await on_->l().sleep_for(retry_pause);
-    admitted = co_await tries_for(0s, wait, key);
-  }
-  if (admitted || about.is_external) co_return admitted;
-  const bool waits = process().profile.kind->has.has(feature::server_wait);
-  if (!last_call().was_refused(waits ? refusal::deadline : refusal::busy)) {
-    stage::give_up(fmt::format("{} was not refused as busy: {}", name(), last_call().text()));
-  }
-  co_return false;
 }
 
 task<grant> party::take(std::uint32_t key) const {
@@ -169,43 +184,43 @@ task<grant> party::take(std::uint32_t key) const {
 
 task<void> party::give_up(std::uint32_t key) const {
   const call_ptr released = co_await release(key);
-  if (released->was_refused(refusal::not_owner) && lease() >= long_lease) {
-    stage::fail("release refuses the client that holds the lock");
-  }
   if (!released->succeeded()) {
     stage::give_up(fmt::format("{} could not release its lock: {}", name(), released->text()));
   }
 }
 
-task<void> party::must_get_lock(const char* finding, std::uint32_t key) const {
-  const bool has_it = co_await gets_lock_within(on_->about().tolerance, key);
-  stage::expect(has_it, finding);
-}
-
-task<void> party::must_be_kept_out(const char* finding, std::uint32_t key) const {
-  const bool admitted = co_await is_admitted(key);
-  if (admitted) on_->note(*this, "holds the lock, although another client still holds it");
-  stage::expect(!admitted, finding);
-}
-
 task<call_ptr> party::settle() const {
   const time_point end = on_->in(patience);
   while (true) {
-    call_ptr released = co_await make_call(operation::release, 1s, 0s, last_call().key);
-    const bool is_settled = released->succeeded() || released->was_refused(refusal::not_owner);
-    if (is_settled || on_->l().now() >= end) co_return released;
+    call_ptr released = co_await make_call(operation::release, 1s, 0s, last_call().record.key);
+    if (released->record.is_definite() || on_->l().now() >= end) co_return released;
     co_await on_->l().sleep_for(2 * retry_pause);
   }
 }
 
 task<void> party::close() const {
   on_->note(*this, "the session is closed");
+  on_->notes()->begin_fault(seat_->process, disruption::exit);
   seat_->holds.clear();
   return on_->run().close(seat_->place.in);
 }
 
+void party::set_network(proxy_mode mode, std::optional<std::size_t> servers) const {
+  recorder& notes = *on_->notes();
+  notes.end_faults(seat_->process);
+  const bool is_minority = servers && 2 * *servers < network().addresses().size();
+  const disruption what = is_minority                           ? disruption::minority
+                          : mode == proxy_mode::cut && !servers ? disruption::outage
+                                                                : disruption::partition;
+  if (!servers) network().set(mode);
+  for (std::size_t n = 0; n < servers.value_or(0); ++n) network().set(n, mode);
+  if (mode != proxy_mode::pass) notes.begin_fault(seat_->process, what);
+}
+
 void party::kill() const {
   on_->note(*this, "killed");
+  on_->notes()->end_faults(seat_->process);
+  on_->notes()->begin_fault(seat_->process, disruption::exit);
   process().is_spoiled = true;
   if (process().external != nullptr) process().external->send_signal(SIGKILL);
   network().set(proxy_mode::cut);
@@ -213,18 +228,20 @@ void party::kill() const {
 
 void party::pause() const {
   on_->note(*this, "paused");
+  on_->notes()->begin_fault(seat_->process, disruption::pause);
   if (process().external != nullptr) process().external->send_signal(SIGSTOP);
   network().set(proxy_mode::hold);
 }
 
 void party::resume() const {
-  on_->note(*this, "resumed");
-  network().set(proxy_mode::pass);
+  network().set_latency({});
+  set_network(proxy_mode::pass);
   if (process().external != nullptr) process().external->send_signal(SIGCONT);
 }
 
 void party::cancel() const {
-  on_->note(*this, "the acquire is cancelled");
+  on_->note(*this, fmt::format("the {} is cancelled", name_of(last_call().record.what)));
+  on_->notes()->add_fault(seat_->process, disruption::cancel);
   process().external->cancel(seat_->place.client);
 }
 

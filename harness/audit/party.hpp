@@ -1,4 +1,4 @@
-// One lock owner in a case, and its calls.
+// One lock owner in a case. Its calls and faults go into the history and the trace.
 //
 // Every call runs in the background, so that a library that hangs cannot hang the audit.
 #pragma once
@@ -10,32 +10,25 @@
 #include <string>
 
 #include "harness/audit/bench.hpp"
-#include "harness/audit/trace.hpp"
+#include "harness/audit/recorder.hpp"
 
 namespace lockmark::audit {
 
 class stage;
 
-enum class operation : std::uint8_t { acquire, renew, release };
-
 struct call {
-  explicit call(loop& l) : began(l.now()), has_returned(l) {}
+  explicit call(loop& l) : has_returned(l) {}
 
   bool is_running() const { return !ending && crash.empty(); }
   bool succeeded() const { return ending && ending->done(); }
   bool is_in_doubt() const { return ending && ending->in_doubt(); }
   bool was_refused() const { return ending && ending->refused(); }
   bool was_refused(refusal why) const { return ending && ending->refused(why); }
-  // The library returned success, and it is a library that can tell.
-  bool reported_success() const { return succeeded() && details.confirmed; }
   grant granted() const { return ending && ending->done() ? ending->value() : grant{}; }
   // "granted", "refused (busy)" or "error: ...", for traces and messages.
   std::string text() const;
 
-  operation what = operation::acquire;
-  std::uint32_t key = 0;
-  time_point began;
-  time_point ended{};
+  call_record record;
   std::optional<outcome<grant>> ending;
   reply_details details;
   std::string crash;  // the driver's exception, if the adapter died
@@ -46,12 +39,14 @@ using call_ptr = std::shared_ptr<call>;
 // The state of a party. Calls that outlive their case keep it alive.
 struct seat {
   borrowed_client place;
-  std::string name;  // in traces
+  std::string name;           // in traces
+  std::uint32_t number = 0;   // in the history
+  std::uint32_t process = 0;  // the same
   duration lease{};
-  bool is_reader = false;
+  bool is_reader = false;  // its requests ask for the shared mode
+  bool is_shared = false;  // others may hold the lock beside it
   call_ptr last_call{};
-  bool is_waiting = false;  // last_call is an acquire whose result the case has not seen yet
-  std::map<std::uint32_t, int> holds{};  // by key
+  std::map<std::uint32_t, int> holds{};  // the number of releases that it owes, by key
 };
 
 // Keys are numbered from 0 within each case.
@@ -60,18 +55,24 @@ class party {
   party(stage& on, std::shared_ptr<seat> state) : on_(&on), seat_(std::move(state)) {}
 
   stage& on() const { return *on_; }
+  const seat& state() const { return *seat_; }
   const std::string& name() const { return seat_->name; }
   actor& process() const { return *seat_->place.in; }
   message_proxy& network() const { return *process().proxy; }
   duration lease() const { return seat_->lease; }
   // REQUIRES: a built-in lock. An external client has one lease for all its calls.
   void set_lease(duration lease) const { seat_->lease = lease; }
+  // REQUIRES: it has made a call.
   const call& last_call() const { return *seat_->last_call; }
-  // An acquire by tries_for() has not returned yet, or has returned unseen.
-  bool is_waiting() const { return seat_->is_waiting; }
-  bool has_unseen_grant() const { return is_waiting() && last_call().succeeded(); }
+  bool is_busy() const { return seat_->last_call && seat_->last_call->is_running(); }
+  // A key that it has yet to release.
+  std::optional<std::uint32_t> held_key() const;
+  // It no longer tries to release the key.
+  void forget(std::uint32_t key) const { seat_->holds.erase(key); }
   // Another owner in the same session. REQUIRES: the party joined with enough clients.
   party other_client(std::uint32_t number) const;
+  // The record of an acquire that would start now.
+  call_record next_acquire(std::uint32_t key) const;
 
   // `grace` is how long after `wait` the client still accepts a reply from the server.
   call_ptr start(operation what, duration wait, duration grace, std::uint32_t key = 0) const;
@@ -80,24 +81,13 @@ class party {
   // Both together. A call that hangs makes the case inconclusive.
   task<call_ptr> make_call(operation what, duration wait, duration grace,
                            std::uint32_t key = 0) const;
-  task<call_ptr> renew() const;
   task<call_ptr> release(std::uint32_t key = 0) const;
-
-  // Tries to acquire until `within` has passed, with this `wait` in each call. Continues to wait
-  // for an earlier acquire that has not returned.
+  // Tries to acquire until `within` has passed, with this `wait` in each call. The last call may
+  // still be running afterwards.
   task<bool> tries_for(duration within, duration wait, std::uint32_t key = 0) const;
-  task<bool> gets_lock_within(duration within, std::uint32_t key = 0) const;
-  // One short attempt.
-  task<bool> is_admitted(std::uint32_t key = 0) const;
-
-  // Steps that set a case up. If they do not work, the case is inconclusive.
+  // These two set a case up. If they do not work, the case is inconclusive.
   task<grant> take(std::uint32_t key = 0) const;
   task<void> give_up(std::uint32_t key = 0) const;
-
-  // Steps that fail the case with `finding`.
-  task<void> must_get_lock(const char* finding, std::uint32_t key = 0) const;
-  task<void> must_be_kept_out(const char* finding = "two clients hold the lock at the same time",
-                              std::uint32_t key = 0) const;
 
   // Releases a lock that the party may hold, until the server gives a definite reply.
   task<call_ptr> settle() const;
@@ -105,9 +95,12 @@ class party {
   // Ends the session in an orderly way.
   task<void> close() const;
 
+  // Sets the mode of all its connections, or of those to the first `servers` servers.
+  void set_network(proxy_mode mode, std::optional<std::size_t> servers = {}) const;
   // A built-in lock has no process, so its connections are cut or stalled instead.
   void kill() const;
   void pause() const;
+  // Ends a pause and every mode of the network.
   void resume() const;
   // REQUIRES: declared_client::can_cancel.
   void cancel() const;
@@ -116,5 +109,9 @@ class party {
   stage* on_;
   std::shared_ptr<seat> seat_;
 };
+
+reply reply_of(const outcome<grant>& ending);
+// Calls acquire, renew or release.
+task<outcome<grant>> call_session(session& s, operation what, request r);
 
 }  // namespace lockmark::audit

@@ -29,6 +29,9 @@ struct attempt {
   std::vector<std::string> rules{};
   // Equal for failures that probably have the same cause. Empty in older results.
   std::string cause{};
+  // These two only help to decide the verdict of a case, and are not saved.
+  bool is_proof = false;       // two holders that no stall can explain
+  bool is_fault_free = false;  // the failure needed no fault
 };
 
 struct case_result {

@@ -35,7 +35,8 @@ task<void> stall_monitor::probe(stage& s) {
     finish_cycle();
     // A lock that cannot be released would make every later cycle wait.
     if (attempt->was_refused(refusal::deadline)) co_return;
-    s.log()->clear();
+    s.notes()->log.clear();
+    s.notes()->events = {};
   }
 }
 
@@ -48,6 +49,7 @@ void stall_monitor::finish_cycle() {
 }
 
 bool stall_monitor::has_stalled_since(time_point began) const {
+  if (is_stopped_) return false;
   const time_point now = bench_.l().now();
   const bool is_stalled = cycle_began_ < now && now - cycle_began_ - threshold_ > fastest_cycle_;
   return is_stalled || last_stall_ended_ > began;

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "harness/audit/model/contract.hpp"
 #include "harness/external_session.hpp"
 #include "harness/framing.hpp"
 
@@ -38,6 +39,12 @@ struct subject {
   features assumed{};
   declared_client client{};
   bool is_serial = false;  // the adapter handles one request at a time
+
+  // What calibration found out about an external client.
+  bool takes_over_by_waiting = false;  // see lock_contract
+  bool cannot_take_over = false;       // nobody got the lock of a dead holder
+  bool hides_keys = false;             // its requests do not show which key they are for
+  bool bypasses_proxy = false;         // it is then treated as `in_process`
 
   bool release_checks_owner = true;  // false: the tests expect the ownership cases to fail
   bool renews_itself = false;        // a watchdog renews the lease
@@ -84,6 +91,10 @@ struct subject {
   }
   // The lock ends when its holder is silent for long enough.
   bool can_expire() const { return has(feature::lease) || has(feature::session_timeout); }
+  bool has_fixed_lease() const { return has(feature::lease) && !renews_itself; }
+  bool can_renew() const { return has(feature::renewable) && has(feature::lease); }
+  // A live holder can keep the lock beyond its first lease or session timeout.
+  bool can_keep() const { return can_expire() && (!has_fixed_lease() || can_renew()); }
 };
 
 // The lock's defaults, overridden by those of `given` that it accepts.
@@ -91,6 +102,22 @@ option_values options_of(const lock_kind& kind, const option_values& given);
 
 // The number of owners that may hold a key at once, or 0 for any number.
 std::uint32_t most_holders(const subject& s);
+
+// All clients of a case have the same lease and session timeout, as in a deployment.
+enum class pace : std::uint8_t {
+  lasting,   // both outlast the case, so that a leftover lock cannot expire unnoticed
+  expiring,  // both are short
+  roomy,     // a watchdog's lease leaves room for the library's retries
+};
+
+inline constexpr duration long_lease = std::chrono::seconds{60};
+
+duration lease_at(const subject& s, pace p);
+duration session_timeout_for(const subject& s, duration lease);
+lock_contract contract_of(const subject& s, pace p);
+
+// The features as declared or noticed, for reports.
+std::string features_text(const subject& s);
 
 // Applies an external client's handshake.
 void adopt_handshake(subject& s, const description& about);

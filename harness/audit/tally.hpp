@@ -1,6 +1,7 @@
 // Turns the attempts at one case into its verdict.
 //
-// A failure must occur three times, and an attempt during a stall does not count as one.
+// A failure must occur three times, and an attempt during a stall does not count as one. Two
+// holders that no stall can explain always count, and are pursued through more attempts.
 #pragma once
 
 #include <cstdint>
@@ -11,13 +12,21 @@ namespace lockmark::audit {
 
 class tally {
  public:
-  void add(attempt done, bool during_stall);
+  // `is_known`: another case has already confirmed a failure with the same cause.
+  void add(attempt done, bool during_stall, bool is_known = false);
   // How many more attempts are needed at least, or 0 if the verdict is final.
   std::uint32_t attempts_needed() const;
+  bool is_confirmed() const;
+  bool has_failed() const { return failures_ > 0; }
+  // Two holders were seen, but too rarely to confirm the failure.
+  bool leaves_overlap_unexplained() const { return has_proof_ && !is_confirmed(); }
+  const attempt& failure() const { return failure_; }
   // Sets `shown`, `attempts` and `failures`.
   void conclude(case_result& into) const;
 
  private:
+  std::uint32_t failures_needed() const;
+
   attempt failure_;
   attempt other_;
   attempt doubt_;
@@ -25,6 +34,8 @@ class tally {
   std::uint32_t others_ = 0;  // PASS, LIMIT and SKIP
   std::uint32_t doubts_ = 0;
   std::uint32_t stalls_ = 0;
+  bool is_known_ = false;
+  bool has_proof_ = false;
 };
 
 }  // namespace lockmark::audit

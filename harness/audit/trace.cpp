@@ -13,6 +13,7 @@ constexpr std::size_t max_trace_events = 5000;
 constexpr std::size_t longest_polling_round = 12;
 // A reply that takes longer was waiting for something, and gets a line of its own.
 constexpr duration prompt_reply = std::chrono::milliseconds{100};
+constexpr duration same_moment = std::chrono::microseconds{200};
 
 // Shortens UUIDs and other long hexadecimal owner ids to their first characters.
 std::string with_short_ids(std::string text) {
@@ -43,7 +44,10 @@ void merge_last_round(std::vector<trace_event>& events) {
   for (std::size_t size = 1; size <= longest_polling_round && 2 * size <= events.size(); ++size) {
     const auto before = std::span(events).last(2 * size).first(size);
     if (!std::ranges::equal(before, std::span(events).last(size), is_same_step)) continue;
-    for (trace_event& event : before) ++event.repeats;
+    for (std::size_t n = 0; n < size; ++n) {
+      ++before[n].repeats;
+      before[n].is_proof = before[n].is_proof || events[events.size() - size + n].is_proof;
+    }
     events.resize(events.size() - size);
     return;
   }
@@ -64,12 +68,12 @@ std::string trace::cleaned(std::string text) const {
 }
 
 void trace::add(const std::string& who, event_kind kind, const std::string& text) {
-  if (is_muted_ || events_.size() >= max_trace_events) return;
+  if (events_.size() >= max_trace_events) return;
   events_.push_back({loop_.now().time_since_epoch(), who, kind, cleaned(text)});
 }
 
 void trace::add(const std::string& who, std::uint64_t connection, const wire_message& message) {
-  if (is_muted_ || events_.size() >= max_trace_events) return;
+  if (events_.size() >= max_trace_events) return;
   if (message.role == wire_role::background) return;
   if (message.role == wire_role::push) return add(who, event_kind::from_server, message.text);
   if (message.role == wire_role::request) {
@@ -86,6 +90,28 @@ void trace::add(const std::string& who, std::uint64_t connection, const wire_mes
     request.reply = cleaned(message.text);
   } else {
     add(who, event_kind::from_server, message.text);
+  }
+}
+
+void trace::add_proof(const std::string& who, event_kind kind, const std::string& text,
+                      time_point at) {
+  constexpr std::ptrdiff_t context = 4;
+  // The event that reports a call's result comes a moment after the result.
+  const duration time = at.time_since_epoch();
+  const auto is_later = [time](const trace_event& e) { return e.at > time + same_moment; };
+  const auto added =
+      events_.insert(std::ranges::find_if(events_, is_later), {time, who, kind, cleaned(text)});
+  const auto first = added - std::min(context, added - events_.begin());
+  std::for_each(first, added + 1, [](trace_event& e) { e.is_proof = true; });
+  if (added != events_.begin()) added->at = std::max(added->at, std::prev(added)->at);
+  unanswered_.clear();
+}
+
+void trace::mark_proof(const std::string& who, time_point from, time_point until) {
+  for (trace_event& e : events_) {
+    const bool is_inside =
+        e.at >= from.time_since_epoch() && e.at - same_moment <= until.time_since_epoch();
+    e.is_proof = e.is_proof || (is_inside && e.who == who);
   }
 }
 

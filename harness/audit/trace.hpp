@@ -36,9 +36,11 @@ class trace {
 
   void add(const std::string& who, event_kind kind, const std::string& text);
   void add(const std::string& who, std::uint64_t connection, const wire_message& message);
+  // Adds an event at an earlier time. It is part of the proof, and so are the events just before.
+  void add_proof(const std::string& who, event_kind kind, const std::string& text, time_point at);
+  // Marks the events of `who` in this time as part of the proof.
+  void mark_proof(const std::string& who, time_point from, time_point until);
   void clear();
-  // Events are dropped while the trace is muted.
-  void mute(bool is_muted) { is_muted_ = is_muted; }
 
   // With the rounds of polling loops merged.
   std::vector<trace_event> events() const;
@@ -49,7 +51,6 @@ class trace {
   loop& loop_;
   std::vector<std::string> noise_;
   std::vector<std::string> secrets_;
-  bool is_muted_ = false;
   std::vector<trace_event> events_;
   // The place in events_ of each unanswered request, by client, connection and exchange.
   std::map<std::tuple<std::string, std::uint64_t, std::uint64_t>, std::size_t> unanswered_;

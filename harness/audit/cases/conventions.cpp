@@ -62,11 +62,15 @@ void expect_unanswered(const call& c) {
 
 void lose_replies(const party& victim) {
   victim.on().note(victim, "the next reply is lost");
-  message_proxy& network = victim.network();
-  if (!victim.on().about().quorum) return network.set(proxy_mode::drop_replies);
-  for (std::size_t n = 0; n < network.addresses().size(); ++n) {
-    network.set(n, proxy_mode::drop_replies);
-  }
+  const std::size_t servers = victim.network().addresses().size();
+  victim.set_network(proxy_mode::drop_replies,
+                     victim.on().about().quorum ? std::optional{servers} : std::nullopt);
+}
+
+task<void> expect_lock(party who, const char* finding, duration within, std::uint32_t key) {
+  const bool has_it =
+      co_await who.tries_for(within > 0s ? within : who.on().about().tolerance, 1s, key);
+  stage::expect(has_it, finding);
 }
 
 // A release settles an acquire that is in doubt.
@@ -80,16 +84,15 @@ task<void> lost_reply_to_acquire(stage& s) {
   stage::expect(attempt->is_in_doubt() || !s.about().first_request_takes,
                 "an acquire without a reply is not in doubt");
   if (attempt->was_refused()) {
-    co_await b.must_get_lock("a refused acquire keeps other clients out");
+    co_await expect_lock(b, "a refused acquire keeps other clients out");
     co_await b.give_up();
   }
-  a.network().set(proxy_mode::pass);
+  a.set_network(proxy_mode::pass);
   const call_ptr settled = co_await a.settle();
   stage::expect(settled->succeeded() || settled->was_refused(refusal::not_owner),
                 "a release does not settle an acquire in doubt");
   const duration allowed = settled->succeeded() ? s.about().tolerance : s.until_freed();
-  const bool has_it = co_await b.gets_lock_within(allowed);
-  stage::expect(has_it, "the lock stays taken after an acquire in doubt was released");
+  co_await expect_lock(b, "the lock stays taken after an acquire in doubt was released", allowed);
   co_await b.give_up();
 }
 
@@ -100,8 +103,8 @@ task<void> lost_reply_to_release(stage& s) {
   lose_replies(a);
   const call_ptr released = co_await a.make_call(operation::release, soon, no_grace);
   stage::expect(released->is_in_doubt(), "a release without a reply is not in doubt");
-  const bool has_it = co_await b.gets_lock_within(s.until_freed());
-  stage::expect(has_it, "the lock stays taken after a release whose reply was lost");
+  co_await expect_lock(b, "the lock stays taken after a release whose reply was lost",
+                       s.until_freed());
   co_await b.give_up();
 }
 
@@ -111,16 +114,16 @@ task<void> nothing_starts_after_deadline(stage& s) {
   const party a = co_await s.join(s.short_lived_victim());
   const party b = co_await s.join_rival();
   a.set_lease(long_lease);
-  a.network().set(proxy_mode::cut);
+  a.set_network(proxy_mode::cut);
   co_await a.make_call(operation::acquire, soon, no_grace);  // notices the lost connection
-  a.network().set(proxy_mode::hold);
+  a.set_network(proxy_mode::hold);
   const call_ptr attempt = a.start(operation::acquire, soon, grace);
   co_await s.l().sleep_for(soon + grace / 4);
-  a.network().set(proxy_mode::pass);
+  a.set_network(proxy_mode::pass);
   co_await a.finish(attempt, grace + s.about().tolerance);
   stage::expect(attempt->was_refused(), "an acquire starts after its deadline");
   co_await s.l().sleep_for(grace / 4);
-  co_await b.must_get_lock("an acquire starts after its deadline");
+  co_await expect_lock(b, "an acquire starts after its deadline");
   co_await b.give_up();
 }
 
@@ -128,7 +131,7 @@ task<void> deadlines_on_silent_server(stage& s) {
   const party a = co_await s.join({.lease = s.about().lease, .is_victim = true, .clients = 2});
   const party neighbor = a.other_client(1);
   co_await a.take();
-  a.network().set(proxy_mode::silent);
+  a.set_network(proxy_mode::silent);
   co_await expect_timely_failure(neighbor, operation::acquire, 1);
   co_await expect_timely_failure(neighbor, operation::acquire, 2);  // over a new connection
   if (s.has(feature::renewable)) co_await expect_timely_failure(a, operation::renew, 0);
@@ -185,8 +188,83 @@ task<void> wipe_removes_locks(stage& s) {
   }
   co_await s.run().prepare();
   const party b = co_await s.join_rival();
-  co_await b.must_get_lock("wipe leaves a lock on the server", 3);
+  co_await expect_lock(b, "wipe leaves a lock on the server", {}, 3);
   co_await b.give_up(3);
+}
+
+task<void> tries_once(stage& s) {
+  const party a = co_await s.join_rival();
+  const party b = co_await s.join();
+  co_await a.take();
+  const call_ptr refused = b.start(operation::acquire, patience, no_grace);
+  co_await b.finish(refused, s.about().tolerance);
+  stage::expect(refused->was_refused(refusal::busy), "a polling lock does not return at once");
+  co_await a.give_up();
+}
+
+task<void> close_frees(stage& s) {
+  const party a = co_await s.join({.clients = 2});
+  const party b = co_await s.join_rival();
+  const party neighbor = a.other_client(1);
+  co_await a.take(0);
+  co_await neighbor.take(1);
+  stage::expect(a.process().open->alive(), "a working session reports that it is lost");
+  co_await a.close();
+  for (std::uint32_t key = 0; key < 2; ++key) {
+    co_await expect_lock(b, "closing a session does not free its locks", {}, key);
+    co_await b.give_up(key);
+  }
+}
+
+task<void> close_frees_writer(stage& s) {
+  const party writer = co_await s.join({.uses = side::writer});
+  const party reader = co_await s.join({.uses = side::reader});
+  co_await writer.take();
+  co_await writer.close();
+  co_await expect_lock(reader, "a writer whose session has ended still blocks readers");
+  co_await reader.give_up();
+}
+
+task<void> lost_connection_frees(stage& s) {
+  const party a = co_await s.join(s.short_lived_victim());
+  const party b = co_await s.join_rival();
+  co_await a.take();
+  a.set_network(proxy_mode::cut);
+  co_await expect_lock(b, "the lock of a lost session stays taken", s.until_freed());
+  const call_ptr late = co_await a.make_call(operation::release, soon, no_grace);
+  stage::expect(!late->succeeded(), "release reports success without a server");
+  stage::expect(!a.process().open->alive(), "a lost session reports that it is alive");
+  a.set_network(proxy_mode::pass);
+  const call_ptr settled = co_await a.settle();
+  stage::expect(settled->was_refused(refusal::not_owner), "a late release is not refused");
+  // A must be connected to the same server as B before it can be kept out.
+  co_await a.take(1);
+  co_await a.give_up(1);
+  co_await a.tries_for(0s, soon);
+  co_await b.give_up();
+}
+
+task<void> outage_is_reported(stage& s) {
+  const party a = co_await s.join({.is_victim = true});
+  a.set_network(proxy_mode::cut);
+  for (int n = 0; n < 2; ++n) co_await expect_timely_failure(a, operation::acquire, 0);
+  a.set_network(proxy_mode::pass);
+  co_await a.settle();
+  co_await expect_lock(a, "the client does not reconnect", s.about().session_timeout + patience, 1);
+  stage::expect(a.process().open->alive(), "a working session reports that it is lost");
+  stage::expect(a.process().open->sent().reconnects > 0, "the reconnect is not counted");
+  co_await a.give_up(1);
+}
+
+// A built-in lock takes its lease from each call.
+task<void> leases_are_separate(stage& s) {
+  const party lasting = co_await s.join({.uses = side::reader});
+  const party brief = co_await s.join(s.short_lived(side::reader));
+  const party writer = co_await s.join({.uses = side::writer});
+  co_await lasting.take();
+  co_await brief.take();
+  co_await s.l().sleep_for(brief.lease() * 3 / 2);
+  co_await writer.tries_for(0s, soon);
 }
 
 }  // namespace lockmark::audit::cases

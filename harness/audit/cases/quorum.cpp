@@ -15,13 +15,13 @@ std::size_t minority_of(const party& victim) {
 
 void set_first_servers(const party& victim, std::size_t count, proxy_mode mode) {
   victim.on().note(victim, std::to_string(count) + " servers become unreachable");
-  for (std::size_t n = 0; n < count; ++n) victim.network().set(n, mode);
+  victim.set_network(mode, count);
 }
 
 task<void> settle_and_hand_over(party a, party b) {
-  a.network().set(proxy_mode::pass);
+  a.set_network(proxy_mode::pass);
   co_await a.settle();
-  co_await b.must_get_lock("the lock stays taken after its release");
+  co_await expect_lock(b, "the lock stays taken after its release");
   co_await b.give_up();
 }
 
@@ -30,31 +30,13 @@ task<void> acquire_without_majority(party a, party b, proxy_mode mode) {
   const call_ptr attempt = co_await a.make_call(operation::acquire, soon, no_grace);
   expect_unanswered(*attempt);
   if (attempt->was_refused()) {
-    co_await b.must_get_lock(blocks_after_refusal);
+    co_await expect_lock(b, blocks_after_refusal);
     co_await b.give_up();
   }
   co_await settle_and_hand_over(a, b);
 }
 
 }  // namespace
-
-task<void> minority_down(stage& s) {
-  const party a = co_await s.join({.is_victim = true});
-  const party b = co_await s.join();
-  set_first_servers(a, minority_of(a), proxy_mode::cut);
-  const bool has_it = co_await a.gets_lock_within(patience);
-  stage::expect(has_it, "acquire fails although a majority of the servers is reachable");
-  co_await b.must_be_kept_out();
-  if (s.has(feature::renewable)) {
-    const call_ptr renewed = co_await a.renew();
-    stage::expect(renewed->succeeded(), "renew fails although a majority is reachable");
-  }
-  const call_ptr released = co_await a.release();
-  s.expect_convention(released->succeeded(), "release fails although a majority is reachable");
-  co_await b.must_get_lock("the lock stays taken after its release");
-  co_await a.must_be_kept_out();
-  co_await b.give_up();
-}
 
 task<void> majority_down(stage& s) {
   const party a = co_await s.join({.is_victim = true});
@@ -73,9 +55,9 @@ task<void> minority_loses_replies(stage& s) {
   set_first_servers(a, minority_of(a), proxy_mode::drop_replies);
   const call_ptr attempt = co_await a.make_call(operation::acquire, patience, no_grace);
   stage::expect(attempt->succeeded(), "acquire fails although a majority of the servers replies");
-  co_await b.must_be_kept_out();
+  co_await b.tries_for(0s, soon);
   co_await a.give_up();
-  co_await b.must_get_lock("the lock stays taken after its release");
+  co_await expect_lock(b, "the lock stays taken after its release");
   co_await b.give_up();
 }
 

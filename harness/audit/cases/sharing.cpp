@@ -1,8 +1,6 @@
 // Locks with several holders: semaphores and read-write locks.
-#include <algorithm>
-#include <vector>
-
 #include "harness/audit/cases/cases.hpp"
+#include "harness/audit/cases/steps.hpp"
 
 namespace lockmark::audit::cases {
 
@@ -10,146 +8,88 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::uint32_t many_readers = 2 * clients_per_session;
-constexpr const char* reader_beside_writer = "a reader gets the lock while a writer holds it";
-constexpr const char* writer_beside_reader = "a writer gets the lock while a reader holds it";
-constexpr const char* readers_do_not_share = "clients that may share the lock exclude each other";
+constexpr std::uint8_t many_readers = 2 * clients_per_session;
 
-task<std::vector<party>> join_readers(stage& s, std::uint32_t count) {
-  std::vector<party> all;
-  for (std::uint32_t n = 0; n < count; ++n) {
-    const std::uint32_t client = n % clients_per_session;
-    if (client == 0) {
-      const party first = co_await s.join_reader({.clients = clients_per_session});
-      all.push_back(first);
-    } else {
-      all.push_back(all[n - client].other_client(client));
-    }
-  }
-  co_return all;
+// A and B read, and C and D write.
+sequence readers_and_writers(std::vector<step> steps, pace timing = pace::lasting) {
+  return {.timing = timing,
+          .cast = {{side::reader, 0}, {side::reader, 1}, {side::writer, 2}, {side::writer, 3}},
+          .steps = std::move(steps),
+          .fills_semaphore = false};
 }
 
-// Holds the lock until all readers hold it.
-task<void> meet_other_readers(party who, std::uint32_t& inside, time_point& first_at) {
-  const bool has_it = co_await who.tries_for(patience, patience);
-  stage::expect(has_it, "waiting readers are not all woken when the writer releases");
-  if (inside++ == 0) first_at = who.last_call().ended;
-  std::function<bool()> all_are_inside = [&inside] { return inside == many_readers; };
-  co_await who.on().wait_for(std::move(all_are_inside), patience + 1s);
-  co_await who.give_up();
+void append_for_all(sequence& to, action what, std::uint32_t first, std::uint32_t count) {
+  for (std::uint32_t n = 0; n < count; ++n) {
+    to.steps.push_back({what, static_cast<std::uint8_t>(first + n)});
+  }
 }
 
 }  // namespace
 
-task<void> holders_share(stage& s) {
-  const bool is_limited = s.has(feature::shared) && s.holders() != 0;
-  const std::uint32_t places = is_limited ? std::min(s.holders(), many_readers) : many_readers;
-  const auto owners = co_await join_readers(s, places);
+sequence holders_share(const subject& s) {
+  const std::uint32_t permits = s.has(feature::shared) ? most_holders(s) : 0;
+  const std::uint32_t count =
+      permits == 0 ? many_readers : std::min<std::uint32_t>(permits, many_readers);
+  sequence planned{.fills_semaphore = false};
+  add_clients(planned, side::reader, count);
   for (int round = 0; round < 2; ++round) {
-    for (const party& p : owners) co_await p.must_get_lock(readers_do_not_share);
-    for (const party& p : owners) co_await p.give_up();
+    append_for_all(planned, action::take, 0, count);
+    append_for_all(planned, action::release, 0, count);
   }
+  return planned;
 }
 
-// A release makes room for exactly one more holder.
-task<void> holders_are_limited(stage& s) {
-  constexpr const char* too_many = "a semaphore admits more holders than it has permits";
-  constexpr const char* too_few = "a semaphore admits fewer holders than it has permits";
-  const auto owners = co_await join_readers(s, s.holders());
-  const party extra = co_await s.join({.clients = 2});
-  const party second_extra = extra.other_client(1);
+// The other permits are taken. A release makes room for exactly one more holder.
+sequence holders_are_limited(const subject&) {
+  sequence planned{.cast = {{side::own, 0}, {side::own, 1}, {side::own, 1}}};
   for (int round = 0; round < 2; ++round) {
-    for (const party& p : owners) co_await p.must_get_lock(too_few);
-    co_await extra.must_be_kept_out(too_many);
-    co_await owners.front().give_up();
-    co_await extra.must_get_lock(too_few);
-    co_await owners.front().must_be_kept_out(too_many);
-    co_await second_extra.must_be_kept_out(too_many);
-    co_await extra.give_up();
-    for (std::size_t n = 1; n < owners.size(); ++n) co_await owners[n].give_up();
+    append(planned, {take(A), probe(B), release(A), take(B), probe(A), probe(C), release(B)});
   }
+  return planned;
 }
 
-task<void> readers_keep_writer_out(stage& s) {
-  const party one = co_await s.join_reader();
-  const party two = co_await s.join_reader();
-  const party writer = co_await s.join_writer();
-  co_await one.take();
-  co_await writer.must_be_kept_out(writer_beside_reader);
-  co_await two.must_get_lock(readers_do_not_share);
-  co_await one.give_up();
-  co_await writer.must_be_kept_out(writer_beside_reader);
-  co_await two.give_up();
-  co_await writer.must_get_lock("a writer stays blocked after the last reader has released");
-  co_await writer.give_up();
+sequence readers_keep_writer_out(const subject&) {
+  return readers_and_writers({take(A), take(B), probe(C), release(A), probe(C), release(B), take(C),
+                              release(C), take(A), probe(C), take(B), release(A), release(B)});
 }
 
-task<void> writer_keeps_readers_out(stage& s) {
-  const party one = co_await s.join_reader();
-  const party two = co_await s.join_reader();
-  const party writer = co_await s.join_writer();
-  const party other_writer = co_await s.join_writer();
-  co_await writer.take();
-  co_await one.must_be_kept_out(reader_beside_writer);
-  co_await two.must_be_kept_out(reader_beside_writer);
-  co_await other_writer.must_be_kept_out();
-  co_await writer.give_up();
-  co_await one.must_get_lock("a reader stays blocked after the writer has released");
-  co_await two.must_get_lock(readers_do_not_share);
-  co_await one.give_up();
-  co_await two.give_up();
+sequence writer_keeps_readers_out(const subject&) {
+  return readers_and_writers({take(C), probe(A), probe(B), probe(D), release(C), take(A), take(B),
+                              release(A), release(B)});
 }
 
-task<void> readers_after_writer(stage& s) {
-  const auto readers = co_await join_readers(s, many_readers);
-  const party writer = co_await s.join_writer();
-  co_await writer.take();
-  std::uint32_t inside = 0;
-  time_point first_at{};
-  time_point released_at{};
-  scope everybody{s.l()};
-  for (const party& r : readers) everybody.spawn(meet_other_readers(r, inside, first_at));
-  everybody.spawn(give_up_later(writer, 60ms, released_at));
-  co_await everybody.join();
-  stage::expect(first_at >= released_at, reader_beside_writer);
-  stage::expect(first_at - released_at <= s.about().tolerance,
-                "waiting readers are not woken when the writer releases");
-  co_await writer.must_get_lock("a writer stays blocked after the last reader has released");
-  co_await writer.give_up();
+sequence readers_after_writer(const subject&) {
+  sequence planned{.cast = {{side::writer, 0}}, .steps = {take(A)}, .fills_semaphore = false};
+  const std::uint8_t first = add_clients(planned, side::reader, many_readers);
+  append_for_all(planned, action::wait, first, many_readers);
+  append(planned, {sleep(100ms), release(A)});
+  append_for_all(planned, action::finish, first, many_readers);
+  append_for_all(planned, action::release, first, many_readers);
+  append(planned, {take(A), release(A)});
+  return planned;
 }
 
-task<void> reader_outlives_other_reader(stage& s) {
-  const party lasting = co_await s.join_reader();
-  const party brief = co_await s.join_reader(s.short_lived());
-  const party writer = co_await s.join_writer();
-  co_await lasting.take();
-  co_await brief.take();
-  co_await s.l().sleep_for(brief.lease() * 3 / 2);
-  co_await writer.must_be_kept_out("a reader with a short lease ends the lease of another reader");
+// The first reader's lease ends while the second still holds the lock.
+sequence reader_outlives_other_reader(const subject& s) {
+  return readers_and_writers({take(A), sleep(s.lease * 3 / 5), take(B), guard(C)}, pace::expiring);
 }
 
-task<void> readers_after_lost_writer(stage& s) {
-  const features of_writer = s.writer_kind().has;
-  const party reader = co_await s.join_reader();
-  if (of_writer.has(feature::lease) && !s.about().renews_itself) {
-    const party writer = co_await s.join_writer(s.short_lived());
-    co_await take_over(writer, reader);
-    const call& grant_to_writer = writer.last_call();
-    const time_point earliest = s.about().is_external ? grant_to_writer.began + writer.lease() / 2
-                                                      : grant_to_writer.granted().valid_until - 5ms;
-    stage::expect(reader.last_call().ended >= earliest, reader_beside_writer);
-    co_await reader.give_up();
-  }
-  if (of_writer.has(feature::session_bound)) {
-    const party writer =
-        co_await s.join_writer(s.about().is_external ? s.short_lived_victim() : role{});
-    co_await writer.take();
-    co_await writer.close();
-    const duration allowed = s.about().is_external ? s.until_freed() : s.about().tolerance;
-    const bool has_it = co_await reader.gets_lock_within(allowed);
-    stage::expect(has_it, "a writer whose session has ended still blocks readers");
-    co_await reader.give_up();
-  }
+sequence readers_after_lost_writer(const subject& s) {
+  if (s.has_fixed_lease())
+    return readers_and_writers({take(C), take(A), release(A)}, pace::expiring);
+  return readers_and_writers({take(C), {action::close, C}, take(A), release(A)}, pace::expiring);
+}
+
+sequence readers_and_writers_queue(const subject&) {
+  return readers_and_writers({take(C), visit(A, 100ms), sleep(200ms), visit(D, 100ms), sleep(200ms),
+                              visit(B, 100ms), sleep(200ms), release(C), finish(A), finish(D),
+                              finish(B), finish(A), finish(D)});
+}
+
+// B may have to wait behind the writer, but not after the writer has given up.
+sequence writer_times_out(const subject&) {
+  return readers_and_writers({take(A), wait(C, 700ms), sleep(200ms), wait(B), finish(C), finish(B),
+                              release(A), probe(D), release(B), take(D), release(D)});
 }
 
 }  // namespace lockmark::audit::cases

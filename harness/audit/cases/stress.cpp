@@ -1,7 +1,9 @@
 // Cases in which many clients contend at full speed.
+#include <algorithm>
 #include <functional>
 
 #include "harness/audit/cases/cases.hpp"
+#include "harness/audit/contention.hpp"
 
 namespace lockmark::audit::cases {
 
@@ -10,10 +12,10 @@ using namespace std::chrono_literals;
 namespace {
 
 // A library may poll slowly, so an external client gets a short time instead of a fixed count.
-hammering stress_load(stage& s, hammering how) {
+contention stress_load(stage& s, contention how) {
   how.connections = s.about().connections;
+  how.lease = lease_at(s.about(), pace::lasting);
   how.first_key = s.run().next_keys(how.keys);
-  how.holders = s.holders();
   if (s.about().is_external) {
     how.limit = 4s;
     how.grace = s.about().tolerance;
@@ -25,57 +27,65 @@ hammering stress_load(stage& s, hammering how) {
   return how;
 }
 
-// A load with doubts is repeated if the servers elected a leader meanwhile.
-task<void> judge_stress(stage& s, hammering how, std::function<damage()> load) {
+// A load with errors is repeated if the servers elected a leader meanwhile.
+task<void> run_stress(stage& s, contention how, std::vector<contender> sides) {
   const auto& elections = s.about().elections;
-  damage found;
+  const lock_contract lock = contract_of(s.about(), pace::lasting);
+  history made;
   std::function<void()> play = [&] {
     for (int tries = 0; tries < 5; ++tries) {
       const std::uint64_t before = elections ? elections() : 0;
-      found = load();
-      if (found.overlaps > 0 || found.doubts == 0 || !elections || elections() == before) return;
+      made = contend(sides, how);
+      const judgement found = check_safety(lock, made);
+      if (!found.violations.empty() || found.doubt.empty()) return;
+      if (!elections || elections() == before) return;
     }
   };
   co_await s.in_thread(std::move(play));
-  stage::expect(found.overlaps == 0, "two clients hold the lock at the same time under contention");
-  stage::expect(found.lost_holds == 0, "release refuses the holder under contention");
-  // With several holders, clients can learn of their grants out of order.
-  stage::expect(found.tokens_fell == 0 || !s.has(feature::fencing_token) || how.holders != 1,
-                "a fencing token is not greater than the one before it");
-  s.expect_convention(found.doubts == 0, "calls end in doubt without a fault");
-  s.expect_convention(found.granted >= how.cycles, "the lock makes too little progress");
-  if (found.granted == 0) stage::give_up("no client acquired the lock");
+  const std::uint64_t cycles = completed_cycles(made);
+  const bool has_errors = std::ranges::any_of(made.calls, &call_record::failed);
+  s.adopt(std::move(made));
+  if (!s.about().is_external) {
+    stage::expect(!has_errors, "calls fail without a fault");
+    stage::expect(cycles >= how.cycles * sides.size(), "the lock makes too little progress");
+  }
+  if (cycles == 0) stage::give_up("no client acquired and released the lock");
 }
 
-task<void> exclusive_stress(stage& s, hammering shape) {
-  const hammering how = stress_load(s, shape);
-  const lock_kind& kind = s.about().kind;
-  driver& locks = s.run().direct(kind);
-  return judge_stress(s, how, [&locks, &kind, how] { return hammer(locks, kind, how); });
+contender contender_for(stage& s, side uses) {
+  const lock_kind& kind = s.kind_for(uses);
+  const bool is_reader = &kind == &s.about().reader;
+  return {&s.run().direct(kind), is_reader || (&kind == &s.about().kind && s.has(feature::shared)),
+          is_reader};
 }
 
-task<void> mixed_stress(stage& s, hammering shape) {
-  hammering how = stress_load(s, shape);
-  how.holders = s.has(feature::shared) ? s.holders() : 0;
-  hammering half = how;
-  half.cycles /= 2;
-  const two_halves both{s.run().direct(s.reader_kind()), s.reader_kind(),
-                        s.run().direct(s.writer_kind()), s.writer_kind()};
-  return judge_stress(s, how, [both, half] { return hammer(both, half); });
+task<void> exclusive_stress(stage& s, contention shape) {
+  return run_stress(s, stress_load(s, shape), {contender_for(s, side::own)});
 }
 
-task<void> count_commits(stage& s, hammering shape) {
-  const hammering how = stress_load(s, shape);
+task<void> mixed_stress(stage& s, contention shape) {
+  shape.cycles /= 2;
+  return run_stress(s, stress_load(s, shape),
+                    {contender_for(s, side::reader), contender_for(s, side::writer)});
+}
+
+task<void> count_commits(stage& s, contention shape) {
+  const contention how = stress_load(s, shape);
   driver& locks = s.run().direct(s.about().kind);
-  damage found;
-  std::function<void()> play = [&] { found = hammer(locks, s.about().kind, how); };
+  history made;
+  std::function<void()> play = [&] { made = contend({{&locks, true}}, how); };
   co_await s.in_thread(std::move(play));
   const auto commits = co_await locks.commits(s.l(), s.in(patience));
   std::uint64_t stored = 0;
   for (std::uint32_t key = 0; key < how.keys; ++key) stored += commits.at(how.first_key + key);
-  stage::expect(stored >= found.granted, "an acknowledged commit is lost");
-  stage::expect(stored <= found.granted + found.doubts, "a refused commit is stored");
-  stage::expect(found.granted >= how.cycles && found.lost_holds == 0, "commits do not succeed");
+  const std::uint64_t acknowledged = completed_cycles(made);
+  const auto count = [&made](reply got) {
+    return static_cast<std::uint64_t>(std::ranges::count(made.calls, got, &call_record::got));
+  };
+  stage::expect(stored >= acknowledged, "an acknowledged commit is lost");
+  stage::expect(stored <= acknowledged + count(reply::error), "a refused commit is stored");
+  stage::expect(acknowledged >= how.cycles && count(reply::not_owner) == 0,
+                "commits do not succeed");
 }
 
 }  // namespace

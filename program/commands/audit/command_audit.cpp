@@ -270,7 +270,7 @@ command_action audit_command(CLI::App& app, const context& c) {
       "Exit status:\n"
       "  0  no case failed, apart from accepted ones\n"
       "  1  a case failed\n"
-      "  2  usage error, or the client could not acquire a free lock\n"
+      "  2  usage error, or no client could be started\n"
       "  3  no case failed, but the cases cannot support a pass, or interrupted\n\n"
       "Examples:\n"
       "  lockmark audit --on local:redis --client my_lock.py\n"
