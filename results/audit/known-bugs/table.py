@@ -113,32 +113,32 @@ BUGS = (
     Bug(
         "redis-py-asyncio", PyPI("redis", "redis_py_async_lock.py"),
         buggy=("7.1.0",), controls=("7.2.0",), report="redis/redis-py#3847",
-        server="redis", patterns=(Pattern("*", "release"),),
+        server="redis", patterns=(Pattern("release.cancel.*", "leftover"),),
     ),
     Bug(
         "kazoo", PyPI("kazoo", "kazoo_read_write_lock.py", also=("six==1.16.0",)),
         buggy=("2.8.0",), controls=("2.9.0",), report="python-zk/kazoo#649",
-        server="zookeeper", patterns=(Pattern("*", "wake-up"),),
+        server="zookeeper", patterns=(Pattern("shared.queue", "wake-up"),),
     ),
     Bug(
         "go-mysql-lock", GoModule("github.com/sanketplus/go-mysql-lock", "go_mysql_lock"),
         buggy=("0.0.6",), controls=("0.0.7",), report="sanketplus/go-mysql-lock#9",
-        server="mysql", patterns=(Pattern("*", "leak"),),
+        server="mysql", patterns=(Pattern("leak.refusals", "leak"),),
     ),
     Bug(
         "pglock", PGLOCK,
         buggy=("1.12.0",), controls=("1.13.0",), report="cirello-io/pglock#40",
-        server="postgres", patterns=(Pattern("*", "false-loss"),),
+        server="postgres", patterns=(Pattern("renew.error-reply.*", "false-loss"),),
     ),
     Bug(
         "redis-semaphore", REDIS_SEMAPHORE,
         buggy=("5.5.0",), controls=("5.5.1",), report="swarthy/redis-semaphore#206",
-        server="redis", patterns=(Pattern("*", "false-loss"),),
+        server="redis", patterns=(Pattern("watchdog.overlaps-release", "false-loss"),),
     ),
     Bug(
         "redisson-outage", Maven("org.redisson:redisson", "RedissonWatchdog.java"),
         buggy=("3.13.6",), controls=("3.14.0",), report="redisson/redisson#3194",
-        server="redis", patterns=(Pattern("*", "exclusion"),),
+        server="redis", patterns=(Pattern("watchdog.after-outage", "exclusion"),),
     ),
     Bug(
         "spring-waiters",
@@ -147,7 +147,7 @@ BUGS = (
             also=("io.lettuce:lettuce-core:6.1.6.RELEASE",),
         ),
         buggy=("5.5.7",), controls=("5.5.8",), report="spring-projects/spring-integration#3700",
-        server="redis", patterns=(Pattern("*", "early-refusal"),),
+        server="redis", patterns=(Pattern("waiter.competes", "early-refusal"),),
     ),
     Bug(
         "spring-jdbc", SPRING_JDBC,
