@@ -1,6 +1,7 @@
 // Tests the switch to opaque framing and the size limits.
 #include <gtest/gtest.h>
 
+#include "drivers/framing/framing.hpp"
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/testing/checked_framer.hpp"
 #include "drivers/framing/testing/scripts.hpp"
@@ -73,6 +74,17 @@ TEST(OpaqueFraming, PassesOnAMessageThatNeverEnds) {
     }
     EXPECT_EQ(framer.kept_back(), 0U) << scheme;
   }
+}
+
+TEST(Framing, AnswersOnlyACachedScriptWithNoscript) {
+  const auto framer = for_scheme("redis")();
+  std::vector<wire_message> requests;
+  framer->from_client("GET k\r\nEVALSHA 3f2a 1 k\r\n", requests);
+  EXPECT_EQ(framer->miss_cache(requests.at(0)), std::nullopt);
+  EXPECT_NE(framer->miss_cache(requests.at(1)), std::nullopt);
+  std::vector<wire_message> replies;
+  framer->from_server(":1\r\n-ERR wrong number of arguments\r\n", replies);
+  EXPECT_TRUE(replies.at(1).bytes.starts_with("-NOSCRIPT"));
 }
 
 TEST(Framing, DescribesADeeplyNestedReply) {

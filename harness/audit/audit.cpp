@@ -202,6 +202,7 @@ class auditor {
     std::exception_ptr failure;
     try {
       co_await runner_.run(lanes_, is_usual, more);
+      co_await runner_.repeat_stalled((lanes_ + 3) / 4);
       co_await runner_.shrink_new_failures(plan_.budget > 0s ? 60s : 15s);
     } catch (...) {
       failure = std::current_exception();

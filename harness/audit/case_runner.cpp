@@ -81,6 +81,20 @@ task<void> case_runner::run(std::uint32_t lanes, std::function<bool(const audit_
   co_await all.join();
 }
 
+task<void> case_runner::repeat_stalled(std::uint32_t lanes) {
+  std::set<std::string> stalled;
+  for (case_entry& e : entries_) {
+    if (!e.attempts.is_stalled() || is_stopping()) continue;
+    e.attempts.forget_stalls();
+    e.is_done = false;
+    stalled.insert(e.which.id);
+  }
+  const std::function<bool(const audit_case&)> is_due = [&stalled](const audit_case& c) {
+    return stalled.contains(c.id);
+  };
+  co_await run(lanes, is_due);
+}
+
 task<void> case_runner::run_lane() {
   while (!is_stopping()) {
     if (auto next = queue_.empty() && more_ ? more_() : std::nullopt; next) {

@@ -38,6 +38,9 @@ class case_runner {
   task<void> run(std::uint32_t lanes, std::function<bool(const audit_case&)> is_due,
                  std::function<std::optional<case_entry>()> more = {});
 
+  // Gives the cases that stalls have left without a verdict another chance.
+  task<void> repeat_stalled(std::uint32_t lanes);
+
   // Shrinks generated failures whose cause no scripted case has shown.
   task<void> shrink_new_failures(duration within);
 

@@ -50,6 +50,12 @@ std::string doubt_about(const std::deque<case_entry>& entries,
       return fmt::format("{} saw two holders, but too rarely to confirm it; read its trace",
                          e.which.id);
     }
+    if (e.attempts.is_suspect()) {
+      return fmt::format(
+          "{} kept failing, but the machine or the server stalled meanwhile; retry with a lower "
+          "--parallel",
+          e.which.id);
+    }
     if (e.which.skip_reason.empty() && !e.can_run()) {
       return fmt::format("{} could not run, because {}", e.which.id, e.which.doubt);
     }

@@ -52,6 +52,15 @@ TEST(audit_conclusion, does_not_discard_two_holders_or_an_operation_that_never_w
   EXPECT_EQ(result.cases.back().shown.is, verdict::inconclusive);
 }
 
+TEST(audit_conclusion, does_not_pass_a_case_that_failed_only_during_stalls) {
+  for (const verdict is : {verdict::fail, verdict::inconclusive}) {
+    case_entry stalled = finished("shared.queue", verdict::pass);
+    stalled.attempts = {};
+    while (stalled.attempts.attempts_needed() > 0) stalled.attempts.add({is, "why"}, true);
+    EXPECT_EQ(concluded(99, {stalled}).doubt.empty(), is != verdict::fail);
+  }
+}
+
 TEST(audit_conclusion, lists_faulted_cases_under_a_bug_that_needs_no_fault) {
   attempt plain{verdict::fail, "same", {}, {"leftover"}, "plain"};
   plain.is_fault_free = true;

@@ -23,6 +23,7 @@ void tally::add(attempt done, bool during_stall, bool is_known) {
     other_ = std::move(done);
   } else if (during_stall && !done.is_proof) {
     ++stalls_;
+    has_stalled_failure_ = has_stalled_failure_ || done.is == verdict::fail;
     doubt_ = {
         verdict::inconclusive,
         "the machine or the server stalled; retry with a lower --parallel or a longer --lease",
@@ -53,6 +54,10 @@ std::uint32_t tally::failures_needed() const {
 
 bool tally::is_confirmed() const {
   return failures_ >= failures_needed();
+}
+
+bool tally::is_stalled() const {
+  return stalls_ >= max_stalled_attempts && !is_confirmed();
 }
 
 std::uint32_t tally::attempts_needed() const {

@@ -20,6 +20,13 @@ class tally {
   bool has_failed() const { return failures_ > 0; }
   // Two holders were seen, but too rarely to confirm the failure.
   bool leaves_overlap_unexplained() const { return has_proof_ && !is_confirmed(); }
+  // Stalls ended the attempts before there was a verdict.
+  bool is_stalled() const;
+  // The same, and the case failed whenever it had a result.
+  bool is_suspect() const {
+    return is_stalled() && others_ == 0 && (has_failed() || has_stalled_failure_);
+  }
+  void forget_stalls() { stalls_ = 0; }
   const attempt& failure() const { return failure_; }
   // Sets `shown`, `attempts` and `failures`.
   void conclude(case_result& into) const;
@@ -36,6 +43,7 @@ class tally {
   std::uint32_t stalls_ = 0;
   bool is_known_ = false;
   bool has_proof_ = false;
+  bool has_stalled_failure_ = false;
 };
 
 }  // namespace lockmark::audit

@@ -42,6 +42,8 @@ DEFECTS = [
     ("watchdog_never_stops", "watchdog.stops", "keeps renewing"),
     ("watchdog_for_all", "watchdog.after-takeover", "lost to another client"),
     ("renew_drops_expiry", "renew.expires", "no longer expires"),
+    ("no_owner_check", "release.by-stranger", "delete another client's lock"),
+    ("no_owner_check", "sequence.e.o0o0o2.ta-tb-ra", "delete another client's lock"),
     ("same_token", "tokens.increase", "not greater"),
 ]
 
@@ -61,12 +63,12 @@ class InFolder(unittest.TestCase):
         """Return the cases by id. A stalled machine makes cases inconclusive, so it tries again."""
         for _ in range(4):
             done = self.lockmark("audit", "--on", on, "--format", "json", *words)
-            self.assertIn(done.returncode, (0, 1), done.stderr)
+            self.assertIn(done.returncode, (0, 1, 3), done.stderr)
             cases = {case["id"]: case for case in json.loads(done.stdout)["cases"]}
             if not any("stalled" in case["finding"] for case in cases.values()):
                 break
         fails = any(case["result"] == "FAIL" and not case["accepted"] for case in cases.values())
-        self.assertEqual(done.returncode, int(fails))
+        self.assertEqual(done.returncode, int(fails), json.loads(done.stdout)["doubt"])
         return cases
 
     def assert_no_failure(self, cases, at_least):
@@ -114,6 +116,54 @@ class CorrectClients(InFolder):
 
     def test_a_lock_in_this_process(self):
         self.assert_no_failure(self.audit("--case", "exclusion.*", on="memory:"), 4)
+
+
+class Calibration(InFolder):
+    def result(self, defect, *cases):
+        words = [word for case in cases for word in ("--case", case)]
+        done = self.lockmark("audit", "--on", "local:redis", *FLAWED, "--format", "json",
+                             "--set", f"options.defect={defect}", *words)
+        result = json.loads(done.stdout)
+        return done.returncode, result, {case["id"]: case["result"] for case in result["cases"]}
+
+    def test_a_release_that_always_throws_cannot_pass(self):
+        status, result, cases = self.result("release_throws")
+        self.assertEqual(status, 3)
+        self.assertIn("cannot release", result["doubt"])
+        self.assertEqual(set(cases.values()), {"INCONCLUSIVE", "SKIP"})
+
+    def test_an_undeclared_watchdog_is_noticed(self):
+        _, result, cases = self.result("undeclared_watchdog", "lease.expires", "watchdog.stops")
+        self.assertEqual(cases, {"lease.expires": "SKIP", "watchdog.stops": "PASS"})
+        self.assertIn('does not declare "watchdog"', " ".join(result["notes"]))
+        self.assertIn("watchdog, cancel", result["features"])
+
+    def test_an_acquire_that_tries_once_is_repeated(self):
+        _, result, cases = self.result("tries_once", "timeout.kept", "waiter.woken")
+        self.assertEqual(set(cases.values()), {"PASS"})
+        self.assertIn("tries only once", " ".join(result["notes"]))
+
+    def test_a_lock_that_never_expires_has_one_finding(self):
+        status, _, cases = self.result("never_expires", "holder.*", "lease.expires")
+        self.assertEqual((status, cases.pop("holder.killed")), (1, "FAIL"))
+        self.assertEqual(set(cases.values()), {"SKIP"})
+
+
+class Searches(InFolder):
+    def test_a_generated_failure_is_shrunk_and_replayed(self):
+        broken = [*FLAWED, "--set", "options.defect=renew_releases"]
+        cases = self.audit(*broken, "--case", "generated.*", "--budget", "40s")
+        self.assertGreater(len(cases), 24)
+        replays = [case["replay"] for case in cases.values() if case["result"] == "FAIL"]
+        shortest = min(replays, key=len)
+        self.assertLessEqual(len(shortest.split(".")[3].split("-")), 3, shortest)
+        self.assertEqual(self.audit(*broken, "--case", shortest)[shortest]["result"], "FAIL")
+
+    def test_built_in_locks_survive_a_failover(self):
+        for cluster in ("redis-sentinel", "zookeeper-3", "etcd-3"):
+            with self.subTest(cluster):
+                cases = self.audit("--case", "recovery.failover", on=f"local:{cluster}")
+                self.assertIn(cases["recovery.failover"]["result"], ("PASS", "LIMIT"))
 
 
 class Outputs(InFolder):
@@ -165,6 +215,7 @@ class Outputs(InFolder):
         for words, message in [
             (["audit"], "--on is required"),
             (["audit", "--on", "memory:", "--case", "nothing"], "no case matches nothing"),
+            (["audit", "--on", "memory:", "--case", "sequence.e"], "not the id of a sequence"),
             (["audit", "--on", "memory:", "--set", "hold=1s"], "audit accepts only"),
             (["audit", "--on", "memory:", "--lease", "1ms"], "between 1s and 10s"),
             (["audit", "--on", "memory:", "--seed", "-1"], "--seed: must be a whole number"),
@@ -236,7 +287,7 @@ class Backends(InFolder):
             time.sleep(3.5)
             audit.send_signal(signal.SIGCONT)
         report = audit.communicate()[0]
-        self.assertTrue(re.search(r"^0 FAIL", report, re.MULTILINE), report)
+        self.assertTrue(re.search(r"\b0 FAIL", report, re.MULTILINE), report)
 
 
 class Examples(InFolder):

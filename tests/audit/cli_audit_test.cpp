@@ -6,14 +6,15 @@
 namespace lockmark::cli {
 namespace {
 
-void expect_script_passes(const char* script, const std::vector<std::string>& arguments) {
+void expect_script_passes(const char* script, const std::vector<std::string>& arguments,
+                          std::chrono::minutes limit = std::chrono::minutes{15}) {
   const scratch dir;
   std::vector<std::string> command{"/usr/bin/env", "python3", "-B",
                                    std::filesystem::absolute(script)};
   command.insert(command.end(), arguments.begin(), arguments.end());
   program python(command, dir.path());
-  const ended e = python.wait(std::chrono::minutes{15});
-  EXPECT_EQ(e.status, 0) << e.err;
+  const ended e = python.wait(limit);
+  EXPECT_EQ(e.status, 0) << e.out << e.err;
 }
 
 void expect_class_passes(const char* name) {
@@ -28,6 +29,15 @@ TEST(audit, fails_each_broken_client) {
 
 TEST(audit, passes_correct_clients) {
   expect_class_passes("CorrectClients");
+}
+
+TEST(audit, calibrates_before_it_judges) {
+  expect_class_passes("Calibration");
+}
+
+TEST(audit, finds_a_sample_of_the_corpus) {
+  expect_script_passes("tests/audit/corpus/run",
+                       {"--lockmark", lockmark({}).front(), "--quick", "--jobs", "3"});
 }
 
 TEST(audit, writes_its_reports) {
@@ -54,6 +64,17 @@ TEST(known_bugs, judges_audits_by_case_and_rule) {
 
 TEST(audit, passes_the_built_in_locks) {
   expect_class_passes("Backends");
+}
+
+TEST(audit, searches_further_and_fails_over) {
+  expect_class_passes("Searches");
+}
+
+#elif AUDIT_TIER == 4
+
+TEST(audit, finds_the_defects_of_the_corpus_and_passes_its_correct_locks) {
+  expect_script_passes("tests/audit/corpus/run", {"--lockmark", lockmark({}).front(), "--jobs", "3"},
+                       std::chrono::minutes{90});
 }
 
 #else

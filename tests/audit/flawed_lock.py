@@ -72,6 +72,8 @@ class FlawedLock(lockmark.Adapter):
         self.released = set()
         setup.label = f"flawed {self.defect}"
         setup.features |= {"cancel", "watchdog"} if self.has_watchdog else {"cancel", "validity"}
+        if self.defect == "undeclared_watchdog":
+            setup.features.remove("watchdog")
         if self.defect == "same_token":
             setup.features.add("fencing token")
         print(f"connected with {setup.url}", file=sys.stderr)
@@ -80,6 +82,8 @@ class FlawedLock(lockmark.Adapter):
         ask = self.redis.ask
         if self.defect == "expiry_comes_second":
             return ask("SETNX", name, owner) and ask("PEXPIRE", name, lease_ms)
+        if self.defect == "never_expires":
+            return ask("SETNX", name, owner)
         if self.defect == "checks_then_sets":
             return not ask("EXISTS", name) and ask("SET", name, owner, "PX", lease_ms)
         if self.defect == "retry_counts_twice":
@@ -93,6 +97,7 @@ class FlawedLock(lockmark.Adapter):
             if self.try_once(call.name, owner, round(call.lease * 1000)):
                 break
             wait = max(call.wait, 1.2) if self.defect == "long_minimum_wait" else call.wait
+            wait = 0 if self.defect == "tries_once" else wait
             left = began + wait - time.monotonic()
             if call.cancelled.is_set() or (left <= 0 and self.defect != "ignores_timeout"):
                 return None
@@ -121,6 +126,8 @@ class FlawedLock(lockmark.Adapter):
     def release(self, owner, call):
         ask = self.redis.ask
         self.released.add(owner)
+        if self.defect == "release_throws":
+            raise RuntimeError("cannot release")
         if self.defect == "no_owner_check":
             return ask("DEL", call.name)
         if self.defect == "gets_then_deletes":

@@ -35,11 +35,12 @@ planner watchdog_after_outage, watchdog_overlaps_release;
 planner holders_share, holders_are_limited;
 planner readers_keep_writer_out, writer_keeps_readers_out, readers_after_writer;
 planner readers_after_lost_writer, reader_outlives_other_reader;
-planner readers_and_writers_queue, writer_times_out;
+planner readers_and_writers_queue, writer_times_out, reader_outlasts_leases;
 
 // recovery.cpp
 planner reconnects, recovers_after_restart, recovers_after_failover, minority_down;
-planner cycles_leak_nothing, refusals_leak_nothing;
+planner cycles_leak_nothing, refusals_leak_nothing, waits_leak_nothing;
+planner inner_acquire_loses_reply, inner_release_loses_reply;
 
 // The remaining cases need more than steps: a load at full speed, or checks of a built-in driver
 // that a history cannot show. The model still judges their histories by its safety rules.

@@ -45,7 +45,7 @@ void append_aftermath(const subject& s, sequence& to) {
 sequence reconnects(const subject&) {
   sequence planned{.cast = apart(2), .must_replace_session = true};
   append_under(planned, {.what = fault_kind::outage, .is_brief = true},
-               {probe(A), probe(A), probe(A)});
+               {probe(A), probe(A), probe(A), probe(A), probe(A), probe(A)});
   append(planned, {finish(A), release(A), take(A, 1), probe(B, 1), release(A), take(A), probe(B),
                    release(A)});
   return planned;
@@ -72,6 +72,25 @@ sequence cycles_leak_nothing(const subject&) {
 
 sequence refusals_leak_nothing(const subject&) {
   return counted_rounds({take(B), wait(A, 100ms), finish(A), release(B), release(A)});
+}
+
+sequence waits_leak_nothing(const subject&) {
+  return counted_rounds({take(B), wait(A), sleep(60ms), release(B), finish(A), release(A)});
+}
+
+// A request that is sent again must not count twice.
+sequence inner_acquire_loses_reply(const subject&) {
+  sequence planned{.cast = apart(2), .steps = {take(A)}};
+  append_under(planned, {.what = fault_kind::lost_reply, .at = request_point{}}, {nest(A)});
+  append(planned, {finish(A), probe(B), {action::leave, A}, take(B), release(B)});
+  return planned;
+}
+
+sequence inner_release_loses_reply(const subject&) {
+  sequence planned{.cast = apart(2), .steps = {take(A), nest(A)}};
+  append_under(planned, {.what = fault_kind::lost_reply, .at = request_point{}}, {release(A)});
+  append(planned, {finish(A), probe(B), release(B), {action::leave, A}, take(B), release(B)});
+  return planned;
 }
 
 }  // namespace lockmark::audit::cases

@@ -80,6 +80,13 @@ sequence readers_after_lost_writer(const subject& s) {
   return readers_and_writers({take(C), {action::close, C}, take(A), release(A)}, pace::expiring);
 }
 
+sequence reader_outlasts_leases(const subject& s) {
+  const duration span = 2 * time_to_outlast(contract_of(s, pace::expiring));
+  return readers_and_writers({take(A), keep(A), take(B), keep(B), release(A), guard(C, span),
+                              release(B), take(C), release(C)},
+                             pace::expiring);
+}
+
 sequence readers_and_writers_queue(const subject&) {
   return readers_and_writers({take(C), visit(A, 100ms), sleep(200ms), visit(D, 100ms), sleep(200ms),
                               visit(B, 100ms), sleep(200ms), release(C), finish(A), finish(D),

@@ -77,7 +77,6 @@ const char* early_end_of(const evidence& e, const hold& earlier, time_point at) 
 // What the earlier holder's own renewal did wrong, if it made any.
 const char* bad_renewal_of(const evidence& e, const hold& earlier, time_point at) {
   const call_record& grant = *earlier.grant;
-  if (grant.what == operation::renew) return false_renewal;
   const bool has_renewed = std::ranges::any_of(e.h.calls, [&](const call_record& c) {
     return c.what == operation::renew && c.client == grant.client && c.key == grant.key &&
            c.began > earlier.since() && c.began < at;
@@ -113,7 +112,9 @@ violation explain_overlap(const evidence& e, const hold& earlier, const hold& la
   v.is_proof =
       later.since() - std::min(earlier.promise().began, later.grant->began) < at_risk_after;
   if (!in_depth) return v;
-  if (later.grant->what == operation::renew) {
+  const bool follows_renewal =
+      earlier.grant->what == operation::renew && harmful_call(e, earlier, later) == nullptr;
+  if (later.grant->what == operation::renew || follows_renewal) {
     v.broken = rule::renewal;
     v.finding = false_renewal;
   } else if (const call_record* const c = harmful_call(e, earlier, later); c != nullptr) {

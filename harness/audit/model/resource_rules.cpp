@@ -22,6 +22,13 @@ bool grows_in_every_round(const history& h, const std::string& what) {
          counted(h.counts[2], what) >= counted(h.counts[1], what) + leak_per_count;
 }
 
+const char* kind_of_round(const evidence& e) {
+  if (std::ranges::any_of(e.h.calls, &call_record::was_kept_out)) return "refused acquire";
+  const bool has_waiter =
+      std::ranges::any_of(e.h.calls, [](const call_record& c) { return c.client != 0; });
+  return has_waiter ? "wait for the lock" : "acquire and release";
+}
+
 // The time until the process uses the key again.
 time_point idle_until(const history& h, const call_record& release) {
   for (const call_record& c : h.calls) {
@@ -46,14 +53,11 @@ void check_leaks(const evidence& e, judgement& found) {
   for (const auto& [what, last] : e.h.counts[3]) {
     const std::uint64_t first = counted(e.h.counts[0], what);
     if (!grows_in_every_round(e.h, what) || last < first + 2 * leak_per_count) continue;
-    const bool has_refusals = std::ranges::any_of(e.h.calls, &call_record::was_kept_out);
-    found.violations.push_back(
-        {rule::leak,
-         fmt::format("every {} leaks {}", has_refusals ? "refused acquire" : "acquire and release",
-                     what),
-         fmt::format("{} rounds raised the number of {} from {} to {}", 2 * rounds_per_count, what,
-                     first, last),
-         0, e.h.now});
+    found.violations.push_back({rule::leak,
+                                fmt::format("every {} leaks {}", kind_of_round(e), what),
+                                fmt::format("{} rounds raised the number of {} from {} to {}",
+                                            2 * rounds_per_count, what, first, last),
+                                0, e.h.now});
     return;
   }
 }

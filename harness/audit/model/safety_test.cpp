@@ -163,6 +163,14 @@ TEST(model_renewal, may_take_an_expired_lock_again_only_if_nobody_had_it) {
   EXPECT_THAT(s.verdict(), StartsWith("renewal: "));
 }
 
+TEST(model_renewal, of_an_expired_lock_must_take_it_again) {
+  story s(short_lease);
+  s.acquire(0, 0, 1);
+  s.renew(0, 3000, 3001);
+  s.acquire(1, 3500, 3501);
+  EXPECT_THAT(s.verdict(), StartsWith("renewal: renew reports success although"));
+}
+
 TEST(model_renewal, extends_the_entitlement_and_is_not_refused_in_time) {
   story s(short_lease);
   s.acquire(0, 0, 1);

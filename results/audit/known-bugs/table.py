@@ -128,7 +128,8 @@ BUGS = (
     Bug(
         "pglock", PGLOCK,
         buggy=("1.12.0",), controls=("1.13.0",), report="cirello-io/pglock#40",
-        server="postgres", patterns=(Pattern("renew.error-reply.*", "false-loss"),),
+        # The fix repeats a heartbeat only after a serialization failure, which the COMMIT gets.
+        server="postgres", patterns=(Pattern("renew.error-reply.5", "false-loss"),),
     ),
     Bug(
         "redis-semaphore", REDIS_SEMAPHORE,
