@@ -53,7 +53,8 @@ bool may_be_accident(const audit::attempt& result, verdict expected) {
   const std::string& broken = result.rules.front();
   const bool is_overlap = broken == "exclusion" || broken == "harm" || broken == "renewal";
   return expected != verdict::fail &&
-         (broken == "order" || broken == "validity" || (is_overlap && !result.is_proof));
+         (result.finding.find("expired") != std::string::npos || broken == "order" ||
+          broken == "validity" || (is_overlap && !result.is_proof));
 }
 
 // Repeats an attempt with longer times if its result may be an accident.

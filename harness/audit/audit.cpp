@@ -196,6 +196,11 @@ class auditor {
     const std::function<bool(const audit_case&)> is_usual = std::not_fn(is_last);
     std::function<std::optional<case_entry>()> more;
     if (plan_.budget > 0s) more = [this] { return next_sequence(); };
+    if (!counts_state && !about().in_process && is_wanted("leak.cycles")) {
+      bench_.remark(
+          "the leak cases counted only connections; use a local: server to count stored data as "
+          "well");
+    }
     co_await runner_.run(1, is_first);
     scope watching{loop_};
     watching.spawn(monitor_.watch());

@@ -156,9 +156,10 @@ task<void> clients::attend(client& c) {
     const outlook ahead = look_ahead_for(c, last.key);
     if (!is_worth_waiting(ahead)) {
       free_since = never;
-      const bool will_time_out = due != never && c.wants->until < now + longest_idle_wait;
-      const bool has_tried = now > began + a_moment && now > c.wants->until - c.wants->wait;
-      if (!will_time_out && !will_anybody_release() && has_tried) co_return;
+      const wish& wanted = *c.wants;
+      const bool is_trying = now < (wanted.repeats_timeouts ? wanted.until : began) + a_moment;
+      const bool will_time_out = due != never && wanted.until < now + longest_idle_wait;
+      if (!is_trying && !will_time_out && !will_anybody_release()) co_return;
     } else if (ahead.free_from <= stage_.notes()->stamp()) {
       free_since = std::min(free_since, now);
       if (due == never && now > free_since + ahead.allowance + a_moment) co_return;

@@ -20,7 +20,7 @@ struct wish {
   duration wait{};   // in each call
   duration grace{};  // the same
   time_point until{};
-  bool repeats_timeouts = false;
+  bool repeats_timeouts = false;  // it tries for all that time, and the sequence waits for it
   time_point repeats_errors_until{};
   std::optional<duration> stay{};  // it releases this long after the grant
   bool has_called = false;

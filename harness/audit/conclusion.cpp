@@ -46,9 +46,9 @@ void merge_causes(std::vector<case_result>& cases) {
 std::string doubt_about(const std::deque<case_entry>& entries,
                         const std::vector<case_result>& all) {
   for (const case_entry& e : entries) {
-    if (e.attempts.leaves_overlap_unexplained()) {
-      return fmt::format("{} saw two holders, but too rarely to confirm it; read its trace",
-                         e.which.id);
+    if (e.attempts.is_unexplained()) {
+      return fmt::format("{} failed, but too rarely to confirm it: {}", e.which.id,
+                         e.attempts.failure().finding);
     }
     if (e.attempts.is_suspect()) {
       return fmt::format(

@@ -60,6 +60,8 @@ task<reply> make_recorded_call(contending_client me, operation what, std::uint32
   const auto ending = co_await call_session(me.through, what, asked);
   c.ended = me.all.stamp(me.l);
   c.got = reply_of(ending);
+  // A server may abort one of several contending transactions.
+  if (what == operation::acquire && c.got == reply::unavailable) c.got = reply::busy;
   if (ending.done()) c.token = ending.value().token;
   me.calls.push_back(c);
   co_return c.got;

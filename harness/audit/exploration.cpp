@@ -30,6 +30,7 @@ constexpr auto listed_faults = std::to_array<listed_fault>({
     {fault_kind::lost_request, "lost-request", "the request is lost"},
     {fault_kind::lost_reply, "lost-reply", "the reply is lost"},
     {fault_kind::late_reply, "late-reply", "the reply comes after the client's timeout"},
+    {fault_kind::slow_reply, "slow-reply", "the reply uses up a third of the lease"},
     {fault_kind::delayed_reply, "delayed-reply", "the reply comes after the lease or session ends"},
     {fault_kind::reset, "reset", "the connection is reset"},
     {fault_kind::kill, "kill", "the caller is killed"},
@@ -109,7 +110,8 @@ task<void> perform_recorded(stage& s, party a, party b, std::shared_ptr<recordin
 // A long lease shows whether a lock was left behind, and a short one whether it expires.
 pace pace_for(const subject& s, phase in, fault_kind what) {
   const bool is_watchdog = in == phase::renew && s.renews_itself;
-  if (outlasts_lease(what) || what == fault_kind::kill) return pace::expiring;
+  if (outlasts_lease(what) || what == fault_kind::kill || what == fault_kind::slow_reply)
+    return pace::expiring;
   if (is_watchdog) return what == fault_kind::race ? pace::expiring : pace::roomy;
   const bool may_leave_lease = what == fault_kind::reset || what == fault_kind::error_reply ||
                                (what == fault_kind::cancel && in != phase::release);
@@ -156,6 +158,7 @@ sequence plan_under_fault(const subject& s, phase in, const recorded_point& at, 
   if (in == phase::wait && b_still_holds && outlasts_lease(what)) {
     append(planned, {sleep(1s), release(B)});
   }
+  if (what == fault_kind::slow_reply) append(planned, {finish(A), take(B)});
   append_aftermath(s, planned);
   return planned;
 }
@@ -205,6 +208,7 @@ std::vector<audit_case> exploration_cases(const subject& s, phase in,
   std::vector<audit_case> all;
   for (const listed_fault& f : listed_faults) {
     if (f.what == fault_kind::cancel && in == phase::renew) continue;
+    if (f.what == fault_kind::slow_reply && in != phase::acquire && in != phase::renew) continue;
     std::string reason = reason_against(s, f.what);
     if (points.empty() && recording.is == verdict::skip) reason = recording.finding;
     if (points.empty() || !reason.empty()) {

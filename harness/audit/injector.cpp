@@ -25,6 +25,9 @@ std::string reason_against(const subject& s, fault_kind what) {
   if (s.cannot_take_over && (outlasts_lease(what) || what == fault_kind::kill)) {
     return "no client takes over from a dead holder (see holder.killed)";
   }
+  const bool has_validity = s.has_fixed_lease() && contract_of(s, pace::expiring).reports_validity;
+  if (what == fault_kind::slow_reply && (!has_validity || s.cannot_take_over))
+    return "the client reports no validity of a lease";
   if (what == fault_kind::cancel && !s.client.can_cancel) return "the client cannot cancel a call";
   return {};
 }
@@ -34,7 +37,8 @@ bool injector::stops_at_reply() const {
   // A release that is cancelled after the server has executed it leaves nothing to repeat.
   if (what == fault_kind::cancel) return !victim_.who.held_key();
   return what == fault_kind::lost_reply || what == fault_kind::late_reply ||
-         what == fault_kind::delayed_reply || what == fault_kind::kill;
+         what == fault_kind::slow_reply || what == fault_kind::delayed_reply ||
+         what == fault_kind::kill;
 }
 
 void injector::arm() {
@@ -152,6 +156,11 @@ task<void> injector::strike_message() {
     stage_.note(who, "this reply is delayed past the client's timeout");
     co_await outlast_timeout(longest_lateness);
     stage_.note(who, "the reply is delivered");
+    deliver();
+  } else if (what == fault_kind::slow_reply) {
+    const duration delay = who.lease() * 7 / 20;
+    stage_.note(who, "this reply is delayed by " + in_milliseconds(delay));
+    co_await clients_.work_until(matched_->at + delay);
     deliver();
   } else if (what == fault_kind::error_reply) {
     stage_.note(who, "this request gets an error reply, and has no effect");

@@ -50,6 +50,7 @@ enum class fault_kind : std::uint8_t {
   lost_request,
   lost_reply,
   late_reply,     // until after the client's timeout
+  slow_reply,     // within common timeouts
   delayed_reply,  // until after the lease or the session timeout
   reset,
   kill,

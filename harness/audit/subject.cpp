@@ -49,6 +49,7 @@ lock_contract contract_of(const subject& s, pace p) {
           .has_timeout = !s.client.has_no_timeout,
           .reports_validity = s.client.reports_validity || !s.is_external,
           .is_replicated = s.quorum,
+          .keeps_data = s.keeps_data,
           .takes_over_by_waiting = s.takes_over_by_waiting,
           .follows_conventions = !s.is_external,
           .tolerance = s.tolerance,

@@ -50,7 +50,8 @@ struct subject {
   bool renews_itself = false;        // a watchdog renews the lease
   // False: acquire starts with a request that cannot take the lock, such as BEGIN.
   bool first_request_takes = true;
-  bool quorum = false;  // a majority of the URL's hosts grants the lock
+  bool quorum = false;      // a majority of the URL's hosts grants the lock
+  bool keeps_data = false;  // what the servers have acknowledged survives a restart or failover
   bool url_takes_password = true;
   bool in_process = false;    // there is no connection that a proxy could carry
   bool is_simulated = false;  // the loop has a simulated clock, which would outrun a thread

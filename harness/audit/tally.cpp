@@ -64,7 +64,7 @@ std::uint32_t tally::attempts_needed() const {
   if (is_confirmed() || stalls_ >= max_stalled_attempts) return 0;
   if (failures_ == 0) return others_ > 0 || doubts_ >= 2 ? 0 : 1;
   const std::uint32_t misses = others_ + doubts_;
-  if (misses >= (has_proof_ ? misses_after_proof : usual_misses)) return 0;
+  if (misses >= (has_proof_ || failures_ > 1 ? misses_after_proof : usual_misses)) return 0;
   return misses >= usual_misses ? std::min(usual_misses, misses_after_proof - misses)
                                 : failures_needed() - failures_;
 }

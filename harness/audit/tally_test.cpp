@@ -30,7 +30,8 @@ TEST(tally, reports_a_failure_only_after_three) {
   EXPECT_EQ(verdict_of("FFF").shown.is, verdict::fail);
   EXPECT_EQ(verdict_of("FPFF").attempts, 4U);
   EXPECT_EQ(verdict_of("FPPP").shown.is, verdict::inconclusive);
-  EXPECT_THAT(verdict_of("FPFPP").shown.finding, testing::HasSubstr("2 of 5"));
+  EXPECT_THAT(verdict_of("FPFPPPPPPPP").shown.finding, testing::HasSubstr("2 of 11"));
+  EXPECT_EQ(verdict_of("FPFPPPF").shown.is, verdict::fail);
 }
 
 TEST(tally, never_fails_because_of_a_stall) {

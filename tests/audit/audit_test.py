@@ -20,6 +20,7 @@ LOCKMARK = os.path.abspath(sys.argv.pop(1))
 
 # The defect, the case that must fail, and a part of its finding.
 DEFECTS = [
+    ("watchdog_tires", "latency.hold", "the watchdog"),
     ("watchdog_gives_up", "watchdog.survives-failure", "after one failed renewal"),
     ("watchdog_outlives_cancel", "acquire.cancel.1", "cancelled acquire leaves the lock held"),
     ("expiry_comes_second", "acquire.reset.2", "leaves the lock held beyond its lease"),
@@ -44,6 +45,8 @@ DEFECTS = [
     ("renew_drops_expiry", "renew.expires", "no longer expires"),
     ("no_owner_check", "release.by-stranger", "delete another client's lock"),
     ("no_owner_check", "sequence.e.o0o0o2.ta-tb-ra", "delete another client's lock"),
+    ("deletes_after_error", "release.late-error", "delete another client's lock"),
+    ("validity_from_reply", "acquire.slow-reply.1", "ignores a delay"),
     ("same_token", "tokens.increase", "not greater"),
 ]
 

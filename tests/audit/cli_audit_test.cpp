@@ -73,7 +73,8 @@ TEST(audit, searches_further_and_fails_over) {
 #elif AUDIT_TIER == 4
 
 TEST(audit, finds_the_defects_of_the_corpus_and_passes_its_correct_locks) {
-  expect_script_passes("tests/audit/corpus/run", {"--lockmark", lockmark({}).front(), "--jobs", "3"},
+  expect_script_passes("tests/audit/corpus/run",
+                       {"--lockmark", lockmark({}).front(), "--jobs", "3"},
                        std::chrono::minutes{90});
 }
 

@@ -107,6 +107,7 @@ class FlawedLock(lockmark.Adapter):
                 time.sleep(0.02)
         call.token = 7 if self.defect == "same_token" else None
         if not self.has_watchdog:
+            sent = time.monotonic() if self.defect == "validity_from_reply" else sent
             call.valid = sent + call.lease - time.monotonic()
             return owner
         threading.Thread(target=self.watch, args=(owner, call), daemon=True).start()
@@ -114,7 +115,10 @@ class FlawedLock(lockmark.Adapter):
         return None if forgets else owner
 
     def watch(self, owner, call):
+        ends = time.monotonic() + (2 * call.lease if self.defect == "watchdog_tires" else 3600)
         while owner not in self.released or self.defect == "watchdog_never_stops":
+            if time.monotonic() > ends:
+                return
             time.sleep(call.lease / 3)
             script = RENEW.replace(IF_OWNER, "") if self.defect == "watchdog_for_all" else RENEW
             try:
@@ -139,6 +143,8 @@ class FlawedLock(lockmark.Adapter):
         except OSError:
             if self.defect == "release_hides_errors":
                 return True
+            if self.defect == "deletes_after_error":
+                return ask("DEL", call.name)
             raise
         if self.defect == "misses_wakeup":
             ask("LPUSH", call.name + ":signal", 1)

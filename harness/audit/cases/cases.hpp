@@ -21,7 +21,7 @@ planner waiters_compete, neighbors_compete, waiter_outlasts_leases;
 // expiry.cpp
 planner lease_expires, release_after_expiry, release_after_takeover, validity_after_wait;
 planner release_after_neighbor, holder_killed, holder_killed_during_wait, holder_paused;
-planner session_expires, slow_network;
+planner session_expires, slow_network, late_release_fails, late_renewal_fails;
 
 // renewal.cpp
 planner renewal_keeps_lock, renewal_extends_lease, renewal_by_stranger, renewed_lease_expires;

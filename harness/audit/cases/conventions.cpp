@@ -187,6 +187,7 @@ task<void> wipe_removes_locks(stage& s) {
     stage::expect(left.empty(), "wipe leaves data on the server");
   }
   co_await s.run().prepare();
+  s.notes()->events = {};  // the tokens start again
   const party b = co_await s.join_rival();
   co_await expect_lock(b, "wipe leaves a lock on the server", {}, 3);
   co_await b.give_up(3);

@@ -14,7 +14,23 @@ duration wait_for_takeover(const subject& s) {
   return time_to_expire(lock) + lock.lease + 2 * lock.tolerance;
 }
 
+// A's call is too late and fails. Whatever A does then must spare B's hold.
+sequence late_call_fails(step late) {
+  sequence planned{.timing = pace::expiring, .cast = apart(3), .steps = {take(A), take(B)}};
+  append_under(planned, {.what = fault_kind::reset, .at = request_point{}}, {late});
+  append(planned, {finish(A), release(A), guard(C), release(B)});
+  return planned;
+}
+
 }  // namespace
+
+sequence late_release_fails(const subject&) {
+  return late_call_fails(release(A));
+}
+
+sequence late_renewal_fails(const subject&) {
+  return late_call_fails(renew(A));
+}
 
 sequence lease_expires(const subject&) {
   return {.timing = pace::expiring, .cast = apart(2), .steps = {take(A), take(B), release(B)}};
@@ -41,6 +57,11 @@ sequence release_after_neighbor(const subject&) {
 
 // A waits until B's lease has ended, or for longer if B can renew it.
 sequence validity_after_wait(const subject& s) {
+  if (!s.can_renew()) {
+    return {.timing = pace::expiring,
+            .cast = apart(3),
+            .steps = {take(B), wait(A), finish(A), probe(C), release(A)}};
+  }
   return {.timing = pace::expiring,
           .cast = apart(3),
           .steps = {take(B), keep(B), wait(A), sleep(s.lease * 9 / 8), release(B), finish(A),

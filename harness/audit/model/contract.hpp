@@ -23,6 +23,7 @@ struct lock_contract {
   bool has_timeout = true;  // false: acquire waits without a limit
   bool reports_validity = false;
   bool is_replicated = false;  // independent servers each get their own requests
+  bool keeps_data = false;     // the servers do, in a restart or failover
   // Only a single call that waits for a whole lease takes over from a dead holder.
   bool takes_over_by_waiting = false;
   bool must_replace_session = false;  // the client must work again after its session has ended

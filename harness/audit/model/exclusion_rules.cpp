@@ -20,9 +20,34 @@ constexpr const char* pause_limit =
     "two holders after a pause or delay longer than the lease or session timeout (true of any such "
     "lock without fencing tokens)";
 
+// Whether the watchdog has sent nothing for so long that the lease ended by itself.
+bool has_lapsed(const evidence& e, const hold& held, time_point at) {
+  if (!e.lock.has_watchdog) return false;
+  const call_record& grant = *held.grant;
+  const time_point since = at - grant.lease + lease_margin(e.lock);
+  return held.since() < since && std::ranges::none_of(e.h.requests, [&](const request_record& r) {
+           return r.process == grant.process && r.key.value_or(grant.key) == grant.key &&
+                  r.at > since && r.at < at;
+         });
+}
+
+// Whether the lock was still taken after the call, which then cannot have deleted it.
+bool stayed_taken(const evidence& e, const call_record& suspect, const hold& later) {
+  const bool has_polled =
+      std::ranges::count_if(requests_of(e.h, *later.grant), [&](const request_record* r) {
+        return r->at > later_by(suspect.ended, lease_margin(e.lock)) &&
+               r->at < later.since() - std::chrono::seconds{1};
+      }) > 1;
+  return has_polled || std::ranges::any_of(e.h.calls, [&](const call_record& c) {
+           return c.key == suspect.key && c.was_kept_out() && c.began > suspect.ended &&
+                  c.ended < later.since();
+         });
+}
+
 // A call by a client that had no right to change the earlier hold, between the two grants.
 const call_record* harmful_call(const evidence& e, const hold& earlier, const hold& later) {
   const call_record* found = nullptr;
+  if (has_lapsed(e, earlier, later.since())) return found;
   for (const call_record& c : e.h.calls) {
     if (c.began > later.since()) break;
     if (c.key != earlier.grant->key || c.client == earlier.grant->client) continue;
@@ -37,7 +62,9 @@ const call_record* harmful_call(const evidence& e, const hold& earlier, const ho
                               return own.grant->client == c.client &&
                                      own.certain_until >= c.began && own.since() < c.began;
                             });
-    if (is_suspect && !is_routine && (found == nullptr || c.what != operation::acquire)) found = &c;
+    if (!is_suspect || is_routine) continue;
+    if (c.what != operation::renew && stayed_taken(e, c, later)) continue;
+    if (found == nullptr || c.what != operation::acquire) found = &c;
   }
   return found;
 }
@@ -57,6 +84,10 @@ const char* early_end_of(const evidence& e, const hold& earlier, time_point at) 
   if (fault != nullptr && fault->began > grant.began && fault->ended <= earlier.granted_after &&
       can_end_hold(e.lock, *fault)) {
     return expired_waiter;
+  }
+  if (fault != nullptr && fault->what == disruption::server_loss &&
+      fault->began > earlier.since()) {
+    return "the lock is lost in a restart or failover, although the server keeps its data";
   }
   if (earlier.had_inner_release) {
     return is_old && e.lock.has_watchdog ? "the inner release of a nested lock stops the watchdog"
@@ -136,7 +167,7 @@ violation explain_overlap(const evidence& e, const hold& earlier, const hold& la
 
 const char* limit_for(const lock_contract& lock, const hold& stale) {
   const disruption by = stale.exposed_by != nullptr ? stale.exposed_by->what : disruption::pause;
-  if (by == disruption::server_loss) {
+  if (by == disruption::server_loss && !lock.keeps_data) {
     return "two holders after a restart or failover, because the server does not keep its locks";
   }
   if (lock.is_connection_bound()) {
@@ -234,8 +265,8 @@ void check_tokens(const evidence& e, judgement& found) {
       continue;
     }
     const bool may_have_forgotten = std::ranges::any_of(e.h.faults, [&](const fault_record& f) {
-      return f.what == disruption::server_loss && !e.lock.has_session_timeout() &&
-             f.began < next.since() && f.ended > first->grant->began;
+      return f.what == disruption::server_loss && !e.lock.keeps_data && f.began < next.since() &&
+             f.ended > first->grant->began;
     });
     if (may_have_forgotten) {
       found.limits.emplace_back("fencing tokens repeat if the server loses its latest writes");

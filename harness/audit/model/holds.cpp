@@ -209,9 +209,11 @@ bool leaves_no_room(const lock_contract& lock, const std::vector<const call_reco
 
 bool can_end_hold(const lock_contract& lock, const fault_record& f) {
   if (f.what == disruption::exit) return true;
-  // Servers with sessions replicate their locks, and restart the timeouts after an election.
+  // Servers restart the timeouts of their sessions after an election.
   if (f.what == disruption::server_loss) {
-    return !lock.has_session_timeout() || silence_of(f) >= lock.session_timeout / 2;
+    if (!lock.keeps_data || lock.is_connection_bound()) return true;
+    return (lock.has_session_timeout() && silence_of(f) >= lock.session_timeout / 2) ||
+           (lock.has_watchdog && silence_of(f) >= lock.lease / 3);
   }
   // A client may close a connection that does not answer.
   if (lock.is_connection_bound()) {

@@ -91,8 +91,7 @@ const char* leftover_of(const evidence& e, const call_record* c) {
     if (c->is_shared && e.lock.permits != 0)
       return "a semaphore admits fewer holders than it has permits";
     return fault != nullptr ? "the lock stays taken while its holder is silent beyond the lease"
-                            : "the lock stays taken when its holder's time is over, or keeps out "
-                              "a client that may share it";
+                            : "the lock stays taken after its lease";
   }
   if (c->got == reply::cancelled) {
     return has_session ? "a cancelled acquire blocks the lock for as long as its session lives"
@@ -144,6 +143,14 @@ violation explain_wait(const evidence& e, const pursuit& p, time_point free_sinc
   } else {
     v.culprit = fault_during(e.h, *p.first) != nullptr ? p.first : touched;
     v.finding = leftover_of(e, v.culprit);
+    const bool is_held = std::ranges::any_of(e.holds, [&](const hold& held) {
+      return held.grant == v.culprit && held.is_certain_at(due);
+    });
+    if (is_held && v.culprit->client == last.client) {
+      v.finding = "the holder cannot acquire the lock again, although it is declared reentrant";
+    } else if (is_held && e.lock.permits == 0) {
+      v.finding = "readers exclude each other, although the lock declares a shared mode";
+    }
   }
   return v;
 }

@@ -169,19 +169,22 @@ void check_notices(const evidence& e, judgement& found) {
     }
     if (last == nullptr || may_be_true) continue;
     const bool is_released = last->given_up_at < n.at;
-    const time_point until = is_released ? last->given_up_at : n.at;
     // A session's client may distrust a broken connection, but a watchdog has time to try again.
     const fault_record* const fault = fault_between(e.h, n.process, last->grant->began, n.at);
     const bool is_harmless =
         fault == nullptr || (e.lock.has_watchdog && !e.lock.is_session_bound &&
                              (!is_released || fault->what != disruption::reset));
-    if (!is_harmless) continue;
+    const bool is_serious = std::ranges::any_of(e.h.faults, [&](const fault_record& f) {
+      return f.hits(n.process) && f.began < n.at && f.ended > last->grant->began &&
+             can_end_hold(e.lock, f);
+    });
+    if (!is_harmless || is_serious) continue;
     found.violations.push_back(
         {rule::false_loss,
          is_released        ? "the library reports the loss of a lock that was released normally"
          : fault != nullptr ? "the watchdog gives the lock up after one failed renewal"
                             : "the library reports the loss of a lock that nothing has disturbed",
-         "is told of a loss, " + in_milliseconds(until - last->since()) + " into its hold",
+         "is told of a loss, " + in_milliseconds(n.at - last->since()) + " after its grant",
          *n.client, n.at});
   }
 }

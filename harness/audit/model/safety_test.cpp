@@ -127,6 +127,28 @@ TEST(model_exclusion, nothing_is_granted_without_a_server) {
   EXPECT_THAT(s.verdict(), HasSubstr("without a server"));
 }
 
+TEST(model_exclusion, a_restart_excuses_two_holders_only_if_the_server_loses_data) {
+  story s(lasting_lease);
+  s.acquire(0, 0, 1);
+  s.fault(every_process, disruption::server_loss, 10, 2000);
+  s.acquire(1, 2100, 2101);
+  EXPECT_THAT(s.verdict(), StartsWith("LIMIT"));
+  s.lock.keeps_data = true;
+  EXPECT_THAT(s.verdict(), StartsWith("exclusion: the lock is lost in a restart"));
+}
+
+TEST(model_harm, is_not_blamed_for_an_expiry) {
+  story s(with_watchdog);
+  s.acquire(0, 0, 1);
+  s.release(1, 7000, 7001, reply::not_owner);
+  s.acquire(2, 7100, 8100);
+  EXPECT_THAT(s.verdict(), StartsWith("exclusion: the watchdog lets"));
+  s.request(0, "EVAL", 5400);
+  EXPECT_THAT(s.verdict(), StartsWith("harm: "));
+  s.acquire(3, 7010, 7011, reply::busy);
+  EXPECT_THAT(s.verdict(), StartsWith("exclusion: "));
+}
+
 TEST(model_harm, is_blamed_on_the_late_call_until_the_other_lease_should_end) {
   for (const int third_gets_it : {3700, 4010}) {
     story s(short_lease);
@@ -236,6 +258,8 @@ TEST(model_loss, must_be_real) {
   released.tell_loss(0, 102);
   EXPECT_THAT(released.verdict(200),
               AllOf(StartsWith("false-loss"), HasSubstr("released normally")));
+  released.fault(0, disruption::partition, 100, 9000);
+  EXPECT_EQ(released.verdict(9100), "PASS");
   for (const disruption what : {disruption::error, disruption::outage}) {
     story s(with_watchdog);
     s.acquire(0, 0, 1);

@@ -112,6 +112,7 @@ audit::subject audit_subject(const catalogue& known, resolved_target& where, con
   if (server.scheme == "zookeeper" || server.scheme == "etcd") {
     s.assumed = feature::session_bound | feature::session_timeout;
   }
+  s.keeps_data = !server.scheme.starts_with("redis");
   s.quorum = server.scheme.ends_with("+independent") && server.hosts.size() > 2;
   add_other_half(known, s);
   if (!s.is_external) add_driver_facts(s);
