@@ -54,18 +54,25 @@ bool clients::settle(client& c) {
   const call& last = c.who.last_call();
   const time_point now = stage_.l().now();
   const bool is_new = last.record.what == operation::acquire && last.is_in_doubt() &&
-                      c.settled != &last && !c.who.held_key();
+                      c.settled != last.record.began && !c.who.held_key();
   if (is_new) {
-    c.settled = &last;
+    c.settled = last.record.began;
     c.settle_until = never;
   }
   if (c.settle_until == time_point{}) return false;
   if (is_cut_off(c)) return true;
+  const lock_contract& lock = stage_.contract();
+  // A lock without waiters has nothing to clean up if another client holds it now.
+  const bool is_moot = c.settle_until == never && !lock.waits && !lock.is_session_bound &&
+                       look_ahead_for(c, last.record.key).certain_until > now;
+  if (is_moot) {
+    c.settle_until = {};
+    return false;
+  }
   if (c.settle_until == never) {
     c.settle_until = now + (stage_.about().is_external ? 0s : patience);
   } else if (last.record.is_definite() || now >= c.settle_until) {
     c.settle_until = {};
-    c.settled = nullptr;
     return false;
   } else if (now < last.record.ended + pause_after_error) {
     return true;
@@ -96,7 +103,7 @@ void clients::pursue(client& c, wish& wanted) {
 }
 
 void clients::advance(client& c) {
-  const call_ptr& last = c.who.state().last_call;
+  const call_ptr last = c.who.state().last_call;
   if (last && !last->crash.empty()) {
     const history& h = stage_.notes()->events;
     const fault_record* const fault = fault_before_end(h, last->record);

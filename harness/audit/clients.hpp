@@ -32,7 +32,7 @@ struct client {
   time_point release_at = never;
   bool renews = false;
   time_point settle_until{};  // it releases after an acquire whose outcome is unknown
-  const call* settled = nullptr;
+  time_point settled{};       // the start of the last such acquire
 
   bool is_gone() const { return who.process().is_spoiled; }
   bool is_idle() const;
