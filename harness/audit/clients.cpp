@@ -149,7 +149,7 @@ task<void> clients::attend(client& c) {
   time_point free_since = never;
   while (true) {
     const bool is_over = co_await work_until(stage_.in(judging_interval), is_idle);
-    if (is_over || !stage_.judge().violations.empty()) co_return;
+    if (is_over || stage_.judge().ends_case()) co_return;
     const time_point now = l.now();
     const time_point own_end = c.wants ? std::max(began, c.wants->until) : began;
     // A call may be stuck behind the client that suffers the fault.

@@ -37,8 +37,12 @@ class player {
     for (std::size_t n = 0; n <= plan_.steps.size(); ++n) {
       co_await play_step(n);
       const judgement found = stage_.judge();
-      if (found.violations.empty()) continue;
-      co_await diagnose(found.violations.front());
+      if (!found.ends_case()) continue;
+      const auto is_blocked = [](const violation& v) {
+        return v.broken == rule::leftover || v.broken == rule::wake_up;
+      };
+      const auto blocked = std::ranges::find_if(found.violations, is_blocked);
+      if (blocked != found.violations.end()) co_await diagnose(*blocked);
       co_return;
     }
     if (!unexplained_.empty()) stage::give_up(unexplained_);
@@ -327,7 +331,7 @@ class player {
     } else {
       co_await pursue(c, {.key = key, .wait = probe_wait(), .until = now()});
     }
-    if (stage_.judge().violations.empty()) co_await release(c);
+    if (!stage_.judge().ends_case()) co_await release(c);
   }
 
   // If the release keeps failing, the client first shows that it works again.
@@ -372,8 +376,6 @@ class player {
 
   // An attempt by a new client tells a lock that stays taken from a waiter that is not served.
   task<void> diagnose(violation found) {
-    const bool is_blocked = found.broken == rule::leftover || found.broken == rule::wake_up;
-    if (!is_blocked) co_return;
     const auto& calls = stage_.history_so_far().calls;
     const auto stuck = std::find_if(calls.rbegin(), calls.rend(), [&found](const call_record& c) {
       return c.client == found.client && c.what == operation::acquire && c.began < found.at;

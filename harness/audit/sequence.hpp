@@ -115,7 +115,7 @@ constexpr bool outlasts_lease(fault_kind what) {
 // Why the fault does not apply to the lock; empty if it does.
 std::string reason_against(const subject& s, fault_kind what);
 
-// Joins the clients and performs the steps. It stops at the first violation.
+// Joins the clients and performs the steps. It stops early if judgement::ends_case().
 task<void> play_sequence(stage& s, sequence planned);
 
 }  // namespace lockmark::audit

@@ -40,6 +40,11 @@ std::size_t judgement::count(rule r) const {
   return static_cast<std::size_t>(std::ranges::count(violations, r, &violation::broken));
 }
 
+bool judgement::ends_case() const {
+  return violations.size() > count(rule::release) + count(rule::validity) + count(rule::tokens) +
+                                 count(rule::false_loss) + count(rule::early_refusal);
+}
+
 judgement check_safety(const lock_contract& lock, const history& h) {
   judgement found;
   apply_safety_rules({lock, h, holds_in(lock, h)}, found);

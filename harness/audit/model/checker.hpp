@@ -51,6 +51,8 @@ struct judgement {
   std::string doubt{};  // a call failed without a fault, so the history proves less than it should
 
   std::size_t count(rule r) const;
+  // Later steps would only show consequences. After a mere untrue result, they can show more bugs.
+  bool ends_case() const;
 };
 
 judgement check_history(const lock_contract& lock, const history& h);

@@ -159,11 +159,11 @@ void check_results(const evidence& e, judgement& found) {
 void check_notices(const evidence& e, judgement& found) {
   for (const loss_notice& n : e.h.notices) {
     if (!n.client) continue;
+    const std::uint32_t told = n.client.value_or(0);
     const hold* last = nullptr;
     bool may_be_true = false;
     for (const hold& held : e.holds) {
-      if (held.grant->client != *n.client || held.grant->key != n.key || held.since() > n.at)
-        continue;
+      if (held.grant->client != told || held.grant->key != n.key || held.since() > n.at) continue;
       last = &held;
       may_be_true = may_be_true || held.certain_until < held.given_up_at;
     }
@@ -184,8 +184,8 @@ void check_notices(const evidence& e, judgement& found) {
          is_released        ? "the library reports the loss of a lock that was released normally"
          : fault != nullptr ? "the watchdog gives the lock up after one failed renewal"
                             : "the library reports the loss of a lock that nothing has disturbed",
-         "is told of a loss, " + in_milliseconds(n.at - last->since()) + " after its grant",
-         *n.client, n.at});
+         "is told of a loss, " + in_milliseconds(n.at - last->since()) + " after its grant", told,
+         n.at});
   }
 }
 
