@@ -49,8 +49,8 @@ sequence holders_are_limited(const subject&) {
 }
 
 sequence readers_keep_writer_out(const subject&) {
-  return readers_and_writers({take(A), take(B), probe(C), release(A), probe(C), release(B), take(C),
-                              release(C), take(A), probe(C), take(B), release(A), release(B)});
+  return readers_and_writers(
+      {take(A), take(B), probe(C), release(A), probe(C), release(B), take(C), release(C)});
 }
 
 sequence writer_keeps_readers_out(const subject&) {

@@ -8,11 +8,15 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// The winner holds the lock for a while, and the loser must go on waiting.
+// The winner holds the lock for a while, and the loser must go on waiting. In the first round, a
+// waiter may still be setting up its notifications when the lock is released.
 sequence compete(std::vector<cast_member> cast) {
-  return {.cast = std::move(cast),
-          .steps = {take(C), visit(A, 3 * a_moment), visit(B, 3 * a_moment), sleep(), release(C),
-                    finish(A), finish(B), finish(A)}};
+  sequence planned{.cast = std::move(cast)};
+  for (int round = 0; round < 2; ++round) {
+    append(planned, {take(C), visit(A, 3 * a_moment), visit(B, 3 * a_moment), sleep(2 * a_moment),
+                     release(C), finish(A), finish(B), finish(A)});
+  }
+  return planned;
 }
 
 }  // namespace

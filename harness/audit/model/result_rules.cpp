@@ -102,6 +102,13 @@ void note_doubt(const evidence& e, const call_record& c, const hold* held, judge
     return f.began < c.ended && (f.hits(c.process) || f.ended > c.began);
   };
   if (may_fail || !found.doubt.empty() || std::ranges::any_of(e.h.faults, is_meanwhile)) return;
+  // A library whose refusals work may still throw when its transaction conflicts with another.
+  const auto is_own_refusal = [&c](const call_record& other) {
+    return other.client == c.client && other.was_kept_out();
+  };
+  if (c.what == operation::acquire && !e.lock.follows_conventions &&
+      std::ranges::any_of(e.h.calls, is_own_refusal))
+    return;
   found.doubt = std::string(name_of(c.what)) + " fails without any fault";
 }
 

@@ -278,6 +278,15 @@ TEST(model_doubt, is_an_error_without_a_fault) {
   EXPECT_EQ(s.verdict(), "PASS");
 }
 
+TEST(model_doubt, is_not_one_error_among_refusals) {
+  story s(lasting_lease);
+  s.acquire(0, 0, 1);
+  s.acquire(1, 10, 300, reply::error);
+  EXPECT_EQ(s.verdict(), "DOUBT: acquire fails without any fault");
+  s.acquire(1, 400, 700, reply::timed_out);
+  EXPECT_EQ(s.verdict(), "PASS");
+}
+
 TEST(model_conventions, apply_only_to_built_in_drivers) {
   story s(with_session);
   s.release(0, 0, 1);

@@ -180,7 +180,7 @@ FALSE_ALARMS = (
         patterns=(
             Pattern("lease.expires", "*"),
             Pattern("release.after-takeover", "*"),
-            Pattern("*", "leftover"),
+            Pattern("holder.*", "*"),
             Pattern("*", "wake-up"),
         ),
     ),
