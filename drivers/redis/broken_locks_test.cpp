@@ -28,7 +28,7 @@ TEST_F(broken_redis_locks, setnx_whose_answer_is_ignored) {
   s.options["grant"] = "exists";
   EXPECT_THAT(conformance::findings(s, "exclusion.two-processes"), Not(IsEmpty()));
   EXPECT_THAT(conformance::findings(s, "exclusion.stress"),
-              Contains(HasSubstr("two clients hold the lock")));
+              Contains(HasSubstr("hold the lock at the same time")));
 }
 
 }  // namespace

@@ -45,7 +45,7 @@ struct contending_client {
 };
 
 // With grace, because a deadline that passes while a reply is on its way would cause doubt.
-task<reply> make_recorded_call(contending_client me, operation what, std::uint32_t key) {
+task<outcome<grant>> make_recorded_call(contending_client me, operation what, std::uint32_t key) {
   const contention& how = me.all.how;
   call_record c{.client = me.process * how.clients + me.number,
                 .process = me.process,
@@ -60,11 +60,12 @@ task<reply> make_recorded_call(contending_client me, operation what, std::uint32
   const auto ending = co_await call_session(me.through, what, asked);
   c.ended = me.all.stamp(me.l);
   c.got = reply_of(ending);
-  // A server may abort one of several contending transactions.
-  if (what == operation::acquire && c.got == reply::unavailable) c.got = reply::busy;
+  // A server may abort one of several contending transactions, which then has no effect.
+  if (c.got == reply::unavailable)
+    c.got = what == operation::acquire ? reply::busy : reply::conflict;
   if (ending.done()) c.token = ending.value().token;
   me.calls.push_back(c);
-  co_return c.got;
+  co_return ending;
 }
 
 task<void> run_cycles(contending_client me) {
@@ -74,13 +75,17 @@ task<void> run_cycles(contending_client me) {
   const time_point end = me.l.now() + how.limit;
   while (done < how.cycles && me.l.now() < end) {
     const auto key = static_cast<std::uint32_t>(random() % how.keys);
-    reply got = co_await make_recorded_call(me, operation::acquire, key);
-    if (got == reply::success) {
+    auto ending = co_await make_recorded_call(me, operation::acquire, key);
+    if (ending.done()) {
       co_await me.l.yield();
       co_await me.l.yield();
-      got = co_await make_recorded_call(me, operation::release, key);
+      ending = co_await make_recorded_call(me, operation::release, key);
+      while (ending.refused(refusal::unavailable) && me.l.now() < end) {
+        co_await me.l.sleep_for(1ms);
+        ending = co_await make_recorded_call(me, operation::release, key);
+      }
     }
-    if (got == reply::success) {
+    if (ending.done()) {
       ++done;
     } else {
       co_await me.l.sleep_for(std::chrono::microseconds{100 + random() % 900});
