@@ -9,9 +9,6 @@
 namespace lockmark::audit {
 namespace {
 
-// Explaining an overlap takes a pass over the history.
-constexpr std::size_t most_explained_overlaps = 20;
-
 constexpr const char* false_renewal =
     "renew reports success although the client no longer holds the lock";
 constexpr const char* expired_waiter =
@@ -220,7 +217,8 @@ bool is_granted_before(const hold& first, const hold& second) {
 
 void check_exclusion(const evidence& e, judgement& found) {
   std::map<std::uint32_t, std::vector<const hold*>> believed;  // by key
-  std::size_t overlaps = 0;
+  // Only the first overlap has a cause of its own. After it, any release can look harmful.
+  bool is_first = true;
   for (const hold& next : e.holds) {
     const time_point at = next.since();
     const bool is_shared = next.grant->is_shared;
@@ -231,7 +229,7 @@ void check_exclusion(const evidence& e, judgement& found) {
     const bool is_full = leaves_no_room(e.lock, grants_of(certain), is_shared);
     if (is_full && next.is_certain_at(at)) {
       found.violations.push_back(
-          explain_overlap(e, *certain.back(), next, ++overlaps <= most_explained_overlaps));
+          explain_overlap(e, *certain.back(), next, std::exchange(is_first, false)));
     } else if (is_full && next.is_believed_at(at)) {
       judge_stale_hold(e, next, *certain.back(), at, found);
     } else if (next.is_believed_at(at) && leaves_no_room(e.lock, grants_of(others), is_shared)) {

@@ -137,6 +137,15 @@ TEST(model_exclusion, a_restart_excuses_two_holders_only_if_the_server_loses_dat
   EXPECT_THAT(s.verdict(), StartsWith("exclusion: the lock is lost in a restart"));
 }
 
+TEST(model_harm, is_not_blamed_after_an_earlier_overlap) {
+  story s(lasting_lease);
+  s.acquire(0, 0, 1);
+  s.acquire(1, 2, 3);
+  s.release(0, 4, 5);
+  s.acquire(2, 6, 7);
+  EXPECT_EQ(s.judge().count(rule::exclusion), 2U);
+}
+
 TEST(model_harm, is_not_blamed_for_an_expiry) {
   story s(with_watchdog);
   s.acquire(0, 0, 1);
