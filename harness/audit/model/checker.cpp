@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 
 #include "harness/audit/model/rules.hpp"
 
@@ -25,11 +24,7 @@ judgement by_severity(judgement found) {
 }  // namespace
 
 std::string_view name_of(rule r) {
-  constexpr std::array<std::string_view, 16> names{
-      "harm",       "exclusion", "renewal",  "release",   "validity",      "tokens",
-      "false-loss", "leftover",  "recovery", "wake-up",   "early-refusal", "timeout",
-      "order",      "watchdog",  "leak",     "convention"};
-  return names.at(static_cast<std::size_t>(r));
+  return rule_names.at(static_cast<std::size_t>(r));
 }
 
 std::string in_milliseconds(duration d) {

@@ -1,6 +1,7 @@
 // Judges a history against the model of a lock. It does no I/O and reads no clock.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -31,7 +32,12 @@ enum class rule : std::uint8_t {
   convention,
 };
 
-// The stable id, as in audit.json and accept files.
+// The stable ids, as in audit.json and accept files.
+inline constexpr std::array<std::string_view, 16> rule_names{
+    "harm",       "exclusion", "renewal",  "release",   "validity",      "tokens",
+    "false-loss", "leftover",  "recovery", "wake-up",   "early-refusal", "timeout",
+    "order",      "watchdog",  "leak",     "convention"};
+
 std::string_view name_of(rule r);
 
 struct violation {

@@ -1,9 +1,11 @@
 #include "harness/audit/report/accepted.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
+#include "harness/audit/model/checker.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
@@ -85,6 +87,11 @@ std::vector<accepted_line> read_accepted(std::string_view text, std::string_view
           "{}, line {}: expected one case id or pattern and its rules in UTF-8, such as "
           "'release.reset.* harm release'; start a comment with #",
           file, number);
+    }
+    for (const std::string& word : read.rules) {
+      if (std::ranges::count(rule_names, word) > 0) continue;
+      throw usage_error("{}, line {}: '{}' is not a rule; the rules are {}", file, number, word,
+                        fmt::join(rule_names, ", "));
     }
     lines.push_back(std::move(read));
   }
