@@ -46,6 +46,18 @@ std::string id_list(std::span<const case_result* const> cases) {
   return joined(parts);
 }
 
+// Two causes can have the same finding. Each cause reads "RULE: DESCRIPTION".
+void tell_apart(std::vector<finding_group>& groups) {
+  const auto own_finding = [](const finding_group& g) { return g.cases.front()->shown.finding; };
+  for (finding_group& g : groups) {
+    if (std::ranges::count(groups, own_finding(g), own_finding) < 2) continue;
+    const std::string& cause = g.cases.front()->shown.cause;
+    const std::size_t colon = cause.find(": ");
+    if (colon == std::string::npos || cause.ends_with(g.finding)) continue;
+    g.finding += fmt::format(" ({})", cause.substr(colon + 2));
+  }
+}
+
 }  // namespace
 
 std::vector<finding_group> grouped(const audit_result& r, verdict is) {
@@ -65,6 +77,7 @@ std::vector<finding_group> grouped(const audit_result& r, verdict is) {
     g.finding = g.cases.front()->shown.finding;
     g.is_accepted = g.cases.front()->is_accepted;
   }
+  tell_apart(groups);
   return groups;
 }
 

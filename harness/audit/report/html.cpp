@@ -53,7 +53,7 @@ page_data group_data(const audit_result& r, const finding_group& g) {
   for (const case_result* c : g.cases) {
     page_data one{{"id", c->id},
                   {"about", c->title},
-                  {"own_finding", c->shown.finding == g.finding ? "" : c->shown.finding},
+                  {"own_finding", g.finding.starts_with(c->shown.finding) ? "" : c->shown.finding},
                   {"rules", rules_line(*c)},
                   {"is_accepted_alone", c->is_accepted && !g.is_accepted},
                   {"starts_others", g.is == verdict::fail && g.cases.size() > 1 && c == g.cases[1]},

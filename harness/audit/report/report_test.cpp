@@ -111,6 +111,19 @@ case_result failure_of(const char* id, const char* cause, std::uint32_t failures
       id, "title", {verdict::fail, std::string("about ") + id, all, {"harm"}, cause}, 3, failures};
 }
 
+TEST(audit_report, tells_causes_with_the_same_finding_apart) {
+  audit_result r;
+  r.cases = {failure_of("a", "leftover: acquire ends with SET", 3, 1),
+             failure_of("b", "leftover: acquire ends with DEL", 3, 1),
+             failure_of("c", "leftover: release", 3, 1)};
+  r.cases[1].shown.finding = "about a";
+  const std::string text = report::render(output_of(r, false), "text");
+  for (const char* heading : {"a: about a (acquire ends with SET)\n",
+                              "b: about a (acquire ends with DEL)\n", "c: about c\n"}) {
+    EXPECT_THAT(text, HasSubstr(heading));
+  }
+}
+
 TEST(audit_report, shows_the_most_reliable_and_shortest_case_of_each_cause) {
   audit_result r;
   r.cases = {failure_of("long", "x", 3, 5),      failure_of("rare", "x", 2, 1),
@@ -234,6 +247,8 @@ TEST(accepted_findings, are_written_with_their_rules_and_on_one_line) {
 TEST(accepted_findings, name_the_line_of_an_error) {
   EXPECT_THAT([] { read_accepted("a.b\r\n\r\nFAIL a.c\r\n", "known.txt"); },
               testing::ThrowsMessage<usage_error>(HasSubstr("known.txt, line 3")));
+  EXPECT_THAT([] { read_accepted("a.b harm wakeup", "known.txt"); },
+              testing::ThrowsMessage<usage_error>(HasSubstr("line 1: 'wakeup' is not a rule")));
   for (const char* line : {"a.b c.d", "a.N.b", "a.b harm,release", "a.b *"}) {
     EXPECT_THROW(read_accepted(line, "known.txt"), usage_error) << line;
   }
