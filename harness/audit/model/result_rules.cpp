@@ -112,6 +112,19 @@ void note_doubt(const evidence& e, const call_record& c, const hold* held, judge
   found.doubt = std::string(name_of(c.what)) + " fails without any fault";
 }
 
+// A client that stalls in a transaction on the key can keep the holder's renewals waiting.
+bool may_be_blocked(const evidence& e, const hold& held, time_point at) {
+  return std::ranges::any_of(e.h.calls, [&](const call_record& c) {
+    if (c.key != held.grant->key || c.process == held.grant->process) return false;
+    return std::ranges::any_of(e.h.faults, [&](const fault_record& f) {
+      const bool is_stall = f.what == disruption::delay || f.what == disruption::partition ||
+                            f.what == disruption::pause;
+      return is_stall && f.hits(c.process) && c.began < f.began && f.began < c.ended &&
+             f.began < at && f.ended > held.since() && can_end_hold(e.lock, f);
+    });
+  });
+}
+
 const char* broken_convention(const evidence& e, const call_record& c, const hold* held) {
   const bool is_holding = held != nullptr && held->given_up_at >= c.began;
   if (c.what == operation::acquire) {
@@ -186,6 +199,11 @@ void check_notices(const evidence& e, judgement& found) {
              can_end_hold(e.lock, f);
     });
     if (!is_harmless || is_serious) continue;
+    if (e.lock.has_watchdog && !is_released && may_be_blocked(e, *last, n.at)) {
+      found.limits.emplace_back(
+          "a client that stalls between the steps of an operation can block the holder's renewals");
+      continue;
+    }
     found.violations.push_back(
         {rule::false_loss,
          is_released        ? "the library reports the loss of a lock that was released normally"

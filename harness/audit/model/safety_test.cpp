@@ -260,6 +260,17 @@ TEST(model_tokens, may_repeat_only_after_the_server_lost_its_data) {
   EXPECT_THAT(s.verdict(), StartsWith("LIMIT: fencing tokens repeat"));
 }
 
+TEST(model_loss, can_be_caused_by_a_waiter_that_stalls_in_a_transaction) {
+  for (const int stall_ends : {500, 9000}) {
+    story s(with_watchdog);
+    s.acquire(0, 0, 1);
+    s.acquire(1, 10, 9010, reply::error);
+    s.fault(1, disruption::delay, 20, stall_ends);
+    s.tell_loss(0, 8100);
+    EXPECT_THAT(s.verdict(), StartsWith(stall_ends == 500 ? "false-loss" : "LIMIT"));
+  }
+}
+
 TEST(model_loss, must_be_real) {
   story released(with_watchdog);
   released.acquire(0, 0, 1);
