@@ -120,6 +120,20 @@ task<void> calibrate_dead_holder(bench& on, bool waits, takeover& seen) {
   co_await play_twice(on, play);
 }
 
+// This feature excuses two holders after a lost connection, so a wrong declaration hides bugs.
+task<void> verify_connection_bound(bench& on) {
+  subject& lock = on.calibrated();
+  const bool has_both = lock.has(feature::session_bound) && lock.has(feature::lease);
+  if (!has_both || lock.has(feature::session_timeout)) co_return;
+  takeover again = takeover::unknown;
+  co_await calibrate_dead_holder(on, false, again);
+  if (again != takeover::later) co_return;
+  lock.kind.has = lock.kind.has.without(feature::session_bound);
+  on.remark(
+      "the adapter declares \"session-bound\", but its lock outlives its process until the lease "
+      "ends; the audit ignores that feature, so remove it from the adapter");
+}
+
 }  // namespace
 
 task<std::string> try_client(bench& on) {
@@ -150,6 +164,7 @@ task<void> calibrate_expiry(bench& on) {
     stage s(on);
     notice_feature(s, feature::session_bound, "session-bound", "its lock ends with its process");
   }
+  if (by_polling == takeover::later) co_await verify_connection_bound(on);
   if (by_polling != takeover::none) co_return;
   takeover by_waiting = takeover::unknown;
   co_await calibrate_dead_holder(on, true, by_waiting);

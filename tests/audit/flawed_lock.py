@@ -74,6 +74,8 @@ class FlawedLock(lockmark.Adapter):
         setup.features |= {"cancel", "watchdog"} if self.has_watchdog else {"cancel", "validity"}
         if self.defect == "undeclared_watchdog":
             setup.features.remove("watchdog")
+        if self.defect == "claims_session":
+            setup.features.add("session-bound")
         if self.defect == "same_token":
             setup.features.add("fencing token")
         print(f"connected with {setup.url}", file=sys.stderr)
