@@ -23,6 +23,7 @@ constexpr std::uint32_t keys_per_audit = 3000;
 constexpr std::uint32_t keys_per_search = 10'000;
 constexpr std::uint64_t usual_sequences = 24;
 constexpr std::string_view generated_prefix = "generated.";
+constexpr const char* any_later_sequence = "generated.999999";
 
 // PHASE.FAULT.N stands for every number.
 bool is_selected(const std::string& glob, const std::string& id) {
@@ -55,7 +56,7 @@ class auditor {
         runner_(bench_, monitor_),
         keeper_(l, plan.make_admin ? plan.make_admin(l, bench_.run_names().run) : nullptr) {
     runner_.on_progress = plan.on_progress;
-    runner_.is_stopping = [this] {
+    bench_.is_stopping = [this] {
       return !keeper_.stop_reason().empty() ||
              (plan_.interrupts != nullptr && *plan_.interrupts > 0);
     };
@@ -179,7 +180,7 @@ class auditor {
   std::optional<case_entry> next_sequence() {
     if (loop_.now() + 20s >= began_ + plan_.budget) return std::nullopt;
     case_entry next = numbered_sequence(last_sequence_ + 1);
-    if (!is_wanted("generated.999999") || !next.can_run()) return std::nullopt;
+    if (!is_wanted(any_later_sequence) || !next.can_run()) return std::nullopt;
     ++last_sequence_;
     return next;
   }
@@ -196,6 +197,9 @@ class auditor {
     const std::function<bool(const audit_case&)> is_usual = std::not_fn(is_last);
     std::function<std::optional<case_entry>()> more;
     if (plan_.budget > 0s) more = [this] { return next_sequence(); };
+    if (plan_.budget > 0s && !is_wanted(any_later_sequence)) {
+      bench_.remark("--budget had no effect; add --case 'generated.*' to search for that long");
+    }
     if (!counts_state && !about().in_process && is_wanted("leak.cycles")) {
       bench_.remark(
           "the leak cases counted only connections; use a local: server to count stored data as "

@@ -99,6 +99,9 @@ class bench {
   task<void> give_back(borrowed_client used, bool is_reusable);
   task<void> close(std::shared_ptr<actor> which);
 
+  // Whether the audit was interrupted. Running cases then end without a verdict.
+  std::function<bool()> is_stopping = [] { return false; };
+
  private:
   borrowed_client find_idle(const session_profile& profile, const std::vector<const actor*>& avoid);
   task<std::shared_ptr<actor>> open(session_profile profile, std::uint32_t clients);

@@ -138,6 +138,7 @@ task<void> case_runner::run_attempt(case_entry& e) {
     playing_since = std::max(began, on.joined_at());
   }
   e.took += l.now() - began;
+  if (is_stopping() && done.is == verdict::inconclusive) co_return;
   // A long search would otherwise keep thousands of traces that nobody reads.
   if (more_ && e.generated && done.is == verdict::pass) done.events.clear();
   const bool is_known = !done.cause.empty() && confirmed_causes_.contains(done.cause);

@@ -44,10 +44,10 @@ class case_runner {
   // Shrinks generated failures whose cause no scripted case has shown.
   task<void> shrink_new_failures(duration within);
 
-  std::function<bool()> is_stopping = [] { return false; };
   std::function<void(std::size_t done, std::size_t all)> on_progress{};
 
  private:
+  bool is_stopping() const { return bench_.is_stopping(); }
   task<void> run_lane();
   task<void> run_attempt(case_entry& e);
   task<void> shrink_failure(case_entry& e, time_point end);

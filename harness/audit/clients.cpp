@@ -1,6 +1,7 @@
 #include "harness/audit/clients.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace lockmark::audit {
 namespace {
@@ -23,6 +24,17 @@ bool cuts_off(const fault_record& f) {
 bool client::is_idle() const {
   return is_gone() ||
          (!who.is_busy() && !wants && release_at == never && settle_until == time_point{});
+}
+
+void clients::hold_back(const client& c) {
+  c.who.network().set(proxy_mode::hold);
+  held_back_ = &c;
+  hold_ends_ = stage_.in(a_moment);
+}
+
+void clients::end_hold() {
+  if (held_back_ != nullptr)
+    std::exchange(held_back_, nullptr)->who.network().set(proxy_mode::pass);
 }
 
 bool clients::is_cut_off(const client& c) const {
@@ -127,6 +139,8 @@ void clients::advance(client& c) {
 
 task<bool> clients::work_until(time_point end, std::function<bool()> is_done) {
   while (true) {
+    if (stage_.run().is_stopping()) stage::give_up("the audit was stopped");
+    if (stage_.l().now() >= hold_ends_) end_hold();
     for (client& c : all_) advance(c);
     if (is_done && is_done()) co_return true;
     if (stage_.l().now() >= end) co_return false;

@@ -44,6 +44,11 @@ class clients {
 
   client& add(const party& who) { return all_.emplace_back(client{who}); }
 
+  // Holds back the client's traffic during another client's step. The hold ends by itself after a
+  // moment, because that step may be waiting for this client's transaction.
+  void hold_back(const client& c);
+  void end_hold();
+
   // Lets the clients work until `is_done` returns true, or at most until `end`.
   task<bool> work_until(time_point end, std::function<bool()> is_done = {});
 
@@ -65,6 +70,8 @@ class clients {
 
   stage& stage_;
   std::deque<client> all_;
+  const client* held_back_ = nullptr;
+  time_point hold_ends_{};
 };
 
 }  // namespace lockmark::audit

@@ -93,11 +93,14 @@ task<void> perform_recorded(stage& s, party a, party b, std::shared_ptr<recordin
     const call_ptr waiting = a.start(operation::acquire, patience, grace);
     const bool has_returned = co_await a.finish(waiting, 700ms);
     if (has_returned) stage::skip("acquire does not wait");
-    // A's next request is then certainly its first after the release.
+    // A's next request is then its first after the release, unless the release waits for A.
     a.network().set(proxy_mode::hold);
-    co_await b.give_up();
-    seen->follows_release = true;
+    const call_ptr released = b.start(operation::release, patience, 0s);
+    seen->follows_release = co_await b.finish(released, a_moment);
     a.network().set(proxy_mode::pass);
+    co_await b.finish(released, patience);
+    if (!released->succeeded()) stage::give_up("the holder could not release its lock");
+    seen->follows_release = true;
     co_await a.finish(waiting, 2 * grace);
     if (!waiting->succeeded()) stage::give_up("a waiter did not get the released lock");
   } else {

@@ -61,8 +61,8 @@ task<void> injector::before_first_step(bool is_own_step) {
   } else if (is_own_step) {
     arm();
   } else {
-    // The victim's next request is then certainly its first after the other client's step.
-    victim_.who.network().set(proxy_mode::hold);
+    // The victim's next request is then its first after the other client's step.
+    clients_.hold_back(victim_);
   }
 }
 
@@ -71,7 +71,7 @@ task<void> injector::after_first_step(bool is_own_step) {
   message_proxy& network = victim_.who.network();
   if (!is_own_step) {
     arm();
-    network.set(proxy_mode::pass);
+    clients_.end_hold();
   }
   const breakpoint_state& state = network.state();
   const bool awaits_watchdog = victim_.is_idle() && victim_.who.held_key() &&

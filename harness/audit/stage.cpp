@@ -87,13 +87,15 @@ task<attempt> stage::play(script the_case) {
   add_verdict(result);
   result.events = notes_->log.events();
   const bool went_wrong = result.is == verdict::fail || result.is == verdict::inconclusive;
-  if (went_wrong && !result.is_proof) {
+  if (went_wrong && !result.is_proof && !bench_.is_stopping()) {
     const bool are_working = co_await check_shared_clients();
     if (!are_working) {
       result = {verdict::inconclusive, "an undisturbed client stopped working", result.events};
     }
   }
-  co_await clean_up(!bug && !went_wrong);
+  // An untrue result leaves nothing behind, and new processes are slow to start.
+  const bool is_untrue = result.is == verdict::fail && judges_progress_ && !judge().ends_case();
+  co_await clean_up(!bug && (!went_wrong || is_untrue));
   if (bug) std::rethrow_exception(bug);
   co_return result;
 }
