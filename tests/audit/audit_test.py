@@ -141,6 +141,11 @@ class Calibration(InFolder):
         self.assertIn('does not declare "watchdog"', " ".join(result["notes"]))
         self.assertIn("watchdog, cancel", result["features"])
 
+    def test_a_lease_that_claims_a_session_is_judged_as_a_lease(self):
+        _, result, _ = self.result("claims_session", "renew.keeps")
+        self.assertIn("outlives its process", " ".join(result["notes"]))
+        self.assertNotIn("session-bound", result["features"])
+
     def test_an_acquire_that_tries_once_is_repeated(self):
         _, result, cases = self.result("tries_once", "timeout.kept", "waiter.woken")
         self.assertEqual(set(cases.values()), {"PASS"})
@@ -197,6 +202,13 @@ class Outputs(InFolder):
             self.assertNotIn("s3cr3t", text, name)
         size = ["redis-cli", "-p", str(port), "--no-auth-warning", "-a", "s3cr3t-word", "DBSIZE"]
         self.assertEqual(subprocess.check_output(size, text=True).strip(), "0")
+
+    def test_the_rerun_command_keeps_a_password_file(self):
+        (self.folder / "pw").write_text("s3cr3t-word")
+        url = f"redis://127.0.0.1:{self.start_redis('s3cr3t-word')}?password-file=pw"
+        done = self.lockmark("audit", "--on", url, "--case", "renew.keeps", "--budget", "1m")
+        self.assertIn(f"--on '{url}'", done.stdout)
+        self.assertIn("--budget had no effect", done.stdout)
 
     def test_an_accepted_failure_does_not_fail(self):
         broken = [*FLAWED, "--set", "options.defect=renew_releases", "--case", "renew.keeps"]

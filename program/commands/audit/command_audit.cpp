@@ -84,6 +84,19 @@ void check_settings(const std::vector<std::string>& set) {
   }
 }
 
+// A URL that names a file or variable for its password needs no placeholder for it.
+std::string target_to_rerun(const std::string& given) {
+  std::string shown = config::redacted_argument(given);
+  constexpr std::string_view placeholder = ":***@";
+  const std::size_t at = shown.find(placeholder);
+  if (at == std::string::npos || at == 0) return shown;
+  std::string usable = shown;
+  usable.replace(at, placeholder.size(), shown[at - 1] == '/' ? "" : "@");
+  const auto whole = config::parse_target(given);
+  const auto without = config::parse_target(usable);
+  return whole && without && whole->password == without->password ? usable : shown;
+}
+
 std::string rerun_command(const context& c, const audit_options& g) {
   std::string command = own_name(c) + " audit";
   const auto add = [&command](std::string_view option, const std::string& value) {
@@ -93,7 +106,7 @@ std::string rerun_command(const context& c, const audit_options& g) {
   if (g.target().starts_with("local:")) {
     command += " --on " + g.target();
   } else {
-    add("--on", config::redacted_argument(g.target()));
+    add("--on", target_to_rerun(g.target()));
   }
   for (const std::string& lock : g.locks) add("--lock", lock);
   for (const std::string& client : g.clients) add("--client", client);
@@ -251,7 +264,7 @@ command_action audit_command(CLI::App& app, const context& c) {
                "run only the cases that match this id or glob pattern (repeatable)");
   app.add_flag("--list", g->plan.lists_only,
                "list the cases instead of running them; with --on, list those for this lock");
-  declare(app, "--lease", g->lease, "TIME", "lease for the cases that let it expire");
+  declare(app, "--lease", g->lease, "TIME", "lease for the cases that let it expire, 1s to 10s");
   declare(app, "--session-timeout", g->session_timeout, "TIME",
           "session timeout for those cases (default: 3s on local: servers, otherwise 4s)");
   declare(app, "--budget", g->budget, "TIME",
