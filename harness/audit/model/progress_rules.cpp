@@ -133,10 +133,12 @@ violation explain_wait(const evidence& e, const pursuit& p, time_point free_sinc
                                    return c.what == operation::release && c.key == last.key &&
                                           c.began > p.first->began && c.began < due;
                                  });
-    v.finding = !follows_release ? "a waiter does not notice that an expired lock has become free"
-                : fault != nullptr
-                    ? "a waiter misses a release at this point and sleeps on a free lock"
-                    : "a waiter is not woken when the lock is released";
+    v.finding =
+        !follows_release ? "a waiter does not notice that an expired lock has become free"
+        : fault != nullptr && fault->what == disruption::reset
+            ? "after a broken connection, a waiter is not served although nobody holds the lock"
+        : fault != nullptr ? "a waiter misses a release at this point and sleeps on a free lock"
+                           : "a waiter is not woken when the lock is released";
   } else if (waiters > 1 && e.h.faults.empty()) {
     v.broken = rule::wake_up;
     v.finding = "waiters keep each other out of a lock that nobody holds";
