@@ -182,7 +182,8 @@ void judge_stale_hold(const evidence& e, const hold& stale, const hold& other, t
   const call_record& promise = stale.promise();
   const bool has_own_promise = e.lock.reports_validity && e.lock.has_fixed_lease() &&
                                promise.valid_until != never && stale.exposed_by == nullptr;
-  const bool is_disturbed = fault_between(e.h, promise.process, promise.began, at) != nullptr;
+  const bool is_disturbed = stale.exposed_by != nullptr ||
+                            fault_between(e.h, promise.process, promise.began, at) != nullptr;
   if (has_own_promise && at < promise.valid_until - lease_margin(e.lock)) {
     found.violations.push_back(
         {rule::validity,

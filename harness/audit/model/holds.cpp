@@ -30,6 +30,16 @@ bool is_silenced_between(const history& h, std::uint32_t process, time_point fro
   });
 }
 
+// A session is older than its holds. After a silence, it can still expire before the client has
+// reconnected and renewed it.
+bool leaves_session_at_risk(const lock_contract& lock, const fault_record& f, time_point at) {
+  if (!lock.has_session_timeout() || !can_end_hold(lock, f)) return false;
+  const time_point renewed = later_by(f.ended, reconnect_time);
+  const time_point earliest_end = f.began + lock.session_timeout / 2;
+  const time_point latest_end = f.began + lock.session_timeout + lock.session_grace;
+  return earliest_end < renewed && at < std::min(renewed, latest_end);
+}
+
 class hold_finder {
  public:
   hold_finder(const lock_contract& lock, const history& h) : lock_(lock), history_(h) {}
@@ -171,7 +181,9 @@ class hold_finder {
     }
     std::uint32_t earlier_faults = 0;
     for (const fault_record& f : history_.faults) {
-      if (!f.hits(c.process) || f.ended < held.granted_after) continue;
+      if (!f.hits(c.process)) continue;
+      const bool is_over = f.ended < held.granted_after;
+      if (is_over && !leaves_session_at_risk(lock_, f, held.granted_after)) continue;
       if (f.what == disruption::exit) give_up(held, f.began);
       // A holder cannot look at the clock while it is paused.
       if (f.what == disruption::pause && held.is_believed_at(f.began)) {

@@ -260,6 +260,16 @@ TEST(model_tokens, may_repeat_only_after_the_server_lost_its_data) {
   EXPECT_THAT(s.verdict(), StartsWith("LIMIT: fencing tokens repeat"));
 }
 
+TEST(model_exclusion, a_session_can_expire_just_after_a_silence) {
+  for (const int granted : {11'100, 14'000}) {
+    story s(with_session);
+    s.fault(0, disruption::delay, 0, 11'000);
+    s.acquire(0, granted - 1, granted);
+    s.acquire(1, granted + 1, granted + 500);
+    EXPECT_THAT(s.verdict(), StartsWith(granted == 11'100 ? "LIMIT" : "exclusion"));
+  }
+}
+
 TEST(model_loss, can_be_caused_by_a_waiter_that_stalls_in_a_transaction) {
   for (const int stall_ends : {500, 9000}) {
     story s(with_watchdog);
