@@ -162,6 +162,12 @@ sequence plan_under_fault(const subject& s, phase in, const recorded_point& at, 
     append(planned, {sleep(1s), release(B)});
   }
   if (what == fault_kind::slow_reply) append(planned, {finish(A), take(B)});
+  // A's next calls could free, by accident, a lock that its release has left behind.
+  const bool is_undelivered = what == fault_kind::lost_request || what == fault_kind::reset ||
+                              what == fault_kind::error_reply;
+  if (in == phase::release && is_undelivered) {
+    append(planned, {finish(A), release(A), take(C), release(C)});
+  }
   append_aftermath(s, planned);
   return planned;
 }
