@@ -90,13 +90,18 @@ std::string bench::url_through(const message_proxy& proxy) const {
   return url;
 }
 
+bool bench::is_worn(const actor& which) const {
+  return limits_reuse_ && which.loans >= (which.profile.is_shared ? lanes_ : 2);
+}
+
 borrowed_client bench::find_idle(const session_profile& profile,
                                  const std::vector<const actor*>& avoid) {
   for (const auto& candidate : pool_) {
-    if (candidate->profile != profile || candidate->is_spoiled) continue;
+    if (candidate->profile != profile || candidate->is_spoiled || is_worn(*candidate)) continue;
     const auto free = std::ranges::find(candidate->taken, false);
     if (free == candidate->taken.end() || std::ranges::count(avoid, candidate.get()) > 0) continue;
     *free = true;
+    ++candidate->loans;
     return {candidate, static_cast<std::uint32_t>(free - candidate->taken.begin())};
   }
   return {};
@@ -184,6 +189,7 @@ task<void> bench::give_back(borrowed_client used, bool is_reusable) {
     co_await close(used.in);
   } else if (is_reusable && !in.is_spoiled) {
     in.taken.at(used.client) = false;
+    if (is_worn(in) && std::ranges::count(in.taken, true) == 0) retire(used.in);
   } else if (!in.profile.is_shared) {
     retire(used.in);
   }

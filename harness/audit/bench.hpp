@@ -42,6 +42,7 @@ struct actor {
   external_session* external = nullptr;
   std::vector<bool> taken;  // by client, for a shared actor; otherwise only the first is used
   std::uint32_t calls_in_progress = 0;
+  std::uint32_t loans = 0;
   bool is_spoiled = false;  // it must not be used again
   // By client, as in `taken`.
   std::map<std::uint32_t, std::function<void(std::uint64_t, const wire_message&)>> observers;
@@ -80,6 +81,11 @@ class bench {
   // The shortest time that a session took to open.
   duration fastest_start() const { return fastest_start_; }
 
+  // A watchdog that outlives its hold piles up in a process until the machine stalls. After this
+  // call, each process is replaced after a few cases.
+  void limit_reuse() { limits_reuse_ = true; }
+  bool limits_reuse() const { return limits_reuse_; }
+
   // Remarks for the report. Each is kept once.
   void remark(const std::string& text);
   const std::vector<std::string>& remarks() const { return remarks_; }
@@ -105,6 +111,7 @@ class bench {
  private:
   borrowed_client find_idle(const session_profile& profile, const std::vector<const actor*>& avoid);
   task<std::shared_ptr<actor>> open(session_profile profile, std::uint32_t clients);
+  bool is_worn(const actor& which) const;
   void retire(std::shared_ptr<actor> which);
 
   loop& loop_;
@@ -123,6 +130,7 @@ class bench {
   std::uint32_t opened_ = 0;
   std::uint32_t opening_ = 0;
   bool is_opening_shared_ = false;
+  bool limits_reuse_ = false;
   wait_queue may_open_;
 };
 

@@ -139,6 +139,7 @@ task<void> case_runner::run_attempt(case_entry& e) {
   }
   e.took += l.now() - began;
   if (is_stopping() && done.is == verdict::inconclusive) co_return;
+  if (std::ranges::count(done.rules, name_of(rule::watchdog)) > 0) bench_.limit_reuse();
   // A long search would otherwise keep thousands of traces that nobody reads.
   if (more_ && e.generated && done.is == verdict::pass) done.events.clear();
   const bool is_known = !done.cause.empty() && confirmed_causes_.contains(done.cause);

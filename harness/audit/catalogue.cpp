@@ -148,7 +148,7 @@ constexpr auto listed_cases = std::to_array<listed_case>({
     {"watchdog.keeps", "the watchdog keeps the lock beyond its first lease",
      need::watchdog | need::rival, cases::watchdog_keeps_lock, length::slow},
     {"watchdog.stops", "the watchdog stops at the release",
-     need::watchdog | need::proxy, cases::watchdog_stops, length::slow},
+     need::watchdog | need::proxy, cases::watchdog_stops, length::lengthy},
     {"watchdog.survives-failure", "the watchdog continues after a failed renewal",
      need::watchdog | need::rival | need::proxy, cases::watchdog_survives_failure, length::slow},
     {"watchdog.nested", "the watchdog continues after an inner release",

@@ -26,7 +26,7 @@ task<void> stall_monitor::watch() {
 
 task<void> stall_monitor::probe(stage& s) {
   const party prober = co_await s.join();
-  for (std::uint32_t key = 0; !is_stopped_; key = (key + 1) % 64) {
+  for (std::uint32_t key = 0; !is_stopped_ && !bench_.limits_reuse(); key = (key + 1) % 64) {
     cycle_began_ = s.l().now();
     co_await s.l().sleep_for(probe_interval);
     const call_ptr attempt =
