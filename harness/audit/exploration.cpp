@@ -110,12 +110,19 @@ task<void> perform_recorded(stage& s, party a, party b, std::shared_ptr<recordin
   co_await s.l().sleep_for(100ms);  // for requests that the call did not wait for
 }
 
+// Whether the server never executes the request.
+bool is_undelivered(fault_kind what) {
+  return what == fault_kind::lost_request || what == fault_kind::reset ||
+         what == fault_kind::error_reply;
+}
+
 // A long lease shows whether a lock was left behind, and a short one whether it expires.
 pace pace_for(const subject& s, phase in, fault_kind what) {
   const bool is_watchdog = in == phase::renew && s.renews_itself;
   if (outlasts_lease(what) || what == fault_kind::kill || what == fault_kind::slow_reply)
     return pace::expiring;
   if (is_watchdog) return what == fault_kind::race ? pace::expiring : pace::roomy;
+  if (in == phase::renew && is_undelivered(what) && !s.cannot_take_over) return pace::expiring;
   const bool may_leave_lease = what == fault_kind::reset || what == fault_kind::error_reply ||
                                (what == fault_kind::cancel && in != phase::release);
   // An error at a release must not hide behind a short lease.
@@ -141,8 +148,10 @@ sequence plan_under_fault(const subject& s, phase in, const recorded_point& at, 
   const bool b_holds = in == phase::wait || in == phase::timeout;
   step faulted = wait(A, wait_under(s, in, what));
   if (b_holds) append(planned, {take(B), keep(B)});
+  // A renewal that only claims success must promise clearly more than the first lease.
+  const bool checks_extension = in == phase::renew && !s.renews_itself && is_undelivered(what);
   if (in == phase::renew || in == phase::release) {
-    append(planned, {take(A), sleep(50ms)});
+    append(planned, {take(A), sleep(checks_extension ? s.lease * 3 / 10 : 50ms)});
     faulted = in == phase::renew ? renew(A) : release(A);
   }
   if (at.follows_release) append(planned, {std::exchange(faulted, release(B)), sleep()});
@@ -162,10 +171,9 @@ sequence plan_under_fault(const subject& s, phase in, const recorded_point& at, 
     append(planned, {sleep(1s), release(B)});
   }
   if (what == fault_kind::slow_reply) append(planned, {finish(A), take(B)});
+  if (checks_extension) append(planned, {finish(A), guard(C)});
   // A's next calls could free, by accident, a lock that its release has left behind.
-  const bool is_undelivered = what == fault_kind::lost_request || what == fault_kind::reset ||
-                              what == fault_kind::error_reply;
-  if (in == phase::release && is_undelivered) {
+  if (in == phase::release && is_undelivered(what)) {
     append(planned, {finish(A), release(A), take(C), release(C)});
   }
   append_aftermath(s, planned);

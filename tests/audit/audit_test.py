@@ -37,6 +37,7 @@ DEFECTS = [
     ("always_succeeds", "release.after-takeover", "release reports success"),
     ("always_succeeds", "renew.after-expiry", "renew reports success"),
     ("renew_releases", "renew.keeps", "renew releases the lock"),
+    ("renew_hides_errors", "renew.reset.1", "does not extend"),
     ("renew_does_nothing", "renew.extends", "does not extend"),
     ("ignores_timeout", "timeout.kept", "ignores its timeout"),
     ("validity_from_start", "validity.after-wait", "already expired"),

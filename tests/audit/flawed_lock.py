@@ -161,7 +161,12 @@ class FlawedLock(lockmark.Adapter):
             return self.redis.ask("SET", call.name, owner, "XX")
         if self.defect == "renew_does_nothing":
             return True
-        renewed = self.redis.ask("EVAL", RENEW, 1, call.name, owner, round(call.lease * 1000))
+        try:
+            renewed = self.redis.ask("EVAL", RENEW, 1, call.name, owner, round(call.lease * 1000))
+        except OSError:
+            if self.defect != "renew_hides_errors":
+                raise
+            renewed = True
         call.valid = sent + call.lease - time.monotonic()
         return renewed or self.defect == "always_succeeds"
 
