@@ -35,6 +35,8 @@ class player {
     for (const fault& f : plan_.faults)
       faults_.emplace_back(stage_, clients_, *cast_.at(f.client), f);
     for (std::size_t n = 0; n <= plan_.steps.size(); ++n) {
+      const bool may_stop = n < plan_.steps.size() && plan_.steps[n].what == action::stop_if_flat;
+      if (may_stop && !keeps_connecting(stage_.history_so_far())) break;
       co_await play_step(n);
       const judgement found = stage_.judge();
       if (!found.ends_case()) continue;
@@ -365,7 +367,7 @@ class player {
       const std::function<void()> read = [&] { counted = about().count_state(); };
       co_await stage_.in_thread(read);
     }
-    counted["connections"] = c.who.network().open_connections();
+    counted[connections_count] = c.who.network().open_connections();
     stage_.notes()->events.counts.push_back(counted);
     std::string text;
     for (const auto& [what, number] : counted) {

@@ -35,6 +35,7 @@ enum class action : std::uint8_t {
   outlast,        // sleeps until a silent client would have lost its lock
   count,          // its connections and the server's state
   recount,        // the same after everything has expired, if the counts grew
+  stop_if_flat,   // ends the sequence, unless the number of connections keeps growing
 };
 
 struct step {

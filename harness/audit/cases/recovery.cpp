@@ -21,11 +21,17 @@ sequence survives(fault_kind what) {
 // Two rounds open connections and fill caches before the first count.
 sequence counted_rounds(std::initializer_list<step> round) {
   sequence planned{.timing = pace::expiring, .cast = apart(2)};
-  for (const std::uint64_t rounds : {std::uint64_t{2}, rounds_per_count, rounds_per_count}) {
-    for (std::uint64_t n = 0; n < rounds; ++n) append(planned, round);
-    append(planned, {{action::count, A}});
-  }
-  append(planned, {{action::recount, A}});
+  const auto count_after = [&](std::initializer_list<std::uint64_t> all) {
+    for (const std::uint64_t rounds : all) {
+      for (std::uint64_t n = 0; n < rounds; ++n) append(planned, round);
+      append(planned, {{action::count, A}});
+    }
+  };
+  count_after({2, rounds_per_count, rounds_per_count});
+  append(planned, {{action::recount, A}, {action::stop_if_flat}});
+  count_after({rounds_to_fill_pool, rounds_per_count});
+  // A leak also stops growing when it has used up a pool.
+  append(planned, {take(A), release(A)});
   return planned;
 }
 

@@ -93,6 +93,9 @@ struct loss_notice {
 // Connections and server state by plural noun, counted every `rounds_per_count` operations.
 using resource_count = std::map<std::string, std::uint64_t>;
 inline constexpr std::uint64_t rounds_per_count = 6;
+inline constexpr const char* connections_count = "connections";
+// Between the fourth count and the fifth, so that a connection pool can fill up.
+inline constexpr std::uint64_t rounds_to_fill_pool = 20;
 
 // Each list is in the order of its start times. No two events of a history have the same time.
 struct history {

@@ -179,6 +179,17 @@ TEST(model_leaks, grow_in_every_round_and_do_not_expire) {
   EXPECT_EQ(with_counts({2, 14, 14, 14}), "PASS");
 }
 
+TEST(model_leaks, of_connections_go_on_after_a_pool_would_be_full) {
+  const auto with_counts = [](std::initializer_list<std::uint64_t> counts) {
+    story s(short_lease);
+    for (const std::uint64_t count : counts) s.events.counts.push_back({{"connections", count}});
+    return s.verdict();
+  };
+  EXPECT_EQ(with_counts({2, 8, 14, 14}), "PASS");
+  EXPECT_EQ(with_counts({2, 8, 14, 14, 32, 32}), "PASS");
+  EXPECT_THAT(with_counts({2, 8, 14, 14, 34, 40}), StartsWith("leak: "));
+}
+
 TEST(model_outlook, tells_when_the_lock_must_be_free) {
   story s(short_lease);
   s.acquire(0, 0, 1);

@@ -22,6 +22,12 @@ bool grows_in_every_round(const history& h, const std::string& what) {
          counted(h.counts[2], what) >= counted(h.counts[1], what) + leak_per_count;
 }
 
+// The fourth count is taken when everything that expires has expired.
+bool stays_grown(const history& h, const std::string& what) {
+  return h.counts.size() >= 4 && grows_in_every_round(h, what) &&
+         counted(h.counts[3], what) >= counted(h.counts[0], what) + 2 * leak_per_count;
+}
+
 const char* kind_of_round(const evidence& e) {
   if (std::ranges::any_of(e.h.calls, &call_record::was_kept_out)) return "refused acquire";
   const bool has_waiter =
@@ -47,16 +53,23 @@ bool keeps_growing(const history& h) {
   });
 }
 
-// The fourth count is taken when everything that expires has expired.
+bool keeps_connecting(const history& h) {
+  return stays_grown(h, connections_count);
+}
+
 void check_leaks(const evidence& e, judgement& found) {
-  if (e.h.counts.size() < 4) return;
-  for (const auto& [what, last] : e.h.counts[3]) {
-    const std::uint64_t first = counted(e.h.counts[0], what);
-    if (!grows_in_every_round(e.h, what) || last < first + 2 * leak_per_count) continue;
+  if (e.h.counts.empty()) return;
+  for (const auto& [what, last] : e.h.counts.back()) {
+    if (!stays_grown(e.h, what)) continue;
+    std::uint64_t rounds = 2 * rounds_per_count;
+    if (what == connections_count) {
+      if (e.h.counts.size() < 6 || last < counted(e.h.counts[4], what) + leak_per_count) continue;
+      rounds += rounds_to_fill_pool + rounds_per_count;
+    }
     found.violations.push_back({rule::leak,
                                 fmt::format("every {} leaks {}", kind_of_round(e), what),
                                 fmt::format("{} rounds raised the number of {} from {} to {}",
-                                            2 * rounds_per_count, what, first, last),
+                                            rounds, what, counted(e.h.counts[0], what), last),
                                 0, e.h.now});
     return;
   }
