@@ -45,13 +45,15 @@ bool stayed_taken(const evidence& e, const call_record& suspect, const hold& lat
 const call_record* harmful_call(const evidence& e, const hold& earlier, const hold& later) {
   const call_record* found = nullptr;
   if (has_lapsed(e, earlier, later.since())) return found;
+  const bool has_doubtful_renewal =
+      earlier.renewal != nullptr && fault_during(e.h, *earlier.renewal) != nullptr;
   for (const call_record& c : e.h.calls) {
     if (c.began > later.since()) break;
     if (c.key != earlier.grant->key || c.client == earlier.grant->client) continue;
     if (&c == later.grant || !c.reached_library || c.ended < earlier.since()) continue;
     const bool is_disturbed = fault_during(e.h, c) != nullptr;
     const bool is_suspect = c.what == operation::acquire
-                                ? is_disturbed && !c.succeeded()
+                                ? is_disturbed && !c.succeeded() && !has_doubtful_renewal
                                 : is_disturbed || c.began > earlier.since();
     // In a semaphore, the other holders come and go all the time.
     const bool is_routine = c.is_shared && later.grant->is_shared && c.succeeded() &&
@@ -109,7 +111,8 @@ const char* bad_renewal_of(const evidence& e, const hold& earlier, time_point at
     return c.what == operation::renew && c.client == grant.client && c.key == grant.key &&
            c.began > earlier.since() && c.began < at;
   });
-  if (!has_renewed) return nullptr;
+  // A hold that has clearly outlasted its first lease was extended.
+  if (!has_renewed || at > earlier.since() + grant.lease * 3 / 2) return nullptr;
   return at >= earlier.granted_after + grant.lease - lease_margin(e.lock)
              ? "renew reports success but does not extend the lease"
              : "renew releases the lock";
@@ -162,13 +165,19 @@ violation explain_overlap(const evidence& e, const hold& earlier, const hold& la
   return v;
 }
 
-const char* limit_for(const lock_contract& lock, const hold& stale) {
+const char* limit_for(const evidence& e, const hold& stale) {
+  const lock_contract& lock = e.lock;
   const disruption by = stale.exposed_by != nullptr ? stale.exposed_by->what : disruption::pause;
   if (by == disruption::server_loss && !lock.keeps_data) {
     return "two holders after a restart or failover, because the server does not keep its locks";
   }
   if (lock.is_connection_bound()) {
     return "two holders after a lost connection, which ends a session-bound lock";
+  }
+  const bool is_told = std::ranges::any_of(
+      e.h.notices, [&stale](const loss_notice& n) { return n.at == stale.given_up_at; });
+  if (is_told && by != disruption::pause) {
+    return "two holders after a long delay, until the library reports the loss";
   }
   if (by == disruption::delay || by == disruption::reset || by == disruption::error) {
     return "a renewal that hangs or fails for longer than the lease loses the lock";
@@ -195,7 +204,7 @@ void judge_stale_hold(const evidence& e, const hold& stale, const hold& other, t
     return;
   }
   const bool is_fenced = e.lock.has_tokens && stale.grant->token < other.grant->token;
-  if (is_disturbed && !is_fenced) found.limits.emplace_back(limit_for(e.lock, stale));
+  if (is_disturbed && !is_fenced) found.limits.emplace_back(limit_for(e, stale));
 }
 
 std::vector<const call_record*> grants_of(const std::vector<const hold*>& holds) {
