@@ -14,6 +14,8 @@ namespace {
 constexpr std::uint32_t keys_per_case = 48;
 // Each plays about ten sequences at a time.
 constexpr std::size_t most_shrunk_failures = 3;
+// A failure can depend on timing, so one good replay does not show that it is fixed.
+constexpr std::uint32_t least_replays = 5;
 
 stage::script script_for(sequence generated) {
   return [generated = std::move(generated)](stage& s) {
@@ -146,7 +148,10 @@ task<void> case_runner::run_attempt(case_entry& e) {
   e.attempts.add(std::move(done), monitor_.has_stalled_since(playing_since), is_known);
   if (e.attempts.is_confirmed()) confirmed_causes_.insert(e.attempts.failure().cause);
   --e.outstanding;
-  for (; e.outstanding < e.attempts.attempts_needed(); ++e.outstanding) queue_.push_front(&e);
+  const bool may_pass_by_chance = ++e.plays < least_replays && !e.attempts.has_failed() &&
+                                  e.which.id.starts_with(sequence_prefix);
+  const std::uint32_t needed = std::max(e.attempts.attempts_needed(), may_pass_by_chance ? 1U : 0U);
+  for (; e.outstanding < needed; ++e.outstanding) queue_.push_front(&e);
   e.is_done = e.outstanding == 0;
   if (!on_progress) co_return;
   const auto is_over = [](const case_entry& other) { return other.can_run() && other.is_done; };

@@ -19,6 +19,7 @@ struct case_entry {
   std::optional<sequence> generated{};
   tally attempts{};
   std::uint32_t outstanding = 0;
+  std::uint32_t plays = 0;
   duration took{};
   bool is_done = false;
   std::optional<attempt> shrunk{};  // a failure of `generated`, which is then the shrunk sequence
