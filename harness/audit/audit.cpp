@@ -122,6 +122,9 @@ class auditor {
     if (about().bypasses_proxy) {
       doubt =
           "the client does not use the addresses that lockmark gives it, so no fault reaches it";
+      if (!about().hidden_servers.empty()) {
+        doubt += "; map the addresses that the servers announce with the adapter's setup.nat";
+      }
     }
     co_await calibrate_expiry(bench_);
   }

@@ -103,7 +103,6 @@ audit::subject audit_subject(const catalogue& known, resolved_target& where, con
   }
   s.is_external = backend_of(s.kind.name) == "exec";
   s.renews_itself = option_or_empty(s.options, "watchdog") == "true";
-  s.new_run_id = new_run_id;
   s.tolerance = 3s;
   // A ZooKeeper server with the default tick of 2 s ends a session up to 2 s late.
   s.session_grace = where.own ? 1500ms : 3s;

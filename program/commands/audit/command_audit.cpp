@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <memory>
+#include <utility>
 
 #include "drivers/combined.hpp"
 #include "harness/async/scope.hpp"
@@ -158,7 +159,7 @@ void add_provenance(const catalogue& known, const resolved_target& where,
 }
 
 audit::audit_result audit_target(const context& c, const audit_options& g,
-                                 const std::filesystem::path& folder) {
+                                 const std::string& id, const std::filesystem::path& folder) {
   config::job job = job_template("contended").resolve(g);
   const duration lease = read_expiry("--lease", g.lease);
   const duration session_timeout =
@@ -172,6 +173,10 @@ audit::audit_result audit_target(const context& c, const audit_options& g,
   needs.kept_data = true;
   resolved_target where = resolve_target(g.target(), needs, {.counts_state = true});
   audit::subject s = audit_subject(c.known, where, job);
+  // The keys have the id of the folder, except in cases that need a run of their own.
+  s.new_run_id = [unused = std::make_shared<std::string>(id)] {
+    return unused->empty() ? new_run_id() : std::exchange(*unused, {});
+  };
   s.lease = lease;
   s.session_timeout = g.session_timeout.empty() && where.own ? 3s : session_timeout;
   if (!g.plan.lists_only) {
@@ -217,10 +222,11 @@ int audit_lock(const context& c, const audit_options& g) {
   // The audit starts many short-lived clients and does not measure their speed.
   setenv("LOCKMARK_QUICK_START", "1", 0);
   interrupts();
-  const auto folder = std::filesystem::path(g.output.out) / (new_run_id() + "-audit");
+  const std::string id = new_run_id();
+  const auto folder = std::filesystem::path(g.output.out) / (id + "-audit");
   audit::audit_result result;
   try {
-    result = audit_target(c, g, folder);
+    result = audit_target(c, g, id, folder);
   } catch (...) {
     std::error_code has_log;
     std::filesystem::remove(folder, has_log);
