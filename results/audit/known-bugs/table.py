@@ -158,10 +158,14 @@ BUGS = (
 )
 
 FALSE_ALARMS = (
-    # The acquirer's own lease decides whether a lock has expired.
+    # The acquirer's own lease decides whether a lock has expired. An unlock that fails cannot be
+    # repeated, which is a real leftover in the release cases.
     FalseAlarm(
         "spring-jdbc-expiry", SPRING_JDBC, versions=("6.3.4",), server="mysql",
-        patterns=tuple(Pattern("*", rule) for rule in ("exclusion", "harm", "leftover", "wake-up")),
+        patterns=(
+            *(Pattern("*", rule) for rule in ("exclusion", "harm", "wake-up")),
+            *(Pattern(cases, "leftover") for cases in ("[!r]*", "re[!l]*")),
+        ),
     ),
     # A waiter takes over only after it has watched the row for a whole lease.
     FalseAlarm(
