@@ -111,8 +111,9 @@ const char* bad_renewal_of(const evidence& e, const hold& earlier, time_point at
     return c.what == operation::renew && c.client == grant.client && c.key == grant.key &&
            c.began > earlier.since() && c.began < at;
   });
-  // A hold that has clearly outlasted its first lease was extended.
-  if (!has_renewed || at > earlier.since() + grant.lease * 3 / 2) return nullptr;
+  // A hold that has outlasted its first lease, even if rounded up to seconds, was extended.
+  const duration rounding = std::chrono::milliseconds{1500};
+  if (!has_renewed || at > earlier.since() + grant.lease + rounding) return nullptr;
   return at >= earlier.granted_after + grant.lease - lease_margin(e.lock)
              ? "renew reports success but does not extend the lease"
              : "renew releases the lock";

@@ -69,7 +69,8 @@ const char* leftover_of(const evidence& e, const call_record* c) {
         e.lock.has_watchdog && std::ranges::any_of(e.holds, [&](const hold& held) {
           return held.grant->key == c->key && held.given_up_at == never;
         });
-    return has_other_watchdog ? "the watchdog renews a lock that it has lost to another client"
+    return has_other_watchdog ? "the lock outlasts its dead holder; a watchdog may be renewing a "
+                                "lock that it has lost to another client"
                               : "the lock stays taken after its holder has died";
   }
   if (c->what == operation::release) {
@@ -123,7 +124,8 @@ violation explain_wait(const evidence& e, const pursuit& p, time_point free_sinc
   });
   const fault_record* const fault = fault_before_end(e.h, last);
   const call_record* const touched = last_to_touch(e, p, free_since);
-  if (fault != nullptr && fault->ended < p.first->began && (last.failed() || was_free)) {
+  if (fault != nullptr && fault->ended < p.first->began &&
+      (last.failed() || was_free || touched == nullptr)) {
     v.broken = rule::recovery;
     v.finding = last.failed() ? "the client does not work again after a fault"
                               : "after a fault, the client cannot acquire a free lock";

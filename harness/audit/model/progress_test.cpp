@@ -158,6 +158,14 @@ TEST(model_recovery, is_demanded_after_a_lost_session_only_if_the_case_says_so) 
   EXPECT_THAT(s.verdict(), StartsWith("recovery: "));
 }
 
+TEST(model_recovery, is_blamed_if_an_unused_key_is_refused_after_a_restart) {
+  story s(lasting_lease);
+  s.acquire(0, 0, 1).key = 1;
+  s.fault(every_process, disruption::server_loss, 10, 100);
+  for (int ms = 200; ms < 20'000; ms += 100) s.acquire(1, ms, ms + 1, reply::busy);
+  EXPECT_THAT(s.verdict(), StartsWith("recovery: "));
+}
+
 TEST(model_watchdog, may_renew_once_after_the_release) {
   story s(with_watchdog);
   s.acquire(0, 0, 1);

@@ -270,6 +270,16 @@ TEST(model_exclusion, a_session_can_expire_just_after_a_silence) {
   }
 }
 
+TEST(model_exclusion, blames_renewals_only_if_the_first_lease_can_have_ended_the_hold) {
+  for (const int taken_over : {3000, 4400}) {
+    story s(short_lease);
+    s.acquire(0, 0, 1);
+    for (int ms = 700; ms < taken_over; ms += 700) s.renew(0, ms, ms + 1);
+    s.acquire(1, taken_over, taken_over + 1);
+    EXPECT_THAT(s.verdict(), StartsWith(taken_over == 3000 ? "renewal" : "exclusion"));
+  }
+}
+
 TEST(model_loss, can_be_caused_by_a_waiter_that_stalls_in_a_transaction) {
   for (const int stall_ends : {500, 9000}) {
     story s(with_watchdog);
