@@ -53,8 +53,9 @@ task<void> try_waiting(stage& s) {
   if (first.was_kept_out() && first.ended - first.began < wait / 8 && s.has(feature::server_wait)) {
     lock.kind.has = lock.kind.has.without(feature::server_wait);
     s.run().remark(
-        "the adapter declares \"server-side wait\", but acquire tries only once; the audit repeats "
-        "it instead, so remove that feature from the adapter");
+        "the adapter declares \"server-side wait\", but acquire tries only once, so the audit "
+        "repeats it; this is a bug if the library should wait, and otherwise the adapter must not "
+        "declare that feature");
   }
   // The waiter has left before the holder does, unless it has no timeout.
   co_await waiter.finish(waiting, wait);
