@@ -117,7 +117,7 @@ class auditor {
       co_return;
     }
     // Most of a case is waiting, so the limit is the cost of the processes.
-    if (lanes_ == 0) lanes_ = bench_.fastest_start() < 600ms ? 32 : 16;
+    if (lanes_ == 0) lanes_ = bench_.fastest_start() < 600ms ? 24 : 16;
     bench_.set_lanes(lanes_);
     if (about().bypasses_proxy) {
       doubt =
@@ -260,13 +260,11 @@ class auditor {
 }  // namespace
 
 audit_result run_audit(const subject& s, const audit_plan& plan) {
-  audit_plan chosen = plan;
-  if (plan.lanes == 0) chosen.lanes = audit_plan{}.lanes;
   const real_clock clock;
   loop l{clock};
   const time_point began = l.now();
   audit_result result;
-  auditor the_audit(l, s, chosen);
+  auditor the_audit(l, s, plan);
   run_to_end(l, the_audit.run(result));
   result.took = l.now() - began;
   return result;
