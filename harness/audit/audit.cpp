@@ -197,7 +197,9 @@ class auditor {
     const std::function<bool(const audit_case&)> is_last = [](const audit_case& c) {
       return c.needs == isolation::last;
     };
-    const std::function<bool(const audit_case&)> is_usual = std::not_fn(is_last);
+    const std::function<bool(const audit_case&)> is_usual = [&](const audit_case& c) {
+      return !is_first(c) && !is_last(c);
+    };
     std::function<std::optional<case_entry>()> more;
     if (plan_.budget > 0s) more = [this] { return next_sequence(); };
     if (plan_.budget > 0s && !is_wanted(any_later_sequence)) {
@@ -208,22 +210,20 @@ class auditor {
           "the leak cases counted only connections; use a local: server to count stored data as "
           "well");
     }
-    co_await runner_.run(1, is_first);
-    scope watching{loop_};
-    watching.spawn(monitor_.watch());
-    std::exception_ptr failure;
-    try {
-      co_await runner_.run(lanes_, is_usual, more);
-      co_await runner_.repeat_stalled((lanes_ + 3) / 4);
-      co_await runner_.shrink_new_failures(plan_.budget > 0s ? 60s : 15s);
-    } catch (...) {
-      failure = std::current_exception();
-    }
-    monitor_.stop();
-    co_await watching.join();
-    if (failure) std::rethrow_exception(failure);
+    // The monitor's client would disturb the counts, and would not survive a restart.
+    const std::function<task<void>()> first = [&] { return runner_.run(1, is_first); };
+    const std::function<task<void>()> usual = [&] { return run_usual(is_usual, more); };
+    const std::function<task<void>()> last = [&] { return runner_.run(1, is_last); };
+    co_await monitor_.watch_during(first, false);
+    co_await monitor_.watch_during(usual, true);
     co_await bench_.close_sessions();
-    co_await runner_.run(1, is_last);
+    co_await monitor_.watch_during(last, false);
+  }
+
+  task<void> run_usual(std::function<bool(const audit_case&)> is_due,
+                       std::function<std::optional<case_entry>()> more) {
+    co_await runner_.run(lanes_, std::move(is_due), std::move(more));
+    co_await runner_.shrink_new_failures(plan_.budget > 0s ? 60s : 15s);
   }
 
   void conclude(audit_result& result) const {

@@ -67,10 +67,22 @@ void case_runner::add(case_entry added) {
   entries_.push_back(std::move(added));
 }
 
-// Long cases start first, so that short ones fill the gaps at the end.
 task<void> case_runner::run(std::uint32_t lanes, std::function<bool(const audit_case&)> is_due,
                             std::function<std::optional<case_entry>()> more) {
   more_ = std::move(more);
+  co_await run_once(lanes, is_due);
+  more_ = nullptr;
+  for (case_entry& e : entries_) {
+    if (!is_due(e.which) || !e.attempts.is_stalled() || is_stopping()) continue;
+    e.attempts.forget_stalls();
+    e.is_done = false;
+  }
+  co_await run_once((lanes + 3) / 4, is_due);
+}
+
+// Long cases start first, so that short ones fill the gaps at the end.
+task<void> case_runner::run_once(std::uint32_t lanes,
+                                 std::function<bool(const audit_case&)> is_due) {
   for (const length takes : {length::lengthy, length::slow, length::brief}) {
     for (case_entry& e : entries_) {
       if (e.is_done || e.which.takes != takes || !is_due(e.which)) continue;
@@ -81,20 +93,6 @@ task<void> case_runner::run(std::uint32_t lanes, std::function<bool(const audit_
   scope all{bench_.l()};
   for (std::uint32_t n = 0; n < lanes; ++n) all.spawn(run_lane());
   co_await all.join();
-}
-
-task<void> case_runner::repeat_stalled(std::uint32_t lanes) {
-  std::set<std::string> stalled;
-  for (case_entry& e : entries_) {
-    if (!e.attempts.is_stalled() || is_stopping()) continue;
-    e.attempts.forget_stalls();
-    e.is_done = false;
-    stalled.insert(e.which.id);
-  }
-  const std::function<bool(const audit_case&)> is_due = [&stalled](const audit_case& c) {
-    return stalled.contains(c.id);
-  };
-  co_await run(lanes, is_due);
 }
 
 task<void> case_runner::run_lane() {

@@ -36,11 +36,9 @@ class case_runner {
   const std::deque<case_entry>& entries() const { return entries_; }
 
   // Runs the cases for which `is_due` is true. A lane without work asks `more` for another case.
+  // Cases that stalls have left without a verdict then get another chance, in fewer lanes.
   task<void> run(std::uint32_t lanes, std::function<bool(const audit_case&)> is_due,
                  std::function<std::optional<case_entry>()> more = {});
-
-  // Gives the cases that stalls have left without a verdict another chance.
-  task<void> repeat_stalled(std::uint32_t lanes);
 
   // Shrinks generated failures whose cause no scripted case has shown.
   task<void> shrink_new_failures(duration within);
@@ -49,6 +47,7 @@ class case_runner {
 
  private:
   bool is_stopping() const { return bench_.is_stopping(); }
+  task<void> run_once(std::uint32_t lanes, std::function<bool(const audit_case&)> is_due);
   task<void> run_lane();
   task<void> run_attempt(case_entry& e);
   task<void> shrink_failure(case_entry& e, time_point end);

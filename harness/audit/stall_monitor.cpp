@@ -11,11 +11,30 @@ constexpr duration probe_interval = std::chrono::milliseconds{250};
 
 stall_monitor::stall_monitor(bench& on) : bench_(on), threshold_(on.about().lease * 2 / 5) {}
 
-task<void> stall_monitor::watch() {
-  stage s(bench_);
-  stage::script probing = [this](stage& on) { return probe(on); };
-  co_await s.play(std::move(probing));
-  // The client no longer works, but stalls of this process can still be seen.
+task<void> stall_monitor::watch_during(std::function<task<void>()> work, bool uses_client) {
+  is_stopped_ = false;
+  fastest_cycle_ = duration::max();
+  cycle_began_ = time_point::max();
+  scope watching{bench_.l()};
+  watching.spawn(watch(uses_client));
+  std::exception_ptr failure;
+  try {
+    co_await work();
+  } catch (...) {
+    failure = std::current_exception();
+  }
+  is_stopped_ = true;
+  co_await watching.join();
+  if (failure) std::rethrow_exception(failure);
+}
+
+task<void> stall_monitor::watch(bool uses_client) {
+  if (uses_client) {
+    stage s(bench_);
+    stage::script probing = [this](stage& on) { return probe(on); };
+    co_await s.play(std::move(probing));
+  }
+  // Without a working client, stalls of this process can still be seen.
   fastest_cycle_ = probe_interval;
   while (!is_stopped_) {
     cycle_began_ = bench_.l().now();

@@ -4,6 +4,7 @@
 // much longer than the fastest one is a stall.
 #pragma once
 
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -15,14 +16,14 @@ class stall_monitor {
  public:
   explicit stall_monitor(bench& on);
 
-  // Runs until stop().
-  task<void> watch();
-  void stop() { is_stopped_ = true; }
+  // Without a client, only stalls of this process or the whole machine are seen.
+  task<void> watch_during(std::function<task<void>()> work, bool uses_client);
 
   // Whether there was a stall at any time since `began`.
   bool has_stalled_since(time_point began) const;
 
  private:
+  task<void> watch(bool uses_client);
   task<void> probe(stage& s);
   void finish_cycle();
 
