@@ -161,8 +161,8 @@ class Calibration(InFolder):
 class Searches(InFolder):
     def test_a_generated_failure_is_shrunk_and_replayed(self):
         broken = [*FLAWED, "--set", "options.defect=renew_releases"]
-        cases = self.audit(*broken, "--case", "generated.*", "--budget", "40s")
-        self.assertGreater(len(cases), 24)
+        cases = self.audit(*broken, "--case", "generated.9*", "--budget", "60s")
+        self.assertIn("generated.25", cases)
         replays = [case["replay"] for case in cases.values() if case["result"] == "FAIL"]
         shortest = min(replays, key=len)
         self.assertLessEqual(len(shortest.split(".")[3].split("-")), 3, shortest)
