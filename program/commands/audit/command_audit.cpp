@@ -158,8 +158,8 @@ void add_provenance(const catalogue& known, const resolved_target& where,
   result.lockmark_version = run::this_build().version;
 }
 
-audit::audit_result audit_target(const context& c, const audit_options& g,
-                                 const std::string& id, const std::filesystem::path& folder) {
+audit::audit_result audit_target(const context& c, const audit_options& g, const std::string& id,
+                                 const std::filesystem::path& folder) {
   config::job job = job_template("contended").resolve(g);
   const duration lease = read_expiry("--lease", g.lease);
   const duration session_timeout =
