@@ -34,7 +34,7 @@ void check_leaks(const evidence& e, judgement& found);
 
 // Whether any count has grown with every round so far.
 bool keeps_growing(const history& h);
-// Whether the connections have, and have not closed after a while.
+// Whether the number of connections has grown with every round, and stayed high afterwards.
 bool keeps_connecting(const history& h);
 
 std::string in_milliseconds(duration d);
