@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "harness/cycle_session.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark {
@@ -21,6 +22,7 @@ struct declared_client {
   bool can_cancel = false;        // an acquire or a release in progress can be cancelled
   bool reports_validity = false;  // grant::valid_until comes from the library
   bool has_no_timeout = false;    // the library's acquire waits without a limit
+  bool runs_cycles = false;       // see cycle_session
 };
 
 inline declared_client declared_in(const description& about) {
@@ -38,12 +40,21 @@ inline declared_client declared_in(const description& about) {
                          .has_watchdog = lists("watchdog"),
                          .can_cancel = lists("cancel"),
                          .reports_validity = lists("validity"),
-                         .has_no_timeout = lists("no timeout")};
+                         .has_no_timeout = lists("no timeout"),
+                         .runs_cycles = value_of("client.protocol") == "3"};
   for (const auto& [bit, name] : feature_names) {
     if (lists(name)) client.has = client.has | bit;
   }
   return client;
 }
+
+// A call without a reply is in doubt from this time on. A client that waits until the deadline
+// replies slightly after it.
+inline time_point external_reply_limit(const request& r) {
+  return std::max(r.answer_by(), r.deadline + std::chrono::milliseconds{700});
+}
+
+inline constexpr std::string_view no_external_reply = "the lock client did not reply in time";
 
 // The parts of a reply that an outcome does not carry.
 struct reply_details {
@@ -51,6 +62,7 @@ struct reply_details {
   bool cancelled = false;  // cancel() ended the call: an acquire is refused, a release is in doubt
   std::string error{};     // the library's exception, without secrets
   bool called_library = true;  // false: the adapter refused by itself, because it had no handle
+  std::string trace{};         // of the exception, in lines; only the first time that it is thrown
 };
 
 class external_session : public session {
@@ -68,6 +80,12 @@ class external_session : public session {
 
   // Makes every later call wait for the adapter's reply, however late it is.
   virtual void wait_for_late_replies() = 0;
+
+  // Ends the session with an error if acquire or release has only ever thrown an exception.
+  virtual void fail_on_early_exceptions() = 0;
+
+  // Null if the adapter needs a request for each call.
+  virtual cycle_session* cycles() = 0;
 
   virtual const reply_details& last_reply(std::uint32_t client) const = 0;
 

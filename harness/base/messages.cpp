@@ -57,6 +57,10 @@ constexpr std::array sentences{
     sentence{"bottleneck_no_reply",
              "an outage: the server did not reply, and no lock was granted for {} s",
              "服务中断：服务器没有回复，{} s 内未授予任何锁"},
+    sentence{"bottleneck_no_return",
+             "an outage: the client library or its server did not respond, and no lock was granted "
+             "for {} s",
+             "服务中断：客户端库或其服务器没有响应，{} s 内未授予任何锁"},
     sentence{"bottleneck_stall",
              "an outage: no lock was granted for {} s although clients were waiting. The server "
              "stalled, or a key stayed locked",
@@ -214,6 +218,21 @@ constexpr std::array sentences{
              "the external client does not timestamp its replies, so the times include IPC "
              "overhead",
              "客户端的应答不带时间戳：到其进程的管道开销计入各时间"},
+    sentence{"pipe_limit",
+             "IPC took {} % of the time, so the client alone would be faster; use a helper library "
+             "or version 3 of the adapter protocol",
+             "进程间通信占用了 {} % 的时间，客户端单独运行会更快；请使用辅助库或第 3 版适配器协议"},
+    sentence{"pipe_limit_of_job",
+             "IPC took {} % of the time, so the client alone would be faster; the job's setting "
+             "'{}' needs a request for each call",
+             "进程间通信占用了 {} % 的时间，客户端单独运行会更快；任务的设置 '{}' 要求每次调用都单独发送请求"},
+    sentence{"late_plan",
+             "the external client waited for planned cycles for {} % of the time",
+             "外部客户端有 {} % 的时间在等待预先规划的周期"},
+    sentence{"grants_without_requests",
+             "the median acquire took {} ns, which is too short for a request to the server; check "
+             "for a forgotten await",
+             "获取锁的耗时中位数为 {} ns，不足以向服务器发送一次请求；请检查是否遗漏了 await"},
     sentence{"stuck",
              "STUCK: key {} could not be acquired for {} s although no client held it (lease or "
              "session expiry should take at most {} s)",

@@ -30,12 +30,16 @@ class merger {
       until_ns = std::min(until_ns, h.source->take(h.batches));
       h.refill();
     }
+    reported_until_ns_ = until_ns;
     return drain_until(until_ns, sink, must_pause);
   }
   template <class Sink>
   void drain(Sink&& sink) {
     drain(sink, [] { return false; });
   }
+
+  // At the last drain(), every source had reported up to this time.
+  std::int64_t reported_until_ns() const { return reported_until_ns_; }
 
   // The number of events that the last drain() left unread.
   std::size_t backlog() const {
@@ -116,6 +120,7 @@ class merger {
 
   std::vector<head> heads_;
   std::vector<head*> heap_;
+  std::int64_t reported_until_ns_ = 0;
 };
 
 }  // namespace lockmark::check

@@ -1,3 +1,3 @@
 lockmark_library(lm_load
-  SOURCES actor.cpp thread_worker_pool.cpp worker.cpp
+  SOURCES actor.cpp batching.cpp cycle_load.cpp cycle_replay.cpp thread_worker_pool.cpp worker.cpp
   USES lm_async lm_measure lm_pace)

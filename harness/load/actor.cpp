@@ -35,25 +35,45 @@ actor::actor(const stage& s, session& lock, std::uint32_t number, std::uint32_t 
       random_(s.job.seed, number),
       wake_(s.where) {}
 
-void actor::draw_plan(stats::random_source& from) {
-  plan_.key = stage_.job.keys.kind == config::key_choice::shape::unique
+plan actor::draw_plan(stats::random_source& from) {
+  plan drawn;
+  drawn.key = stage_.job.keys.kind == config::key_choice::shape::unique
                   ? pace::unique_key(stage_.unique_keys++, stage_.mine)
                   : static_cast<std::uint32_t>(stage_.keys(from, number_));
-  plan_.hold = stage_.job.hold.sample(from);
-  plan_.wait = stage_.job.wait;
-  plan_.depth = static_cast<std::uint32_t>(stage_.job.reentrancy);
+  drawn.hold = stage_.job.hold.sample(from);
+  drawn.wait = stage_.job.wait;
+  drawn.depth = static_cast<std::uint32_t>(stage_.job.reentrancy);
   // Not drawn without need, so that all else is drawn as before.
   const double read_share = stage_.job.read_share;
-  plan_.shared = read_share > 0 && from.uniform01() < read_share;
+  drawn.shared = read_share > 0 && from.uniform01() < read_share;
+  return drawn;
+}
+
+plan actor::draw(std::optional<std::uint64_t> arrival) {
+  if (!arrival) return draw_plan(random_);
+  auto its = pace::random_of_arrival(stage_.job.seed, *arrival);
+  return draw_plan(its);
 }
 
 void actor::begin(time_point intended, lateness why, std::optional<std::uint64_t> arrival) {
-  if (arrival) {
-    auto its = pace::random_of_arrival(stage_.job.seed, *arrival);
-    draw_plan(its);
-  } else {
-    draw_plan(random_);
-  }
+  plan_ = draw(arrival);
+  reset_attempt(intended, why);
+}
+
+void actor::begin_planned(const plan& drawn, time_point intended, lateness why,
+                          duration sent_late) {
+  plan_ = drawn;
+  sent_late_ = sent_late;
+  reset_attempt(intended, why);
+}
+
+// As in retry(), a busy lock that could not be retried in time counts as a timeout.
+void actor::stop_retrying() {
+  const bool retries = stage_.job.retry.kind != config::retry_policy::shape::none;
+  if (refusal_ == refusal::busy && retries && !hurry_) refusal_ = refusal::deadline;
+}
+
+void actor::reset_attempt(time_point intended, lateness why) {
   intended_ = intended;
   why_late_ = why;
   counted_ = stage_.window.contains(to_ns(intended));
@@ -66,7 +86,7 @@ void actor::begin(time_point intended, lateness why, std::optional<std::uint64_t
 }
 
 void actor::end() {
-  if (ending_ != ending::granted) finish(stage_.where.now());
+  if (ending_ != ending::granted) finish(current_time());
   in_attempt_ = false;
 }
 
@@ -74,7 +94,7 @@ void actor::end() {
 // release it before the run's names are wiped.
 void actor::give_up() {
   if (!in_attempt_) return;
-  const time_point now = stage_.where.now();
+  const time_point now = current_time();
   stage_.log.abandon(logged_);
   if (holding_) note_release(now, false);
   if (ending_ != ending::granted) missed(doubt::connection_lost);
@@ -107,8 +127,10 @@ void actor::note_grant(duration pipe, bool guarded) {
 }
 
 void actor::note_release(time_point at, bool guarded) {
+  const bool lasted = stage_.replayed == nullptr ? stage_.where.turn() != turn_of_grant_
+                                                 : plan_.hold > duration::zero();
   stage_.log.note(logged_, {to_ns(at), token_, plan_.key, number_, check::event_kind::released,
-                            stage_.where.turn() != turn_of_grant_, plan_.shared, false, guarded});
+                            lasted, plan_.shared, false, guarded});
 }
 
 void actor::note(check::event_kind kind, time_point at, check::answer how) {
@@ -135,8 +157,12 @@ request actor::ask() {
   count(counter::tries);
   if (started_) return make_request(sent_ + plan_.wait);
   started_ = true;
-  sent_ = stage_.where.now();
-  record(why_late_ == lateness::timer ? series::timer_lag : series::queue_lag, sent_ - intended_);
+  sent_ = current_time();
+  if (why_late_ == lateness::queue) {
+    record(series::queue_lag, sent_ - intended_);
+  } else {
+    record(series::timer_lag, stage_.replayed == nullptr ? sent_ - intended_ : sent_late_);
+  }
   in_flight_ = true;
   gauges::add(stage_.gauges.in_flight, 1);
   note(check::event_kind::began, sent_,
@@ -146,7 +172,7 @@ request actor::ask() {
 
 bool actor::answered(const outcome<grant>& answer) {
   if (answer.done()) {
-    granted_ = stage_.where.now();
+    granted_ = current_time();
     token_ = answer.value().token;
     lease_ends_ = answer.value().valid_until;
     got_it(granted_, answer.value().pipe);
@@ -178,7 +204,7 @@ void actor::missed(refusal r) {
   ending_ = ending::refused;
   refusal_ = r;
   ++failures_;
-  const time_point now = stage_.where.now();
+  const time_point now = current_time();
   if (r == refusal::unavailable) {
     failed(now);
   } else {
@@ -190,7 +216,7 @@ void actor::missed(refusal r) {
 void actor::missed(doubt d) {
   ending_ = ending::doubt;
   doubt_ = d;
-  failed(stage_.where.now());
+  failed(current_time());
 }
 
 // Returns whether the outcome is an error. If the driver reported no cause during the call, the
@@ -214,7 +240,7 @@ task<bool> actor::retry() {
     pause = std::max(pause.value_or(0ns), least_pause_when_unavailable);
   }
   if (!pause) co_return false;
-  const time_point next = stage_.where.now() + *pause;
+  const time_point next = current_time() + *pause;
   if (next >= sent_ + plan_.wait) {
     if (refusal_ == refusal::busy) refusal_ = refusal::deadline;
     co_return false;
@@ -228,13 +254,13 @@ task<bool> actor::retry() {
 }
 
 task<void> actor::hold() {
-  const time_point until = stage_.where.now() + plan_.hold;
+  const time_point until = current_time() + plan_.hold;
   const bool renews = stage_.job.renew && stage_.lock_has.has(feature::renewable);
   const bool looks = stage_.job.holder == config::holder_kind::careful;
-  time_point renew_at = stage_.where.now() + stage_.job.lease / 3;
+  time_point renew_at = current_time() + stage_.job.lease / 3;
   in_no_call();
   while (!hurry_) {
-    const time_point now = stage_.where.now();
+    const time_point now = current_time();
     if (now >= until) break;
     if (must_stop(now)) {
       count(counter::holds_stopped);
@@ -242,7 +268,7 @@ task<void> actor::hold() {
     }
     if (renews && now >= renew_at) {
       co_await renew(renew_at);
-      renew_at = stage_.where.now() + stage_.job.lease / 3;
+      renew_at = current_time() + stage_.job.lease / 3;
       continue;
     }
     time_point next = renews ? std::min(until, renew_at) : until;
@@ -252,9 +278,9 @@ task<void> actor::hold() {
 }
 
 task<void> actor::renew(time_point due) {
-  const request r = prompt_request(stage_.where.now());
+  const request r = prompt_request(current_time());
   const auto answer = co_await lock_.renew(r);
-  const time_point now = stage_.where.now();
+  const time_point now = current_time();
   count(answer.done() ? counter::renewals : counter::renewals_lost);
   if (now > lease_ends_) count(counter::renewals_late);
   if (answer.done()) {
@@ -283,7 +309,7 @@ void actor::promise(time_point at) {
 }
 
 request actor::nested() {
-  return make_request(stage_.where.now() + plan_.wait);
+  return make_request(current_time() + plan_.wait);
 }
 
 void actor::broke(std::string_view) {
@@ -291,7 +317,7 @@ void actor::broke(std::string_view) {
 }
 
 request actor::giving_back() {
-  release_sent_ = stage_.where.now();
+  release_sent_ = current_time();
   const bool writes = stage_.guard != nullptr && !must_stop(release_sent_);
   if (writes) stage_.guard->write(plan_.key, token_, had_read_);
   record(series::hold, release_sent_ - granted_);
@@ -301,7 +327,7 @@ request actor::giving_back() {
 }
 
 void actor::gave_back(const outcome<nothing>& answer) {
-  const time_point now = stage_.where.now();
+  const time_point now = current_time();
   record(series::release, now - release_sent_);
   if (answer.in_doubt()) {
     count(counter::release_doubt);
@@ -323,20 +349,20 @@ void actor::gave_back(const outcome<nothing>& answer) {
 bool actor::read(const outcome<grant>& answer) {
   if (answer.done()) {
     token_ = answer.value().token;
-    granted_ = stage_.where.now();
+    granted_ = current_time();
     return true;
   }
   return missed(answer);
 }
 
 request actor::committing() {
-  release_sent_ = stage_.where.now();
+  release_sent_ = current_time();
   record(series::hold, release_sent_ - granted_);
   return prompt_request(release_sent_);
 }
 
 bool actor::committed(const outcome<nothing>& answer) {
-  const time_point now = stage_.where.now();
+  const time_point now = current_time();
   if (answer.done()) {
     record(series::release, now - release_sent_);
     got_it(now);

@@ -36,6 +36,8 @@ struct stage {
   check::guard* guard = nullptr;  // the resource that holders read and write; null: none
   pace::share mine{};
   mutable std::uint64_t unique_keys = 0;  // used so far by this worker
+  // The time of the event that is being replayed (cycle_replay.hpp); null: actors read the clock.
+  const time_point* replayed = nullptr;
 };
 
 // The cause of an attempt's lateness: the harness's timer, or no free client.
@@ -50,6 +52,12 @@ class actor final : public client {
   // between. The n-th `arrival` of a load has the same key and hold in every run of a seed, whoever
   // serves it (R2); without one, they are the next of this client's.
   void begin(time_point intended, lateness why, std::optional<std::uint64_t> arrival = {});
+  // Draws the next attempt in the same way, to be sent to an external client.
+  plan draw(std::optional<std::uint64_t> arrival = {});
+  // Begins an attempt that such a client has run. Only `sent_late` counts as timer lag.
+  void begin_planned(const plan& drawn, time_point intended, lateness why, duration sent_late);
+  // That client has given up after a failed try.
+  void stop_retrying();
   // Replaces the key and hold time of the attempt just begun with those from a trace.
   void replay(std::uint32_t key, std::optional<duration> hold) {
     plan_.key = key;
@@ -91,7 +99,11 @@ class actor final : public client {
  private:
   enum class ending : std::uint8_t { open, granted, refused, doubt };
 
-  void draw_plan(stats::random_source& from);
+  time_point current_time() const {
+    return stage_.replayed == nullptr ? stage_.where.now() : *stage_.replayed;
+  }
+  plan draw_plan(stats::random_source& from);
+  void reset_attempt(time_point intended, lateness why);
   void note(check::event_kind kind, time_point at, std::uint64_t token = 0);
   void note(check::event_kind kind, time_point at, check::answer how);
   void note_grant(duration pipe, bool guarded);
@@ -141,6 +153,7 @@ class actor final : public client {
 
   // Of the attempt in progress.
   lateness why_late_ = lateness::timer;
+  duration sent_late_{};  // of a replayed attempt
   bool in_attempt_ = false;
   bool counted_ = false;
   bool started_ = false;

@@ -7,6 +7,9 @@
 
 #include "harness/async/lanes.hpp"
 #include "harness/check/event_ring.hpp"
+#include "harness/external_session.hpp"
+#include "harness/load/batching.hpp"
+#include "harness/load/cycle_load.hpp"
 #include "harness/load/driver_calls.hpp"
 #include "harness/time/metronome.hpp"
 
@@ -39,6 +42,17 @@ attempt_log::shape log_shape(const worker_setup& c, std::size_t room) {
           .room = room,
           .all_keys_dirty = c.leaves_data || !c.job.faults.empty(),
           .has_stages = !c.job.stages.empty()};
+}
+
+// Null if the session needs a request for each call, or the job does.
+cycle_session* cycles_of(session& s, const config::job& job) {
+  auto* const external = dynamic_cast<external_session*>(&s);
+  return external != nullptr && key_that_needs_calls(job).empty() ? external->cycles() : nullptr;
+}
+
+// A library may block its whole process for one call.
+duration patience_for_reports(const worker_setup& c) {
+  return c.job.wait + c.job.command_timeout + c.stuck_after;
 }
 
 }  // namespace
@@ -77,7 +91,7 @@ void worker::go(time_point start) {
 // A worker that is late still owes the requests of a trace that were due before the stop.
 void worker::stop() {
   loop_.post([this] {
-    if (!is_replaying_) return stop_clients();
+    if (!is_replaying_ || batches_) return stop_clients();
     replay_until_ = std::min(replay_until_, loop_.now());
     go_.set();
   });
@@ -85,6 +99,7 @@ void worker::stop() {
 
 void worker::stop_clients() {
   stopping_ = true;
+  if (batches_) batches_->stop();
   for (const auto& s : slots_) {
     if (!s->who.in_attempt()) s->who.wake();
     if (!s->next) s->called.set();
@@ -127,6 +142,7 @@ void worker::hurry_clients() {
   }
   backlog_.clear();
   for (const auto& s : slots_) s->who.hurry();
+  if (batches_) batches_->hurry();
 }
 
 // An error of one client will hit the others too, and is no outcome of the lock: the load ends for
@@ -161,13 +177,36 @@ task<void> worker::carry_load() {
   scope background{loop_};
   background.spawn(heartbeat());
   background.spawn(tick());
-  for (const auto& s : slots_) clients.spawn(keep_busy(*s));
-  if (setup_.job.arrives_by_rate()) clients.spawn(call_clients());
+  const auto runs_cycles = [this](const auto& s) { return cycles_of(*s, setup_.job) != nullptr; };
+  if (!sessions_.empty() && std::ranges::all_of(sessions_, runs_cycles)) {
+    clients.spawn(run_batches());
+  } else {
+    for (const auto& s : slots_) clients.spawn(keep_busy(*s));
+    if (setup_.job.arrives_by_rate()) clients.spawn(call_clients());
+  }
   co_await clients.join();
   over_ = true;
   co_await background.join();
   sent_ = traffic_so_far();
   sent_ -= sent_before_;
+}
+
+task<void> worker::run_batches() {
+  if (stopping_) co_return;
+  std::vector<cycle_session*> sessions;
+  sessions.reserve(sessions_.size());
+  for (const auto& s : sessions_) sessions.push_back(cycles_of(*s, setup_.job));
+  std::vector<actor*> actors;
+  actors.reserve(slots_.size());
+  for (const auto& s : slots_) actors.push_back(&s->who);
+  batches_ = std::make_unique<cycle_load>(stage_, sessions, actors, patience_for_reports(setup_));
+  stage_.replayed = &batches_->recorded_until();
+  std::function<void(std::exception_ptr)> on_failure = [this](std::exception_ptr why) {
+    fail(std::move(why));
+  };
+  co_await batches_->run(start_, std::move(on_failure));
+  stage_.replayed = nullptr;
+  batches_.reset();
 }
 
 // This worker's share of the concurrent logins and closes.
@@ -214,8 +253,19 @@ task<void> worker::open_session(std::size_t n) {
     auto& behind = const_cast<driver&>(setup_.behind);
     sessions_[n] = co_await behind.open(loop_, std::move(who), by);
     gauges::add(gauges_.connected, clients - told);
+    co_await start_external_client(n);
   } catch (...) {
     fail(std::current_exception());
+  }
+}
+
+task<void> worker::start_external_client(std::size_t n) {
+  auto* const external = dynamic_cast<external_session*>(sessions_[n].get());
+  if (external == nullptr) co_return;
+  if (setup_.job.faults.empty()) external->fail_on_early_exceptions();
+  if (cycle_session* const cycles = cycles_of(*external, setup_.job); cycles != nullptr) {
+    cycle_plan plan = cycle_plan_of(setup_.job, instance_number(n));
+    co_await cycles->start(std::move(plan), loop_.now() + patience_for_reports(setup_));
   }
 }
 
@@ -407,7 +457,7 @@ task<void> worker::tick() {
   bool aligned = false;  // intervals count their seconds from the beginning of the window
   while (!over_) {
     co_await loop_.sleep_for(publish_every);
-    const time_point now = loop_.now();
+    const time_point now = recorded_until();
     publish(now);
     const std::int64_t window_start_ns = setup_.window.start_ns.load(std::memory_order_relaxed);
     if (!aligned && window_start_ns <= to_ns(now)) {
@@ -416,7 +466,7 @@ task<void> worker::tick() {
     }
     if (now < next_swap) continue;
     if (recorder_.unread() < most_unread_intervals) end_interval(now);
-    look_for_the_stuck(now);
+    if (!batches_) look_for_the_stuck(now);
     while (next_swap <= now) next_swap += interval_length;
   }
   const time_point now = loop_.now();
@@ -446,6 +496,11 @@ void worker::look_for_the_stuck(time_point now) {
     fail(std::make_exception_ptr(stuck_call(why)));
   }
   looked_stuck_ = is_stuck;
+}
+
+// Batches are recorded with a delay.
+time_point worker::recorded_until() const {
+  return batches_ ? batches_->recorded_until() : loop_.now();
 }
 
 void worker::publish(time_point now) {

@@ -17,6 +17,8 @@
 
 namespace lockmark::run {
 
+class cycle_load;
+
 // Half a second: short enough that a run of five seconds has ten points to resample.
 inline constexpr duration interval_length = std::chrono::milliseconds{500};
 
@@ -92,9 +94,11 @@ class worker {
 
   task<void> open_sessions();
   task<void> open_session(std::size_t n);
+  task<void> start_external_client(std::size_t n);
   void make_slots();
   void reset();
   task<void> carry_load();
+  task<void> run_batches();
   task<void> close_sessions();
   task<void> close_session(session& s);
   task<void> keep_busy(client_slot& s);
@@ -110,6 +114,7 @@ class worker {
   void fail(std::exception_ptr why);
   void stop_clients();
   void hurry_clients();
+  time_point recorded_until() const;
   void publish(time_point now);
   void end_interval(time_point now);
   void look_for_the_stuck(time_point now);
@@ -135,6 +140,7 @@ class worker {
   std::vector<std::unique_ptr<client_slot>> slots_;
   std::deque<client_slot*> idle_;  // open loops: clients without an attempt, longest idle first
   std::deque<due> backlog_;        // open loops: due, but no client was free
+  std::unique_ptr<cycle_load> batches_;  // null if the clients make their calls from this loop
 
   signal go_;
   signal close_;

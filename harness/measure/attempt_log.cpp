@@ -47,7 +47,11 @@ void attempt_log::narrow(const check::event& next) {
 }
 
 void attempt_log::abandon(const client& c) {
-  if (!c.checked && shape_.keys > small_key_space) totals_.dirty_keys.push_back(c.key);
+  if (!c.checked) may_have_used(c.key);
+}
+
+void attempt_log::may_have_used(std::uint32_t key) {
+  if (shape_.keys > small_key_space) totals_.dirty_keys.push_back(key);
 }
 
 // The same bookkeeping as history_checker::count().

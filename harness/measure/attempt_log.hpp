@@ -69,6 +69,9 @@ class attempt_log {
   // The client will not finish its attempt.
   void abandon(const client& c);
 
+  // An attempt on this key may have run without any event.
+  void may_have_used(std::uint32_t key);
+
   // The totals since the previous call.
   unchecked_attempts report();
 

@@ -36,6 +36,7 @@ class history_reader {
   bool is_behind() const { return behind_; }
   // It is so far behind that no more events should be fetched for now.
   bool is_full() const { return behind_ && backlog_ > limits_.backlog_events; }
+  std::int64_t reported_until_ns() const { return merger_.reported_until_ns(); }
   // The backlog must be finished in this time. If none is left, checking stops.
   void hurry(duration left);
 

@@ -23,6 +23,8 @@ constexpr double most_frozen = 0.01;
 // client is late. Below 1 ms it is the switches between two processes.
 constexpr std::int64_t tolerated_pipe_ns = 1'000'000;
 constexpr double tolerated_pipe_share = 0.5;
+constexpr double most_pipe_share = 0.05;
+constexpr double most_unplanned_share = 0.02;
 // The throughput may then be more than twice what was measured.
 constexpr double most_frozen_of_a_bound = 0.5;
 
@@ -84,6 +86,12 @@ std::vector<message> harness_limits(const self_measurement& m) {
     add("hiccups_of_time", {in_ms(m.hiccup_p99_of_time_ns), in_ms(m.reported_p99_ns)});
   }
   if (m.pipe_unknown) add("pipe_unknown", {});
+  if (m.pipe_share > most_pipe_share && m.key_that_needs_calls.empty()) {
+    add("pipe_limit", {percent(m.pipe_share)});
+  } else if (m.pipe_share > most_pipe_share) {
+    add("pipe_limit_of_job", {percent(m.pipe_share), m.key_that_needs_calls});
+  }
+  if (m.unplanned_share > most_unplanned_share) add("late_plan", {percent(m.unplanned_share)});
   if (m.steal > most_steal) add("steal", {percent(m.steal, 1), percent(most_steal)});
   if (m.times_throttled > 0) add("throttled", {fmt::format("{}", m.times_throttled)});
   return limits;
@@ -160,7 +168,8 @@ validity judge(const self_measurement& m) {
   // A faster load generator would get no more out of a saturated server.
   if (m.closed_loop && m.server_saturated) {
     std::erase_if(limits, [](const message& l) {
-      return l.id.starts_with("busy_") || l.id == "late_attempts" || l.id == "hiccups";
+      return l.id.starts_with("busy_") || l.id.starts_with("pipe_limit") ||
+             l.id == "late_attempts" || l.id == "hiccups";
     });
   }
   v.reasons.insert(v.reasons.end(), limits.begin(), limits.end());

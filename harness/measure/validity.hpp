@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "harness/base/messages.hpp"
@@ -34,6 +35,11 @@ struct self_measurement {
   std::int64_t pipe_p50_ns = 0;  // taken out of the response
   std::int64_t pipe_p99_ns = 0;
   bool pipe_unknown = false;          // a client in another process did not stamp its answers
+  // Of the time of a closed loop's clients or keys, whichever is larger: the share that was spent
+  // between the processes, and the share in which a client had run out of planned cycles.
+  double pipe_share = 0;
+  double unplanned_share = 0;
+  std::string key_that_needs_calls{};  // of the job; empty: the adapter cannot run cycles
   std::int64_t timer_lag_p99_ns = 0;  // late sends despite a free client
   std::int64_t hiccup_p999_ns = 0;    // of the wakings of an idle thread
   std::int64_t hiccup_p99_of_time_ns = 0;

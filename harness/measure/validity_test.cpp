@@ -56,6 +56,8 @@ const limit limits[] = {
     {[](self_measurement& m) { m.timer_lag_p99_ns = 600'000; }, "started 0.60 ms late"},
     {[](self_measurement& m) { m.hiccup_p999_ns = 11'000'000; }, "host stalls (11.00 ms at p99.9)"},
     {[](self_measurement& m) { m.pipe_unknown = true; }, "does not timestamp its replies"},
+    {[](self_measurement& m) { m.pipe_share = 0.4; }, "IPC took 40 % of the time"},
+    {[](self_measurement& m) { m.unplanned_share = 0.1; }, "waited for planned cycles for 10 %"},
     {[](self_measurement& m) { m.steal = 0.05; }, "the hypervisor took 5.0 %"},
     {[](self_measurement& m) { m.times_throttled = 3; }, "throttled the load generator 3 times"},
 };

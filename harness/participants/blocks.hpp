@@ -32,7 +32,7 @@ struct alignas(64) participant_block {
   std::atomic<std::int64_t> cpu_ns{0};  // of the whole process
   std::atomic<bool> has_failed{false};  // its load is ending or over, for this reason:
   failure_kind failure{};
-  std::array<char, 1024> sentence{};
+  std::array<char, 8192> sentence{};  // it may include a stack trace
   run::gauges gauges;
   check::ring_state events;
   channel_state intervals;

@@ -67,7 +67,7 @@ std::optional<message> find_outage(const result& r, double busy_ns) {
   const bool is_long = stall_ns >= shortest_outage_ns;
   const bool was_lost = r.how == ending::server_lost;
   if (is_long && (was_lost || (failed > 0 && failed_ns >= notable_wait_share * busy_ns))) {
-    return message{"bottleneck_no_reply", {gap_s}};
+    return message{r.client ? "bottleneck_no_return" : "bottleneck_no_reply", {gap_s}};
   }
   const double usual_gap_ns = (static_cast<double>(r.window_ns) - gap_ns) /
                               std::max(1.0, static_cast<double>(n[counter::granted]));

@@ -18,9 +18,11 @@ constexpr duration cleanup_delay = 2s;
 // Longer than a hand-off, also for a client library that polls.
 constexpr duration slowest_handoff = 400ms;
 
-features effective_features(const result& r, features assumed_expiry) {
-  if (assumed_expiry.empty()) return r.lock_has;
-  const features named = declared_in(r.server_is).has;
+features effective_features(const result& r, const lock_kind& lock, features assumed_expiry) {
+  const declared_client client = declared_in(r.server_is);
+  const bool is_declared = lock.takes_any_option && client.lists_features;
+  if (assumed_expiry.empty() && !is_declared) return r.lock_has;
+  const features named = client.has_watchdog ? client.has | feature::lease : client.has;
   if (named.has(feature::session_bound)) return named | feature::session_timeout;
   if (named.has(feature::lease) || named.has(feature::session_timeout)) return named;
   return named | assumed_expiry;
@@ -48,7 +50,7 @@ std::string tenths_of_seconds(std::int64_t ns) {
 }  // namespace
 
 progress_rules::progress_rules(const result& r, const lock_kind& lock, features assumed_expiry)
-    : run_(r), has_(effective_features(r, assumed_expiry)), expiry_(expiry_of(r, has_)) {
+    : run_(r), has_(effective_features(r, lock, assumed_expiry)), expiry_(expiry_of(r, has_)) {
   for (const lock_option& o : lock.options) {
     const auto given = r.job.options.find(std::string(o.name));
     const std::string value(given == r.job.options.end() ? o.preset : given->second);

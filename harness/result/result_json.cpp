@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "harness/config/connections.hpp"
+#include "harness/external_session.hpp"
 #include "harness/result/client_json.hpp"
 #include "harness/result/json_values.hpp"
 
@@ -18,6 +19,11 @@ std::size_t keys_of(const result& r) {
   return r.job.keys.count(r.job.clients_in_all());
 }
 
+// The row of exec/lock lists what a client may have. On an unknown server, none of that is assumed.
+features features_of(const result& r) {
+  return r.target.starts_with("tcp://") ? declared_in(r.server_is).has : r.lock_has;
+}
+
 json run_section(const result& r) {
   const bool complete = r.how == ending::complete;
   json j;
@@ -25,7 +31,7 @@ json run_section(const result& r) {
   j["scenario"] = text(r.scenario);
   j["lock"] = r.lock;
   j["implementation"] = text(r.implementation);
-  j["features"] = to_string(r.lock_has);
+  j["features"] = to_string(features_of(r));
   j["workload"] = r.workload;
   j["topology"] = r.topology;
   j["target"] = r.target;
@@ -232,7 +238,7 @@ json cost_section(const result& r) {
   const auto grants = static_cast<double>(r.grants_in_all);
   const auto each = [&](std::uint64_t n) { return ratio(static_cast<double>(n), grants); };
   // The traffic of a client in a process of its own is unknown here.
-  const bool seen = r.totals[series::pipe].empty();
+  const bool seen = r.totals[series::pipe].empty() && !declared_in(r.server_is).runs_cycles;
   const auto seen_each = [&](std::uint64_t n) { return seen ? each(n) : json(); };
   const auto commands = r.server.find("commands");
   json j;
@@ -313,12 +319,15 @@ json holds_json(const result& r, const char* which, const check::holds_of_key& o
 json guard_json(const result& r) {
   if (!r.found.guard) return json();
   const check::guard_counts& g = *r.found.guard;
+  // Without a write, the guard cannot see whether grants have tokens.
+  const bool lacks_tokens =
+      g.writes == 0 && features_of(r) != r.lock_has && !features_of(r).has(feature::fencing_token);
   return {{"writes", g.writes},
           {"lost_updates", g.lost_updates},
           {"stale_accesses", g.stale_accesses},
           {"writes_without_token", g.writes_without_token},
           {"misjudged_without_order", g.misjudged_without_order},
-          {"fenced", g.fenced}};
+          {"fenced", g.fenced && !lacks_tokens}};
 }
 
 json safety_section(const result& r) {

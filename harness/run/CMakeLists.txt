@@ -1,10 +1,10 @@
 lockmark_library(lm_run
   SOURCES collector.cpp controller.cpp controller_begin.cpp controller_blocks.cpp
-    controller_end.cpp demand.cpp
+    controller_end.cpp demand.cpp external_client.cpp
     final_probe.cpp fit.cpp guarding.cpp judge_run.cpp run_job.cpp watch.cpp
   USES lm_housekeeping lm_load lm_result)
 lockmark_test(run_test
-  SOURCES blocks_test.cpp
+  SOURCES batches_test.cpp blocks_test.cpp
     broken_driver_test.cpp descriptors_test.cpp driver_says_test.cpp freezes_test.cpp
     history_test.cpp live_test.cpp opening_test.cpp overload_test.cpp pause_test.cpp
     run_faults_test.cpp run_test.cpp safety_test.cpp

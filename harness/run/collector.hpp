@@ -30,6 +30,8 @@ class collector {
   void hurry(duration left) { reader_.hurry(left); }
   // False if the attempts that ended by then will be reported later than usual.
   bool is_up_to_date(std::int64_t at_ns) const;
+  // Every worker has reported its events up to this time.
+  std::int64_t reported_until_ns() const { return reader_.reported_until_ns(); }
   // An estimate for all keys if only some are checked.
   std::uint64_t owner_changes() const;
   // Adds a sample of the clients in flight. Independent of all stamps (Little's law).

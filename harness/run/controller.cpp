@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "harness/faults/injector.hpp"
+#include "harness/load/batching.hpp"
 #include "harness/stats/stationarity.hpp"
 #include "harness/trace/key_census.hpp"
 
@@ -213,11 +214,15 @@ void run_controller::set_rate(double per_s) {
   pool_.announce();
 }
 
-// Returns false once the pacer has ended the measurement.
-bool run_controller::follow_pacer() {
+// Returns false once the pacer has ended the measurement. Batches are planned ahead and recorded
+// late, so the pacer then decides for a later time, and a pause begins only once it is recorded.
+bool run_controller::follow_pacer(const result& r) {
   if (setup_.pacer == nullptr) return true;
-  const duration now = loop_.now() - from_ns(window_.start_ns.load());
-  const bool busy = collector_->sum(&gauges::in_flight) != 0;
+  const duration lead = runs_in_batches(job_, r.server_is) ? planning_lead : duration{};
+  const duration now = loop_.now() + lead - from_ns(window_.start_ns.load());
+  if (paced_per_s_ > 0 && lead > duration{}) planned_until_ = loop_.now() + lead;
+  const bool busy = collector_->sum(&gauges::in_flight) != 0 ||
+                    collector_->reported_until_ns() < to_ns(planned_until_);
   if (busy || paced_per_s_ > 0) busy_at_ = loop_.now();
   const auto per_s =
       setup_.pacer->rate(now.count(), !busy && collector_->is_up_to_date(to_ns(busy_at_)));
@@ -256,7 +261,7 @@ task<void> run_controller::measure(result& r) {
   r.window_start_ns = to_ns(start);
   r.how = ending::complete;
   faults_.begin(start, start + job_.stop_at_most);
-  while (!enough(loop_.now() + pool_.notice()) && !must_end(r) && follow_pacer()) {
+  while (!enough(loop_.now() + pool_.notice()) && !must_end(r) && follow_pacer(r)) {
     co_await next_tick();
     // A late sample was taken just after some thread gave up its core: not at random.
     if (loop_.now() - tick_at_ < punctual) collector_->sample_in_flight();

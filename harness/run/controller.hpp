@@ -53,7 +53,7 @@ class run_controller {
   task<void> measure(result& r);
   void open_window(result& r, time_point start, bool load_is_waiting);
   bool must_stop_warming_up() const;
-  bool follow_pacer();
+  bool follow_pacer(const result& r);
   void set_rate(double per_s);
   history_checker::shape checked_shape();
   void see_interval(const interval& whole, std::int64_t at_ns);
@@ -111,6 +111,7 @@ class run_controller {
   time_point tick_at_;
   time_point went_;
   time_point busy_at_;  // of a paced run: when an attempt was last in progress
+  time_point planned_until_;  // of a paced run with batches: its last arrival before a pause
   double paced_per_s_ = -1;
   std::string not_passed_on_;  // the reason; empty: everything was
   server_counters server_before_;

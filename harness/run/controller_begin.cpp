@@ -18,6 +18,12 @@ using namespace std::chrono_literals;
 // Including program start and exit, a server that never completes a reply is refused within 5 s.
 constexpr duration first_contact_within = 4s;
 
+// An adapter may compile a project or start a framework. Its driver has shorter limits for that,
+// and names the cause when they pass.
+duration time_to_start(const config::job& job) {
+  return job.lock.starts_with("exec/") ? 4min : duration{};
+}
+
 }  // namespace
 
 // Steps before the load. An exception here leaves nothing to report.
@@ -25,8 +31,8 @@ task<void> run_controller::begin(result& r) {
   const time_point by = loop_.now() + first_contact_within;
   // If prepare() outlasts the first contact, it is creating data, which needs the run's marker.
   housekeeper_.start(by + 500ms);
-  r.server_is =
-      co_await calls_.wait_for(setup_.behind.prepare(loop_, by), by + creating_within, "prepare");
+  const time_point prepared_by = by + creating_within + time_to_start(job_);
+  r.server_is = co_await calls_.wait_for(setup_.behind.prepare(loop_, by), prepared_by, "prepare");
   may_have_created_ = true;
   co_await look_ahead(r);
   if (setup_.needs_rows && setup_.keys.is_large()) co_await load_rows();
@@ -88,6 +94,7 @@ task<void> run_controller::open() {
   tick_at_ = loop_.now();
   const time_point since = tick_at_;
   awake_time without_login(since);
+  const duration login_within = first_contact_within + time_to_start(job_) + calls_.patience();
   for (std::int64_t connected = 0; !pool_.all_ready();) {
     if (const auto why = pool_.failure()) throw_with_count(why, loop_.now() - since);
     if (interrupts() > 0) co_return;  // a measurement without a window reports it
@@ -95,9 +102,7 @@ task<void> run_controller::open() {
     if (std::exchange(connected, now_connected) != now_connected || pool_.is_preparing()) {
       without_login.restart(loop_.now());
     }
-    if (without_login.passed(loop_.now()) > first_contact_within + calls_.patience()) {
-      throw stuck_call(calls_.sentence("open"));
-    }
+    if (without_login.passed(loop_.now()) > login_within) throw stuck_call(calls_.sentence("open"));
     co_await next_tick();
     run_tick(phase::opening, since);
   }

@@ -3,6 +3,7 @@
 
 #include "harness/faults/injector.hpp"
 #include "harness/housekeeping/survey.hpp"
+#include "harness/load/batching.hpp"
 #include "harness/result/freezes.hpp"
 #include "harness/result/progress_rules.hpp"
 #include "harness/result/shortfalls.hpp"
@@ -154,7 +155,8 @@ task<void> run_controller::end_the_stuck(result& r) {
 
 // A worker reports the unchecked keys that need cleaning up only at the end of each interval.
 void run_controller::warn_of_unknown_keys(result& r) {
-  if (!r.found.coverage.is_partial() || r.absent_share <= 0) return;
+  const bool reports_late = r.found.coverage.is_partial() || runs_in_batches(job_, r.server_is);
+  if (!reports_late || r.absent_share <= 0) return;
   if (!setup_.keys.is_large() || !setup_.make_admin) return;
   r.preflight.push_back(
       housekeeping::leftovers_warning("the last keys of a lost participant are unknown",
@@ -188,8 +190,10 @@ void run_controller::draw_conclusions(result& r) {
   if (!job_.has_timeline() && setup_.pacer == nullptr) r.steady = stability_of(r.timeline);
   const auto little =
       stats::check_littles_law(collector_->in_flight_samples(), r.found.clients_in_flight);
-  // Samples that are skipped while the host is busy would miss the bursts of a timeline.
-  r.self.littles_law_fails = little.checked && little.failed && !job_.has_timeline();
+  // Samples that are skipped while the host is busy would miss the bursts of a timeline. With
+  // batches, the gauge is derived from the timestamps, so it cannot check them.
+  r.self.littles_law_fails = little.checked && little.failed && !job_.has_timeline() &&
+                             !runs_in_batches(job_, r.server_is);
   r.self.littles_law_difference = little.relative_difference;
 }
 

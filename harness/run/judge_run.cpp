@@ -8,6 +8,7 @@
 #include "harness/result/error_verdict.hpp"
 #include "harness/result/shortfalls.hpp"
 #include "harness/run/client_demand.hpp"
+#include "harness/run/external_client.hpp"
 #include "harness/run/run_job.hpp"
 #include "harness/stats/stationarity.hpp"
 
@@ -182,10 +183,7 @@ void judge_run(result& r, double cores) {
   m.closed_loop = !r.job.arrives_by_rate();
   m.reported_p99_ns = r.totals[series::response].value_at_quantile(0.99);
   m.reported_p50_ns = r.totals[series::response].value_at_quantile(0.5);
-  const stats::histogram& pipe = r.totals[series::pipe];
-  m.pipe_p50_ns = pipe.value_at_quantile(0.5);
-  m.pipe_p99_ns = pipe.value_at_quantile(0.99);
-  m.pipe_unknown = !pipe.empty() && pipe.min_ns() == 0;
+  measure_external_client(r);
   m.timer_lag_p99_ns = r.totals[series::timer_lag].value_at_quantile(0.99);
   m.hiccup_p999_ns = r.late_wakes.value_at_quantile(0.999);
   m.hiccup_p99_of_time_ns = r.hiccup.value_at_quantile(0.99);
