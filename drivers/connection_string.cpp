@@ -67,22 +67,30 @@ std::optional<dialect> only_backend(const Test& test) {
   return *std::ranges::find_if(all, test);
 }
 
-std::optional<dialect> guess_backend(const parts& given) {
+std::vector<config::host_port> servers_in(const parts& given) {
   draft addresses("", given);
   for (const parameter& p : given.parameters) {
     if (p.is("host server datasource port")) addresses.read(p, "");
   }
-  const auto servers = addresses.servers();
-  const auto by_address = only_backend([&](const dialect& d) {
+  return addresses.servers();
+}
+
+std::optional<dialect> backend_by_address(const parts& given) {
+  const auto servers = servers_in(given);
+  return only_backend([&](const dialect& d) {
     return std::ranges::any_of(servers, [&](const config::host_port& h) {
       return is_one_of(std::to_string(h.port), d.ports) ||
              (h.is_unix_socket() && is_one_of(lower_case(h.host), d.socket_paths));
     });
   });
-  if (by_address) return by_address;
+}
+
+std::optional<dialect> guess_backend(const parts& given) {
+  if (const auto by_address = backend_by_address(given)) return by_address;
   if (!given.is_url) return only_backend([&](const dialect& d) { return given.has(d.keys); });
   // These forms are the usual ones of only one backend's clients.
   if (given.scheme == "unix") return redis_dialect();
+  const auto servers = servers_in(given);
   const bool plain = given.scheme.empty() && !given.login_has_colon && given.parameters.empty();
   if (plain && given.path.find_first_not_of("0123456789") != given.path.npos && !servers.empty() &&
       servers[0].port != 0) {
@@ -162,13 +170,34 @@ std::optional<config::target> as_target_url(std::string_view text) {
   return *target;
 }
 
+// The parameters may name files whose paths contain spaces.
+translation any_server(std::string url) {
+  for (auto at = url.find(' ', url.find('?')); at != url.npos; at = url.find(' ', at)) {
+    url.replace(at, 1, "%20");
+  }
+  return {url, value_or_throw(config::parse_target(url))};
+}
+
 }  // namespace
+
+std::optional<translation> translate_by_port(std::string_view text) {
+  text = unwrapped(text);
+  if (url_scheme(text) != "tcp" || text.size() > longest_string) return std::nullopt;
+  try {
+    const parts given = read_urls(text);
+    if (const auto backend = backend_by_address(given)) return interpreted(*backend, given);
+  } catch (const usage_error&) {
+    return std::nullopt;  // translate() reports what is wrong
+  }
+  return std::nullopt;
+}
 
 config::parsed<translation> translate(std::string_view text) {
   try {
     text = unwrapped(text);
     const auto colon = std::min(text.find(':'), text.size());
     const std::string url = lower_case(text.substr(0, colon)).append(text.substr(colon));
+    if (url.starts_with("tcp://")) return any_server(url);
     if (const auto target = as_target_url(url)) return translation{url, *target};
     if (text.size() > longest_string) throw usage_error("is longer than {} bytes", longest_string);
     if (text.find('\0') != text.npos) throw usage_error("contains a NUL byte");

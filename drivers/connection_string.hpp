@@ -3,6 +3,7 @@
 // clients see only those URLs. Opens no connection.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,5 +21,9 @@ struct translation {
 // A target URL comes back unchanged. A problem continues the sentence "the target ...". Neither
 // problems nor notes contain a password.
 config::parsed<translation> translate(std::string_view text);
+
+// Reads tcp://HOST:PORT as a connection string of the backend that usually has this port, as some
+// clients write it. Nothing for any other text.
+std::optional<translation> translate_by_port(std::string_view text);
 
 }  // namespace lockmark::connection_string

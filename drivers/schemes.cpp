@@ -22,6 +22,13 @@ constexpr std::array within_reach{
            .topology = "exec"},
 };
 
+// A server whose protocol only an external client knows.
+constexpr scheme any_server{.name = "tcp",
+                            .many_hosts = true,
+                            .path = path_rule::any,
+                            .usage = "tcp://[user:password@]host:port[,host:port][/path]",
+                            .topology = "tcp"};
+
 std::vector<scheme> collected() {
   std::vector<scheme> all;
   const auto add = [&all](const auto& some) { all.insert(all.end(), some.begin(), some.end()); };
@@ -30,6 +37,7 @@ std::vector<scheme> collected() {
   add(etcd::schemes);
   add(mysql::schemes);
   add(postgres::schemes);
+  all.push_back(any_server);
   add(within_reach);
   return all;
 }

@@ -33,7 +33,15 @@ struct wire_message {
   // One line of printable ASCII for traces, without credentials: "SET lock a NX PX 2000", "OK".
   // Empty for background messages.
   std::string text{};
+  // The protocol is unknown or encrypted, so the name does not tell kinds of requests apart. The
+  // remaining parts of such a request have its `exchange`.
+  bool is_burst = false;
 };
+
+// The names of requests that are bursts. The second is for a connection that has not mentioned a
+// key so far, such as one for heartbeats.
+inline constexpr std::string_view burst_name = "data";
+inline constexpr std::string_view keyless_burst_name = "keyless data";
 
 // from_client and from_server append the messages that `bytes` completes. Unless `fail` is used,
 // the `bytes` of a direction's messages, concatenated, are a prefix of that direction's input. Only
@@ -44,6 +52,9 @@ class framer {
   virtual ~framer() = default;
   virtual void from_client(std::string_view bytes, std::vector<wire_message>& out) = 0;
   virtual void from_server(std::string_view bytes, std::vector<wire_message>& out) = 0;
+
+  // Both sides were silent for a while before the next bytes.
+  virtual void note_pause() {}
 
   // Makes a request fail with a transient error. The server must not have received the request or
   // anything after it. Returns a harmless substitute to send in its place, and from_server later

@@ -9,6 +9,8 @@ namespace {
 
 // One server of each kind, and five for the locks that need them.
 constexpr std::string_view plain = "redis redis-independent zookeeper etcd mysql postgres";
+// The same, and any other server.
+constexpr std::string_view any_server = "redis redis-independent zookeeper etcd mysql postgres tcp";
 // Our locks on these servers, without the real clients, which run where they could be built.
 constexpr std::string_view ours = "redis/* zookeeper/* etcd/* mysql/* postgres/*";
 // The locks of ZooKeeper and etcd have no lease of their own, but a session's.
@@ -26,23 +28,25 @@ constexpr std::string_view programs = "exec/*";
 
 constexpr auto all_scenarios = std::to_array<scenario>({
     {"holder_killed", ours, {}, plain, "", ""},
-    {"holder_killed", programs, {}, plain, "", ""},
+    {"holder_killed", programs, {}, any_server, "", ""},
     {"holder_killed", rows, {}, "mysql", "sweep=3s", ""},
     {"holder_killed", rows, {}, "mysql", "sweep=off", ""},
     {"holder_killed", "postgres/unique_key", {}, "postgres", "sweep=3s", ""},
     {"holder_killed", "postgres/unique_key", {}, "postgres", "sweep=off", ""},
     {"killed_half_way", "redis/setnx_expire", {}, "redis", "", ""},
     {"holder_paused", ours, {}, plain, "", ""},
-    {"holder_paused", programs, {}, plain, "", ""},
+    {"holder_paused", programs, {}, any_server, "", ""},
     {"work_outlives_lease", leasing, feature::lease, leasing_servers, "", ""},
-    {"work_outlives_lease", programs, feature::lease, plain, "", ""},
+    {"work_outlives_lease", programs, feature::lease, any_server, "", ""},
     {"work_outlives_lease_renewed", leasing, feature::lease | feature::renewable, leasing_servers,
      "", ""},
-    {"work_outlives_lease_renewed", programs, feature::lease | feature::renewable, plain, "", ""},
+    {"work_outlives_lease_renewed", programs, feature::lease | feature::renewable, any_server, "",
+     ""},
     {"stale_release", "redis/set_nx_px", {}, "redis", "release=del", ""},
     {"stale_release", "redis/set_nx_px", {}, "redis", "release=compare_then_del", ""},
     {"stale_release", "redis/set_nx_px redis/lua redis/redisson", {}, "redis", "", ""},
-    {"stale_release", programs, feature::lease, leasing_servers, "", ""},
+    {"stale_release", programs, feature::lease, "redis redis-independent mysql postgres tcp", "",
+     ""},
     {"stale_release_between", "redis/set_nx_px", {}, "redis", "release=compare_then_del", ""},
     {"failover_replication_cut", replicated, {}, redis_failover, "", ""},
     {"failover_replication_cut", programs, {}, redis_failover, "", ""},
@@ -71,12 +75,12 @@ constexpr auto all_scenarios = std::to_array<scenario>({
     {"leader_partitioned", zookeepers, {}, "zookeeper-3 zookeeper-5", "", ""},
     {"leader_partitioned", programs, {}, "zookeeper-3 zookeeper-5", "", ""},
     {"server_killed", ours, {}, plain, "", ""},
-    {"server_killed", programs, {}, plain, "", ""},
+    {"server_killed", programs, {}, any_server, "", ""},
     {"holder_cut_off", ours, {}, plain, "", ""},
-    {"holder_cut_off", programs, {}, plain, "", ""},
+    {"holder_cut_off", programs, {}, any_server, "", ""},
     {"connection_cut", "mysql/*", {}, "mysql", "", ""},
     {"connection_cut", "postgres/*", {}, "postgres", "", ""},
-    {"connection_cut", programs, {}, plain, "", ""},
+    {"connection_cut", programs, {}, any_server, "", ""},
     {"replica_promoted", "mysql/for_update mysql/unique_key", {}, "mysql-replicated", "", ""},
     {"replica_promoted", "mysql/unique_key", {}, "mysql-replicated", "sweep=3s", ""},
     {"replica_promoted_cut", "mysql/for_update", {}, "mysql-replicated", "", ""},

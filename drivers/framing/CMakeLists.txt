@@ -4,13 +4,13 @@ find_path(NGHTTP2_INCLUDE nghttp2/nghttp2.h REQUIRED)
 lockmark_library(lm_framing
   SOURCES framing.cpp stream.cpp text.cpp resp.cpp redis.cpp zookeeper.cpp sql.cpp postgres.cpp
     mysql.cpp mysql_compression.cpp mysql_response.cpp mysql_values.cpp etcd.cpp etcd_text.cpp
-    etcd_grpc.cpp etcd_gateway.cpp hpack.cpp http1.cpp
+    etcd_grpc.cpp etcd_gateway.cpp hpack.cpp http1.cpp bursts.cpp
   USES fmt::fmt ZLIB::ZLIB ${NGHTTP2})
 target_include_directories(lm_framing PRIVATE ${NGHTTP2_INCLUDE})
 
 lockmark_test(framing_test
   SOURCES scripts_test.cpp sql_test.cpp stream_test.cpp testing/etcd_scripts.cpp
     testing/mysql_scripts.cpp testing/postgres_scripts.cpp testing/redis_scripts.cpp
-    testing/zookeeper_scripts.cpp
+    testing/zookeeper_scripts.cpp bursts_test.cpp
   USES lm_framing ZLIB::ZLIB LABELS unit)
 lockmark_fuzz(framing_fuzz SOURCES framing_fuzz.cpp FUZZES lm_framing LONGEST 1024)

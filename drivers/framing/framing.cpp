@@ -1,6 +1,7 @@
 // Chooses the protocol parser for a URL scheme.
 #include "drivers/framing/framing.hpp"
 
+#include "drivers/framing/bursts.hpp"
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/stream.hpp"
 
@@ -15,7 +16,7 @@ framer_factory for_scheme(std::string_view scheme) {
   if (base == "etcd") make = make_etcd_parser;
   if (base == "mysql") make = make_mysql_parser;
   if (base == "postgres" || base == "postgresql") make = make_postgres_parser;
-  return [make] { return make_stream_framer(make ? make() : nullptr); };
+  return [make] { return make ? make_stream_framer(make()) : make_burst_framer(); };
 }
 
 }  // namespace lockmark::framing

@@ -8,7 +8,7 @@
 namespace lockmark::framing {
 
 // Returns the factory for a target's URL scheme, such as "redis+cluster" or "postgres". Traffic of
-// an unknown scheme is treated as opaque: a request is whatever the client sends after the server.
+// any other scheme is split into bursts (see bursts.hpp).
 framer_factory for_scheme(std::string_view scheme);
 
 }  // namespace lockmark::framing

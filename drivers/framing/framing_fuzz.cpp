@@ -1,6 +1,6 @@
 // Checks the framer contract for arbitrary conversations. The first byte selects the protocol and
 // whether requests fail. The rest is split at each '`' into chunks that alternate between the
-// client and the server.
+// client and the server. An empty chunk is a pause.
 #include <algorithm>
 #include <array>
 #include <cstdint>
@@ -9,7 +9,7 @@
 #include "drivers/framing/testing/checked_framer.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  constexpr std::array schemes{"redis", "zookeeper", "etcd", "mysql", "postgres", "other"};
+  constexpr std::array schemes{"redis", "zookeeper", "etcd", "mysql", "postgres", "tcp"};
   if (size == 0) return 0;
   const std::string_view input{reinterpret_cast<const char*>(data), size};
   lockmark::framing::testing::checked_framer framer{schemes[data[0] % schemes.size()]};
@@ -17,6 +17,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   bool from_client = true;
   for (std::size_t at = 1; at < size; from_client = !from_client) {
     const std::size_t end = std::min(input.find('`', at), size);
+    if (end == at) framer.note_pause();
     for (const auto& message : framer.feed(from_client, input.substr(at, end - at))) {
       if (from_client && fails_requests) framer.fail(message.exchange);
     }

@@ -71,6 +71,13 @@ class parser {
   std::uint64_t exchanges_ = 0;
 };
 
+// A TLS handshake record with version 3.1 to 3.3. The third byte distinguishes it from a MySQL
+// login packet of 0x0316 bytes. REQUIRES: the input is not empty.
+inline bool could_be_client_hello(std::string_view input) {
+  return input[0] == 0x16 && (input.size() < 2 || input[1] == 3) &&
+         (input.size() < 3 || (input[2] >= 1 && input[2] <= 3));
+}
+
 // Checks a message whose header declares a total of `size` bytes.
 inline parsed sized_message(std::string_view input, std::uint64_t size) {
   if (size > max_message_size) return unparsable;

@@ -1,18 +1,10 @@
 #include "drivers/framing/stream.hpp"
 
-#include <fmt/format.h>
-
+#include "drivers/framing/bursts.hpp"
 #include "drivers/framing/text.hpp"
 
 namespace lockmark::framing {
 namespace {
-
-// A handshake record with version 3.1 to 3.3. The third byte distinguishes it from a MySQL login
-// packet of 0x0316 bytes.
-bool could_be_client_hello(std::string_view input) {
-  return input[0] == 0x16 && (input.size() < 2 || input[1] == 3) &&
-         (input.size() < 3 || (input[2] >= 1 && input[2] <= 3));
-}
 
 class stream_framer final : public framer {
  public:
@@ -29,27 +21,18 @@ class stream_framer final : public framer {
       client_started_ = true;
     }
     parse(client_, &parser::client_message, out);
-    if (parser_ || client_.empty()) return;
-    if (!is_tls_) is_tls_ = could_be_client_hello(client_);
-    wire_message message{.bytes = std::exchange(client_, {})};
-    if (!awaits_opaque_reply_) {
-      awaits_opaque_reply_ = true;
-      label_opaque(message, wire_role::request, ++last_exchange_);
-      message.name = "data";
-    }
-    out.push_back(std::move(message));
+    if (!parser_) bursts().from_client(std::exchange(client_, {}), out);
   }
 
   void from_server(std::string_view bytes, std::vector<wire_message>& out) override {
     if (bytes.empty()) return;
     server_ += bytes;
     parse(server_, &parser::server_message, out);
-    if (parser_ || server_.empty()) return;
-    wire_message message{.bytes = std::exchange(server_, {})};
-    if (std::exchange(awaits_opaque_reply_, false)) {
-      label_opaque(message, wire_role::reply, last_exchange_);
-    }
-    out.push_back(std::move(message));
+    if (!parser_) bursts().from_server(std::exchange(server_, {}), out);
+  }
+
+  void note_pause() override {
+    if (bursts_) bursts_->note_pause();
   }
 
   std::optional<std::string> fail(const wire_message& request) override {
@@ -65,11 +48,9 @@ class stream_framer final : public framer {
  private:
   using parse_function = parsed (parser::*)(std::string_view, wire_message&);
 
-  void label_opaque(wire_message& message, wire_role role, std::uint64_t exchange) const {
-    message.role = role;
-    message.exchange = exchange;
-    message.text = fmt::format("{} {} bytes", message.bytes.size(),
-                               is_tls_.value_or(false) ? "encrypted" : "unparsed");
+  framer& bursts() {
+    if (!bursts_) bursts_ = make_burst_framer(last_exchange_);
+    return *bursts_;
   }
 
   // Moves the complete messages from `buffer` to `out`.
@@ -93,12 +74,11 @@ class stream_framer final : public framer {
   }
 
   std::unique_ptr<parser> parser_;  // null once the connection is opaque
+  std::unique_ptr<framer> bursts_;  // takes over from the parser
   std::string client_;              // bytes that have not been passed on
   std::string server_;
   std::uint64_t last_exchange_ = 0;
-  std::optional<bool> is_tls_;  // decided by the client's first opaque bytes
   bool client_started_ = false;
-  bool awaits_opaque_reply_ = false;
 };
 
 }  // namespace

@@ -7,7 +7,6 @@
 
 namespace lockmark::framing {
 
-// Without a parser, the connection is opaque from the start.
 std::unique_ptr<framer> make_stream_framer(std::unique_ptr<parser> protocol);
 
 }  // namespace lockmark::framing

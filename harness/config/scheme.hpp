@@ -9,7 +9,14 @@
 namespace lockmark::config {
 
 // The path allowed after the hosts.
-enum class path_rule : std::uint8_t { none, database_number, required_name, chroot, optional_name };
+enum class path_rule : std::uint8_t {
+  none,
+  database_number,
+  required_name,
+  chroot,
+  optional_name,
+  any,
+};
 
 // SCHEME://hosts/path?query; nothing after the colon; a name; the words of a command.
 enum class target_form : std::uint8_t { network, bare, name, command };
@@ -17,7 +24,7 @@ enum class target_form : std::uint8_t { network, bare, name, command };
 struct scheme {
   std::string_view name;
   target_form form = target_form::network;
-  std::uint16_t default_port = 0;
+  std::uint16_t default_port = 0;  // 0: every host needs a port
   bool many_hosts = false;
   path_rule path = path_rule::none;
   std::string_view usage{};  // the whole form, for errors

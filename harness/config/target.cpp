@@ -74,9 +74,13 @@ std::string shown_query(const target& t, const part_printer& printer) {
   for (const auto& [name, value] : t.query) {
     const bool known = !t.hosts.empty() || all_of(value, unreserved);
     const bool secret = names_a_secret(name) || !known;
+    // The file "secret.txt" may well contain the password "secret".
+    const bool is_source = !t.hosts.empty() && name == "password-file";
     text += fmt::format("{}{}={}", text.empty() ? '?' : '&',
                         all_of(name, unreserved) ? printer.show(name) : std::string(hidden),
-                        secret ? std::string(hidden) : printer.show(value));
+                        secret                             ? std::string(hidden)
+                        : is_source && value != t.password ? percent_encoded(value)
+                                                           : printer.show(value));
   }
   return text;
 }

@@ -21,7 +21,10 @@ std::string known_schemes() {
 }
 
 problem unknown_scheme() {
-  return {fmt::format("has an unknown scheme; valid schemes are {}", known_schemes())};
+  return {
+      fmt::format("has an unknown scheme; valid schemes are {}; your own client can use any server "
+                  "as tcp://HOST:PORT",
+                  known_schemes())};
 }
 
 std::optional<problem> take_hosts(const scheme& rule, std::vector<host_port> given, target& t) {
@@ -38,6 +41,10 @@ std::optional<problem> take_hosts(const scheme& rule, std::vector<host_port> giv
     if (h.is_unix_socket() && h.host.size() > longest_socket_path) {
       return problem{fmt::format("has a socket path longer than {} bytes", longest_socket_path)};
     }
+    if (h.port == 0 && rule.default_port == 0) {
+      return problem{
+          fmt::format("has no port for host {}; expected {}", t.hosts.size() + 1, rule.usage)};
+    }
     t.hosts.push_back({h.host, h.port == 0 ? rule.default_port : h.port});
   }
   if (t.hosts.size() > 1 && !rule.many_hosts) {
@@ -49,6 +56,7 @@ std::optional<problem> take_hosts(const scheme& rule, std::vector<host_port> giv
 bool path_fits(path_rule rule, const std::string& path) {
   const bool has_slash = path.find('/') != std::string::npos;
   switch (rule) {
+    case path_rule::any: return true;
     case path_rule::none: return path.empty();
     case path_rule::required_name: return !path.empty() && !has_slash;
     case path_rule::optional_name: return !has_slash;

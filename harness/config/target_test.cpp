@@ -63,7 +63,7 @@ TEST(target, reads_unix_sockets) {
 TEST(target, says_what_is_wrong) {
   const std::string schemes =
       "redis, redis+sentinel, redis+cluster, redis+clusters, redis+independent, zookeeper, etcd, "
-      "mysql, mysql+galera, postgres, postgresql, memory, local, exec; with TLS: rediss, "
+      "mysql, mysql+galera, postgres, postgresql, tcp, memory, local, exec; with TLS: rediss, "
       "rediss+sentinel, rediss+cluster, rediss+clusters, rediss+independent";
   const std::string no_target =
       "is not a valid URL: expected memory:, local:NAME or SCHEME://HOST with one of the schemes " +
@@ -76,7 +76,8 @@ TEST(target, says_what_is_wrong) {
       {"", no_target},
       {"redis", no_target},
       {"://h", no_target},
-      {"consul://h", "has an unknown scheme; valid schemes are " + schemes},
+      {"consul://h", "has an unknown scheme; valid schemes are " + schemes +
+                         "; your own client can use any server as tcp://HOST:PORT"},
       {"redis:h", "is missing '//' after 'redis:'; " + redis_form},
       {"redis://", "has no name for host 1; " + redis_form},
       {"redis://:6379", "has no name for host 1; " + redis_form},
@@ -183,6 +184,15 @@ TEST(target, is_shown_without_secrets) {
       {"local:redis@8.0", "local:redis@8.0"},
   };
   for (const auto& [text, shown] : cases) EXPECT_EQ(parsed_target(text).redacted(), shown);
+}
+
+TEST(target, any_server_needs_ports_and_takes_any_path) {
+  const auto read = parse_target("tcp://u:p@h:1,[::1]:2/a/b/?tls=yes");
+  ASSERT_TRUE(read);
+  EXPECT_EQ(read->hosts, (std::vector<host_port>{{"h", 1}, {"::1", 2}}));
+  EXPECT_EQ(read->path, "a/b/");
+  EXPECT_TRUE(read->tls.on);
+  EXPECT_TRUE(parse_target("tcp://h:1,h").error().sentence.starts_with("has no port for host 2"));
 }
 
 }  // namespace

@@ -37,6 +37,8 @@ class checked_framer {
     return out;
   }
 
+  void note_pause() { framer_->note_pause(); }
+
   // After a success, the bytes are no longer compared.
   std::optional<std::string> fail(std::uint64_t exchange) {
     const auto request = unanswered_.find(exchange);
