@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 #include <functional>
 
@@ -43,16 +44,75 @@ void add_pieces(std::string_view word, std::vector<std::string>& pieces) {
   }
 }
 
+bool is_existing_file(std::string_view word) {
+  return is_plain(word) && access(std::string(word).c_str(), F_OK) == 0;
+}
+
+// As in "python3 -u my_lock.py", "java -jar lock.jar" and "go run lock.go".
+bool is_launcher_word(std::string_view word) {
+  const bool is_flag =
+      word.size() == 2 && word[0] == '-' && std::isalpha(static_cast<unsigned char>(word[1])) != 0;
+  return is_flag || word == "-jar" || word == "-cp" || word == "run";
+}
+
+// The part of the text from `from` to `until`, extended to a whole name such as "shop-lock" or
+// "5.0.1". A full stop after the name is not part of it.
+std::string_view word_around(std::string_view text, std::size_t from, std::size_t until) {
+  const auto is_inside = [text](std::size_t at) {
+    const char c = text[at];
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' || c == '-' || c == '.';
+  };
+  // Longer than any file name. The limit keeps the time linear in a text without separators.
+  constexpr std::size_t reach = 256;
+  const auto is_escaped = [text](std::size_t at) { return at > 0 && text[at - 1] == '\\'; };
+  std::size_t begin = from;
+  std::size_t end = until;
+  while (begin > 0 && from - begin < reach && is_inside(begin - 1) && !is_escaped(begin - 1))
+    --begin;
+  while (end < text.size() && end - until < reach && is_inside(end)) ++end;
+  while (end > until && text[end - 1] == '.') --end;
+  return text.substr(begin, end - begin);
+}
+
+bool is_source_file(std::string_view word) {
+  constexpr std::array extensions{".py", ".js", ".cjs", ".mjs", ".ts", ".go", ".java", ".jar"};
+  return std::ranges::any_of(extensions, [word](const char* e) { return word.ends_with(e); });
+}
+
+// A secret shorter than `shortest_part` stays if it is only a part of a word.
+std::string hide_secrets(std::string_view text, const std::vector<std::string>& secrets,
+                         std::size_t shortest_part) {
+  std::string shown(text);
+  for (const std::string& secret : secrets) {
+    if (secret.empty()) continue;
+    for (auto at = shown.find(secret); at != shown.npos; at = shown.find(secret, at)) {
+      const std::string_view word = word_around(shown, at, at + secret.size());
+      const bool stays =
+          word.size() > secret.size() && (secret.size() < shortest_part || is_source_file(word));
+      if (!stays) shown.replace(at, secret.size(), hidden);
+      at += stays ? 1 : hidden.size();
+    }
+  }
+  return shown;
+}
+
 }  // namespace
 
 bool names_a_secret(std::string_view name) {
-  if (name.ends_with("-env") || name.ends_with("-file")) return false;
+  for (const char* location : {"-env", "-file", "_env", "_file"}) {
+    if (name.ends_with(location)) return false;
+  }
   std::string lower(name);
   std::ranges::transform(lower, lower.begin(), [](unsigned char c) { return std::tolower(c); });
   for (const char* word : {"pass", "pwd", "secret", "token", "credential", "apikey", "api_key"}) {
     if (lower.find(word) != std::string::npos) return true;
   }
   return false;
+}
+
+bool is_secret_option(std::string_view name, std::string_view value) {
+  constexpr std::array<std::string_view, 6> switches{"true", "false", "yes", "no", "on", "off"};
+  return names_a_secret(name) && std::ranges::count(switches, value) == 0;
 }
 
 std::string shown_command(std::string_view command) {
@@ -62,7 +122,8 @@ std::string shown_command(std::string_view command) {
   while (!command.empty()) {
     const std::string word(take_word(command));
     // An existing file is no secret: in "python3 my_lock.py" the script is the program.
-    if (!is_plain(word) || access(word.c_str(), F_OK) != 0) {
+    std::string_view rest = command;
+    if (!is_existing_file(word) && !(is_launcher_word(word) && is_existing_file(take_word(rest)))) {
       return shown.append(" ").append(hidden);
     }
     shown += " " + word;
@@ -120,15 +181,12 @@ std::string without_credentials(std::string_view value) {
 }
 
 std::string without_secrets(std::string_view text, const std::vector<std::string>& secrets) {
-  std::string shown(text);
-  for (const std::string& secret : secrets) {
-    if (secret.empty()) continue;
-    for (auto at = shown.find(secret); at != shown.npos;
-         at = shown.find(secret, at + hidden.size())) {
-      shown.replace(at, secret.size(), hidden);
-    }
-  }
-  return shown;
+  return hide_secrets(text, secrets, shortest_echo);
+}
+
+std::string title_without_secrets(std::string_view text, const std::vector<std::string>& secrets) {
+  constexpr std::size_t shortest_part = 9;
+  return without_logins(hide_secrets(text, secrets, shortest_part));
 }
 
 std::vector<std::string> echoes_of(std::string_view command) {

@@ -14,10 +14,13 @@ inline constexpr std::string_view hidden = "***";
 // location of a secret ("password-file", "password-env") is not one.
 bool names_a_secret(std::string_view name);
 
+// The same for a lock's option. A switch such as fencing_tokens=true is not a secret.
+bool is_secret_option(std::string_view name, std::string_view value);
+
 // A user's command, which may contain a secret anywhere: "ssh ***" for any command that begins with
-// ssh, "***" if the first word is not a plain program name. Names of existing files are shown up to
-// the first word that is not one: "python3 my_lock.py ***". Idempotent: showing the result again
-// changes neither it nor its is_hidden().
+// ssh, "***" if the first word is not a plain program name. Names of existing files, and launcher
+// words such as "-jar" before them, are shown up to the first other word: "python3 my_lock.py ***".
+// Idempotent: showing the result again changes neither it nor its is_hidden().
 std::string shown_command(std::string_view command);
 bool is_hidden(std::string_view command);
 
@@ -32,8 +35,13 @@ std::size_t find_secret_value(std::string_view text);
 // login that has no colon, and everything from the first secret value on.
 std::string without_credentials(std::string_view value);
 
-// Removes these secrets, also inside longer words. Empty secrets are ignored.
+// Removes these secrets, also inside longer words, but not inside the name of a source file. A
+// secret of up to three characters is removed only as a whole word. Empty secrets are ignored.
 std::string without_secrets(std::string_view text, const std::vector<std::string>& secrets);
+
+// For a client's name and version, where "shop-lock" does not reveal the password "shop": a secret
+// of up to eight characters is removed only as a whole word.
+std::string title_without_secrets(std::string_view text, const std::vector<std::string>& secrets);
 
 // The output of a command without its own words after the program: whole words, and parts between
 // punctuation, of at least four characters. Names of existing files stay.

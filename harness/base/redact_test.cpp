@@ -72,7 +72,12 @@ TEST(redact, credentials_in_connection_strings) {
 
 TEST(redact, known_secrets) {
   EXPECT_EQ(without_secrets("a hunter2 b-hunter2!", {"", "hunter2"}), "a *** b-***!");
-  EXPECT_EQ(without_secrets("aaaa", {"a"}), "************");
+  EXPECT_EQ(without_secrets("aaaaaaaa", {"aaaa"}), "******");
+  EXPECT_EQ(without_secrets("line 12, pin=1. \\n1", {"1"}), "line 12, pin=***. \\n***");
+  EXPECT_EQ(without_secrets("my_lock.py: my_lock", {"my_lock"}), "my_lock.py: ***");
+  EXPECT_EQ(without_secrets("a.py", {"a.py"}), "***");
+  EXPECT_EQ(title_without_secrets("redis-py 5.0 (redis)", {"redis", "5"}), "redis-py 5.0 (***)");
+  EXPECT_EQ(title_without_secrets("v1-long-secret", {"long-secret"}), "v1-***");
   EXPECT_EQ(without_secrets("***", {"*"}), "*********");
 }
 

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
+#include <optional>
 
 #include "harness/base/redact.hpp"
 #include "harness/config/scheme.hpp"
@@ -17,10 +19,36 @@ bool names_a_command(std::string_view key) {
   return key.ends_with(".command") || key.ends_with(".undo");
 }
 
+// Its name may resemble a login, as in "/home/ann@example.com/my_lock.py".
+bool is_file(std::string_view path) {
+  std::error_code unreadable;
+  return std::filesystem::is_regular_file(path, unreadable);
+}
+
+// Also accepts spaces in the names of existing files, as --on does.
+std::optional<target> target_in(std::string_view text) {
+  std::string url(text);
+  for (auto at = url.find(' ', url.find('?')); at != url.npos; at = url.find(' ', at)) {
+    url.replace(at, 1, "%20");
+  }
+  const auto read = parse_target(url);
+  if (!read) return std::nullopt;
+  const auto is_understood = [](const auto& parameter) {
+    return parameter.second.find(' ') == std::string::npos || is_file(parameter.second);
+  };
+  if (url != text && !std::ranges::all_of(read->query, is_understood)) return std::nullopt;
+  return *read;
+}
+
+bool is_public_option(std::string_view name, std::string_view value) {
+  return name.starts_with("options.") && !is_secret_option(name, value);
+}
+
 std::string redacted_value(std::string_view name, std::string_view value) {
   if (names_a_command(name)) return shown_command(value);
-  if (names_a_secret(name)) return std::string(hidden);
-  if (const auto target = parse_target(value)) return target->redacted();
+  if (names_a_secret(name) && !is_public_option(name, value)) return std::string(hidden);
+  if (is_file(value)) return std::string(value);
+  if (const auto target = target_in(value)) return target->redacted();
   // Text that is neither a target nor a plain value may contain a target or a command.
   constexpr std::array<std::string_view, 4> signs{"://", "@", ".command", ".undo"};
   const auto has = [value](std::string_view sign) { return value.find(sign) != value.npos; };
@@ -54,11 +82,11 @@ job redacted(job whole) {
   }
   for (auto& [name, value] : whole.options) {
     const auto target = parse_target(value);
-    if (names_a_secret(name)) {
+    if (is_secret_option(name, value)) {
       value = hidden;
     } else if (name == "command") {
       value = shown_command(value);
-    } else {
+    } else if (!is_file(value)) {
       value = target ? target->redacted() : without_credentials(value);
     }
   }
@@ -73,7 +101,7 @@ std::string hidden_command(const job& read) {
 }
 
 std::string redacted_argument(std::string_view word) {
-  if (const auto target = parse_target(word)) return target->redacted();
+  if (const auto target = target_in(word)) return target->redacted();
   // The password options of mysql and redis-cli.
   if (word.size() > 2 && (word.starts_with("-p") || word.starts_with("-a"))) {
     return std::string(word.substr(0, 2)).append(hidden);
@@ -90,7 +118,9 @@ std::string redacted_argument(std::string_view word) {
     return odd ? std::string(hidden) : redacted_value("", word);
   }
   const auto value = word.substr(equals + 1);
-  if (find_secret_value(word) == equals + 1) return fmt::format("{}={}", key, hidden);
+  if (find_secret_value(word) == equals + 1 &&
+      !(names_a_secret(key) && is_public_option(key, value)))
+    return fmt::format("{}={}", key, hidden);
   const bool nested = key.starts_with("--");
   return std::string(key) + '=' + (nested ? redacted_argument(value) : redacted_value(key, value));
 }
