@@ -21,6 +21,10 @@ namespace {
 
 constexpr int cannot_execute = 127;  // as in a shell
 
+// A child would inherit the 1 ns of a load thread, which makes Go's scheduler poll more often and
+// slows a client that we measure.
+const int initial_timer_slack_ns = prctl(PR_GET_TIMERSLACK);
+
 [[noreturn]] void fail_to_start(const std::string& program) {
   const int error = errno;
   throw std::system_error(error, std::generic_category(), "cannot start " + program);
@@ -113,6 +117,7 @@ class exec_plan {
   // Runs in the child, and returns only on failure.
   exec_failure execute(pid_t parent, const sigset_t& callers_mask) const {
     if (options_.own_group) setpgid(0, 0);
+    prctl(PR_SET_TIMERSLACK, static_cast<unsigned long>(std::max(initial_timer_slack_ns, 0)));
     if (options_.parent_death_signal != 0) {
       prctl(PR_SET_PDEATHSIG, options_.parent_death_signal);
       if (getppid() != parent) _exit(cannot_execute);  // it died before prctl took effect

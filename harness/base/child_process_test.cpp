@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <gmock/gmock.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
@@ -69,6 +70,15 @@ TEST(child_process, reports_the_status_repeatedly) {
   EXPECT_EQ(child.status(), 3 << 8);
   EXPECT_EQ(child.wait(), 3 << 8);
   EXPECT_TRUE(has_no_children());
+}
+
+TEST(child_process, does_not_inherit_the_timer_slack_of_a_load_thread) {
+  const child_options shows_slack = script("exec cat /proc/self/timerslack_ns");
+  const std::string usual = output_of(shows_slack);
+  std::jthread([&] {
+    prctl(PR_SET_TIMERSLACK, 7UL);
+    EXPECT_EQ(output_of(shows_slack), usual);
+  }).join();
 }
 
 TEST(child_process, names_the_program_and_the_reason_of_a_failed_start) {
