@@ -1,15 +1,18 @@
 find_package(OpenSSL REQUIRED)
 lockmark_library(lm_exec
   SOURCES exec.cpp driver.cpp session.cpp link.cpp wire.cpp wire_read.cpp child.cpp
-    adapter_access.cpp adapter_log.cpp
+    adapter_access.cpp adapter_log.cpp adapter_output.cpp call_failures.cpp cycle_wire.cpp
+    cycles.cpp handshake_warnings.cpp plain_report.cpp
   USES lm_fingerprint lm_async lm_base lm_config fmt::fmt nlohmann_json::nlohmann_json)
 lockmark_library(lm_fingerprint
   SOURCES adapter_dependencies.cpp adapter_files.cpp code_digest.cpp dependency_list.cpp
-    fingerprint.cpp library_files.cpp sha256.cpp source_references.cpp
+    fingerprint.cpp go_sources.cpp library_files.cpp maven_project.cpp node_imports.cpp sha256.cpp
+    source_references.cpp
   USES lm_base fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto)
 
 lockmark_test_library(lm_exec_readme SOURCES testing/readme.cpp USES fmt::fmt)
 lockmark_test(exec_unit_test SOURCES wire_test.cpp link_test.cpp session_test.cpp driver_test.cpp
+    adapter_mistakes_test.cpp cycle_wire_test.cpp
   USES lm_exec lm_exec_readme LABELS unit threaded)
 lockmark_test(exec_fingerprint_test SOURCES adapter_dependencies_test.cpp fingerprint_test.cpp
   USES lm_fingerprint LABELS unit)

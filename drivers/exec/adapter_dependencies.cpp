@@ -3,10 +3,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <map>
+#include <optional>
 #include <set>
+#include <system_error>
 
+#include "drivers/exec/go_sources.hpp"
 #include "drivers/exec/library_files.hpp"
+#include "drivers/exec/maven_project.hpp"
+#include "drivers/exec/node_imports.hpp"
 #include "drivers/exec/source_references.hpp"
 
 namespace lockmark::exec {
@@ -15,7 +21,8 @@ namespace {
 using std::filesystem::path;
 
 bool is_javascript(const path& file) {
-  return file.extension() == ".js" || file.extension() == ".cjs" || file.extension() == ".mjs";
+  const path type = file.extension();
+  return type == ".js" || type == ".cjs" || type == ".mjs" || is_typescript(file);
 }
 
 bool is_server_script(const std::string& name) {
@@ -32,21 +39,22 @@ bool is_python_project(const path& folder) {
   return is_existing_file(folder / "pyproject.toml") || is_existing_file(folder / "setup.py");
 }
 
-path normal_path(const path& place) {
-  const path normal = place.lexically_normal();
-  return normal.has_filename() ? normal : normal.parent_path();
-}
-
-// The path that `name` refers to from `folder`. Empty if it must not be sent to agents.
-path sendable_path(path folder, const std::string& name) {
-  constexpr std::size_t longest = 255;
-  if (name.size() > longest || name.starts_with('/') || name.find('\0') != std::string::npos)
-    return {};
-  for (const path& part : path(name)) {
-    folder /= part;
-    if (is_hidden_or_installed(folder)) return {};
+// The nearest folder with a Python manifest, or an empty path. clients/launcher/python.sh makes the
+// same choice. A home folder or a shared one, such as /tmp, is not the project of its subfolders.
+path python_project_of(path folder) {
+  const char* const home = std::getenv("HOME");
+  while (!is_python_project(folder) && !is_existing_file(folder / "requirements.txt")) {
+    std::error_code unknown;
+    if (std::filesystem::exists(folder / ".git", unknown)) return {};
+    folder = folder.parent_path();
+    const auto mode = std::filesystem::status(folder, unknown).permissions();
+    if (!folder.has_relative_path() ||
+        (mode & std::filesystem::perms::sticky_bit) != std::filesystem::perms::none ||
+        (home != nullptr && std::filesystem::equivalent(folder, home, unknown))) {
+      return {};
+    }
   }
-  return normal_path(folder);
+  return folder;
 }
 
 // The folders of the npm workspaces that the package in `root` declares.
@@ -67,12 +75,15 @@ class dependency_search {
   explicit dependency_search(const path& adapter)
       : folder_(adapter.parent_path()), import_roots_{folder_}, seen_{adapter} {
     found_.files.push_back(adapter);
-    if (adapter.extension() == ".py") add_requirements(folder_ / "requirements.txt");
-    if (adapter.extension() == ".java") add_pom(folder_ / "pom.xml");
-    if (adapter.extension() == ".go") add_go_module();
-    if (is_javascript(adapter)) add_node_manifests();
+    if (adapter.extension() == ".py") add_python_project();
+    if (adapter.extension() == ".go") add_go_project(adapter);
+    if (is_javascript(adapter)) add_node_manifests(adapter);
     for (std::size_t next = 0; next < found_.files.size() && !is_full(); ++next) {
       scan(path(found_.files[next]));
+    }
+    // These are not scanned, because a project has many files and its POM names what it needs.
+    if (adapter.extension() == ".java") {
+      for (const path& file : maven_project_files(folder_)) add(file);
     }
     if (!is_full()) return;
     found_.gaps.push_back(fmt::format("there are more than {} local files", max_library_files));
@@ -102,7 +113,18 @@ class dependency_search {
     return std::move(listing.files);
   }
 
-  void add_requirements(const path& file) {
+  void add_python_project() {
+    const path root = python_project_of(folder_);
+    if (root.empty()) return;
+    import_roots_.push_back(root / "src");
+    if (root != folder_) import_roots_.push_back(root);
+    add_requirements(root, root / "requirements.txt");
+    for (const char* name : {"pyproject.toml", "setup.py", "uv.lock", "poetry.lock"}) {
+      add(root / name);
+    }
+  }
+
+  void add_requirements(const path& project, const path& file) {
     if (!is_existing_file(file) || !manifests_.insert(file).second) return;
     add(file);
     for (const std::string& name : requirement_paths(source_text(file))) {
@@ -115,12 +137,12 @@ class dependency_search {
       const bool is_archive = name.ends_with(".whl") || name.ends_with(".zip") ||
                               name.ends_with(".tar.gz") || name.ends_with(".tgz");
       if (is_archive || !is_existing_file(nested)) {
-        add_python_library(folder_, name);
+        add_python_library(project, name);
       } else {
         if (sendable_path(file.parent_path(), name).empty()) {
           if (seen_.insert(nested).second) found_.unsent.push_back(nested);
         }
-        add_requirements(nested);
+        add_requirements(project, nested);
       }
     }
   }
@@ -173,34 +195,25 @@ class dependency_search {
     }
   }
 
-  void add_pom(const path& pom) {
-    if (!add(pom)) return;
-    for (const std::string& name : pom_paths(source_text(pom))) {
-      const path place = sendable_path(pom.parent_path(), name);
-      if (place.extension() == ".jar") {
-        add(place);
-      } else if (!place.empty()) {
-        add_pom(is_existing_folder(place) ? place / "pom.xml" : place);
-      }
-    }
-  }
-
-  void add_node_manifests() {
-    add(folder_ / "package-lock.json");
-    std::vector<path> members = workspaces_of(folder_);
+  void add_node_manifests(const path& adapter) {
+    node_imports_ = node_imports(is_typescript(adapter));
+    const path manifest = nearest_project_file(folder_, "package.json");
+    const path project = manifest.empty() ? folder_ : manifest.parent_path();
+    add(project / "package-lock.json");
+    std::vector<path> members = workspaces_of(project);
     const bool is_root = !members.empty();
     for (const char* up : {"..", "../..", "../../.."}) {
       if (!members.empty()) break;
-      const path root = normal_path(folder_ / up);
+      const path root = normal_path(project / up);
       members = workspaces_of(root);
-      if (std::ranges::count(members, folder_) == 0) members.clear();
+      if (std::ranges::count(members, project) == 0) members.clear();
       if (!members.empty()) add(root / "package.json");
     }
     for (const path& member : members) {
       const std::string name = project_name(source_text(member / "package.json"));
       if (!name.empty()) workspace_[name] = member;
     }
-    add_node_dependencies(folder_);
+    add_node_dependencies(project);
     if (!is_root) return;
     for (const auto& [name, member] : workspace_) add_node_library(member, name);
   }
@@ -222,33 +235,22 @@ class dependency_search {
     add_node_dependencies(place);
   }
 
-  void add_go_module() {
-    path root = folder_;
-    while (root.has_relative_path() && !is_existing_file(root / "go.mod")) {
-      root = root.parent_path();
-    }
-    add(root / "go.mod");
-    add(root / "go.sum");
-    for (const auto& [name, folder] : go_modules(source_text(root / "go.mod"))) {
-      const path module = sendable_path(root, folder);
-      if (module.empty()) continue;
-      go_modules_.emplace_back(name, module);
-      add(module / "go.mod");
+  void add_node_imports(const path& file, const std::string& text) {
+    for (const path& manifest : node_imports_.manifests_of(file)) add(manifest);
+    for (const std::string& specifier : import_specifiers(text)) {
+      for (const auto& [folder, name] : node_imports_.candidates(file, specifier)) {
+        if (is_existing_file(folder / name)) add_named(folder, name);
+      }
     }
   }
 
+  void add_go_project(const path& adapter) {
+    for (const path& file : go_.emplace(adapter).own_files()) add(file);
+  }
+
   void add_go_package(const std::string& import) {
-    for (const auto& [name, root] : go_modules_) {
-      if (import != name && !import.starts_with(name + "/")) continue;
-      const path package = sendable_path(root, "." + import.substr(name.size()));
-      if (package.empty()) continue;
-      for (const path& entry : folder_entries(package)) {
-        const path type = entry.extension();
-        const bool is_source = type == ".go" || type == ".s" || type == ".c" || type == ".h";
-        const bool is_test = entry.string().ends_with("_test.go");
-        if (is_source && !is_test && !is_hidden_or_installed(entry)) add(entry);
-      }
-    }
+    if (!go_) return;
+    for (const path& file : go_->take_package(import)) add(file);
   }
 
   void add_literal(const path& file, const std::string& literal) {
@@ -297,6 +299,7 @@ class dependency_search {
     const std::vector<std::string> literals = string_literals(text);
     for (const std::string& literal : literals) add_literal(file, literal);
     add_built_paths(file, literals);
+    if (is_javascript(file)) add_node_imports(file, text);
     if (file.extension() == ".py") {
       add_import_roots(file, text);
       for (const std::string& module : python_imports(text)) add_python_module(module);
@@ -314,8 +317,9 @@ class dependency_search {
   std::set<path> seen_;
   std::set<path> manifests_;  // requirements files and libraries that have been followed
   local_sources found_;
-  std::vector<std::pair<std::string, path>> go_modules_;
+  std::optional<go_project> go_;
   std::map<std::string, path> workspace_;  // by package name
+  node_imports node_imports_{false};
 };
 
 }  // namespace

@@ -44,6 +44,23 @@ TEST_F(local_files, a_python_adapter_brings_its_imports_and_nothing_else) {
                                    "acquire.lua", "requirements.txt", "base.txt"));
 }
 
+TEST_F(local_files, a_python_adapter_brings_what_it_imports_from_its_project) {
+  write("benchmarks/lock.py", "from shop.locks import Lock\nimport settings\n");
+  for (const char* name : {"pyproject.toml", "uv.lock", "src/shop/locks.py", "settings.py",
+                           "src/unused/a.py", "main/pyproject.toml", "main/src/shop/locks.py"}) {
+    write(name);
+  }
+  EXPECT_THAT(names_for("benchmarks/lock.py"),
+              UnorderedElementsAre("benchmarks/lock.py", "pyproject.toml", "uv.lock",
+                                   "src/shop/locks.py", "settings.py"));
+  write("benchmarks/requirements.txt", "shop==1.0\n");
+  EXPECT_THAT(names_for("benchmarks/lock.py"),
+              ElementsAre("benchmarks/lock.py", "benchmarks/requirements.txt"));
+  write("other/.git");
+  write("other/lock.py", "import settings\n");
+  EXPECT_THAT(names_for("other/lock.py"), ElementsAre("other/lock.py"));
+}
+
 TEST_F(local_files, a_node_adapter_keeps_its_position_among_its_modules) {
   write("app/lock.js", "require('../lib/util'); require('./node_modules/x/index.js')");
   for (const char* name : {"app/package.json", "app/node_modules/x/index.js", "lib/util.js",
@@ -52,6 +69,35 @@ TEST_F(local_files, a_node_adapter_keeps_its_position_among_its_modules) {
   }
   EXPECT_THAT(names_for("app/lock.js"),
               ElementsAre("app/lock.js", "app/package.json", "lib/util.js"));
+}
+
+TEST_F(local_files, a_typescript_adapter_brings_its_project_files_and_aliased_imports) {
+  write("package.json", R"({"imports": {"#db/*": {"node": "./src/db/*.js"}}})");
+  write("tsconfig.json", R"({
+    // "extends": "./old",
+    "extends": ["@tsconfig/node20", "./base"], /* the aliases */
+    "compilerOptions": {"paths": {"@/*": ["./*",], "keys": ["names/keys.mts"]},},
+  })");
+  write("base.json", R"({"compilerOptions": {"baseUrl": "src"}})");
+  write("bench/tsconfig.json", R"({"extends": "../tsconfig.json"})");
+  write("bench/lock.ts", "import {\n a\n} from '@/lock.js';\nimport 'keys';\nlog('other');");
+  write("src/lock.ts", "export * from './util';\nimport('#db/pool');\nimport 'clock';");
+  for (const char* name : {"package-lock.json", "old.json", "src/util/index.ts", "src/db/pool.ts",
+                           "src/names/keys.mts", "src/clock.ts", "src/other.ts"}) {
+    write(name);
+  }
+  EXPECT_THAT(
+      names_for("bench/lock.ts"),
+      UnorderedElementsAre("bench/lock.ts", "bench/tsconfig.json", "tsconfig.json", "base.json",
+                           "package.json", "package-lock.json", "src/lock.ts", "src/util/index.ts",
+                           "src/db/pool.ts", "src/names/keys.mts", "src/clock.ts"));
+}
+
+TEST_F(local_files, a_node_project_ends_at_its_repository) {
+  for (const char* name : {"package.json", "tsconfig.json", "app/.git", "app/bench/lock.ts"}) {
+    write(name);
+  }
+  EXPECT_THAT(names_for("app/bench/lock.ts"), ElementsAre("app/bench/lock.ts"));
 }
 
 TEST_F(local_files, a_go_adapter_brings_the_packages_of_its_module) {
@@ -65,6 +111,43 @@ TEST_F(local_files, a_go_adapter_brings_the_packages_of_its_module) {
   EXPECT_THAT(names_for("cmd/lock.go"),
               UnorderedElementsAre("cmd/lock.go", "go.mod", "go.sum", "locks/a.go", "locks/a.lua",
                                    "lib/go.mod", "lib/c.go"));
+}
+
+TEST_F(local_files, a_go_adapter_brings_the_rest_of_its_package_but_no_other_program) {
+  write("own/lock.go", "package main\nfunc main() {}\n");
+  write("own/more.go", "package main\nfunc mainly() {}\n");
+  write("own/generate.go", "//go:build ignore\npackage main\nfunc main() {}\n");
+  EXPECT_THAT(names_for("own/lock.go"), UnorderedElementsAre("own/lock.go", "own/more.go"));
+  EXPECT_THAT(names_for("own/generate.go"), ElementsAre("own/generate.go"));
+}
+
+TEST_F(local_files, a_go_adapter_brings_its_workspace_only_if_its_module_is_a_member) {
+  write("go.work", "go 1.21\nuse ./app\nuse (\n\t\"./my lib\" // shared\n\tother\n)\n");
+  write("my lib/go.mod", "module example.com/lib\n");
+  for (const char* name : {"my lib/a.go", "other/go.mod", "other/b.go"}) write(name);
+  for (const std::string module : {"app", "outside"}) {
+    write(module + "/go.mod", "module " + module);
+    write(module + "/lock.go", "import \"example.com/lib\"\n");
+  }
+  EXPECT_THAT(names_for("app/lock.go"),
+              UnorderedElementsAre("app/lock.go", "app/go.mod", "go.work", "my lib/go.mod",
+                                   "my lib/a.go", "other/go.mod"));
+  EXPECT_THAT(names_for("outside/lock.go"),
+              UnorderedElementsAre("outside/lock.go", "outside/go.mod"));
+}
+
+TEST_F(local_files, a_go_adapter_from_init_brings_the_vendored_packages_that_it_imports) {
+  write("go.mod", "module app\n");
+  write("lock.go", "import (\n\"app/_lockmark\"\n\"a.example/used\"\n)\n");
+  write("old.go", "import (\n\"lockmark\"\n\"a.example/used\"\n)\n");
+  for (const char* name : {"_lockmark/stub.go", "vendor/modules.txt", "vendor/a.example/used/a.go",
+                           "vendor/a.example/unused/b.go"}) {
+    write(name);
+  }
+  EXPECT_THAT(names_for("lock.go"),
+              UnorderedElementsAre("lock.go", "go.mod", "_lockmark/stub.go", "vendor/modules.txt",
+                                   "vendor/a.example/used/a.go"));
+  EXPECT_THAT(names_for("old.go"), UnorderedElementsAre("old.go", "go.mod"));
 }
 
 TEST_F(local_files, a_java_adapter_brings_the_classes_that_it_uses) {
@@ -135,6 +218,34 @@ TEST_F(local_files, node_libraries_come_from_paths_and_workspaces) {
                            "packages/a/package.json", "packages/a/dist/a.js", "b/index.js"));
 }
 
+TEST_F(local_files, a_maven_module_brings_the_main_sources_of_its_whole_build) {
+  write("pom.xml", "<module>core</module><module>apps/web</module><directory>out</directory>");
+  write("core/pom.xml",
+        "<parent></parent><resource><directory>conf</directory></resource><name>docs</name>"
+        "<inputSpec>${project.basedir}/api.yaml</inputSpec><outputDirectory>gen</outputDirectory>"
+        "<sourceDirectory>.</sourceDirectory><keyFile>.private/key</keyFile>");
+  const std::vector<std::string> needed{
+      "apps/web/lockmark/Lock.java",   "apps/web/pom.xml", "apps/web/src/main/resources/app.yml",
+      "core/src/main/java/Locks.java", "core/conf/a.lua",  "core/api.yaml"};
+  for (const std::string& name : needed) write(name);
+  for (const char* name : {"core/src/test/java/Test.java", "core/target/classes/Locks.class",
+                           "core/src/main/.env", "core/docs/a.md", "core/gen/A.java", "out/a.jar",
+                           "core/.private/key", "baseline/pom.xml", "baseline/src/main/A.java"}) {
+    write(name);
+  }
+  std::vector<std::string> expected = needed;
+  expected.insert(expected.end(), {"pom.xml", "core/pom.xml"});
+  EXPECT_THAT(names_for(needed.front()), testing::UnorderedElementsAreArray(expected));
+  EXPECT_THAT(names_for("baseline/Lock.java"),
+              ElementsAre("baseline/Lock.java", "baseline/pom.xml", "baseline/src/main/A.java"));
+}
+
+TEST_F(local_files, the_search_for_a_pom_ends_at_a_repository_or_a_gradle_project) {
+  for (const char* name : {"pom.xml", "a/.git/HEAD", "b/build.gradle"}) write(name);
+  EXPECT_THAT(names_for("a/Lock.java"), ElementsAre("a/Lock.java"));
+  EXPECT_THAT(names_for("b/lockmark/Lock.java"), ElementsAre("b/lockmark/Lock.java"));
+}
+
 TEST_F(local_files, a_pom_brings_its_parent_and_its_jars) {
   write("app/pom.xml", "<parent></parent><systemPath>${project.basedir}/lib/a.jar</systemPath>");
   for (const char* name : {"app/Lock.java", "app/lib/a.jar", "app/lib/b.jar", "pom.xml"}) {
@@ -191,10 +302,11 @@ TEST(source_references, random_text_yields_only_its_own_parts) {
   for (int round = 0; round < 5'000; ++round) {
     std::string text;
     for (auto n = random() % 12; n > 0; --n) text += pieces[random() % pieces.size()];
-    for (const auto find : {string_literals, python_imports, requirement_words, requirement_paths,
-                            pom_paths, node_workspaces}) {
+    for (const auto find :
+         {string_literals, python_imports, requirement_words, requirement_paths, node_workspaces}) {
       for (const std::string& name : find(text)) ASSERT_THAT(text, HasSubstr(name));
     }
+    for (const std::string& name : read_pom(text).inputs) EXPECT_THAT(text, HasSubstr(name));
     for (const std::string& name : java_names(text)) {
       ASSERT_TRUE(name.front() != '/' && name.find('.') == std::string::npos) << text;
     }

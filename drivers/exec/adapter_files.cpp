@@ -68,7 +68,11 @@ std::string find_adapter(std::string_view client, std::string_view version) {
     if (!cache_folder().empty()) folders.push_back(fetch_folder());
   }
   for (const auto& folder : folders) {
-    const auto program = folder / name / "adapter";
+    // A series such as redisson@3 is a link to the folder of its exact version, which results name.
+    std::error_code not_a_link;
+    const auto exact = std::filesystem::read_symlink(folder / name, not_a_link);
+    const bool is_series = !not_a_link && exact.string().starts_with(fmt::format("{}@", client));
+    const auto program = folder / (is_series ? exact.string() : name) / "adapter";
     if (access(program.c_str(), X_OK) == 0) return program;
   }
   throw usage_error("the external client for exec/{} is not installed; run lockmark fetch {}",

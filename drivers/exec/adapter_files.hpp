@@ -18,7 +18,8 @@ std::filesystem::path fetch_folder();
 bool is_version(std::string_view text);
 
 // The program of a shipped client, in the fetch folder or in the build tree's interop folder. An
-// empty `version` selects the default. Throws usage_error if it is not built.
+// empty `version` selects the default, and a series such as "5" selects the version that `lockmark
+// fetch` last chose for it. Throws usage_error if it is not built.
 std::string find_adapter(std::string_view client, std::string_view version = {});
 
 }  // namespace lockmark::exec

@@ -7,6 +7,7 @@
 #include <atomic>
 #include <thread>
 
+#include "drivers/exec/handshake_warnings.hpp"
 #include "drivers/exec/session.hpp"
 #include "harness/base/redact.hpp"
 
@@ -31,6 +32,7 @@ class exec_driver final : public driver {
 
  private:
   std::string name() const;
+  std::vector<std::string> known_secrets() const;
   std::unique_ptr<link> start(loop& l, const std::string& instance_id) const;
   task<answer> connect(std::unique_ptr<link>& client, loop& l, instance who, time_point deadline);
   task<answer> greet(link& client, loop& l, instance who, bool lists_keys,
@@ -46,6 +48,7 @@ class exec_driver final : public driver {
   // prepare() failed: no client has reached a server, so there is nothing to wipe.
   bool never_ready_ = false;
   features declared_;                         // in the handshake of prepare()
+  std::vector<std::string> warnings_;         // about that handshake
   std::atomic<bool> needs_key_list_ = false;  // the adapter is known to speak only version 1
 };
 
@@ -68,16 +71,20 @@ std::string exec_driver::name() const {
   return fmt::format("{} on {}", what_.lock, server_.redacted());
 }
 
-std::unique_ptr<link> exec_driver::start(loop& l, const std::string& instance_id) const {
+std::vector<std::string> exec_driver::known_secrets() const {
   std::vector<std::string> secrets = secrets_in(setup_.target, server_);
   // A user's command may contain further secrets.
   const auto echoes =
       echoes_of(what_.has_public_argv ? "" : fmt::format("{}", fmt::join(what_.argv, " ")));
   secrets.insert(secrets.end(), echoes.begin(), echoes.end());
   for (const auto& [option, value] : setup_.options) {
-    if (names_a_secret(option)) secrets.push_back(value);
+    if (is_secret_option(option, value)) secrets.push_back(value);
   }
-  return std::make_unique<link>(l, what_.argv, name(), std::move(secrets), setup_.client_log,
+  return secrets;
+}
+
+std::unique_ptr<link> exec_driver::start(loop& l, const std::string& instance_id) const {
+  return std::make_unique<link>(l, what_.argv, name(), known_secrets(), setup_.client_log,
                                 instance_id);
 }
 
@@ -141,6 +148,17 @@ features named_by(const answer& ready) {
   return said;
 }
 
+// A secret such as "lease" must not change the features that the checks rely on.
+std::string features_text(const answer& ready, const link& client) {
+  std::vector<std::string> names;
+  for (const std::string& name : ready.features) {
+    const bool is_known = !feature_named(name).empty() || name == "watchdog" || name == "cancel" ||
+                          name == "validity" || name == "no timeout";
+    names.push_back(is_known ? name : client.without_secrets(name));
+  }
+  return names.empty() ? "none" : fmt::format("{}", fmt::join(names, ", "));
+}
+
 // The features that a client announces must include all that the lock's row promises.
 void exec_driver::check(const answer& ready) const {
   if (ready.features.empty()) return;
@@ -158,15 +176,20 @@ task<description> exec_driver::prepare(loop& l, time_point deadline) {
     instance nobody{.id = "prepare", .clients = 0};
     const answer ready = co_await connect(client, l, std::move(nobody), deadline);
     about = ready.about;
-    about.emplace_back("client.version", ready.text);
+    for (auto& [key, text] : about) text = client->without_secrets(text);
+    about.emplace_back("client.version", title_without_secrets(ready.text, known_secrets()));
     if (what_.shows_label && !ready.label.empty()) {
-      about.emplace_back("client.label", quoted_line(client->without_secrets(ready.label)));
+      about.emplace_back("client.label",
+                         quoted_line(title_without_secrets(ready.label, known_secrets())));
     }
     declared_ = named_by(ready);
-    if (!ready.features.empty()) {
-      about.emplace_back("client.features", fmt::format("{}", fmt::join(ready.features, ", ")));
+    // On an unknown server, nothing is assumed about an adapter that declares no features.
+    if (!ready.features.empty() || server_.scheme == "tcp") {
+      about.emplace_back("client.features", features_text(ready, *client));
     }
-    for (auto& [key, text] : about) text = client->without_secrets(text);
+    std::erase_if(about, [](const auto& fact) { return fact.first == "client.protocol"; });
+    about.emplace_back("client.protocol", fmt::to_string(ready.protocol));
+    if (!what_.may_have.empty()) warnings_ = handshake_warnings(ready, setup_.options, what_.argv);
   } catch (...) {
     failure = std::current_exception();
     never_ready_ = true;
@@ -179,6 +202,9 @@ task<description> exec_driver::prepare(loop& l, time_point deadline) {
 task<std::vector<finding>> exec_driver::preflight(loop&, demand load, time_point) {
   const features missing = load.needs.without(declared_);
   std::vector<finding> found;
+  for (const std::string& text : warnings_) {
+    found.push_back({false, fmt::format("{}: {}", name(), text)});
+  }
   if (!what_.may_have.empty() && !missing.empty()) {
     found.push_back(
         {true, fmt::format("{}: the job needs features that the adapter does not declare: {}",
@@ -229,10 +255,12 @@ task<std::unique_ptr<session>> exec_driver::open(loop& l, instance who, time_poi
   auto client = start(l, who.id);
   std::exception_ptr failure;
   bool renews = true;
+  bool runs_cycles = false;
   key_namer namer;
   try {
     const answer ready = co_await connect(client, l, who, by);
     if (ready.takes_names) namer = [this](std::uint32_t key) { return name_of(key); };
+    runs_cycles = ready.protocol >= protocol_with_cycles;
     renews = !what_.may_have.has(feature::renewable) || named_by(ready).has(feature::renewable);
   } catch (...) {
     failure = std::current_exception();
@@ -242,7 +270,8 @@ task<std::unique_ptr<session>> exec_driver::open(loop& l, instance who, time_poi
     std::rethrow_exception(failure);
   }
   co_return std::make_unique<exec_session>(l, std::move(client), renews, who,
-                                           setup_.run_names.keys.size(), std::move(namer));
+                                           setup_.run_names.keys.size(), std::move(namer),
+                                           runs_cycles);
 }
 
 }  // namespace

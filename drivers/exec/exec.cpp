@@ -93,7 +93,7 @@ constexpr std::string_view postgres_schemes = "postgres postgresql";
 constexpr std::string_view sql_schemes = "mysql mysql+galera postgres postgresql";
 constexpr std::string_view every_scheme =
     "exec redis rediss redis+sentinel rediss+sentinel redis+cluster rediss+cluster zookeeper "
-    "etcd redis+independent rediss+independent mysql mysql+galera postgres postgresql";
+    "etcd redis+independent rediss+independent mysql mysql+galera postgres postgresql tcp";
 
 bool is_command(std::string_view value) {
   return value.empty() || static_cast<bool>(config::parse_target(fmt::format("exec:{}", value)));
@@ -298,7 +298,7 @@ lock_kind any_program() {
       .topologies =
           "exec redis redis-sentinel redis-cluster redis-independent zookeeper "
           "zookeeper-3 zookeeper-5 etcd etcd-3 etcd-5 mysql mysql-replicated mysql-galera "
-          "postgres postgres-replicated postgres-pgbouncer",
+          "postgres postgres-replicated postgres-pgbouncer tcp",
       .algorithm = "a user-supplied adapter",
       .options =
           {{.name = "server",

@@ -25,7 +25,7 @@ bool is_among(std::string_view names, const path& name) {
 bool is_code_or_manifest(const path& file) {
   return is_among(
              ".py .pyx .pxd .js .cjs .mjs .ts .java .class .jar .properties .go .c .h .cc .cpp "
-             ".hpp .rs .lua .sql .proto .so .node .wasm",
+             ".hpp .rs .lua .sql .proto .so .node .wasm .cts .mts .tsx",
              file.extension()) ||
          is_among(
              "pyproject.toml setup.cfg MANIFEST.in package.json Cargo.toml Cargo.lock "
@@ -122,6 +122,22 @@ bool is_hidden_or_installed(const path& entry) {
          is_existing_file(entry / "pyvenv.cfg") ||
          is_existing_file(entry / "conda-meta" / "history") ||
          is_existing_file(entry / "CACHEDIR.TAG");
+}
+
+path normal_path(const path& place) {
+  const path normal = place.lexically_normal();
+  return normal.has_filename() ? normal : normal.parent_path();
+}
+
+path sendable_path(path folder, const std::string& name) {
+  constexpr std::size_t longest = 255;
+  if (name.size() > longest || name.starts_with('/') || name.find('\0') != std::string::npos)
+    return {};
+  for (const path& part : path(name)) {
+    folder /= part;
+    if (is_hidden_or_installed(folder)) return {};
+  }
+  return normal_path(folder);
 }
 
 bool is_output_file(const path& file) {

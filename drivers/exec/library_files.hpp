@@ -22,6 +22,12 @@ library_listing library_files(const std::filesystem::path& folder);
 // Hidden entries, node_modules, virtual environments and caches.
 bool is_hidden_or_installed(const std::filesystem::path& entry);
 
+// Without dots and without a trailing separator.
+std::filesystem::path normal_path(const std::filesystem::path& place);
+
+// The path that `name` refers to from `folder`. Empty if it must not be sent to agents.
+std::filesystem::path sendable_path(std::filesystem::path folder, const std::string& name);
+
 // A log or a temporary file, which a running client may write.
 bool is_output_file(const std::filesystem::path& file);
 

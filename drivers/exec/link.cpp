@@ -7,6 +7,7 @@
 #include <csignal>
 #include <utility>
 
+#include "drivers/exec/adapter_output.hpp"
 #include "harness/base/process.hpp"
 #include "harness/base/redact.hpp"
 
@@ -15,26 +16,14 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::size_t errors_kept = 4096;
-constexpr std::size_t errors_shown = 600;
+constexpr std::size_t errors_kept = 32 * 1024;
+constexpr std::size_t report_request_kept = 100;
 constexpr std::size_t most_unanswered = 10'000;  // requests that nobody awaits
 constexpr int most_without_time = 20;            // calls; a clock may tick in microseconds
 constexpr int reads_per_turn = 8;                // an endless writer must not stall the loop
 constexpr duration goodbye = 3s;                 // for a child to end by itself ...
 constexpr duration termination = 1s;             // ... and by SIGTERM
 constexpr duration burial = 500ms;               // for the system, after SIGKILL
-
-// The last part of the text on one line, as long as an error sentence may be.
-std::string last_words(std::string_view text) {
-  while (!text.empty() && (text.back() == '\n' || text.back() == ' ')) text.remove_suffix(1);
-  const bool cut = text.size() > errors_shown;
-  if (cut) text.remove_prefix(text.size() - errors_shown);
-  std::string one_line{cut ? "... " : ""};
-  for (const char c : text) {
-    one_line += static_cast<unsigned char>(c) < ' ' ? ' ' : c;
-  }
-  return one_line;
-}
 
 }  // namespace
 
@@ -74,7 +63,7 @@ task<answer> link::greet(std::string hello, time_point limit) {
   }
   // A child that has failed may have ended already; what it said is why.
   if (hello_.said && hello_.said->what == answer::kind::failed) {
-    throw no_server(fmt::format("{}: {}", what_, last_words(without_secrets(hello_.said->text))));
+    throw no_server(what_ + appended_output(without_secrets(hello_.said->text)));
   }
   if (dead_) throw no_server(sentence());
   co_return *hello_.said;
@@ -92,6 +81,25 @@ task<std::optional<answer>> link::ask(std::uint64_t id, std::string line, time_p
   co_return std::move(mine.said);
 }
 
+task<answer> link::ask_for_report(std::uint64_t id, std::string line, time_point limit) {
+  if (dead_) throw no_server(sentence());
+  pending mine{loop_, loop_.now(), line.substr(0, report_request_kept)};
+  mine.wants_report = true;
+  longest_line_ = longest_report;
+  waiting_.emplace(id, &mine);
+  remember(id, mine.request);
+  runs_cycles_ = true;
+  write(std::move(line));
+  // After a pause of this process, the reply may just be unread.
+  const bool in_time = co_await mine.arrived.wait_until(limit - 1s);
+  if (!in_time) co_await mine.arrived.wait_until(loop_.now() + 1s);
+  waiting_.erase(id);
+  if (mine.said) co_return std::move(*mine.said);
+  died(fmt::format("did not report its cycles for {:.0f} s; its process may be stopped or blocked",
+                   std::chrono::duration<double>(limit - mine.asked).count()));
+  throw no_server(sentence());
+}
+
 void link::tell(std::uint64_t id, std::string line) {
   give_up(id, loop_.now());
   remember(id, line);
@@ -101,6 +109,12 @@ void link::tell(std::uint64_t id, std::string line) {
 void link::remember(std::uint64_t id, const std::string& line) {
   last_id_ = std::max(last_id_, id);
   last_request_.assign(line, 0, line.find('\n'));
+  runs_cycles_ = false;
+}
+
+// A batch says nothing about the call that the child was making.
+std::string link::when_it_failed() const {
+  return runs_cycles_ ? "during the load" : "after the request " + quoted_line(last_request_);
 }
 
 void link::give_up(std::uint64_t id, time_point asked) {
@@ -154,8 +168,10 @@ task<void> link::read_answers() {
       co_await out_.wait(fd_watch::readable, time_point::max());
       continue;
     }
-    unread_.append(room->data(), static_cast<std::size_t>(got));
-    take_lines();
+    const std::string_view fresh{room->data(), static_cast<std::size_t>(got)};
+    unread_ += fresh;
+    // A long report would otherwise be searched again after each read.
+    if (fresh.find('\n') != fresh.npos || unread_.size() > longest_line_) take_lines();
     if (loss_) co_await report_losses();
   }
   co_await bury("closed its standard output", over_for_reader_);
@@ -183,8 +199,9 @@ void link::take_lines() {
     if (loss_) break;
   }
   unread_.erase(0, from);
-  if (loss_ || unread_.size() <= longest_line) return;
-  broke("wrote a line longer than the limit of 1 MiB", unread_, last_request_);
+  if (loss_ || unread_.size() <= longest_line_) return;
+  broke(fmt::format("wrote a line longer than the limit of {} MiB", longest_line_ / longest_line),
+        unread_, last_request_);
   unread_ = {};
 }
 
@@ -203,17 +220,19 @@ void link::take_line(std::string_view line) {
       if (alive_) break;
       [[fallthrough]];
     case answer::kind::lost: loss_ = loss_report{*said, std::string{line}}; break;
-    case answer::kind::outcome: return deliver(*said, line);
+    case answer::kind::report:
+    case answer::kind::outcome: return deliver(std::move(*said), line);
   }
 }
 
 // The client's first answer. Clients that fail later report it in the same way.
 void link::take_ready(answer said, std::string_view line) {
   if (!said.is_ready) return broke("reported that it is not ready", line, last_request_);
-  if (greeted_) {
-    return broke(said.what == answer::kind::failed ? "failed" : "sent \"ready\" twice", line,
-                 last_request_);
+  if (greeted_ && said.what == answer::kind::failed) {
+    const bool has_trace = said.text.find('\n') != std::string::npos;
+    return fail(has_trace ? "failed" : "failed " + when_it_failed(), said.text);
   }
+  if (greeted_) return broke("sent \"ready\" twice", line, last_request_);
   greeted_ = true;
   hello_.said = std::move(said);
   hello_.arrived.set();
@@ -231,6 +250,9 @@ void link::deliver(answer said, std::string_view line) {
   }
   const std::string_view request =
       awaited ? std::string_view{who->second->request} : "one that had already timed out";
+  if ((said.what == answer::kind::report) != (awaited && who->second->wants_report)) {
+    return broke("sent the wrong kind of reply for its request", line, request);
+  }
   if (said.at) {
     const time_point asked = awaited ? who->second->asked : late->second;
     const std::string wrong = wrong_with(*said.at, asked, loop_.now());
@@ -262,7 +284,7 @@ task<void> link::bury(std::string deed, signal& over) {
   // Its last words may still be unread: a pipe holds 64 KiB of them.
   for (int reads = 0; by_itself && reads < 16 && take_errors() > 0;) ++reads;
   const std::string how = by_itself ? describe_status(*child_.status()) : deed;
-  died(fmt::format("{} after the request {}", how, quoted_line(last_request_)));
+  died(fmt::format("{} {}", how, when_it_failed()));
 }
 
 long link::take_errors() {
@@ -271,7 +293,12 @@ long link::take_errors() {
   if (got <= 0) return got;
   errors_.append(room.data(), static_cast<std::size_t>(got));
   log_.add({room.data(), static_cast<std::size_t>(got)});
-  if (errors_.size() > 2 * errors_kept) errors_.erase(0, errors_.size() - errors_kept);
+  if (errors_.size() <= 2 * errors_kept) return got;
+  // The start stays, because a compiler's first error matters most. Cutting between lines leaves no
+  // half of a secret.
+  const std::size_t from = errors_.rfind('\n', errors_kept / 2) + 1;
+  const std::size_t until = errors_.find('\n', errors_.size() - errors_kept);
+  errors_.erase(from, (until < errors_.size() - 1 ? until : errors_.size() - errors_kept) - from);
   return got;
 }
 
@@ -310,6 +337,12 @@ void link::broke(std::string_view deed, std::string_view line, std::string_view 
                    quoted_line(asked)));
 }
 
+void link::fail(const std::string& deed, std::string_view details) {
+  if (dead_) return;
+  shows_errors_ = details.empty();
+  died(deed + appended_output(without_secrets(details)));
+}
+
 void link::died(std::string how) {
   if (dead_) return;
   dead_ = true;
@@ -325,9 +358,8 @@ std::string link::sentence() const {
 }
 
 std::string link::sentence(const std::string& deed) const {
-  const std::string words = without_secrets(last_words(errors_));
-  return fmt::format("{}: {}{}", what_, deed,
-                     words.empty() ? "" : fmt::format("; stderr: {}", words));
+  const std::string words = shows_errors_ ? appended_output(without_secrets(errors_)) : "";
+  return fmt::format("{}: {}{}{}", what_, deed, words.empty() ? "" : "; stderr", words);
 }
 
 std::string link::without_secrets(std::string_view text) const {

@@ -43,6 +43,9 @@ class link {
   // dead() is true. Throws no_server if the child was dead before.
   task<std::optional<answer>> ask(std::uint64_t id, std::string line, time_point limit);
 
+  // The same for a request about cycles. Throws no_server if there is no report by the limit.
+  task<answer> ask_for_report(std::uint64_t id, std::string line, time_point limit);
+
   // Sends a request with this id whose answer nobody awaits.
   void tell(std::uint64_t id, std::string line);
 
@@ -56,6 +59,9 @@ class link {
   // Called for {"alive":false} and {"lost":...}, after the callers of all earlier replies have
   // resumed. Returns what is wrong with the report, or nothing. A wrong report kills the child.
   std::function<std::string(const answer&)> on_loss = [](const answer&) { return std::string{}; };
+
+  // Kills the child for this reason. The error shows `details` instead of its standard error.
+  void fail(const std::string& deed, std::string_view details = {});
 
   bool dead() const { return dead_; }
   bool alive() const { return !dead_ && alive_; }
@@ -78,6 +84,7 @@ class link {
     time_point asked;
     std::string request;
     std::optional<answer> said;
+    bool wants_report = false;
   };
 
   struct loss_report {
@@ -86,6 +93,7 @@ class link {
   };
 
   void remember(std::uint64_t id, const std::string& line);
+  std::string when_it_failed() const;
   void write(std::string line);
   void give_up(std::uint64_t id, time_point asked);
   task<void> read_answers();
@@ -117,12 +125,15 @@ class link {
   std::string unsent_;        // not yet taken by the child
   std::string errors_;        // the end of its standard error
   std::string last_request_;  // as shown in error sentences
+  bool runs_cycles_ = false;  // that request was a batch
   bool writing_ = false;
   bool ending_ = false;
   bool given_up_ = false;
   bool greeted_ = false;  // and the child has reported ready
   bool dead_ = false;
   bool alive_ = true;
+  std::size_t longest_line_ = longest_line;
+  bool shows_errors_ = true;
   std::string how_;         // how the child died
   signal over_for_reader_;  // the child has ended; one signal per possible waiter
   signal over_for_writer_;

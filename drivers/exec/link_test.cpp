@@ -267,7 +267,7 @@ TEST(Link, MuchStandardErrorIsReadAndForgotten) {
          std::string call = "{}\n";
          const auto first = co_await talk.ask(1, std::move(call), l.now() + patience);
          EXPECT_TRUE(first);
-         EXPECT_LT(talk.sentence("said").size(), 1000U);
+         EXPECT_LT(talk.sentence("said").size(), 2500U);
        });
 }
 

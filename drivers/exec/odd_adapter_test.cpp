@@ -117,8 +117,8 @@ INSTANTIATE_TEST_SUITE_P(
                "ended with exit status 4 after the request hello; stderr: no license"},
         oddity{"closes_stdout_at_hello", "closed its standard output after the request hello"},
         oddity{"wrong_version",
-               "wrote an invalid protocol line: \"protocol\" is 3; expected 1 or 2 "
-               "(line: {\"protocol\":3,\"ready\":true}, request: hello)"},
+               "wrote an invalid protocol line: \"protocol\" is 4; expected 1, 2 or 3 "
+               "(line: {\"protocol\":4,\"ready\":true}, request: hello)"},
         oddity{"failed", "no answer from 10.0.0.1:6379"}),
     name_of);
 
@@ -151,7 +151,7 @@ INSTANTIATE_TEST_SUITE_P(
         oddity{"stamps_out_of_order", "the timestamp \"ended\" is "},
         oddity{"no_began", "\"began\" is missing; expected this host's CLOCK_MONOT"},
         oddity{"ready_twice", "sent \"ready\" twice (line: {\"ready\":true}"},
-        oddity{"fails_later", "failed (line: {\"failed\":\"the pool is exhausted\"}"},
+        oddity{"fails_later", "}: the pool is exhausted"},
         oddity{"endless_line", "wrote a line longer than the limit of 1 MiB (line: xxx"}),
     name_of);
 

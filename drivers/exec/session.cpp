@@ -6,23 +6,17 @@
 #include <utility>
 
 namespace lockmark::exec {
-namespace {
-
-// A client that waits until the deadline answers slightly after it.
-constexpr duration one_round_trip = std::chrono::milliseconds{700};
-
-constexpr std::string_view no_reply = "the lock client did not reply in time";
-
-}  // namespace
 
 exec_session::exec_session(loop& l, std::unique_ptr<link> talk, bool renews, const instance& who,
-                           std::uint64_t key_count, key_namer name_of)
+                           std::uint64_t key_count, key_namer name_of, bool runs_cycles)
     : loop_(l),
       link_(std::move(talk)),
       renews_(renews),
       key_count_(key_count),
       name_of_(std::move(name_of)),
+      failures_(*link_),
       on_error_(who.on_error) {
+  if (runs_cycles) cycles_.emplace(l, *link_, failures_, last_id_, who.clients, name_of_);
   for (std::uint32_t client = 0; client < who.clients; ++client) clients_.emplace_back(l);
   link_->on_late = [this](const answer& late) { finish_overdue(late); };
   link_->on_loss = [this](const answer& said) { return report_loss(said); };
@@ -54,7 +48,7 @@ task<outcome<grant>> exec_session::call(operation op, request r) {
   if (op == operation::acquire && clients_.at(r.client).overdue > 0) {
     const bool caught_up = co_await wait_for_overdue_calls(r);
     if (!caught_up) {
-      on_error_(no_reply);
+      on_error_(no_external_reply);
       co_return doubt::deadline;
     }
   }
@@ -63,26 +57,30 @@ task<outcome<grant>> exec_session::call(operation op, request r) {
   client_state& client = clients_.at(r.client);
   const bool old_handle = op != operation::acquire && std::exchange(client.old_handle, false);
   std::string line = call_line(op, id, r, r.deadline - asked, r.grace, name(r), old_handle);
-  const time_point limit =
-      waits_forever_ ? time_point::max() : std::max(r.answer_by(), r.deadline + one_round_trip);
+  const time_point limit = waits_forever_ ? time_point::max() : external_reply_limit(r);
+  failures_.started(op, r.client);
   client.last_id = id;
   client.last_reply = {};
   const auto said = co_await link_->ask(id, std::move(line), limit);
   if (!said) {
     if (link_->dead()) co_return doubt::connection_lost;
     add_overdue(id, {r, op == operation::acquire});
-    on_error_(no_reply);
+    on_error_(no_external_reply);
     co_return doubt::deadline;
   }
   if (said->reconnects) sent_.reconnects = *said->reconnects;
   const duration pipe = pipe_of(loop_.now() - asked, said->at);
   sent_.pipe_ns += static_cast<std::uint64_t>(pipe.count());
-  const bool failed = said->ending->in_doubt() || said->ending->refused(refusal::unavailable);
-  client.last_reply = {said->confirmed, said->cancelled, {}, said->called_library};
-  if (failed && !said->text.empty()) {
-    client.last_reply.error = quoted_line(link_->without_secrets(said->text));
+  const outcome<nothing> ending =
+      said->ending->done() ? nothing{} : said->ending->without_value<nothing>();
+  client.last_reply = {said->confirmed, said->cancelled,
+                       failures_.ended(op, r.client, ending, {said->text, said->trace}, loop_.now()),
+                       said->called_library};
+  if (!client.last_reply.error.empty()) {
+    client.last_reply.trace = link_->without_secrets(said->trace);
     on_error_(client.last_reply.error);
   }
+  failures_.check(loop_.now());
   if (!said->ending->done()) co_return *said->ending;
   grant g = said->ending->value();
   g.pipe = pipe;

@@ -3,21 +3,20 @@
 
 #include <deque>
 #include <memory>
+#include <optional>
 #include <unordered_map>
 
+#include "drivers/exec/cycles.hpp"
 #include "drivers/exec/link.hpp"
 #include "harness/external_session.hpp"
 
 namespace lockmark::exec {
 
-// The name of a key in requests. Null for an adapter of version 1.
-using key_namer = std::function<std::string(std::uint32_t key)>;
-
 class exec_session final : public external_session {
  public:
   // `talk` has been greeted. `renews`: the client supports renew. `key_count`: of the run.
   exec_session(loop& l, std::unique_ptr<link> talk, bool renews, const instance& who,
-               std::uint64_t key_count, key_namer name_of = nullptr);
+               std::uint64_t key_count, key_namer name_of = nullptr, bool runs_cycles = false);
 
   task<outcome<grant>> acquire(request r) override;
   // Throws usage_error if the client does not renew.
@@ -31,6 +30,8 @@ class exec_session final : public external_session {
   void cancel(std::uint32_t client) override;
   void use_old_handle(std::uint32_t client) override { clients_.at(client).old_handle = true; }
   void wait_for_late_replies() override { waits_forever_ = true; }
+  void fail_on_early_exceptions() override { failures_.fail_early(); }
+  cycle_session* cycles() override { return cycles_ ? &*cycles_ : nullptr; }
   const reply_details& last_reply(std::uint32_t client) const override {
     return clients_.at(client).last_reply;
   }
@@ -65,6 +66,8 @@ class exec_session final : public external_session {
   const std::uint64_t key_count_;
   const key_namer name_of_;
   std::uint64_t last_id_ = 0;
+  call_failures failures_;
+  std::optional<exec_cycles> cycles_;
   bool waits_forever_ = false;
   traffic sent_;
   const std::function<void(std::string_view)> on_error_;

@@ -70,6 +70,17 @@ std::string_view requirement_path(std::string_view word) {
   return word.substr(0, word.find_first_of("[;"));
 }
 
+// Such as systemPath, sourceDirectory, configLocation and inputSpec.
+bool is_pom_input_tag(std::string_view tag) {
+  std::string name(tag);
+  for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  for (const char* other : {"/", " ", "output", "test", "generated", "working", "target"}) {
+    if (name.find(other) != std::string::npos) return false;
+  }
+  return std::ranges::any_of(split("directory dir file location path root source spec", ' '),
+                             [&name](std::string_view ending) { return name.ends_with(ending); });
+}
+
 }  // namespace
 
 std::vector<std::string> string_literals(std::string_view source) {
@@ -213,18 +224,24 @@ std::vector<std::string> node_workspaces(std::string_view source) {
   return found;
 }
 
-std::vector<std::string> pom_paths(std::string_view source) {
-  std::vector<std::string> found;
-  if (source.find("<parent>") != std::string_view::npos &&
-      source.find("<relativePath") == std::string_view::npos) {
-    found.emplace_back("../pom.xml");
-  }
-  for (const std::string_view tag : {"<relativePath>", "<systemPath>"}) {
-    for (auto at = source.find(tag); at != std::string_view::npos; at = source.find(tag, at + 1)) {
-      std::string_view name = source.substr(at + tag.size());
-      name = trimmed(name.substr(0, name.find('<')));
-      if (!strip_prefix(name, "${project.basedir}/")) strip_prefix(name, "${basedir}/");
-      if (!name.empty()) found.emplace_back(name);
+pom_references read_pom(std::string_view source) {
+  pom_references found;
+  bool is_in_resource = false;
+  for (const std::string_view element : split_at(source, "<")) {
+    const auto end = std::min(element.find('>'), element.size() - 1);
+    const std::string_view tag = element.substr(0, end);
+    std::string_view name = trimmed(element.substr(end + 1));
+    if (!strip_prefix(name, "${project.basedir}/")) strip_prefix(name, "${basedir}/");
+    if (name.starts_with('/') || name.find('$') != name.npos) name = {};
+    if (tag == "resource" || tag == "/resource") is_in_resource = tag == "resource";
+    if (tag == "parent") found.parent = "../pom.xml";
+    if (tag.starts_with("relativePath")) {
+      found.parent = name;
+    } else if (tag == "module" && !name.empty()) {
+      found.modules.emplace_back(name);
+    } else if (tag == "directory" ? is_in_resource : is_pom_input_tag(tag)) {
+      const bool is_built = name == "target" || name.find("target/") != name.npos;
+      if (!name.empty() && !is_built) found.inputs.emplace_back(name);
     }
   }
   return found;

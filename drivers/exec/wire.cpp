@@ -13,10 +13,6 @@ namespace {
 
 using json = nlohmann::json;
 
-std::int64_t whole_ms(duration d) {
-  return std::chrono::ceil<std::chrono::milliseconds>(std::max(d, duration{})).count();
-}
-
 json server_of(const config::target& t) {
   json addresses = json::array();
   for (const auto& h : t.hosts) addresses.push_back(to_string(h));
@@ -40,10 +36,18 @@ constexpr std::array<std::string_view, 4> operation_names{"acquire", "renew", "r
 
 }  // namespace
 
+std::int64_t whole_ms(duration d) {
+  return std::chrono::ceil<std::chrono::milliseconds>(std::max(d, duration{})).count();
+}
+
+std::string_view name_of(operation op) {
+  return operation_names[static_cast<std::size_t>(op)];
+}
+
 std::string hello_line(const greeting& g) {
   const json hello{{"op", "hello"},
                    {"protocol", protocol_version},
-                   {"max_protocol", protocol_with_names},
+                   {"max_protocol", protocol_with_cycles},
                    {"accepts", json::array({"lost"})},
                    {"target", g.url},
                    {"server", server_of(g.server)},
@@ -66,8 +70,8 @@ std::string call_line(operation op, std::uint64_t id, const request& r, duration
   return fmt::format(
       R"({{"op":"{}","id":{},"key":{},"client":{},"lease_ms":{},"wait_ms":{},"grace_ms":{})"
       "{}{}{}}}\n",
-      operation_names[static_cast<std::size_t>(op)], id, r.key, r.client, whole_ms(r.lease),
-      whole_ms(left), whole_ms(more), name.empty() ? "" : R"(,"name":)" + json(name).dump(),
+      name_of(op), id, r.key, r.client, whole_ms(r.lease), whole_ms(left), whole_ms(more),
+      name.empty() ? "" : R"(,"name":)" + json(name).dump(),
       r.shared ? R"(,"shared":true)" : "", old_handle ? R"(,"old_handle":true)" : "");
 }
 
@@ -93,6 +97,8 @@ std::string key_prefix(std::string_view scheme, std::string_view run, std::strin
   }
   if (scheme == "etcd") return fmt::format("{}lockmark/{}/", prefix, run);
   if (scheme.starts_with("redis")) return fmt::format("{}lockmark:{}:", prefix, run);
+  // Valid in URLs, file names and Kubernetes names. drivers/framing/bursts.cpp looks for it.
+  if (scheme == "tcp") return fmt::format("{}lockmark-{}-", prefix, run);
   return std::string(prefix);
 }
 

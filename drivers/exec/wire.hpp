@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "harness/config/target.hpp"
+#include "harness/cycle_session.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::exec {
@@ -18,9 +19,16 @@ namespace lockmark::exec {
 inline constexpr int protocol_version = 1;
 // From this version on, each request names its keys, so the adapter needs no list of them.
 inline constexpr int protocol_with_names = 2;
+// From this version on, the adapter also runs planned cycles.
+inline constexpr int protocol_with_cycles = 3;
 
 // A longer line is no lock client's answer; a client with this much unread input does not read.
 inline constexpr std::size_t longest_line = 1024 * 1024;
+// The same for a report of cycles.
+inline constexpr std::size_t longest_report = 64 * longest_line;
+
+// Rounds up, and never below zero.
+std::int64_t whole_ms(duration d);
 
 // The contents of the first message to a client.
 struct greeting {
@@ -40,6 +48,7 @@ struct greeting {
 std::string hello_line(const greeting& g);
 
 enum class operation : std::uint8_t { acquire, renew, release, wipe };
+std::string_view name_of(operation op);
 
 // `left` is the time until the request's deadline, `more` its grace. `name` is the key's name for
 // version 2, or empty. `old_handle` lets the adapter use a handle that was already released.
@@ -69,21 +78,42 @@ struct call_stamps {
 // known of it, and all counts as the lock's.
 duration pipe_of(duration whole, const std::optional<call_stamps>& at);
 
+struct exception_text {
+  std::string error{};
+  std::string trace{};
+};
+
+// A cycle_event as it is on the wire.
+struct reported_event {
+  cycle_event::type what = cycle_event::type::start;
+  std::uint32_t client = 0;
+  duration since_epoch{};
+  std::uint64_t value = 0;
+  outcome<nothing> ending = nothing{};
+  exception_text thrown{};
+};
+
 // One parsed line from the client.
 struct answer {
-  enum class kind : std::uint8_t { ready, failed, outcome, alive, lost };
+  enum class kind : std::uint8_t { ready, failed, outcome, alive, lost, report };
   kind what = kind::outcome;
   std::string text{};                   // ready: the client's name and version; otherwise the error
   bool is_ready = true;                 // ready
-  bool takes_names = false;             // ready: it has chosen protocol_with_names
+  int protocol = protocol_version;      // ready
+  bool takes_names = false;             // ready: it has chosen protocol_with_names or later
   std::vector<std::string> features{};  // ready
   description about{};                  // ready
   std::string label{};                  // ready
   bool alive = true;                    // alive
   std::uint64_t client = 0;             // lost
   std::uint64_t key = 0;                // lost
+  std::optional<std::vector<std::string>> unread_options{};  // ready
 
-  std::uint64_t id = 0;  // outcome
+  duration until{};  // report: since the epoch of the plan
+  std::vector<reported_event> events{};
+
+  std::uint64_t id = 0;  // outcome or report
+  std::string trace{};
   std::optional<outcome<grant>> ending{};
   std::optional<std::chrono::milliseconds> valid{};  // granted: remaining lease, from ended
   std::optional<std::uint64_t> reconnects{};         // so far, if the client counts them

@@ -43,5 +43,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     return 0;
   }
   if (read->what == answer::kind::outcome) check_outcome(*read);
+  for (const reported_event& e : read->events) {
+    assert(e.since_epoch >= duration{} && e.what <= cycle_event::type::skipped);
+    assert(e.what != cycle_event::type::failed || !e.ending.done());
+  }
   return 0;
 }

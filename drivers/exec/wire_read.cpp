@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "drivers/exec/plain_report.hpp"
 #include "drivers/exec/wire.hpp"
 
 namespace lockmark::exec {
@@ -18,6 +19,8 @@ constexpr int deepest_value = 3;
 constexpr std::size_t line_shown = 200;
 constexpr std::size_t value_shown = 60;
 constexpr std::int64_t longest_valid_ms = 100LL * 365 * 24 * 3600 * 1000;  // a hundred years
+constexpr auto longest_ns = static_cast<std::uint64_t>(longest_valid_ms) * 1'000'000;
+constexpr std::size_t values_per_event = 4;
 // Stamps pass through languages whose numbers are doubles.
 constexpr duration stamp_error = std::chrono::microseconds{1};
 
@@ -113,6 +116,11 @@ std::optional<call_stamps> stamps_of(const json& j) {
                      stamp_of(j, "sent")};
 }
 
+std::string optional_text(const json& j, const char* name) {
+  const auto found = j.find(name);
+  return found != j.end() && found->is_string() ? found->get<std::string>() : std::string{};
+}
+
 answer read_outcome(const json& j) {
   answer a{.what = answer::kind::outcome, .id = count_of(j, "id")};
   a.ending = ending_of(j);
@@ -123,26 +131,104 @@ answer read_outcome(const json& j) {
   if (a.ending->refused() && j.contains("called")) a.called_library = flag_of(j, "called");
   if (j.contains("confirmed")) a.confirmed = flag_of(j, "confirmed");
   if (j.contains("reconnects")) a.reconnects = count_of(j, "reconnects");
-  if (j.contains("error") && j.at("error").is_string()) a.text = j.at("error").get<std::string>();
+  a.text = optional_text(j, "error");
+  a.trace = optional_text(j, "trace");
   return a;
+}
+
+std::uint64_t number_below(const json& value, std::uint64_t limit, const char* name,
+                           std::string_view expected) {
+  if (!value.is_number_unsigned() || value.get<std::uint64_t>() >= limit) {
+    refuse(name, value, expected);
+  }
+  return value.get<std::uint64_t>();
+}
+
+duration time_since_epoch(const json& value, const char* name) {
+  return duration{number_below(value, longest_ns, name, "whole nanoseconds since the epoch")};
+}
+
+reported_event read_event(const json& events, std::size_t at) {
+  using type = cycle_event::type;
+  constexpr auto types = static_cast<std::uint64_t>(type::skipped) + 1;
+  reported_event e{
+      .what = static_cast<type>(number_below(events[at], types, "type", "a number from 0 to 6")),
+      .since_epoch = time_since_epoch(events[at + 2], "time")};
+  if (e.what != type::skipped) {
+    e.client = static_cast<std::uint32_t>(
+        number_below(events[at + 1], UINT32_MAX, "client", "the number of a client"));
+  }
+  const json& value = events[at + 3];
+  if (e.what != type::failed && (e.what != type::released || !value.is_object())) {
+    if (!value.is_number_unsigned()) refuse("value", value, "a non-negative integer");
+    e.value = value.get<std::uint64_t>();
+    return e;
+  }
+  const outcome<grant> ending = value.is_object() ? ending_of(value) : grant{};
+  if (ending.done()) refuse("value", value, "an object with the outcome refused or doubt");
+  e.ending = ending.without_value<nothing>();
+  e.thrown = {optional_text(value, "error"), optional_text(value, "trace")};
+  return e;
+}
+
+answer read_report(const json& j) {
+  constexpr std::string_view expected = "a list with four values for each event";
+  answer a{.what = answer::kind::report,
+           .until = time_since_epoch(j.at("until"), "until"),
+           .id = count_of(j, "id")};
+  const json& events = member(j, "events", expected);
+  if (!events.is_array() || events.size() % values_per_event != 0) {
+    refuse("events", events, expected);
+  }
+  a.events.reserve(events.size() / values_per_event);
+  for (std::size_t at = 0; at < events.size(); at += values_per_event) {
+    a.events.push_back(read_event(events, at));
+  }
+  return a;
+}
+
+// Empty if a value is wrong, so that read_report() can name it.
+std::optional<answer> answer_of(const plain_report& report) {
+  using type = cycle_event::type;
+  const std::vector<std::uint64_t>& values = report.values;
+  if (report.until >= longest_ns || values.size() % values_per_event != 0) return std::nullopt;
+  answer a{.what = answer::kind::report, .until = duration{report.until}, .id = report.id};
+  a.events.reserve(values.size() / values_per_event);
+  for (std::size_t at = 0; at < values.size(); at += values_per_event) {
+    if (values[at] > static_cast<std::uint64_t>(type::skipped)) return std::nullopt;
+    const auto what = static_cast<type>(values[at]);
+    const std::uint64_t client = what == type::skipped ? 0 : values[at + 1];
+    if (what == type::failed || client >= UINT32_MAX || values[at + 2] >= longest_ns) {
+      return std::nullopt;
+    }
+    a.events.push_back(
+        {what, static_cast<std::uint32_t>(client), duration{values[at + 2]}, values[at + 3]});
+  }
+  return a;
+}
+
+std::vector<std::string> texts_of(const json& j, const char* name) {
+  std::vector<std::string> all;
+  for (const json& text : j.at(name)) {
+    if (!text.is_string()) refuse(name, text, "texts");
+    all.push_back(text.get<std::string>());
+  }
+  return all;
 }
 
 answer read_ready(const json& j) {
   answer a{.what = answer::kind::ready, .text = "unknown", .is_ready = flag_of(j, "ready")};
   if (j.contains("protocol")) {
     const auto chosen = count_of(j, "protocol");
-    a.takes_names = chosen == protocol_with_names;
-    if (chosen != protocol_version && !a.takes_names)
-      refuse("protocol", j.at("protocol"), "1 or 2");
+    if (chosen < protocol_version || chosen > protocol_with_cycles)
+      refuse("protocol", j.at("protocol"), "1, 2 or 3");
+    a.protocol = static_cast<int>(chosen);
+    a.takes_names = chosen >= protocol_with_names;
   }
   if (j.contains("version")) a.text = text_of(j, "version", "a string");
   if (j.contains("label") && j.at("label").is_string()) a.label = j.at("label").get<std::string>();
-  if (j.contains("features")) {
-    for (const json& name : j.at("features")) {
-      if (!name.is_string()) refuse("features", name, "texts");
-      a.features.push_back(name.get<std::string>());
-    }
-  }
+  if (j.contains("features")) a.features = texts_of(j, "features");
+  if (j.contains("unread_options")) a.unread_options = texts_of(j, "unread_options");
   if (j.contains("about")) {
     if (!j.at("about").is_object()) refuse("about", j.at("about"), "an object with string values");
     for (const auto& [name, value] : j.at("about").items()) {
@@ -155,6 +241,7 @@ answer read_ready(const json& j) {
 
 answer read_message(const json& j) {
   if (!j.is_object()) throw wrong_line{fmt::format("the line is {}, not a JSON object", shown(j))};
+  if (j.contains("until") && !j.contains("outcome")) return read_report(j);
   if (j.contains("id")) return read_outcome(j);
   if (j.contains("ready")) return read_ready(j);
   if (j.contains("failed")) {
@@ -201,6 +288,9 @@ std::string guess_at(time_point stamp, time_point asked, time_point read) {
 }  // namespace
 
 config::parsed<answer> read_line(std::string_view line) {
+  if (const auto plain = read_plain_report(line)) {
+    if (auto report = answer_of(*plain)) return std::move(*report);
+  }
   try {
     return read_message(parse_shallow(line));
   } catch (const wrong_line& wrong) {

@@ -148,7 +148,8 @@ TEST(Wire, OtherLines) {
   EXPECT_TRUE(read_line(R"({"ready":true,"protocol":1})")->is_ready);
   EXPECT_FALSE(read_line(R"({"ready":true})")->takes_names);
   EXPECT_TRUE(read_line(R"({"ready":true,"protocol":2})")->takes_names);
-  EXPECT_EQ(why_not(R"({"ready":true,"protocol":3})"), "\"protocol\" is 3; expected 1 or 2");
+  EXPECT_EQ(why_not(R"({"ready":true,"protocol":4})"),
+            "\"protocol\" is 4; expected 1, 2 or 3");
 }
 
 // Numbers are accepted exactly or not at all: neither truncated, nor wrapped, nor rounded.

@@ -45,7 +45,7 @@ bool begin_oddly(const std::string& mode) {
   if (mode == "not_ready") say({{"ready", false}});
   if (mode == "exits_at_hello") std::cerr << "no license\n", _exit(4);
   if (mode == "closes_stdout_at_hello") close(STDOUT_FILENO), sleep_for_ever();
-  if (mode == "wrong_version") say({{"ready", true}, {"protocol", 3}});
+  if (mode == "wrong_version") say({{"ready", true}, {"protocol", 4}});
   if (mode == "failed") say({{"failed", "no answer from 10.0.0.1:6379"}});
   return mode == "garbage_at_hello" || mode == "not_ready" || mode == "wrong_version";
 }

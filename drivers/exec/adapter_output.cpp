@@ -1,0 +1,54 @@
+#include "drivers/exec/adapter_output.hpp"
+
+#include <fmt/format.h>
+
+#include <vector>
+
+#include "harness/base/strings.hpp"
+
+namespace lockmark::exec {
+namespace {
+
+// The cause is in the first lines of some languages, and in the last lines of others.
+constexpr std::size_t lines_at_each_end = 15;
+constexpr std::size_t longest_single_line = 600;
+constexpr std::size_t longest_of_several_lines = 240;
+
+// The position of the first byte of the character at this position.
+std::size_t character_at(std::string_view text, std::size_t at) {
+  while (at > 0 && (static_cast<unsigned char>(text[at]) & 0xc0U) == 0x80U) --at;
+  return at;
+}
+
+std::string printable_line(std::string_view line, std::size_t longest) {
+  line = line.substr(0, line.find_last_not_of(white_space) + 1);
+  std::string shown{line};
+  if (line.size() > longest) {
+    shown = fmt::format("{} ... {}", line.substr(0, character_at(line, longest / 2)),
+                        line.substr(character_at(line, line.size() - (longest / 2))));
+  }
+  for (char& c : shown) {
+    if (c != '\t' && (static_cast<unsigned char>(c) < ' ' || c == '\x7f')) c = ' ';
+  }
+  return shown;
+}
+
+}  // namespace
+
+std::string appended_output(std::string_view text) {
+  std::vector<std::string_view> lines = split(text, '\n');
+  std::erase_if(lines, [](std::string_view line) { return trimmed(line).empty(); });
+  if (lines.empty()) return {};
+  if (lines.size() == 1) return ": " + printable_line(trimmed(lines.front()), longest_single_line);
+  std::string shown = ":";
+  for (std::size_t i = 0; i < lines.size(); ++i) {
+    if (i == lines_at_each_end && lines.size() > (2 * lines_at_each_end) + 1) {
+      shown += fmt::format("\n  ... ({} more lines)", lines.size() - (2 * lines_at_each_end));
+      i = lines.size() - lines_at_each_end;
+    }
+    shown += "\n  " + printable_line(lines[i], longest_of_several_lines);
+  }
+  return shown;
+}
+
+}  // namespace lockmark::exec
