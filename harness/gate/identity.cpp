@@ -30,9 +30,9 @@ side_identity identity_of(const report::recorded_run& run) {
     side.lockmark_version += fmt::format(" ({:.8})", revision.get<std::string>());
   }
   // An older lockmark runs an external client without a fingerprint.
-  const bool is_external =
-      report::count_of(report::look(run.content, {"durations", "pipe", "count"})) > 0 ||
-      !origin.client_version.empty();
+  side.calls_through_pipe =
+      report::count_of(report::look(run.content, {"durations", "pipe", "count"})) > 0;
+  const bool is_external = side.calls_through_pipe || !origin.client_version.empty();
   side.is_partial =
       run.client_fingerprint_partial || (is_external && run.client_fingerprint.empty());
   return side;
@@ -76,6 +76,29 @@ likeness compare_identities(const side_identity& baseline, const side_identity& 
   return {true,
           "the two sides are identical: they have the same fingerprints, job and target. If you "
           "expected a change, check the paths in --baseline and --candidate"};
+}
+
+void compare_protocols(const side_identity& baseline, const side_identity& candidate,
+                       conclusion& c) {
+  if (baseline.calls_through_pipe && candidate.calls_through_pipe) {
+    c.notes.emplace_back(
+        "both sides get a request for each call, so a change in throughput appears smaller than it "
+        "is");
+  }
+  const side_identity& other = baseline.calls_through_pipe ? candidate : baseline;
+  const bool other_runs_batches = !other.client_fingerprint.empty() && !other.calls_through_pipe;
+  if (baseline.calls_through_pipe == candidate.calls_through_pipe || !other_runs_batches) return;
+  const bool favors_candidate = baseline.calls_through_pipe;
+  const std::string difference = fmt::format(
+      "the {} got a request for each call, which is slower than the batches of the {}; measure "
+      "both with the same versions of lockmark and of the adapter protocol",
+      favors_candidate ? "baseline" : "candidate", favors_candidate ? "candidate" : "baseline");
+  if (!favors_candidate || c.how == decision::regression) {
+    c.notes.push_back(difference);
+    return;
+  }
+  c.how = decision::inconclusive;
+  c.reasons.push_back(difference);
 }
 
 }  // namespace lockmark::gate

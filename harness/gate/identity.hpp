@@ -4,6 +4,7 @@
 #include <string>
 
 #include "harness/config/job.hpp"
+#include "harness/gate/session.hpp"
 #include "harness/report/read.hpp"
 
 namespace lockmark::gate {
@@ -16,6 +17,8 @@ struct side_identity {
   std::string server_version{};
   std::string client_version{};
   bool is_partial = false;  // some code that ran is not covered by the fingerprints
+  // An external client got a request for each call. This is not saved with a gate's result.
+  bool calls_through_pipe = false;
 
   bool operator==(const side_identity&) const = default;
 };
@@ -37,5 +40,10 @@ struct likeness {
 // `setups_differ`: the sides have different jobs or targets.
 likeness compare_identities(const side_identity& baseline, const side_identity& candidate,
                             bool setups_differ);
+
+// An external client is slower if it gets a request for each call. If only the baseline did, that
+// can hide a regression, so a pass becomes INCONCLUSIVE.
+void compare_protocols(const side_identity& baseline, const side_identity& candidate,
+                       conclusion& c);
 
 }  // namespace lockmark::gate

@@ -30,6 +30,24 @@ TEST(gate_identity, of_a_built_in_lock_is_that_of_its_binary) {
   EXPECT_EQ(identity_text(side), "lockmark 1.0, binary 0123456789ab");
 }
 
+TEST(gate_identity, does_not_pass_batches_against_a_baseline_of_single_calls) {
+  const side_identity batched{"client"};
+  const side_identity called{.client_fingerprint = "client", .calls_through_pipe = true};
+  const auto verdict = [](const side_identity& baseline, const side_identity& candidate,
+                          decision reached) {
+    conclusion c;
+    c.how = reached;
+    compare_protocols(baseline, candidate, c);
+    return c.how;
+  };
+  EXPECT_EQ(verdict(called, batched, decision::pass), decision::inconclusive);
+  EXPECT_EQ(verdict(called, batched, decision::regression), decision::regression);
+  EXPECT_EQ(verdict(called, called, decision::pass), decision::pass);
+  EXPECT_EQ(verdict(batched, called, decision::pass), decision::pass);
+  EXPECT_EQ(verdict(batched, batched, decision::pass), decision::pass);
+  EXPECT_EQ(verdict(called, {}, decision::pass), decision::pass) << "a built-in lock";
+}
+
 TEST(gate_identity, ignores_only_the_path_of_the_adapter) {
   config::job a = config::default_job(), b = a;
   a.options["client"] = "main/lock.py";

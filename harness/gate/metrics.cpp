@@ -66,13 +66,23 @@ bool is_slow_pipe(const json& reason) {
   return reason.at("id") == "long_pipe";
 }
 
+// Two sides that both make their calls through the pipe lose the same time to it.
+bool is_pipe_limit(const json& reason) {
+  return reason.at("id") == "pipe_limit" || reason.at("id") == "pipe_limit_of_job";
+}
+
 bool is_noise_reason(const json& reason) {
   return is_slow_pipe(reason) ||
          (reason.at("id").is_string() && report::is_host_noise(reason.at("id")));
 }
 
+// Without the limit of the pipe, which compare_protocols() deals with.
 json reasons_with_ids(const report::recorded_run& run) {
-  return run.content.at("verdict").value("messages", json::array());
+  json reasons = json::array();
+  for (const json& reason : run.content.at("verdict").value("messages", json::array())) {
+    if (!is_pipe_limit(reason)) reasons.push_back(reason);
+  }
+  return reasons;
 }
 
 // The IPC overhead that a run subtracts may be time in which the client did not read its request.
@@ -237,7 +247,10 @@ bool was_only_stalled(const report::recorded_run& run) {
 }
 
 bool is_bound(const report::recorded_run& run) {
-  return !run.content.at("verdict").at("bound").is_null();
+  const json& verdict = run.content.at("verdict");
+  const bool has_only_pipe_limit =
+      !verdict.value("messages", json::array()).empty() && reasons_with_ids(run).empty();
+  return !verdict.at("bound").is_null() && !has_only_pipe_limit;
 }
 
 std::string value_text(std::string_view metric, double value) {

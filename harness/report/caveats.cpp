@@ -59,7 +59,8 @@ affected_metrics affected_metrics_of(const json& content) {
 
 bool is_generator_limit(const std::string& reason_id) {
   return is_host_noise(reason_id) || reason_id.starts_with("busy_") || reason_id == "throttled" ||
-         reason_id == "pipe_unknown";
+         reason_id == "pipe_unknown" || reason_id.starts_with("pipe_limit") ||
+         reason_id == "late_plan";
 }
 
 bool can_limit(const std::string& reason_id, const figure& f) {

@@ -82,7 +82,7 @@ std::vector<message> reasons_of(const json& content) {
   const json& verdict = content.at("verdict");
   std::vector<message> reasons = reasons_of_verdict(verdict);
   if (!run.at("complete").get<bool>()) {
-    const std::string why = text_or_empty(run.at("why"));
+    const std::string why = headline_of(text_or_empty(run.at("why")));
     const message first =
         why.empty() ? message{"incomplete", {}} : message{"incomplete_because", {why}};
     reasons.insert(reasons.begin(), first);

@@ -7,6 +7,8 @@
 #include <cmath>
 #include <stdexcept>
 
+#include "harness/base/strings.hpp"
+
 namespace lockmark::report {
 namespace {
 
@@ -63,6 +65,12 @@ std::string share_text(double share) {
 
 std::string number_text(const std::optional<double>& value, int decimals) {
   return value ? fmt::format("{:.{}f}", *value, decimals) : "-";
+}
+
+std::string headline_of(std::string_view error) {
+  const std::vector<std::string_view> lines = split(error, '\n');
+  if (lines.size() < 2) return std::string(error);
+  return fmt::format("{} {}", lines[0], trimmed(lines[1]));
 }
 
 std::int64_t whole_number(const nlohmann::ordered_json& value) {

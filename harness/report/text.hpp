@@ -31,6 +31,9 @@ std::string rate_text(double per_s);
 std::string share_text(double share);
 std::string number_text(const std::optional<double>& value, int decimals);
 
+// The first two lines of an error, on one line. The others are a stack trace or compiler output.
+std::string headline_of(std::string_view error);
+
 // A whole number in run.json, or one from 0. Throws json's exception for anything else: converting
 // 1e300, or a negative fraction to a count, would be undefined.
 std::int64_t whole_number(const nlohmann::ordered_json& value);
