@@ -6,7 +6,7 @@ lockmark_library(lm_audit_model
 lockmark_library(lm_audit
   SOURCES audit.cpp bench.cpp calibration.cpp case_runner.cpp catalogue.cpp clients.cpp
     conclusion.cpp contention.cpp exploration.cpp injector.cpp message_proxy.cpp party.cpp
-    player.cpp stage.cpp stall_monitor.cpp subject.cpp tally.cpp trace.cpp
+    player.cpp stage.cpp stall_monitor.cpp subject.cpp tally.cpp trace.cpp grant_check.cpp
     cases/conventions.cpp cases/exclusion.cpp cases/expiry.cpp cases/optimistic.cpp
     cases/quorum.cpp cases/recovery.cpp cases/renewal.cpp cases/sharing.cpp cases/stress.cpp
     cases/waiting.cpp

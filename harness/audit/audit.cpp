@@ -24,6 +24,7 @@ constexpr std::uint32_t keys_per_search = 10'000;
 constexpr std::uint64_t usual_sequences = 24;
 constexpr std::string_view generated_prefix = "generated.";
 constexpr const char* any_later_sequence = "generated.999999";
+constexpr std::string_view basic_case = "exclusion.two-processes";
 
 // PHASE.FAULT.N stands for every number.
 bool is_selected(const std::string& glob, const std::string& id) {
@@ -44,6 +45,30 @@ std::uint64_t number_in(std::string_view id) {
   return id == fmt::format("{}{}", generated_prefix, number) ? number : 0;
 }
 
+std::string bypass_doubt(const subject& s) {
+  std::string doubt =
+      "the client does not use the addresses that lockmark gives it, so no fault reaches it";
+  if (!s.hidden_servers.empty()) {
+    doubt += "; map the addresses that the servers announce with the adapter's setup.nat";
+  } else if (s.is_opaque) {
+    doubt += "; connect only to setup.hosts, and turn off the library's discovery of other servers";
+  }
+  return doubt;
+}
+
+// The report must not suggest that lockmark knows more about the server than it does.
+void add_unchecked(const subject& s, std::vector<std::string>& notes) {
+  if (!s.is_opaque) return;
+  notes.emplace_back(
+      "lockmark does not know this server's protocol, so it treated each burst of bytes as a "
+      "request; it did not check error replies, server restarts, failovers or leaks of stored "
+      "data");
+  if (s.can_expire() || s.has(feature::session_bound) || !s.false_grant.empty()) return;
+  notes.emplace_back(
+      "the adapter declares neither \"lease\" nor \"session-bound\", so a holder that dies may "
+      "block its key for ever; expiry and takeover were not checked");
+}
+
 class auditor {
  public:
   auditor(loop& l, const subject& s, const audit_plan& plan)
@@ -57,7 +82,7 @@ class auditor {
         keeper_(l, plan.make_admin ? plan.make_admin(l, bench_.run_names().run) : nullptr) {
     runner_.on_progress = plan.on_progress;
     bench_.is_stopping = [this] {
-      return !keeper_.stop_reason().empty() ||
+      return !keeper_.stop_reason().empty() || !bench_.error().empty() ||
              (plan_.interrupts != nullptr && *plan_.interrupts > 0);
     };
   }
@@ -80,6 +105,7 @@ class auditor {
       const std::string target = config::parse_target(bench_.about().target)->redacted();
       result.notes.push_back(housekeeping::leftovers_warning(e.what(), target, bench_.run_names()));
     }
+    if (!bench_.error().empty()) throw no_server(bench_.error());
     if (failure) std::rethrow_exception(failure);
     conclude(result);
   }
@@ -119,19 +145,16 @@ class auditor {
     // Most of a case is waiting, so the limit is the cost of the processes.
     if (lanes_ == 0) lanes_ = bench_.fastest_start() < 600ms ? 24 : 16;
     bench_.set_lanes(lanes_);
-    if (about().bypasses_proxy) {
-      doubt =
-          "the client does not use the addresses that lockmark gives it, so no fault reaches it";
-      if (!about().hidden_servers.empty()) {
-        doubt += "; map the addresses that the servers announce with the adapter's setup.nat";
-      }
-    }
+    if (about().bypasses_proxy) doubt = bypass_doubt(about());
+    if (!about().false_grant.empty()) doubt = about().false_grant;
     co_await calibrate_expiry(bench_);
+    if (!bench_.error().empty()) throw no_server(bench_.error());
   }
 
   task<void> find_cases(std::string& doubt) {
     co_await calibrate(doubt);
     const bool works = doubt.empty() || about().bypasses_proxy;
+    const bool grants_falsely = !about().false_grant.empty();
     std::vector<std::vector<audit_case>> groups(1 + all_phases.size());
     groups.front() = scripted_cases(about());
     scope recording{loop_};
@@ -148,7 +171,12 @@ class auditor {
     }
     add_sequences(all);
     for (case_entry& e : all) {
-      if (!works) e.which = {e.which.id, e.which.title, {}, e.which.skip_reason, {}, {}, doubt};
+      // Every other case would only show the same defect again.
+      if (grants_falsely && e.which.skip_reason.empty() && e.which.id != basic_case) {
+        e.which.skip_reason = fmt::format("acquire does not lock anything (see {})", basic_case);
+      } else if (!works && !grants_falsely) {
+        e.which = {e.which.id, e.which.title, {}, e.which.skip_reason, {}, {}, doubt};
+      }
       if (is_wanted(e.which.id)) runner_.add(std::move(e));
     }
     for (const std::string& glob : plan_.only) {
@@ -205,7 +233,7 @@ class auditor {
     if (plan_.budget > 0s && !is_wanted(any_later_sequence)) {
       bench_.remark("--budget had no effect; add --case 'generated.*' to search for that long");
     }
-    if (!counts_state && !about().in_process && is_wanted("leak.cycles")) {
+    if (!counts_state && !about().in_process && !about().is_opaque && is_wanted("leak.cycles")) {
       bench_.remark(
           "the leak cases counted only connections; use a local: server to count stored data as "
           "well");
@@ -239,6 +267,8 @@ class auditor {
     result.session_timeout = lock.session_timeout;
     result.seed = plan_.seed;
     result.notes.insert(result.notes.end(), bench_.remarks().begin(), bench_.remarks().end());
+    add_unchecked(lock, result.notes);
+    if (lock.bypassed_later && result.doubt.empty()) result.doubt = bypass_doubt(lock);
     if (!keeper_.stop_reason().empty()) result.notes.push_back(keeper_.stop_reason());
     if (!plan_.lists_only) return conclude_cases(runner_.entries(), result);
     for (const case_entry& e : runner_.entries()) {

@@ -26,7 +26,8 @@ struct audit_plan {
 };
 
 // Fills in the fields of the result that describe the lock and the cases. Throws no_server if no
-// client can be started, and usage_error if a glob matches no case.
+// client can be started or an adapter fails without a fault, and usage_error if a glob matches no
+// case.
 audit_result run_audit(const subject& s, const audit_plan& plan);
 
 // Every case that can be known without a server. Explored faults appear as PHASE.FAULT.N.

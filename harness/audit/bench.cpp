@@ -48,7 +48,13 @@ bench::bench(loop& l, subject s, std::uint32_t keys, std::uint32_t lanes)
 task<void> bench::prepare() {
   server_ = co_await direct_->prepare(loop_, loop_.now() + patience);
   if (other_half_) co_await other_half_->prepare(loop_, loop_.now() + patience);
-  if (about_.is_external) adopt_handshake(about_, server_);
+  if (!about_.is_external) co_return;
+  adopt_handshake(about_, server_);
+  const std::vector<finding> found = co_await direct_->preflight(loop_, {}, loop_.now() + patience);
+  for (const finding& f : found) {
+    if (f.fatal) throw usage_error(f.sentence);
+    if (!f.unchecked) remark(f.sentence);
+  }
 }
 
 task<std::vector<std::string>> bench::wipe() {

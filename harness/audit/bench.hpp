@@ -43,7 +43,8 @@ struct actor {
   std::vector<bool> taken;  // by client, for a shared actor; otherwise only the first is used
   std::uint32_t calls_in_progress = 0;
   std::uint32_t loans = 0;
-  bool is_spoiled = false;  // it must not be used again
+  bool is_spoiled = false;    // it must not be used again
+  bool is_disturbed = false;  // it has been the victim in a case
   // By client, as in `taken`.
   std::map<std::uint32_t, std::function<void(std::uint64_t, const wire_message&)>> observers;
   // The same for losses. They get no client if the whole session was lost.
@@ -86,6 +87,12 @@ class bench {
   void limit_reuse() { limits_reuse_ = true; }
   bool limits_reuse() const { return limits_reuse_; }
 
+  // Ends the audit with this error, because an adapter failed without any fault. The first counts.
+  void abort(const std::string& error) {
+    if (error_.empty()) error_ = error;
+  }
+  const std::string& error() const { return error_; }
+
   // Remarks for the report. Each is kept once.
   void remark(const std::string& text);
   const std::vector<std::string>& remarks() const { return remarks_; }
@@ -125,6 +132,7 @@ class bench {
   std::vector<std::shared_ptr<actor>> pool_;
   scope background_;
   std::vector<std::string> remarks_;
+  std::string error_;
   duration fastest_start_ = duration::max();
   std::uint32_t next_key_ = 0;
   std::uint32_t opened_ = 0;

@@ -1,7 +1,10 @@
 #include "harness/audit/calibration.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
+#include "harness/audit/grant_check.hpp"
 #include "harness/audit/stage.hpp"
 
 namespace lockmark::audit {
@@ -16,13 +19,42 @@ void notice_feature(stage& s, features added, const std::string& name, const std
                  "; the audit assumes that feature, so add it to the adapter");
 }
 
-task<void> try_cycle(stage& s, bool& has_started) {
+struct first_cycle {
+  bool has_started = false;
+  bool has_acquired = false;
+  std::string error{};  // the adapter's exception or its last words, with their line breaks
+};
+
+// Empty unless the adapter threw an exception or died.
+std::string error_of(const call& c) {
+  if (!c.crash.empty() || c.details.error.empty()) return c.crash;
+  return fmt::format("the adapter's first {} failed without any fault:\n{}", name_of(c.record.what),
+                     c.details.trace.empty() ? c.details.error : c.details.trace);
+}
+
+task<void> try_cycle(stage& s, first_cycle& seen) {
+  seen.error.clear();
   const party only = co_await s.join({.clients = s.about().is_external ? 2U : 1U});
-  has_started = true;
-  const bool has_it = co_await only.tries_for(s.about().tolerance, 1s);
-  if (!has_it) stage::give_up("acquire of a free lock returned: " + only.last_call().text());
+  seen.has_started = true;
+  bool has_it = co_await only.tries_for(0s, 1s);
+  // Only the first exception of its kind comes with a stack trace.
+  const std::string first_error = error_of(only.last_call());
+  if (!has_it && only.is_busy()) {
+    co_await only.finish(only.state().last_call, s.about().tolerance);
+    has_it = only.last_call().succeeded();
+  }
+  if (!has_it && !only.is_busy()) {
+    has_it = co_await only.tries_for(first_error.empty() ? s.about().tolerance : 300ms, 1s);
+  }
+  if (!has_it) {
+    seen.error = error_of(only.last_call());
+    if (!seen.error.empty() && !first_error.empty()) seen.error = first_error;
+    stage::give_up("acquire of a free lock returned: " + only.last_call().text());
+  }
+  seen.has_acquired = true;
   const grant got = only.last_call().granted();
   const call_ptr released = co_await only.release();
+  seen.error = error_of(*released);
   if (!released->record.is_definite()) stage::give_up("release returned: " + released->text());
   if (!s.about().is_external) co_return;
   const auto& requests = s.history_so_far().requests;
@@ -105,6 +137,7 @@ task<void> watch_dead_holder(stage& s, bool waits, takeover& seen) {
 task<attempt> play_twice(bench& on, stage::script play) {
   attempt result{verdict::inconclusive};
   for (int tries = 0; tries < 2 && result.is == verdict::inconclusive; ++tries) {
+    if (!on.error().empty()) break;
     stage s(on);
     result = co_await s.play(play);
   }
@@ -138,10 +171,17 @@ task<void> verify_connection_bound(bench& on) {
 }  // namespace
 
 task<std::string> try_client(bench& on) {
-  bool has_started = false;
-  const stage::script cycle = [&has_started](stage& s) { return try_cycle(s, has_started); };
+  first_cycle seen;
+  const stage::script cycle = [&seen](stage& s) { return try_cycle(s, seen); };
   const attempt first = co_await play_twice(on, cycle);
-  if (!has_started) throw no_server("the audit cannot start: " + first.finding);
+  if (!seen.has_started) throw no_server("the audit cannot start: " + first.finding);
+  if (!on.error().empty()) throw no_server(on.error());
+  if (seen.has_acquired) co_await check_grants(on);
+  const std::string& false_grant = on.about().false_grant;
+  if (!seen.error.empty()) {
+    throw no_server(false_grant.empty() ? seen.error : false_grant + "; then " + seen.error);
+  }
+  if (!false_grant.empty()) co_return std::string{};
   if (first.is == verdict::inconclusive) co_return first.finding;
   if (on.about().is_external && !on.about().has(feature::optimistic)) {
     const stage::script waiting = try_waiting;
@@ -155,7 +195,7 @@ task<std::string> try_client(bench& on) {
 task<void> calibrate_expiry(bench& on) {
   subject& lock = on.calibrated();
   const bool has_rival = most_holders(lock) != 0 || lock.has_writer();
-  if (!lock.is_external || lock.in_process || !has_rival) co_return;
+  if (!lock.is_external || lock.in_process || !has_rival || !lock.false_grant.empty()) co_return;
   takeover by_polling = takeover::unknown;
   scope both{on.l()};
   both.spawn(calibrate_live_holder(on));

@@ -11,7 +11,8 @@ namespace lockmark::audit {
 
 // Acquires and releases a free lock, and returns why that does not work, or nothing if it does.
 // Also notices whether acquire waits, whether it returns tokens, and whether a waiting client
-// blocks the others in its process. Throws no_server if no client can be started.
+// blocks the others in its process. Throws no_server if no client can be started, or if an external
+// client fails with an exception.
 task<std::string> try_client(bench& on);
 
 // Watches a live and a dead holder of an external client, to notice a watchdog, a lease or a

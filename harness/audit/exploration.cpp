@@ -45,6 +45,7 @@ struct recorded_request {
   recorded_point point;
   std::pair<std::uint64_t, std::uint64_t> exchange;  // with its connection
   std::string reply_kind{};
+  std::size_t burst_size = 0;  // 0 if the protocol is known
 };
 
 struct recording {
@@ -53,12 +54,15 @@ struct recording {
       const std::uint32_t occurrence = ++counts[{follows_release, m.name}];
       requests.push_back({{{m.name, occurrence}, follows_release}, {connection, m.exchange}});
     }
-    if (m.role != wire_role::reply) return;
     const auto asked =
         std::ranges::find(requests, std::pair{connection, m.exchange}, &recorded_request::exchange);
-    // The first word tells a refusal from a grant, unless it is a value such as the owner's id.
     if (asked == requests.end()) return;
-    asked->reply_kind = m.text.substr(0, m.text.find_first_of(" \"/0123456789"));
+    if (m.role == wire_role::reply) {
+      // The first word tells a refusal from a grant, unless it is a value such as the owner's id.
+      asked->reply_kind = m.text.substr(0, m.text.find_first_of(" \"/0123456789"));
+    } else if (m.is_burst) {
+      asked->burst_size += m.bytes.size();
+    }
   }
 
   phase in = phase::acquire;
@@ -68,15 +72,29 @@ struct recording {
 };
 
 // A request is a repetition if its predecessor and its kind of reply were seen together before.
+// Bursts are compared by their sizes, which is a guess, so only where a loop is likely.
 std::vector<recorded_point> distinct_points(const recording& seen) {
+  const auto has_keyed_connection = [](const recorded_request& r) {
+    return r.point.request.name != keyless_burst_name;
+  };
+  // Possible heartbeats come last, so that the numbers of the other cases do not depend on them.
+  std::vector<recorded_request> ordered = seen.requests;
+  const bool has_keys = std::ranges::any_of(ordered, has_keyed_connection);
+  std::stable_partition(ordered.begin(), ordered.end(), has_keyed_connection);
+  const bool may_poll = seen.in == phase::wait || seen.in == phase::timeout;
   std::vector<recorded_point> points;
   std::set<std::tuple<bool, std::string, std::string, std::string>> known;
   std::string previous;
-  for (const recorded_request& r : seen.requests) {
-    const bool is_new =
-        known.emplace(r.point.follows_release, previous, r.point.request.name, r.reply_kind).second;
-    if (is_new && points.size() < max_points) points.push_back(r.point);
-    previous = r.point.request.name;
+  for (const recorded_request& r : ordered) {
+    const bool is_polling = may_poll && !r.point.follows_release;
+    const bool may_repeat =
+        r.burst_size == 0 || is_polling || (has_keys && !has_keyed_connection(r));
+    std::string kind = fmt::format("{} {}", r.point.request.name, r.burst_size);
+    const bool is_new = known.emplace(r.point.follows_release, previous, kind, r.reply_kind).second;
+    // A loop whose sizes vary must leave room for the requests after the release.
+    const std::size_t room = r.burst_size > 0 && is_polling ? max_points / 2 : max_points;
+    if ((is_new || !may_repeat) && points.size() < room) points.push_back(r.point);
+    previous = std::move(kind);
   }
   return points;
 }

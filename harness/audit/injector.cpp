@@ -28,6 +28,7 @@ std::string reason_against(const subject& s, fault_kind what) {
   const bool has_validity = s.has_fixed_lease() && contract_of(s, pace::expiring).reports_validity;
   if (what == fault_kind::slow_reply && (!has_validity || s.cannot_take_over))
     return "the client reports no validity of a lease";
+  if (what == fault_kind::error_reply && s.is_opaque) return unknown_protocol;
   if (what == fault_kind::cancel && !s.client.can_cancel) return "the client cannot cancel a call";
   return {};
 }

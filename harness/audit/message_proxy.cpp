@@ -21,6 +21,9 @@ namespace {
 
 constexpr int stream_flags = SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC;
 constexpr std::size_t max_held_bytes = std::size_t{16} << 20U;
+// Longer than the gaps between the segments of a request, and shorter than the 50 ms for which a
+// case waits before the call that it records.
+constexpr duration burst_pause = std::chrono::milliseconds{30};
 
 // A socket and the function that handles its events.
 class watched_socket final : private socket_watch::listener {
@@ -115,6 +118,7 @@ struct message_proxy::connection {
   std::optional<watched_socket> client;
   std::optional<watched_socket> server;
   std::optional<wake_up_timer> delay;
+  time_point last_traffic{};
   direction up;
   direction down;
 };
@@ -240,6 +244,9 @@ bool message_proxy::receive(connection& c, direction& way) {
     if (way.has_ended) way.ended_at = loop_.now();
     if (way.has_ended || c.through->mode == proxy_mode::silent) continue;
     const std::string_view bytes(buffer.data(), static_cast<std::size_t>(size));
+    const time_point now = loop_.now();
+    if (now - std::exchange(c.last_traffic, now) >= burst_pause) c.messages->note_pause();
+    if (way.is_from_client) bytes_from_client_ += bytes.size();
     messages.clear();
     if (way.is_from_client) c.messages->from_client(bytes, messages);
     if (!way.is_from_client) c.messages->from_server(bytes, messages);

@@ -65,6 +65,9 @@ class message_proxy {
   // Connections that neither the client nor the server has closed, and that were not reset.
   std::size_t open_connections() const;
 
+  // Everything that the client has sent so far, whether or not it was forwarded.
+  std::uint64_t bytes_from_client() const { return bytes_from_client_; }
+
   // Only one direction of one connection stops. Other connections are not affected.
   void stop_at(breakpoint where);
   const breakpoint_state& state() const { return state_; }
@@ -104,6 +107,7 @@ class message_proxy {
   std::vector<std::unique_ptr<door>> doors_;
   std::map<std::uint64_t, std::unique_ptr<connection>> connections_;
   std::uint64_t last_connection_ = 0;
+  std::uint64_t bytes_from_client_ = 0;
   duration latency_{};
   bool cuts_all_ = false;  // drop_replies was set for all servers together
 

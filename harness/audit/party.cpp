@@ -39,19 +39,24 @@ struct started_call {
   request asked;
   std::size_t index;  // in the history
   bool is_reentrant;
+  bench& run;
 };
 
 task<void> perform_call(started_call started, std::shared_ptr<recorder> notes) {
   seat& who = *started.who;
   actor& in = *who.place.in;
   call& c = *started.made;
+  const bool is_watched = in.external != nullptr && in.proxy != nullptr;
+  const std::uint64_t bytes_before = is_watched ? in.proxy->bytes_from_client() : 0;
   try {
     const auto ending = co_await call_session(*in.open, c.record.what, started.asked);
     c.ending = ending;
+    c.record.sent_nothing = is_watched && in.proxy->bytes_from_client() == bytes_before;
     if (in.external != nullptr) c.details = in.external->last_reply(started.asked.client);
     complete_record(c, ending, notes->stamp());
   } catch (const std::runtime_error& e) {
     c.crash = e.what();
+    if (is_watched && !in.is_spoiled && !in.is_disturbed) started.run.abort(c.crash);
     in.is_spoiled = true;
   }
   int& holds = who.holds[c.record.key];
@@ -135,8 +140,9 @@ call_ptr party::start(operation what, duration wait, duration grace, std::uint32
                       grace,         seat_->is_reader};
   ++process().calls_in_progress;
   seat_->last_call = made;
-  on_->run().background().spawn(perform_call(
-      {seat_, made, asked, calls.size() - 1, on_->has(feature::reentrant)}, on_->notes()));
+  on_->run().background().spawn(
+      perform_call({seat_, made, asked, calls.size() - 1, on_->has(feature::reentrant), on_->run()},
+                   on_->notes()));
   return made;
 }
 

@@ -27,6 +27,9 @@ class player {
   player(stage& s, sequence planned) : stage_(s), plan_(std::move(planned)), clients_(s) {}
 
   task<void> play() {
+    const bool needs_protocol =
+        std::ranges::count(plan_.faults, fault_kind::error_reply, &fault::what) > 0;
+    if (needs_protocol && about().is_opaque) stage::skip(unknown_protocol);
     lock_contract lock = contract_of(stage_.about(), plan_.timing);
     lock.must_replace_session = plan_.must_replace_session;
     stage_.judge_by(lock);

@@ -113,6 +113,8 @@ constexpr bool outlasts_lease(fault_kind what) {
          what == fault_kind::outage;
 }
 
+inline constexpr const char* unknown_protocol = "an error reply requires a known protocol";
+
 // Why the fault does not apply to the lock; empty if it does.
 std::string reason_against(const subject& s, fault_kind what);
 

@@ -141,6 +141,9 @@ void stage::add_verdict(attempt& result) {
   const violation& worst = found.violations.front();
   result = {verdict::fail, worst.finding};
   result.cause = cause_of(h, worst);
+  if (worst.broken <= rule::exclusion && !about().false_grant.empty()) {
+    result.finding = result.cause = about().false_grant;
+  }
   result.is_proof = worst.is_proof;
   result.is_fault_free = h.faults.empty();
   for (const violation& v : found.violations) {
@@ -221,7 +224,15 @@ std::optional<std::uint32_t> stage::key_named_in(const wire_message& message) co
 }
 
 bool stage::is_for_other_key(const wire_message& message) const {
-  return !key_names_in(message.text).empty() && !key_named_in(message);
+  const std::vector<std::string_view> named = key_names_in(message.text);
+  if (named.empty() || key_named_in(message)) return false;
+  // In a binary protocol, the bytes after a key name may look like more digits.
+  const auto may_be_named = [&](const auto& key) {
+    const std::string name = bench_.run_names().keys.name(key.second);
+    return key.first != warm_up_key &&
+           std::ranges::any_of(named, [&name](std::string_view n) { return n.starts_with(name); });
+  };
+  return !message.is_burst || std::ranges::none_of(keys_, may_be_named);
 }
 
 role stage::short_lived(side uses) const {
@@ -266,6 +277,7 @@ task<party> stage::join(role as) {
     seats_.push_back(state);
     const party joined(*this, state);
     if (as.is_victim) {
+      joined.process().is_disturbed = true;
       const bool works = co_await warm_up(joined);
       joined.process().is_spoiled = !works;
       const std::string& last_case = joined.process().last_case;
@@ -327,6 +339,8 @@ task<bool> stage::warm_up(party who) {
     const std::uint32_t number = about().is_external ? warm_up_key : 0;
     works = co_await who.tries_for(about().tolerance, wait, number);
     if (works) {
+      // A library may find another way to the server at any time.
+      if (who.last_call().record.sent_nothing) bench_.calibrated().bypassed_later = true;
       const call_ptr released = co_await who.release(number);
       works = released->record.is_definite();
     }

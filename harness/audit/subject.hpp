@@ -45,6 +45,8 @@ struct subject {
   bool cannot_take_over = false;       // nobody got the lock of a dead holder
   bool hides_keys = false;             // its requests do not show which key they are for
   bool bypasses_proxy = false;         // it is then treated as `in_process`
+  bool bypassed_later = false;         // it got a new key without a request, after calibration
+  std::string false_grant{};           // the finding, if its grants do not depend on the server
 
   bool release_checks_owner = true;  // false: the tests expect the ownership cases to fail
   bool renews_itself = false;        // a watchdog renews the lease
@@ -53,6 +55,7 @@ struct subject {
   bool quorum = false;      // a majority of the URL's hosts grants the lock
   bool keeps_data = false;  // what the servers have acknowledged survives a restart or failover
   bool url_takes_password = true;
+  bool is_opaque = false;     // the server's protocol is unknown
   bool in_process = false;    // there is no connection that a proxy could carry
   bool is_simulated = false;  // the loop has a simulated clock, which would outrun a thread
 

@@ -79,7 +79,8 @@ void trace::add(const std::string& who, std::uint64_t connection, const wire_mes
   if (message.role == wire_role::request) {
     unanswered_[{who, connection, message.exchange}] = events_.size();
     add(who, event_kind::request, message.text);
-    events_.back().request_name = message.name;
+    // Only their sizes tell a polling loop of bursts from a series of different requests.
+    events_.back().request_name = message.is_burst ? message.text : message.name;
     return;
   }
   const auto asked = unanswered_.extract({who, connection, message.exchange});

@@ -61,6 +61,10 @@ task<std::vector<surveyed_run>> survey(loop& l, server_admin& admin, std::vector
 
 std::string leftovers_warning(const std::string& cause, const std::string& target,
                               const names& run) {
+  if (target.starts_with("tcp://")) {
+    return fmt::format("clean-up is incomplete ({}); delete the keys that contain lockmark-{}-",
+                       cause, run.run);
+  }
   const std::string prefix = run.prefix.empty() ? "" : " --prefix " + shell_quoted(run.prefix);
   return fmt::format("clean-up is incomplete ({}); to finish it, run: lockmark clean {}{} --run {}",
                      cause, shell_quoted(target), prefix, run.run);

@@ -14,6 +14,7 @@
 #include "program/options/declare.hpp"
 #include "program/options/groups.hpp"
 #include "program/runner/admins.hpp"
+#include "program/runner/any_server.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/execute.hpp"
 #include "program/runner/job_template.hpp"
@@ -104,7 +105,13 @@ int clean_target(clean_options g) {
   }
   const config::job job = job_template("contended").resolve(g);
   g.load.prefix = job.prefix;
-  const resolved_target where = resolve_target(g.required_target());
+  const resolved_target where = resolve_target(target_for(g.required_target(), false));
+  if (where.form == any_server_form) {
+    throw usage_error(
+        "lockmark cannot list the data of a tcp:// target; with the server's own tools, delete the "
+        "keys that start with {}lockmark-{}",
+        job.prefix, g.runs.size() == 1 ? g.runs.front() + "-" : "");
+  }
   const admin_maker make_admin = admin_for(where, job, new_run_id());
   if (!make_admin) {
     throw usage_error("this target keeps no data between runs; give the URL of a running server");

@@ -11,6 +11,7 @@
 #include "program/options/declare.hpp"
 #include "program/options/groups.hpp"
 #include "program/runner/admins.hpp"
+#include "program/runner/any_server.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/execute.hpp"
 #include "program/runner/job_template.hpp"
@@ -44,10 +45,18 @@ doctor_report diagnose_target(const catalogue& known, const resolved_target& whe
                                 .holders = lock.holders == nullptr ? 1 : lock.holders(options),
                                 .with_readers = job.read_share > 0,
                                 .session_timeout = job.session_timeout},
-                       .client_declares_features = lock.name.ends_with("exec/lock")};
+                       .client_declares_features = is_own_client(lock.name)};
   doctor_report r{std::string(lock.name), where.redacted, {}};
   run_to_end(l, doctor::diagnose(l, what, r.found));
   r.permissions = lock_driver->permissions();
+  if (where.form != any_server_form) return r;
+  for (doctor::check_result& check : r.found.checks) {
+    if (check.status != doctor::check_status::ok) continue;
+    if (check.name == "settings")
+      check.detail =
+          "the adapter supports the job; the server's own settings are unknown to lockmark";
+    if (check.name == "clean-up") check.detail = "the adapter was asked to remove the test data";
+  }
   return r;
 }
 
@@ -55,7 +64,8 @@ int examine(const context& c, const doctor_options& g) {
   interrupts();  // the checks are short, so Ctrl-C lets them finish and clean up
   const config::job job = job_template(g.job).resolve(g);
   preview_trace(job);
-  const doctor_report r = diagnose_target(c.known, resolve_target(g.required_target()), job);
+  const std::string target = target_for(g.required_target(), is_own_client(job.lock));
+  const doctor_report r = diagnose_target(c.known, resolve_target(target), job);
   const std::size_t width =
       isatty(STDOUT_FILENO) != 0 ? width_of(stdout) : std::numeric_limits<int>::max();
   print_result(g.format == "json" ? doctor_json(r)

@@ -25,7 +25,7 @@ bool run_build_script(std::vector<std::string> arguments) {
 }
 
 int fetch_clients(const std::vector<std::string>& wanted) {
-  if (wanted.empty()) return run_build_script({"--list"}) ? 0 : 2;
+  if (wanted.empty()) return run_build_script({"--supported"}) ? 0 : 2;
   const std::vector<std::string> shipped = exec::shipped_clients();
   std::vector<std::string> arguments{"--to", std::filesystem::absolute(exec::fetch_folder())};
   for (const std::string& given : wanted) {
@@ -47,16 +47,17 @@ command_action fetch_command(CLI::App& app, const context& /*c*/) {
   const auto wanted = std::make_shared<std::vector<std::string>>();
   app.add_option("clients", *wanted,
                  "clients to fetch, as NAME or NAME@VERSION; omit this argument to list the "
-                 "clients and their default versions")
+                 "clients with their default and supported versions")
       ->type_name("CLIENT");
   app.footer(
       "The library is downloaded with its language's package manager (mvn, pip, go or npm) into "
-      "~/.cache/lockmark/clients.\n\n"
+      "~/.cache/lockmark/clients. A VERSION such as 5 or 5.2 means the newest release of that "
+      "series.\n\n"
       "Exit status:\n"
       "  0  the clients are ready\n"
       "  2  usage error, or a download or build failed\n\n"
       "Example:\n"
-      "  lockmark fetch redisson@3.52.0 kazoo");
+      "  lockmark fetch redisson@3.52.0 redis_py@5 kazoo");
   return [wanted] { return fetch_clients(*wanted); };
 }
 

@@ -7,6 +7,7 @@
 #include "harness/base/glob.hpp"
 #include "program/console/wrap.hpp"
 #include "program/options/declare.hpp"
+#include "program/runner/any_server.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/resolved_target.hpp"
 
@@ -29,7 +30,7 @@ void check_names(const catalogue& known, const list_options& g) {
 std::vector<const lock_kind*> wanted(const catalogue& known, const list_options& g) {
   check_names(known, g);
   const bool is_target = g.on.find_first_of(":=/") != g.on.npos;
-  const std::string form = is_target ? expected_form(g.on) : g.on;
+  const std::string form = is_target ? expected_form(target_for(g.on, false)) : g.on;
   std::vector<const lock_kind*> all;
   for (const lock_kind& lock : known.locks()) {
     if (!g.locks.empty() && !matches_any(g.locks, lock.name)) continue;

@@ -15,6 +15,7 @@
 #include "program/console/wrap.hpp"
 #include "program/options/declare.hpp"
 #include "program/options/groups.hpp"
+#include "program/runner/any_server.hpp"
 #include "program/runner/gate_channel.hpp"
 #include "program/runner/job_template.hpp"
 #include "program/runner/limits.hpp"
@@ -39,8 +40,8 @@ std::string usual_target(const catalogue& known, const config::job& job) {
   if (first == "memory") return "memory:";
   if (first == "exec") {
     throw usage_error(
-        "--on: lock {} needs the command of a lock client, such as "
-        "'exec:python3 my_lock.py'",
+        "--on: lock {} needs a server, such as local:redis or tcp://HOST:PORT, or the command of a "
+        "lock client, such as 'exec:python3 my_lock.py'",
         job.lock);
   }
   return fmt::format("local:{}", first);
@@ -62,7 +63,9 @@ std::pair<std::string, int> record_limits(const limit_verdict& limits, executed&
 int measure_run(const context& c, const run_options& g, runner& runs, const planned_run& plan) {
   const auto limits = read_limits(g.limits);
   const bool can_choose = g.target().empty() && !plan.job.lock.empty();
-  const std::string target = can_choose ? usual_target(c.known, plan.job) : g.required_target();
+  const std::string target = can_choose
+                                 ? usual_target(c.known, plan.job)
+                                 : target_for(g.required_target(), is_own_client(plan.job.lock));
   runs.check(plan.job, target);
   if (!g.load.duration.empty() && !plan.job.stages.empty()) {
     print_message("lockmark: warning: --duration has no effect, because the job's stages set it");

@@ -11,6 +11,7 @@
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/redaction.hpp"
+#include "program/runner/any_server.hpp"
 #include "program/runner/client_features.hpp"
 #include "program/runner/client_option.hpp"
 #include "program/runner/job_template.hpp"
@@ -36,7 +37,8 @@ struct fault_target {
 
 std::vector<fault_target> fault_targets(const fault_request& wanted) {
   std::vector<fault_target> all;
-  for (const std::string& target : wanted.targets) {
+  for (const std::string& given : wanted.targets) {
+    const std::string target = target_for(given, has_only_own_clients(wanted));
     fault_target t{config::redacted_argument(target), target, expected_form(target)};
     if (t.is_local()) t.name = target.substr(target.find(':') + 1);
     if (t.is_local()) t.topology = t.name.substr(0, t.name.find('@'));
@@ -101,6 +103,12 @@ class fault_selector {
       }
     }
     if (found_.trials.empty() && refusal_) std::rethrow_exception(refusal_);
+    const bool has_own_client = std::ranges::any_of(
+        subjects_, [](const fault_subject& s) { return is_own_client(s.lock->name); });
+    if (!has_own_client &&
+        std::ranges::count(targets, any_server_form, &fault_target::topology) > 0) {
+      refuse_any_server();
+    }
     for (const auto& [target, scenarios] : unsafe_) {
       found_.skipped.push_back(
           fmt::format("{}: {}: acts on the servers, which lockmark does only on a local: target",

@@ -111,8 +111,12 @@ client_choice size_clients(const catalogue& known, resolved_target& where, run_r
   config::job& job = request.job;
   if (!job.arrives_by_rate() || request.pacer != nullptr) return {};
   const expected_load load = expected_load_of(known, where, job);
-  const auto wanted_at = [&load](duration latency) {
-    return run::clients_with_headroom(run::busy_clients(load.in_bursts, latency));
+  const bool is_external = backend_of(lock_for(known, where, job).name) == "exec";
+  // Each process of an external client has its own queue of arrivals, and needs its own headroom.
+  const std::uint64_t queues = is_external ? job.instances : 1;
+  const auto wanted_at = [&load, queues](duration latency) {
+    const double busy = run::busy_clients(load.in_bursts, latency);
+    return queues * run::clients_with_headroom(busy / static_cast<double>(queues));
   };
   const duration slow = slow_lock_latency + 4 * (job.rtt + job.rtt_jitter);
   const auto fixed_suffice = [&](duration latency) {

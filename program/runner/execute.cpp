@@ -15,6 +15,7 @@
 #include "harness/run/guarding.hpp"
 #include "program/runner/admins.hpp"
 #include "program/runner/agents.hpp"
+#include "program/runner/any_server.hpp"
 #include "program/runner/client_check.hpp"
 #include "program/runner/participants.hpp"
 #include "program/runner/recorded_execution.hpp"
@@ -59,7 +60,8 @@ run::floor_measurement measure_floor(const catalogue& known, const config::job& 
 std::unique_ptr<driver> make_driver(const catalogue& known, const lock_kind& lock,
                                     const resolved_target& where, const driver_setup& setup) {
   auto made = lock.make(setup);
-  if (backend_of(lock.name) != "exec" || where.form == "exec") return made;
+  const bool has_counters = where.form != "exec" && where.form != any_server_form;
+  if (backend_of(lock.name) != "exec" || !has_counters) return made;
   const lock_kind& usual = known.lock(known.usual_lock(where.form, config::default_job()));
   return counted_by(std::move(made),
                     usual.make({where.url, setup.run_names, lock_options(usual, {})}));
@@ -197,6 +199,13 @@ struct resolved_job {
   std::uint32_t holders = 1;
 };
 
+std::string_view default_lock(const catalogue& known, const resolved_target& where,
+                              const config::job& job) {
+  if (where.form != any_server_form) return known.usual_lock(where.form, job);
+  if (!job.options.contains("command") && !job.options.contains("client")) refuse_any_server();
+  return "exec/lock";
+}
+
 std::atomic<int> signals_seen{0};
 static_assert(std::atomic<int>::is_always_lock_free);
 
@@ -210,9 +219,10 @@ extern "C" void count_signal(int number) {
 }  // namespace
 
 const lock_kind& lock_for(const catalogue& known, const resolved_target& where, config::job& job) {
-  if (job.lock.empty()) job.lock = known.usual_lock(where.form, job);
+  if (job.lock.empty()) job.lock = default_lock(known, where, job);
   const lock_kind& lock = known.lock_for(job);
   if (!runs_on(lock, where.form)) {
+    if (where.form == any_server_form) refuse_any_server(lock.name);
     throw usage_error("lock {} runs on {}, but the target {} has the topology {}", lock.name,
                       lock.topologies, where.redacted, where.form);
   }
@@ -269,6 +279,9 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   const auto behind = make_driver(known, lock, where, {url, run_names, options, client_log});
   const auto client = inspect_client(e.job, where.url);
   if (client && e.on_client) e.on_client(client->code);
+  if (where.form == any_server_form && inject::needs_of(e.job).proxies) {
+    check_proxy_is_used(lock, {where.url, run_names, options});
+  }
   const auto way_of = [&](std::uint32_t participant) {
     return injector ? injector->url_of(participant) : where.url;
   };

@@ -43,7 +43,7 @@ std::string own_name(const context& c) {
   if (!found.empty() && std::filesystem::equivalent(found, "/proc/self/exe", none)) {
     return "lockmark";
   }
-  return c.arguments.empty() ? "lockmark" : c.arguments.front();
+  return c.arguments.empty() ? "lockmark" : shell_word(c.arguments.front());
 }
 
 std::string shell_word(const std::string& text) {

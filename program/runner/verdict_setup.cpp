@@ -6,6 +6,7 @@ namespace lockmark::cli {
 namespace {
 
 features usual_expiry_on(std::string_view scheme) {
+  if (scheme == "tcp") return {};
   if (scheme.starts_with("zookeeper")) return feature::session_timeout;
   if (scheme.starts_with("redis")) return feature::lease;
   return feature::lease | feature::session_timeout;

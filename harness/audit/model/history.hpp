@@ -42,6 +42,7 @@ struct call_record {
   reply got = reply::none;
   bool is_confirmed = true;     // false: the library does not say whether the caller was the owner
   bool reached_library = true;  // false: the adapter had no handle to call the library with
+  bool sent_nothing = false;    // its process sent no byte through the proxy during the call
   std::uint64_t token = 0;
   time_point valid_until = never;
 

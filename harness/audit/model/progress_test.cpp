@@ -67,6 +67,21 @@ TEST(model_leftover, a_failed_release_must_be_repeatable) {
   EXPECT_THAT(s.verdict(), HasSubstr("cannot be repeated"));
 }
 
+TEST(model_leftover, a_scoped_lock_must_end_by_itself_after_a_failed_release) {
+  const auto verdict = [](const lock_contract& lock, int kept_out_until) {
+    story s(lock);
+    s.acquire(0, 0, 1);
+    s.release(0, 10, 20, reply::error);
+    s.fault(0, disruption::reset, 12, 13);
+    s.release(0, 30, 31, reply::not_owner).reached_library = false;
+    keep_out(s, 100, kept_out_until);
+    return s.verdict();
+  };
+  EXPECT_THAT(verdict(lasting_lease, 4000), StartsWith("LIMIT"));
+  EXPECT_THAT(verdict(with_watchdog, 60'000), HasSubstr("cannot be repeated"));
+  EXPECT_THAT(verdict(with_session, 60'000), HasSubstr("cannot be repeated"));
+}
+
 TEST(model_leftover, a_dead_holder_frees_the_lock_and_a_live_one_need_not) {
   story s(with_watchdog);
   s.acquire(0, 0, 1);

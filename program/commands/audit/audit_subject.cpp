@@ -9,6 +9,7 @@
 #include "drivers/exec/wire.hpp"
 #include "drivers/framing/framing.hpp"
 #include "harness/base/redact.hpp"
+#include "program/runner/any_server.hpp"
 #include "program/runner/execute.hpp"
 
 namespace lockmark::cli {
@@ -61,7 +62,7 @@ void add_servers(resolved_target& where, const config::target& server, audit::su
   s.framing = framing::for_scheme(server.scheme);
   s.secrets = exec::secrets_in(s.target, server);
   for (const auto& [name, value] : s.options) {
-    if (names_a_secret(name)) s.secrets.push_back(value);
+    if (is_secret_option(name, value)) s.secrets.push_back(value);
   }
   if (!where.own) return;
   const auto& servers = where.own->servers();
@@ -111,6 +112,7 @@ audit::subject audit_subject(const catalogue& known, resolved_target& where, con
   if (server.scheme == "zookeeper" || server.scheme == "etcd") {
     s.assumed = feature::session_bound | feature::session_timeout;
   }
+  s.is_opaque = where.form == any_server_form;
   s.keeps_data = !server.scheme.starts_with("redis");
   s.quorum = server.scheme.ends_with("+independent") && server.hosts.size() > 2;
   add_other_half(known, s);

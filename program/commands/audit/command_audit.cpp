@@ -15,18 +15,22 @@
 #include "harness/audit/report/formats.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/input_file.hpp"
+#include "harness/base/redact.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/config/quantity.hpp"
 #include "harness/config/redaction.hpp"
 #include "harness/measure/host.hpp"
 #include "harness/report/provenance.hpp"
 #include "harness/result/build_info.hpp"
 #include "program/commands/audit/audit_subject.hpp"
+#include "program/commands/audit/rerun_words.hpp"
 #include "program/console/output_file.hpp"
 #include "program/console/progress.hpp"
 #include "program/console/terminal.hpp"
 #include "program/options/declare.hpp"
 #include "program/options/groups.hpp"
 #include "program/runner/admins.hpp"
+#include "program/runner/any_server.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/execute.hpp"
 #include "program/runner/job_template.hpp"
@@ -85,20 +89,7 @@ void check_settings(const std::vector<std::string>& set) {
   }
 }
 
-// A URL that names a file or variable for its password needs no placeholder for it.
-std::string target_to_rerun(const std::string& given) {
-  std::string shown = config::redacted_argument(given);
-  constexpr std::string_view placeholder = ":***@";
-  const std::size_t at = shown.find(placeholder);
-  if (at == std::string::npos || at == 0) return shown;
-  std::string usable = shown;
-  usable.replace(at, placeholder.size(), shown[at - 1] == '/' ? "" : "@");
-  const auto whole = config::parse_target(given);
-  const auto without = config::parse_target(usable);
-  return whole && without && whole->password == without->password ? usable : shown;
-}
-
-std::string rerun_command(const context& c, const audit_options& g) {
+std::string rerun_command(const context& c, const audit_options& g, const std::string& target) {
   std::string command = own_name(c) + " audit";
   const auto add = [&command](std::string_view option, const std::string& value) {
     if (value.empty()) return;
@@ -107,12 +98,12 @@ std::string rerun_command(const context& c, const audit_options& g) {
   if (g.target().starts_with("local:")) {
     command += " --on " + g.target();
   } else {
-    add("--on", target_to_rerun(g.target()));
+    add("--on", target_to_rerun(target));
   }
   for (const std::string& lock : g.locks) add("--lock", lock);
   for (const std::string& client : g.clients) add("--client", client);
   add("--prefix", g.load.prefix);
-  for (const std::string& setting : g.set) add("--set", config::redacted_argument(setting));
+  for (const std::string& setting : g.set) add("--set", setting_to_rerun(setting));
   add("--lease", g.lease == audit_options{}.lease ? "" : g.lease);
   add("--session-timeout", g.session_timeout);
   add("--seed", g.seed == audit_options{}.seed ? "" : g.seed);
@@ -143,12 +134,14 @@ task<void> read_server_versions(loop& l, driver& of, description& versions) {
 
 void add_provenance(const catalogue& known, const resolved_target& where,
                     audit::audit_result& result) {
-  const lock_kind& usual = known.lock(known.usual_lock(where.form, config::default_job()));
-  const auto asker = usual.make({where.url, {new_run_id(), {"k0"}}, lock_options(usual, {})});
-  const real_clock clock;
-  loop l{clock};
   description versions;
-  run_to_end(l, read_server_versions(l, *asker, versions));
+  if (where.form != any_server_form) {
+    const lock_kind& usual = known.lock(known.usual_lock(where.form, config::default_job()));
+    const auto asker = usual.make({where.url, {new_run_id(), {"k0"}}, lock_options(usual, {})});
+    const real_clock clock;
+    loop l{clock};
+    run_to_end(l, read_server_versions(l, *asker, versions));
+  }
   const run::host_facts host = run::describe_host();
   nlohmann::ordered_json section{{"host", {{"cpu_model", host.cpu_model}, {"cores", host.cores}}}};
   for (const auto& [name, value] : versions) section["server"][name] = value;
@@ -156,6 +149,18 @@ void add_provenance(const catalogue& known, const resolved_target& where,
   result.cpu = facts.cpu;
   result.server_version = facts.server_version;
   result.lockmark_version = run::this_build().version;
+}
+
+// The script or program in options.command, which is also the title of a run. It may be empty.
+std::string file_in_command(const config::job& job) {
+  const auto command = job.options.find("command");
+  if (command == job.options.end()) return "";
+  std::string last;
+  const std::string shown = shown_command(command->second);
+  for (const std::string_view word : lockmark::split(shown, ' ')) {
+    if (word != hidden) last = word;
+  }
+  return last;
 }
 
 audit::audit_result audit_target(const context& c, const audit_options& g, const std::string& id,
@@ -171,7 +176,8 @@ audit::audit_result audit_target(const context& c, const audit_options& g, const
   inject::fault_needs needs;
   needs.own_servers = true;
   needs.kept_data = true;
-  resolved_target where = resolve_target(g.target(), needs, {.counts_state = true});
+  const std::string target = target_for(g.target(), is_own_client(job.lock));
+  resolved_target where = resolve_target(target, needs, {.counts_state = true});
   audit::subject s = audit_subject(c.known, where, job);
   // The keys have the id of the folder, except in cases that need a run of their own.
   s.new_run_id = [unused = std::make_shared<std::string>(id)] {
@@ -202,7 +208,8 @@ audit::audit_result audit_target(const context& c, const audit_options& g, const
   result.target = where.redacted;
   result.started_utc = started;
   if (!g.plan.lists_only) add_provenance(c.known, where, result);
-  result.rerun = rerun_command(c, g);
+  result.rerun = rerun_command(c, g, target);
+  if (result.client_file.empty()) result.client_file = file_in_command(job);
   result.lock = printable(result.lock);
   result.client = printable(result.client);
   return result;
@@ -289,12 +296,13 @@ command_action audit_command(CLI::App& app, const context& c) {
       "Exit status:\n"
       "  0  no case failed, apart from accepted ones\n"
       "  1  a case failed\n"
-      "  2  usage error, or no client could be started\n"
+      "  2  usage error, no client could be started, or the adapter failed without a fault\n"
       "  3  no case failed, but the cases cannot support a pass, or interrupted\n\n"
       "Examples:\n"
       "  lockmark audit --on local:redis --client my_lock.py\n"
       "  lockmark audit --on local:redis --client redisson --case 'acquire.*'\n"
       "  lockmark audit --on local:redis --client my_lock.py --budget 10m --seed 7\n"
+      "  lockmark audit --on tcp://127.0.0.1:8500 --client consul_lock.go\n"
       "  lockmark audit --on local:zookeeper --junit audit.xml --accept known.txt");
   return checked_action(app, *g, [c, g] { return audit_lock(c, *g); });
 }

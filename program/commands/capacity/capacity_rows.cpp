@@ -6,6 +6,7 @@
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/redaction.hpp"
+#include "program/runner/any_server.hpp"
 #include "program/runner/client_option.hpp"
 #include "program/runner/execute.hpp"
 #include "program/runner/job_template.hpp"
@@ -76,6 +77,9 @@ std::vector<capacity_row> capacity_rows(const catalogue& known, const capacity_o
   const job_template source = job_or_replay(g.job, g);
   const std::vector<lock_choice> choices = lock_choices(known, g);
   std::vector<std::string> targets = distinct(g.targets);
+  const bool is_own =
+      choices.empty() ? is_own_client(source.resolve(g).lock) : has_only_own_clients(g);
+  for (std::string& target : targets) target = target_for(target, is_own);
   if (targets.empty()) targets.emplace_back();  // reported once the job has been checked
   const bool is_one_row = targets.size() == 1 && choices.size() <= 1;
   std::vector<capacity_row> rows;

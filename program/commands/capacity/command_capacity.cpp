@@ -22,7 +22,9 @@
 #include "program/commands/report/saved_result.hpp"
 #include "program/console/terminal.hpp"
 #include "program/options/groups.hpp"
+#include "program/runner/any_server.hpp"
 #include "program/runner/client_check.hpp"
+#include "program/runner/client_features.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -175,11 +177,24 @@ class capacity_command_run {
     return result;
   }
 
+  // The plan must not recommend a lease to a lock that has none.
+  void adopt_declared_features(const resolved_target& where, const config::job& job,
+                               capacity::subject& what) const {
+    const lock_kind& lock = context_.known.lock(job.lock);
+    const declared_client client = ask_client(lock, lock_options(lock, job), where);
+    what.leased = client.has.has(feature::lease) || client.has_watchdog;
+    what.renewable = what.leased && client.has.has(feature::renewable);
+    what.shares_session = client.has.has(feature::session_timeout);
+    what.session_bound = what.shares_session || client.has.has(feature::session_bound);
+    what.fair = client.has.has(feature::fair);
+  }
+
   void measure(std::size_t index, capacity::findings& found, std::optional<capacity_runs>& made) {
     capacity_row& row = rows_[index];
     if (rows_.size() > 1) runner_.say("\n" + printable(row.label));
     resolved_target& where = runner_.servers(row.target, inject::needs_of(row.job.job));
     found.what = subject_of(context_.known, where, row.job);
+    if (where.form == any_server_form) adopt_declared_features(where, row.job.job, found.what);
     found.job = config::print_job(config::redacted(row.job.job));
     add_notes(found);
     if (found.what.in_memory) runner_.say("lockmark: " + found.notes.front());

@@ -10,6 +10,7 @@
 #include "harness/report/formats.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
+#include "program/runner/any_server.hpp"
 #include "program/runner/limits.hpp"
 
 namespace lockmark::cli {
@@ -50,10 +51,11 @@ gate_bench::used_side gate_bench::checked_side(const gate_side& side) {
         "with a target such as redis://host:port or local:redis",
         side.name, side.name);
   }
+  used.what.target = target_for(side.target, is_own_client(used.job.job.lock));
   // Another lockmark may have other locks.
   if (side.program == this_lockmark) {
     try {
-      runner_.check(used.job.job, side.target);
+      runner_.check(used.job.job, used.what.target);
     } catch (const usage_error& e) {
       throw usage_error("the {} cannot run: {}", side.name, e.what());
     }

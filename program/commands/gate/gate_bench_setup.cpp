@@ -182,6 +182,7 @@ void gate_bench::add_identities(gate::outcome& o) const {
   const bool setups_differ = is_stored || baseline_.what.target != candidate_.what.target ||
                              gate::jobs_differ(baseline_.job.job, candidate_.job.job);
   gate::likeness alike = gate::compare_identities(baseline, candidate, setups_differ);
+  gate::compare_protocols(baseline, candidate, o.found);
   o.is_identical = alike.is_identical;
   if (!alike.note.empty()) o.found.notes.insert(o.found.notes.begin(), std::move(alike.note));
 }

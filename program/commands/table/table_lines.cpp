@@ -11,6 +11,7 @@
 #include "harness/config/target.hpp"
 #include "program/commands/table/table_record.hpp"
 #include "program/commands/table/targets_file.hpp"
+#include "program/runner/any_server.hpp"
 #include "program/runner/resolved_target.hpp"
 
 namespace lockmark::cli {
@@ -201,13 +202,16 @@ std::vector<named_target> read_targets(const table_options& g) {
     throw usage_error("--on and --targets cannot be used together");
   }
   if (!g.targets.empty()) {
-    for (const std::string& text : g.targets) all.push_back(named_by_itself(text));
+    for (const std::string& text : g.targets) {
+      all.push_back(named_by_itself(target_for(text, has_only_own_clients(g))));
+    }
   } else if (g.targets_file.empty()) {
     for (const local::topology& t : local::topologies()) {
       all.push_back({t.name, fmt::format("local:{}", t.name)});
     }
   } else {
     all = read_targets_file(g.targets_file);
+    for (named_target& t : all) t.target = target_for(t.target, has_only_own_clients(g));
   }
   std::erase_if(all, [&](const named_target& t) { return !wanted(g, t.name); });
   if (all.empty()) throw usage_error("--topologies: no target matches");

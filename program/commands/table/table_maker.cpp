@@ -10,6 +10,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"
 #include "program/commands/table/saved_table.hpp"
+#include "program/runner/any_server.hpp"
 #include "program/runner/lock_patterns.hpp"
 #include "program/runner/next_step.hpp"
 
@@ -77,7 +78,10 @@ void table_maker::plan() {
   check_lock_patterns(context_.known, given_.locks);
   targets_ = read_targets(given_);
   std::erase_if(targets_, [this](const named_target& t) {
-    return lines_on(context_.known, given_, expected_form(t.target)).empty();
+    const std::string form = expected_form(t.target);
+    const bool is_unused = lines_on(context_.known, given_, form).empty();
+    if (is_unused && form == any_server_form && given_.targets_file.empty()) refuse_any_server();
+    return is_unused;
   });
   if (targets_.empty()) {
     throw usage_error("no lock matches --locks on these topologies; see lockmark list");
