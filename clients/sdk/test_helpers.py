@@ -4,73 +4,25 @@
 Usage: test_helpers.py [python|node|go|java|all]...   (default: python)
 """
 
-import json
+import importlib
 import os
 import shutil
 import subprocess
 import sys
 import tempfile
-import threading
 import unittest
 from pathlib import Path
 
+from testing.adapter_process import KEY, LAUNCH, Process
+from testing.cycle_cases import CycleCases
+
 HERE = Path(__file__).resolve().parent
-LAUNCH = HERE.parent / "launch"
 FILES = {
     "python": ["memory_lock.py", "async_memory_lock.py"],
     "node": ["memory_lock.cjs", "memory_lock.mjs"],
     "go": ["memory_lock.go"],
     "java": ["MemoryLock.java"],
 }
-HANG_SECONDS = 120
-KEY = 5
-PASSWORD = 'pass"word'
-
-
-class Process:
-    """A running adapter."""
-
-    def __init__(self, file, scheme, options, **hello):
-        pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
-        self.child = subprocess.Popen([LAUNCH, file], text=True, **pipes)
-        self.killer = threading.Timer(HANG_SECONDS, self.child.kill)
-        self.killer.start()
-        self.last_id = 0
-        server = dict(scheme=scheme, hosts=["[::1]:1"], user="", password=PASSWORD, path="")
-        self.write(op="hello", server=server, options=options, prefix="p:", clients=32, **hello)
-        self.ready = self.read()
-
-    def write(self, **message):
-        print(json.dumps(message), file=self.child.stdin, flush=True)
-
-    def read(self):
-        line = self.child.stdout.readline()
-        assert line, f"the adapter exited: {self.child.stderr.read()}"
-        return json.loads(line)
-
-    def start(self, op, name, client=0, **more):
-        self.last_id += 1
-        times = dict(lease_ms=700, wait_ms=0, grace_ms=0)
-        self.write(op=op, id=self.last_id, key=KEY, name=name, client=client, **times, **more)
-        return self.last_id
-
-    def call(self, op, name, client=0, **more):
-        number = self.start(op, name, client, **more)
-        reply = self.read()
-        assert reply["id"] == number, reply
-        return reply
-
-    def result(self, op, name, client=0, **more):
-        reply = self.call(op, name, client, **more)
-        return reply.get("why", reply["outcome"])
-
-    def wait_for_log(self, text):
-        assert any(text in line for line in self.child.stderr), f"no {text!r} on standard error"
-
-    def stop(self):
-        self.killer.cancel()
-        with self.child:
-            self.child.kill()
 
 
 class Cases:
@@ -86,6 +38,7 @@ class Cases:
     def test_handshake(self):
         ready = self.adapter().ready
         ready["features"].sort()
+        self.assertEqual(ready.pop("unread_options", []), [])
         features = ["cancel", "lease", "renewable", "server-side wait"]
         expected = dict(ready=True, protocol=2, features=features, version="lease 30000")
         self.assertEqual(ready, {**expected, "label": "memory"})
@@ -96,7 +49,7 @@ class Cases:
         self.assertNotIn("valid_ms", lock.call("acquire", "a"))
 
     def test_failed_connection_hides_the_password(self):
-        self.assertRegex(self.adapter(fail="yes").ready["failed"], r"rejected \*\*\*$")
+        self.assertRegex(self.adapter(fail="yes").ready["failed"], r"(?m)rejected \*\*\*$")
 
     def test_exclusion_and_ownership(self):
         lock = self.adapter()
@@ -230,6 +183,8 @@ class Cases:
         reply = self.adapter().call("acquire", "throws")
         self.assertEqual((reply["outcome"], reply["why"]), ("doubt", "lost"))
         self.assertIn("broken", reply["error"])
+        if self.file.suffix != ".go":  # a returned error has no stack
+            self.assertRegex(reply["trace"], r'(?i)memory_?lock\.\w+(", line |:)\d+')
 
     def test_exits_despite_a_stuck_call(self):
         for ending in ("close", "end of input"):
@@ -259,6 +214,12 @@ class Launcher(unittest.TestCase):
             self.assertIn(message, result.stderr)
 
 
+def cases_of(language):
+    """The tests in testing/LANGUAGE_cases.py, for what only that helper offers."""
+    module = importlib.import_module(f"testing.{language}_cases")
+    return unittest.defaultTestLoader.loadTestsFromModule(module)
+
+
 def main():
     languages = list(FILES) if "all" in sys.argv else sys.argv[1:] or ["python"]
     if not set(languages) <= set(FILES):
@@ -266,8 +227,9 @@ def main():
     load = unittest.defaultTestLoader.loadTestsFromTestCase
     suite = load(Launcher)
     for name in (name for language in languages for name in FILES[language]):
-        cases = type(name, (Cases, unittest.TestCase), {"file": HERE / "testing" / name})
+        cases = type(name, (Cases, CycleCases, unittest.TestCase), {"file": HERE / "testing" / name})
         suite.addTest(load(cases))
+    suite.addTests(cases_of(language) for language in languages)
     with tempfile.TemporaryDirectory(suffix=" cache") as cache:
         os.environ["LOCKMARK_CACHE"] = cache
         # A version manager's shim would double the time to start an adapter.

@@ -16,6 +16,8 @@ class MemoryLock(lockmark.Adapter):
             raise OSError(f"rejected {setup.password}")
         self.holders, self.grants, self.tried = {}, {}, set()
         setup.features |= {"cancel", setup.options.get("feature", "cancel")}
+        if "polls" in setup.options:
+            setup.features.remove("server-side wait")
         setup.version, setup.label = f"lease {setup.lease * 1000:.0f}", "memory"
 
     def acquire(self, call):
