@@ -18,6 +18,7 @@ public class MemoryLock extends Adapter<Long> {
   public void connect(Setup setup) throws IOException {
     if (setup.options.containsKey("fail")) throw new IOException("rejected " + setup.password);
     setup.features.addAll(List.of("cancel", setup.option("feature", "cancel")));
+    if (setup.options.containsKey("polls")) setup.features.remove("server-side wait");
     setup.version = "lease " + setup.lease.toMillis();
     setup.label = "memory";
   }

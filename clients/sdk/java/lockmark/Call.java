@@ -2,7 +2,7 @@ package lockmark;
 
 import java.time.Duration;
 
-/** One request. */
+/** One call to the adapter, for a request or within a planned cycle. */
 public final class Call {
   /** The key's name on the server. {@link #key} is the same name without the prefix. */
   public final String name;
@@ -25,11 +25,14 @@ public final class Call {
   final long id;
   final long received;
   volatile boolean cancelled;
-  boolean acquired;
+  long began;
+  long ended;
+  Outcome outcome;
   private final boolean acceptsLost;
   private Thread caller;
   private boolean holds; // an acquire: its grant has been sent
   private boolean lost;
+  private boolean replied;
 
   Call(Json request, Setup setup, long received) {
     this.request = request;
@@ -47,6 +50,22 @@ public final class Call {
     holds = !op.equals("acquire");
   }
 
+  /** A call within a cycle, which has no request and is never cancelled. */
+  Call(String op, Cycle cycle, int client, Duration lease, Duration wait, Duration grace) {
+    this.op = op;
+    this.client = client;
+    this.lease = lease;
+    this.wait = wait;
+    this.grace = grace;
+    key = cycle.key();
+    name = cycle.name();
+    shared = cycle.shared();
+    request = Json.EMPTY;
+    id = 0;
+    received = 0;
+    acceptsLost = false;
+  }
+
   /** Reports that the library said this lock was lost. Any thread may call this at any time. */
   public synchronized void lost() {
     lost = true;
@@ -55,13 +74,37 @@ public final class Call {
     }
   }
 
-  synchronized void grantSent() {
+  boolean isFor(Call other) {
+    return key.equals(other.key) && shared == other.shared;
+  }
+
+  /** Ends the call without calling the adapter. */
+  void skip(Outcome outcome) {
+    this.outcome = outcome;
+    ended = System.nanoTime();
+  }
+
+  synchronized void replySent() {
+    replied = true;
+    notifyAll();
+    if (holds || !outcome.isGranted()) return;
     holds = true;
     if (lost) lost();
   }
 
+  synchronized void awaitReply() {
+    while (!replied) {
+      try {
+        wait();
+      } catch (InterruptedException ignored) {
+        // A library interrupted its former caller. The client's requests must stay in order.
+      }
+    }
+  }
+
   synchronized void begin() {
     caller = Thread.currentThread();
+    began = System.nanoTime();
   }
 
   synchronized void cancel() {

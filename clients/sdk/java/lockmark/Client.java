@@ -1,156 +1,99 @@
 package lockmark;
 
-import java.io.InterruptedIOException;
-import java.net.SocketTimeoutException;
-import java.nio.channels.ClosedByInterruptException;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** Turns the requests of one lock owner into adapter calls and their results into replies. */
+/** The thread of one lock owner. It serves the owner's requests, and runs its cycles in between. */
 final class Client<H> implements Runnable {
-  final BlockingQueue<Call> calls = new LinkedBlockingQueue<>();
-  private final Session<H> session;
-  private final Adapter<H> adapter;
-  private final Set<String> features;
-  private final Map<String, Deque<H>> exclusiveHandles = new HashMap<>();
-  private final Map<String, Deque<H>> sharedHandles = new HashMap<>();
-  private Call lastRelease;
-  private H releasedHandle;
+  final Session<H> session;
+  final Alarm alarm = new Alarm();
+  final Handles<H> handles;
+  /** Null unless the adapter is a {@link ScopedAdapter}. */
+  final ScopeStack<H> scopes;
 
-  Client(Session<H> session) {
+  private final Queue<Call> calls = new ConcurrentLinkedQueue<>();
+  private volatile CycleRunner runner;
+
+  private Client(Session<H> session) {
     this.session = session;
-    adapter = session.adapter;
-    features = session.setup.features;
+    handles = new Handles<>(session);
+    scopes = session.adapter instanceof ScopedAdapter ? new ScopeStack<>(this) : null;
+  }
+
+  static <H> Client<H> start(Session<H> session, int number) {
+    Client<H> client = new Client<>(session);
+    new Thread(client, "client-".concat(Integer.toString(number))).start();
+    return client;
+  }
+
+  void add(Call call) {
+    calls.add(call);
+    alarm.ring();
+  }
+
+  /** Must precede the runner's first cycle, which wakes the client. */
+  void setRunner(CycleRunner runner) {
+    this.runner = runner;
   }
 
   @Override
   public void run() {
-    while (true) {
-      try {
-        serve(calls.take());
-      } catch (InterruptedException ignored) {
-        // A library interrupted its former caller. The client still has to serve requests.
+    Alarm.reduceTimerSlack();
+    try {
+      while (true) {
+        Call call = calls.poll();
+        if (call != null) {
+          serve(call);
+        } else if (runner != null) {
+          runner.step();
+        } else {
+          alarm.sleep(Alarm.FOREVER);
+        }
       }
+    } catch (Throwable error) { // such as OutOfMemoryError
+      session.errors.fail(error);
     }
   }
 
-  private void serve(Call call) {
-    call.begin();
-    long began = System.nanoTime();
-    Message reply;
-    try {
-      reply = invoke(call);
-    } catch (Throwable error) {
-      reply = failure(call, error);
+  /** Waits for the next request. */
+  Call take() {
+    while (calls.isEmpty()) alarm.sleep(Alarm.FOREVER);
+    return calls.remove();
+  }
+
+  void serve(Call call) {
+    if (scopes != null && !call.op.equals("wipe")) {
+      scopes.serve(call);
+      return;
     }
-    long ended = System.nanoTime();
+    call.begin();
+    switch (call.op) {
+      case "acquire" -> handles.acquire(call);
+      case "release" -> handles.release(call);
+      case "renew" -> handles.renew(call);
+      default -> handles.wipe(call);
+    }
+    reply(call);
+  }
+
+  void reply(Call call) {
     call.end();
     session.cancellable.remove(call.id);
-    reply.put("id", call.id).put("received", call.received).put("began", began);
-    reply.put("ended", ended).put("sent", System.nanoTime()).send();
-    if (call.acquired) call.grantSent();
+    Message reply = call.outcome.toMessage();
+    boolean extendsHold = call.op.equals("acquire") || call.op.equals("renew");
+    if (extendsHold && call.outcome.isGranted()) describeGrant(call, reply);
+    reply.put("id", call.id).put("received", call.received).put("began", call.began);
+    reply.put("ended", call.ended).put("sent", System.nanoTime()).send();
+    call.replySent();
   }
 
-  private Message invoke(Call call) throws Exception {
-    if (call.op.equals("wipe")) {
-      adapter.wipe(call.request.texts("names").stream().map(session.setup.prefix::concat).toList());
-      return granted();
-    }
-    Map<String, Deque<H>> handles = call.shared ? sharedHandles : exclusiveHandles;
-    Deque<H> held = handles.get(call.key);
-    if (held != null) call.handle = held.peek();
-    if (call.op.equals("acquire")) return acquire(call, handles);
-    if (held == null && !usesOldHandle(call)) return refused("not_owner").put("called", false);
-    H handle = held == null ? releasedHandle : held.peek();
-    call.handle = handle;
-    if (call.op.equals("renew")) return renew(call, handle, held);
-    if (call.cancelled) return cancelled(call);
-    Boolean owned = adapter.release(handle, call);
-    lastRelease = call;
-    releasedHandle = handle;
-    if (held != null) {
-      held.pop();
-      if (held.isEmpty()) handles.remove(call.key);
-    }
-    return ifOwned(owned, granted());
-  }
-
-  private boolean usesOldHandle(Call call) {
-    return call.request.flag("old_handle") && lastRelease != null
-        && lastRelease.key.equals(call.key) && lastRelease.shared == call.shared;
-  }
-
-  private Message acquire(Call call, Map<String, Deque<H>> handles) throws Exception {
-    H handle = call.cancelled ? null : adapter.acquire(call);
-    if (handle == null || Boolean.FALSE.equals(handle)) {
-      if (call.cancelled) return refused("cancelled");
-      return refused(features.contains("server-side wait") ? "deadline" : "busy");
-    }
-    if (call.handle == null || !features.contains("reentrant")) {
-      handles.put(call.key, new ArrayDeque<>(1));
-    }
-    handles.get(call.key).push(handle);
-    call.acquired = true;
-    return grant(call);
-  }
-
-  @SuppressWarnings("unchecked")
-  private Message renew(Call call, H handle, Deque<H> held) throws Exception {
-    Boolean owned = adapter.renew(handle, call);
-    if (call.handle != null && held == null) {
-      releasedHandle = (H) call.handle;
-    } else if (call.handle != null) {
-      held.pop();
-      held.push((H) call.handle);
-    }
-    return ifOwned(owned, grant(call));
-  }
-
-  private Message grant(Call call) {
-    Message reply = granted();
+  private void describeGrant(Call call, Message reply) {
+    var features = session.setup.features;
     if (call.token != 0) reply.put("token", call.token);
-    if (call.valid != null) return reply.put("valid_ms", call.valid.toMillis());
-    boolean expires = features.contains("lease") && !features.contains("watchdog");
-    return expires ? reply.put("valid_ms", call.lease.toMillis()) : reply;
-  }
-
-  private Message failure(Call call, Throwable error) {
-    if (error instanceof Refused) {
-      return "cancelled".equals(error.getMessage()) ? cancelled(call) : refused(error.getMessage());
+    if (call.valid != null) {
+      reply.put("valid_ms", call.valid.toMillis());
+    } else if (features.contains("lease") && !features.contains("watchdog")) {
+      reply.put("valid_ms", call.lease.toMillis());
     }
-    if (call.cancelled && isInterruption(error)) return cancelled(call);
-    String text = session.setup.describe(error);
-    System.err.println(call.op + ": " + text);
-    return new Message().put("outcome", "doubt").put("why", "lost").put("error", text);
-  }
-
-  private static boolean isInterruption(Throwable error) {
-    if (error == null || error instanceof SocketTimeoutException) return false;
-    return error instanceof InterruptedException || error instanceof InterruptedIOException
-        || error instanceof ClosedByInterruptException || isInterruption(error.getCause());
-  }
-
-  private static Message ifOwned(Boolean owned, Message granted) {
-    if (owned == null) return granted.put("confirmed", false);
-    return owned ? granted : refused("not_owner");
-  }
-
-  /** An abandoned release may have reached the server. */
-  private static Message cancelled(Call call) {
-    if (!call.op.equals("release")) return refused("cancelled");
-    return new Message().put("outcome", "doubt").put("why", "lost").put("cancelled", true);
-  }
-
-  private static Message granted() {
-    return new Message().put("outcome", "granted");
-  }
-
-  private static Message refused(String why) {
-    return new Message().put("outcome", "refused").put("why", why);
   }
 }

@@ -10,6 +10,8 @@ import java.util.Map;
  * the helper free of dependencies that could conflict with those of a lock library.
  */
 final class Json {
+  static final Json EMPTY = new Json();
+
   private final Map<String, Object> fields = new HashMap<>();
 
   static Json parse(String line) {
@@ -29,14 +31,16 @@ final class Json {
   }
 
   Json object(String name) {
-    return fields.get(name) instanceof Json object ? object : new Json();
+    return fields.get(name) instanceof Json object ? object : EMPTY;
+  }
+
+  List<?> list(String name) {
+    return fields.get(name) instanceof List<?> items ? items : List.of();
   }
 
   List<String> texts(String name) {
     List<String> texts = new ArrayList<>();
-    if (fields.get(name) instanceof List<?> items) {
-      for (Object item : items) texts.add((String) item);
-    }
+    for (Object item : list(name)) texts.add((String) item);
     return texts;
   }
 
@@ -55,9 +59,12 @@ final class Json {
     }
 
     Object value() {
-      if (skip('{')) return object();
+      if (skip('"')) return string();
       if (skip('[')) return array();
-      return skip('"') ? string() : literal();
+      if (skip('{')) return object();
+      if (skip("true")) return Boolean.TRUE;
+      if (skip("false")) return Boolean.FALSE;
+      return skip("null") ? null : number();
     }
 
     private Json object() {
@@ -81,7 +88,10 @@ final class Json {
     }
 
     private String string() {
-      StringBuilder text = new StringBuilder();
+      int start = at;
+      while (line.charAt(at) != '"' && line.charAt(at) != '\\') ++at;
+      if (line.charAt(at) == '"') return line.substring(start, at++);
+      StringBuilder text = new StringBuilder().append(line, start, at);
       for (char c = line.charAt(at++); c != '"'; c = line.charAt(at++)) {
         text.append(c == '\\' ? escaped() : c);
       }
@@ -98,14 +108,20 @@ final class Json {
       return control < 0 ? c : "\b\f\n\r\t".charAt(control);
     }
 
-    private Object literal() {
+    private Object number() {
       int start = at;
-      while (",]} ".indexOf(line.charAt(at)) < 0) ++at;
-      String word = line.substring(start, at);
-      if (word.equals("null")) return null;
-      if (word.equals("true") || word.equals("false")) return Boolean.valueOf(word);
-      if (word.indexOf('.') >= 0) return Double.valueOf(word);
-      return Long.valueOf(word);
+      boolean isWhole = true;
+      for (char c; (c = line.charAt(at)) != ',' && c != ']' && c != '}' && c != ' '; ++at) {
+        isWhole &= c != '.' && c != 'e' && c != 'E';
+      }
+      if (isWhole) return Long.parseLong(line, start, at, 10);
+      return Double.valueOf(line.substring(start, at));
+    }
+
+    private boolean skip(String word) {
+      if (line.charAt(at) != word.charAt(0)) return false;
+      at += word.length();
+      return true;
     }
 
     private boolean skip(char expected) {

@@ -40,6 +40,15 @@ final class Message {
     return this;
   }
 
+  /** Adds a field whose value the caller appends as JSON. */
+  StringBuilder field(String name) {
+    return line.append(line.isEmpty() ? "{\"" : ",\"").append(name).append("\":");
+  }
+
+  void appendTo(StringBuilder json) {
+    json.append(line).append('}');
+  }
+
   void send() {
     byte[] bytes = line.append("}\n").toString().getBytes(StandardCharsets.UTF_8);
     synchronized (OUT) {
@@ -49,10 +58,6 @@ final class Message {
         Runtime.getRuntime().halt(0);
       }
     }
-  }
-
-  private StringBuilder field(String name) {
-    return line.append(line.isEmpty() ? "{\"" : ",\"").append(name).append("\":");
   }
 
   private void quote(String text) {

@@ -11,15 +11,21 @@ import java.util.concurrent.ConcurrentHashMap;
 /** Reads requests and passes them to the clients. */
 final class Session<H> {
   private static final long CLOSE_MILLIS = 2000;
+  private static final long PROTOCOL = 3;
 
   final Adapter<H> adapter;
   final Setup setup;
+  final Errors errors;
   final Map<Long, Call> cancellable = new ConcurrentHashMap<>();
   private final Map<Integer, Client<H>> clients = new HashMap<>();
+  private final long protocol;
+  private Plan plan;
 
-  private Session(Adapter<H> adapter, Setup setup) {
+  private Session(Adapter<H> adapter, Json hello) {
     this.adapter = adapter;
-    this.setup = setup;
+    setup = new Setup(hello);
+    errors = new Errors(adapter, setup);
+    protocol = Math.max(2, Math.min(PROTOCOL, hello.number("max_protocol")));
   }
 
   static <H> void run(Adapter<H> adapter) {
@@ -27,8 +33,8 @@ final class Session<H> {
     int status = 0;
     try {
       String hello = in.readLine();
-      if (hello != null) status = new Session<>(adapter, new Setup(Json.parse(hello))).serve(in);
-    } catch (IOException | InterruptedException | RuntimeException error) {
+      if (hello != null) status = new Session<>(adapter, Json.parse(hello)).serve(in);
+    } catch (Throwable error) {
       error.printStackTrace();
       status = 1;
     }
@@ -38,8 +44,8 @@ final class Session<H> {
   private int serve(BufferedReader in) throws IOException, InterruptedException {
     try {
       connect();
-    } catch (Exception | LinkageError error) {
-      new Message().put("failed", setup.describe(error)).send();
+    } catch (Throwable error) {
+      errors.fail(error);
       in.readLine();
       return 1;
     }
@@ -55,39 +61,52 @@ final class Session<H> {
     var renew = adapter.getClass().getMethod("renew", Object.class, Call.class);
     if (renew.getDeclaringClass() != Adapter.class) setup.features.add("renewable");
     adapter.connect(setup);
-    Message ready = new Message().put("ready", true).put("protocol", 2);
+    Message ready = new Message().put("ready", true).put("protocol", protocol);
     if (!setup.version.isEmpty()) ready.put("version", setup.version);
     if (!setup.label.isEmpty()) ready.put("label", setup.label);
-    ready.put("features", setup.features).send();
+    ready.put("features", setup.features).put("unread_options", setup.unreadOptions).send();
   }
 
   /** Handles one request and returns whether more may follow. */
   private boolean accept(long received, String line) {
     Json request = Json.parse(line);
-    String op = request.text("op");
-    if (op.equals("close")) return false;
-    if (op.equals("cancel")) {
-      Call waiting = cancellable.remove(request.number("id"));
-      if (waiting != null) waiting.cancel();
-      return true;
+    switch (request.text("op")) {
+      case "close" -> {
+        return false;
+      }
+      case "cancel" -> {
+        Call waiting = cancellable.remove(request.number("id"));
+        if (waiting != null) waiting.cancel();
+      }
+      case "plan" -> {
+        plan = new Plan(this, request);
+        plan.serve(request);
+      }
+      case "cycles" -> plan.serve(request);
+      default -> {
+        Call call = new Call(request, setup, received);
+        if (call.op.equals("acquire") || call.op.equals("release")) cancellable.put(call.id, call);
+        client(call.client).add(call);
+      }
     }
-    Call call = new Call(request, setup, received);
-    if (op.equals("acquire") || op.equals("release")) cancellable.put(call.id, call);
-    Client<H> client = clients.get(call.client);
-    if (client == null) {
-      client = new Client<>(this);
-      clients.put(call.client, client);
-      new Thread(client, "client-".concat(Integer.toString(call.client))).start();
-    }
-    client.calls.add(call);
     return true;
+  }
+
+  /** Starts the client on first use. Only the thread that reads requests may call this. */
+  Client<H> client(int number) {
+    Client<H> client = clients.get(number);
+    if (client == null) {
+      client = Client.start(this, number);
+      clients.put(number, client);
+    }
+    return client;
   }
 
   private void close() {
     try {
       adapter.close();
     } catch (Exception error) {
-      System.err.println("close: " + setup.describe(error));
+      System.err.println("close: " + errors.describe(error));
     }
   }
 }

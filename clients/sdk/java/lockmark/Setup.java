@@ -38,6 +38,7 @@ public final class Setup {
   public String label = "";
 
   final boolean acceptsLost;
+  final Set<String> unreadOptions;
 
   Setup(Json hello) {
     Json server = hello.object("server");
@@ -57,7 +58,9 @@ public final class Setup {
     tlsVerify = server.flag("tls_verify");
     tlsCa = server.text("tls_ca");
     nat = server.object("nat").textFields();
-    options = hello.object("options").textFields();
+    var tracked = new TrackedOptions(hello.object("options").textFields());
+    options = tracked;
+    unreadOptions = tracked.unread;
     run = hello.text("run");
     prefix = hello.text("prefix");
     instance = hello.text("instance");
@@ -82,16 +85,6 @@ public final class Setup {
   /** Reports that the session was lost or is working again. Any thread may call this. */
   public void alive(boolean alive) {
     new Message().put("alive", alive).send();
-  }
-
-  /** Describes the root cause of an error, without passwords. */
-  String describe(Throwable error) {
-    while (error.getCause() != null) error = error.getCause();
-    String text = error.toString();
-    for (String secret : List.of(password, sentinelPassword)) {
-      if (!secret.isEmpty()) text = text.replace(secret, "***");
-    }
-    return text;
   }
 
   private static Duration millis(long value, long preset) {
