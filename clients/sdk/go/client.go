@@ -1,12 +1,8 @@
 package lockmark
 
 import (
-	"context"
 	"errors"
-	"fmt"
-	"os"
 	"reflect"
-	"strings"
 	"time"
 )
 
@@ -15,77 +11,99 @@ type place struct {
 	shared bool
 }
 
-// client turns the requests of one lock owner into adapter calls and their results into replies.
+// client is one lock owner. Its goroutine calls the adapter for requests and for planned cycles.
 type client struct {
 	*session
+	number  int
+	alarm   *alarm
 	handles map[place][]Handle
 
 	// The latest release. The handle is nil before the first one.
 	releasedAt place
 	released   Handle
+
+	requests []*Call // the session's mutex guards this
+	schedule
 }
 
-func (c *client) serve(calls <-chan *Call) {
-	for call := range calls {
-		began := now()
-		r, err := c.invoke(call)
-		if err != nil {
-			r = c.failure(call, err)
+func (c *client) serve() {
+	for {
+		var call *Call
+		c.mutex.Lock()
+		if len(c.requests) > 0 {
+			call, c.requests = c.requests[0], c.requests[1:]
 		}
-		r.ID, r.Received, r.Began, r.Ended = call.request.ID, call.received, began, now()
-		c.cancels.Delete(r.ID)
-		r.Sent = now()
-		send(r)
-		if call.request.Op == "acquire" && r.Outcome == "granted" {
-			call.updateLoss(func(l *loss) { l.holds = true })
+		hasCycle := call == nil && c.plan != nil && c.number < len(c.plan.clients) &&
+			c.plan.startNext(c)
+		c.mutex.Unlock()
+		switch {
+		case call != nil:
+			c.answer(call)
+		case hasCycle:
+			c.runCycle()
+		default:
+			c.alarm.wait()
 		}
 	}
 }
 
-func (c *client) failure(call *Call, err error) reply {
-	var why Refused
-	refused := errors.As(err, &why)
-	// Many libraries keep only the text of the context's error.
-	if !refused && call.ctx.Err() != nil && strings.Contains(err.Error(), context.Canceled.Error()) {
-		refused, why = true, "cancelled"
+func (c *client) answer(call *Call) {
+	r := reply{ID: call.request.ID, Received: call.received, Began: now()}
+	err := c.invoke(call)
+	r.Ended = call.endTime()
+	if err == nil {
+		c.describeGrant(call, &r)
+	} else {
+		r.result = *c.failure(call, err)
 	}
-	if why == "cancelled" && call.request.Op == "release" {
-		return reply{Outcome: "doubt", Why: "lost", Cancelled: true}
+	c.cancels.Delete(r.ID)
+	r.Sent = now()
+	send(r)
+	if call.op == opAcquire && err == nil {
+		call.updateLoss(func(l *loss) { l.holds = true })
 	}
-	if refused {
-		return reply{Outcome: "refused", Why: string(why)}
-	}
-	text := c.describe(err)
-	fmt.Fprintf(os.Stderr, "%s: %s\n", call.request.Op, text)
-	return reply{Outcome: "doubt", Why: "lost", Error: text}
 }
 
-func (c *client) invoke(call *Call) (r reply, err error) {
-	defer func() {
-		if cause := recover(); cause != nil {
-			err = fmt.Errorf("panic: %v", cause)
-		}
-	}()
-	if call.request.Op == "wipe" {
-		return reply{Outcome: "granted"}, c.wipe(call)
+func (c *client) describeGrant(call *Call, r *reply) {
+	r.Outcome = "granted"
+	if call.unconfirmed && call.op != opAcquire {
+		r.Confirmed = new(bool)
+	}
+	if call.op != opAcquire && call.op != opRenew {
+		return
+	}
+	r.Token = call.Token
+	if !call.ValidUntil.IsZero() {
+		left := time.Until(call.ValidUntil).Milliseconds()
+		r.ValidMs = &left
+	} else if c.setup.Features["lease"] && !c.setup.Features["watchdog"] {
+		r.ValidMs = &call.request.LeaseMs
+	}
+}
+
+// invoke returns nil if the operation succeeded.
+func (c *client) invoke(call *Call) (err error) {
+	defer c.supervise(&call.op, &err)
+	if call.op == opWipe {
+		return c.wipe(call)
 	}
 	at := place{call.Key, call.Shared}
 	held := c.handles[at]
 	switch {
 	case len(held) > 0:
 		call.Handle = held[len(held)-1]
-	case call.request.Op == "acquire":
-	case call.request.OldHandle && c.released != nil && c.releasedAt == at:
+	case call.op == opAcquire:
+	case call.request != nil && call.request.OldHandle && c.released != nil && c.releasedAt == at:
 		call.Handle = c.released
 	default:
-		return reply{Outcome: "refused", Why: "not_owner", Called: new(bool)}, nil
+		return errNoHandle
 	}
 	switch {
 	case call.ctx.Err() != nil:
-		return r, Refused("cancelled")
-	case call.request.Op == "acquire":
+		return Refused("cancelled")
+	case call.op == opAcquire:
 		return c.acquire(call, at)
-	case call.request.Op == "renew":
+	case call.op == opRenew:
 		return c.renew(call, held)
 	}
 	return c.release(call, at)
@@ -107,72 +125,62 @@ func isNothing(handle Handle) bool {
 	return handle == nil || handle == false || value.Kind() == reflect.Ptr && value.IsNil()
 }
 
-func (c *client) acquire(call *Call, at place) (reply, error) {
+func (c *client) acquire(call *Call, at place) error {
 	handle, err := c.adapter.Acquire(call.ctx, call)
+	call.ended = now()
 	switch {
 	case err != nil:
-		return reply{}, err
+		return err
 	case !isNothing(handle):
-		if !c.setup.Features["reentrant"] {
+		if !c.isReentrant {
 			delete(c.handles, at)
 		}
 		c.handles[at] = append(c.handles[at], handle)
-		return c.grant(call), nil
+		return nil
 	case call.ctx.Err() != nil:
-		return reply{}, Refused("cancelled")
-	case c.setup.Features["server-side wait"]:
-		return reply{}, Refused("deadline")
+		return Refused("cancelled")
 	}
-	return reply{}, Refused("busy")
+	return c.notGranted
 }
 
-func (c *client) renew(call *Call, held []Handle) (reply, error) {
+func (c *client) renew(call *Call, held []Handle) error {
 	if c.adapter.Renew == nil {
-		return reply{}, errors.New("the adapter has no Renew function")
+		return errors.New("the adapter has no Renew function")
 	}
 	owned, err := c.adapter.Renew(call.ctx, call.Handle, call)
+	call.ended = now()
 	if err != nil {
-		return reply{}, err
+		return err
 	}
 	if len(held) > 0 {
 		held[len(held)-1] = call.Handle
 	} else {
 		c.released = call.Handle
 	}
-	return ifOwned(owned, call, c.grant(call))
+	return ifOwned(owned)
 }
 
-func (c *client) release(call *Call, at place) (reply, error) {
+func (c *client) release(call *Call, at place) error {
 	owned, err := c.adapter.Release(call.ctx, call.Handle, call)
+	call.ended = now()
 	if err != nil {
-		return reply{}, err
+		return err
 	}
-	c.releasedAt, c.released = at, call.Handle
+	// A scope that has ended cannot call the library again, so it is no use as an old handle.
+	if c.adapter.With == nil {
+		c.releasedAt, c.released = at, call.Handle
+	}
 	if held := c.handles[at]; len(held) > 1 {
 		c.handles[at] = held[:len(held)-1]
 	} else {
 		delete(c.handles, at)
 	}
-	return ifOwned(owned, call, reply{Outcome: "granted"})
+	return ifOwned(owned)
 }
 
-func ifOwned(owned bool, call *Call, granted reply) (reply, error) {
+func ifOwned(owned bool) error {
 	if !owned {
-		return reply{}, Refused("not_owner")
+		return Refused("not_owner")
 	}
-	if call.unconfirmed {
-		granted.Confirmed = new(bool)
-	}
-	return granted, nil
-}
-
-func (c *client) grant(call *Call) reply {
-	r := reply{Outcome: "granted", Token: call.Token}
-	if !call.ValidUntil.IsZero() {
-		left := time.Until(call.ValidUntil).Milliseconds()
-		r.ValidMs = &left
-	} else if c.setup.Features["lease"] && !c.setup.Features["watchdog"] {
-		r.ValidMs = &call.request.LeaseMs
-	}
-	return r
+	return nil
 }

@@ -7,15 +7,14 @@ package lockmark
 import (
 	"context"
 	"runtime/debug"
-	"sync"
 	"time"
 )
 
 // Handle is any value that identifies a held lock.
 type Handle = interface{}
 
-// Adapter is a lock client. Acquire and Release are required. Each client calls them from its own
-// goroutine. An error other than a Refused means that the outcome is unknown.
+// Adapter is a lock client. It needs either Acquire and Release, or With. Each client calls them
+// from its own goroutine. An error other than a Refused means that the outcome is unknown.
 type Adapter struct {
 	// Connect connects to the server in the Setup.
 	Connect func(*Setup) error
@@ -26,6 +25,10 @@ type Adapter struct {
 	// context is as for Acquire. A Release that returns an error keeps its handle. An audit may
 	// also pass a handle that was already released.
 	Release func(context.Context, Handle, *Call) (bool, error)
+	// With replaces Acquire and Release for a lock that a callback or a context holds. It acquires
+	// the lock, calls Scope.Hold and releases the lock. Without the lock, it returns nil and does
+	// not call Hold. The context is as for Acquire.
+	With func(context.Context, *Scope) error
 	// Renew extends the lease to Call.Lease from now. The result is as for Release.
 	Renew func(context.Context, Handle, *Call) (bool, error)
 	// Wipe deletes the data of these keys from the server.
@@ -33,6 +36,9 @@ type Adapter struct {
 	// Close disconnects. The process exits after two seconds at most.
 	Close func()
 }
+
+// Run serves lockmark's requests until it closes the adapter, then exits the process.
+func Run(adapter Adapter) { run(adapter) }
 
 // Refused is the error of a call that certainly had no effect: "busy", "deadline", "not_owner",
 // "unavailable" or "cancelled".
@@ -75,6 +81,7 @@ type Setup struct {
 	Label    string          `json:"-"`
 
 	acceptsLost bool
+	protocol    int
 }
 
 // Alive reports that the session was lost or is working again. Any goroutine may call it.
@@ -94,35 +101,11 @@ type Call struct {
 	Token      int64     // set this to report a fencing token
 	ValidUntil time.Time // set this to report the end of the lease
 
-	request     request
-	received    int64
-	ctx         context.Context
-	unconfirmed bool
-	loss        *loss
-}
-
-// loss holds back the report of a lost lock until the grant has been sent.
-type loss struct {
-	sync.Mutex
-	holds, reported bool
+	callState
 }
 
 // Lost reports that the library said this lock was lost. Any goroutine may call it at any time.
-func (c *Call) Lost() {
-	c.updateLoss(func(l *loss) { l.reported = true })
-}
-
-func (c *Call) updateLoss(change func(*loss)) {
-	if c.loss == nil { // this version of lockmark does not accept the message
-		return
-	}
-	c.loss.Lock()
-	defer c.loss.Unlock()
-	change(c.loss)
-	if c.loss.holds && c.loss.reported {
-		send(map[string]uint64{"lost": c.request.Key, "client": uint64(c.Client)})
-	}
-}
+func (c *Call) Lost() { c.reportLoss() }
 
 // Unconfirmed is the result of a Release or Renew whose library does not say whether the client
 // still owned the lock: return call.Unconfirmed(mutex.Unlock(ctx)).
@@ -130,6 +113,21 @@ func (c *Call) Unconfirmed(err error) (bool, error) {
 	c.unconfirmed = true
 	return err == nil, err
 }
+
+// Scope is one call of Adapter.With. Set Token, ValidUntil and Handle before calling Hold.
+type Scope struct {
+	*Call
+
+	scopeState
+}
+
+// Hold is the work that the lock protects. It returns when it is time to release the lock. Pass
+// the context that the library provides for that work: if it ends, the lock is reported as lost.
+func (s *Scope) Hold(ctx context.Context) error { return s.hold(ctx) }
+
+// LimitWait returns a context that ends after Call.Wait, unless Hold has been called by then.
+// Unlike context.WithTimeout, it cannot end a hold.
+func (s *Scope) LimitWait(ctx context.Context) context.Context { return s.limitWait(ctx) }
 
 // ModuleVersion returns the version of a module in this program, such as "v4.12.1".
 func ModuleVersion(path string) string {

@@ -3,11 +3,10 @@ package lockmark
 import (
 	"bufio"
 	"context"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"sort"
-	"strings"
 	"sync"
 	"time"
 )
@@ -16,25 +15,42 @@ const closeTimeout = 2 * time.Second
 
 // session reads requests and passes them to the clients.
 type session struct {
-	adapter Adapter
-	setup   *Setup
-	queues  map[int]chan *Call
-	cancels sync.Map // the context.CancelFunc of each acquire or release in progress, by ID
+	adapter  Adapter
+	setup    *Setup
+	secrets  []string
+	errorLog errorLog
+	clients  map[int]*client
+	cancels  sync.Map // the context.CancelFunc of each acquire or release in progress, by ID
+
+	// These follow from the features.
+	isReentrant, waits bool
+	notGranted         error
+
+	mutex sync.Mutex // guards the plan's queues and those of the clients
+	plan  *plan
 }
 
-// Run serves lockmark's requests until it closes the adapter, then exits the process.
-func Run(adapter Adapter) {
-	in := bufio.NewReaderSize(os.Stdin, 1<<16)
+func run(adapter Adapter) {
+	in := bufio.NewReaderSize(openRequests(), 1<<16)
 	hello, err := in.ReadBytes('\n')
 	if err != nil {
 		os.Exit(0)
 	}
-	s := &session{adapter: adapter, queues: map[int]chan *Call{}}
-	if s.setup, err = parseHello(hello); err == nil {
+	s := &session{
+		adapter: adapter, clients: map[int]*client{},
+		errorLog: errorLog{panics: map[string]bool{}, errors: map[string]bool{}},
+	}
+	s.setup, err = parseHello(hello)
+	s.secrets = secretsOf(s.setup)
+	if err == nil {
 		err = s.connect()
 	}
 	if err != nil {
-		send(map[string]string{"failed": s.describe(err)})
+		message := errorText(err)
+		if crash, ok := err.(*panicError); ok {
+			message = "connect: " + crash.trace()
+		}
+		abort(s.redact(message))
 		in.ReadBytes('\n')
 		os.Exit(1)
 	}
@@ -47,12 +63,35 @@ func Run(adapter Adapter) {
 	os.Exit(0)
 }
 
-func (s *session) connect() error {
+func checkFunctions(a Adapter) error {
+	switch {
+	case a.With != nil && (a.Acquire != nil || a.Release != nil):
+		return errors.New("lockmark.Adapter has both With and Acquire or Release; keep one form")
+	case a.With == nil && a.Acquire == nil:
+		return errors.New("lockmark.Adapter has no Acquire; set Acquire and Release, or With")
+	case a.With == nil && a.Release == nil:
+		return errors.New("lockmark.Adapter has no Release; set Acquire and Release, or With")
+	}
+	return nil
+}
+
+func (s *session) connect() (err error) {
+	defer s.supervise(&opConnect, &err)
+	if err := checkFunctions(s.adapter); err != nil {
+		return err
+	}
 	s.setup.Features["renewable"] = s.adapter.Renew != nil
 	if s.adapter.Connect != nil {
 		if err := s.adapter.Connect(s.setup); err != nil {
 			return err
 		}
+	}
+	if s.adapter.With != nil {
+		s.splitScope()
+	}
+	s.isReentrant, s.waits = s.setup.Features["reentrant"], s.setup.Features["server-side wait"]
+	if s.notGranted = Refused("busy"); s.waits {
+		s.notGranted = Refused("deadline")
 	}
 	features := []string{}
 	for name, has := range s.setup.Features {
@@ -61,18 +100,8 @@ func (s *session) connect() error {
 		}
 	}
 	sort.Strings(features)
-	send(ready{true, 2, features, s.setup.Version, s.setup.Label})
+	send(ready{true, s.setup.protocol, features, s.setup.Version, s.setup.Label})
 	return nil
-}
-
-func (s *session) describe(err error) string {
-	text := err.Error()
-	for _, password := range []string{s.setup.Password, s.setup.SentinelPassword} {
-		if password != "" {
-			text = strings.ReplaceAll(text, password, "***")
-		}
-	}
-	return text
 }
 
 // read handles one request and returns whether more may follow.
@@ -82,8 +111,8 @@ func (s *session) read(in *bufio.Reader) bool {
 	if err != nil {
 		return false
 	}
-	var r request
-	if err := json.Unmarshal(line, &r); err != nil {
+	r, err := parseRequest(line)
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "invalid request:", err)
 		return false
 	}
@@ -94,32 +123,80 @@ func (s *session) read(in *bufio.Reader) bool {
 		if cancel, ok := s.cancels.Load(r.ID); ok {
 			cancel.(context.CancelFunc)()
 		}
+	case "plan", "cycles":
+		if err = s.updatePlan(r); err == nil {
+			s.plan.log.reply(r.ID)
+		}
 	default:
-		s.start(r, received)
+		err = s.start(r, received)
+	}
+	if err != nil {
+		abort(r.Op + ": " + err.Error())
 	}
 	return true
 }
 
-func (s *session) start(r request, received int64) {
+func (s *session) client(number int) *client {
+	c := s.clients[number]
+	if c == nil {
+		c = &client{session: s, number: number, alarm: newAlarm(), handles: map[place][]Handle{}}
+		s.clients[number] = c
+		go c.serve()
+	}
+	return c
+}
+
+func (s *session) updatePlan(r *request) (err error) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if (r.Op == "plan") != (s.plan == nil) {
+		return errors.New("expected one plan before all cycles")
+	}
+	if r.Op == "plan" {
+		clients := make([]*client, s.setup.Clients)
+		for number := range clients {
+			clients[number] = s.client(number)
+		}
+		s.plan, err = newPlan(r, clients)
+		return err
+	}
+	if r.Discard || r.Hurry {
+		s.plan.discard()
+	}
+	if r.Hurry {
+		s.plan.hurry()
+	}
+	return s.plan.add(r.Cycles)
+}
+
+var requestedOperations = map[string]*operation{
+	"acquire": opAcquire, "renew": opRenew, "release": opRelease, "wipe": opWipe,
+}
+
+func (s *session) start(r *request, received int64) error {
+	op := requestedOperations[r.Op]
+	if op == nil {
+		return errors.New("unknown request")
+	}
 	call := &Call{
 		Name: s.setup.Prefix + r.Name, Key: r.Name, Client: r.Client, Shared: r.Shared,
 		Lease: milliseconds(r.LeaseMs, 0), Wait: milliseconds(r.WaitMs, 0),
-		Grace:   milliseconds(r.GraceMs, 0),
-		request: r, received: received, ctx: context.Background(),
+		Grace:     milliseconds(r.GraceMs, 0),
+		callState: callState{op: op, request: r, received: received, ctx: context.Background()},
 	}
 	if s.setup.acceptsLost {
-		call.loss = &loss{holds: r.Op != "acquire"}
+		call.loss = &loss{holds: op != opAcquire}
 	}
-	if (r.Op == "acquire" || r.Op == "release") && s.setup.Features["cancel"] {
+	if (op == opAcquire || op == opRelease) && s.setup.Features["cancel"] {
 		// The context outlives the call, because a library may tie the lock to it.
 		ctx, cancel := context.WithCancel(call.ctx)
 		call.ctx = ctx
 		s.cancels.Store(r.ID, cancel)
 	}
-	if s.queues[r.Client] == nil {
-		s.queues[r.Client] = make(chan *Call, 1024)
-		c := &client{session: s, handles: map[place][]Handle{}}
-		go c.serve(s.queues[r.Client])
-	}
-	s.queues[r.Client] <- call
+	c := s.client(r.Client)
+	s.mutex.Lock()
+	c.requests = append(c.requests, call)
+	s.mutex.Unlock()
+	c.alarm.ring()
+	return nil
 }

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"syscall"
 	"time"
-	"unsafe"
 )
 
 type request struct {
@@ -23,6 +22,13 @@ type request struct {
 	GraceMs int64    `json:"grace_ms"`
 
 	OldHandle bool `json:"old_handle"`
+
+	EpochMs int64     `json:"epoch_ms"`
+	Open    bool      `json:"open"`
+	RetryNs [][]int64 `json:"retry_ns"`
+	Cycles  cycleList `json:"cycles"`
+	Discard bool      `json:"discard"`
+	Hurry   bool      `json:"hurry"`
 }
 
 type ready struct {
@@ -33,16 +39,22 @@ type ready struct {
 	Label    string   `json:"label,omitempty"`
 }
 
-type reply struct {
-	ID        uint64 `json:"id"`
+// result is how a call ended.
+type result struct {
 	Outcome   string `json:"outcome"`
 	Why       string `json:"why,omitempty"`
 	Error     string `json:"error,omitempty"`
+	Trace     string `json:"trace,omitempty"`
+	Cancelled bool   `json:"cancelled,omitempty"`
+	Called    *bool  `json:"called,omitempty"`
+}
+
+type reply struct {
+	ID uint64 `json:"id"`
+	result
 	Token     int64  `json:"token,omitempty"`
 	ValidMs   *int64 `json:"valid_ms,omitempty"`
 	Confirmed *bool  `json:"confirmed,omitempty"`
-	Cancelled bool   `json:"cancelled,omitempty"`
-	Called    *bool  `json:"called,omitempty"`
 	Received  int64  `json:"received"`
 	Began     int64  `json:"began"`
 	Ended     int64  `json:"ended"`
@@ -66,19 +78,33 @@ func takeStandardOutput() *os.File {
 	return os.NewFile(uintptr(fd), "replies")
 }
 
-func send(message interface{}) {
-	line, _ := json.Marshal(message)
-	writing.Lock()
-	defer writing.Unlock()
-	replies.Write(append(line, '\n'))
+// openRequests returns standard input, read through the network poller if possible. A blocking
+// read would keep one of the scheduler's processors from the clients for up to 10 ms each time.
+func openRequests() *os.File {
+	info, err := os.Stdin.Stat()
+	isStream := err == nil && info.Mode()&(os.ModeNamedPipe|os.ModeSocket) != 0
+	if !isStream {
+		return os.Stdin
+	}
+	// The replies must stay blocking, so a socket that carries both is left as it is.
+	if output, err := replies.Stat(); err != nil || os.SameFile(info, output) {
+		return os.Stdin
+	}
+	if syscall.SetNonblock(0, true) != nil {
+		return os.Stdin
+	}
+	return os.NewFile(0, "requests")
 }
 
-// now reads CLOCK_MONOTONIC, whose value package time does not expose.
-func now() int64 {
-	const clockMonotonic = 1
-	var t syscall.Timespec
-	syscall.RawSyscall(syscall.SYS_CLOCK_GETTIME, clockMonotonic, uintptr(unsafe.Pointer(&t)), 0)
-	return t.Nano()
+func send(message interface{}) {
+	line, _ := json.Marshal(message)
+	sendLine(append(line, '\n'))
+}
+
+func sendLine(line []byte) {
+	writing.Lock()
+	defer writing.Unlock()
+	replies.Write(line)
 }
 
 func milliseconds(ms, preset int64) time.Duration {
@@ -95,7 +121,8 @@ func parseHello(line []byte) (*Setup, error) {
 		SessionMs int64 `json:"session_ms"`
 		WithinMs  int64 `json:"within_ms"`
 
-		Accepts []string `json:"accepts"`
+		Accepts     []string `json:"accepts"`
+		MaxProtocol int      `json:"max_protocol"`
 	}
 	err := json.Unmarshal(line, &hello)
 	setup := &hello.Setup
@@ -104,6 +131,10 @@ func parseHello(line []byte) (*Setup, error) {
 	setup.ConnectTimeout = milliseconds(hello.WithinMs, 5000)
 	for _, message := range hello.Accepts {
 		setup.acceptsLost = setup.acceptsLost || message == "lost"
+	}
+	setup.protocol = 2
+	if hello.MaxProtocol >= 3 {
+		setup.protocol = 3
 	}
 	hasSession := setup.Scheme == "zookeeper" || setup.Scheme == "etcd"
 	setup.Features = map[string]bool{

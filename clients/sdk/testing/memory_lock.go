@@ -5,11 +5,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 
 	"lockmark"
 )
 
-// The number of holds of each client, by key. The tests never change a key concurrently.
+// Guards the maps.
+var mutex sync.Mutex
+
+// The number of holds of each client, by key.
 var holds = map[string]map[int]int64{}
 
 var grants = map[string]*lockmark.Call{}
@@ -20,6 +24,7 @@ func connect(setup *lockmark.Setup) error {
 		return errors.New("rejected " + setup.Password)
 	}
 	setup.Features["cancel"] = true
+	setup.Features["server-side wait"] = setup.Options["polls"] == ""
 	setup.Features[setup.Options["feature"]] = setup.Options["feature"] != ""
 	setup.Version, setup.Label = fmt.Sprint("lease ", setup.Lease.Milliseconds()), "memory"
 	return nil
@@ -36,6 +41,8 @@ func acquire(ctx context.Context, call *lockmark.Call) (lockmark.Handle, error) 
 	case "doomed":
 		call.Lost()
 	}
+	mutex.Lock()
+	defer mutex.Unlock()
 	if holds[call.Name] == nil {
 		holds[call.Name] = map[int]int64{}
 	}
@@ -51,13 +58,17 @@ func acquire(ctx context.Context, call *lockmark.Call) (lockmark.Handle, error) 
 }
 
 func renew(_ context.Context, handle lockmark.Handle, call *lockmark.Call) (bool, error) {
+	mutex.Lock()
+	defer mutex.Unlock()
 	call.Token = handle.(int64)
 	return holds[call.Name][call.Client] > 0, nil
 }
 
 func release(ctx context.Context, handle lockmark.Handle, call *lockmark.Call) (bool, error) {
+	mutex.Lock()
 	isFirst := !tried[call.Key]
 	tried[call.Key] = true
+	mutex.Unlock()
 	fmt.Println("releasing", call.Name, "with", handle)
 	if isFirst && call.Key == "stalls" {
 		<-ctx.Done()
@@ -68,6 +79,8 @@ func release(ctx context.Context, handle lockmark.Handle, call *lockmark.Call) (
 	if isFirst && call.Key == "flaky" {
 		return false, errors.New("broken")
 	}
+	mutex.Lock()
+	defer mutex.Unlock()
 	if holds[call.Name][call.Client] == 0 {
 		return false, nil
 	}
@@ -79,6 +92,8 @@ func release(ctx context.Context, handle lockmark.Handle, call *lockmark.Call) (
 }
 
 func wipe(_ context.Context, names []string) error {
+	mutex.Lock()
+	defer mutex.Unlock()
 	for _, name := range names {
 		delete(holds, name)
 		grants[name].Lost()
