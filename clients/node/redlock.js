@@ -8,7 +8,7 @@ const library = require("redlock");
 const Redlock = library.default ?? library;
 const UNLIMITED = -1;
 
-let nodes, ownRetries;
+let nodes, ownRetries, AcquireAttempt, OtherAttempt;
 
 // redlock does not export its package.json, so require() cannot load it.
 function versionOf(name) {
@@ -38,51 +38,67 @@ function reachMajority(setup) {
   });
 }
 
-// The library limits retries only by number. It reads these settings before each retry, so a getter
+// The library limits retries only by number. It reads its settings before each retry, so a getter
 // can end its loop at a deadline without changing its delays.
-function stopRetriesAfter(redlock, wait) {
-  const deadline = performance.now() + wait;
-  const isOver = () => performance.now() >= deadline;
-  const { retryCount, retryDelay } = redlock.settings ?? redlock;
-  if (!redlock.settings) {
-    Object.defineProperty(redlock, "retryCount", { get: () => (isOver() ? 0 : retryCount) });
-    return;
+class SettingsWithDeadline {
+  #usual;
+  #deadline;
+
+  constructor(usual, deadline) {
+    this.#usual = usual;
+    this.#deadline = deadline;
+    this.driftFactor = usual.driftFactor;
+    this.retryCount = usual.retryCount;
+    this.retryJitter = usual.retryJitter;
   }
-  // Throw only once, because the library reads the settings again to undo a failed acquire.
-  let stopped = false;
-  Object.defineProperty(redlock.settings, "retryDelay", {
-    get() {
-      if (stopped || !isOver()) return retryDelay;
-      stopped = true;
-      throw new library.ExecutionError("The wait has ended.", []);
-    },
-  });
+
+  get retryDelay() {
+    if (performance.now() < this.#deadline) return this.#usual.retryDelay;
+    throw new library.ExecutionError("The wait has ended.", []);
+  }
 }
 
-// Runs one library call. Returns false if the nodes refused it, and throws if they only failed.
-async function attempt(call, retryCount, operation) {
-  const redlock = new Redlock(nodes, { retryCount: ownRetries ? retryCount : 0 });
-  if (ownRetries) stopRetriesAfter(redlock, call.wait);
-  let refused = false;
-  let failure;
-  redlock.on(redlock.settings ? "error" : "clientError", (error) => {
-    if (error.name === "ResourceLockedError") refused = true;
-    else failure = error;
-  });
-  try {
-    return await operation(redlock);
-  } catch (error) {
-    if (!["ExecutionError", "LockError"].includes(error.name)) throw error;
-    if (failure && !refused) throw failure;
-    return false;
+function stopRetriesAfter(redlock, wait) {
+  const deadline = performance.now() + wait;
+  if (redlock.settings) {
+    redlock.settings = new SettingsWithDeadline(redlock.settings, deadline);
+    return;
   }
+  const { retryCount } = redlock;
+  const get = () => (performance.now() < deadline ? retryCount : 0);
+  Object.defineProperty(redlock, "retryCount", { get });
+}
+
+// Each call needs its own deadline and errors. It gets them from an object that inherits from the
+// shared Redlock, because a new one would hash three scripts, which an application does only once.
+function attemptsOn(shared) {
+  class Attempt {
+    refused = false;
+    failure = undefined;
+
+    constructor(call) {
+      if (ownRetries) stopRetriesAfter(this, call.wait);
+    }
+
+    emit(_event, error) {
+      if (error.name === "ResourceLockedError") this.refused = true;
+      else this.failure = error;
+    }
+
+    // Returns false if the nodes refused the call, and throws if they only failed.
+    resultAfter(error) {
+      if (!["ExecutionError", "LockError"].includes(error.name)) throw error;
+      if (this.failure && !this.refused) throw this.failure;
+      return false;
+    }
+  }
+  Object.setPrototypeOf(Attempt.prototype, shared);
+  return Attempt;
 }
 
 function granted(lock, call) {
-  if (lock) {
-    call.handle = lock;
-    call.valid = lock.expiration - Date.now();
-  }
+  call.handle = lock;
+  call.valid = lock.expiration - Date.now();
   return lock;
 }
 
@@ -90,19 +106,41 @@ lockmark.run({
   async connect(setup) {
     ownRetries = setup.options.retries !== "off";
     nodes = setup.hosts.map((address) => connectTo(address, setup));
+    AcquireAttempt = attemptsOn(new Redlock(nodes, { retryCount: ownRetries ? UNLIMITED : 0 }));
+    OtherAttempt = attemptsOn(new Redlock(nodes, ownRetries ? {} : { retryCount: 0 }));
     await reachMajority(setup);
     setup.version = `node-redlock ${versionOf("redlock")}, ioredis ${versionOf("ioredis")}`;
     setup.features.add("validity");
     if (!ownRetries) setup.features.delete("server-side wait");
   },
 
-  acquire: async (call) =>
-    granted(await attempt(call, UNLIMITED, (r) => r.acquire([call.name], call.lease)), call),
+  async acquire(call) {
+    const attempt = new AcquireAttempt(call);
+    try {
+      return granted(await attempt.acquire([call.name], call.lease), call);
+    } catch (error) {
+      return attempt.resultAfter(error);
+    }
+  },
 
-  renew: async (lock, call) =>
-    granted(await attempt(call, undefined, (r) => r.extend(lock, call.lease)), call),
+  async renew(lock, call) {
+    const attempt = new OtherAttempt(call);
+    try {
+      return granted(await attempt.extend(lock, call.lease), call);
+    } catch (error) {
+      return attempt.resultAfter(error);
+    }
+  },
 
-  release: (lock, call) => attempt(call, undefined, (r) => r.release(lock).then(() => true)),
+  async release(lock, call) {
+    const attempt = new OtherAttempt(call);
+    try {
+      await attempt.release(lock);
+      return true;
+    } catch (error) {
+      return attempt.resultAfter(error);
+    }
+  },
 
   async wipe(names) {
     if (names.length > 0) await Promise.all(nodes.map((node) => node.del(names)));

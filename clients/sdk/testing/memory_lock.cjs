@@ -13,6 +13,7 @@ module.exports = {
   connect(setup) {
     if (setup.options.fail) throw new Error(`rejected ${setup.password}`);
     setup.features.add("cancel").add(setup.options.feature ?? "cancel");
+    if (setup.options.polls) setup.features.delete("server-side wait");
     setup.version = `lease ${setup.lease}`;
     setup.label = "memory";
   },

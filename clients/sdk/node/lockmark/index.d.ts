@@ -55,9 +55,19 @@ export interface Call<Handle = unknown> {
 
 type Awaitable<T> = T | Promise<T>;
 
-/** A lock client. An exception other than `Refused` means that the outcome is unknown. */
-export interface Adapter<Handle = unknown> {
+/** The optional methods. An exception other than `Refused` means that the outcome is unknown. */
+export interface AdapterBase<Handle = unknown> {
   connect?(setup: Setup): unknown;
+  /** Extends the lease to `call.lease` from now. The result is as for `release`. */
+  renew?(handle: Handle, call: Call<Handle>): unknown;
+  /** Deletes the data of these keys from the server. */
+  wipe?(names: string[]): unknown;
+  /** Disconnects. The process exits after two seconds at most. */
+  close?(): unknown;
+}
+
+/** A lock client with separate calls to acquire and to release. */
+export interface Adapter<Handle = unknown> extends AdapterBase<Handle> {
   /** Returns a handle, which can be any value, or nothing without the lock. */
   acquire(call: Call<Handle>): Awaitable<Handle | null | undefined | false>;
   /**
@@ -66,12 +76,21 @@ export interface Adapter<Handle = unknown> {
    * released.
    */
   release(handle: Handle, call: Call<Handle>): unknown;
-  /** Extends the lease to `call.lease` from now. The result is as for `release`. */
-  renew?(handle: Handle, call: Call<Handle>): unknown;
-  /** Deletes the data of these keys from the server. */
-  wipe?(names: string[]): unknown;
-  /** Disconnects. The process exits after two seconds at most. */
-  close?(): unknown;
+}
+
+/**
+ * Reports the grant, and resolves when lockmark releases the lock. `renew` receives the handle. If
+ * the handle is an AbortSignal, an abort during the hold reports that the lock was lost.
+ */
+export type Hold<Handle = unknown> = (handle?: Handle) => Promise<undefined>;
+
+/** A lock client whose library runs a callback while it holds the lock. */
+export interface ScopedAdapter<Handle = unknown> extends AdapterBase<Handle> {
+  /**
+   * Awaits `hold` inside the library's callback, or returns without calling it if the lock was not
+   * granted. After a hold, it may return whether the client still owned the lock.
+   */
+  withLock(call: Call<Handle>, hold: Hold<Handle>): Promise<unknown>;
 }
 
 export type Refusal = "busy" | "deadline" | "not_owner" | "unavailable" | "cancelled";
@@ -83,4 +102,4 @@ export class Refused extends Error {
 }
 
 /** Serves lockmark's requests until it closes the adapter, then exits the process. */
-export function run<Handle>(adapter: Adapter<Handle>): void;
+export function run<Handle>(adapter: Adapter<Handle> | ScopedAdapter<Handle>): void;
