@@ -1,5 +1,5 @@
-// Spring Integration's RedisLockRegistry with Lettuce's default settings. Each client has its own
-// registry, as separate applications would. Clients of one registry would queue for a local lock.
+// Spring Integration's RedisLockRegistry with Lettuce's default settings. The process has one
+// registry, as an application does, so its clients queue for a local lock before they ask Redis.
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.ConcurrentModificationException;
@@ -19,18 +19,15 @@ import org.springframework.integration.redis.util.RedisLockRegistry.RedisLockTyp
 public final class SpringAdapter extends Adapter<SpringAdapter.Hold> {
   record Hold(Lock lock, boolean nested) {}
 
-  private final ThreadLocal<RedisLockRegistry> registries = ThreadLocal.withInitial(this::registry);
-  private Setup setup;
   private LettuceConnectionFactory connections;
-  private String type;
+  private RedisLockRegistry registry;
   private Method renewLock;
 
   public static void main(String[] args) { new SpringAdapter().run(); }
 
   @Override
   public void connect(Setup setup) {
-    this.setup = setup;
-    type = setup.option("type", "spin");
+    String type = setup.option("type", "spin");
     var server = new RedisStandaloneConfiguration(setup.host, setup.port);
     if (!setup.path.isEmpty()) server.setDatabase(Integer.parseInt(setup.path));
     if (!setup.user.isEmpty()) server.setUsername(setup.user);
@@ -43,6 +40,7 @@ public final class SpringAdapter extends Adapter<SpringAdapter.Hold> {
     connections = new LettuceConnectionFactory(server, client.build());
     connections.afterPropertiesSet();
     new StringRedisTemplate(connections).hasKey(setup.prefix + "k0");
+    registry = registry(setup, type);
     setup.version = "Spring Integration " + versionOf(RedisLockRegistry.class) + ", " + type;
     setup.features.addAll(List.of("reentrant", "cancel"));
     try {
@@ -52,7 +50,7 @@ public final class SpringAdapter extends Adapter<SpringAdapter.Hold> {
     }
   }
 
-  private RedisLockRegistry registry() {
+  private RedisLockRegistry registry(Setup setup, String type) {
     // The registry puts a colon between its name and the key.
     String name = setup.prefix.substring(0, setup.prefix.length() - 1);
     var registry = new RedisLockRegistry(connections, name, setup.lease.toMillis());
@@ -63,7 +61,7 @@ public final class SpringAdapter extends Adapter<SpringAdapter.Hold> {
 
   @Override
   public Hold acquire(Call call) throws InterruptedException {
-    Lock lock = registries.get().obtain(call.key);
+    Lock lock = registry.obtain(call.key);
     if (!lock.tryLock(call.wait.toMillis(), TimeUnit.MILLISECONDS)) return null;
     return new Hold(lock, call.handle != null);
   }
@@ -82,7 +80,7 @@ public final class SpringAdapter extends Adapter<SpringAdapter.Hold> {
   @Override
   public Boolean renew(Hold hold, Call call) throws ReflectiveOperationException {
     try {
-      renewLock.invoke(registries.get(), call.key);
+      renewLock.invoke(registry, call.key);
       return true;
     } catch (InvocationTargetException error) {
       if (error.getCause() instanceof IllegalStateException) return false;
