@@ -5,9 +5,16 @@ const fs = require("node:fs");
 const { createRequire, isBuiltin } = require("node:module");
 const path = require("node:path");
 
+const HELPER = path.join(__dirname, "../sdk/node/lockmark");
 const IMPORT = /\b(?:require\s*\(|import\s*\(?|from)\s*["'`]([^"'`\s$]+)["'`]/g;
 const COMPUTED_IMPORT = /(?<![.\w])(?:require|import)\s*\(\s*(?!["'][^"']*["']\s*[,)])[^\s)]/;
 const COMMENT_LINE = /^\s*(\/\/|\/?\*).*/gm;
+
+const compiled = process.env.LOCKMARK_NODE_PROGRAM;
+/** @type {import("./node_typescript_compile.cjs").Program} */
+const { modules, configs } = compiled
+  ? JSON.parse(fs.readFileSync(compiled, "utf8"))
+  : { modules: {}, configs: [] };
 
 /** @type {Set<string>} */
 const seen = new Set();
@@ -51,15 +58,20 @@ function resolveFile(/** @type {string} */ specifier, /** @type {string} */ from
 }
 
 function scan(/** @type {string} */ file) {
-  if (!/\.[cm]?js$/.test(file)) return;
-  const text = fs.readFileSync(file, "utf8").replace(COMMENT_LINE, "");
+  const { code, imports = {} } = modules[file] ?? {};
+  if (code === undefined && !/\.[cm]?js$/.test(file)) return;
+  const text = (code ?? fs.readFileSync(file, "utf8")).replace(COMMENT_LINE, "");
   if (COMPUTED_IMPORT.test(text)) {
     print("gap", `${path.basename(file)} computes the name of a module that it loads`);
   }
   for (const [, specifier] of text.matchAll(IMPORT)) {
     if (isBuiltin(specifier)) continue;
+    if (Object.hasOwn(imports, specifier)) {
+      addFile(imports[specifier]);
+      continue;
+    }
     const name = /^(@[^/]+\/)?\w[^/]*/.exec(specifier)?.[0];
-    const folder = name && findPackage(name, file);
+    const folder = name === "lockmark" ? HELPER : name && findPackage(name, file);
     if (name && folder) addPackage(name, folder);
     const target = resolveFile(specifier, file);
     if (!target || name === "lockmark" || !isNew(target)) continue;
@@ -68,4 +80,12 @@ function scan(/** @type {string} */ file) {
   }
 }
 
-scan(fs.realpathSync(process.argv[2]));
+function addFile(/** @type {string} */ file) {
+  if (!isNew(file)) return;
+  print("dependency", path.basename(file), "", file);
+  scan(file);
+}
+
+// A file that is imported only for its types can still change the code, as a const enum does.
+if (compiled) [...Object.keys(modules), ...configs].forEach(addFile);
+else scan(fs.realpathSync(process.argv[2]));

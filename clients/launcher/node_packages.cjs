@@ -1,5 +1,5 @@
-// node_packages.cjs MANIFEST ENTRY: decides where each dependency of a package.json comes from, and
-// writes these files into the cache entry:
+// node_packages.cjs MANIFEST ENTRY NAMES: decides where each dependency of a package.json comes
+// from, including the devDependencies among the lines of NAMES, and writes into the cache entry:
 //   package.json        the dependencies that npm must install, if there are any
 //   links/node_modules  links to local libraries, and to the packages that npm installs
 //   inputs              the files that the decision depends on
@@ -20,6 +20,7 @@ const path = require("node:path");
 
 const home = path.dirname(process.argv[2]);
 const entry = process.argv[3];
+const named = process.argv[4].split("\n");
 /** @type {Set<string>} */
 const inputs = new Set();
 /** @type {Map<string, string>} */
@@ -95,7 +96,7 @@ function addDependencies(/** @type {string} */ folder) {
     const local = /^(?:file:|link:|(?=\.{0,2}\/))(.+)/.exec(range)?.[1] ?? workspace.get(name);
     if (local) {
       addLibrary(name, path.resolve(folder, local));
-    } else if (name in dependencies) {
+    } else if (name in dependencies || named.includes(name)) {
       const found = resolve.paths(name)?.find((at) => fs.existsSync(path.join(at, name)));
       const version = found && (read(path.join(found, name)).version ?? "");
       const isOwn = found === path.join(folder, "node_modules");

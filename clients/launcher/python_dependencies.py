@@ -1,8 +1,9 @@
-"""Usage: python_dependencies.py FILE [REQUIREMENTS] | python_dependencies.py -m MODULE
+"""Usage: python_dependencies.py FILE [REQUIREMENTS ROOT...] | python_dependencies.py -m MODULE
 
 Lists the modules that a Python adapter loads, in the format of describe.sh. It resolves them as
 this interpreter would, but runs none of them. Published packages are followed through their
-declared requirements, and other code through its import statements.
+declared requirements, and other code through its import statements. Each ROOT is a folder from
+which the code of the adapter's project is imported.
 """
 
 from __future__ import annotations
@@ -93,6 +94,7 @@ class Search:
         self.path = [str(folder), *sys.path[1:]]
         # lockmark itself finds the sources beside an adapter file.
         self.own_folder = None if lists_own_files else folder
+        self.project_roots: list[Path] = []
         self.modules: set[str] = set()
         self.packages: set[tuple[str, str]] = set()
         self.scanned = 0
@@ -142,6 +144,12 @@ class Search:
             return
         folder = paths[0].parent
         if folder == self.own_folder and paths[0].suffix in ("", ".py"):
+            self.scan_all(name, paths)
+            return
+        if folder in self.project_roots and paths[0].suffix in ("", ".py"):
+            # Agents get the project's code, but not its data files or its installation's metadata.
+            files = itertools.chain.from_iterable(map(python_files, paths))
+            print("dependency", name, "", *files, sep="\t")
             self.scan_all(name, paths)
             return
         package = owner_of(name, folder)
@@ -203,8 +211,9 @@ def main(arguments: list[str]) -> None:
         return
     file = Path(arguments[0]).resolve()
     search = Search(file.parent, lists_own_files=False)
+    search.project_roots = [Path(os.path.abspath(root)) for root in arguments[2:]]
     search.scan(file)
-    for requirements in arguments[1:]:
+    for requirements in arguments[1:2]:
         search.add_listed(Path(requirements))
 
 

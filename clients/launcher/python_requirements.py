@@ -1,13 +1,15 @@
-"""Usage: python_requirements.py REQUIREMENTS ENTRY
+"""Usage: python_requirements.py PROJECT ENTRY
 
-Decides whether a requirements file has to be installed, and writes into the cache entry:
+Decides whether the requirements of the project in a folder have to be installed. They come from
+its requirements.txt, or else from its pyproject.toml. Writes into the cache entry:
 
 requirements.txt  the requirements, with nested files included and editable ones made ordinary,
                   because pip cannot install those into a target folder
 constraints.txt   the constraints, likewise
-local             the paths of local libraries, relative to the folder of REQUIREMENTS
+local             the paths of local libraries, relative to PROJECT
 missing           the requirements that the interpreter's own packages do not satisfy
-inputs            the metadata files of the packages that satisfy the others
+inputs            the metadata files of the packages that satisfy the others, and other manifests
+roots             the folders besides PROJECT and its src from which the project's code is imported
 """
 
 from __future__ import annotations
@@ -18,6 +20,8 @@ import re
 import sys
 from pathlib import Path
 from urllib.parse import unquote
+
+from python_project import Project, provide_pip
 
 OPTION = re.compile(r"(-[rcef]|--(?:requirement|constraint|editable|find-links))[\s=]*(.+)")
 REQUIREMENT = re.compile(r"(\w[\w.-]*)\s*(?:\[.*\])?\s*(?:==\s*([\w.+!]+)(?=\s|$)|[=<>~!(]|$)")
@@ -35,12 +39,28 @@ def local_path(requirement: str) -> str | None:
 
 
 class Plan:
-    def __init__(self, first: Path) -> None:
-        self.folder = first.parent
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
         self.seen: set[tuple[Path, str]] = set()
-        names = ("requirements.txt", "constraints.txt", "local", "missing", "inputs")
+        names = ("requirements.txt", "constraints.txt", "local", "missing", "inputs", "roots")
         self.files: dict[str, list[str]] = {name: [] for name in names}
-        self.read(first, "requirements.txt")
+        project = Project(folder)
+        self.files["roots"] += map(str, project.import_roots())
+        self.files["inputs"] += map(str, project.manifests)
+        if (folder / "requirements.txt").is_file():
+            self.read(folder / "requirements.txt", "requirements.txt")
+        else:
+            self.add_declared(project)
+
+    def add_declared(self, project: Project) -> None:
+        for line in project.requirements():
+            name, is_url, _ = line.partition("@")
+            # The project's own tool has installed a URL, and may have needed credentials for it.
+            if not is_url or not self.installed_version(re.split(r"[\s\[]", name)[0]):
+                self.add_requirement(line, "requirements.txt")
+        if self.files["requirements.txt"]:
+            for line in project.locked_versions():
+                self.add_requirement(line, "constraints.txt")
 
     def read(self, file: Path, into: str) -> None:
         if (file.resolve(), into) in self.seen:
@@ -109,9 +129,10 @@ class Plan:
 
 
 if __name__ == "__main__":
+    provide_pip()
     try:
         plan = Plan(Path(sys.argv[1]))
-    except (OSError, UnicodeError) as error:
+    except (OSError, ValueError) as error:
         sys.exit(f"lockmark: {error}")
     for file_name, lines in plan.files.items():
         Path(sys.argv[2], file_name).write_text("".join(f"{n}\n" for n in lines), encoding="utf-8")

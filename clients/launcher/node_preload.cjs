@@ -1,0 +1,36 @@
+// Runs before a Node.js adapter. It chooses where packages come from, and shortens fatal errors.
+"use strict";
+const fs = require("node:fs");
+const path = require("node:path");
+const { isMainThread } = require("node:worker_threads");
+
+const helper = path.join(__dirname, "../sdk/node/lockmark");
+const links = process.env.LOCKMARK_NODE_LINKS;
+const loader = /** @type {any} */ (require("node:module"));
+
+// The installed helper library comes before a copy in the project, which may be out of date.
+const usualFile = loader._resolveFilename;
+loader._resolveFilename = (/** @type {string} */ name, /** @type {unknown[]} */ ...rest) =>
+  usualFile.call(loader, name === "lockmark" ? `${helper}/index.js` : name, ...rest);
+
+// Local code finds the packages that node_packages.cjs has linked before any others. Node.js would
+// otherwise prefer a node_modules folder, which may hold an old copy or another checkout.
+const usualPaths = loader._nodeModulePaths;
+loader._nodeModulePaths = (/** @type {string} */ folder) =>
+  links && !folder.includes("/node_modules/") ? [links, ...usualPaths(folder)] : usualPaths(folder);
+
+/** Node.js would quote its own source and list its own frames. @param {any} error */
+function reportFatalError(error) {
+  const isHandled = process.listenerCount("uncaughtException") > 0;
+  if (isHandled || process.hasUncaughtExceptionCaptureCallback()) return;
+  const trace = require(`${helper}/stack.js`).traceOf(error);
+  // Only Node.js itself can print where an ES module has a syntax error.
+  if (error instanceof SyntaxError && !/:\d+/.test(trace)) {
+    error.stack = trace;
+    return;
+  }
+  fs.writeSync(2, `${trace.replace(/^Require stack:\n(- .*\n)+/m, "")}\n`);
+  process.exit(1);
+}
+
+if (isMainThread) process.on("uncaughtExceptionMonitor", reportFatalError);
