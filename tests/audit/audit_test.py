@@ -130,11 +130,11 @@ class Calibration(InFolder):
         result = json.loads(done.stdout)
         return done.returncode, result, {case["id"]: case["result"] for case in result["cases"]}
 
-    def test_a_release_that_always_throws_cannot_pass(self):
-        status, result, cases = self.result("release_throws")
-        self.assertEqual(status, 3)
-        self.assertIn("cannot release", result["doubt"])
-        self.assertEqual(set(cases.values()), {"INCONCLUSIVE", "SKIP"})
+    def test_a_release_that_always_throws_ends_the_audit(self):
+        throws = ["--set", "options.defect=release_throws"]
+        done = self.lockmark("audit", "--on", "local:redis", *FLAWED, *throws)
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("cannot release", done.stderr)
 
     def test_an_undeclared_watchdog_is_noticed(self):
         _, result, cases = self.result("undeclared_watchdog", "lease.expires", "watchdog.stops")

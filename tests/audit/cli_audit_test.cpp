@@ -1,27 +1,28 @@
 // Runs the Python tests of lockmark audit and of the adapter helpers. AUDIT_TIER selects them.
 #include <gtest/gtest.h>
 
-#include "tests/support/test_program.hpp"
+#include "tests/support/test_scripts.hpp"
 
 namespace lockmark::cli {
 namespace {
-
-void expect_script_passes(const char* script, const std::vector<std::string>& arguments,
-                          std::chrono::minutes limit = std::chrono::minutes{15}) {
-  const scratch dir;
-  std::vector<std::string> command{"/usr/bin/env", "python3", "-B",
-                                   std::filesystem::absolute(script)};
-  command.insert(command.end(), arguments.begin(), arguments.end());
-  program python(command, dir.path());
-  const ended e = python.wait(limit);
-  EXPECT_EQ(e.status, 0) << e.out << e.err;
-}
 
 void expect_class_passes(const char* name) {
   expect_script_passes("tests/audit/audit_test.py", {lockmark({}).front(), name});
 }
 
+[[maybe_unused]] void expect_any_server_passes(const char* name) {
+  expect_script_passes("tests/audit/any_server_test.py", {lockmark({}).front(), name});
+}
+
 #if AUDIT_TIER == 1
+
+TEST(any_server, runs_a_client) {
+  expect_any_server_passes("Runs");
+}
+
+TEST(any_server, audits_a_client) {
+  expect_any_server_passes("Audits");
+}
 
 TEST(audit, fails_each_broken_client) {
   expect_class_passes("BrokenClients");
@@ -62,6 +63,10 @@ TEST(known_bugs, judges_audits_by_case_and_rule) {
 
 #elif AUDIT_TIER == 2
 
+TEST(any_server, audits_unusual_clients) {
+  expect_any_server_passes("SlowAudits");
+}
+
 TEST(audit, passes_the_built_in_locks) {
   expect_class_passes("Backends");
 }
@@ -79,6 +84,10 @@ TEST(audit, finds_the_defects_of_the_corpus_and_passes_its_correct_locks) {
 }
 
 #else
+
+TEST(any_server, tests_the_example_on_consul) {
+  expect_any_server_passes("OnConsul");
+}
 
 TEST(audit, passes_the_examples) {
   expect_class_passes("Examples");

@@ -61,8 +61,15 @@ func renew(ctx context.Context, owner lockmark.Handle, call *lockmark.Call) (boo
 	return client.Eval(ctx, renewScript, []string{call.Name}, owner, lease).Bool()
 }
 
+func wipe(ctx context.Context, names []string) error {
+	if len(names) == 0 {
+		return nil
+	}
+	return client.Del(ctx, names...).Err()
+}
+
 func main() {
 	lockmark.Run(lockmark.Adapter{
-		Connect: connect, Acquire: acquire, Release: release, Renew: renew,
+		Connect: connect, Acquire: acquire, Release: release, Renew: renew, Wipe: wipe,
 	})
 }

@@ -1,5 +1,6 @@
 // A lease lock on one Redis server. Replace the method bodies with calls to your own lock.
 // Run it with: lockmark audit --on local:redis --client MyLock.java
+import java.util.List;
 import java.util.UUID;
 import lockmark.Adapter;
 import lockmark.Call;
@@ -56,6 +57,11 @@ public class MyLock extends Adapter<String> {
     Object renewed = redis.eval(RENEW, 1, call.name, owner, Long.toString(call.lease.toMillis()));
     call.valid = call.lease.minusNanos(System.nanoTime() - sent);
     return renewed.equals(1L);
+  }
+
+  @Override
+  public void wipe(List<String> names) {
+    if (!names.isEmpty()) redis.del(names.toArray(new String[0]));
   }
 
   public static void main(String[] args) {

@@ -50,4 +50,8 @@ lockmark.run({
     call.valid = sent + call.lease - performance.now();
     return renewed;
   },
+
+  async wipe(names) {
+    if (names.length > 0) await redis(0).del(names);
+  },
 });

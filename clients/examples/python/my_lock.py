@@ -48,5 +48,9 @@ class MyLock(lockmark.Adapter):
         call.valid = sent + call.lease - time.monotonic()
         return bool(renewed)
 
+    def wipe(self, names: "list[str]") -> None:
+        if names:
+            self.redis.delete(*names)
+
 
 lockmark.run(MyLock())
