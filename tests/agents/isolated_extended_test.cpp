@@ -242,8 +242,7 @@ TEST_F(isolated, an_adapter_is_sent_with_its_files_and_its_log_comes_back) {
 
 TEST_F(isolated, the_files_of_a_command_are_sent) {
   write_adapter();
-  std::filesystem::copy_file(LOCKMARK_SOURCE "/clients/sdk/python/lockmark.py",
-                             dir_ / "lockmark.py");
+  std::filesystem::copy(LOCKMARK_SOURCE "/clients/sdk/python/lockmark", dir_ / "lockmark");
   const auto servers = local::cluster::start("redis");
   write("start", "#!/usr/bin/env python3\nimport os, sys\nos.execvp('python3', sys.argv)\n");
   std::filesystem::permissions(dir_ / "start", std::filesystem::perms::owner_all);

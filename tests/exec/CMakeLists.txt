@@ -13,3 +13,5 @@ end_to_end_test(likeness_test SOURCES likeness_test.cpp
 end_to_end_test(redisson_likeness_test SOURCES likeness_test.cpp
   USES lm_conformance DEFINES REDISSON_ONLY=true LABELS contention LONG)
 set_tests_properties(likeness_test redisson_likeness_test PROPERTIES RUN_SERIAL TRUE)
+end_to_end_test(exec_scripts_test SOURCES scripts_test.cpp DEFINES DOWNLOADS=0 LABELS server)
+end_to_end_test(fetch_test SOURCES scripts_test.cpp DEFINES DOWNLOADS=1 LABELS interop LONG)

@@ -62,7 +62,7 @@ TEST_F(odd_clients, at_hello_refuse_the_run) {
                 "reported that it is not ready (line: {\"ready\":false}, request: hello)"},
         odd_end{"exits_at_hello", "ended with exit status 4 after the request hello; stderr: no"},
         odd_end{"closes_stdout_at_hello", "closed its standard output after the request hello"},
-        odd_end{"wrong_version", "\"protocol\" is 3; expected 1 or 2"}}) {
+        odd_end{"wrong_version", "\"protocol\" is 4; expected 1, 2 or 3"}}) {
     const ended all = run_with(e.mode, a_minute, 9s);  // one wait for hello, not two
     EXPECT_EQ(all.status, 2) << e.mode;
     EXPECT_THAT(all.err, AllOf(HasSubstr(shown_program), HasSubstr(e.says)));

@@ -1,0 +1,165 @@
+#!/usr/bin/env python3
+"""Run Python adapters in batches on a real Redis, and check lockmark's conclusions.
+
+Usage: batches_test.py LOCKMARK [TEST...]
+"""
+
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+HANG_SECONDS = 300
+ADAPTER = """\
+import os, signal, socket, threading
+import lockmark
+
+class Lock(lockmark.Adapter):
+    def connect(self, setup):
+        self.setup, self.own, self.grants = setup, threading.local(), 0
+        setup.features.discard("server-side wait")
+        # connect
+
+    def ask(self, command):
+        if not hasattr(self.own, "server"):
+            self.own.server = socket.create_connection((self.setup.host, self.setup.port))
+        self.own.server.sendall(command.encode() + b"\\r\\n")
+        return self.own.server.recv(100)
+
+    def acquire(self, call):
+        # acquire
+        return self.ask(f"SET {call.name} 1 NX PX 30000") == b"+OK\\r\\n"
+
+    def renew(self, handle, call):
+        return self.ask(f"PEXPIRE {call.name} 30000") == b":1\\r\\n"
+
+    def release(self, handle, call):
+        released = self.ask(f"DEL {call.name}") == b":1\\r\\n"
+        # release
+        return released
+
+lockmark.run(Lock())
+"""
+CONTENDED = ("contended", "--clients", "4", "--set", "load.instances=2", "--set", "load.think=1ms")
+
+
+class Batches(unittest.TestCase):
+    binary: Path
+
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.folder = Path(folder.name)
+
+    def run_lock(self, *words, source=ADAPTER, **statements):
+        """Each keyword replaces the comment of that name in the adapter."""
+        for place, statement in statements.items():
+            source = source.replace(f"# {place}", statement)
+        self.lines = source.splitlines()
+        (self.folder / "lock.py").write_text(source)
+        brief = ["warmup=0s", "floor=0s", "stop.duration=500ms", "stop.samples=100"]
+        done = subprocess.run(
+            [self.binary, "run", words[0], "--on", "local:redis", "--client", "lock.py", "--quiet",
+             "--format", "json", *(f"--set={setting}" for setting in brief), *words[1:]],
+            cwd=self.folder, capture_output=True, text=True, check=False, timeout=HANG_SECONDS,
+            env={**os.environ, "LOCKMARK_PYTHON": sys.executable},
+        )
+        self.status, self.errors = done.returncode, done.stderr
+        return json.loads(done.stdout or "{}")
+
+    def reasons(self, run):
+        return [message["id"] for message in run["verdict"]["messages"]]
+
+    def assert_shows_line_of(self, text):
+        number = 1 + next(i for i, line in enumerate(self.lines) if text in line)
+        self.assertEqual(self.status, 2)
+        self.assertRegex(self.errors, rf'lock\.py", line {number}\b.*\n +.*{re.escape(text)}')
+
+    def test_every_cycle_is_counted_once(self):
+        for load in (["uncontended"], ["open_rate", "--keys", "unique", "--set", "participants=2"]):
+            with self.subTest(load):
+                run = self.run_lock(*load, "--set", "load.instances=2", "--hold", "0s")
+                self.assertEqual(run["durations"]["pipe"]["count"], 0, self.errors)
+                cost = run["cost_per_acquire"]
+                self.assertGreaterEqual(cost["grants"], 100)
+                counted = [cost["server"][name] for name in ("cmd.set", "cmd.del")]
+                self.assertEqual(counted, [cost["grants"]] * 2)
+                self.assertIsNone(cost["client_commands_per_grant"])
+
+    def test_correct_lock_holds(self):
+        verdict = self.run_lock(*CONTENDED)["verdict"]
+        self.assertEqual((self.status, verdict["violations"]), (0, 0), self.errors)
+        self.assertGreater(verdict["exposure"]["chances"], 0)
+
+    def test_broken_lock_does_not(self):
+        run = self.run_lock(*CONTENDED, source=ADAPTER.replace(" NX", ""))
+        self.assertEqual(self.status, 1, self.errors)
+        self.assertGreater(run["verdict"]["violations"], 0)
+
+    def test_killed_adapter_causes_no_violation(self):
+        """Its last report shows a hold that the other process has long taken over."""
+        kill = (
+            "self.grants += self.setup.instance.endswith('0000'); "
+            "self.grants == 3 and os.kill(os.getpid(), signal.SIGKILL)"
+        )
+        run = self.run_lock(*CONTENDED, "--hold", "30ms", "--wait", "10s", release=kill)
+        self.assertEqual((self.status, run["verdict"]["violations"]), (2, 0), self.errors)
+        self.assertRegex(run["run"]["why"], "lock.py.* during the load")
+
+    def test_slow_start_is_awaited(self):
+        """A framework can take longer to start than any call to a built-in driver may."""
+        run = self.run_lock(
+            "one_client", connect="setup.instance == 'prepare' and threading.Event().wait(15)"
+        )
+        self.assertTrue(run["cost_per_acquire"]["grants"], self.errors)
+
+    def test_single_calls_are_a_bound(self):
+        page = (ROOT / "docs/reference/adapter-protocol.md").read_text()
+        version_2 = re.search(r"```python\n(.*?)```", page, re.DOTALL)[1]
+        self.assertIn("pipe_limit", self.reasons(self.run_lock("one_client", source=version_2)))
+        run = self.run_lock("one_client", "--set", "renew=true")
+        self.assertIn("pipe_limit_of_job", self.reasons(run))
+        self.assertTrue(run["verdict"]["bound"] or not run["verdict"]["valid"])
+
+    def test_syntax_error_is_shown_with_its_line(self):
+        self.run_lock("one_client", acquire="owner = = 1")
+        self.assert_shows_line_of("owner = = 1")
+
+    def test_constant_exception_ends_the_run_with_its_line(self):
+        """The run would otherwise go on for an hour."""
+        endless = ("--set", "stop.duration=1h", "--set=stop.at_most=1h", "--set=give_up_after=1h")
+        for place, more in (("acquire", []), ("release", ["--set", "participants=1"]),
+                            ("acquire", ["--set", "renew=true"])):
+            with self.subTest(place):
+                self.run_lock("one_client", *endless, *more, **{place: "int('many')"})
+                self.assert_shows_line_of("int('many')")
+                self.assertIn(f"every {place} threw", self.errors)
+
+    def test_misspelled_feature_and_option_are_named(self):
+        options = ("--set", "options.retrys=3", "--set", "options.pause=1")
+        run = self.run_lock(
+            "one_client", *options,
+            connect="setup.features.add('reentrent')", acquire="self.setup.options['pause']",
+        )
+        text = json.dumps(run["run"]) + json.dumps(run["verdict"]) + json.dumps(run["provenance"])
+        self.assertIn('unknown feature \\"reentrent\\"', text)
+        self.assertIn("options.retrys is set, but", text)
+        self.assertNotIn("options.pause is set, but", text)
+
+    def test_grants_without_requests_are_invalid(self):
+        source = ADAPTER.replace("released = self", "released = True or self")
+        run = self.run_lock("one_client", source=source, acquire="return True")
+        self.assertEqual(self.status, 3, self.errors)
+        self.assertIn("grants_without_requests", self.reasons(run))
+
+
+if __name__ == "__main__":
+    if len(sys.argv) < 2:
+        sys.exit(__doc__)
+    Batches.binary = Path(sys.argv.pop(1)).resolve()
+    unittest.main()
