@@ -1,0 +1,3 @@
+module redsync_loop
+
+go 1.19
