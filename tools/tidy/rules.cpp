@@ -133,6 +133,7 @@ std::vector<violation> check_text(std::string_view path, std::string_view text) 
       "DO",
       "FIX"
       "ME"};
+  const bool is_go = path.ends_with(".go.in");  // gofmt indents with tabs
   std::vector<violation> found;
   int number = 0;
   for (const std::string_view line : lines_of(text)) {
@@ -140,7 +141,7 @@ std::vector<violation> check_text(std::string_view path, std::string_view text) 
     const auto report = [&](std::string what) {
       found.push_back({std::string{path}, number, std::move(what)});
     };
-    if (line.find('\t') != std::string_view::npos) report("has a tab; indent with blanks");
+    if (!is_go && line.find('\t') != line.npos) report("has a tab; indent with blanks");
     if (columns(line) > max_columns) {
       report(fmt::format("has {} columns, {} are allowed; break the line", columns(line),
                          max_columns));

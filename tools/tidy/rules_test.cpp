@@ -205,6 +205,7 @@ TEST(text, columns) {
 // Both would stay for ever.
 TEST(text, tabs_and_notes_to_oneself) {
   EXPECT_THAT(texts(check_text("check", "a\n\tb\n")), ElementsAre(HasSubstr("check:2: has a tab")));
+  EXPECT_THAT(texts(check_text("lock.go.in", "a\n\tb\n")), IsEmpty());
   EXPECT_THAT(texts(check_text("check",
                                "# TO"
                                "DO: x\n")),
