@@ -124,6 +124,7 @@ task<answer> exec_driver::greet(link& client, loop& l, instance who, bool lists_
   const std::uint64_t count = lists_keys ? keys.size() : 1;
   for (std::uint32_t key = 0; key < count; ++key) listed.push_back(keys.name(key));
   const duration to_build = who.id == "prepare" ? what_.build_within : duration{};
+  const bool is_cleanup = who.id == "wipe";
   const greeting g{
       .url = setup_.target,
       .server = server_,
@@ -137,7 +138,7 @@ task<answer> exec_driver::greet(link& client, loop& l, instance who, bool lists_
       .within = deadline - l.now()};
   std::string hello = hello_line(g);
   const time_point limit = l.now() + what_.hello_within + to_build;
-  answer ready = co_await client.greet(std::move(hello), limit);
+  answer ready = co_await client.greet(std::move(hello), limit, !is_cleanup);
   check(ready);
   co_return ready;
 }

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "drivers/exec/adapter_output.hpp"
+#include "harness/base/interrupts.hpp"
 #include "harness/base/process.hpp"
 #include "harness/base/redact.hpp"
 
@@ -49,11 +50,18 @@ link::link(loop& l, const std::vector<std::string>& argv, std::string what,
   tasks_.spawn(watch_end());
 }
 
-task<answer> link::greet(std::string hello, time_point limit) {
+task<answer> link::greet(std::string hello, time_point limit, bool is_interruptible) {
   const duration within = limit - loop_.now();
   last_request_ = hello_.request;
   write(std::move(hello));
-  co_await hello_.arrived.wait_until(limit);
+  const int earlier_interrupts = interrupts_so_far();
+  while (!hello_.said && !dead_ && loop_.now() < limit) {
+    if (is_interruptible && interrupts_so_far() > earlier_interrupts) {
+      died("was interrupted while it was starting");
+      throw interrupted_error(what_ + " " + how_);
+    }
+    co_await hello_.arrived.wait_until(std::min(limit, loop_.now() + 100ms));
+  }
   if (!hello_.said && !dead_) {
     const double seconds = std::chrono::duration<double>(within).count();
     const std::string line = quoted_line(without_secrets(unread_));

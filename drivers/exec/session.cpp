@@ -73,9 +73,8 @@ task<outcome<grant>> exec_session::call(operation op, request r) {
   sent_.pipe_ns += static_cast<std::uint64_t>(pipe.count());
   const outcome<nothing> ending =
       said->ending->done() ? nothing{} : said->ending->without_value<nothing>();
-  client.last_reply = {said->confirmed, said->cancelled,
-                       failures_.ended(op, r.client, ending, {said->text, said->trace}, loop_.now()),
-                       said->called_library};
+  std::string error = failures_.ended(op, r.client, ending, {said->text, said->trace}, loop_.now());
+  client.last_reply = {said->confirmed, said->cancelled, std::move(error), said->called_library};
   if (!client.last_reply.error.empty()) {
     client.last_reply.trace = link_->without_secrets(said->trace);
     on_error_(client.last_reply.error);

@@ -20,8 +20,8 @@ constexpr duration first_contact_within = 4s;
 
 // An adapter may compile a project or start a framework. Its driver has shorter limits for that,
 // and names the cause when they pass.
-duration time_to_start(const config::job& job) {
-  return job.lock.starts_with("exec/") ? 4min : duration{};
+duration time_to_start(const setup& s) {
+  return s.external ? 4min : duration{};
 }
 
 }  // namespace
@@ -31,7 +31,7 @@ task<void> run_controller::begin(result& r) {
   const time_point by = loop_.now() + first_contact_within;
   // If prepare() outlasts the first contact, it is creating data, which needs the run's marker.
   housekeeper_.start(by + 500ms);
-  const time_point prepared_by = by + creating_within + time_to_start(job_);
+  const time_point prepared_by = by + creating_within + time_to_start(setup_);
   r.server_is = co_await calls_.wait_for(setup_.behind.prepare(loop_, by), prepared_by, "prepare");
   may_have_created_ = true;
   co_await look_ahead(r);
@@ -94,10 +94,10 @@ task<void> run_controller::open() {
   tick_at_ = loop_.now();
   const time_point since = tick_at_;
   awake_time without_login(since);
-  const duration login_within = first_contact_within + time_to_start(job_) + calls_.patience();
+  const duration login_within = first_contact_within + time_to_start(setup_) + calls_.patience();
   for (std::int64_t connected = 0; !pool_.all_ready();) {
-    if (const auto why = pool_.failure()) throw_with_count(why, loop_.now() - since);
     if (interrupts() > 0) co_return;  // a measurement without a window reports it
+    if (const auto why = pool_.failure()) throw_with_count(why, loop_.now() - since);
     const std::int64_t now_connected = collector_->sum(&gauges::connected);
     if (std::exchange(connected, now_connected) != now_connected || pool_.is_preparing()) {
       without_login.restart(loop_.now());

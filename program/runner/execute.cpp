@@ -2,7 +2,6 @@
 
 #include <fmt/core.h>
 
-#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <memory>
@@ -206,16 +205,6 @@ std::string_view default_lock(const catalogue& known, const resolved_target& whe
   return "exec/lock";
 }
 
-std::atomic<int> signals_seen{0};
-static_assert(std::atomic<int>::is_always_lock_free);
-
-extern "C" void count_signal(int number) {
-  if (signals_seen.fetch_add(1) >= 2) {
-    std::signal(number, SIG_DFL);
-    std::raise(number);
-  }
-}
-
 }  // namespace
 
 const lock_kind& lock_for(const catalogue& known, const resolved_target& where, config::job& job) {
@@ -251,16 +240,6 @@ std::string new_run_id() {
 
 names names_of(const config::job& job, const std::string& run_id) {
   return {run_id, key_space::numbered(job.keys.count(job.clients_in_all())), job.prefix};
-}
-
-const std::atomic<int>& interrupts() {
-  static const bool installed = [] {
-    std::signal(SIGINT, count_signal);
-    std::signal(SIGTERM, count_signal);
-    return true;
-  }();
-  static_cast<void>(installed);
-  return signals_seen;
 }
 
 executed execute(const catalogue& known, resolved_target& where, run_request e) {

@@ -5,6 +5,7 @@
 #include <functional>
 #include <string>
 
+#include "harness/base/interrupts.hpp"
 #include "harness/driver.hpp"
 #include "harness/metrics/exporter.hpp"
 #include "harness/report/read.hpp"
@@ -16,11 +17,6 @@ namespace lockmark::cli {
 
 class agent_group;
 class gate_channel;
-
-// The user interrupted the command before a run began. Exit status 3.
-struct interrupted_error : std::runtime_error {
-  using runtime_error::runtime_error;
-};
 
 struct run_request {
   config::job job;
@@ -70,10 +66,6 @@ std::string new_run_id();
 
 // The names of the run's keys, the same in every process of the run.
 names names_of(const config::job& job, const std::string& run_id);
-
-// The number of SIGINTs and SIGTERMs since the program began. The first call installs the handlers;
-// a third signal ends the process at once.
-const std::atomic<int>& interrupts();
 
 // A result's exit status, as on the design page.
 int exit_status(const run::result& r);

@@ -1,0 +1,34 @@
+#include "harness/base/interrupts.hpp"
+
+#include <csignal>
+
+namespace lockmark {
+namespace {
+
+std::atomic<int> signals_seen{0};
+static_assert(std::atomic<int>::is_always_lock_free);
+
+extern "C" void count_signal(int number) {
+  if (signals_seen.fetch_add(1) >= 2) {
+    std::signal(number, SIG_DFL);
+    std::raise(number);
+  }
+}
+
+}  // namespace
+
+const std::atomic<int>& interrupts() {
+  static const bool installed = [] {
+    std::signal(SIGINT, count_signal);
+    std::signal(SIGTERM, count_signal);
+    return true;
+  }();
+  static_cast<void>(installed);
+  return signals_seen;
+}
+
+int interrupts_so_far() {
+  return signals_seen;
+}
+
+}  // namespace lockmark
