@@ -109,6 +109,7 @@ struct result {
   std::string workload;
   std::string target;  // redacted
   std::string topology;
+  bool has_server = true;  // false: the target is only an external client's command
   features lock_has;
   safety promises = safety::none;
   std::uint32_t holders = 1;  // how many clients may hold a key at once; 0: any number
@@ -143,7 +144,7 @@ struct result {
   // The cost, over the whole life of the load (warm-up to drain).
   std::uint64_t grants_in_all = 0;
   traffic sent;
-  server_counters server;  // deltas
+  server_counters server;       // deltas
   double server_counted_s = 0;  // the time that the deltas cover
   description server_is;
   std::vector<load_host> hosts;        // where the load came from; empty: from this machine

@@ -31,7 +31,7 @@ void check_that_grants_were_requested(result& r) {
   constexpr std::uint64_t fewest_grants = 100;
   constexpr std::uint64_t most_grants_per_command = 10;
   constexpr std::int64_t shortest_round_trip_ns = 5000;
-  if (r.grants_in_all < fewest_grants || r.target.starts_with("exec:")) return;
+  if (r.grants_in_all < fewest_grants || !r.has_server) return;
   const auto commands = r.server.find("commands");
   const bool is_counted = commands != r.server.end();
   if (is_counted && commands->second * most_grants_per_command >= r.grants_in_all) return;

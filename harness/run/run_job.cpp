@@ -64,6 +64,7 @@ result blank_result(const setup& s) {
   r.workload = s.workload.name;
   r.target = s.target;
   r.topology = s.topology;
+  r.has_server = !s.external || s.external->has_server;
   r.scenario = s.scenario;
   r.arguments = s.arguments;
   r.lock_has = s.lock.has;

@@ -30,6 +30,7 @@ struct external_client {
   // For a user's program, whose lock_kind has only generic features: how its locks are assumed to
   // expire unless its handshake says so. Empty: the lock_kind is accurate.
   features assumed_expiry{};
+  bool has_server = true;  // false: the target is only a command
 };
 
 struct setup {

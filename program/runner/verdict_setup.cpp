@@ -21,6 +21,7 @@ void set_up_verdicts(const resolved_target& where, run::setup& s) {
   if (server) s.secrets = {server->password, server->sentinel_password};
   if (!s.lock.name.starts_with("exec/")) return;
   run::external_client& client = s.external.emplace();
+  client.has_server = where.form != "exec";
   if (s.lock.name == "exec/lock")
     client.assumed_expiry = usual_expiry_on(server ? server->scheme : "");
 }
