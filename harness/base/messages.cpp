@@ -253,6 +253,8 @@ constexpr std::array sentences{
              "请将其缩短或延长运行时间"},
     sentence{"progress_undecided", "progress not confirmed: key {} may still be locked ({})",
              "进展未确认：键 {} 可能仍被锁定（{}）"},
+    sentence{"failed_time", "failed or unanswered calls took {} % of the clients' time",
+             "失败或未得到应答的调用占用了客户端 {} % 的时间"},
     sentence{"many_errors",
              "{} of {} operations failed or had an unknown outcome although no fault was injected; "
              "most common error: {} (count: {})",

@@ -103,6 +103,11 @@ void actor::give_up() {
   in_attempt_ = false;
 }
 
+void actor::count_failed_time(time_point since) {
+  const std::int64_t ns = stage_.window.overlap_ns(to_ns(since), to_ns(current_time()));
+  stage_.recorder.errors().failed_ns += static_cast<std::uint64_t>(ns);
+}
+
 task<void> actor::pause_until(time_point when) {
   wake_.clear();
   co_await wake_.wait_until(when);
@@ -331,8 +336,10 @@ void actor::gave_back(const outcome<nothing>& answer) {
   record(series::release, now - release_sent_);
   if (answer.in_doubt()) {
     count(counter::release_doubt);
+    if (answer.why_in_doubt() == doubt::deadline) count_failed_time(release_sent_);
   } else if (answer.refused(refusal::unavailable) || answer.refused(refusal::deadline)) {
     count(counter::release_unavailable);
+    count_failed_time(release_sent_);
   } else if (answer.refused()) {
     count(counter::release_not_owner);
   }
@@ -392,9 +399,13 @@ void actor::finish(time_point at) {
     const bool certain = ending_ == ending::refused;
     note(check::event_kind::ended, at, certain ? check::answer::refused : check::answer::in_doubt);
   }
-  count(ending_ == ending::refused  ? counter_of(refusal_)
-        : doubt_ == doubt::deadline ? counter::doubt_deadline
-                                    : counter::doubt_lost);
+  const counter how = ending_ == ending::refused  ? counter_of(refusal_)
+                      : doubt_ == doubt::deadline ? counter::doubt_deadline
+                                                  : counter::doubt_lost;
+  count(how);
+  if (started_ && (how == counter::unavailable || how == counter::doubt_deadline)) {
+    count_failed_time(sent_);
+  }
 }
 
 }  // namespace lockmark::run

@@ -66,6 +66,8 @@ class actor final : public client {
   void end();
   // A driver call threw: the client's hold or wait is over.
   void give_up();
+  // Counts the time from `since` until now as lost to a failed call.
+  void count_failed_time(time_point since);
 
   // The end of the last attempt.
   time_point finished_at() const { return finished_; }

@@ -147,9 +147,11 @@ void cycle_replay::abandon(std::size_t session) {
   });
 }
 
-// The rest of such a cycle is ignored, as a late reply is.
+// The rest of such a cycle is ignored, as a late reply is. Until it ends, the client's time is
+// lost.
 void cycle_replay::end_overdue_calls() {
   for (client_state& c : clients_) {
+    if (c.at == step::overdue) c.who->count_failed_time(std::exchange(c.lost_until, now_));
     const bool is_in_call = c.at == step::acquiring || c.at == step::releasing;
     if (!is_in_call || now_ < c.in_doubt_from) continue;
     stage_.recorder.driver_error(no_external_reply);
@@ -158,6 +160,7 @@ void cycle_replay::end_overdue_calls() {
     } else {
       c.who->gave_back(doubt::deadline);
     }
+    c.lost_until = now_;
     leave(c, step::overdue);
   }
 }

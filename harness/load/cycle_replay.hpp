@@ -56,6 +56,7 @@ class cycle_replay {
     step at = step::idle;
     bool has_failed_try = false;
     time_point in_doubt_from;           // of the call in progress
+    time_point lost_until;              // while overdue: how far its time has been counted
     std::optional<time_point> free_at;  // the end of its previous cycle
   };
 

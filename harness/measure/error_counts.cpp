@@ -44,6 +44,7 @@ void error_counts::merge(const error_counts& other) {
   for (const entry& e : other.texts) add(e.text, e.count, e.from_driver);
   unlisted += other.unlisted;
   failed_renewals += other.failed_renewals;
+  failed_ns += other.failed_ns;
 }
 
 void error_counts::redact(const std::vector<std::string>& secrets) {

@@ -21,6 +21,8 @@ struct error_counts {
   std::vector<entry> texts;           // the most common first
   std::uint64_t unlisted = 0;         // errors whose text was dropped for lack of room
   std::uint64_t failed_renewals = 0;  // of counted attempts: unavailable or in doubt
+  // The clients' time inside the window in attempts and releases that got no reply or no server.
+  std::uint64_t failed_ns = 0;
 
   // Stores the text as one line of limited length, without the passwords of URLs. If there is no
   // room, it replaces the rarest text.

@@ -1,6 +1,7 @@
 // State shared by the run controller and its workers during the load.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <limits>
@@ -28,6 +29,13 @@ struct window {
   bool contains(std::int64_t at_ns) const {
     return at_ns >= start_ns.load(std::memory_order_relaxed) &&
            at_ns < end_ns.load(std::memory_order_relaxed);
+  }
+
+  // How much of this period lies in the window.
+  std::int64_t overlap_ns(std::int64_t from_ns, std::int64_t until_ns) const {
+    const std::int64_t first = std::max(from_ns, start_ns.load(std::memory_order_relaxed));
+    const std::int64_t last = std::min(until_ns, end_ns.load(std::memory_order_relaxed));
+    return last > first ? last - first : 0;
   }
 };
 

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "harness/external_session.hpp"
+
 namespace lockmark::run {
 namespace {
 
@@ -17,15 +19,11 @@ bool exceeds_failed_share(std::uint64_t failed, std::uint64_t all) {
          static_cast<double>(failed) >= max_failed_share * static_cast<double>(all);
 }
 
-// An attempt that fails uses up its whole wait, so a long outage produces few of them.
-bool failed_most_of_the_time(const result& r) {
-  const tally& n = r.totals.counts;
-  const std::uint64_t slow = n[counter::unavailable] + n[counter::doubt_deadline];
+// A long outage or a call that hangs produces few failures, so their time is judged too.
+double failing_time_share(const result& r) {
   const auto client_ns =
       static_cast<double>(r.window_ns) * static_cast<double>(r.job.clients_in_all());
-  return slow >= min_many_errors &&
-         static_cast<double>(slow) * static_cast<double>(r.job.wait.count()) >
-             max_failing_time_share * client_ns;
+  return client_ns > 0 ? static_cast<double>(r.totals.errors.failed_ns) / client_ns : 0;
 }
 
 }  // namespace
@@ -43,10 +41,10 @@ error_verdict judge_errors(const result& r) {
   v.operations = n.attempts() + releases + renewals;
   if (errors.texts.empty()) return v;
   v.unexpected = r.job.faults.empty();
-  v.many = v.unexpected &&
-           (exceeds_failed_share(failed_attempts, n.attempts()) ||
-            exceeds_failed_share(failed_releases, releases) ||
-            exceeds_failed_share(errors.failed_renewals, renewals) || failed_most_of_the_time(r));
+  v.many = v.unexpected && (exceeds_failed_share(failed_attempts, n.attempts()) ||
+                            exceeds_failed_share(failed_releases, releases) ||
+                            exceeds_failed_share(errors.failed_renewals, renewals) ||
+                            failing_time_share(r) > max_failing_time_share);
   const error_counts::entry& top = errors.texts.front();
   const std::string count = fmt::to_string(top.count);
   if (v.many) {
@@ -63,13 +61,20 @@ void apply_error_verdict(result& r) {
   const auto cause = std::ranges::find_if(texts, &error_counts::entry::from_driver);
   if (r.how == ending::server_lost && cause != texts.end() &&
       r.why.find(cause->text) == std::string::npos) {
-    r.why += fmt::format("; most common error: {}", cause->text);
+    r.why = cause->text == no_external_reply
+                ? fmt::format("{}: it hangs, or {}", cause->text, r.why)
+                : fmt::format("{}; most common error: {}", r.why, cause->text);
   }
   const error_verdict v = judge_errors(r);
   if (!v.many || !v.summary) return;
   r.verdict.invalid_only_for_errors = r.verdict.valid && r.totals.counts.answered() > 0;
   r.verdict.valid = r.verdict.only_noise = false;
-  r.verdict.reasons.insert(r.verdict.reasons.begin(), *v.summary);
+  std::vector<message>& reasons = r.verdict.reasons;
+  if (const double share = failing_time_share(r); share > max_failing_time_share) {
+    const std::string percent = fmt::format("{:.0f}", 100 * std::min(1.0, share));
+    reasons.insert(reasons.begin(), message{"failed_time", {percent}});
+  }
+  reasons.insert(reasons.begin(), *v.summary);
 }
 
 }  // namespace lockmark::run

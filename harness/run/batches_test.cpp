@@ -6,6 +6,7 @@
 
 #include "drivers/memory/memory.hpp"
 #include "harness/load/batching.hpp"
+#include "harness/result/error_verdict.hpp"
 #include "harness/run/run_job.hpp"
 #include "harness/run/testing/simulated_adapter.hpp"
 #include "workloads/workloads.hpp"
@@ -125,6 +126,18 @@ TEST(batches, put_a_call_that_does_not_return_in_doubt_and_go_on_after_it) {
   EXPECT_EQ(r.totals.counts[counter::doubt_deadline], 1U);
   const auto [fewest, most] = std::ranges::minmax(r.found.grants_by_client);
   expect_close(static_cast<double>(fewest), static_cast<double>(most) / 2, 0.02, "grants");
+}
+
+// One of six clients may hang, but not the only one.
+TEST(batches, are_invalid_if_clients_hang_for_most_of_the_time) {
+  const adapter_script hangs{.stalls_at = time_point{1s}, .stall = 3500ms};
+  std::vector<std::string> job{"keys=own", "wait=100ms", "command_timeout=100ms"};
+  EXPECT_FALSE(judge_errors(run_adapter(job, hangs)).many);
+  job.insert(job.end(), {"load.instances=1", "load.clients=1"});
+  const result r = run_adapter(job, hangs);
+  EXPECT_FALSE(r.verdict.valid);
+  EXPECT_THAT(texts_of(r.verdict.reasons),
+              testing::Contains("failed or unanswered calls took 75 % of the clients' time"));
 }
 
 TEST(batches, that_come_too_late_make_the_throughput_a_bound) {

@@ -64,7 +64,8 @@ class Batches(unittest.TestCase):
         (self.folder / "lock.py").write_text(source)
         brief = ["warmup=0s", "floor=0s", "stop.duration=500ms", "stop.samples=100"]
         done = subprocess.run(
-            [self.binary, "run", words[0], "--on", "local:redis", "--client", "lock.py", "--quiet",
+            ["sh", "-c", 'TESTED_PID=$$ exec "$@"', "sh",
+             self.binary, "run", words[0], "--on", "local:redis", "--client", "lock.py", "--quiet",
              "--format", "json", *(f"--set={setting}" for setting in brief), *words[1:]],
             cwd=self.folder, capture_output=True, text=True, check=False, timeout=HANG_SECONDS,
             env={**os.environ, "LOCKMARK_PYTHON": sys.executable},
@@ -117,6 +118,30 @@ class Batches(unittest.TestCase):
             "one_client", connect="setup.instance == 'prepare' and threading.Event().wait(15)"
         )
         self.assertTrue(run["cost_per_acquire"]["grants"], self.errors)
+
+    def test_hung_call_makes_the_run_invalid(self):
+        """The fast cycles before it must not satisfy a limit."""
+        hang = "self.grants += 1; self.grants == 200 and threading.Event().wait()"
+        job = ("one_client", "--duration", "4s", "--wait", "3s", "--set", "give_up_after=1h")
+        for place, more in (("acquire", []), ("release", ["--set", "participants=1"]),
+                            ("acquire", ["--set", "renew=true"])):
+            with self.subTest(place):
+                run = self.run_lock(*job, *more, "--require", "p50<1s", **{place: hang})
+                self.assertEqual(self.status, 3, self.errors)
+                self.assertIn("failed_time", self.reasons(run))
+
+    def test_hung_adapter_is_named_before_the_server(self):
+        job = ("one_client", "--duration", "1h", "--wait", "100ms", "--set", "give_up_after=1s")
+        run = self.run_lock(*job, acquire="threading.Event().wait()")
+        self.assertRegex(run["run"]["why"], "^the lock client did not reply in time: it hangs")
+
+    def test_interrupt_ends_a_slow_start(self):
+        """The adapter itself presses Ctrl-C, and then never becomes ready."""
+        interrupt = "os.kill(int(os.getenv('TESTED_PID')), signal.SIGINT), threading.Event().wait()"
+        for stage in ("== 'prepare'", "not in ('prepare', 'wipe')"):
+            with self.subTest(stage):
+                self.run_lock("one_client", connect=f"setup.instance {stage} and ({interrupt})")
+                self.assertEqual(self.status, 3, self.errors)
 
     def test_single_calls_are_a_bound(self):
         page = (ROOT / "docs/reference/adapter-protocol.md").read_text()
