@@ -28,6 +28,24 @@ std::string last_after(const std::string& log, std::string_view beginning) {
   return found;
 }
 
+// The last error in the log, with the indented lines of its stack trace or compiler output.
+std::string last_error(const std::string& log) {
+  constexpr std::string_view beginning = "lockmark: ";
+  std::istringstream lines(log);
+  std::string found;
+  bool continues = false;
+  for (std::string line; std::getline(lines, line);) {
+    const bool begins = line.starts_with(beginning);
+    continues = begins || (continues && (line.empty() || line.starts_with(' ')));
+    if (begins) {
+      found = line.substr(beginning.size());
+    } else if (continues && !line.empty()) {
+      found += "\n" + line;
+    }
+  }
+  return found;
+}
+
 // A side may be an older lockmark, which refuses the keys that were added since.
 std::string without_defaults(const config::job& job) {
   const auto options = config::job_options();
@@ -181,7 +199,7 @@ report::recorded_run side_process::measure(std::uint64_t seed,
   const std::string folder = last_after(said, "run folder: ");
   const int exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
   if (folder.empty() || exit_code < 0 || exit_code == 2) {
-    const std::string sentence = last_after(said, "lockmark: ");
+    const std::string sentence = last_error(said);
     throw run_failure(fmt::format("the {}'s run failed: {}", request_.side.name,
                                   sentence.empty() ? local::describe_status(status) : sentence));
   }
