@@ -13,6 +13,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr duration retry_pause = 10ms;
+constexpr duration look_for_stop_every = 1s;
 
 std::string call_text(const call& c, time_point now) {
   std::string text = fmt::format("{} returned: {}", name_of(c.record.what), c.text());
@@ -147,7 +148,11 @@ call_ptr party::start(operation what, duration wait, duration grace, std::uint32
 }
 
 task<bool> party::finish(call_ptr running, duration within) const {
-  if (running->is_running()) co_await running->has_returned.wait_until(on_->in(within));
+  const time_point limit = on_->in(within);
+  while (running->is_running() && on_->l().now() < limit) {
+    co_await running->has_returned.wait_until(std::min(limit, on_->in(look_for_stop_every)));
+    if (running->is_running() && on_->run().is_stopping()) stage::give_up("the audit was stopped");
+  }
   if (!running->crash.empty()) stage::give_up(running->crash);
   co_return !running->is_running();
 }
@@ -156,7 +161,8 @@ task<call_ptr> party::make_call(operation what, duration wait, duration grace,
                                 std::uint32_t key) const {
   call_ptr started = start(what, wait, grace, key);
   const bool has_returned = co_await finish(started, wait + grace + on_->about().tolerance);
-  if (!has_returned) stage::give_up(fmt::format("a call by {} did not return", name()));
+  if (!has_returned)
+    stage::give_up(fmt::format("the {} by {} did not return", name_of(what), name()));
   co_return started;
 }
 
