@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <iterator>
 #include <thread>
 
 #include "drivers/exec/handshake_warnings.hpp"
@@ -79,6 +80,7 @@ std::vector<std::string> exec_driver::known_secrets() const {
   secrets.insert(secrets.end(), echoes.begin(), echoes.end());
   for (const auto& [option, value] : setup_.options) {
     if (is_secret_option(option, value)) secrets.push_back(value);
+    std::ranges::move(credentials_in(value), std::back_inserter(secrets));
   }
   return secrets;
 }

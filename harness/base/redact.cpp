@@ -180,6 +180,23 @@ std::string without_credentials(std::string_view value) {
   return up_to(colon + 1).append(value.substr(at));
 }
 
+std::vector<std::string> credentials_in(std::string_view value) {
+  std::vector<std::string> found;
+  const auto at = value.rfind('@');
+  const auto scheme_end = value.find("://");
+  const auto colon = value.find(':', scheme_end < at ? scheme_end + 3 : 0);
+  if (at != value.npos && colon < at) found.emplace_back(value.substr(colon + 1, at - colon - 1));
+  for (auto from = find_secret_value(value); from != value.npos; from = find_secret_value(value)) {
+    value.remove_prefix(std::min(value.find_first_not_of(blanks, from), value.size()));
+    const bool is_quoted = value.starts_with('"') || value.starts_with('\'');
+    const std::string ends = is_quoted ? std::string(1, value.front()) : " \t\r\n;&";
+    value.remove_prefix(is_quoted ? 1 : 0);
+    found.emplace_back(value.substr(0, value.find_first_of(ends)));
+    value.remove_prefix(found.back().size());
+  }
+  return found;
+}
+
 std::string without_secrets(std::string_view text, const std::vector<std::string>& secrets) {
   return hide_secrets(text, secrets, shortest_echo);
 }

@@ -35,6 +35,10 @@ std::size_t find_secret_value(std::string_view text);
 // login that has no colon, and everything from the first secret value on.
 std::string without_credentials(std::string_view value);
 
+// The secrets that a value in any syntax carries: those assigned to a secret's name, and the
+// password of a login.
+std::vector<std::string> credentials_in(std::string_view value);
+
 // Removes these secrets, also inside longer words, but not inside the name of a source file. A
 // secret of up to three characters is removed only as a whole word. Empty secrets are ignored.
 std::string without_secrets(std::string_view text, const std::vector<std::string>& secrets);

@@ -50,6 +50,7 @@ void check_text(std::string_view text) {
   const std::string shown = without_logins(text);
   assert(!once(text) || !is_in_login(text) || !holds(shown));
   assert(without_logins(shown) == shown);
+  for (const std::string& found : credentials_in(text)) assert(text.find(found) != text.npos);
   assert(!holds(without_secrets(text, {std::string{secret}})));
 }
 

@@ -81,6 +81,15 @@ TEST(redact, known_secrets) {
   EXPECT_EQ(without_secrets("***", {"*"}), "*********");
 }
 
+TEST(redact, finds_the_credentials_in_a_value) {
+  using list = std::vector<std::string>;
+  EXPECT_EQ(credentials_in("host=x password = a1 user=u;Pwd='b 2';token=c3"),
+            (list{"a1", "b 2", "c3"}));
+  EXPECT_EQ(credentials_in("mongodb://u:p@ss@h:1/db?secret=d4&x=1"), (list{"p@ss", "d4"}));
+  EXPECT_EQ(credentials_in("u:e5@tcp(h:3306)/db"), list{"e5"});
+  EXPECT_EQ(credentials_in("redis://u@h:1"), list{});
+}
+
 // A program's error message quotes its arguments.
 TEST(redact, what_a_command_repeats) {
   const char* command = "mysql -phunter2 --host db.example /dev/null";
