@@ -255,6 +255,9 @@ constexpr std::array sentences{
              "进展未确认：键 {} 可能仍被锁定（{}）"},
     sentence{"failed_time", "failed or unanswered calls took {} % of the clients' time",
              "失败或未得到应答的调用占用了客户端 {} % 的时间"},
+    sentence{"outage_with_errors",
+             "calls failed, and no lock was granted for {} % of the measurement",
+             "出现了失败的调用，且测量期间有 {} % 的时间没有授予任何锁"},
     sentence{"many_errors",
              "{} of {} operations failed or had an unknown outcome although no fault was injected; "
              "most common error: {} (count: {})",

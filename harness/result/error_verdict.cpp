@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "harness/external_session.hpp"
 
@@ -26,6 +27,21 @@ double failing_time_share(const result& r) {
   return client_ns > 0 ? static_cast<double>(r.totals.errors.failed_ns) / client_ns : 0;
 }
 
+// One failed release can lock out all other clients, whose attempts then time out without an error.
+double outage_share(const result& r) {
+  if (!r.bottleneck || r.bottleneck->kind != "outage" || r.window_ns <= 0) return 0;
+  return static_cast<double>(r.found.longest_gap_ns) / static_cast<double>(r.window_ns);
+}
+
+std::optional<message> lost_time(const result& r) {
+  for (const auto& [id, share] : {std::pair{"failed_time", failing_time_share(r)},
+                                  std::pair{"outage_with_errors", outage_share(r)}}) {
+    if (share <= max_failing_time_share) continue;
+    return message{id, {fmt::format("{:.0f}", 100 * std::min(1.0, share))}};
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 error_verdict judge_errors(const result& r) {
@@ -41,13 +57,13 @@ error_verdict judge_errors(const result& r) {
   v.operations = n.attempts() + releases + renewals;
   if (errors.texts.empty()) return v;
   v.unexpected = r.job.faults.empty();
-  v.many = v.unexpected && (exceeds_failed_share(failed_attempts, n.attempts()) ||
-                            exceeds_failed_share(failed_releases, releases) ||
-                            exceeds_failed_share(errors.failed_renewals, renewals) ||
-                            failing_time_share(r) > max_failing_time_share);
+  v.many = v.unexpected &&
+           (exceeds_failed_share(failed_attempts, n.attempts()) ||
+            exceeds_failed_share(failed_releases, releases) ||
+            exceeds_failed_share(errors.failed_renewals, renewals) || lost_time(r).has_value());
   const error_counts::entry& top = errors.texts.front();
   const std::string count = fmt::to_string(top.count);
-  if (v.many) {
+  if (v.many && v.failed > 0) {
     v.summary = message{"many_errors",
                         {fmt::to_string(v.failed), fmt::to_string(v.operations), top.text, count}};
   } else {
@@ -70,11 +86,8 @@ void apply_error_verdict(result& r) {
   r.verdict.invalid_only_for_errors = r.verdict.valid && r.totals.counts.answered() > 0;
   r.verdict.valid = r.verdict.only_noise = false;
   std::vector<message>& reasons = r.verdict.reasons;
-  if (const double share = failing_time_share(r); share > max_failing_time_share) {
-    const std::string percent = fmt::format("{:.0f}", 100 * std::min(1.0, share));
-    reasons.insert(reasons.begin(), message{"failed_time", {percent}});
-  }
   reasons.insert(reasons.begin(), *v.summary);
+  if (auto lost = lost_time(r)) reasons.insert(reasons.begin() + (v.failed > 0 ? 1 : 0), *lost);
 }
 
 }  // namespace lockmark::run

@@ -15,6 +15,7 @@ struct error_verdict {
   std::optional<message> summary;  // with the most common text and its count
 };
 
+// REQUIRES: result::bottleneck has been determined.
 error_verdict judge_errors(const result& r);
 
 // Invalidates a run with many errors, and adds the cause to the reason for a lost server.

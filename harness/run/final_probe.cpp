@@ -203,9 +203,8 @@ task<bool> final_probe::probe_key(session& lock, std::uint32_t client, check::su
     if (now > limit_ + 2 * min_refused_for) break;
     co_await loop_.sleep_until(std::max(now, sent + probe_retry_pause));
   }
-  add_finding(verdict_,
-              rules_.undecided(k, interrupted() ? "the probe was interrupted"
-                                                : "the server did not reply to the probe"));
+  add_finding(verdict_, rules_.undecided(k, interrupted() ? "the probe was interrupted"
+                                                          : "the probe got no reply"));
   co_return false;
 }
 

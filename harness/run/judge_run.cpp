@@ -193,8 +193,8 @@ void judge_run(result& r, double cores) {
   m.process_cpu = r.harness_cpu / cores;
   if (r.floor) m.floor_rate_per_s = r.floor->cycles_per_s;
   r.verdict = judge(m);
-  apply_error_verdict(r);
   r.bottleneck = find_bottleneck(r);
+  apply_error_verdict(r);
   if (r.totals.counts.answered() == 0) {
     r.verdict.valid = r.verdict.bound = r.verdict.only_noise = false;
     r.verdict.reasons.insert(r.verdict.reasons.begin(), nothing_measured(r));

@@ -56,7 +56,7 @@ class Batches(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.folder = Path(folder.name)
 
-    def run_lock(self, *words, source=ADAPTER, **statements):
+    def run_lock(self, *words, command="run", source=ADAPTER, **statements):
         """Each keyword replaces the comment of that name in the adapter."""
         for place, statement in statements.items():
             source = source.replace(f"# {place}", statement)
@@ -65,8 +65,8 @@ class Batches(unittest.TestCase):
         brief = ["warmup=0s", "floor=0s", "stop.duration=500ms", "stop.samples=100"]
         done = subprocess.run(
             ["sh", "-c", 'TESTED_PID=$$ exec "$@"', "sh",
-             self.binary, "run", words[0], "--on", "local:redis", "--client", "lock.py", "--quiet",
-             "--format", "json", *(f"--set={setting}" for setting in brief), *words[1:]],
+             self.binary, command, words[0], "--on", "local:redis", "--client", "lock.py",
+             "--quiet", "--format", "json", *(f"--set={setting}" for setting in brief), *words[1:]],
             cwd=self.folder, capture_output=True, text=True, check=False, timeout=HANG_SECONDS,
             env={**os.environ, "LOCKMARK_PYTHON": sys.executable},
         )
@@ -129,6 +129,24 @@ class Batches(unittest.TestCase):
                 run = self.run_lock(*job, *more, "--require", "p50<1s", **{place: hang})
                 self.assertEqual(self.status, 3, self.errors)
                 self.assertIn("failed_time", self.reasons(run))
+
+    def test_hung_release_that_locks_out_the_others_makes_the_run_invalid(self):
+        source = ADAPTER.replace("released = self", "released = threading.Event().wait() or self")
+        job = (*CONTENDED, "--duration", "3s", "--wait", "200ms", "--lease", "10m")
+        run = self.run_lock(*job, "--set", "stop.samples=1", "--set=stop.at_most=3s", source=source)
+        self.assertEqual(self.status, 3, self.errors)
+        self.assertIn("outage_with_errors", self.reasons(run))
+
+    def test_password_inside_an_option_is_hidden(self):
+        fail = "self.grants += 1; self.grants == 9 and int(self.setup.options['db'])"
+        run = self.run_lock("one_client", "--set", "options.db=host=x password=Zq77f", acquire=fail)
+        self.assertIn("password=***", run["verdict"]["errors"]["texts"][0]["text"])
+        self.assertNotIn("Zq77f", json.dumps(run) + self.errors)
+
+    def test_gate_shows_the_line_of_an_exception(self):
+        job = ("one_client", "--candidate", "lease=20s")
+        self.run_lock(*job, command="gate", acquire="int('many')")
+        self.assert_shows_line_of("int('many')")
 
     def test_hung_adapter_is_named_before_the_server(self):
         job = ("one_client", "--duration", "1h", "--wait", "100ms", "--set", "give_up_after=1s")
