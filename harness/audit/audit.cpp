@@ -140,6 +140,7 @@ class auditor {
     doubt = co_await try_client(bench_);
     if (!doubt.empty()) {
       doubt.insert(0, "the client cannot acquire and release a lock without any fault: ");
+      if (bench_.is_stopping()) doubt = "it was stopped before its first case";
       co_return;
     }
     // Most of a case is waiting, so the limit is the cost of the processes.
