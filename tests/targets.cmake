@@ -51,6 +51,10 @@ function(lockmark_test name)
   # The timeout only ends hangs: it is several times the longest test on a busy machine.
   set_tests_properties(${name} PROPERTIES
     LABELS "${arg_LABELS}" RESOURCE_LOCK "${arg_RESOURCE_LOCK}" TIMEOUT 900)
+  if("interop" IN_LIST arg_LABELS)
+    # These compile projects and start JVMs, and slow each other down.
+    set_tests_properties(${name} PROPERTIES TIMEOUT 2400)
+  endif()
   if(arg_LONG)
     set_tests_properties(${name} PROPERTIES COST 1000)
   endif()
