@@ -31,7 +31,7 @@ lockmark_test(exec_interop_test SOURCES interop_test.cpp duel_test.cpp crowd_tes
     lm_conformance
   LABELS interop LONG)
 
-lockmark_fuzz(wire_fuzz SOURCES wire_fuzz.cpp wire_read.cpp
+lockmark_fuzz(wire_fuzz SOURCES wire_fuzz.cpp plain_report.cpp wire_read.cpp
   USES lm_async lm_config fmt::fmt nlohmann_json::nlohmann_json LONGEST 256)
 lockmark_fuzz(source_references_fuzz
   SOURCES source_references_fuzz.cpp source_references.cpp dependency_list.cpp
