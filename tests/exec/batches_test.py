@@ -46,6 +46,10 @@ class Lock(lockmark.Adapter):
 lockmark.run(Lock())
 """
 CONTENDED = ("contended", "--clients", "4", "--set", "load.instances=2", "--set", "load.think=1ms")
+# For runs that end on an event.
+ENDLESS = ("--set=stop.duration=1h", "--set=stop.at_most=1h")
+# For runs in which a call hangs at the start. It must take most of the window on a slow host too.
+THREE_SECONDS = ("--set=stop.duration=3s", "--set=stop.at_most=3s", "--set=stop.samples=1")
 
 
 class Batches(unittest.TestCase):
@@ -108,7 +112,7 @@ class Batches(unittest.TestCase):
             "self.grants += self.setup.instance.endswith('0000'); "
             "self.grants == 3 and os.kill(os.getpid(), signal.SIGKILL)"
         )
-        run = self.run_lock(*CONTENDED, "--hold", "30ms", "--wait", "10s", release=kill)
+        run = self.run_lock(*CONTENDED, *ENDLESS, "--hold", "30ms", "--wait", "10s", release=kill)
         self.assertEqual((self.status, run["verdict"]["violations"]), (2, 0), self.errors)
         self.assertRegex(run["run"]["why"], "lock.py.* during the load")
 
@@ -121,19 +125,19 @@ class Batches(unittest.TestCase):
 
     def test_hung_call_makes_the_run_invalid(self):
         """The fast cycles before it must not satisfy a limit."""
-        hang = "self.grants += 1; self.grants == 200 and threading.Event().wait()"
-        job = ("one_client", "--duration", "4s", "--wait", "3s", "--set", "give_up_after=1h")
+        hang = "self.grants += 1; self.grants == 30 and threading.Event().wait()"
+        job = ("one_client", *THREE_SECONDS, "--wait", "3s", "--set", "give_up_after=1h")
         for place, more in (("acquire", []), ("release", ["--set", "participants=1"]),
                             ("acquire", ["--set", "renew=true"])):
-            with self.subTest(place):
+            with self.subTest(place, more=more):
                 run = self.run_lock(*job, *more, "--require", "p50<1s", **{place: hang})
                 self.assertEqual(self.status, 3, self.errors)
                 self.assertIn("failed_time", self.reasons(run))
 
     def test_hung_release_that_locks_out_the_others_makes_the_run_invalid(self):
         source = ADAPTER.replace("released = self", "released = threading.Event().wait() or self")
-        job = (*CONTENDED, "--duration", "3s", "--wait", "200ms", "--lease", "10m")
-        run = self.run_lock(*job, "--set", "stop.samples=1", "--set=stop.at_most=3s", source=source)
+        job = (*CONTENDED, *THREE_SECONDS, "--wait", "200ms", "--lease", "10m")
+        run = self.run_lock(*job, source=source)
         self.assertEqual(self.status, 3, self.errors)
         self.assertIn("outage_with_errors", self.reasons(run))
 
@@ -149,7 +153,7 @@ class Batches(unittest.TestCase):
         self.assert_shows_line_of("int('many')")
 
     def test_hung_adapter_is_named_before_the_server(self):
-        job = ("one_client", "--duration", "1h", "--wait", "100ms", "--set", "give_up_after=1s")
+        job = ("one_client", *ENDLESS, "--wait", "100ms", "--set", "give_up_after=1s")
         run = self.run_lock(*job, acquire="threading.Event().wait()")
         self.assertRegex(run["run"]["why"], "^the lock client did not reply in time: it hangs")
 
@@ -174,12 +178,11 @@ class Batches(unittest.TestCase):
         self.assert_shows_line_of("owner = = 1")
 
     def test_constant_exception_ends_the_run_with_its_line(self):
-        """The run would otherwise go on for an hour."""
-        endless = ("--set", "stop.duration=1h", "--set=stop.at_most=1h", "--set=give_up_after=1h")
+        job = ("one_client", *ENDLESS, "--set=give_up_after=1h")
         for place, more in (("acquire", []), ("release", ["--set", "participants=1"]),
                             ("acquire", ["--set", "renew=true"])):
-            with self.subTest(place):
-                self.run_lock("one_client", *endless, *more, **{place: "int('many')"})
+            with self.subTest(place, more=more):
+                self.run_lock(*job, *more, **{place: "int('many')"})
                 self.assert_shows_line_of("int('many')")
                 self.assertIn(f"every {place} threw", self.errors)
 
