@@ -54,6 +54,9 @@ inline time_point external_reply_limit(const request& r) {
   return std::max(r.answer_by(), r.deadline + std::chrono::milliseconds{700});
 }
 
+// A call that is in doubt counts as hung if it has not returned this long after all others ended.
+inline constexpr duration last_chance_to_reply = std::chrono::seconds{2};
+
 inline constexpr std::string_view no_external_reply = "the lock client did not reply in time";
 
 // The parts of a reply that an outcome does not carry.
@@ -83,6 +86,9 @@ class external_session : public session {
 
   // Ends the session with an error if acquire or release has only ever thrown an exception.
   virtual void fail_on_early_exceptions() = 0;
+
+  // The clients with a call that is in doubt and has not returned. Planned cycles do not count.
+  virtual std::size_t overdue_clients() const = 0;
 
   // Null if the adapter needs a request for each call.
   virtual cycle_session* cycles() = 0;

@@ -102,6 +102,12 @@ task<bool> exec_session::wait_for_overdue_calls(request r) {
   co_return client.overdue == 0;
 }
 
+std::size_t exec_session::overdue_clients() const {
+  if (link_->dead()) return 0;
+  const auto is_overdue = [](const client_state& c) { return c.overdue > 0; };
+  return static_cast<std::size_t>(std::ranges::count_if(clients_, is_overdue));
+}
+
 void exec_session::add_overdue(std::uint64_t id, const overdue_call& late) {
   overdue_.emplace(id, late);
   ++clients_.at(late.sent.client).overdue;

@@ -31,6 +31,7 @@ class exec_session final : public external_session {
   void use_old_handle(std::uint32_t client) override { clients_.at(client).old_handle = true; }
   void wait_for_late_replies() override { waits_forever_ = true; }
   void fail_on_early_exceptions() override { failures_.fail_early(); }
+  std::size_t overdue_clients() const override;
   cycle_session* cycles() override { return cycles_ ? &*cycles_ : nullptr; }
   const reply_details& last_reply(std::uint32_t client) const override {
     return clients_.at(client).last_reply;

@@ -255,6 +255,8 @@ constexpr std::array sentences{
              "进展未确认：键 {} 可能仍被锁定（{}）"},
     sentence{"failed_time", "failed or unanswered calls took {} % of the clients' time",
              "失败或未得到应答的调用占用了客户端 {} % 的时间"},
+    sentence{"hung_clients", "{} of {} clients hung in a call that never returned",
+             "{} 个客户端（共 {} 个）的调用始终没有返回"},
     sentence{"outage_with_errors",
              "calls failed, and no lock was granted for {} % of the measurement",
              "出现了失败的调用，且测量期间有 {} % 的时间没有授予任何锁"},

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 namespace lockmark::run {
 namespace {
@@ -65,6 +66,12 @@ void actor::begin_planned(const plan& drawn, time_point intended, lateness why,
   plan_ = drawn;
   sent_late_ = sent_late;
   reset_attempt(intended, why);
+}
+
+void actor::begin_uncounted() {
+  reset_attempt(current_time(), lateness::timer);
+  if (std::exchange(counted_, false)) gauges::add(stage_.gauges.awaited, -1);
+  ask();
 }
 
 // As in retry(), a busy lock that could not be retried in time counts as a timeout.

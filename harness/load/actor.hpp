@@ -56,6 +56,8 @@ class actor final : public client {
   plan draw(std::optional<std::uint64_t> arrival = {});
   // Begins an attempt that such a client has run. Only `sent_late` counts as timer lag.
   void begin_planned(const plan& drawn, time_point intended, lateness why, duration sent_late);
+  // Repeats the last attempt, starting now. Only the checkers see it.
+  void begin_uncounted();
   // That client has given up after a failed try.
   void stop_retrying();
   // Replaces the key and hold time of the attempt just begun with those from a trace.

@@ -72,6 +72,7 @@ void cycle_load::give_order(cycle_order order) {
 
 bool cycle_load::is_over() const {
   if (!stopping_ || !replay_.is_idle()) return false;
+  if (stage_.job.faults.empty() && replay_.expects_late_replies()) return false;
   const bool owes = schedule_ && schedule_->next_due() <= owed_until_;
   return !owes && std::ranges::all_of(feeds_, [](const feed& f) { return f.outbox.empty(); });
 }

@@ -48,6 +48,19 @@ bool cycle_replay::is_idle() const {
   return waiting_.empty() && in_attempt_ == 0;
 }
 
+std::size_t cycle_replay::overdue_clients() const {
+  return static_cast<std::size_t>(std::ranges::count(clients_, step::overdue, &client_state::at));
+}
+
+bool cycle_replay::expects_late_replies() const {
+  return overdue_clients() > 0 && now_ < last_end_ + last_chance_to_reply;
+}
+
+void cycle_replay::finish() {
+  count_arrivals(time_point::max());
+  if (stage_.job.faults.empty()) stage_.recorder.errors().hung_clients += overdue_clients();
+}
+
 void cycle_replay::advance() {
   const time_point until = std::ranges::min(reported_until_);
   const auto time_of = [](const pending_event& p) { return p.event.at; };
@@ -71,6 +84,7 @@ void cycle_replay::apply(const pending_event& next) {
   if (next.is_cut) return abandon(next.session);
   if (e.what == event_type::skipped) return skip(e.value);
   client_state& c = clients_[(next.session * stage_.job.clients) + e.client];
+  if (c.at == step::overdue && e.what == event_type::granted) resume_after_late_grant(c);
   if (c.at != step::overdue) apply(c, e);
   if (e.what != event_type::gave_up && e.what != event_type::released) return;
   c.at = step::idle;
@@ -118,6 +132,15 @@ void cycle_replay::start(client_state& c, const cycle_event& e) {
   ++taken_;
 }
 
+// The attempt stays in doubt, but its client now holds the lock, which the checkers must see.
+void cycle_replay::resume_after_late_grant(client_state& c) {
+  c.who->count_failed_time(c.lost_until);
+  c.who->begin_uncounted();
+  c.at = step::acquiring;
+  c.has_failed_try = false;
+  ++in_attempt_;
+}
+
 void cycle_replay::skip(std::uint64_t id) {
   const time_point due = waiting_.extract(id).mapped().cycle.due;
   ++taken_;
@@ -128,6 +151,7 @@ void cycle_replay::skip(std::uint64_t id) {
 void cycle_replay::leave(client_state& c, step next) {
   c.who->end();
   c.at = next;
+  last_end_ = now_;
   --in_attempt_;
 }
 
@@ -147,8 +171,7 @@ void cycle_replay::abandon(std::size_t session) {
   });
 }
 
-// The rest of such a cycle is ignored, as a late reply is. Until it ends, the client's time is
-// lost.
+// The client's time is lost until the call returns. Only a late grant is replayed.
 void cycle_replay::end_overdue_calls() {
   for (client_state& c : clients_) {
     if (c.at == step::overdue) c.who->count_failed_time(std::exchange(c.lost_until, now_));

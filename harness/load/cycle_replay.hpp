@@ -38,8 +38,10 @@ class cycle_replay {
   std::uint64_t backlog() const { return arrived_ > taken_ ? arrived_ - taken_ : 0; }
   // Every cycle has ended, or is in doubt because a call did not return in time.
   bool is_idle() const;
-  // Counts the remaining arrivals.
-  void finish() { count_arrivals(time_point::max()); }
+  // Some call is in doubt, and it is too early to count it as hung.
+  bool expects_late_replies() const;
+  // Counts the remaining arrivals and the clients that hang.
+  void finish();
 
  private:
   struct waiting_cycle {
@@ -75,6 +77,8 @@ class cycle_replay {
   void apply(const pending_event& next);
   void apply(client_state& c, const cycle_event& e);
   void start(client_state& c, const cycle_event& e);
+  void resume_after_late_grant(client_state& c);
+  std::size_t overdue_clients() const;
   void skip(std::uint64_t id);
   void abandon(std::size_t session);
   void end_overdue_calls();
@@ -83,6 +87,7 @@ class cycle_replay {
 
   const stage& stage_;
   time_point now_;
+  time_point last_end_;  // of any attempt
   std::vector<client_state> clients_;
   std::vector<time_point> reported_until_;  // by session
   std::vector<pending_event> pending_;

@@ -50,6 +50,15 @@ cycle_session* cycles_of(session& s, const config::job& job) {
   return external != nullptr && key_that_needs_calls(job).empty() ? external->cycles() : nullptr;
 }
 
+std::size_t overdue_clients_of(const std::vector<std::unique_ptr<session>>& sessions) {
+  std::size_t sum = 0;
+  for (const auto& s : sessions) {
+    const auto* const external = dynamic_cast<const external_session*>(s.get());
+    if (external != nullptr) sum += external->overdue_clients();
+  }
+  return sum;
+}
+
 // A library may block its whole process for one call.
 duration patience_for_reports(const worker_setup& c) {
   return c.job.wait + c.job.command_timeout + c.stuck_after;
@@ -185,10 +194,20 @@ task<void> worker::carry_load() {
     if (setup_.job.arrives_by_rate()) clients.spawn(call_clients());
   }
   co_await clients.join();
+  if (setup_.job.faults.empty()) co_await count_hung_clients();
   over_ = true;
   co_await background.join();
   sent_ = traffic_so_far();
   sent_ -= sent_before_;
+}
+
+// Of external clients that get a request for each call. cycle_load counts the others.
+task<void> worker::count_hung_clients() {
+  const time_point until = loop_.now() + last_chance_to_reply;
+  while (!failure_ && overdue_clients_of(sessions_) > 0 && loop_.now() < until) {
+    co_await loop_.sleep_for(publish_every);
+  }
+  if (!failure_) recorder_.errors().hung_clients += overdue_clients_of(sessions_);
 }
 
 task<void> worker::run_batches() {

@@ -98,6 +98,7 @@ class worker {
   void make_slots();
   void reset();
   task<void> carry_load();
+  task<void> count_hung_clients();
   task<void> run_batches();
   task<void> close_sessions();
   task<void> close_session(session& s);

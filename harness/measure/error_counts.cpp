@@ -45,6 +45,7 @@ void error_counts::merge(const error_counts& other) {
   unlisted += other.unlisted;
   failed_renewals += other.failed_renewals;
   failed_ns += other.failed_ns;
+  hung_clients += other.hung_clients;
 }
 
 void error_counts::redact(const std::vector<std::string>& secrets) {

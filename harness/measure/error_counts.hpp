@@ -23,6 +23,7 @@ struct error_counts {
   std::uint64_t failed_renewals = 0;  // of counted attempts: unavailable or in doubt
   // The clients' time inside the window in attempts and releases that got no reply or no server.
   std::uint64_t failed_ns = 0;
+  std::uint64_t hung_clients = 0;  // external clients with a call that never returned
 
   // Stores the text as one line of limited length, without the passwords of URLs. If there is no
   // room, it replaces the rarest text.

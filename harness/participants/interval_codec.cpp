@@ -134,6 +134,7 @@ void pass(byte_writer& out, const error_counts& errors) {
   out.number(errors.unlisted);
   out.number(errors.failed_renewals);
   out.number(errors.failed_ns);
+  out.number(errors.hung_clients);
   out.number(errors.texts.size());
   for (const error_counts::entry& e : errors.texts) {
     out.text(e.text);
@@ -146,6 +147,7 @@ void pass(byte_reader& in, error_counts& errors) {
   errors.unlisted = in.number();
   errors.failed_renewals = in.number();
   errors.failed_ns = in.number();
+  errors.hung_clients = in.number();
   for (std::uint64_t n = in.number(); n > 0; --n) {
     const std::string_view cause = in.text();
     const std::uint64_t count = in.number();

@@ -39,10 +39,16 @@ std::optional<message> lost_time(const result& r) {
     if (share <= max_failing_time_share) continue;
     return message{id, {fmt::format("{:.0f}", 100 * std::min(1.0, share))}};
   }
-  return std::nullopt;
+  return hung_clients_of(r);
 }
 
 }  // namespace
+
+std::optional<message> hung_clients_of(const result& r) {
+  const std::uint64_t hung = r.totals.errors.hung_clients;
+  if (hung == 0) return std::nullopt;
+  return message{"hung_clients", {fmt::to_string(hung), fmt::to_string(r.job.clients_in_all())}};
+}
 
 error_verdict judge_errors(const result& r) {
   const tally& n = r.totals.counts;

@@ -15,6 +15,9 @@ struct error_verdict {
   std::optional<message> summary;  // with the most common text and its count
 };
 
+// Nothing if every call of an external client returned, however late.
+std::optional<message> hung_clients_of(const result& r);
+
 // REQUIRES: result::bottleneck has been determined.
 error_verdict judge_errors(const result& r);
 

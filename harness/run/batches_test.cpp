@@ -128,7 +128,27 @@ TEST(batches, put_a_call_that_does_not_return_in_doubt_and_go_on_after_it) {
   expect_close(static_cast<double>(fewest), static_cast<double>(most) / 2, 0.02, "grants");
 }
 
-// One of six clients may hang, but not the only one.
+TEST(batches, check_the_hold_after_a_late_grant) {
+  const std::vector<std::string> job{"keys=one", "wait=100ms", "command_timeout=100ms"};
+  adapter_script late{.stalls_at = time_point{1s}, .stall = 1s};
+  EXPECT_EQ(run_adapter(job, late).violations(), 0U);
+  late.grants_after_stall = true;
+  const result broken = run_adapter(job, late);
+  EXPECT_EQ(broken.totals.counts[counter::doubt_deadline], 1U);
+  EXPECT_GT(broken.found.certain_violations, 0U);
+}
+
+// The run lasts 4 s. A call that returns soon after it is only late.
+TEST(batches, are_invalid_if_one_client_hangs_to_the_end) {
+  const std::vector<std::string> job{"keys=own", "wait=100ms", "command_timeout=100ms"};
+  EXPECT_FALSE(judge_errors(run_adapter(job, {.stalls_at = time_point{3s}, .stall = 2s})).many);
+  const result r = run_adapter(job, {.stalls_at = time_point{3s}, .stall = 4s});
+  EXPECT_FALSE(r.verdict.valid);
+  EXPECT_THAT(texts_of(r.verdict.reasons),
+              testing::Contains("1 of 6 clients hung in a call that never returned"));
+}
+
+// One of six clients may stall for that long, but not the only one.
 TEST(batches, are_invalid_if_clients_hang_for_most_of_the_time) {
   const adapter_script hangs{.stalls_at = time_point{1s}, .stall = 3500ms};
   std::vector<std::string> job{"keys=own", "wait=100ms", "command_timeout=100ms"};

@@ -22,7 +22,8 @@ struct adapter_script {
   time_point dies_at = time_point::max();
   time_point stalls_at = time_point::max();  // its next acquire takes `stall` longer
   duration stall{};
-  duration reply_time{};  // of each exchange
+  bool grants_after_stall = false;  // without asking the lock
+  duration reply_time{};            // of each exchange
 };
 
 class simulated_adapter final : public external_session, private cycle_session {
@@ -37,7 +38,8 @@ class simulated_adapter final : public external_session, private cycle_session {
     duration takes = script_.call_time;
     if (loop_.now() >= script_.stalls_at) takes += std::exchange(script_.stall, {});
     co_await loop_.sleep_for(takes);
-    if (script_.grants_always) co_return grant{};
+    const bool fails_open = script_.grants_after_stall && takes > script_.call_time;
+    if (script_.grants_always || fails_open) co_return grant{};
     co_return co_await lock_->acquire(r);
   }
   task<outcome<grant>> renew(request r) override { return lock_->renew(r); }
@@ -61,6 +63,7 @@ class simulated_adapter final : public external_session, private cycle_session {
   void use_old_handle(std::uint32_t /*client*/) override {}
   void wait_for_late_replies() override {}
   void fail_on_early_exceptions() override {}
+  std::size_t overdue_clients() const override { return 0; }
   cycle_session* cycles() override { return script_.runs_cycles ? this : nullptr; }
   const reply_details& last_reply(std::uint32_t /*client*/) const override { return reply_; }
 
