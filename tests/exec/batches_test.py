@@ -46,6 +46,7 @@ class Lock(lockmark.Adapter):
 lockmark.run(Lock())
 """
 CONTENDED = ("contended", "--clients", "4", "--set", "load.instances=2", "--set", "load.think=1ms")
+SEARCH = ("--slo", "p99<200ms", "--want", "100/s", "--budget", "20s")
 # For runs that end on an event.
 ENDLESS = ("--set=stop.duration=1h", "--set=stop.at_most=1h")
 # For runs in which a call hangs at the start. It must take most of the window on a slow host too.
@@ -133,6 +134,26 @@ class Batches(unittest.TestCase):
                 run = self.run_lock(*job, *more, "--require", "p50<1s", **{place: hang})
                 self.assertEqual(self.status, 3, self.errors)
                 self.assertIn("failed_time", self.reasons(run))
+
+    def test_one_hung_client_spoils_every_answer(self):
+        hang = "next(self.calls) == 3 and threading.Event().wait()"
+        adapter = {"connect": "self.calls = iter(range(10**9))", "acquire": hang}
+        job = ("many_keys", "--set=load.instances=2", "--set=load.clients=16", "--wait", "300ms")
+        for more in (["--set", "participants=1"], ["--set", "renew=true"]):
+            with self.subTest(more):
+                run = self.run_lock(*job, *more, **adapter)
+                self.assertEqual(self.status, 3, self.errors)
+                self.assertIn("hung_clients", self.reasons(run))
+        study = self.run_lock(*job, *SEARCH, command="capacity", **adapter)
+        self.assertEqual((self.status, study["answer"]["verdict"]), (3, "UNKNOWN"), self.errors)
+        self.assertIn("never returned", study["ended_early"]["why"])
+
+    def test_capacity_does_not_need_renew(self):
+        source = ADAPTER.replace("def renew", "def unused")
+        study = self.run_lock("many_keys", "--clients", "16", *SEARCH, command="capacity",
+                              source=source)
+        self.assertIsNone(study["ended_early"], self.errors)
+        self.assertNotIn("If clients renew", json.dumps(study["plan"]))
 
     def test_hung_release_that_locks_out_the_others_makes_the_run_invalid(self):
         source = ADAPTER.replace("released = self", "released = threading.Event().wait() or self")

@@ -10,6 +10,7 @@
 #include "harness/capacity/words.hpp"
 #include "harness/load/worker.hpp"
 #include "harness/report/text.hpp"
+#include "harness/result/error_verdict.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -103,6 +104,9 @@ capacity::observation capacity_runs::make(const config::job& job, const std::str
   }
   if (done.result.how != run::ending::complete) {
     throw study_ended(fmt::format("run {}: {}", name, done.result.why), 2);
+  }
+  if (const auto hung = run::hung_clients_of(done.result)) {
+    throw client_hung(fmt::format("run {} is INVALID: {}", name, text_of(*hung)));
   }
   if (!done.result.shortfalls.empty()) {
     throw study_ended(

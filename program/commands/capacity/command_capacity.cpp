@@ -177,13 +177,16 @@ class capacity_command_run {
     return result;
   }
 
-  // The plan must not recommend a lease to a lock that has none.
+  // The plan must not recommend a lease to a lock that has none, or renew one that cannot be.
   void adopt_declared_features(const resolved_target& where, const config::job& job,
                                capacity::subject& what) const {
     const lock_kind& lock = context_.known.lock(job.lock);
+    if (where.form != any_server_form && !lock.takes_any_option) return;
     const declared_client client = ask_client(lock, lock_options(lock, job), where);
+    what.renewable = client.has.has(feature::renewable);
+    if (where.form != any_server_form) return;
     what.leased = client.has.has(feature::lease) || client.has_watchdog;
-    what.renewable = what.leased && client.has.has(feature::renewable);
+    what.renewable = what.renewable && what.leased;
     what.shares_session = client.has.has(feature::session_timeout);
     what.session_bound = what.shares_session || client.has.has(feature::session_bound);
     what.fair = client.has.has(feature::fair);
@@ -194,7 +197,7 @@ class capacity_command_run {
     if (rows_.size() > 1) runner_.say("\n" + printable(row.label));
     resolved_target& where = runner_.servers(row.target, inject::needs_of(row.job.job));
     found.what = subject_of(context_.known, where, row.job);
-    if (where.form == any_server_form) adopt_declared_features(where, row.job.job, found.what);
+    adopt_declared_features(where, row.job.job, found.what);
     found.job = config::print_job(config::redacted(row.job.job));
     add_notes(found);
     if (found.what.in_memory) runner_.say("lockmark: " + found.notes.front());
@@ -232,6 +235,12 @@ class capacity_command_run {
     try {
       if (runner::is_interrupted()) throw study_ended("interrupted", 3);
       measure(index, found, made);
+    } catch (const client_hung& end) {
+      found.search = {};
+      found.server_search.reset();
+      found.model.clear();
+      found.plan.clear();
+      end_early(end, end.status);
     } catch (const study_ended& end) {
       end_early(end, end.status);
     } catch (const std::runtime_error& error) {
