@@ -5,13 +5,11 @@
 
 #include <algorithm>
 #include <asio/buffer.hpp>
-#include <asio/ip/basic_resolver.hpp>
 #include <asio/redirect_error.hpp>
 #include <cerrno>
-#include <memory>
 #include <utility>
 
-#include "harness/async/signal.hpp"
+#include "harness/async/resolver.hpp"
 
 namespace lockmark {
 
@@ -40,31 +38,6 @@ void stream::alarm::fire() {
 
 std::error_code stream::alarm::explain(std::error_code error) const {
   return error && rang_ ? std::make_error_code(std::errc::timed_out) : plain(error);
-}
-
-// A lookup cannot be interrupted; it is left to end by itself, and keeps this alive until then.
-struct stream::resolving {
-  explicit resolving(loop& l) : done(l), resolver(l.context()) {}
-  signal done;
-  asio::ip::basic_resolver<tcp, executor> resolver;
-  std::error_code error;
-  std::vector<tcp::endpoint> found;
-};
-
-task<std::error_code> stream::resolve(std::string host, std::uint16_t port, time_point deadline,
-                                      std::vector<tcp::endpoint>& found) {
-  const auto lookup = std::make_shared<resolving>(loop_);
-  lookup->resolver.async_resolve(
-      host, std::to_string(port),
-      [lookup](const std::error_code& error, const tcp::resolver::results_type& all) {
-        lookup->error = error;
-        for (const auto& one : all) lookup->found.push_back(one.endpoint());
-        lookup->done.set();
-      });
-  const bool in_time = co_await lookup->done.wait_until(deadline);
-  if (!in_time) co_return std::make_error_code(std::errc::timed_out);
-  found = lookup->found;
-  co_return lookup->error;
 }
 
 task<std::error_code> stream::connect_to(tcp::endpoint where, time_point deadline) {
@@ -109,19 +82,14 @@ task<std::error_code> stream::connect_to_path(std::string path, time_point deadl
 
 task<std::error_code> stream::connect(std::string host, std::uint16_t port, time_point deadline) {
   if (host.starts_with('/')) co_return co_await connect_to_path(std::move(host), deadline);
-  std::vector<tcp::endpoint> candidates;
-  std::error_code error;
-  const auto address = asio::ip::make_address(host, error);
-  if (!error) {
-    candidates.emplace_back(address, port);
-  } else {
-    error = co_await resolve(std::move(host), port, deadline, candidates);
-    if (error) co_return error;
-  }
-  error = std::make_error_code(std::errc::address_not_available);
-  for (const auto& candidate : candidates) {
-    error = co_await connect_to(candidate, deadline);
-    if (!error || error == std::errc::timed_out) break;
+  resolved_host found = co_await resolve_host(loop_, std::move(host), deadline);
+  std::error_code error = found.error;
+  address_attempts attempts(loop_, std::move(found.addresses), port, deadline);
+  while (attempts.next()) {
+    const tcp::endpoint peer(asio::ip::make_address(attempts.address(), error), port);
+    if (!error) error = co_await connect_to(peer, attempts.connect_by());
+    if (!error || error == std::errc::operation_canceled) break;
+    if (error == std::errc::timed_out) attempts.was_silent();
   }
   if (error) close();
   co_return error;

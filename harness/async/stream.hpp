@@ -37,8 +37,8 @@ class stream {
     writing_.stop();
   }
 
-  // Closes an open connection and connects to the first address of `host` that answers. Resolves
-  // names off the loop; a numeric address needs no resolving. An absolute path is a Unix socket.
+  // Closes an open connection and connects to an address of `host` that answers (resolver.hpp). An
+  // absolute path is a Unix socket.
   task<std::error_code> connect(std::string host, std::uint16_t port, time_point deadline);
 
   // Writes what the kernel takes without waiting and returns the number of bytes.
@@ -73,9 +73,6 @@ class stream {
     bool rang_ = false;
   };
 
-  struct resolving;
-  task<std::error_code> resolve(std::string host, std::uint16_t port, time_point deadline,
-                                std::vector<asio::ip::tcp::endpoint>& found);
   task<std::error_code> connect_to(asio::ip::tcp::endpoint where, time_point deadline);
   task<std::error_code> connect_to_path(std::string path, time_point deadline);
 
