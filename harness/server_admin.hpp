@@ -1,5 +1,5 @@
 // The contract for housekeeping on a backend's servers: marking a run as in progress, watching
-// storage quotas, and finding and removing the data of earlier runs.
+// storage quotas and the shape of the cluster, and finding and removing the data of earlier runs.
 //
 // Housekeeping does not depend on the lock, so it also covers external clients (exec/*). It uses
 // dedicated connections that bypass the fault proxies. Like a driver, it does not print or read a
@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -46,6 +47,33 @@ struct quota_status {
   duration recheck_after = heartbeat_interval;
 };
 
+// What the servers behind a target look like at one moment.
+struct cluster_status {
+  enum class defect : std::uint8_t {
+    none,
+    split,      // connections can reach servers that do not share their locks
+    read_only,  // a server that connections reach does not accept the lock's writes
+  };
+  defect is = defect::none;
+  // For a defect: the servers involved, the evidence and the remedy. The same for every call.
+  std::string reason{};
+  // The server that orders the writes, named as users know it, by the part of the cluster that it
+  // leads: "" if there is only one part, else for example "slots 0-5460". A part is left out while
+  // its primary is unknown. A value changes only if another server has taken over.
+  std::map<std::string, std::string> primaries{};
+  // Why a defect cannot be ruled out, for example a missing permission; empty if it can.
+  std::string unproven{};
+};
+
+enum class inspection : std::uint8_t {
+  // Once a second during the load: at most a few cheap requests and one new connection for each
+  // address. Compares what it finds with earlier calls on the same object.
+  quick,
+  // Before the load and after a violation: enough new connections to find every server behind a
+  // balancer. Leaves no data behind.
+  thorough,
+};
+
 // Connects on first use, and again after a lost connection. One call at a time, on one loop. All
 // calls but close() throw no_server or usage_error.
 class server_admin {
@@ -59,6 +87,11 @@ class server_admin {
   // Checks the limits that a run could exhaust for the server's other clients. Called before the
   // load starts and then until it ends.
   virtual task<quota_status> check_quota(time_point /*deadline*/) { co_return quota_status{}; }
+
+  // Checks that the target is one writable cluster, or for Redlock, several independent ones.
+  virtual task<cluster_status> inspect_cluster(inspection /*depth*/, time_point /*deadline*/) {
+    co_return cluster_status{};
+  }
 
   // The runs with data or a marker under names::prefix. Changes nothing. Lists only names that
   // have exactly the form that lockmark creates, with an id that passes is_run_id().
