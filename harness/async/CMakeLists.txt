@@ -1,5 +1,6 @@
 lockmark_library(lm_async SOURCES loop.cpp scope.cpp signal.cpp timer_queue.cpp fd_watch.cpp
-  socket_watch.cpp lanes.cpp stream.cpp wait_queue.cpp asio.cpp
+  socket_watch.cpp lanes.cpp stream.cpp wait_queue.cpp asio.cpp background_call.cpp resolver.cpp
+  credentials.cpp
   USES lm_base lm_time Threads::Threads)
 lockmark_test(async_test SOURCES async_test.cpp lanes_test.cpp socket_watch_test.cpp
   wait_queue_test.cpp

@@ -6,6 +6,9 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
+#include <filesystem>
+#include <fstream>
+#include <mutex>
 #include <new>
 #include <stdexcept>
 #include <utility>
@@ -50,15 +53,38 @@ void read_authorities(ssl_ctx_st* context, const std::string& file) {
   }
 }
 
+struct passphrase_request {
+  std::string_view passphrase;
+  bool was_made = false;
+};
+
+int supply_passphrase(char* buffer, int size, int /*for_writing*/, void* data) {
+  auto& request = *static_cast<passphrase_request*>(data);
+  request.was_made = true;
+  if (request.passphrase.empty()) return -1;
+  return static_cast<int>(request.passphrase.copy(buffer, static_cast<std::size_t>(size)));
+}
+
 void read_own_certificate(ssl_ctx_st* context, const tls_settings& s) {
   if (s.cert.empty()) return;
   if (SSL_CTX_use_certificate_chain_file(context, s.cert.c_str()) != 1) {
     throw std::runtime_error(
         fmt::format("the client certificate {} cannot be read: {}", s.cert, reason()));
   }
-  if (SSL_CTX_use_PrivateKey_file(context, s.key.c_str(), SSL_FILETYPE_PEM) != 1) {
-    throw std::runtime_error(fmt::format("the client key {} cannot be used: {}", s.key, reason()));
+  // Without this callback, OpenSSL would prompt for the passphrase on the terminal.
+  passphrase_request request{s.key_password};
+  SSL_CTX_set_default_passwd_cb(context, supply_passphrase);
+  SSL_CTX_set_default_passwd_cb_userdata(context, &request);
+  const bool is_read = SSL_CTX_use_PrivateKey_file(context, s.key.c_str(), SSL_FILETYPE_PEM) == 1;
+  SSL_CTX_set_default_passwd_cb_userdata(context, nullptr);
+  if (is_read) return;
+  std::string why = reason();
+  if (request.was_made && ERR_GET_LIB(ERR_peek_error()) != ERR_LIB_X509) {
+    why = s.key_password.empty()
+              ? "it is encrypted; give its passphrase with key-password-env or key-password-file"
+              : "the passphrase is wrong";
   }
+  throw std::runtime_error(fmt::format("the client key {} cannot be used: {}", s.key, why));
 }
 
 void offer_protocol(ssl_ctx_st* context, const std::string& name) {
@@ -68,6 +94,35 @@ void offer_protocol(ssl_ctx_st* context, const std::string& name) {
   if (SSL_CTX_set_alpn_protos(context, bytes, static_cast<unsigned>(list.size())) != 0) {
     throw std::bad_alloc();
   }
+}
+
+std::shared_ptr<ssl_ctx_st> make_context(const tls_settings& s) {
+  std::shared_ptr<ssl_ctx_st> context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
+  if (!context) throw std::bad_alloc();
+  ERR_clear_error();
+  SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
+  // Thousands of connections, mostly idle.
+  SSL_CTX_set_mode(context.get(), SSL_MODE_RELEASE_BUFFERS);
+  SSL_CTX_set_verify(context.get(), s.verify ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nullptr);
+  if (s.verify) read_authorities(context.get(), s.ca);
+  offer_protocol(context.get(), s.protocol);
+  read_own_certificate(context.get(), s);
+  return context;
+}
+
+// Contents are compared because two versions of a file can have the same size and timestamp.
+// Reading them is much cheaper than parsing them. A pipe is not read a second time.
+std::string file_contents(const tls_settings& s) {
+  std::string all;
+  for (const std::string& path : {s.ca, s.cert, s.key}) {
+    std::error_code not_a_file;
+    const auto size = std::filesystem::file_size(path, not_a_file);
+    if (not_a_file) continue;
+    std::string text(size, '\0');
+    std::ifstream(path).read(text.data(), static_cast<std::streamsize>(size));
+    all += text;
+  }
+  return all;
 }
 
 }  // namespace
@@ -81,21 +136,31 @@ std::error_code closed_after_handshake() {
   return {closed_early, tls_category()};
 }
 
-void tls_context::freed::operator()(ssl_ctx_st* c) const {
-  SSL_CTX_free(c);
-}
+struct tls_context::loaded {
+  std::mutex mutex;
+  std::string contents;
+  std::shared_ptr<ssl_ctx_st> context;
+};
 
 tls_context::tls_context(tls_settings settings)
-    : settings_(std::move(settings)), context_(SSL_CTX_new(TLS_client_method())) {
-  if (!context_) throw std::bad_alloc();
-  ERR_clear_error();
-  SSL_CTX_set_min_proto_version(context_.get(), TLS1_2_VERSION);
-  // Thousands of connections, mostly idle.
-  SSL_CTX_set_mode(context_.get(), SSL_MODE_RELEASE_BUFFERS);
-  SSL_CTX_set_verify(context_.get(), settings_.verify ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nullptr);
-  if (settings_.verify) read_authorities(context_.get(), settings_.ca);
-  offer_protocol(context_.get(), settings_.protocol);
-  read_own_certificate(context_.get(), settings_);
+    : settings_(std::move(settings)), loaded_(std::make_unique<loaded>()) {
+  loaded_->contents = file_contents(settings_);
+  loaded_->context = make_context(settings_);
+}
+
+tls_context::~tls_context() = default;
+
+std::shared_ptr<ssl_ctx_st> tls_context::current() const {
+  const std::lock_guard lock(loaded_->mutex);
+  std::string contents = file_contents(settings_);
+  if (contents == loaded_->contents) return loaded_->context;
+  loaded_->contents = std::move(contents);
+  try {
+    loaded_->context = make_context(settings_);
+  } catch (const std::runtime_error&) {
+    ERR_clear_error();
+  }
+  return loaded_->context;
 }
 
 void tls_stream::freed::operator()(ssl_st* s) const {
@@ -109,7 +174,7 @@ tls_stream::~tls_stream() = default;
 
 std::error_code tls_stream::start(const std::string& host) {
   ERR_clear_error();
-  ssl_.reset(SSL_new(context_->get()));
+  ssl_.reset(SSL_new(context_->current().get()));
   in_ = BIO_new(BIO_s_mem());
   out_ = BIO_new(BIO_s_mem());
   if (!ssl_ || in_ == nullptr || out_ == nullptr) throw std::bad_alloc();

@@ -28,23 +28,25 @@ struct tls_settings {
   // What is to be spoken over TLS, by its name in ALPN (RFC 7301): "h2"; empty: nothing is said.
   std::string protocol{};
   bool verify_name = true;  // with `verify`: false checks only the certificate chain
+  std::string key_password{};
 };
 
-// The files of tls_settings, read once for all connections. Immutable; shared by threads.
+// The certificates and the key of tls_settings. Shared by threads.
 class tls_context {
  public:
   // Throws std::runtime_error: one sentence that names the file and the reason.
   explicit tls_context(tls_settings settings);
+  ~tls_context();
 
   const tls_settings& settings() const { return settings_; }
-  ssl_ctx_st* get() const { return context_.get(); }
+  // Reads the files again if they have changed. While they cannot be used, for example because
+  // only the certificate has been replaced so far, the previous contents stay in effect.
+  std::shared_ptr<ssl_ctx_st> current() const;
 
  private:
-  struct freed {
-    void operator()(ssl_ctx_st* c) const;
-  };
+  struct loaded;
   tls_settings settings_;
-  std::unique_ptr<ssl_ctx_st, freed> context_;
+  std::unique_ptr<loaded> loaded_;
 };
 
 // Errors of OpenSSL: "certificate verify failed: self-signed certificate",

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
-#include <fstream>
 
+#include "harness/base/password_command.hpp"
 #include "harness/config/scheme.hpp"
 #include "harness/config/target.hpp"
 #include "harness/config/url.hpp"
@@ -16,10 +16,8 @@ using outcome = std::optional<problem>;
 
 constexpr std::string_view known_names =
     "password-env, password-file, sentinel-user, sentinel-password-env, sentinel-password-file, "
-    "tls, sslmode, ca, cert, key, verify, server-name, nat, writers";
-
-// A longer file holds no password; it may never end (/dev/zero).
-constexpr std::size_t longest_secret = 64 * 1024;
+    "tls, sslmode, ca, cert, key, key-password-env, key-password-file, verify, server-name, nat, "
+    "writers";
 
 // False for text that may be the password itself, given in place of the variable's name.
 bool is_variable(std::string_view name) {
@@ -38,28 +36,15 @@ outcome from_variable(const std::string& name, std::string& secret) {
   return std::nullopt;
 }
 
-// The file's text without trailing newlines, as every tool that reads such files takes it.
-outcome from_file(const std::string& path, std::string& secret) {
-  std::ifstream file(path);
-  // A path without a folder may be the password itself, in the wrong place.
-  const std::string shown = path.find('/') != path.npos || file.is_open() ? path : "a file";
-  std::string text(longest_secret + 1, '\0');
-  file.read(text.data(), static_cast<std::streamsize>(text.size()));
-  text.resize(static_cast<std::size_t>(file.gcount()));
-  // A directory opens but cannot be read.
-  if (!file.is_open() || file.bad()) {
-    return problem{fmt::format("takes its password from {}, which cannot be read", shown)};
-  }
-  if (text.size() > longest_secret) {
-    return problem{fmt::format("takes its password from {}, which is larger than {} bytes", shown,
-                               longest_secret)};
-  }
-  secret = std::move(text);
-  while (!secret.empty() && (secret.back() == '\n' || secret.back() == '\r')) secret.pop_back();
-  if (secret.empty()) {
-    return problem{fmt::format("takes its password from {}, which is empty", shown)};
-  }
+outcome take_password(password_result read, std::string& secret) {
+  if (!read.error.empty()) return problem{"takes its password from " + read.error};
+  secret = std::move(read.value);
   return std::nullopt;
+}
+
+outcome from_file(const std::string& path, std::string& secret, password_source& source) {
+  source.file = path;
+  return take_password(read_password_file(path), secret);
 }
 
 // Combines the scheme with tls, sslmode and verify. None of them may cancel what another requests.
@@ -134,9 +119,20 @@ outcome read_nat(std::string_view text, std::map<host_port, host_port>& to) {
 
 outcome read_one(const std::string& name, const std::string& value, target& t) {
   if (name == "password-env") return from_variable(value, t.password);
-  if (name == "password-file") return from_file(value, t.password);
+  if (name == "password-file") return from_file(value, t.password, t.password_from);
   if (name == "sentinel-password-env") return from_variable(value, t.sentinel_password);
-  if (name == "sentinel-password-file") return from_file(value, t.sentinel_password);
+  if (name == "sentinel-password-file") {
+    return from_file(value, t.sentinel_password, t.sentinel_password_from);
+  }
+  if (name == "key-password-env") return from_variable(value, t.tls.key_password);
+  if (name == "key-password-file") {
+    return take_password(read_password_file(value), t.tls.key_password);
+  }
+  if (name == "password-command") {
+    return problem{
+        "has the parameter password-command, but a URL must not run commands; use the option "
+        "--password-command or the variable LOCKMARK_PASSWORD_COMMAND"};
+  }
   if (name == "tls" || name == "verify") {
     if (value == "yes" || value == "no") return std::nullopt;
     return problem{fmt::format("has an invalid value for the parameter {}; use yes or no", name)};
@@ -147,7 +143,8 @@ outcome read_one(const std::string& name, const std::string& value, target& t) {
     if (value == "one" || value == "all") return std::nullopt;
     return problem{"has an invalid value for the parameter writers; use one or all"};
   }
-  const std::array<std::pair<std::string_view, std::string*>, 6> texts{{
+  const std::array<std::pair<std::string_view, std::string*>, 7> texts{{
+      {"key-password", &t.tls.key_password},
       {"sentinel-user", &t.sentinel_user},
       {"sentinel-password", &t.sentinel_password},
       {"ca", &t.tls.ca},
@@ -184,6 +181,11 @@ std::optional<problem> read_access(target& t) {
     return problem{
         "has TLS parameters but does not enable TLS; add tls=yes or use a rediss scheme"};
   }
+  if (!t.tls.key_password.empty() && t.tls.key.empty()) {
+    return problem{"has the passphrase of a key, but no key; add the parameters cert and key"};
+  }
+  t.password_from.command = !t.user.empty() && t.password.empty() && has_password_command();
+  if (t.password_from.command) return take_password(latest_command_password(), t.password);
   return std::nullopt;
 }
 

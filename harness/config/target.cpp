@@ -20,7 +20,7 @@ std::string url_host(const host_port& h, std::uint16_t default_port) {
 class part_printer {
  public:
   explicit part_printer(const target& t) {
-    for (const std::string& password : {t.password, t.sentinel_password}) {
+    for (const std::string& password : {t.password, t.sentinel_password, t.tls.key_password}) {
       // Many names contain shorter ones.
       if (password.size() >= 4) passwords_.push_back(password);
     }

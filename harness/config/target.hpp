@@ -7,6 +7,7 @@
 //   password-env, password-file   source of the password if it is not in the URL
 //   sentinel-user, sentinel-password[-env|-file]   of the sentinels themselves
 //   tls=yes, ca, cert, key (files in PEM), verify=no, server-name
+//   key-password[-env|-file]      the passphrase of an encrypted key
 //   sslmode=disable|prefer|require|verify-ca|verify-full   the same in libpq's words
 //   nat=h1:p1>h2:p2,...           servers announce h1:p1; clients reach it at h2:p2
 //   writers=one|all               Galera: instances share one node or spread over all
@@ -23,6 +24,7 @@
 #include <string_view>
 #include <vector>
 
+#include "harness/base/password_source.hpp"
 #include "harness/config/parsed.hpp"
 
 namespace lockmark::config {
@@ -54,6 +56,7 @@ struct tls_access {
   bool preferred = false;
   // The URL chooses a TLS mode, even if that mode is "off", so environment defaults do not apply.
   bool explicit_mode = false;
+  std::string key_password{};  // the passphrase of an encrypted `key`
 
   bool operator==(const tls_access&) const = default;
 };
@@ -74,6 +77,9 @@ struct target {
   // Parameters that the driver passes to its client library unchanged (libpq's `options`,
   // `channel_binding`, `sslcrl`, ...).
   std::map<std::string, std::string> client_parameters{};
+  // For current_password() in harness/async/credentials.hpp.
+  password_source password_from{};
+  password_source sentinel_password_from{};
 
   // The address at which `h` is reached from here.
   const host_port& reached_at(const host_port& h) const {
