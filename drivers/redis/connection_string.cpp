@@ -115,19 +115,18 @@ void settle_redis_topology(draft& d, const parts& given, const std::string& mast
         "independent servers, or list only the primary",
         d.scheme, rest);
   }
-  if (!is_one_of(d.scheme, "*+sentinel *+cluster*")) {
-    if (d.scheme.ends_with("+independent") && d.path == "0") d.path.clear();
+  if (!d.scheme.ends_with("+sentinel")) {
+    if (d.scheme.find('+') != d.scheme.npos && d.path == "0") d.path.clear();
     return;
   }
   const std::string database = std::exchange(d.path, master);
-  if (d.scheme.ends_with("+sentinel") && master.empty()) {
+  if (master.empty()) {
     d.path = "MASTER";
     throw usage_error("does not name the Sentinel master; use {}", d.suggestion());
   }
   if (!database.empty() && database != "0") {
-    throw usage_error(
-        "selects a database, but lockmark uses only database 0 with Sentinel and Cluster; use {}",
-        d.suggestion());
+    throw usage_error("selects a database, but lockmark uses only database 0 with Sentinel; use {}",
+                      d.suggestion());
   }
 }
 

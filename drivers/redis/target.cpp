@@ -39,6 +39,7 @@ std::string target::url_as(std::string_view topology, std::string_view master_na
   config::target other = static_cast<const config::target&>(*this);
   other.scheme = scheme.substr(0, scheme.find('+')).append(topology);
   other.path = master_name;
+  if (master_name.empty() && db != 0) other.path = std::to_string(db);
   return other.redacted();
 }
 
@@ -64,9 +65,8 @@ std::vector<target> parse_targets(std::string_view url) {
     one.how = target::form::sentinel;
   } else if (one.scheme.ends_with("+cluster") || one.scheme.ends_with("+clusters")) {
     one.how = target::form::cluster;
-  } else {
-    one.db = whole_number<int>(one.path).value_or(0);
   }
+  if (one.how != target::form::sentinel) one.db = whole_number<int>(one.path).value_or(0);
   const bool many = one.scheme.ends_with("+independent") || one.scheme.ends_with("+clusters");
   if (!many) return {one};
   one.one_of_several = read->hosts.size() > 1;

@@ -106,7 +106,7 @@ TEST(target, says_what_is_wrong) {
       {"zookeeper://a//x", "has an invalid path; expected zookeeper://h1,h2,h3[/chroot]"},
       {"zookeeper://a/x/", "has an invalid path; expected zookeeper://h1,h2,h3[/chroot]"},
       {"redis+sentinel://a", "has an invalid path; expected redis+sentinel://h1,h2,h3/NAME"},
-      {"redis+cluster://a/1", "has an invalid path; expected redis+cluster://h1,h2"},
+      {"redis+cluster://a/x", "has an invalid path; expected redis+cluster://h1,h2[/db]"},
       {"mysql://h/a/b", "has an invalid path; expected mysql://[user:pass@]host[:port][/db]"},
       {"mysql://h/%zz", bad_percent},
       {"mysql://h/%0", bad_percent},
