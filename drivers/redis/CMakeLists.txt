@@ -4,6 +4,8 @@ lockmark_library(lm_redis
   SOURCES
     admin.cpp delete_keys.cpp inspector.cpp key_names.cpp permissions.cpp
     lock_driver.cpp preflight.cpp target.cpp
+    deployment_check.cpp dialer.cpp independence.cpp primary_poll.cpp server_census.cpp
+    server_identity.cpp
     connection.cpp connection_cluster.cpp connection_pool.cpp cluster_map.cpp link.cpp
     multiplexer.cpp
     resp.cpp replies.cpp script.cpp subscription.cpp topology_cache.cpp

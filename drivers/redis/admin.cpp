@@ -4,9 +4,12 @@
 
 #include <algorithm>
 #include <list>
+#include <optional>
 #include <set>
 
 #include "drivers/redis/delete_keys.hpp"
+#include "drivers/redis/deployment_check.hpp"
+#include "drivers/redis/independence.hpp"
 #include "drivers/redis/inspector.hpp"
 #include "drivers/redis/lock_session.hpp"
 
@@ -23,13 +26,26 @@ using keys_by_run = std::map<std::string, std::set<std::string>>;
 
 // The housekeeping connections to one deployment.
 struct deployment {
-  deployment(loop& l, target t)
-      : where(std::move(t)), commands(l, where, uncounted), subscriber(l, where, uncounted) {}
+  deployment(loop& l, target t, const std::string& test_key)
+      : where(std::move(t)),
+        commands(l, where, uncounted),
+        subscriber(l, where, uncounted),
+        check(l, where, test_key) {}
+
+  // Makes the next call look for the masters again.
+  void disconnect() {
+    commands.close();
+    subscriber.close();
+    masters.clear();
+  }
 
   const target where;
   traffic uncounted;
   connection commands;
   connection subscriber;
+  deployment_check check;
+  std::optional<cluster_status> inspected;       // empty if the last inspection failed
+  std::map<std::string, std::string> primaries;  // the last that were known
   command_support known;
   std::list<inspector> masters;  // empty: to be looked up
   bool marked = false;
@@ -50,9 +66,13 @@ class redis_admin final : public server_admin {
   redis_admin(loop& l, const driver_setup& setup)
       : loop_(l),
         prefix_(setup.run_names.prefix),
-        marker_(marker_name(prefix_, setup.run_names.run)) {
-    for (target& where : parse_targets(setup.target))
-      deployments_.emplace_back(l, std::move(where));
+        marker_(marker_name(prefix_, setup.run_names.run)),
+        test_key_(inspection_key(prefix_, setup.run_names.run)) {
+    // Deployments are inspected at once, and may turn out to be the same server.
+    for (target& where : parse_targets(setup.target)) {
+      deployments_.emplace_back(l, std::move(where),
+                                fmt::format("{}:{}", test_key_, deployments_.size()));
+    }
   }
 
   task<void> heartbeat(time_point deadline) override {
@@ -68,14 +88,32 @@ class redis_admin final : public server_admin {
     co_return quota_;
   }
 
+  task<cluster_status> inspect_cluster(inspection depth, time_point deadline) override {
+    depth_ = depth;
+    const auto failure = co_await on_each(&redis_admin::inspect, deadline);
+    if (failure) std::rethrow_exception(failure);
+    if (deployments_.size() == 1)
+      co_return deployments_.front().inspected.value_or(cluster_status{});
+    cluster_status all = combine_inspections();
+    if (depth == inspection::quick || all.is != cluster_status::defect::none) co_return all;
+    std::vector<connection*> reached;
+    for (deployment& d : deployments_) {
+      if (d.inspected) reached.push_back(&d.commands);
+    }
+    const cluster_status apart = co_await check_independence(loop_, reached, test_key_, deadline);
+    merge_into(all, apart);
+    co_return all;
+  }
+
   task<std::vector<stored_run>> list_runs(time_point deadline) override {
     std::map<std::string, stored_run> runs;
     std::map<std::string, std::size_t> counts;
     for (deployment& d : deployments_) {
       co_await find_masters(d, deadline);
+      co_await require_one_primary(d, deadline);
       for (inspector& master : d.masters) {
         const std::string info = co_await master.info(deadline);
-        co_await master.check_role(d.where, info, marker_, deadline);
+        co_await master.check_mode(d.where, info, marker_, deadline);
         const keys_by_run found = co_await scan(master, deadline);
         for (const auto& run : found) {
           counts[run.first] += run.second.size();
@@ -136,11 +174,45 @@ class redis_admin final : public server_admin {
       co_await (this->*what)(d, deadline);
     } catch (const no_server&) {
       failures.push_back(std::current_exception());
-      // There may have been a failover, so the next call looks for the masters again.
-      d.commands.close();
-      d.subscriber.close();
-      d.masters.clear();
+      d.disconnect();  // there may have been a failover
     }
+  }
+
+  task<void> inspect(deployment& d, time_point deadline) {
+    d.inspected.reset();
+    const cluster_status status = co_await d.check.inspect(depth_, deadline);
+    d.inspected = status;
+    if (status.primaries.empty()) co_return;
+    // The marker must follow a failover, even if the old primary is still running.
+    if (!d.primaries.empty() && d.primaries != status.primaries) d.disconnect();
+    d.primaries = status.primaries;
+  }
+
+  cluster_status combine_inspections() const {
+    cluster_status all;
+    std::map<std::string, std::string> name_by_run_id;
+    for (const deployment& d : deployments_) {
+      const std::string name = d.where.name();
+      if (!d.inspected) {
+        all.unproven = fmt::format("{} is unavailable, so it could not be inspected", name);
+        continue;
+      }
+      merge_into(all, *d.inspected);
+      for (const auto& [part, primary] : d.inspected->primaries) {
+        all.primaries[part.empty() ? name : fmt::format("{} of {}", part, name)] = primary;
+      }
+      if (d.check.run_id().empty()) continue;
+      const auto [first, is_new] = name_by_run_id.emplace(d.check.run_id(), name);
+      if (!is_new) merge_into(all, not_independent(first->second, name));
+    }
+    return all;
+  }
+
+  // A listing would miss the keys on other servers, and a replica's keys cannot be removed.
+  task<void> require_one_primary(deployment& d, time_point deadline) {
+    deadline = std::min(deadline, loop_.now() + housekeeping_timeout);
+    const std::string obstacle = co_await d.check.obstacle_to_cleaning(deadline);
+    if (!obstacle.empty()) throw usage_error(obstacle);
   }
 
   task<void> find_masters(deployment& d, time_point deadline) {
@@ -242,9 +314,11 @@ class redis_admin final : public server_admin {
   loop& loop_;
   const std::string prefix_;
   const std::string marker_;
+  const std::string test_key_;
   std::list<deployment> deployments_;
   std::map<std::string, run_history> history_;  // by run
   quota_status quota_;                          // of the check in progress
+  inspection depth_ = inspection::quick;        // the same
   std::uint64_t beats_ = 0;
 };
 

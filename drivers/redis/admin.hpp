@@ -1,4 +1,5 @@
-// Housekeeping on Redis: run markers, the maxmemory quota, and the keys of earlier runs.
+// Housekeeping on Redis: run markers, the maxmemory quota, the cluster inspection, and the keys of
+// earlier runs.
 //
 // A run's marker is a key with an expiry, which needs only SET. If pub/sub is allowed, the run also
 // subscribes to a channel of the same name, which protects it while its process is paused.

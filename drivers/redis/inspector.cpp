@@ -64,11 +64,11 @@ task<void> inspector::reject_sentinel(bool is_certain, time_point deadline) {
           : " and pass the Sentinel's password with the parameter sentinel-password-env");
 }
 
-task<void> inspector::check_role(const target& deployment, std::string_view info_text,
+task<void> inspector::check_mode(const target& deployment, std::string_view info_text,
                                  std::string own_key, time_point deadline) {
   const std::string_view mode = mode_in(info_text);
   const bool wants_cluster = deployment.how == target::form::cluster;
-  // Without INFO, a write reveals the role. These keys do not exist and are in different slots.
+  // Without INFO, a write reveals the mode. These keys do not exist and are in different slots.
   reply write;
   if (mode.empty() && !wants_cluster) {
     const std::string first = own_key + ":a";
@@ -85,15 +85,6 @@ task<void> inspector::check_role(const target& deployment, std::string_view info
   }
   if (wants_cluster && mode == "standalone") {
     throw usage_error("{} is not a Redis Cluster; use {}", deployment.name(), master_.url_as(""));
-  }
-  const std::string_view role = info_field(info_text, "role");
-  if (!role.empty() && role != "master") {
-    throw usage_error("{} is a replica of {}; use the primary as the target", deployment.name(),
-                      info_field(info_text, "master_host"));
-  }
-  if (write.is_error("READONLY")) {
-    throw usage_error("{} is a read-only replica; use the primary as the target",
-                      deployment.name());
   }
 }
 

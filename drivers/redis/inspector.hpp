@@ -39,9 +39,9 @@ class inspector {
   // A section of INFO; empty if it is unavailable.
   task<std::string> info(time_point deadline, const char* section = "default");
 
-  // Throws usage_error, with the URL to use if there is one, unless this is a master of the kind
+  // Throws usage_error, with the URL to use if there is one, unless this is the kind of server
   // that `deployment` names. `own_key` is a key of the run.
-  task<void> check_role(const target& deployment, std::string_view info_text, std::string own_key,
+  task<void> check_mode(const target& deployment, std::string_view info_text, std::string own_key,
                         time_point deadline);
 
   task<description> describe(std::string_view info_text, time_point deadline);

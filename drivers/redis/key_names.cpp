@@ -42,6 +42,10 @@ std::string marker_name(const std::string& prefix, const std::string& run) {
   return prefix + lock_key(run, "running");
 }
 
+std::string inspection_key(const std::string& prefix, const std::string& run) {
+  return marker_name(prefix, run) + ":inspection";
+}
+
 std::string clock_key(const std::string& lock, const std::string& owner) {
   return lock + ":clock:" + owner;
 }

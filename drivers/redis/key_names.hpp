@@ -13,6 +13,9 @@ std::string lock_key(const std::string& run, const std::string& key);
 // The key, and the channel, that mark a run as in progress.
 std::string marker_name(const std::string& prefix, const std::string& run);
 
+// The start of the temporary keys of a cluster inspection.
+std::string inspection_key(const std::string& prefix, const std::string& run);
+
 // A temporary key for wall_clock::set().
 std::string clock_key(const std::string& lock, const std::string& owner);
 

@@ -197,7 +197,7 @@ class redis_driver final : public driver {
     for (const target& master : masters) {
       inspector server{l, master, known_[place].commands};
       const std::string info = co_await server.info(deadline);
-      co_await server.check_role(where, info, run_.name_of_lock(0), deadline);
+      co_await server.check_mode(where, info, run_.name_of_lock(0), deadline);
       if (about.empty()) about = co_await server.describe(info, deadline);
       // Without SCRIPT LOAD, the first call of each script falls back to EVAL.
       for (const script& s : run_.scripts) co_await server.ask(deadline, "SCRIPT", "LOAD", s.text);

@@ -13,8 +13,9 @@ constexpr std::uint64_t mebibyte = std::uint64_t{1} << 20;
 constexpr std::uint64_t bytes_per_connection = 40'000;
 constexpr std::uint64_t bytes_per_key = 160;
 constexpr std::uint64_t bytes_per_run = 250'000;
-// For the run's marker, its quota checks and its counters, and at least one for other clients.
-constexpr std::uint64_t spare_connections = 4;
+// For the run's marker, its quota checks, its cluster inspection and its counters, and at least one
+// for other clients.
+constexpr std::uint64_t spare_connections = 6;
 
 std::string in_mebibytes(std::uint64_t bytes) {
   return fmt::format("{:.1f} MiB", static_cast<double>(bytes) / mebibyte);

@@ -23,6 +23,14 @@ constexpr duration patience_to_connect = 1s;
 
 }  // namespace
 
+void append_topology_query(std::string& out, const target& where) {
+  if (where.how == form::sentinel) {
+    append_command(out, "SENTINEL", "get-master-addr-by-name", where.path);
+  } else {
+    append_command(out, "CLUSTER", "SLOTS");
+  }
+}
+
 topology_cache::topology_cache(loop& l, const target& where, traffic& count)
     : loop_(l), where_(where), count_(count), first_asked_(where.hosts) {
   for (host_port& h : first_asked_) h = where.reached_at(h);
@@ -73,11 +81,7 @@ task<bool> topology_cache::ask(host_port at, time_point deadline) {
   link asked{loop_, where_, count_, of_sentinel ? link::server::sentinel : link::server::redis};
   asked.aim_at(at);
   std::string question;
-  if (of_sentinel) {
-    append_command(question, "SENTINEL", "get-master-addr-by-name", where_.path);
-  } else {
-    append_command(question, "CLUSTER", "SLOTS");
-  }
+  append_topology_query(question, where_);
   reply said;
   std::error_code error;
   try {
@@ -137,10 +141,15 @@ bool topology_cache::understand(const reply& said, const host_port& from) {
   return false;
 }
 
+void topology_cache::switch_to(const host_port& master) {
+  if (std::exchange(master_, master) != master && listener_) listener_();
+}
+
 task<std::error_code> topology_cache::open_master(link& l, time_point deadline) {
-  while (true) {
+  // After a switch the master is known, so the clients do not all ask the sentinels again.
+  for (bool named = l.is_open() && is_outdated(l);; named = false) {
     std::error_code error = std::make_error_code(std::errc::timed_out);
-    const bool named = co_await look(deadline);
+    if (!named) named = co_await look(deadline);
     if (named) {
       l.aim_at(master_);
       error = co_await l.open(std::min(deadline, loop_.now() + patience_to_connect));

@@ -23,6 +23,9 @@ struct replication {
   bool to_disk = false;  // WAITAOF can wait until they have a write in their append-only files
 };
 
+// Appends the command that asks a sentinel for the master, or a Cluster node for the slot map.
+void append_topology_query(std::string& out, const target& where);
+
 class topology_cache {
  public:
   // `where` and `count` must outlive this.
@@ -41,10 +44,16 @@ class topology_cache {
   // Sentinel: looks for the master and opens the link to it; the server itself must say that it is
   // the master. Between the death of one master and the promotion of another, it looks repeatedly.
   task<std::error_code> open_master(link& l, time_point deadline);
-  // Sentinel: the master found by the last look().
+  // Sentinel: the master that was reported last.
   const host_port& master() const { return master_; }
+  // Sentinel: adopts a new master. Connections move there before their next command.
+  void switch_to(const host_port& master);
+  // Whether an open link leads to a server that the sentinels have replaced.
+  bool is_outdated(const link& l) const {
+    return where_.how == target::form::sentinel && l.at() != master_;
+  }
 
-  // Calls `listener` after each successful look(); null ends that.
+  // Calls `listener` after each successful look() and each switch_to(); null ends that.
   void tell(std::function<void()> listener) { listener_ = std::move(listener); }
   // Single server: it has stopped accepting writes, so its address may lead elsewhere from now on.
   void note_demotion() const {
