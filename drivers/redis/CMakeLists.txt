@@ -7,7 +7,7 @@ lockmark_library(lm_redis
     deployment_check.cpp dialer.cpp independence.cpp primary_poll.cpp server_census.cpp
     server_identity.cpp
     connection.cpp connection_cluster.cpp connection_pool.cpp cluster_map.cpp link.cpp
-    multiplexer.cpp
+    multiplexer.cpp sentinel_watch.cpp
     resp.cpp replies.cpp script.cpp subscription.cpp topology_cache.cpp
     wall_clock.cpp watchdog.cpp
     setnx.cpp getset.cpp owner_lock.cpp lua_reentrant.cpp redlock.cpp

@@ -99,9 +99,9 @@ task<outcome<reply>> connection::exchange_on(link& on, time_limit until, const s
                                              errors treatment) {
   std::error_code error;
   time_point now = loop_.now();
-  if ((!on.is_open() || on.is_idle(now)) && now < until.begin) {
-    co_await on.close_if_stale();
-    if (!on.is_open()) {
+  if ((!leads_to_master(on) || on.is_idle(now)) && now < until.begin) {
+    if (!on.is_open() || on.is_idle(now)) co_await on.close_if_stale();
+    if (!leads_to_master(on)) {
       error = co_await reach(on, until.begin);
       now = loop_.now();
     }
@@ -215,7 +215,7 @@ task<replication> connection::ask_replication(time_point deadline, bool to_disk)
   link* on = &link_;
   if (is_cluster) on = co_await still_serving(slot_of(routing_key(out_)), deadline);
   if (on == nullptr) co_return replication{};
-  if (!on->is_open()) {
+  if (!leads_to_master(*on)) {
     const std::error_code error = co_await reach(*on, deadline);
     if (error) co_return replication{};
   }

@@ -217,6 +217,9 @@ class connection {
   task<reply> demand_sent(time_point deadline);
   void post_sent();
 
+  bool leads_to_master(const link& l) const {
+    return l.is_open() && (how_ != target::form::sentinel || !at_->is_outdated(l));
+  }
   task<std::error_code> reach(link& which, time_point deadline) {
     if (how_ == target::form::sentinel) return at_->open_master(which, deadline);
     return which.open(deadline);

@@ -58,6 +58,7 @@ class redis_driver final : public driver {
     for (const auto text : lock.scripts) {
       if (!text.empty()) run_.scripts.emplace_back(text);
     }
+    if (lock.is_redisson) run_.scan_interval = redisson_scan_interval;
     run_.options = setup.options;
   }
 

@@ -20,6 +20,7 @@
 #include "drivers/redis/connection_pool.hpp"
 #include "drivers/redis/key_names.hpp"
 #include "drivers/redis/multiplexer.hpp"
+#include "drivers/redis/sentinel_watch.hpp"
 #include "harness/async/lanes.hpp"
 #include "harness/async/scope.hpp"
 
@@ -55,12 +56,14 @@ enum class spread : std::uint8_t {
 struct run_data {
   std::vector<target> places;  // at least one
   spread over = spread::one_place;
-  std::string prefix;             // names::prefix
-  std::string stem;               // "<prefix>lockmark:<run>:"
+  std::string prefix;  // names::prefix
+  std::string stem;    // "<prefix>lockmark:<run>:"
   key_space keys;
-  std::vector<script> scripts;    // in the order of the recipe
+  std::vector<script> scripts;  // in the order of the recipe
   std::map<std::string, std::string, std::less<>> options;
   leftovers left;
+  sentinel_watches watches;
+  duration scan_interval = shortest_scan_interval;  // of the sentinels
   bool can_wait_for_replicas = true;  // false once the preflight check has found otherwise
 
   std::string name_of_lock(std::uint32_t key) const { return stem + keys.name(key); }
@@ -113,6 +116,9 @@ class lock_session : public session {
     who_.on_login = nullptr;
     std::erase(failures, nullptr);
     if (failures.size() > run_.expendable()) std::rethrow_exception(failures.front());
+    if (run_.places[0].how != target::form::sentinel) co_return;
+    sentinels_ = run_.watches.on(loop_, run_.places[0], run_.scan_interval);
+    sentinels_->add(servers_of(0), who_);
   }
 
   task<outcome<grant>> renew(request) override {
@@ -121,6 +127,8 @@ class lock_session : public session {
   }
   bool alive() const override { return true; }  // no hold depends on a connection
   task<void> close() override {
+    if (sentinels_) co_await sentinels_->remove(servers_of(0));
+    sentinels_.reset();
     for (const auto& here : clients_) {
       for (const auto& c : here) c->close();
     }
@@ -186,6 +194,7 @@ class lock_session : public session {
   std::vector<std::vector<std::unique_ptr<connection>>> clients_;  // by place, by client
   std::deque<multiplexers> shared_;                                // by place, or empty
   std::deque<connection_pool> pools_;                              // by place, or empty
+  std::shared_ptr<sentinel_watch> sentinels_;  // under Sentinel, while connected
   mutable std::string name_;
   mutable std::uint32_t named_key_ = 0;
   std::vector<std::string> owners_;
