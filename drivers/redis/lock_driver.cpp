@@ -55,8 +55,9 @@ class redis_driver final : public driver {
     known_.resize(run_.places.size());
     run_.stem = run_.prefix + lock_key(setup.run_names.run, "");
     run_.keys = setup.run_names.keys;
+    const bool uses_scripts = lock.uses_scripts == nullptr || lock.uses_scripts(setup.options);
     for (const auto text : lock.scripts) {
-      if (!text.empty()) run_.scripts.emplace_back(text);
+      if (uses_scripts && !text.empty()) run_.scripts.emplace_back(text);
     }
     if (lock.is_redisson) run_.scan_interval = redisson_scan_interval;
     run_.options = setup.options;
@@ -201,7 +202,10 @@ class redis_driver final : public driver {
       co_await server.check_mode(where, info, run_.name_of_lock(0), deadline);
       if (about.empty()) about = co_await server.describe(info, deadline);
       // Without SCRIPT LOAD, the first call of each script falls back to EVAL.
-      for (const script& s : run_.scripts) co_await server.ask(deadline, "SCRIPT", "LOAD", s.text);
+      for (const script& s : run_.scripts) {
+        const reply loaded = co_await server.ask(deadline, "SCRIPT", "LOAD", s.text);
+        if (loaded.is(reply::kind::error)) known_[place].has_scripts = false;
+      }
       const reply named = co_await server.ask(deadline, "CLIENT", "SETNAME", "lockmark");
       accepts_setname = accepts_setname && !named.is(reply::kind::error);
     }
@@ -239,7 +243,8 @@ class redis_driver final : public driver {
       if (unable) run_.can_wait_for_replicas = false;
       note(found, std::move(unable));
     }
-    auto denied = co_await check_permissions(l, c, recipe_, run_, deadline);
+    auto denied =
+        co_await check_permissions(l, c, recipe_, run_, known_[place].has_scripts, deadline);
     note(found, std::move(denied));
   }
 
@@ -290,7 +295,8 @@ class redis_driver final : public driver {
 
   struct place_state {
     command_support commands;
-    bool was_down = false;  // during prepare()
+    bool was_down = false;    // during prepare()
+    bool has_scripts = true;  // prepare() has loaded them into every master
   };
 
   run_data run_;

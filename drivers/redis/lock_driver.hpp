@@ -30,6 +30,9 @@ struct recipe {
   // Appends the name of a lock's channel; null: it needs no pub/sub.
   void (*channel)(std::string& out, std::string_view lock) = nullptr;
   bool keeps_counters = false;  // every lock that was granted leaves a key until wipe()
+  // Whether these options need the scripts; null: always.
+  bool (*uses_scripts)(const option_values&) = nullptr;
+  bool sends_eval = false;  // with the text of a script, even if the server has cached it
 };
 
 // Throws usage_error for an invalid URL, or one with more places than the lock can use.

@@ -5,7 +5,8 @@
 // a script; a script compares and deletes, or one command does where the server has it: `command`
 // is DELIFEQ of Valkey 9.0, or DELEX of Redis 8.4. Two other ways to release that are often seen
 // are wrong, and an option: `del` deletes whatever is there, and `compare_then_del` leaves time
-// between looking and deleting, in which the lease may end and another owner come.
+// between looking and deleting, in which the lease may end and another owner come. Only
+// `script` renews with a script: `command` uses SET IFEQ, and the other two use GET and PEXPIRE.
 //
 // redis/lua: the lock of most small libraries. SETNX and PEXPIRE in one script take it. With the
 // option `watchdog`, holds are renewed every third of their lease in the background. With
@@ -48,6 +49,10 @@ std::optional<release_by> release_of(std::string_view value) {
 release_by release_in(const option_values& options) {
   const auto chosen = options.find("release");
   return chosen == options.end() ? release_by::script : release_of(chosen->second).value();
+}
+
+bool releases_by_script(const option_values& options) {
+  return release_in(options) == release_by::script;
 }
 
 std::optional<std::int64_t> replicas_in(std::string_view text) {
@@ -112,8 +117,10 @@ class owner_session final : public lock_session {
 
   task<outcome<grant>> renew(request r) override {
     const grant g{.valid_until = end_of(r.lease)};
-    const auto said = co_await extend(home(r), r, r);
-    co_return done_if(said, 1, g, refusal::not_owner);
+    const auto said = co_await ask_to_extend(r);
+    if (!said.done()) co_return said.without_value<grant>();
+    if (!is_yes(said.value())) co_return refusal::not_owner;
+    co_return g;
   }
 
   task<outcome<nothing>> release(request r) override {
@@ -177,7 +184,7 @@ class owner_session final : public lock_session {
     if (!is_yes(said.value().said)) co_return refusal::busy;
     if (said.value().confirmed >= replicas_) co_return g;
     report_error("too few replicas confirmed the lock (WAIT)");
-    const auto undone = co_await delete_mine(taking_back(r));
+    const auto undone = co_await release(taking_back(r));
     co_return ending_of_undone(undone);
   }
 
@@ -194,6 +201,20 @@ class owner_session final : public lock_session {
     }
     return home(r).command_confirmed(r, replicas_, "EVAL", run_.scripts[first_other_script].text, 1,
                                      key(r), owner(r), lease);
+  }
+
+  task<outcome<reply>> ask_to_extend(const request& r) {
+    if (way_ == release_by::script) return extend(home(r), r, r);
+    if (way_ != release_by::command) return compare_then_extend(r);
+    return home(r).command(r, "SET", key(r), owner(r), "IFEQ", owner(r), "PX",
+                           milliseconds(r.lease));
+  }
+
+  task<outcome<reply>> compare_then_extend(request r) {
+    const auto holder = co_await home(r).command(r, "GET", key(r));
+    if (!holder.done()) co_return holder;
+    if (holder.value().text != owner(r)) co_return refusal::not_owner;
+    co_return co_await home(r).command(r, "PEXPIRE", key(r), milliseconds(r.lease));
   }
 
   task<outcome<reply>> extend(connection& c, const request& r, time_limit until) {
@@ -273,7 +294,8 @@ class owner_session final : public lock_session {
 
 constexpr recipe by_set{.make_session = make_session<owner_session>,
                         .scripts = {delete_if_owner_lua, extend_if_owner_lua},
-                        .commands = "set"};
+                        .commands = "set",
+                        .uses_scripts = releases_by_script};
 constexpr recipe by_script{.make_session = make_session<owner_session>,
                            .scripts = {delete_if_owner_lua, extend_if_owner_lua, take_lua},
                            .watchdog_batch = 1};
@@ -322,7 +344,8 @@ lock_kind set_nx_px() {
                 "how the lock is released. 'script' checks the owner and deletes the key "
                 "atomically in Lua. 'command' does the same with a native command (Valkey 9.0, "
                 "Redis 8.4). 'del' does not check the owner. 'compare_then_del' uses two commands, "
-                "so it can delete another client's lock if the lease expires between them",
+                "so it can delete another client's lock if the lease expires between them. Only "
+                "'script' needs Lua, also for renewals",
             .accepts = [](std::string_view v) { return release_of(v).has_value(); }},
            wait_replicas_option()},
       .make = make_driver_of<by_set>,

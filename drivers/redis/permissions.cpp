@@ -9,6 +9,7 @@
 
 #include "drivers/redis/owner_lock.hpp"
 #include "drivers/redis/redisson_session.hpp"
+#include "drivers/redis/server_identity.hpp"
 
 namespace lockmark::redis {
 namespace {
@@ -48,6 +49,9 @@ std::set<std::string> needed_commands(const recipe& lock, const run_data& run) {
   add_if(has_option(run, "grant", "exists"), {"exists"});
   // DELIFEQ or DELEX. ACL SETUSER rejects the name that the server does not know.
   add_if(has_option(run, "release", "command"), {"@string"});
+  // To renew without a script.
+  add_if(has_option(run, "release", "del") || has_option(run, "release", "compare_then_del"),
+         {"get", "pexpire"});
   add_if(replicas_wanted(run.options) > 0, {"wait"});
   add_if(syncs_replicas(lock, run), {"info", "wait"});
   add_if(syncs_replicas(lock, run) && has_option(run, "wait_aof", "true"), {"waitaof"});
@@ -106,7 +110,19 @@ struct access_check {
   std::string remedy;
 };
 
-std::vector<access_check> access_checks(const recipe& lock, const run_data& run, bool sharded) {
+// Whether the lock sends EVAL other than to a server that has lost its scripts.
+bool depends_on_eval(const recipe& lock, const run_data& run) {
+  return lock.sends_eval || has_option(run, "script", "loaded") ||
+         (has_option(run, "script", "cached") && replicas_wanted(run.options) > 0);
+}
+
+std::string remedy_without_scripts(const recipe& lock) {
+  return fmt::format("allow scripts, or use {}options.release=compare_then_del, which needs none",
+                     lock.uses_scripts == nullptr ? "redis/set_nx_px with " : "");
+}
+
+std::vector<access_check> access_checks(const recipe& lock, const run_data& run, bool sharded,
+                                        bool has_eval) {
   const std::set<std::string> needed = needed_commands(lock, run);
   const std::string key = run.name_of_lock(0) + ":check";
   const std::string grant = "grant the ACL that lockmark doctor prints";
@@ -115,10 +131,17 @@ std::vector<access_check> access_checks(const recipe& lock, const run_data& run,
   if (needed.contains("set"))
     all.push_back({"SET", {"SET", key, "", "XX", "PX", "1"}, grant_or_move});
   all.push_back({"DEL", {"DEL", key}, grant_or_move});
+  if (has_option(run, "release", "compare_then_del")) all.push_back({"GET", {"GET", key}, grant});
   if (run.scripts.empty()) return all;
   const script trivial{"return 1"};
+  if (!has_eval) {
+    all.push_back({"EVALSHA", {"EVALSHA", trivial.sha1, "1", key}, remedy_without_scripts(lock)});
+  }
+  const std::string run_script = has_eval ? "EVAL" : "EVALSHA";
   for (const std::string& name : sample_keys(lock, run, key)) {
-    all.push_back({"EVAL", {"EVAL", trivial.text, "1", name}, grant_or_move});
+    all.push_back({run_script,
+                   {run_script, has_eval ? trivial.text : trivial.sha1, "1", name},
+                   grant_or_move});
   }
   if (needed.contains("evalsha")) {
     all.push_back({"EVALSHA", {"EVALSHA", trivial.sha1, "1", key}, grant});
@@ -133,8 +156,13 @@ std::vector<access_check> access_checks(const recipe& lock, const run_data& run,
       "allow pub/sub on the channels {} or use a lock without pub/sub, such as redis/set_nx_px or "
       "redis/redisson_spin",
       pattern_rule('&', channel));
-  all.push_back(
-      {publish, {"EVAL", "return redis.call(ARGV[1], KEYS[1], 0)", "1", channel, publish}, remedy});
+  if (has_eval) {
+    all.push_back({publish,
+                   {"EVAL", "return redis.call(ARGV[1], KEYS[1], 0)", "1", channel, publish},
+                   remedy});
+  } else {
+    all.push_back({publish, {publish, channel, "0"}, remedy});
+  }
   all.push_back({subscribe, {subscribe, channel}, remedy});
   return all;
 }
@@ -155,18 +183,39 @@ std::string acl_command(const recipe& lock, const run_data& run) {
 }
 
 task<std::optional<finding>> check_permissions(loop& l, connection& c, const recipe& lock,
-                                               const run_data& run, time_point deadline) {
-  const std::vector<access_check> checks = access_checks(lock, run, c.shards_messages());
+                                               const run_data& run, bool has_scripts,
+                                               time_point deadline) {
+  reply evaluated;
+  if (!run.scripts.empty()) {
+    const std::string key = run.name_of_lock(0) + ":check";
+    evaluated = co_await c.probe(deadline, (deadline - l.now()) / 2, "EVAL", "return 1", 1, key);
+  }
+  // A denied key has another remedy, which the checks below name.
+  const bool has_eval =
+      !is_denied(evaluated) || evaluated.text.find("to access") != std::string::npos;
+  if (!has_eval && (!has_scripts || depends_on_eval(lock, run))) {
+    finding refused = judge_permission(c.name(), "EVAL", evaluated).value_or(finding{});
+    refused.sentence.append("; ").append(remedy_without_scripts(lock));
+    co_return refused;
+  }
+  const std::vector<access_check> checks = access_checks(lock, run, c.shards_messages(), has_eval);
   for (const access_check& check : checks) {
     const std::vector<argument> command(check.command.begin(), check.command.end());
     const reply r = co_await c.probe(deadline, (deadline - l.now()) * 3 / 4, command);
     std::optional<finding> refused = judge_permission(c.name(), check.what, r);
-    if (!refused || r.is_error("NOSCRIPT")) continue;
-    // Other errors, such as OOM and LOADING, are not about permissions.
+    // The cluster inspection reports a server that rejects all writes.
+    if (!refused || r.is_error("NOSCRIPT") || write_refusal_in(r) != nullptr) continue;
+    // Other errors, such as LOADING, are not about permissions.
     if (is_denied(r) || r.is_error("ERR")) refused->sentence.append("; ").append(check.remedy);
     co_return refused;
   }
-  co_return std::nullopt;
+  if (has_eval) co_return std::nullopt;
+  finding warning;
+  warning.sentence = fmt::format(
+      "{} does not allow EVAL, so the run ends if a restart, a failover or SCRIPT FLUSH empties "
+      "the script cache",
+      c.name());
+  co_return warning;
 }
 
 task<std::optional<finding>> check_replica_wait(inspector& master, const recipe& lock,

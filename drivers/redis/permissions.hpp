@@ -13,9 +13,11 @@ namespace lockmark::redis {
 std::string acl_command(const recipe& lock, const run_data& run);
 
 // Tries the lock's keys, scripting and pub/sub without changing any data, and returns the first
-// refusal. `c` is not usable afterwards. Throws no_server.
+// refusal. `has_scripts`: the masters have cached the lock's scripts. `c` is not usable afterwards.
+// Throws no_server.
 task<std::optional<finding>> check_permissions(loop& l, connection& c, const recipe& lock,
-                                               const run_data& run, time_point deadline);
+                                               const run_data& run, bool has_scripts,
+                                               time_point deadline);
 
 // Returns a finding if the lock should wait for replicas and this master does not allow it.
 task<std::optional<finding>> check_replica_wait(inspector& master, const recipe& lock,

@@ -165,7 +165,8 @@ constexpr recipe fair_recipe{
     .beside = queue_beside,
     .commands = "time",
     .is_redisson = true,
-    .channel = append_channel};
+    .channel = append_channel,
+    .sends_eval = true};
 
 }  // namespace
 

@@ -206,10 +206,10 @@ class multi_session final : public redisson_session {
   }
 
   const bool in_one_place_;
-  const std::size_t parts_;                      // the locks that are one together
-  const std::size_t needed_;                     // of them, for a grant
-  const std::size_t shares_;                     // of the time, one for each of them
-  const bool watched_;                           // each is taken for the lease, and renewed
+  const std::size_t parts_;   // the locks that are one together
+  const std::size_t needed_;  // of them, for a grant
+  const std::size_t shares_;  // of the time, one for each of them
+  const bool watched_;        // each is taken for the lease, and renewed
 };
 
 constexpr recipe multi_recipe{
@@ -220,7 +220,8 @@ constexpr recipe multi_recipe{
     .watchdog_batch = redisson_batch,
     .beside = names_in_one_place,
     .is_redisson = true,
-    .channel = append_channel};
+    .channel = append_channel,
+    .sends_eval = true};
 constexpr recipe red_recipe{
     .make_session = make_session<multi_session>,
     .scripts = {redisson_take_lua, redisson_give_up_lua, redisson_extend_lua, set_lease_lua},
@@ -228,7 +229,8 @@ constexpr recipe red_recipe{
     .connections_beside = 1,
     .watchdog_batch = redisson_batch,
     .is_redisson = true,
-    .channel = append_channel};
+    .channel = append_channel,
+    .sends_eval = true};
 
 }  // namespace
 
