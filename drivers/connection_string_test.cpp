@@ -71,6 +71,7 @@ TEST_F(connection_strings, redis) {
       {"redis-sentinel://p@a,b:2/0#m", "redis+sentinel://:p@a,b:2/m"},
       {"rediss-sentinel://a?sentinelMasterId=m", "rediss+sentinel://a/m"},
       {"redis+sentinel://a/m/0", "redis+sentinel://a/m"},
+      {"redis-sentinel://h/3#m", "redis+sentinel://h/m/3"},
       {"h:1,password=p=,ssl=True,abortConnect=False,$INFO=", "rediss://:p%3D@h:1"},
       {"h,ssl=true", "rediss://h:6380"},
       {"a:1,b:2,serviceName=m", "redis+sentinel://a:1,b:2/m"},
@@ -188,7 +189,6 @@ TEST_F(connection_strings, suggests_the_url_for_an_ambiguous_string) {
       {"h:7000", "use redis://h:7000 or zookeeper://h:7000 or etcd://h:7000 or mysql://h:7000 or"},
       {"a:6379,b:6379", "use redis+cluster://a:6379,b:6379 for"},
       {"h:26379", "use redis+sentinel://h:26379/MASTER"},
-      {"redis-sentinel://h/3#m", "use redis+sentinel://h/m"},
       {"Server=h;Database=d;User Id=u;Password=p",
        "mysql://u:***@h/d?sslmode=prefer or postgres://u:***@h/d"},
   });

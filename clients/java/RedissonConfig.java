@@ -90,11 +90,18 @@ final class RedissonConfig {
       replicated.getNodeAddresses().clear();
       replicated.addNodeAddress(addresses).setDatabase(database(setup));
     } else if (servers instanceof ClusterServersConfig cluster) {
+      if (!setup.path.matches("0*")) {
+        throw new IllegalArgumentException(
+            "exec/redisson uses only database 0 of a Cluster; remove /" + setup.path
+            + " from the URL");
+      }
       cluster.getNodeAddresses().clear();
       cluster.addNodeAddress(addresses).setNatMapper(nat(setup));
     } else if (servers instanceof SentinelServersConfig sentinel) {
       sentinel.getSentinelAddresses().clear();
-      sentinel.addSentinelAddress(addresses).setMasterName(setup.path).setNatMapper(nat(setup));
+      String[] path = setup.path.split("/");
+      sentinel.addSentinelAddress(addresses).setMasterName(path[0]).setNatMapper(nat(setup));
+      sentinel.setDatabase(path.length > 1 ? Integer.parseInt(path[1]) : 0);
     } else if (servers instanceof MasterSlaveServersConfig fixed) {
       fixed.getSlaveAddresses().clear();
       fixed.setMasterAddress(addresses[0]).setDatabase(database(setup));

@@ -124,10 +124,7 @@ void settle_redis_topology(draft& d, const parts& given, const std::string& mast
     d.path = "MASTER";
     throw usage_error("does not name the Sentinel master; use {}", d.suggestion());
   }
-  if (!database.empty() && database != "0") {
-    throw usage_error("selects a database, but lockmark uses only database 0 with Sentinel; use {}",
-                      d.suggestion());
-  }
+  if (!database.empty() && database != "0") d.path += "/" + database;
 }
 
 draft interpret_redis(const parts& given) {

@@ -32,8 +32,7 @@ constexpr config::scheme many_servers(std::string_view name, std::string_view us
   return {.name = name,
           .default_port = 6379,
           .many_hosts = true,
-          .path = name.ends_with("+independent") ? config::path_rule::none
-                                                 : config::path_rule::database_number,
+          .path = config::path_rule::database_number,
           .usage = usage,
           .tls = name.starts_with("rediss"),
           .topology = topology,
@@ -42,15 +41,15 @@ constexpr config::scheme many_servers(std::string_view name, std::string_view us
 
 inline constexpr std::array schemes{
     single_server("redis", "redis://[user:pass@]host[:port][/db]"),
-    sentinels("redis+sentinel", "redis+sentinel://h1,h2,h3/NAME"),
+    sentinels("redis+sentinel", "redis+sentinel://h1,h2,h3/NAME[/db]"),
     many_servers("redis+cluster", "redis+cluster://h1,h2[/db]", "redis-cluster"),
     many_servers("redis+clusters", "redis+clusters://h1,h2[/db]", "redis-clusters"),
-    many_servers("redis+independent", "redis+independent://h1,h2,h3", "redis-independent"),
+    many_servers("redis+independent", "redis+independent://h1,h2,h3[/db]", "redis-independent"),
     single_server("rediss", "rediss://[user:pass@]host[:port][/db]"),
-    sentinels("rediss+sentinel", "rediss+sentinel://h1,h2,h3/NAME"),
+    sentinels("rediss+sentinel", "rediss+sentinel://h1,h2,h3/NAME[/db]"),
     many_servers("rediss+cluster", "rediss+cluster://h1,h2[/db]", "redis-cluster"),
     many_servers("rediss+clusters", "rediss+clusters://h1,h2[/db]", "redis-clusters"),
-    many_servers("rediss+independent", "rediss+independent://h1,h2,h3", "redis-independent"),
+    many_servers("rediss+independent", "rediss+independent://h1,h2,h3[/db]", "redis-independent"),
 };
 
 }  // namespace lockmark::redis

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "drivers/redis/resp.hpp"
 #include "harness/driver.hpp"
 
@@ -39,7 +41,7 @@ std::string target::url_as(std::string_view topology, std::string_view master_na
   config::target other = static_cast<const config::target&>(*this);
   other.scheme = scheme.substr(0, scheme.find('+')).append(topology);
   other.path = master_name;
-  if (master_name.empty() && db != 0) other.path = std::to_string(db);
+  if (db != 0) other.path += fmt::format("{}{}", master_name.empty() ? "" : "/", db);
   return other.redacted();
 }
 
@@ -61,12 +63,15 @@ std::vector<target> parse_targets(std::string_view url) {
   }
   target one{*read};
   one.secure = read_certificates(one.tls);
+  std::string database = one.path;
   if (one.scheme.ends_with("+sentinel")) {
     one.how = target::form::sentinel;
+    one.path.resize(std::min(one.path.find('/'), one.path.size()));  // the master's name
+    database.erase(0, one.path.size() + 1);
   } else if (one.scheme.ends_with("+cluster") || one.scheme.ends_with("+clusters")) {
     one.how = target::form::cluster;
   }
-  if (one.how != target::form::sentinel) one.db = whole_number<int>(one.path).value_or(0);
+  one.db = whole_number<int>(database).value_or(0);
   const bool many = one.scheme.ends_with("+independent") || one.scheme.ends_with("+clusters");
   if (!many) return {one};
   one.one_of_several = read->hosts.size() > 1;

@@ -59,6 +59,15 @@ TEST(redis_target, several_hosts_of_one_deployment) {
   EXPECT_TRUE(c.tls.on);
 }
 
+TEST(redis_target, every_topology_can_select_a_database) {
+  for (const char* url : {"redis://a/3", "redis+sentinel://a/7/3", "redis+cluster://a/3",
+                          "redis+clusters://a,b/3", "redis+independent://a,b/3"}) {
+    EXPECT_EQ(parse_targets(url).back().db, 3) << url;
+  }
+  EXPECT_EQ(only("redis+sentinel://a/7/3").name(), "redis+sentinel://a:26379/7/3");
+  EXPECT_EQ(only("redis+sentinel://a/7").db, 0);
+}
+
 // Independent masters are one deployment each, with one login for all.
 TEST(redis_target, independent_masters) {
   const auto all = parse_targets("rediss+independent://u:p@a,b:5,c");

@@ -58,7 +58,10 @@ bool path_fits(path_rule rule, const std::string& path) {
   switch (rule) {
     case path_rule::any: return true;
     case path_rule::none: return path.empty();
-    case path_rule::required_name: return !path.empty() && !has_slash;
+    case path_rule::required_name:  // a database number may follow
+      if (!has_slash) return !path.empty();
+      return path.front() != '/' && path.back() != '/' &&
+             path_fits(path_rule::database_number, path.substr(path.find('/') + 1));
     case path_rule::optional_name: return !has_slash;
     case path_rule::chroot:
       return path.empty() ||
