@@ -17,7 +17,7 @@ lockmark_library(lm_redis
 lockmark_test(redis_unit_test
   SOURCES answer_shape_test.cpp connection_test.cpp majority_test.cpp names_test.cpp
     key_names_test.cpp opening_test.cpp preflight_test.cpp push_test.cpp resp_test.cpp
-    target_test.cpp topology_test.cpp watchdog_test.cpp
+    server_identity_test.cpp target_test.cpp topology_test.cpp watchdog_test.cpp
   USES lm_redis LABELS unit)
 # The servers, which answer wrongly, are threads of the test itself.
 lockmark_test(redis_answers_test
@@ -51,4 +51,6 @@ lockmark_test(redis_topologies_test SOURCES redis_topologies_test.cpp
 lockmark_fuzz(resp_fuzz SOURCES resp_fuzz.cpp resp.cpp LONGEST 256)
 lockmark_fuzz(key_names_fuzz SOURCES key_names_fuzz.cpp key_names.cpp LONGEST 256)
 lockmark_fuzz(push_fuzz SOURCES push_fuzz.cpp replies.cpp resp.cpp USES fmt::fmt LONGEST 256)
+lockmark_fuzz(server_identity_fuzz
+  SOURCES server_identity_fuzz.cpp server_identity.cpp replies.cpp resp.cpp USES fmt::fmt)
 lockmark_fuzz(cluster_map_fuzz SOURCES cluster_map_fuzz.cpp cluster_map.cpp resp.cpp)

@@ -21,6 +21,8 @@ constexpr int scan_count = 1000;
 constexpr std::size_t watched_keys = 16;
 // The longest wait for one of several deployments, since a minority of them may be down.
 constexpr duration patience_for_one_of_several = std::chrono::seconds{1};
+// The same for a thorough inspection, which opens many connections in turn.
+constexpr duration patience_for_a_thorough_inspection = std::chrono::seconds{3};
 
 using keys_by_run = std::map<std::string, std::set<std::string>>;
 
@@ -50,6 +52,7 @@ struct deployment {
   std::list<inspector> masters;  // empty: to be looked up
   bool marked = false;
   bool may_subscribe = true;
+  bool can_be_cleaned = false;  // checked before the first listing
 };
 
 // The states in which a run's keys have been seen. Their number grows while the run is active, and
@@ -90,7 +93,11 @@ class redis_admin final : public server_admin {
 
   task<cluster_status> inspect_cluster(inspection depth, time_point deadline) override {
     depth_ = depth;
-    const auto failure = co_await on_each(&redis_admin::inspect, deadline);
+    duration patience = patience_for_one_of_several;
+    if (depth == inspection::thorough) {
+      patience = std::min(patience_for_a_thorough_inspection, (deadline - loop_.now()) * 2 / 3);
+    }
+    const auto failure = co_await on_each(&redis_admin::inspect, deadline, patience);
     if (failure) std::rethrow_exception(failure);
     if (deployments_.size() == 1)
       co_return deployments_.front().inspected.value_or(cluster_status{});
@@ -157,9 +164,9 @@ class redis_admin final : public server_admin {
   using operation = task<void> (redis_admin::*)(deployment&, time_point);
 
   // Runs `what` on all deployments at once. Returns an error if it failed on every one.
-  task<std::exception_ptr> on_each(operation what, time_point deadline) {
-    if (deployments_.size() > 1)
-      deadline = std::min(deadline, loop_.now() + patience_for_one_of_several);
+  task<std::exception_ptr> on_each(operation what, time_point deadline,
+                                   duration patience = patience_for_one_of_several) {
+    if (deployments_.size() > 1) deadline = std::min(deadline, loop_.now() + patience);
     std::vector<std::exception_ptr> failures;
     scope running{loop_};
     for (deployment& d : deployments_) running.spawn(on_one(what, d, deadline, failures));
@@ -210,9 +217,11 @@ class redis_admin final : public server_admin {
 
   // A listing would miss the keys on other servers, and a replica's keys cannot be removed.
   task<void> require_one_primary(deployment& d, time_point deadline) {
+    if (d.can_be_cleaned) co_return;
     deadline = std::min(deadline, loop_.now() + housekeeping_timeout);
     const std::string obstacle = co_await d.check.obstacle_to_cleaning(deadline);
     if (!obstacle.empty()) throw usage_error(obstacle);
+    d.can_be_cleaned = true;
   }
 
   task<void> find_masters(deployment& d, time_point deadline) {

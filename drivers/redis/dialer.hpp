@@ -22,7 +22,10 @@ struct endpoint {
 class dialer {
  public:
   // `where` must outlive this, and this must outlive its links.
-  dialer(loop& l, const target& where) : loop_(l), where_(where) {}
+  dialer(loop& l, const target& where)
+      : loop_(l),
+        where_(where),
+        failure_(sentence(where, std::make_error_code(std::errc::timed_out))) {}
 
   // Leaves out the names that cannot be resolved.
   task<std::vector<endpoint>> endpoints_of(std::vector<host_port> names, time_point deadline);

@@ -68,6 +68,7 @@ task<std::vector<endpoint>> primary_poll::sources(time_point deadline) {
 
 task<void> primary_poll::ask_each(std::vector<endpoint> all, unsigned rounds, time_point deadline) {
   reports_.clear();
+  bad_reply_.clear();
   scope asking{loop_};
   for (const endpoint& source : all) asking.spawn(collect(source, rounds, deadline));
   co_await asking.join();
@@ -76,10 +77,7 @@ task<void> primary_poll::ask_each(std::vector<endpoint> all, unsigned rounds, ti
     const endpoint source{primary, primary};
     if (reports_.empty() && !dial_.was_silent(source)) co_await collect(source, 1, deadline);
   }
-  if (reports_.empty()) {
-    throw no_server(dial_.failure().empty() ? where_.name() + " does not report a primary"
-                                            : dial_.failure());
-  }
+  if (reports_.empty()) throw no_server(bad_reply_.empty() ? dial_.failure() : bad_reply_);
   std::ranges::stable_sort(reports_, {}, &topology_report::from);
   const auto votes = [this](const topology_report& r) {
     return std::ranges::count(reports_, r.primaries, &topology_report::primaries);
@@ -106,18 +104,22 @@ task<std::optional<topology_report>> primary_poll::ask(endpoint source, time_poi
   append_topology_query(question, where_);
   reply said;
   const std::error_code error = co_await asked->ask(question, said, deadline);
-  if (error) co_return std::nullopt;
+  if (error) {
+    bad_reply_ = sentence(where_, error);
+    co_return std::nullopt;
+  }
   topology_report report;
   report.from = source.address;
   if (!is_sentinel) {
-    if (!report.slots.read(said, source.name, where_.nat)) co_return std::nullopt;
-    report.primaries = primaries_by_shard(report.slots);
-    co_return report;
+    if (report.slots.read(said, source.name, where_.nat)) {
+      report.primaries = primaries_by_shard(report.slots);
+    }
+  } else if (const std::optional<host_port> primary = parse_master_address(said)) {
+    report.primaries[""] = where_.reached_at(*primary);
   }
-  const std::optional<host_port> primary = parse_master_address(said);
-  if (!primary) co_return std::nullopt;
-  report.primaries[""] = where_.reached_at(*primary);
-  co_return report;
+  if (!report.primaries.empty()) co_return report;
+  bad_reply_ = why_no_topology(where_, source.name, said);
+  co_return std::nullopt;
 }
 
 }  // namespace lockmark::redis

@@ -49,6 +49,7 @@ class primary_poll {
   dialer& dial_;
   std::vector<topology_report> reports_;
   topology_report accepted_;
+  std::string bad_reply_;  // why a server that accepted the login gave no report
   std::size_t turn_ = 0;
 };
 

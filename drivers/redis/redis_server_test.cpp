@@ -185,16 +185,6 @@ task<void> try_prepare(loop& l, driver& d, std::string& why) {
   }
 }
 
-// A replica is refused: its knowledge of locks is old, and it takes no writes.
-TEST_F(redis_server, refuses_a_replica) {
-  redis_cli(server->target(), "REPLICAOF 127.0.0.1 1");
-  std::string why;
-  const auto d = make(lua());
-  run_to_end(l, try_prepare(l, *d, why));
-  redis_cli(server->target(), "REPLICAOF NO ONE");
-  EXPECT_NE(why.find("is a replica of 127.0.0.1"), why.npos) << why;
-}
-
 // A login without the right to read the configuration is enough; settings are then unknown.
 TEST_F(redis_server, works_without_config) {
   redis_cli(server->target(), "ACL SETUSER u on '>p' '~*' '&*' '+@all' -config -client -script");

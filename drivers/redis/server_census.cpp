@@ -12,6 +12,8 @@ namespace {
 
 // The test key expires by itself if its connection is lost.
 constexpr int test_key_lifetime_ms = 10'000;
+// Behind a balancer, a failed connection may have reached only one of the servers.
+constexpr std::size_t failures_until_unreachable = 4;
 
 template <class... Arguments>
 std::string encoded(const Arguments&... arguments) {
@@ -45,6 +47,8 @@ task<void> server_census::take(std::vector<endpoint> endpoints, unsigned connect
       ++reached;
     } else if (addresses > 1) {
       endpoints.pop_back();  // clients cannot use this address either
+    } else if (reached == 0 && tried + 1 == failures_until_unreachable) {
+      break;
     } else {
       gap_ = "some connections failed: " + dial_.failure();
     }

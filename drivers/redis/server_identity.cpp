@@ -7,6 +7,9 @@
 namespace lockmark::redis {
 namespace {
 
+// Redis generates 40 random digits. A placeholder from a proxy does not identify a server.
+constexpr std::size_t shortest_run_id = 16;
+
 constexpr write_refusal write_refusals[] = {
     {"READONLY", "is a read-only replica", ""},
     {"MASTERDOWN", "is a read-only replica", ""},
@@ -22,7 +25,10 @@ constexpr write_refusal write_refusals[] = {
 
 server_identity server_identity::from_info(std::string_view info) {
   server_identity id;
-  id.run_id = excerpt(info_field(info, "run_id"));
+  const std::string_view run_id = info_field(info, "run_id");
+  if (run_id.size() >= shortest_run_id && run_id.find_first_not_of('0') != run_id.npos) {
+    id.run_id = excerpt(run_id);
+  }
   id.port = excerpt(info_field(info, "tcp_port"));
   id.uptime_s = number_in(info_field(info, "uptime_in_seconds"));
   const std::string_view role = info_field(info, "role");

@@ -31,6 +31,27 @@ void append_topology_query(std::string& out, const target& where) {
   }
 }
 
+std::string why_no_topology(const target& where, const host_port& from, const reply& said) {
+  if (where.how == form::sentinel) {
+    if (!said.is(reply::kind::error)) {
+      return fmt::format("{}: the Sentinels do not monitor a master with this name", where.name());
+    }
+    return fmt::format("{}: a Sentinel replied with an error: {}", where.name(),
+                       excerpt(said.text));
+  }
+  if (said.text.find("cluster support disabled") != said.text.npos) {
+    target single = where;
+    single.hosts = {from};
+    return fmt::format("{} is not a Redis Cluster; use {}", where.name(), single.url_as(""));
+  }
+  if (is_denied(said)) {
+    return fmt::format("{} refused CLUSTER SLOTS, which a Cluster client needs: {}", where.name(),
+                       excerpt(said.text));
+  }
+  return fmt::format("{}: {}:{} did not return a valid Redis Cluster slot map{}{}", where.name(),
+                     from.host, from.port, said.text.empty() ? "" : ": ", excerpt(said.text));
+}
+
 topology_cache::topology_cache(loop& l, const target& where, traffic& count)
     : loop_(l), where_(where), count_(count), first_asked_(where.hosts) {
   for (host_port& h : first_asked_) h = where.reached_at(h);
@@ -110,34 +131,13 @@ task<void> topology_cache::ask_about_messages(link& asked, time_point deadline) 
 }
 
 bool topology_cache::understand(const reply& said, const host_port& from) {
-  if (where_.how == form::sentinel) {
-    const auto address = parse_master_address(said);
-    if (address) {
-      master_ = where_.reached_at(*address);
-      return true;
-    }
-    reason_ = said.is(reply::kind::error)
-                  ? fmt::format("{}: a Sentinel replied with an error: {}", where_.name(),
-                                excerpt(said.text))
-                  : fmt::format("{}: the Sentinels do not monitor a master with this name",
-                                where_.name());
-    return false;
+  if (where_.how != form::sentinel) {
+    if (map_.read(said, from, where_.nat)) return true;
+  } else if (const auto address = parse_master_address(said)) {
+    master_ = where_.reached_at(*address);
+    return true;
   }
-  if (map_.read(said, from, where_.nat)) return true;
-  if (said.text.find("cluster support disabled") != said.text.npos) {
-    target single = where_;
-    single.hosts = {from};
-    reason_ = fmt::format("{} is not a Redis Cluster; use {}", where_.name(), single.url_as(""));
-    return false;
-  }
-  if (is_denied(said)) {
-    reason_ = fmt::format("{} refused CLUSTER SLOTS, which a Cluster client needs: {}",
-                          where_.name(), excerpt(said.text));
-    return false;
-  }
-  reason_ =
-      fmt::format("{}: {}:{} did not return a valid Redis Cluster slot map{}{}", where_.name(),
-                  from.host, from.port, said.text.empty() ? "" : ": ", excerpt(said.text));
+  reason_ = why_no_topology(where_, from, said);
   return false;
 }
 

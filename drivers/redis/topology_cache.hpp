@@ -26,6 +26,9 @@ struct replication {
 // Appends the command that asks a sentinel for the master, or a Cluster node for the slot map.
 void append_topology_query(std::string& out, const target& where);
 
+// Why the reply to that command, from the server at `from`, names no primary.
+std::string why_no_topology(const target& where, const host_port& from, const reply& said);
+
 class topology_cache {
  public:
   // `where` and `count` must outlive this.
