@@ -101,7 +101,7 @@ final class RedissonConfig {
       sentinel.getSentinelAddresses().clear();
       String[] path = setup.path.split("/");
       sentinel.addSentinelAddress(addresses).setMasterName(path[0]).setNatMapper(nat(setup));
-      sentinel.setDatabase(path.length > 1 ? Integer.parseInt(path[1]) : 0);
+      if (path.length > 1) sentinel.setDatabase(Integer.parseInt(path[1]));
     } else if (servers instanceof MasterSlaveServersConfig fixed) {
       fixed.getSlaveAddresses().clear();
       fixed.setMasterAddress(addresses[0]).setDatabase(database(setup));
