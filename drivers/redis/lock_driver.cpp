@@ -96,7 +96,7 @@ class redis_driver final : public driver {
     std::vector<finding> all;
     for (const auto& here : each) all.insert(all.end(), here.begin(), here.end());
     note(all, judge_descriptors(connections(load), descriptor_limit()));
-    if (!opened_ && std::ranges::any_of(all, &finding::fatal)) may_have_keys_ = false;
+    may_have_keys_ = opened_ || std::ranges::none_of(all, &finding::fatal);
     co_return all;
   }
 

@@ -4,7 +4,8 @@ lockmark_library(lm_audit_model
     model/result_rules.cpp
   USES fmt::fmt)
 lockmark_library(lm_audit
-  SOURCES audit.cpp bench.cpp calibration.cpp case_runner.cpp catalogue.cpp clients.cpp
+  SOURCES admission.cpp audit.cpp bench.cpp calibration.cpp case_runner.cpp catalogue.cpp
+    clients.cpp
     conclusion.cpp contention.cpp exploration.cpp injector.cpp message_proxy.cpp party.cpp
     player.cpp stage.cpp stall_monitor.cpp subject.cpp tally.cpp trace.cpp grant_check.cpp
     cases/conventions.cpp cases/exclusion.cpp cases/expiry.cpp cases/optimistic.cpp

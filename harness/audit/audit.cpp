@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "harness/audit/admission.hpp"
 #include "harness/audit/calibration.hpp"
 #include "harness/audit/conclusion.hpp"
 #include "harness/audit/exploration.hpp"
@@ -12,7 +13,6 @@
 #include "harness/audit/generated/sequence_id.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/housekeeping/housekeeper.hpp"
-#include "harness/housekeeping/survey.hpp"
 
 namespace lockmark::audit {
 namespace {
@@ -88,23 +88,18 @@ class auditor {
   }
 
   task<void> run(audit_result& result) {
-    co_await bench_.prepare();
-    keeper_.start(loop_.now());
     std::exception_ptr failure;
     try {
+      co_await prepare();
       co_await find_cases(result.doubt);
       if (!plan_.lists_only) co_await run_cases();
+      co_await check_cluster(result);
     } catch (...) {
       failure = std::current_exception();
     }
     co_await bench_.close_sessions();
     co_await keeper_.finish();
-    try {
-      co_await bench_.wipe();
-    } catch (const std::runtime_error& e) {
-      const std::string target = config::parse_target(bench_.about().target)->redacted();
-      result.notes.push_back(housekeeping::leftovers_warning(e.what(), target, bench_.run_names()));
-    }
+    if (may_have_created_) co_await clean_up(result);
     if (!bench_.error().empty()) throw no_server(bench_.error());
     if (failure) std::rethrow_exception(failure);
     conclude(result);
@@ -112,6 +107,52 @@ class auditor {
 
  private:
   const subject& about() const { return bench_.about(); }
+
+  task<void> prepare() {
+    co_await keeper_.check_target(about().is_external);
+    try {
+      co_await bench_.prepare();
+    } catch (const unanswered_change&) {
+      may_have_created_ = true;
+      throw;
+    }
+    may_have_created_ = true;
+    if (!keeper_.has_server()) co_return;
+    const std::uint32_t wanted = lanes_ == 0 ? audit_plan{}.lanes : lanes_;
+    lanes_ = co_await admit_lanes(bench_, plan_.make_stand_in, wanted);
+    bench_.set_lanes(lanes_);
+    bench_.enforce_lanes();
+    keeper_.start(loop_.now());
+    co_await keeper_.first_round();
+    if (!keeper_.stop_reason().empty()) throw usage_error(keeper_.stop_reason());
+    for (const std::string& warning : {keeper_.marker_warning(), keeper_.quota_warning()}) {
+      if (!warning.empty()) bench_.remark(warning);
+    }
+  }
+
+  task<void> check_cluster(audit_result& result) {
+    const auto has_failed = [](const case_entry& e) { return e.attempts.has_failed(); };
+    const bool any_failed = std::ranges::any_of(runner_.entries(), has_failed);
+    if (!bench_.is_stopping()) co_await keeper_.inspect_again(any_failed);
+    for (const housekeeping::cluster_change& change : keeper_.cluster().take_changes()) {
+      const auto after = std::chrono::round<std::chrono::seconds>(change.before - began_);
+      result.notes.push_back(fmt::format("after {} s, {}{}", after.count(), text_of(change.what),
+                                         any_failed ? ". This may explain failed cases" : ""));
+    }
+    if (keeper_.cluster().is_split()) result.doubt = "the target is not one cluster";
+  }
+
+  task<void> clean_up(audit_result& result) {
+    std::string error;
+    try {
+      co_await bench_.wipe();
+    } catch (const std::runtime_error& e) {
+      error = e.what();
+    }
+    const std::string target = config::parse_target(about().target)->redacted();
+    std::string warning = keeper_.leftovers(error, target, bench_.run_names());
+    if (!warning.empty()) result.notes.push_back(std::move(warning));
+  }
 
   bool is_wanted(const std::string& id) const {
     return plan_.only.empty() || std::ranges::any_of(plan_.only, [&id](const std::string& glob) {
@@ -130,7 +171,7 @@ class auditor {
       stage on(bench_);
       points.clear();
       stage::script play = [in, &points](stage& s) { return record(s, in, points); };
-      recorded = co_await on.play(std::move(play));
+      recorded = co_await on.play_in_lane(std::move(play));
     }
     if (recorded.is == verdict::inconclusive) points.clear();
     cases = exploration_cases(about(), in, points, recorded);
@@ -285,6 +326,7 @@ class auditor {
   stall_monitor monitor_;
   case_runner runner_;
   housekeeping::housekeeper keeper_;
+  bool may_have_created_ = false;  // data on the servers
   std::uint64_t last_sequence_ = usual_sequences;
 };
 

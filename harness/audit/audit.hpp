@@ -22,12 +22,14 @@ struct audit_plan {
   const std::atomic<int>* interrupts = nullptr;
   // Marks the run as in progress on a user's server. May be empty.
   std::function<std::unique_ptr<server_admin>(loop&, const std::string& run_id)> make_admin{};
+  // Reads the server's limits for an external client; see housekeeping/limits.hpp. May be empty.
+  std::function<std::unique_ptr<driver>()> make_stand_in{};
   std::function<void(std::size_t done, std::size_t all)> on_progress{};
 };
 
 // Fills in the fields of the result that describe the lock and the cases. Throws no_server if no
 // client can be started or an adapter fails without a fault, and usage_error if a glob matches no
-// case.
+// case, the target is not one writable cluster, or the server has no room for the audit.
 audit_result run_audit(const subject& s, const audit_plan& plan);
 
 // Every case that can be known without a server. Explored faults appear as PHASE.FAULT.N.

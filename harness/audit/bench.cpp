@@ -32,7 +32,13 @@ std::vector<config::host_port> servers_of(const subject& s) {
 }  // namespace
 
 bench::bench(loop& l, subject s, std::uint32_t keys, std::uint32_t lanes)
-    : loop_(l), about_(std::move(s)), keys_(keys), lanes_(lanes), background_(l), may_open_(l) {
+    : loop_(l),
+      about_(std::move(s)),
+      keys_(keys),
+      lanes_(lanes),
+      background_(l),
+      may_open_(l),
+      has_free_lane_(l) {
   for (const auto& [name, value] : about_.options) {
     if (options_of(about_.kind, about_.options).contains(name)) continue;
     throw std::logic_error(fmt::format("{} has no option {}", about_.kind.name, name));
@@ -62,6 +68,18 @@ task<std::vector<std::string>> bench::wipe() {
   if (other_half_) co_await other_half_->wipe(loop_, loop_.now() + 4 * patience);
   if (!about_.leftovers) co_return std::vector<std::string>{};
   co_return about_.leftovers(about_.target, names_);
+}
+
+task<void> bench::enter_lane() {
+  while (enforces_lanes_ && busy_lanes_ >= lanes_) {
+    co_await has_free_lane_.wait_until(time_point::max());
+  }
+  ++busy_lanes_;
+}
+
+void bench::leave_lane() {
+  --busy_lanes_;
+  has_free_lane_.wake_one();
 }
 
 std::uint32_t bench::next_keys(std::uint32_t count) {

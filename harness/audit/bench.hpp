@@ -79,6 +79,11 @@ class bench {
   // For calibration, before the cases start.
   subject& calibrated() { return about_; }
   void set_lanes(std::uint32_t lanes) { lanes_ = lanes; }
+  // On a shared server, recordings and replays also wait for a free lane. Every call of
+  // enter_lane() must be followed by one of leave_lane().
+  void enforce_lanes() { enforces_lanes_ = true; }
+  task<void> enter_lane();
+  void leave_lane();
   // The shortest time that a session took to open.
   duration fastest_start() const { return fastest_start_; }
 
@@ -139,7 +144,10 @@ class bench {
   std::uint32_t opening_ = 0;
   bool is_opening_shared_ = false;
   bool limits_reuse_ = false;
+  bool enforces_lanes_ = false;
+  std::uint32_t busy_lanes_ = 0;
   wait_queue may_open_;
+  wait_queue has_free_lane_;
 };
 
 }  // namespace lockmark::audit

@@ -24,10 +24,10 @@ stage::script script_for(sequence generated) {
 }
 
 // `failures` keeps the attempts that break `broken`, by the sequence's id.
-task<bool> breaks_rule(bench& on, sequence tried, std::string broken,
+task<bool> breaks_rule(bench& on, sequence tried, std::string broken, time_point end,
                        std::map<std::string, attempt>& failures) {
   stage s(on, id_of(tried), true);
-  attempt result = co_await s.play(script_for(tried));
+  attempt result = co_await s.play_in_lane(script_for(tried), end);
   if (result.is != verdict::fail || result.rules.front() != broken) co_return false;
   failures[id_of(tried)] = std::move(result);
   co_return true;
@@ -162,7 +162,7 @@ task<void> case_runner::shrink_failure(case_entry& e, time_point end) {
   std::map<std::string, attempt> failures;
   const std::string broken = e.attempts.failure().rules.front();
   const std::function<task<bool>(sequence)> still_fails = [&](sequence tried) {
-    return breaks_rule(bench_, std::move(tried), broken, failures);
+    return breaks_rule(bench_, std::move(tried), broken, end, failures);
   };
   const sequence whole = e.generated.value_or(sequence{});
   const sequence smallest = co_await shrink(bench_.l(), whole, still_fails, end);

@@ -100,6 +100,21 @@ task<attempt> stage::play(script the_case) {
   co_return result;
 }
 
+task<attempt> stage::play_in_lane(script the_case, time_point latest) {
+  const time_point queued = l().now();
+  co_await bench_.enter_lane();
+  attempt result{verdict::skip, "no lane was free in time"};
+  std::exception_ptr bug;
+  try {
+    if (queued > latest || l().now() <= latest) result = co_await play(std::move(the_case));
+  } catch (...) {
+    bug = std::current_exception();
+  }
+  bench_.leave_lane();
+  if (bug) std::rethrow_exception(bug);
+  co_return result;
+}
+
 void stage::judge_by(const lock_contract& lock) {
   contract_ = lock;
   judges_progress_ = true;

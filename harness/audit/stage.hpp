@@ -40,6 +40,9 @@ class stage {
 
   // Plays the case, judges its history, and then releases its locks and returns its sessions.
   task<attempt> play(script the_case);
+  // The same for an attempt outside the case runner's lanes. If no lane is free before `latest`,
+  // the attempt is skipped.
+  task<attempt> play_in_lane(script the_case, time_point latest = time_point::max());
 
   bench& run() { return bench_; }
   const subject& about() const { return bench_.about(); }

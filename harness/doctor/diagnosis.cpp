@@ -4,13 +4,11 @@
 
 #include "harness/external_session.hpp"
 #include "harness/housekeeping/housekeeper.hpp"
-#include "harness/housekeeping/survey.hpp"
 
 namespace lockmark::doctor {
 namespace {
 
 // The same limits as in a run.
-constexpr duration contact_timeout = std::chrono::seconds{4};
 constexpr duration wipe_timeout = std::chrono::seconds{10};
 constexpr duration brief_wipe_timeout = std::chrono::milliseconds{500};
 
@@ -20,7 +18,7 @@ check_status status_of(const finding& f) {
 }
 
 task<void> check_settings(loop& l, subject& what, checklist& checks) {
-  const auto findings = co_await what.lock.preflight(l, what.load, l.now() + contact_timeout);
+  const auto findings = co_await housekeeping::check_limits(l, what.lock, what.stand_in, what.load);
   for (const finding& f : findings) checks.push_back({"settings", status_of(f), f.sentence});
   if (findings.empty()) {
     checks.push_back({"settings", check_status::ok, "no server setting conflicts with the job"});
@@ -36,6 +34,22 @@ void report_housekeeping(const housekeeping::housekeeper& keeper, checklist& che
   add("quota", check_status::failed, keeper.stop_reason());
 }
 
+check_result cluster_check(const housekeeping::housekeeper& keeper) {
+  if (keeper.unproven().empty()) {
+    return {"cluster", check_status::ok, "no split or read-only server was found"};
+  }
+  return {"cluster", check_status::unchecked, keeper.unproven()};
+}
+
+// A failover or a split during the checks can explain why one of them failed.
+task<void> report_cluster_changes(housekeeping::housekeeper& keeper, checklist& checks) {
+  if (count_of(checks, check_status::failed) > 0) co_await keeper.inspect_again(true);
+  for (const housekeeping::cluster_change& change : keeper.cluster().take_changes()) {
+    const auto status = change.kind == "failover" ? check_status::warning : check_status::failed;
+    checks.push_back({"cluster", status, text_of(change.what)});
+  }
+}
+
 task<void> check_lock(loop& l, subject& what, diagnosis& result) {
   if (count_of(result.checks, check_status::failed) > 0) {
     result.checks.push_back({"lock", check_status::unchecked, "fix the failed checks first"});
@@ -48,14 +62,17 @@ task<void> check_lock(loop& l, subject& what, diagnosis& result) {
   result.checks.insert(result.checks.end(), steps.begin(), steps.end());
 }
 
-task<check_result> clean_up(loop& l, subject& what, duration timeout) {
-  check_result result{"clean-up", check_status::ok, "the test data was removed"};
+task<check_result> clean_up(loop& l, subject& what, const housekeeping::housekeeper& keeper,
+                            duration timeout) {
+  std::string error;
   try {
     co_await what.lock.wipe(l, l.now() + timeout);
   } catch (const std::exception& e) {
-    result.status = check_status::failed;
-    result.detail = housekeeping::leftovers_warning(e.what(), what.target, what.run_names);
+    error = e.what();
   }
+  check_result result{"clean-up", check_status::failed,
+                      keeper.leftovers(error, what.target, what.run_names)};
+  if (result.detail.empty()) result = {"clean-up", check_status::ok, "the test data was removed"};
   co_return result;
 }
 
@@ -64,10 +81,14 @@ task<check_result> clean_up(loop& l, subject& what, duration timeout) {
 task<void> diagnose(loop& l, subject& what, diagnosis& result) {
   housekeeping::housekeeper keeper(l, std::move(what.admin));
   bool may_have_created = false;
+  bool began_preparing = false;
   try {
-    result.server = co_await what.lock.prepare(l, l.now() + contact_timeout);
+    co_await keeper.check_target(what.is_external_client);
+    began_preparing = true;
+    result.server = co_await what.lock.prepare(l, l.now() + housekeeping::contact_timeout);
     may_have_created = true;
     result.checks.push_back({"set-up", check_status::ok, "connected and prepared the lock"});
+    if (keeper.has_server()) result.checks.push_back(cluster_check(keeper));
     co_await check_settings(l, what, result.checks);
     if (count_of(result.checks, check_status::failed) == 0) {
       keeper.start(l.now());
@@ -81,9 +102,11 @@ task<void> diagnose(loop& l, subject& what, diagnosis& result) {
     may_have_created |= dynamic_cast<const unanswered_change*>(&e) != nullptr;
   }
   co_await check_lock(l, what, result);
+  if (!result.setup_error) co_await report_cluster_changes(keeper, result.checks);
   co_await keeper.finish();
+  if (!began_preparing) co_return;
   const duration timeout = may_have_created ? wipe_timeout : brief_wipe_timeout;
-  const check_result cleaned = co_await clean_up(l, what, timeout);
+  const check_result cleaned = co_await clean_up(l, what, keeper, timeout);
   if (may_have_created) result.checks.push_back(cleaned);
 }
 

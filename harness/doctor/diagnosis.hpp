@@ -1,4 +1,4 @@
-// Runs all checks of `lockmark doctor` on one target: set-up, settings, the lock and clean-up.
+// Runs all checks of `lockmark doctor` on one target, from its cluster to the clean-up.
 #pragma once
 
 #include <exception>
@@ -6,6 +6,7 @@
 #include <string>
 
 #include "harness/doctor/lock_exercise.hpp"
+#include "harness/housekeeping/limits.hpp"
 #include "harness/server_admin.hpp"
 
 namespace lockmark::doctor {
@@ -19,6 +20,8 @@ struct subject {
   exercise_plan plan;
   // The lock's features are upper limits, and the client declares the real ones in its handshake.
   bool client_declares_features = false;
+  bool is_external_client = false;
+  housekeeping::stand_in_maker stand_in{};
 };
 
 struct diagnosis {

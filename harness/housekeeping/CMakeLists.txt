@@ -1,2 +1,3 @@
-lockmark_library(lm_housekeeping SOURCES housekeeper.cpp survey.cpp USES lm_async fmt::fmt)
+lockmark_library(lm_housekeeping SOURCES cluster_log.cpp housekeeper.cpp limits.cpp survey.cpp
+  USES lm_async lm_base fmt::fmt)
 lockmark_test(housekeeping_test SOURCES housekeeping_test.cpp USES lm_housekeeping LABELS unit)

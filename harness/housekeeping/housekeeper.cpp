@@ -3,7 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
+
+#include "harness/housekeeping/limits.hpp"
+#include "harness/housekeeping/survey.hpp"
 
 namespace lockmark::housekeeping {
 namespace {
@@ -12,11 +16,39 @@ constexpr duration call_timeout = std::chrono::seconds{3};
 constexpr duration close_timeout = std::chrono::seconds{1};
 constexpr duration shortest_recheck = std::chrono::milliseconds{5};
 constexpr duration recheck_after_error = std::chrono::milliseconds{250};
+constexpr duration inspection_timeout = std::chrono::seconds{2};
+constexpr duration shortest_inspection_timeout = std::chrono::milliseconds{250};
+// After an inspection that failed this slowly, prepare() would only repeat the wait.
+constexpr duration silent_after = std::chrono::seconds{1};
+
+std::uint64_t growth_of(const std::string& name, const server_counters& before,
+                        const server_counters& after) {
+  const std::uint64_t from = before.contains(name) ? before.at(name) : 0;
+  const std::uint64_t to = after.contains(name) ? after.at(name) : 0;
+  return to - std::min(from, to);
+}
 
 }  // namespace
 
 housekeeper::housekeeper(loop& l, std::unique_ptr<server_admin> admin)
-    : loop_(l), admin_(std::move(admin)), background_(l), wake_(l), round_done_(l) {}
+    : loop_(l), admin_(std::move(admin)), background_(l), wake_(l), round_done_(l), turns_(l) {}
+
+task<void> housekeeper::check_target(bool is_external_client) {
+  if (!admin_) co_return;
+  const time_point began = loop_.now();
+  cluster_status status;
+  try {
+    status = co_await admin_->inspect_cluster(inspection::thorough, began + contact_timeout);
+  } catch (const no_server& e) {
+    if (!is_external_client && loop_.now() - began > silent_after) throw;
+    status.unproven = e.what();
+  } catch (const usage_error& e) {
+    status.unproven = e.what();
+  }
+  if (status.is != cluster_status::defect::none) throw usage_error(status.reason);
+  unproven_ = status.unproven;
+  cluster_.add(status, began, loop_.now());
+}
 
 void housekeeper::start(time_point first) {
   if (admin_) background_.spawn(run(first));
@@ -26,6 +58,17 @@ task<void> housekeeper::first_round() {
   if (!admin_) co_return;
   wake_.set();
   co_await round_done_.wait();
+}
+
+task<void> housekeeper::inspect_again(bool has_lock_failed) {
+  if (!admin_) co_return;
+  co_await take_turn();
+  if (has_lock_failed || !cluster_.split_reason().empty()) {
+    co_await inspect(inspection::thorough, contact_timeout);
+  } else {
+    co_await inspect(inspection::quick, inspection_timeout);
+  }
+  end_turn();
 }
 
 void housekeeper::stop() {
@@ -40,22 +83,81 @@ task<void> housekeeper::finish() {
   co_await admin_->close(loop_.now() + close_timeout);
 }
 
+std::string housekeeper::leftovers(const std::string& wipe_error, const std::string& target,
+                                   const names& run) const {
+  if (!cluster_.split_reason().empty()) return split_leftovers_warning(run);
+  return wipe_error.empty() ? "" : leftovers_warning(wipe_error, target, run);
+}
+
+void housekeeper::restart_round_count() {
+  counting_since_ = loop_.now();
+  counted_rounds_ = 0;
+}
+
+// Other clients can only add to a difference, so the smaller of two is the better estimate.
+task<counter_overhead> housekeeper::measure_overhead(std::function<task<server_counters>()> read) {
+  std::array<server_counters, 4> readings;
+  std::exception_ptr failure;
+  co_await take_turn();
+  try {
+    for (std::size_t n = 0; n < readings.size(); ++n) {
+      if (n >= 2) co_await make_round();
+      readings.at(n) = co_await read();
+    }
+  } catch (...) {
+    failure = std::current_exception();
+  }
+  end_turn();
+  if (failure) std::rethrow_exception(failure);
+  counter_overhead overhead;
+  for (const auto& counter : readings.back()) {
+    const std::string& name = counter.first;
+    const std::uint64_t both = std::min(growth_of(name, readings[1], readings[2]),
+                                        growth_of(name, readings[2], readings[3]));
+    overhead.per_reading[name] = std::min(both, growth_of(name, readings[0], readings[1]));
+    overhead.per_round[name] = both - overhead.per_reading[name];
+  }
+  co_return overhead;
+}
+
 task<void> housekeeper::run(time_point first) {
   co_await wake_.wait_until(first);
-  time_point next_heartbeat = loop_.now();
-  time_point next_check = loop_.now();
+  co_await take_turn();
+  if (!stopping_) co_await send_heartbeat();
+  if (!stopping_) co_await check_quota();
+  end_turn();
+  round_done_.set();
+  time_point next_round = loop_.now() + heartbeat_interval;
   while (!stopping_) {
-    if (loop_.now() >= next_heartbeat) {
-      co_await send_heartbeat();
-      next_heartbeat = loop_.now() + heartbeat_interval;
+    co_await wake_.wait_until(std::min(next_round, next_quota_check_));
+    co_await take_turn();
+    if (!stopping_ && loop_.now() >= next_quota_check_) co_await check_quota();
+    if (const time_point began = loop_.now(); !stopping_ && began >= next_round) {
+      const bool succeeded = co_await make_round();
+      if (succeeded && began >= counting_since_) ++counted_rounds_;
+      next_round = loop_.now() + heartbeat_interval;
     }
-    if (!stopping_ && loop_.now() >= next_check) {
-      const duration pause = co_await check_quota();
-      next_check = loop_.now() + pause;
-    }
-    round_done_.set();
-    co_await wake_.wait_until(std::min(next_heartbeat, next_check));
+    end_turn();
   }
+}
+
+task<void> housekeeper::take_turn() {
+  if (std::exchange(is_busy_, true)) co_await turns_.wait_until(time_point::max());
+}
+
+void housekeeper::end_turn() {
+  is_busy_ = turns_.wake_one();
+}
+
+// Close to a quota, an unreachable member must not delay the next quota check for long.
+task<bool> housekeeper::make_round() {
+  co_await send_heartbeat();
+  if (stopping_) co_return false;
+  const duration timeout = quota_interval_ < heartbeat_interval && quota_warning_.empty()
+                               ? std::max(quota_interval_, shortest_inspection_timeout)
+                               : inspection_timeout;
+  const bool inspected = co_await inspect(inspection::quick, timeout);
+  co_return inspected&& marker_warning_.empty();
 }
 
 task<void> housekeeper::send_heartbeat() {
@@ -69,17 +171,31 @@ task<void> housekeeper::send_heartbeat() {
   }
 }
 
-// Returns the time until the next check.
-task<duration> housekeeper::check_quota() {
+task<void> housekeeper::check_quota() {
   try {
     const quota_status status = co_await admin_->check_quota(loop_.now() + call_timeout);
     quota_warning_.clear();
     if (stop_reason_.empty()) stop_reason_ = status.stop_reason.value_or("");
-    co_return std::max(status.recheck_after, shortest_recheck);
+    quota_interval_ = std::max(status.recheck_after, shortest_recheck);
   } catch (const std::exception& e) {
     quota_warning_ = fmt::format("could not check the server's quota: {}", e.what());
+    quota_interval_ = recheck_after_error;
   }
-  co_return recheck_after_error;
+  next_quota_check_ = loop_.now() + quota_interval_;
+}
+
+// An inspection often fails during a failover. The next one that succeeds shows the change.
+task<bool> housekeeper::inspect(inspection depth, duration timeout) {
+  const time_point began = loop_.now();
+  try {
+    const cluster_status status = co_await admin_->inspect_cluster(depth, began + timeout);
+    cluster_.add(status, began, loop_.now());
+    if (depth == inspection::thorough) unproven_ = status.unproven;
+    co_return true;
+  } catch (const std::exception& e) {
+    if (depth == inspection::thorough) unproven_ = e.what();
+  }
+  co_return false;
 }
 
 }  // namespace lockmark::housekeeping

@@ -1,27 +1,55 @@
-// Keeps a run's marker fresh and watches the server's quotas while the run is in progress.
+// Looks after a shared server for every command that takes locks on it: checks that the target is
+// one writable cluster, keeps the run's marker fresh, and watches the quotas and the cluster.
+//
+// A command calls, in this order: check_target(), driver::prepare(), check_limits() (limits.hpp),
+// first_round(), its own work, inspect_again(), finish(), driver::wipe() and leftovers().
 #pragma once
 
+#include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
 #include "harness/async/scope.hpp"
+#include "harness/async/wait_queue.hpp"
+#include "harness/housekeeping/cluster_log.hpp"
 #include "harness/server_admin.hpp"
 
 namespace lockmark::housekeeping {
+
+// How much the server's counters grow through lockmark's own requests.
+struct counter_overhead {
+  server_counters per_round;    // a heartbeat and a quick inspection
+  server_counters per_reading;  // reading the counters
+};
 
 class housekeeper {
  public:
   // With a null `admin`, every call does nothing.
   housekeeper(loop& l, std::unique_ptr<server_admin> admin);
 
+  bool has_server() const { return admin_ != nullptr; }
+
+  // Inspects the cluster thoroughly. Throws usage_error if it is not one writable cluster, and
+  // no_server if it is silent. Other errors are left for driver::prepare() to explain. An external
+  // client may reach a server that lockmark cannot, so silence does not refuse it.
+  task<void> check_target(bool is_external_client);
+
   // Schedules the first heartbeat and quota check. REQUIRES: finish() is awaited later.
   void start(time_point first);
   // Brings the first heartbeat and quota check forward and waits for them. Call it at most once.
   task<void> first_round();
+  // Inspects the cluster after the work: thoroughly if the lock has failed or a split was seen.
+  task<void> inspect_again(bool has_lock_failed);
   // Starts no further calls, so that finish() need not wait for one.
   void stop();
   // Removes the marker and disconnects.
   task<void> finish();
+
+  // The warning about data that may remain on the servers, or an empty text. `wipe_error` is empty
+  // if driver::wipe() succeeded. `target` is redacted.
+  std::string leftovers(const std::string& wipe_error, const std::string& target,
+                        const names& run) const;
 
   // Why the run must stop to protect the server; empty if it can continue.
   const std::string& stop_reason() const { return stop_reason_; }
@@ -29,17 +57,39 @@ class housekeeper {
   const std::string& marker_warning() const { return marker_warning_; }
   const std::string& quota_warning() const { return quota_warning_; }
 
+  cluster_log& cluster() { return cluster_; }
+  // Why the latest thorough inspection could not rule out a defect; empty if it could.
+  const std::string& unproven() const { return unproven_; }
+
+  // Counts the rounds that begin from now on and succeed.
+  void restart_round_count();
+  std::uint64_t counted_rounds() const { return counted_rounds_; }
+  // Makes two rounds between readings of the counters. Rethrows the errors of `read`.
+  task<counter_overhead> measure_overhead(std::function<task<server_counters>()> read);
+
  private:
   task<void> run(time_point first);
+  task<void> take_turn();
+  void end_turn();
+  task<bool> make_round();
   task<void> send_heartbeat();
-  task<duration> check_quota();
+  task<void> check_quota();
+  task<bool> inspect(inspection depth, duration timeout);
 
   loop& loop_;
   std::unique_ptr<server_admin> admin_;
   scope background_;
   signal wake_;
   signal round_done_;
+  wait_queue turns_;  // the admin takes one call at a time
+  bool is_busy_ = false;
   bool stopping_ = false;
+  duration quota_interval_ = heartbeat_interval;
+  time_point next_quota_check_{};
+  time_point counting_since_{};
+  std::uint64_t counted_rounds_ = 0;
+  cluster_log cluster_;
+  std::string unproven_;
   std::string stop_reason_;
   std::string marker_warning_;
   std::string quota_warning_;

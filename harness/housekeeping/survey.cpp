@@ -25,6 +25,11 @@ std::string shell_quoted(const std::string& text) {
   return quoted + "'";
 }
 
+std::string clean_arguments(const names& run) {
+  const std::string prefix = run.prefix.empty() ? "" : "--prefix " + shell_quoted(run.prefix) + " ";
+  return prefix + "--run " + run.run;
+}
+
 }  // namespace
 
 task<void> refresh(loop& l, server_admin& admin, std::vector<surveyed_run>& runs) {
@@ -65,9 +70,15 @@ std::string leftovers_warning(const std::string& cause, const std::string& targe
     return fmt::format("clean-up is incomplete ({}); delete the keys that contain lockmark-{}-",
                        cause, run.run);
   }
-  const std::string prefix = run.prefix.empty() ? "" : " --prefix " + shell_quoted(run.prefix);
-  return fmt::format("clean-up is incomplete ({}); to finish it, run: lockmark clean {}{} --run {}",
-                     cause, shell_quoted(target), prefix, run.run);
+  return fmt::format("clean-up is incomplete ({}); to finish it, run: lockmark clean {} {}", cause,
+                     shell_quoted(target), clean_arguments(run));
+}
+
+std::string split_leftovers_warning(const names& run) {
+  return fmt::format(
+      "clean-up is incomplete (the target led to several servers); to finish it, run this with the "
+      "URL of each server: lockmark clean URL {}",
+      clean_arguments(run));
 }
 
 }  // namespace lockmark::housekeeping

@@ -30,4 +30,7 @@ task<void> refresh(loop& l, server_admin& admin, std::vector<surveyed_run>& runs
 std::string leftovers_warning(const std::string& cause, const std::string& target,
                               const names& run);
 
+// The same for a run on a split target, which has data on servers that its clean-up did not reach.
+std::string split_leftovers_warning(const names& run);
+
 }  // namespace lockmark::housekeeping

@@ -57,7 +57,34 @@ std::string cause_in(const json& content) {
                      overlap.from_s - last->at("at_s").get<double>(), named(*last));
 }
 
+std::optional<message> message_at(const json& parent, const char* path) {
+  try {
+    const json::json_pointer pointer(path);
+    if (!parent.contains(pointer) || parent.at(pointer).is_null()) return std::nullopt;
+    const json& m = parent.at(pointer);
+    return message{m.at("id").get<std::string>(), m.at("values").get<std::vector<std::string>>()};
+  } catch (const json::exception&) {
+    return std::nullopt;
+  }
+}
+
 }  // namespace
+
+std::optional<message> cluster_cause(const json& content) {
+  return message_at(content, "/verdict/cause");
+}
+
+std::vector<message> cluster_messages(const json& content) {
+  std::vector<message> all;
+  if (const json::json_pointer events("/cluster/events"); content.contains(events)) {
+    for (const json& event : content.at(events)) {
+      const std::optional<message> m = message_at(event, "/message");
+      if (m && std::ranges::count(all, *m) == 0) all.push_back(*m);
+    }
+  }
+  if (auto cause = cluster_cause(content)) all.push_back(std::move(*cause));
+  return all;
+}
 
 // A page shows what is left of a damaged run, and whatever else it lacks.
 std::string fault_at_violation(const json& content) {

@@ -116,6 +116,14 @@ row merged(std::vector<row> repeats) {
   }
   one.reasons.clear();
   for (const row& r : repeats) add_reasons(one.reasons, r.reasons);
+  // Violations and their cause also count in runs that are left out.
+  for (const row& r : every_run) {
+    for (const message& m : r.reasons) {
+      const bool is_of_cluster = m.id.starts_with("cause_") || m.id.starts_with("failover") ||
+                                 m.id == "split_target" || m.id == "read_only";
+      if (is_of_cluster) add_reasons(one.reasons, {m});
+    }
+  }
   merge_progress_and_errors(one, every_run);
   // A violation stands even if the run's measurements do not.
   const auto violations = static_cast<std::size_t>(&known_figure("violations") - figures().data());

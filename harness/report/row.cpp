@@ -6,6 +6,7 @@
 #include <tuple>
 
 #include "harness/base/lists.hpp"
+#include "harness/report/cause.hpp"
 #include "harness/report/text.hpp"
 
 namespace lockmark::report {
@@ -87,6 +88,7 @@ std::vector<message> reasons_of(const json& content) {
         why.empty() ? message{"incomplete", {}} : message{"incomplete_because", {why}};
     reasons.insert(reasons.begin(), first);
   }
+  for (message& m : cluster_messages(content)) reasons.push_back(std::move(m));
   const json& drifting = verdict.at("drifting");
   if (drifting.at("drifts") == true) reasons.push_back(drift_of(drifting));
   // Added after the first version of the schema.

@@ -29,8 +29,10 @@ std::string exclusion_text(const json& content, const row& r) {
   }
   if (!verdict.at("held").get<bool>()) {
     const std::string violations = verdict.at("violations").dump();
-    return fmt::format("NOT HELD: {} violation{}{}", violations, violations == "1" ? "" : "s",
-                       r.only_stale_tokens ? " of fencing token order" : "");
+    const std::optional<message> cause = cluster_cause(content);
+    return fmt::format("NOT HELD: {} violation{}{}{}", violations, violations == "1" ? "" : "s",
+                       r.only_stale_tokens ? " of fencing token order" : "",
+                       cause ? "; " + text_of(*cause) : "");
   }
   const json& exposure = verdict.at("exposure");
   const auto chances = whole_count(exposure.at("chances"));
@@ -159,6 +161,8 @@ json data_of(const json& content, const row& r) {
   }
   if (r.progress_note) std::erase(of_figures, *r.progress_note);
   std::erase_if(of_figures, [](const message& m) { return m.id == "some_errors"; });
+  // These are in the verdict line and among the marks.
+  for (const message& m : cluster_messages(content)) std::erase(of_figures, m);
   // The verdict line has the first stuck key.
   data["blocked_keys"] = excerpt(content, "/verdict/progress/keys", r.stuck() ? 1 : 0);
   data["error_texts"] = excerpt(content, "/verdict/errors/texts", 0);

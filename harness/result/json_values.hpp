@@ -53,5 +53,6 @@ json trace_section(const result& r);
 // Defined in verdict_json.cpp.
 json progress_section(const result& r);
 json errors_section(const result& r);
+json cluster_section(const result& r);
 
 }  // namespace lockmark::run

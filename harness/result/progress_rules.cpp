@@ -66,7 +66,7 @@ progress_rules::progress_rules(const result& r, const lock_kind& lock, features 
     if (expiry_ > 0s) expiry_ += std::chrono::abs(plan.by);
   }
   for (const mark& m : r.marks) {
-    const bool is_fault = m.is_of_job || m.kind == "participant_died";
+    const bool is_fault = m.is_of_job || m.kind == "participant_died" || m.kind == "failover";
     if (!is_fault && m.for_s < 1) continue;
     faulted_ = faulted_ || is_fault;
     const auto end_ns = r.window_start_ns + static_cast<std::int64_t>((m.at_s + m.for_s) * 1e9);

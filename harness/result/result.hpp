@@ -99,6 +99,22 @@ struct time_span {
   double until_s = 0;
 };
 
+// A change of the cluster that the job's faults did not cause.
+struct cluster_event {
+  std::string kind;  // "failover", "split_target" or "read_only"
+  // It happened between these times, in seconds since the window began.
+  double from_s = 0;
+  double until_s = 0;
+  message what;
+};
+
+struct cluster_report {
+  bool inspected = false;  // false: the target has no servers, or only temporary ones
+  std::string unproven;    // why a split target could not be ruled out; empty if it could
+  std::vector<cluster_event> events;
+  std::optional<message> cause;  // of the violations, if the cluster may explain them
+};
+
 struct result {
   // The subject of the run.
   std::string run_id;
@@ -136,6 +152,7 @@ struct result {
   std::vector<mark> marks;                 // in the order of time
   std::vector<fault_finding> faults;       // the effect of each fault on the lock
   std::optional<time_span> errors_during;  // from the first interval with errors to the last
+  cluster_report cluster;
   stats::interval_bootstrap bootstrap;
   std::optional<floor_measurement> floor;
   stats::histogram hiccup;      // hiccups::by_beat

@@ -104,6 +104,7 @@ json verdict_section(const result& r) {
   j["held"] = untested ? json() : json(r.violations() == 0);
   j["untested"] = untested ? message_json(*untested) : json();
   j["violations"] = r.violations();
+  j["cause"] = r.cluster.cause ? message_json(*r.cluster.cause) : json();
   j["stuck"] = r.progress.stuck();
   j["progress"] = progress_section(r);
   j["errors"] = errors_section(r);
@@ -390,7 +391,7 @@ json harness_section(const result& r) {
 
 json to_json(const result& r) {
   json j;
-  j["schema_version"] = "1.15";
+  j["schema_version"] = "1.16";
   j["run"] = run_section(r);
   j["verdict"] = verdict_section(r);
   j["counts"] = counts_section(r);
@@ -400,6 +401,7 @@ json to_json(const result& r) {
   j["longest_gap"] = gap_section(r);
   j["marks"] = marks_section(r);
   j["faults"] = faults_section(r);
+  j["cluster"] = cluster_section(r);
   j["stages"] = stages_section(r);
   j["trace"] = trace_section(r);
   j["quantiles"] = quantiles_section(r);

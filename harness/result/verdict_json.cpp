@@ -1,4 +1,4 @@
-// The progress and error verdicts in run.json.
+// The progress and error verdicts and the changes of the cluster in run.json.
 #include "harness/result/error_verdict.hpp"
 #include "harness/result/json_values.hpp"
 
@@ -35,6 +35,19 @@ json errors_section(const result& r) {
           {"until_s", r.errors_during ? json(r.errors_during->until_s) : json()},
           {"texts", std::move(texts)},
           {"message", v.summary ? message_json(*v.summary) : json()}};
+}
+
+json cluster_section(const result& r) {
+  if (!r.cluster.inspected) return {};
+  json events = json::array();
+  for (const cluster_event& e : r.cluster.events) {
+    events.push_back({{"kind", e.kind},
+                      {"from_s", e.from_s},
+                      {"until_s", e.until_s},
+                      {"text", text_of(e.what)},
+                      {"message", message_json(e.what)}});
+  }
+  return {{"unproven", text(r.cluster.unproven)}, {"events", std::move(events)}};
 }
 
 }  // namespace lockmark::run

@@ -1,6 +1,6 @@
 lockmark_library(lm_run
-  SOURCES collector.cpp controller.cpp controller_begin.cpp controller_blocks.cpp
-    controller_end.cpp demand.cpp external_client.cpp
+  SOURCES cluster_events.cpp collector.cpp controller.cpp controller_begin.cpp
+    controller_blocks.cpp controller_end.cpp demand.cpp external_client.cpp
     final_probe.cpp fit.cpp guarding.cpp judge_run.cpp run_job.cpp watch.cpp
   USES lm_housekeeping lm_load lm_result)
 lockmark_test(run_test

@@ -113,6 +113,7 @@ task<std::exception_ptr> run_controller::run_block(result& r) {
   if (window_.start_ns.load() != window::never) {
     co_await count_on_server(r);
     draw_conclusions(r);
+    co_await check_cluster(r);
     co_await check_progress(r);
   }
   co_return failure;
@@ -179,6 +180,7 @@ task<void> run_controller::warm_up(result& r) {
   load_began_ = true;
   went_ = loop_.now() + pool_.notice();
   watch_->begin(went_, server_before_);
+  housekeeper_.restart_round_count();
   if (setup_.pacer != nullptr) set_rate(setup_.pacer->warmup_rate());
   const bool starts_at_once = job_.warmup == duration{} && pool_.notice() > duration{};
   const bool is_fixed = (job_.has_timeline() || starts_at_once) && setup_.pacer == nullptr;

@@ -1,5 +1,5 @@
-// Takes one run from the first contact with the server to the final clean-up: prepare -> open ->
-// warm up -> measure -> drain -> count -> close -> wipe.
+// Takes one run from the first contact with the server to the final clean-up: inspect -> prepare
+// -> open -> warm up -> measure -> drain -> count -> close -> wipe.
 //
 // Decides when phases begin and end. If a phase throws or never returns, the later phases still
 // follow: the load ends, the sessions close, the server is wiped, and the measurements count.
@@ -67,6 +67,8 @@ class run_controller {
   bool give_up_on_clients(result& r);
   task<void> count_on_server(result& r);
   task<void> ask_server(result& r, time_point deadline);
+  task<void> discount_housekeeping(result& r, std::uint64_t rounds);
+  task<void> check_cluster(result& r);
   task<void> check_progress(result& r);
   task<void> close(result& r, duration wipe_within);
   task<void> end_workers(result& r);
@@ -101,6 +103,7 @@ class run_controller {
   std::unique_ptr<collector> collector_;
   std::unique_ptr<watch> watch_;
   stats::random_source jitter_{0x6a09e667};
+  bool began_preparing_ = false;
   bool may_have_created_ = false;  // data on the servers
   std::string leftovers_;          // the warning, if wiping them failed
   bool pool_started_ = false;
@@ -110,11 +113,12 @@ class run_controller {
   int ticks_ = 0;
   time_point tick_at_;
   time_point went_;
-  time_point busy_at_;  // of a paced run: when an attempt was last in progress
+  time_point busy_at_;        // of a paced run: when an attempt was last in progress
   time_point planned_until_;  // of a paced run with batches: its last arrival before a pause
   double paced_per_s_ = -1;
   std::string not_passed_on_;  // the reason; empty: everything was
   server_counters server_before_;
+  std::optional<housekeeping::counter_overhead> overhead_;
   std::vector<std::uint64_t> commits_before_;  // of an optimistic lock, in earlier blocks
   struct at_start {
     std::int64_t busy_ns = 0;

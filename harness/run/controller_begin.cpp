@@ -7,6 +7,7 @@
 
 #include "harness/base/process.hpp"
 #include "harness/faults/injector.hpp"
+#include "harness/housekeeping/limits.hpp"
 #include "harness/run/controller.hpp"
 #include "harness/run/demand.hpp"
 
@@ -15,8 +16,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Including program start and exit, a server that never completes a reply is refused within 5 s.
-constexpr duration first_contact_within = 4s;
+constexpr duration first_contact_within = housekeeping::contact_timeout;
 
 // An adapter may compile a project or start a framework. Its driver has shorter limits for that,
 // and names the cause when they pass.
@@ -28,6 +28,8 @@ duration time_to_start(const setup& s) {
 
 // Steps before the load. An exception here leaves nothing to report.
 task<void> run_controller::begin(result& r) {
+  co_await housekeeper_.check_target(setup_.external.has_value());
+  began_preparing_ = true;
   const time_point by = loop_.now() + first_contact_within;
   // If prepare() outlasts the first contact, it is creating data, which needs the run's marker.
   housekeeper_.start(by + 500ms);
@@ -68,8 +70,9 @@ task<void> run_controller::measure_floor(result& r) {
 // Anything that would make the run pointless ends it here, before its load does harm.
 task<void> run_controller::look_ahead(result& r) {
   const demand d = demand_of(job_);
-  const time_point by = loop_.now() + first_contact_within;
-  auto found = co_await calls_.wait_for(setup_.behind.preflight(loop_, d, by), by, "preflight");
+  const time_point by = loop_.now() + housekeeping::time_to_check_limits(setup_.make_stand_in);
+  auto check = housekeeping::check_limits(loop_, setup_.behind, setup_.make_stand_in, d);
+  auto found = co_await calls_.wait_for(std::move(check), by, "preflight");
   if (setup_.injector != nullptr && setup_.injector->has_proxies()) {
     // The proxy process runs lockmark's own program, and inherits its limit.
     auto few = judge_proxies(setup_.behind.connections(d), descriptor_limit());

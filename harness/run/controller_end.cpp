@@ -7,6 +7,7 @@
 #include "harness/result/freezes.hpp"
 #include "harness/result/progress_rules.hpp"
 #include "harness/result/shortfalls.hpp"
+#include "harness/run/cluster_events.hpp"
 #include "harness/run/controller.hpp"
 #include "harness/run/final_probe.hpp"
 #include "harness/stats/littles_law.hpp"
@@ -36,8 +37,10 @@ task<void> run_controller::count_on_server(result& r) {
   if (!pool_.all_quiet()) co_return;
   for (const pool_member* w : pool_.members()) r.sent += w->sent();
   if (r.how == ending::server_lost || !ways_lost().empty()) co_return;
+  const std::uint64_t rounds = housekeeper_.counted_rounds();
   try {
     co_await ask_server(r, loop_.now() + cleaning_within);
+    co_await discount_housekeeping(r, rounds);
   } catch (const no_server& gone) {
     r.end_as(ending::server_lost, fmt::format("after the load, {}", gone.what()));
   } catch (const std::exception& e) {
@@ -67,6 +70,39 @@ task<void> run_controller::ask_server(result& r, time_point deadline) {
   for (std::uint32_t key = 0; key < commits.size(); ++key) {
     if (history.sample().keeps(key)) history.updates().server_counted(key, commits[key]);
   }
+}
+
+// The server also counts the housekeeper's requests. Their number depends on the backend and its
+// topology, so it is measured, unless the load makes it negligible.
+task<void> run_controller::discount_housekeeping(result& r, std::uint64_t rounds) {
+  constexpr std::uint64_t negligible_from = 10'000;  // commands of the load for each round
+  const auto commands = r.server.find("commands");
+  if (commands == r.server.end() || commands->second >= rounds * negligible_from) co_return;
+  if (r.how != ending::complete) co_return;
+  const std::function<task<server_counters>()> read = [this] {
+    const time_point by = loop_.now() + 2s;
+    return calls_.wait_for(setup_.behind.counters(loop_, by), by, "counters");
+  };
+  try {
+    if (!overhead_) overhead_ = co_await housekeeper_.measure_overhead(read);
+  } catch (const no_server&) {
+    co_return;  // the measurement is complete, and its counts are only slightly too high
+  }
+  subtract_overhead(r.server, *overhead_, rounds);
+}
+
+// A violation is not blamed on the lock until the cluster has been inspected again.
+task<void> run_controller::check_cluster(result& r) {
+  if (!housekeeper_.has_server()) co_return;
+  const bool has_lock_failed =
+      r.violations() > 0 || std::ranges::count(r.shortfalls, "locks_not_held", &message::id) > 0;
+  if (r.how == ending::complete || (has_lock_failed && r.how != ending::server_lost)) {
+    co_await housekeeper_.inspect_again(has_lock_failed);
+  }
+  r.cluster.inspected = true;
+  r.cluster.unproven = housekeeper_.unproven();
+  housekeeping::cluster_log& log = housekeeper_.cluster();
+  add_cluster_changes(r, log.take_changes(), faults_.all(), log.is_split());
 }
 
 // After the server's counters were read, and before the load's sessions close.
@@ -104,6 +140,7 @@ task<void> run_controller::close(result& r, duration wipe_within) {
     co_await end_workers(r);
   }
   co_await housekeeper_.finish();
+  if (!began_preparing_) co_return;
   // A lost server is asked once more, in case it is back, but not waited for.
   const bool is_lost = r.how == ending::server_lost || !ways_lost().empty();
   co_await wipe(r, is_lost ? job_.command_timeout : wipe_within);
@@ -128,15 +165,15 @@ task<void> run_controller::wipe(result& r, duration within) {
   } catch (const std::exception& e) {
     wrong = e.what();
   }
-  if (wrong.empty() || !may_have_created_) co_return;
+  if (!may_have_created_) co_return;
   if (!setup_.make_admin) {
     // There is no shared server to clean, and the run's ending already reports a lost one.
-    if (r.how == ending::server_lost) co_return;
+    if (wrong.empty() || r.how == ending::server_lost) co_return;
     r.preflight.push_back(fmt::format("the run's data could not be removed: {}", wrong));
     co_return;
   }
-  leftovers_ =
-      housekeeping::leftovers_warning(wrong, setup_.target, {setup_.run_id, {}, job_.prefix});
+  leftovers_ = housekeeper_.leftovers(wrong, setup_.target, {setup_.run_id, {}, job_.prefix});
+  if (leftovers_.empty()) co_return;
   if (r.how != ending::complete) {
     r.why += "; " + leftovers_;
     co_return;
@@ -166,8 +203,8 @@ void run_controller::warn_of_unknown_keys(result& r) {
 void run_controller::draw_conclusions(result& r) {
   mark_faults(r);
   // A run that ended early has its reason already.
-  const bool was_cut = r.how != ending::complete ||
-                       (setup_.seen_enough != nullptr && setup_.seen_enough->load());
+  const bool was_cut =
+      r.how != ending::complete || (setup_.seen_enough != nullptr && setup_.seen_enough->load());
   if (!was_cut) {
     r.shortfalls.insert(r.shortfalls.end(), faults_.missed().begin(), faults_.missed().end());
   }

@@ -54,6 +54,8 @@ struct setup {
   separate_pool* participants = nullptr;
   // For marking the run on its servers and watching their quotas. Null: the target has no servers.
   std::function<std::unique_ptr<server_admin>(loop&)> make_admin{};
+  // Reads the server's limits for an external client; see housekeeping/limits.hpp. May be null.
+  std::function<std::unique_ptr<driver>()> make_stand_in{};
   // Called with a sentence for the user if the run's data may still be on the servers.
   std::function<void(const std::string& sentence)> on_leftovers{};
   std::optional<external_client> external{};

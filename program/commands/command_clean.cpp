@@ -9,6 +9,7 @@
 
 #include "harness/async/scope.hpp"
 #include "harness/base/run_id.hpp"
+#include "harness/housekeeping/limits.hpp"
 #include "harness/housekeeping/survey.hpp"
 #include "program/console/terminal.hpp"
 #include "program/options/declare.hpp"
@@ -64,8 +65,24 @@ task<bool> remove_abandoned(loop& l, server_admin& admin, const std::vector<surv
   co_return complete;
 }
 
+// A listing covers only one server of a split target, and the marker of a run in progress may be on
+// another one.
+task<void> refuse_split_target(loop& l, server_admin& admin) {
+  cluster_status status;
+  try {
+    const time_point deadline = l.now() + housekeeping::contact_timeout;
+    status = co_await admin.inspect_cluster(inspection::thorough, deadline);
+  } catch (const std::runtime_error& e) {
+    fmt::print(stderr, "lockmark: could not check that the target is one cluster: {}\n", e.what());
+  }
+  if (status.is != cluster_status::defect::split) co_return;
+  throw usage_error("{}. Each server may have data, so clean each of them separately",
+                    status.reason);
+}
+
 task<int> list_and_remove(loop& l, server_admin& admin, const clean_options& g) {
   std::vector<surveyed_run> runs = co_await housekeeping::survey(l, admin, g.runs);
+  co_await refuse_split_target(l, admin);
   if (runs.empty()) {
     const char* const hint =
         g.load.prefix.empty() ? " If the runs used a prefix, add --prefix." : "";

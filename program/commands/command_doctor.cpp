@@ -45,7 +45,9 @@ doctor_report diagnose_target(const catalogue& known, const resolved_target& whe
                                 .holders = lock.holders == nullptr ? 1 : lock.holders(options),
                                 .with_readers = job.read_share > 0,
                                 .session_timeout = job.session_timeout},
-                       .client_declares_features = is_own_client(lock.name)};
+                       .client_declares_features = is_own_client(lock.name),
+                       .is_external_client = backend_of(lock.name) == "exec",
+                       .stand_in = stand_in_for(known, where, job)};
   doctor_report r{std::string(lock.name), where.redacted, {}};
   run_to_end(l, doctor::diagnose(l, what, r.found));
   r.permissions = lock_driver->permissions();

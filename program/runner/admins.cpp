@@ -8,6 +8,7 @@
 #include "drivers/postgres/admin.hpp"
 #include "drivers/redis/admin.hpp"
 #include "drivers/zookeeper/admin.hpp"
+#include "program/runner/execute.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -40,6 +41,21 @@ admin_maker admin_for(const resolved_target& where, const config::job& job,
   for (const admin_row& row : admin_rows()) {
     if (!form.starts_with(row.backend)) continue;
     return [make = row.make, setup](loop& l) { return make(l, setup); };
+  }
+  return nullptr;
+}
+
+housekeeping::stand_in_maker stand_in_for(const catalogue& known, const resolved_target& where,
+                                          const config::job& job) {
+  if (where.own || backend_of(job.lock) != "exec") return nullptr;
+  // None of these locks creates a table.
+  for (const char* name : {"redis/lua", "redis/redlock", "redis/sharded", "zookeeper/sequential",
+                           "mysql/get_lock", "postgres/advisory"}) {
+    const lock_kind& lock = known.lock(name);
+    if (!runs_on(lock, where.form)) continue;
+    return [&lock, url = where.url, prefix = job.prefix] {
+      return lock.make({url, {new_run_id(), {"k0"}, prefix}, lock_options(lock, {})});
+    };
   }
   return nullptr;
 }

@@ -6,7 +6,9 @@
 #include <string>
 
 #include "harness/config/job.hpp"
+#include "harness/housekeeping/limits.hpp"
 #include "harness/server_admin.hpp"
+#include "program/runner/catalogue.hpp"
 #include "program/runner/resolved_target.hpp"
 
 namespace lockmark::cli {
@@ -17,5 +19,9 @@ using admin_maker = std::function<std::unique_ptr<server_admin>(loop&)>;
 // exec: target, the server is the job's options.server.
 admin_maker admin_for(const resolved_target& where, const config::job& job,
                       const std::string& run_id);
+
+// Null unless the job's lock is an external client on a shared server with a connection limit.
+housekeeping::stand_in_maker stand_in_for(const catalogue& known, const resolved_target& where,
+                                          const config::job& job);
 
 }  // namespace lockmark::cli

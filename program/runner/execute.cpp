@@ -296,6 +296,7 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   s.injector = injector.get();
   s.participants = workers.get();
   s.make_admin = admin_for(where, e.job, run_id);
+  s.make_stand_in = stand_in_for(known, where, e.job);
   connect_to_user(e, s);
   std::atomic<bool> seen_enough{false};
   show(e, s, seen_enough);

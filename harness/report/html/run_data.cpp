@@ -73,6 +73,8 @@ void add_verdict(const subject& s, json& data) {
   const double below = real_of(s.at({"verdict", "exposure", "violation_share_below_95"}));
   data["only_one"] = s.at({"verdict", "violations"}) == 1;
   data["cause"] = verdict == "broken" ? fault_at_violation(s.run.content) : "";
+  const std::optional<message> by_cluster = cluster_cause(s.run.content);
+  data["cluster_cause"] = by_cluster ? text_of(*by_cluster) : "";
   data["progress_note"] = r.progress_note ? text_of(*r.progress_note) : "";
   data["blocked_keys"] = s.at({"verdict", "progress", "keys"});
   data["error_texts"] = s.at({"verdict", "errors", "texts"});
@@ -226,6 +228,7 @@ json run_data(const subject& s, bool full, chart_sheet& sheet) {
   std::vector<message> of_figures = r.reasons;
   if (r.partly_checked) std::erase(of_figures, *r.partly_checked);
   if (r.progress_note) std::erase(of_figures, *r.progress_note);
+  if (const auto cause = cluster_cause(s.run.content)) std::erase(of_figures, *cause);
   data["figure_reasons"] = texts_of(of_figures);
   data.update(load_data(s.run.content));
   add_verdict(s, data);

@@ -196,6 +196,7 @@ audit::audit_result audit_target(const context& c, const audit_options& g, const
     const admin_maker make = admin_for(where, job, run_id);
     return make ? make(l) : nullptr;
   };
+  plan.make_stand_in = stand_in_for(c.known, where, job);
   if (screen_of(stderr).in_place) {
     plan.on_progress = [&display](std::size_t done, std::size_t all) {
       display.announce(fmt::format("{} of {} cases", done, all));
@@ -285,7 +286,7 @@ command_action audit_command(CLI::App& app, const context& c) {
   declare(app, "--seed", g->seed, "N", "seed of the generated sequences");
   app.add_option("--parallel", g->plan.lanes,
                  "number of cases that run at the same time (default: automatic on local: "
-                 "servers, otherwise 12)")
+                 "servers, otherwise 12); lowered if the server has too few free connections")
       ->type_name("N")
       ->check(CLI::Range(1, 64));
   declare_audit_outputs(app, *g);

@@ -93,9 +93,11 @@ capacity::observation capacity_runs::make(const config::job& job, const std::str
   if (runner::is_interrupted()) throw study_ended("interrupted", 3);
   const std::string& name = done.written.name;
   if (done.result.violations() > 0) {
+    const std::optional<message>& cause = done.result.cluster.cause;
     throw study_ended(
-        fmt::format("run {}: capacity cannot be measured because the lock had {} safety violations",
-                    name, done.result.violations()),
+        fmt::format(
+            "run {}: capacity cannot be measured because the lock had {} safety violations{}", name,
+            done.result.violations(), cause ? "; " + text_of(*cause) : ""),
         1);
   }
   if (done.result.progress.stuck()) {

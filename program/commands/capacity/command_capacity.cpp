@@ -14,6 +14,7 @@
 #include "harness/capacity/answer.hpp"
 #include "harness/capacity/report.hpp"
 #include "harness/config/redaction.hpp"
+#include "harness/report/cause.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/provenance.hpp"
 #include "harness/report/row.hpp"
@@ -54,6 +55,10 @@ void note_runs(const std::vector<report::recorded_run>& made, capacity::findings
                            (f.server_search && run.name == f.server_search->run);
     const report::row r = report::row_of(run);
     if (!is_search && !r.valid) f.invalid_runs.push_back(run.name);
+    if (const auto changes = report::cluster_messages(run.content); !changes.empty()) {
+      f.notes.push_back(fmt::format("Run {} may have distorted these results: {}.", run.name,
+                                    joined(texts_of(changes), {}, "; ")));
+    }
     if (run.name == f.search.run && r.untested && text_of(*r.untested).starts_with("not tested")) {
       untested = text_of(*r.untested);
     }

@@ -7,6 +7,7 @@
 #include "drivers/exec/sha256.hpp"
 #include "harness/base/files.hpp"
 #include "harness/gate/metrics.hpp"
+#include "harness/report/cause.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
@@ -128,6 +129,10 @@ report::recorded_run gate_bench::run(const used_side& side, std::uint64_t attemp
   report::recorded_run done = side.process->measure(plan_.seed + pair, show);
   runner_.clear_progress();
   runner_.add(block, done);
+  for (const message& change : report::cluster_messages(done.content)) {
+    notes_.push_back(fmt::format("the {}'s run {} may distort the comparison: {}", side.what.name,
+                                 done.name, text_of(change)));
+  }
   return done;
 }
 

@@ -1,0 +1,97 @@
+#include "harness/run/cluster_events.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+
+#include "harness/faults/kind.hpp"
+
+namespace lockmark::run {
+namespace {
+
+// How long a cluster may take to replace a server, and its clients to leave the old primary.
+constexpr duration failover_aftermath = std::chrono::seconds{30};
+// Clients may learn of a failover this much earlier than the server that lockmark asks.
+constexpr duration failover_lead = std::chrono::seconds{3};
+
+double seconds_into_window(const result& r, time_point at) {
+  return std::chrono::duration<double>(at - from_ns(r.window_start_ns)).count();
+}
+
+// Faults on clients and on their connections cannot change the cluster.
+bool is_caused_by_job(const housekeeping::cluster_change& change, const config::job& job,
+                      const std::vector<faults::infliction>& injected) {
+  const std::vector<faults::fault_plan> plans = faults::read_faults(job.faults);
+  return std::ranges::any_of(injected, [&](const faults::infliction& f) {
+    const faults::fault_plan& plan = plans.at(f.plan);
+    if (faults::hits_participants(plan) || plan.what->of_links()) return false;
+    const bool was_over = f.over && f.began + f.lasted + failover_aftermath < change.after;
+    return f.began <= change.before && !was_over;
+  });
+}
+
+// Stale tokens and lost updates have no examples, and therefore no time.
+std::optional<time_point> first_overlap(const result& r) {
+  std::optional<time_point> first;
+  for (const check::violation& v : r.found.violations) {
+    const time_point at = from_ns(std::max(v.first.granted_ns, v.second.granted_ns));
+    if (v.certain && (!first || at < *first)) first = at;
+  }
+  return first;
+}
+
+std::optional<message> cause_of_violations(
+    const result& r, const std::vector<housekeeping::cluster_change>& changes) {
+  if (r.violations() == 0) return std::nullopt;
+  const std::optional<time_point> first = first_overlap(r);
+  const auto is_split = [](const auto& change) { return change.kind == "split_target"; };
+  // A balancer may send few connections to its second server, so a split can be noticed late.
+  if (std::ranges::any_of(changes, is_split)) return message{"cause_split", {}};
+  if (std::ranges::any_of(r.faults, [](const fault_finding& f) { return f.violations > 0; })) {
+    return std::nullopt;
+  }
+  for (const housekeeping::cluster_change& change : changes) {
+    if (change.kind != "failover") continue;
+    const time_point until = change.before + std::max(failover_aftermath, r.job.lease);
+    if (first && (*first < change.after - failover_lead || *first > until)) continue;
+    return message{"cause_failover",
+                   {fmt::format("{:.0f}", seconds_into_window(r, change.before)),
+                    change.what.values.at(0), change.what.values.at(1)}};
+  }
+  if (r.cluster.unproven.empty() || !r.job.faults.empty()) return std::nullopt;
+  return message{"cause_unproven", {r.cluster.unproven}};
+}
+
+}  // namespace
+
+void add_cluster_changes(result& r, const std::vector<housekeeping::cluster_change>& changes,
+                         const std::vector<faults::infliction>& injected, bool is_still_split) {
+  std::vector<housekeeping::cluster_change> unplanned;
+  for (const housekeeping::cluster_change& change : changes) {
+    if (is_caused_by_job(change, r.job, injected)) continue;
+    unplanned.push_back(change);
+    const double from_s = seconds_into_window(r, change.after);
+    const double until_s = seconds_into_window(r, change.before);
+    r.cluster.events.push_back({change.kind, from_s, until_s, change.what});
+    r.marks.push_back({from_s, until_s - from_s, change.kind, text_of(change.what), false});
+  }
+  r.cluster.cause = cause_of_violations(r, unplanned);
+  if (unplanned.empty()) return;
+  std::ranges::stable_sort(r.marks, {}, &mark::at_s);
+  // That message blames the client for locks that the cluster has lost.
+  std::erase_if(r.shortfalls, [](const message& m) { return m.id == "locks_not_held"; });
+  if (is_still_split) r.shortfalls.push_back({"split_results", {}});
+}
+
+void subtract_overhead(server_counters& counted, const housekeeping::counter_overhead& overhead,
+                       std::uint64_t rounds) {
+  for (auto& [name, count] : counted) {
+    const bool counts_commands = name == "commands" || name.starts_with("cmd.");
+    if (!counts_commands || !overhead.per_round.contains(name)) continue;
+    count -= std::min(count, rounds * overhead.per_round.at(name) + overhead.per_reading.at(name));
+  }
+}
+
+}  // namespace lockmark::run

@@ -1,0 +1,21 @@
+// Adds what the housekeeper saw of the cluster to a run's result.
+#pragma once
+
+#include <vector>
+
+#include "harness/faults/schedule.hpp"
+#include "harness/housekeeping/housekeeper.hpp"
+#include "harness/result/result.hpp"
+
+namespace lockmark::run {
+
+// Records the changes that the job's own faults do not explain, as events and as marks, and names
+// the probable cause of the violations. REQUIRES: the findings and `r.cluster.unproven` are set.
+void add_cluster_changes(result& r, const std::vector<housekeeping::cluster_change>& changes,
+                         const std::vector<faults::infliction>& injected, bool is_still_split);
+
+// Removes lockmark's own requests from the command counts: `rounds` rounds and one reading.
+void subtract_overhead(server_counters& counted, const housekeeping::counter_overhead& overhead,
+                       std::uint64_t rounds);
+
+}  // namespace lockmark::run
