@@ -19,6 +19,10 @@ constexpr std::pair<const char*, std::string_view> query_aliases[] = {
     {"cert", "cert certfile sslcert sslcertfile sslcertificate tlscert tlscertfile"},
     {"key", "key keyfile sslkey sslkeyfile tlskey tlskeyfile"},
     {"server-name", "servername sslhost tlsservername"},
+    {"key-password", "keypassword sslkeypassword tlskeypassword"},
+    {"key-password-env", "keypasswordenv"},
+    {"key-password-file", "keypasswordfile"},
+    {"password-command", "passwordcommand"},
     {"password-env", "passwordenv"},
     {"password-file", "passwordfile"},
     {"sentinel-user", "sentineluser sentinelusername"},
@@ -28,7 +32,8 @@ constexpr std::pair<const char*, std::string_view> query_aliases[] = {
     {"nat", "nat"},
     {"writers", "writers"},
 };
-constexpr const char* certificate_parameters[] = {"ca", "cert", "key", "server-name"};
+constexpr const char* certificate_parameters[] = {
+    "ca", "cert", "key", "server-name", "key-password", "key-password-env", "key-password-file"};
 
 constexpr std::string_view security_keys =
     "*ssl* *tls* *cert* *auth* *password* *credential* *secur* *crypt* *cipher* *keystore* "

@@ -174,7 +174,8 @@ class channel final : public std::enable_shared_from_this<channel> {
   task<void> converse(std::shared_ptr<line> here);
   static task<void> see_it_open(std::shared_ptr<channel> self, std::shared_ptr<line> here,
                                 time_point limit);
-  static task<void> log_in(std::shared_ptr<channel> self, std::shared_ptr<line> here);
+  static task<void> log_in(std::shared_ptr<channel> self, std::shared_ptr<line> here,
+                           bool is_repeated = false);
   void introduced();
   void now_open();
   void lose(std::string why, rigour how = rigour::may_be_another);

@@ -4,6 +4,7 @@
 #include "drivers/etcd/channel_line.hpp"
 #include "drivers/etcd/messages.hpp"
 #include "drivers/etcd/paths.hpp"
+#include "harness/async/credentials.hpp"
 
 namespace lockmark::etcd {
 namespace {
@@ -22,23 +23,34 @@ void channel::introduced() {
   tasks_.spawn(log_in(shared_from_this(), line_));
 }
 
-task<void> channel::log_in(std::shared_ptr<channel> self, std::shared_ptr<line> here) {
+task<void> channel::log_in(std::shared_ptr<channel> self, std::shared_ptr<line> here,
+                           bool is_repeated) {
   if (self->open_ && self->loop_.now() < self->logged_in_at_ + login_burst) {
     co_await self->loop_.sleep_for(self->login_delays_.next());
   } else {
     self->login_delays_.reset();
   }
+  const servers& where = self->where_;
+  const time_point limit = self->loop_.now() + login_timeout;
+  const std::string password =
+      co_await current_password(self->loop_, where.password_from, where.password, limit);
   if (self->line_ != here) co_return;
   exchange login{*self};
-  const std::string request = login_request(self->where_.user, self->where_.password);
+  const std::string request = login_request(where.user, password);
   if (!login.begin(login_path, request)) co_return;
-  const bool in_time = co_await login.ended_by(self->loop_.now() + login_timeout);
+  const bool in_time = co_await login.ended_by(limit);
   if (self->line_ != here) co_return;
   if (!in_time) {
     self->lose("did not reply to Authenticate in time");
     co_return;
   }
   const answer said = login.raw();
+  if (said.what == trouble::bad_login && !is_repeated) {
+    const bool has_changed =
+        co_await password_has_changed(self->loop_, where.password_from, password, limit);
+    if (self->line_ != here) co_return;
+    if (has_changed) co_return self->tasks_.spawn(log_in(self, here, true));
+  }
   const auto token = said.ok() ? read_token(said.body) : std::nullopt;
   if (!token && said.what != trouble::no_login) {
     const bool for_good = said.ended == answer::ending::answered && !said.refused() &&

@@ -18,8 +18,8 @@ namespace {
 std::shared_ptr<const tls_context> certificates_of(const config::tls_access& tls,
                                                    const char* protocol) {
   if (!tls.on) return nullptr;
-  const tls_settings settings{tls.ca,          tls.cert, tls.key,        tls.verify,
-                              tls.server_name, protocol, tls.verify_name};
+  const tls_settings settings{tls.ca,          tls.cert, tls.key,         tls.verify,
+                              tls.server_name, protocol, tls.verify_name, tls.key_password};
   try {
     return std::make_shared<tls_context>(settings);
   } catch (const std::runtime_error& wrong) {
@@ -53,6 +53,7 @@ servers servers_at(std::string_view url) {
   for (const config::host_port& host : where.hosts) found.hosts.push_back(where.reached_at(host));
   found.user = where.user;
   found.password = where.password;
+  found.password_from = where.password_from;
   found.secure = certificates_of(where.tls, "h2");
   found.secure_http1 = certificates_of(where.tls, "http/1.1");
   return found;

@@ -16,6 +16,7 @@ struct servers {
   std::vector<config::host_port> hosts;  // at least one
   std::string user;                      // empty: nobody logs in
   std::string password;
+  password_source password_from;
   std::shared_ptr<const tls_context> secure;  // for HTTP/2; null: plain
   std::shared_ptr<const tls_context> secure_http1;
   std::map<config::host_port, config::host_port> nat;  // for addresses that members advertise

@@ -19,7 +19,7 @@ lockmark_library(lm_mysql
           settings.cpp inspector.cpp survey.cpp privileges.cpp table_lifecycle.cpp quotas.cpp
           admin.cpp shedlock_sql.cpp
           for_update.cpp get_lock.cpp optimistic.cpp shedlock.cpp unique_key.cpp
-  USES lm_async lm_config fmt::fmt PkgConfig::mysql_client)
+  USES lm_tls lm_config fmt::fmt PkgConfig::mysql_client)
 lockmark_test(mysql_test
   SOURCES servers_test.cpp tables_test.cpp errors_test.cpp shedlock_sql_test.cpp options_test.cpp
   USES lm_mysql LABELS unit)
@@ -51,8 +51,8 @@ foreach(topology IN ITEMS mysql mysql-replicated mysql-galera)
 endforeach()
 
 lockmark_fuzz(answer_fuzz SOURCES answer_fuzz.cpp answer.cpp servers.cpp
-  USES lm_async lm_config fmt::fmt LONGEST 64)
+  USES lm_tls lm_config fmt::fmt LONGEST 64)
 lockmark_fuzz(result_fuzz
   SOURCES result_fuzz.cpp testing/fake_server.cpp
     connection.cpp answer.cpp errors.cpp ${client} servers.cpp
-  USES lm_async lm_config fmt::fmt PkgConfig::mysql_client LONGEST 256)
+  USES lm_tls lm_config fmt::fmt PkgConfig::mysql_client LONGEST 256)

@@ -41,7 +41,8 @@ class client {
 
   // The calls. `where` and `sql` must outlive theirs. REQUIRES: none is in progress; for query():
   // logged in; for fetch(): begin_rows().
-  awaited log_in(const endpoint& where);
+  // `address` is one of the numeric addresses of where.host.
+  awaited log_in(const endpoint& where, const std::string& address, const std::string& password);
   awaited query(std::string_view sql);
   awaited fetch();
   // `events`: those that have happened; 0: the time of `at_most` has come.
@@ -68,8 +69,7 @@ class client {
   // The rows are not wanted any more. Reads no more of them from the server.
   void forget_rows();
 
-  // Of the connection. The socket changes while log_in() tries addresses; -1: there is none to wait
-  // for, only a time.
+  // Of the connection. -1: there is no socket to wait for, only a time.
   int socket() const;
   unsigned long id() const;
   bool encrypted() const;

@@ -56,6 +56,18 @@ bool is_forbidden_login(const MARIADB_PVIO& socket) {
   return required != nullptr;
 }
 
+// The library's own lookup would block the thread, so it connects to the address in this user data.
+// It still checks the certificate against the host name.
+constexpr const char* numeric_address = "lockmark.address";
+
+MA_PVIO_CINFO with_numeric_address(MA_PVIO_CINFO server) {
+  void* address = nullptr;
+  mysql_get_optionv(server.mysql, MARIADB_OPT_USERDATA, const_cast<char*>(numeric_address),
+                    &address);
+  if (address != nullptr) server.host = static_cast<const char*>(address);
+  return server;
+}
+
 // MARIADB_PVIO_PLUGIN of mysql/client_plugin.h, which includes a header that is not installed.
 struct socket_plugin {
   static constexpr int type = 101;
@@ -63,7 +75,7 @@ struct socket_plugin {
   PVIO_METHODS* methods;
 };
 
-void install_tls_guard(MYSQL* library) {
+void install_socket_hooks(MYSQL* library) {
   auto* const sockets = reinterpret_cast<socket_plugin*>(
       mysql_client_find_plugin(library, "pvio_socket", socket_plugin::type));
   if (sockets == nullptr) return;  // the library cannot connect either
@@ -73,6 +85,11 @@ void install_tls_guard(MYSQL* library) {
     if (!is_forbidden_login(*to)) return unguarded_write(to, bytes, length);
     errno = EPERM;
     return -1;
+  };
+  static const auto connect_by_name = sockets->methods->connect;
+  guarded.connect = [](MARIADB_PVIO* socket, MA_PVIO_CINFO* server) -> my_bool {
+    MA_PVIO_CINFO numeric = with_numeric_address(*server);
+    return connect_by_name(socket, &numeric);
   };
   sockets->methods = &guarded;
 }
@@ -93,6 +110,8 @@ void ask_for_tls(MYSQL& library, const config::tls_access& tls) {
   if (!tls.ca.empty()) mysql_options(&library, MYSQL_OPT_SSL_CA, tls.ca.c_str());
   if (!tls.cert.empty()) mysql_options(&library, MYSQL_OPT_SSL_CERT, tls.cert.c_str());
   if (!tls.key.empty()) mysql_options(&library, MYSQL_OPT_SSL_KEY, tls.key.c_str());
+  // Even an empty passphrase prevents a prompt.
+  mysql_options(&library, MARIADB_OPT_TLS_PASSPHRASE, tls.key_password.c_str());
 }
 
 struct mariadb_state final : client_state {
@@ -153,7 +172,7 @@ client::client() : state_(std::make_unique<mariadb_state>()) {
   s.library = mysql_init(nullptr);
   if (s.library == nullptr) throw std::bad_alloc();
   static std::once_flag guarded;
-  std::call_once(guarded, install_tls_guard, s.library);
+  std::call_once(guarded, install_socket_hooks, s.library);
   mysql_options(s.library, MYSQL_OPT_NONBLOCK, nullptr);
   // The library knows only where its plugins were when it was built; a package may bring its own.
   static const auto plugins = find_helper("mariadb_plugins");
@@ -167,9 +186,13 @@ client::~client() {
   mysql_close(state_->library);
 }
 
-awaited client::log_in(const endpoint& where) {
+awaited client::log_in(const endpoint& where, const std::string& address,
+                       const std::string& password) {
   mariadb_state& s = own(*state_);
-  s.set_address(where);
+  s.set_login(where, address, password);
+  if (!where.is_unix_socket()) {
+    mysql_optionsv(s.library, MARIADB_OPT_USERDATA, numeric_address, s.address.data());
+  }
   s.with_tls = where.tls.on || where.tls.preferred;
   if (s.with_tls) ask_for_tls(*s.library, where.tls);
   set_limits(*s.library, where.tls.on && where.tls.verify);
@@ -177,7 +200,7 @@ awaited client::log_in(const endpoint& where) {
   // CLIENT_FOUND_ROWS: an UPDATE counts the rows it finds, even unchanged ones, as in Java's
   // drivers.
   s.wanted = mysql_real_connect_start(&s.logged_in, s.library, s.host, where.user.c_str(),
-                                      where.password.c_str(), where.database.c_str(), where.port,
+                                      s.password.c_str(), where.database.c_str(), where.port,
                                       s.socket_path, CLIENT_FOUND_ROWS);
   return s.need();
 }

@@ -18,6 +18,7 @@
 #include "drivers/mysql/client_state.hpp"
 #include "drivers/mysql/limits.hpp"
 #include "drivers/mysql/socket_bytes.hpp"
+#include "harness/async/client_key.hpp"
 #include "harness/async/fd_watch.hpp"
 
 namespace lockmark::mysql {
@@ -63,6 +64,12 @@ unsigned tls_mode(const config::tls_access& tls) {
 }
 
 void ask_for_tls(MYSQL& library, const config::tls_access& tls) {
+  if (is_encrypted_key(tls.key)) {
+    throw usage_error(
+        "the client key {} is encrypted, which MySQL's client library does not support; decrypt it "
+        "with openssl pkey",
+        tls.key);
+  }
   const unsigned mode = tls_mode(tls);
   mysql_options(&library, MYSQL_OPT_SSL_MODE, &mode);
   if (!tls.ca.empty()) mysql_options(&library, MYSQL_OPT_SSL_CA, tls.ca.c_str());
@@ -79,9 +86,9 @@ struct mysql_state final : client_state {
   net_async_status repeat() {
     switch (now) {
       case call::log_in:
-        return mysql_real_connect_nonblocking(library, host, where->user.c_str(),
-                                              where->password.c_str(), where->database.c_str(),
-                                              where->port, socket_path, CLIENT_FOUND_ROWS);
+        return mysql_real_connect_nonblocking(library, host, where->user.c_str(), password.c_str(),
+                                              where->database.c_str(), where->port, socket_path,
+                                              CLIENT_FOUND_ROWS);
       case call::query: return mysql_real_query_nonblocking(library, sql.data(), sql.size());
       case call::fetch: return mysql_fetch_row_nonblocking(result, &row);
       case call::none: break;
@@ -157,10 +164,15 @@ client::~client() {
   mysql_close(state_->library);
 }
 
-awaited client::log_in(const endpoint& where) {
+awaited client::log_in(const endpoint& where, const std::string& address,
+                       const std::string& password) {
   mysql_state& s = own(*state_);
   ask_for_tls(*s.library, where.tls);
-  s.set_address(where);
+  s.set_login(where, address, password);
+  // The library can check a certificate only against the name that it looks up itself.
+  if (!where.is_unix_socket() && tls_mode(where.tls) != SSL_MODE_VERIFY_IDENTITY) {
+    s.host = s.address.c_str();
+  }
   s.where = &where;
   s.now = client_state::call::log_in;
   return s.step();

@@ -17,7 +17,9 @@ struct client_state {
   client_state& operator=(const client_state&) = delete;
 
   // The protocol is explicit because "localhost" would otherwise mean a Unix socket.
-  void set_address(const endpoint& server) {
+  void set_login(const endpoint& server, const std::string& at, const std::string& secret) {
+    address = at;
+    password = secret;
     const bool local = server.is_unix_socket();
     const unsigned protocol = local ? MYSQL_PROTOCOL_SOCKET : MYSQL_PROTOCOL_TCP;
     mysql_options(library, MYSQL_OPT_PROTOCOL, &protocol);
@@ -25,6 +27,8 @@ struct client_state {
     socket_path = local ? server.host.c_str() : nullptr;
   }
 
+  std::string address;
+  std::string password;
   const char* host = nullptr;
   const char* socket_path = nullptr;
   MYSQL* library = nullptr;  // null: it has said goodbye

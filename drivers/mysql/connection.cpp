@@ -9,8 +9,20 @@
 
 #include "drivers/mysql/errors.hpp"
 #include "drivers/mysql/limits.hpp"
+#include "harness/async/credentials.hpp"
+#include "harness/async/resolver.hpp"
 
 namespace lockmark::mysql {
+namespace {
+
+constexpr unsigned access_denied = 1045;
+
+// 2004: this machine has no sockets of the address's family.
+bool is_unreachable(unsigned error) {
+  return error == 2002 || error == 2003 || error == 2004;
+}
+
+}  // namespace
 
 connection::connection(loop& l, traffic& sent) : loop_(l), sent_(sent) {}
 
@@ -20,21 +32,54 @@ connection::~connection() {
 
 task<connect_failure> connection::connect(const endpoint& where, time_point deadline) {
   where_ = &where;
-  client_ = std::make_unique<client>();
-  counted_ = {};
   tag_.clear();
   ++logins_;
-  phase_ = phase::connecting;
-  wanted_ = client_->log_in(where);
+  const resolved_host found = co_await resolve_host(loop_, where.host, deadline);
+  if (found.error) co_return connect_failure{connect_failure::unresolved, found.error.message()};
+  const password_source& from = where.password_from;
+  std::string password = co_await current_password(loop_, from, where.password, deadline);
+  connect_failure failure = co_await connect_to_any(found.addresses, password, deadline);
+  if (failure.error != access_denied) co_return failure;
+  const bool has_changed = co_await password_has_changed(loop_, from, password, deadline);
+  if (!has_changed) co_return failure;
+  password = co_await current_password(loop_, from, where.password, deadline);
+  co_return co_await connect_to_any(found.addresses, password, deadline);
+}
+
+task<connect_failure> connection::connect_to_any(const std::vector<std::string>& addresses,
+                                                 const std::string& password, time_point deadline) {
   connect_failure failure;
+  address_attempts attempts(loop_, addresses, where_->port, deadline);
+  while (attempts.next()) {
+    auto started = std::make_unique<client>();
+    wanted_ = started->log_in(*where_, attempts.address(), password);
+    client_ = std::move(started);
+    failure = co_await log_in(attempts.connect_by(), deadline);
+    if (failure.error == connect_failure::silent_address) {
+      attempts.was_silent();
+      failure.error = connect_failure::timed_out;
+    } else if (!is_unreachable(failure.error)) {
+      break;
+    }
+  }
+  co_return failure;
+}
+
+task<connect_failure> connection::log_in(time_point connect_by, time_point deadline) {
+  counted_ = {};
+  phase_ = phase::connecting;
+  connect_failure failure;
+  bool has_connected = false;
   while (!wanted_.over) {
-    // A new watch each time: the library may try several addresses, each with its own socket.
+    // A new watch each time, because the library may close the socket.
     const int fd = client_->socket();
     if (fd >= 0) watch_ = std::make_unique<fd_watch>(loop_, fd);
-    const std::optional<unsigned> happened = co_await wait(deadline);
+    has_connected = has_connected || is_connected(fd);
+    const time_point limit = has_connected ? deadline : connect_by;
+    const std::optional<unsigned> happened = co_await wait(limit);
     watch_.reset();
     if (!happened) {
-      failure.error = connect_failure::timed_out;
+      failure.error = has_connected ? connect_failure::timed_out : connect_failure::silent_address;
       drop();
       co_return failure;
     }

@@ -1,5 +1,4 @@
-// One connection to a MySQL or MariaDB server, on one thread's loop. It blocks the thread only
-// while the client library looks up a host name (getaddrinfo) inside connect().
+// One connection to a MySQL or MariaDB server, on one thread's loop.
 //
 // Waits for what the client library's calls need, until a deadline. It does not retry, reconnect,
 // or decide the meaning of an error for a lock.
@@ -9,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "drivers/mysql/answer.hpp"
 #include "drivers/mysql/client.hpp"
@@ -19,7 +19,9 @@ namespace lockmark::mysql {
 
 // The reason that a login failed: the server's or the library's error number. 0: it succeeded.
 struct connect_failure {
-  static constexpr unsigned timed_out = 1;  // not a number of the server or the library
+  static constexpr unsigned timed_out = 1;       // not a number of the server or the library
+  static constexpr unsigned silent_address = 2;  // likewise; connect() never returns it
+  static constexpr unsigned unresolved = 2005;
   static constexpr unsigned no_tls = 2026;
   static constexpr unsigned nonsense = 2027;
   unsigned error = 0;
@@ -75,6 +77,9 @@ class connection {
  private:
   enum class phase { idle, connecting, querying, fetching, finished };
 
+  task<connect_failure> connect_to_any(const std::vector<std::string>& addresses,
+                                       const std::string& password, time_point deadline);
+  task<connect_failure> log_in(time_point connect_by, time_point deadline);
   connect_failure login_failure() const;
   task<std::optional<unsigned>> wait(time_point until);
   void settle();

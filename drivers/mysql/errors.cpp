@@ -121,7 +121,7 @@ std::string sentence(const endpoint& where, const connect_failure& failure) {
     case 1130: return told("the server does not accept connections from this host");
     case 2002:
     case 2003: return told("cannot connect to the server");
-    case 2005: return told("the host name is unknown");
+    case connect_failure::unresolved: return fmt::format("{}: {}", where.shown(), failure.text);
     case 2006:
     case 2013:
     case 2027:

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "harness/async/client_key.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::mysql {
@@ -39,6 +40,7 @@ servers read_servers(std::string_view url) {
   if (!t.client_parameters.empty()) {
     refuse(fmt::format("parameter '{}' is not supported", t.client_parameters.begin()->first));
   }
+  check_key_passphrase(t.tls.key, t.tls.key_password);
   for (const config::host_port& h : t.hosts) {
     all.hosts.push_back({.host = h.host,
                          .port = h.port,
@@ -46,7 +48,8 @@ servers read_servers(std::string_view url) {
                          .password = t.password,
                          .database = t.path,
                          .tls = t.tls,
-                         .default_user = t.user.empty()});
+                         .default_user = t.user.empty(),
+                         .password_from = t.password_from});
   }
   return all;
 }

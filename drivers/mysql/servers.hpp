@@ -22,6 +22,7 @@ struct endpoint {
   std::string database;
   config::tls_access tls{};
   bool default_user = false;  // the target names no user
+  password_source password_from{};
 
   bool is_unix_socket() const { return host.starts_with('/'); }
 

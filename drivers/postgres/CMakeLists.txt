@@ -6,7 +6,7 @@ lockmark_library(lm_postgres
           advisory.cpp for_update.cpp lease_row.cpp unique_key.cpp
           login_parameters.cpp settings.cpp control_connection.cpp server_facts.cpp
           proxy_checks.cpp cleanup.cpp admin.cpp
-  USES lm_async lm_config fmt::fmt PkgConfig::libpq)
+  USES lm_tls lm_config fmt::fmt PkgConfig::libpq)
 # <linux/tcp.h> and <netinet/tcp.h> exclude each other.
 set_source_files_properties(wire_bytes.cpp PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
@@ -42,7 +42,7 @@ endforeach()
 lockmark_fuzz(reply_fuzz
   SOURCES reply_fuzz.cpp testing/fake_server.cpp connection.cpp login.cpp answer.cpp errors.cpp
     servers.cpp wire_bytes.cpp login_parameters.cpp
-  USES lm_async lm_config fmt::fmt PkgConfig::libpq LONGEST 256)
+  USES lm_tls lm_config fmt::fmt PkgConfig::libpq LONGEST 256)
 lockmark_fuzz(postgres_names_fuzz SOURCES postgres_names_fuzz.cpp tables.cpp servers.cpp
     login_parameters.cpp answer.cpp
-  USES lm_async lm_config fmt::fmt PkgConfig::libpq LONGEST 128)
+  USES lm_tls lm_config fmt::fmt PkgConfig::libpq LONGEST 128)

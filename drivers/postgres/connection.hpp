@@ -1,5 +1,4 @@
-// One connection to a PostgreSQL server, on one thread's loop. It blocks the thread only while the
-// client library looks up a host name (getaddrinfo) inside connect().
+// One connection to a PostgreSQL server, on one thread's loop.
 //
 // The only code that knows the client library's asynchronous calls (libpq). It does not retry,
 // reconnect, or decide the meaning of an error for a lock.
@@ -120,8 +119,10 @@ class connection final : private socket_watch::listener {
   std::vector<std::string> preamble;  // sent at the start of each transaction, in its round trip
 
  private:
-  void begin_login();
-  task<connect_failure> log_in(time_point deadline);
+  task<connect_failure> connect_to_any(const std::vector<std::string>& addresses,
+                                       const std::string& password, time_point deadline);
+  void begin_login(const std::string& address, const std::string& password);
+  task<connect_failure> log_in(time_point connect_by, time_point deadline, bool& has_connected);
   connect_failure failure_of_login(int last_status) const;
   bool is_asked_for_plain_password() const;
   void begin(bool together);

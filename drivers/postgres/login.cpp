@@ -6,12 +6,15 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <mutex>
 #include <new>
 #include <optional>
 
 #include "drivers/postgres/connection.hpp"
 #include "drivers/postgres/wire_bytes.hpp"
+#include "harness/async/credentials.hpp"
 #include "harness/async/fd_watch.hpp"
+#include "harness/async/resolver.hpp"
 
 namespace lockmark::postgres {
 namespace {
@@ -46,6 +49,20 @@ bool is_numeric_address(std::string_view host) {
   return host.find(':') != host.npos || host.find_first_not_of("0123456789.") == host.npos;
 }
 
+// PGHOSTADDR may resolve a host name, but must not redirect the load from one address to another.
+std::string host_to_resolve(const endpoint& where) {
+  const auto given = where.parameters.find("hostaddr");
+  const bool is_name = !is_numeric_address(where.host) && !where.host.starts_with('/');
+  return is_name && given != where.parameters.end() && !given->second.empty() ? given->second
+                                                                              : where.host;
+}
+
+// Without a hook, libpq prompts on the terminal for the passphrase of an encrypted key.
+void prevent_passphrase_prompts() {
+  static std::once_flag once;
+  std::call_once(once, PQsetSSLKeyPassHook_OpenSSL, PQdefaultSSLKeyPassHook_OpenSSL);
+}
+
 bool is_state(std::string_view text) {
   return text.size() == 5 && std::ranges::all_of(text, [](char c) {
            return std::isdigit(static_cast<unsigned char>(c)) != 0 || (c >= 'A' && c <= 'Z');
@@ -69,17 +86,18 @@ bool find_state(std::string_view said, std::string& state, std::string& words) {
 }  // namespace
 
 // Without a password, libpq reads ~/.pgpass at each login.
-void connection::begin_login() {
+void connection::begin_login(const std::string& address, const std::string& password) {
+  prevent_passphrase_prompts();
   const endpoint& e = *where_;
   login_parameters all = e.parameters;
   all["host"] = e.host;
   all["port"] = std::to_string(e.port);
   all["user"] = e.user;
-  all["password"] = e.password;
+  all["password"] = password;
   all["dbname"] = e.database;
   all["sslmode"] = e.sslmode;
-  // PGHOSTADDR may resolve a host name, but must not redirect the load from one address to another.
-  if (is_numeric_address(e.host) || e.host.starts_with('/')) all["hostaddr"] = "";
+  // libpq's own lookup would block the thread. It still checks the certificate against the host.
+  all["hostaddr"] = address == e.host ? "" : address;
   if (library_refuses_logins() && !is_private(e)) all.emplace("require_auth", "!password");
   handle_ = PQconnectStart(to_conninfo(all).c_str());
   if (handle_ == nullptr) throw std::bad_alloc();
@@ -94,12 +112,20 @@ void connection::begin_login() {
 
 task<connect_failure> connection::connect(const endpoint& where, time_point deadline) {
   where_ = &where;
-  begin_login();
-  connect_failure failure = co_await log_in(deadline);
-  if (failure.failed()) {
-    drop();
-    co_return failure;
+  std::string host = host_to_resolve(where);
+  const resolved_host found = co_await resolve_host(loop_, std::move(host), deadline);
+  if (found.error) co_return connect_failure{reason::unreachable, "", found.error.message()};
+  const password_source& from = where.password_from;
+  std::string password = co_await current_password(loop_, from, where.password, deadline);
+  connect_failure failure = co_await connect_to_any(found.addresses, password, deadline);
+  // PgBouncer reports a wrong password as a protocol violation.
+  if (failure.sqlstate == "28P01" || failure.sqlstate == "08P01") {
+    const bool has_changed = co_await password_has_changed(loop_, from, password, deadline);
+    if (!has_changed) co_return failure;
+    password = co_await current_password(loop_, from, where.password, deadline);
+    failure = co_await connect_to_any(found.addresses, password, deadline);
   }
+  if (failure.failed()) co_return failure;
   PQsetErrorVerbosity(handle_, PQERRORS_DEFAULT);
   PQsetnonblocking(handle_, 1);
   tls_ = PQsslInUse(handle_) != 0 || PQgssEncInUse(handle_) != 0;
@@ -108,16 +134,33 @@ task<connect_failure> connection::connect(const endpoint& where, time_point dead
   co_return failure;
 }
 
-task<connect_failure> connection::log_in(time_point deadline) {
+task<connect_failure> connection::connect_to_any(const std::vector<std::string>& addresses,
+                                                 const std::string& password, time_point deadline) {
+  connect_failure failure;
+  address_attempts attempts(loop_, addresses, where_->port, deadline);
+  for (bool has_connected = false; !has_connected && attempts.next();) {
+    begin_login(attempts.address(), password);
+    failure = co_await log_in(attempts.connect_by(), deadline, has_connected);
+    if (!failure.failed()) break;
+    drop();
+    if (failure.why == reason::timed_out && !has_connected) attempts.was_silent();
+  }
+  co_return failure;
+}
+
+task<connect_failure> connection::log_in(time_point connect_by, time_point deadline,
+                                         bool& has_connected) {
   int last_status = CONNECTION_BAD;
   auto wants = PQstatus(handle_) == CONNECTION_BAD ? PGRES_POLLING_FAILED : PGRES_POLLING_WRITING;
   while (wants != PGRES_POLLING_OK && wants != PGRES_POLLING_FAILED) {
-    // A new watch each time: the library may try several addresses, each with its own socket.
+    // A new watch each time: the library opens another socket if the server refuses TLS.
     std::optional<fd_watch> watch{std::in_place, loop_, PQsocket(handle_)};
     const unsigned wanted =
         wants == PGRES_POLLING_READING ? fd_watch::readable : fd_watch::writable;
-    const unsigned events = co_await watch->wait(wanted, deadline);
+    const time_point limit = has_connected ? deadline : connect_by;
+    const unsigned events = co_await watch->wait(wanted, limit);
     watch.reset();
+    has_connected = has_connected || is_connected(PQsocket(handle_));
     if (events == 0) co_return connect_failure{reason::timed_out, "", ""};
     if (is_asked_for_plain_password()) co_return connect_failure{reason::plain_password, "", ""};
     if (bytes_through(PQsocket(handle_)).in > longest_login) {

@@ -150,7 +150,7 @@ login_parameters resolve_parameters(const config::target& t) {
   const login_parameters chosen{{"user", t.user},          {"password", t.password},
                                 {"dbname", t.path},        {"sslmode", chosen_sslmode(t)},
                                 {"sslrootcert", t.tls.ca}, {"sslcert", t.tls.cert},
-                                {"sslkey", t.tls.key}};
+                                {"sslkey", t.tls.key},     {"sslpassword", t.tls.key_password}};
   for (const auto& [keyword, value] : chosen) {
     if (!value.empty()) all[keyword] = value;
   }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "harness/async/client_key.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::postgres {
@@ -64,6 +65,9 @@ std::vector<endpoint> read_servers(std::string_view url) {
         "against the host name");
   }
   login_parameters login = resolve_parameters(t);
+  if (const auto key = login.find("sslkey"); key != login.end() && login["sslmode"] != "disable") {
+    check_key_passphrase(key->second, login["sslpassword"]);
+  }
   const bool has_user = !login["user"].empty();
   const std::string user = has_user ? login["user"] : "postgres";
   std::vector<endpoint> all;
@@ -76,7 +80,8 @@ std::vector<endpoint> read_servers(std::string_view url) {
                    .sslmode = login["sslmode"],
                    .tls = t.tls,
                    .parameters = login,
-                   .has_user = has_user});
+                   .has_user = has_user,
+                   .password_from = t.password_from});
   }
   return all;
 }

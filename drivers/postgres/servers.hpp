@@ -25,6 +25,7 @@ struct endpoint {
   config::tls_access tls{};
   login_parameters parameters{};  // for libpq; the members above take precedence
   bool has_user = true;           // false: `user` is the default
+  password_source password_from{};
 
   // The value that libpq's `options` gives a server setting with "-c NAME=VALUE" or "--NAME=VALUE".
   std::optional<std::string> startup_setting(std::string_view name) const;

@@ -6,6 +6,7 @@
 
 #include "drivers/connection_dialect.hpp"
 #include "harness/base/errors.hpp"
+#include "harness/base/password_command.hpp"
 #include "harness/base/url_text.hpp"
 
 namespace lockmark::connection_string {
@@ -151,7 +152,7 @@ draft interpret_redis(const parts& given) {
     }
   }
   if (!d.user.empty() && d.password.empty() && !d.query.contains("password-env") &&
-      !d.query.contains("password-file")) {
+      !d.query.contains("password-file") && !has_password_command()) {
     if (d.user != "default") throw usage_error("has a user without a password");
     d.user.clear();
   }

@@ -10,6 +10,7 @@
 
 #include "drivers/redis/multiplexer.hpp"
 #include "drivers/redis/replies.hpp"
+#include "harness/async/credentials.hpp"
 #include "harness/async/signal.hpp"
 
 namespace lockmark::redis {
@@ -19,6 +20,10 @@ namespace {
 constexpr duration longest_idle_time = std::chrono::minutes{3};
 // A failure this long after the previous delay starts a new series of delays.
 constexpr duration backoff_memory = std::chrono::seconds{1};
+
+struct refused_login : no_server {
+  using no_server::no_server;
+};
 
 std::error_code too_many_clients() {
   return {EUSERS, std::system_category()};
@@ -130,19 +135,36 @@ task<std::error_code> link::open(time_point deadline) {
     }
     co_await loop_.sleep_until(std::min(retry_at_, now + (deadline - now) / 2));
   }
-  open_error_ = co_await connect_and_log_in(deadline);
+  open_error_ = co_await open_with_current_password(deadline);
   // A timeout has been a delay already.
   if (open_error_ && open_error_ != std::errc::timed_out) back_off();
   co_return open_error_;
 }
 
-task<std::error_code> link::connect_and_log_in(time_point deadline) {
+task<std::error_code> link::open_with_current_password(time_point deadline) {
+  const bool is_sentinel = what_ == server::sentinel;
+  const password_source& from = is_sentinel ? where_.sentinel_password_from : where_.password_from;
+  const std::string& initial = is_sentinel ? where_.sentinel_password : where_.password;
+  std::string password = co_await current_password(loop_, from, initial, deadline);
+  std::exception_ptr refusal;
+  try {
+    co_return co_await connect_and_log_in(password, deadline);
+  } catch (const refused_login&) {
+    refusal = std::current_exception();
+  }
+  const bool has_changed = co_await password_has_changed(loop_, from, password, deadline);
+  if (!has_changed) std::rethrow_exception(refusal);
+  password = co_await current_password(loop_, from, initial, deadline);
+  co_return co_await connect_and_log_in(password, deadline);
+}
+
+task<std::error_code> link::connect_and_log_in(const std::string& password, time_point deadline) {
   overdue_ = false;
   std::error_code error = co_await connect(deadline);
   if (error) co_return error;
   const bool reconnecting = std::exchange(was_open_, true);
   if (reconnecting) ++count_.reconnects;
-  error = co_await log_in(reconnecting, deadline);
+  error = co_await log_in(password, reconnecting, deadline);
   troubled_ = static_cast<bool>(error);
   if (!error) co_return error;
   close();
@@ -152,10 +174,9 @@ task<std::error_code> link::connect_and_log_in(time_point deadline) {
   co_return error;
 }
 
-std::size_t link::append_login(std::string& out) const {
+std::size_t link::append_login(std::string& out, const std::string& password) const {
   const bool is_sentinel = what_ == server::sentinel;
   const std::string& user = is_sentinel ? where_.sentinel_user : where_.user;
-  const std::string& password = is_sentinel ? where_.sentinel_password : where_.password;
   std::size_t commands = 1;
   if (!password.empty()) {
     ++commands;
@@ -179,9 +200,10 @@ std::size_t link::append_login(std::string& out) const {
 
 // Always one round trip. The last command, PING or CLIENT SETNAME, may be denied: its reply only
 // distinguishes a working connection from one that the server is about to refuse.
-task<std::error_code> link::log_in(bool reconnecting, time_point deadline) {
+task<std::error_code> link::log_in(const std::string& password, bool reconnecting,
+                                   time_point deadline) {
   std::string out;
-  std::size_t commands = append_login(out);
+  std::size_t commands = append_login(out, password);
   std::error_code error = co_await write(out, commands, deadline);
   ++count_.round_trips;
   while (!error && commands-- > 0) {
@@ -199,7 +221,7 @@ task<std::error_code> link::log_in(bool reconnecting, time_point deadline) {
           fmt::format("{} refused SELECT ({}); remove /{} from the URL to use database 0",
                       where_.name(), excerpt(r.text), where_.db));
     }
-    throw no_server(fmt::format("{} refused the login: {}", where_.name(), excerpt(r.text)));
+    throw refused_login(fmt::format("{} refused the login: {}", where_.name(), excerpt(r.text)));
   }
   co_return error;
 }

@@ -82,7 +82,8 @@ class link {
  private:
   static constexpr duration shortest_idle_timeout = std::chrono::milliseconds{100};
 
-  task<std::error_code> connect_and_log_in(time_point deadline);
+  task<std::error_code> open_with_current_password(time_point deadline);
+  task<std::error_code> connect_and_log_in(const std::string& password, time_point deadline);
   task<std::error_code> connect(time_point deadline) {
     return secure_ ? secure_->connect(at_.host, at_.port, deadline)
                    : stream_.connect(at_.host, at_.port, deadline);
@@ -90,8 +91,8 @@ class link {
   task<std::error_code> write_all(std::string_view bytes, time_point deadline) {
     return secure_ ? secure_->write_all(bytes, deadline) : stream_.write_all(bytes, deadline);
   }
-  task<std::error_code> log_in(bool reconnecting, time_point deadline);
-  std::size_t append_login(std::string& out) const;
+  task<std::error_code> log_in(const std::string& password, bool reconnecting, time_point deadline);
+  std::size_t append_login(std::string& out, const std::string& password) const;
 
   loop& loop_;
   stream stream_;

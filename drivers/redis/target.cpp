@@ -14,6 +14,7 @@ std::shared_ptr<const tls_context> read_certificates(const config::tls_access& t
   if (!tls.on) return nullptr;
   tls_settings settings{tls.ca, tls.cert, tls.key, tls.verify, tls.server_name};
   settings.verify_name = tls.verify_name;
+  settings.key_password = tls.key_password;
   try {
     return std::make_shared<tls_context>(settings);
   } catch (const std::runtime_error& wrong) {

@@ -12,6 +12,8 @@
 #include <optional>
 
 #include "harness/async/background_call.hpp"
+#include "harness/async/scope.hpp"
+#include "harness/base/interrupts.hpp"
 
 namespace lockmark {
 namespace {
@@ -97,6 +99,23 @@ class silent_addresses {
   std::map<std::pair<std::string, std::uint16_t>, time_point> until_;
 };
 
+resolved_host result_of(const shared_lookup& lookup) {
+  const int error = lookup.call.is_done() ? lookup.result->error : EAI_AGAIN;
+  if (error != 0) return {.error = lookup_error(error)};
+  return {.addresses = lookup.result->addresses};
+}
+
+task<void> resolve_unless_interrupted(loop& l, std::string host, time_point deadline,
+                                      resolved_host& found) {
+  const shared_lookup lookup = join_lookup(host);
+  const int interrupts_before = interrupts_so_far();
+  while (!lookup.call.is_done() && l.now() < deadline && interrupts_so_far() == interrupts_before) {
+    const time_point next_look = std::min(deadline, l.now() + std::chrono::milliseconds{50});
+    co_await lookup.call.wait(l, next_look);
+  }
+  found = result_of(lookup);
+}
+
 }  // namespace
 
 task<resolved_host> resolve_host(loop& l, std::string host, time_point deadline) {
@@ -108,14 +127,16 @@ task<resolved_host> resolve_host(loop& l, std::string host, time_point deadline)
     co_return found;
   }
   const shared_lookup lookup = join_lookup(host);
-  const bool in_time = co_await lookup.call.wait(l, deadline);
-  const int error = in_time ? lookup.result->error : EAI_AGAIN;
-  if (error != 0) {
-    found.error = lookup_error(error);
-  } else {
-    found.addresses = lookup.result->addresses;
-  }
-  co_return found;
+  co_await lookup.call.wait(l, deadline);
+  co_return result_of(lookup);
+}
+
+resolved_host resolve_host_and_block(const std::string& host, duration limit) {
+  const real_clock clock;
+  loop l(clock);
+  resolved_host found;
+  run_to_end(l, resolve_unless_interrupted(l, host, l.now() + limit, found));
+  return found;
 }
 
 address_attempts::address_attempts(loop& l, std::vector<std::string> addresses, std::uint16_t port,

@@ -18,6 +18,9 @@ struct resolved_host {
 // A numeric address and the path of a Unix socket resolve to themselves without a lookup.
 task<resolved_host> resolve_host(loop& l, std::string host, time_point deadline);
 
+// For code that has no loop. Also ends on SIGINT and SIGTERM.
+resolved_host resolve_host_and_block(const std::string& host, duration limit);
+
 // Tries each address briefly, and then those that were silent for the rest of the time. A silent
 // address goes to the end of the list for later connections of this process.
 //

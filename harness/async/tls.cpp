@@ -13,6 +13,8 @@
 #include <stdexcept>
 #include <utility>
 
+#include "harness/async/client_key.hpp"
+
 namespace lockmark {
 namespace {
 
@@ -53,16 +55,10 @@ void read_authorities(ssl_ctx_st* context, const std::string& file) {
   }
 }
 
-struct passphrase_request {
-  std::string_view passphrase;
-  bool was_made = false;
-};
-
 int supply_passphrase(char* buffer, int size, int /*for_writing*/, void* data) {
-  auto& request = *static_cast<passphrase_request*>(data);
-  request.was_made = true;
-  if (request.passphrase.empty()) return -1;
-  return static_cast<int>(request.passphrase.copy(buffer, static_cast<std::size_t>(size)));
+  if (data == nullptr) return -1;
+  return static_cast<int>(
+      static_cast<std::string*>(data)->copy(buffer, static_cast<std::size_t>(size)));
 }
 
 void read_own_certificate(ssl_ctx_st* context, const tls_settings& s) {
@@ -72,18 +68,14 @@ void read_own_certificate(ssl_ctx_st* context, const tls_settings& s) {
         fmt::format("the client certificate {} cannot be read: {}", s.cert, reason()));
   }
   // Without this callback, OpenSSL would prompt for the passphrase on the terminal.
-  passphrase_request request{s.key_password};
+  std::string passphrase = s.key_password;
   SSL_CTX_set_default_passwd_cb(context, supply_passphrase);
-  SSL_CTX_set_default_passwd_cb_userdata(context, &request);
+  SSL_CTX_set_default_passwd_cb_userdata(context, &passphrase);
   const bool is_read = SSL_CTX_use_PrivateKey_file(context, s.key.c_str(), SSL_FILETYPE_PEM) == 1;
   SSL_CTX_set_default_passwd_cb_userdata(context, nullptr);
   if (is_read) return;
-  std::string why = reason();
-  if (request.was_made && ERR_GET_LIB(ERR_peek_error()) != ERR_LIB_X509) {
-    why = s.key_password.empty()
-              ? "it is encrypted; give its passphrase with key-password-env or key-password-file"
-              : "the passphrase is wrong";
-  }
+  const std::string why = reason();
+  check_key_passphrase(s.key, s.key_password);
   throw std::runtime_error(fmt::format("the client key {} cannot be used: {}", s.key, why));
 }
 

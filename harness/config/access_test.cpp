@@ -73,7 +73,7 @@ TEST(access, says_what_is_wrong) {
       {"redis://h?pool=3",
        "has an unknown query parameter; valid parameters are password-env, password-file, "
        "sentinel-user, sentinel-password-env, sentinel-password-file, tls, sslmode, ca, cert, key, "
-       "verify, server-name, nat, writers"},
+       "key-password-env, key-password-file, verify, server-name, nat, writers"},
       {"redis://h?tls=1", "has an invalid value for the parameter tls; use yes or no"},
       {"redis://h?ca=/x",
        "has TLS parameters but does not enable TLS; add tls=yes or use a rediss scheme"},
