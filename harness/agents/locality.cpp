@@ -18,6 +18,8 @@
 #include <stdexcept>
 #include <system_error>
 
+#include "harness/async/resolver.hpp"
+
 namespace lockmark::agents {
 namespace {
 
@@ -35,9 +37,9 @@ bool is_loopback_v6(const in6_addr& address) {
   return is_loopback_v4(mapped);
 }
 
-bool has_loopback_address(const std::string& host, int flags) {
+bool is_loopback_address(const std::string& host) {
   addrinfo hints{};
-  hints.ai_flags = flags;
+  hints.ai_flags = AI_NUMERICHOST;
   addrinfo* found = nullptr;
   if (getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0) return false;
   const bool is_local =
@@ -96,7 +98,7 @@ bool is_loopback(const std::string& host) {
       host == "ip6-localhost" || host == "localhost.localdomain" || host.ends_with(".localhost")) {
     return true;
   }
-  return has_loopback_address(host, AI_NUMERICHOST);
+  return is_loopback_address(host);
 }
 
 bool resolves_to_loopback(const std::string& host) {
@@ -104,7 +106,9 @@ bool resolves_to_loopback(const std::string& host) {
   utsname machine{};
   uname(&machine);
   const auto first_label = [](const std::string& name) { return name.substr(0, name.find('.')); };
-  return first_label(host) != first_label(&machine.nodename[0]) && has_loopback_address(host, 0);
+  if (first_label(host) == first_label(&machine.nodename[0])) return false;
+  const resolved_host found = resolve_host_and_block(host, std::chrono::seconds{5});
+  return !found.error && is_loopback_address(found.addresses.front());
 }
 
 // Without the socket, the coordinator treats this agent as remote, which is slower but correct.

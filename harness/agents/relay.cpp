@@ -1,7 +1,6 @@
 #include "harness/agents/relay.hpp"
 
 #include <fmt/format.h>
-#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
@@ -16,6 +15,7 @@
 #include <system_error>
 
 #include "harness/agents/locality.hpp"
+#include "harness/async/resolver.hpp"
 #include "harness/faults/proxy/sockets.hpp"
 
 namespace lockmark::agents {
@@ -115,17 +115,11 @@ config::host_port relay::listen_for(const endpoint& remote, bool prefers_same_po
 void relay::allow(const endpoint& local) {
   std::vector<socket_address>& addresses = destinations_.emplace_back();
   if (local.address.is_unix_socket()) return addresses.push_back(unix_address(local.socket_path()));
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  const std::string port = fmt::format("{}", local.address.port);
-  if (getaddrinfo(local.address.host.c_str(), port.c_str(), &hints, &found) != 0) return;
-  for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
-    socket_address& address = addresses.emplace_back();
-    address.size = each->ai_addrlen;
-    std::memcpy(&address.bytes, each->ai_addr, each->ai_addrlen);
+  const resolved_host found = resolve_host_and_block(local.address.host, std::chrono::seconds{5});
+  for (const std::string& each : found.addresses) {
+    const faults::address numeric = faults::numeric_address(each, local.address.port);
+    addresses.push_back({numeric.bytes, numeric.size});
   }
-  freeaddrinfo(found);
 }
 
 void relay::serve(const std::function<bool(const wire::Frames&)>& send) {

@@ -8,23 +8,60 @@
 #include <cstring>
 #include <stdexcept>
 
-namespace lockmark::faults {
+#include "harness/async/resolver.hpp"
+#include "harness/async/scope.hpp"
+#include "harness/async/stream.hpp"
 
-address resolve(const std::string& host, std::uint16_t port) {
+namespace lockmark::faults {
+namespace {
+
+constexpr duration lookup_limit = std::chrono::milliseconds{2500};
+constexpr duration probe_limit = std::chrono::milliseconds{1500};
+
+task<void> find_reachable(loop& l, std::vector<std::string> addresses, std::uint16_t port,
+                          std::string& reachable) {
+  address_attempts attempts(l, std::move(addresses), port, l.now() + probe_limit);
+  while (attempts.next()) {
+    stream probe(l);
+    const std::error_code error =
+        co_await probe.connect(attempts.address(), port, attempts.connect_by());
+    if (error == std::errc::timed_out) attempts.was_silent();
+    if (error) continue;
+    reachable = attempts.address();
+    co_return;
+  }
+}
+
+}  // namespace
+
+address numeric_address(const std::string& text, std::uint16_t port) {
   addrinfo hints{};
+  hints.ai_flags = AI_NUMERICHOST;
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
   const std::string service = fmt::format("{}", port);
-  const int error = getaddrinfo(host.c_str(), service.c_str(), &hints, &found);
+  const int error = getaddrinfo(text.c_str(), service.c_str(), &hints, &found);
   if (error != 0) {
     throw std::runtime_error(
-        fmt::format("cannot resolve host '{}': {}", host, gai_strerror(error)));
+        fmt::format("cannot use the address '{}': {}", text, gai_strerror(error)));
   }
   address first;
   std::memcpy(&first.bytes, found->ai_addr, found->ai_addrlen);
   first.size = found->ai_addrlen;
   freeaddrinfo(found);
   return first;
+}
+
+address resolve(const std::string& host, std::uint16_t port) {
+  const resolved_host found = resolve_host_and_block(host, lookup_limit);
+  if (found.error) throw std::runtime_error(fmt::format("{}: {}", host, found.error.message()));
+  std::string chosen = found.addresses.front();
+  if (found.addresses.size() > 1) {
+    const real_clock clock;
+    loop l(clock);
+    run_to_end(l, find_reachable(l, found.addresses, port, chosen));
+  }
+  return numeric_address(chosen, port);
 }
 
 void set_option(int socket, int level, int name, int value) {

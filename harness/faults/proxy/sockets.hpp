@@ -16,7 +16,11 @@ struct address {
   const sockaddr* generic() const { return reinterpret_cast<const sockaddr*>(&bytes); }
 };
 
-// Throws std::runtime_error with a sentence.
+// Throws std::runtime_error if `text` is not an IP address.
+address numeric_address(const std::string& text, std::uint16_t port);
+
+// The host's first address that accepts a connection, or else its first. Takes at most 4 s. Throws
+// std::runtime_error with a sentence.
 address resolve(const std::string& host, std::uint16_t port);
 
 void set_option(int socket, int level, int name, int value);
