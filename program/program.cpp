@@ -24,6 +24,7 @@
 #include "program/commands/help/help_page.hpp"
 #include "program/console/about.hpp"
 #include "program/console/terminal.hpp"
+#include "program/options/password_command.hpp"
 #include "program/options/resume.hpp"
 #include "program/options/similar_option.hpp"
 #include "program/runner/client_check.hpp"
@@ -177,7 +178,7 @@ std::string unexpected(std::vector<std::string> extra, const std::vector<std::st
 }
 
 int run(const std::vector<std::string>& given) {
-  std::vector<std::string> words = with_help_as_option(given);
+  std::vector<std::string> words = with_help_as_option(take_password_command(given));
   const row* const command = command_of(words);
   if (!words[1].starts_with('-') && command == nullptr) return fail_unknown(words[1]);
   const catalogue known;

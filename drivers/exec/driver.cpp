@@ -10,6 +10,7 @@
 
 #include "drivers/exec/handshake_warnings.hpp"
 #include "drivers/exec/session.hpp"
+#include "harness/async/credentials.hpp"
 #include "harness/base/redact.hpp"
 
 namespace lockmark::exec {
@@ -33,11 +34,14 @@ class exec_driver final : public driver {
 
  private:
   std::string name() const;
-  std::vector<std::string> known_secrets() const;
-  std::unique_ptr<link> start(loop& l, const std::string& instance_id) const;
-  task<answer> connect(std::unique_ptr<link>& client, loop& l, instance who, time_point deadline);
-  task<answer> greet(link& client, loop& l, instance who, bool lists_keys,
-                     time_point deadline) const;
+  task<config::target> with_current_passwords(loop& l, time_point deadline) const;
+  std::vector<std::string> known_secrets(const config::target& server) const;
+  std::unique_ptr<link> start(loop& l, const config::target& server,
+                              const std::string& instance_id) const;
+  task<answer> connect(std::unique_ptr<link>& client, loop& l, const config::target& server,
+                       instance who, time_point deadline);
+  task<answer> greet(link& client, loop& l, const config::target& server, instance who,
+                     bool lists_keys, time_point deadline) const;
   task<void> request_wipe(link& client, std::uint64_t id, std::string line,
                           time_point deadline) const;
   std::string name_of(std::uint32_t key) const;
@@ -72,8 +76,16 @@ std::string exec_driver::name() const {
   return fmt::format("{} on {}", what_.lock, server_.redacted());
 }
 
-std::vector<std::string> exec_driver::known_secrets() const {
-  std::vector<std::string> secrets = secrets_in(setup_.target, server_);
+task<config::target> exec_driver::with_current_passwords(loop& l, time_point deadline) const {
+  config::target server = server_;
+  server.password = co_await current_password(l, server_.password_from, server_.password, deadline);
+  server.sentinel_password = co_await current_password(l, server_.sentinel_password_from,
+                                                       server_.sentinel_password, deadline);
+  co_return server;
+}
+
+std::vector<std::string> exec_driver::known_secrets(const config::target& server) const {
+  std::vector<std::string> secrets = secrets_in(setup_.target, server);
   // A user's command may contain further secrets.
   const auto echoes =
       echoes_of(what_.has_public_argv ? "" : fmt::format("{}", fmt::join(what_.argv, " ")));
@@ -85,8 +97,9 @@ std::vector<std::string> exec_driver::known_secrets() const {
   return secrets;
 }
 
-std::unique_ptr<link> exec_driver::start(loop& l, const std::string& instance_id) const {
-  return std::make_unique<link>(l, what_.argv, name(), known_secrets(), setup_.client_log,
+std::unique_ptr<link> exec_driver::start(loop& l, const config::target& server,
+                                         const std::string& instance_id) const {
+  return std::make_unique<link>(l, what_.argv, name(), known_secrets(server), setup_.client_log,
                                 instance_id);
 }
 
@@ -98,12 +111,12 @@ std::string exec_driver::name_of(std::uint32_t key) const {
 
 // A large key space is not listed unless the adapter turns out to need the list. That adapter is
 // then started again.
-task<answer> exec_driver::connect(std::unique_ptr<link>& client, loop& l, instance who,
-                                  time_point deadline) {
+task<answer> exec_driver::connect(std::unique_ptr<link>& client, loop& l,
+                                  const config::target& server, instance who, time_point deadline) {
   const key_space& keys = setup_.run_names.keys;
   const duration within = deadline - l.now();
   if (keys.is_large() && !needs_key_list_) {
-    answer ready = co_await greet(*client, l, who, false, deadline);
+    answer ready = co_await greet(*client, l, server, who, false, deadline);
     if (ready.takes_names) co_return ready;
     if (keys.size() > max_listed_keys) {
       throw usage_error(
@@ -114,13 +127,13 @@ task<answer> exec_driver::connect(std::unique_ptr<link>& client, loop& l, instan
     }
     needs_key_list_ = true;
     co_await client->end();
-    client = start(l, who.id);
+    client = start(l, server, who.id);
   }
-  co_return co_await greet(*client, l, std::move(who), true, l.now() + within);
+  co_return co_await greet(*client, l, server, std::move(who), true, l.now() + within);
 }
 
-task<answer> exec_driver::greet(link& client, loop& l, instance who, bool lists_keys,
-                                time_point deadline) const {
+task<answer> exec_driver::greet(link& client, loop& l, const config::target& server, instance who,
+                                bool lists_keys, time_point deadline) const {
   const key_space& keys = setup_.run_names.keys;
   std::vector<std::string> listed;
   const std::uint64_t count = lists_keys ? keys.size() : 1;
@@ -129,7 +142,7 @@ task<answer> exec_driver::greet(link& client, loop& l, instance who, bool lists_
   const bool is_cleanup = who.id == "wipe";
   const greeting g{
       .url = setup_.target,
-      .server = server_,
+      .server = server,
       .lock = what_.lock,
       .run = setup_.run_names.run,
       .keys = listed,
@@ -172,18 +185,19 @@ void exec_driver::check(const answer& ready) const {
 }
 
 task<description> exec_driver::prepare(loop& l, time_point deadline) {
-  auto client = start(l, "prepare");
+  const config::target server = co_await with_current_passwords(l, deadline);
+  auto client = start(l, server, "prepare");
   std::exception_ptr failure;
   description about;
   try {
     instance nobody{.id = "prepare", .clients = 0};
-    const answer ready = co_await connect(client, l, std::move(nobody), deadline);
+    const answer ready = co_await connect(client, l, server, std::move(nobody), deadline);
     about = ready.about;
     for (auto& [key, text] : about) text = client->without_secrets(text);
-    about.emplace_back("client.version", title_without_secrets(ready.text, known_secrets()));
+    about.emplace_back("client.version", title_without_secrets(ready.text, known_secrets(server)));
     if (what_.shows_label && !ready.label.empty()) {
       about.emplace_back("client.label",
-                         quoted_line(title_without_secrets(ready.label, known_secrets())));
+                         quoted_line(title_without_secrets(ready.label, known_secrets(server))));
     }
     declared_ = named_by(ready);
     // On an unknown server, nothing is assumed about an adapter that declares no features.
@@ -226,11 +240,12 @@ task<void> exec_driver::request_wipe(link& client, std::uint64_t id, std::string
 
 task<void> exec_driver::wipe(loop& l, time_point deadline) {
   if (never_ready_) co_return;
-  auto client = start(l, "wipe");
+  const config::target server = co_await with_current_passwords(l, deadline);
+  auto client = start(l, server, "wipe");
   std::exception_ptr failure;
   try {
     instance nobody{.id = "wipe", .clients = 0};
-    const answer ready = co_await connect(client, l, std::move(nobody), deadline);
+    const answer ready = co_await connect(client, l, server, std::move(nobody), deadline);
     const time_point until = std::max(deadline, l.now() + std::chrono::seconds{1});
     if (!ready.takes_names) {
       std::string line = call_line(operation::wipe, 1, request{}, until - l.now(), duration{});
@@ -255,13 +270,14 @@ task<void> exec_driver::wipe(loop& l, time_point deadline) {
 
 task<std::unique_ptr<session>> exec_driver::open(loop& l, instance who, time_point deadline) {
   const time_point by = std::min(deadline, l.now() + who.login_within);  // one program, one login
-  auto client = start(l, who.id);
+  const config::target server = co_await with_current_passwords(l, deadline);
+  auto client = start(l, server, who.id);
   std::exception_ptr failure;
   bool renews = true;
   bool runs_cycles = false;
   key_namer namer;
   try {
-    const answer ready = co_await connect(client, l, who, by);
+    const answer ready = co_await connect(client, l, server, who, by);
     if (ready.takes_names) namer = [this](std::uint32_t key) { return name_of(key); };
     runs_cycles = ready.protocol >= protocol_with_cycles;
     renews = !what_.may_have.has(feature::renewable) || named_by(ready).has(feature::renewable);

@@ -64,8 +64,7 @@ bool is_open_url(std::string_view value) {
   if (value.empty()) return true;
   const auto t = config::parse_target(value);
   if (!t) return false;
-  return t->password.empty() || t->query.contains("password-env") ||
-         t->query.contains("password-file");
+  return t->password.empty() || t->query.contains("password-env") || t->password_from.rotates();
 }
 
 std::string option(const option_values& options, std::string_view name) {

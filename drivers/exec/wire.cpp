@@ -71,8 +71,8 @@ std::string call_line(operation op, std::uint64_t id, const request& r, duration
       R"({{"op":"{}","id":{},"key":{},"client":{},"lease_ms":{},"wait_ms":{},"grace_ms":{})"
       "{}{}{}}}\n",
       name_of(op), id, r.key, r.client, whole_ms(r.lease), whole_ms(left), whole_ms(more),
-      name.empty() ? "" : R"(,"name":)" + json(name).dump(),
-      r.shared ? R"(,"shared":true)" : "", old_handle ? R"(,"old_handle":true)" : "");
+      name.empty() ? "" : R"(,"name":)" + json(name).dump(), r.shared ? R"(,"shared":true)" : "",
+      old_handle ? R"(,"old_handle":true)" : "");
 }
 
 std::string wipe_line(std::uint64_t id, const std::vector<std::string>& names, duration left) {
@@ -104,7 +104,8 @@ std::string key_prefix(std::string_view scheme, std::string_view run, std::strin
 
 std::vector<std::string> secrets_in(const std::string& url, const config::target& server) {
   std::vector<std::string> all;
-  std::vector<std::string> passwords{server.password, server.sentinel_password};
+  std::vector<std::string> passwords{server.password, server.sentinel_password,
+                                     server.tls.key_password};
   for (const auto& [name, value] : server.query) {
     const auto written = url.find(name + '=');
     if (!names_a_secret(name) || value.empty() || written == url.npos) continue;

@@ -5,6 +5,7 @@
 #include "harness/base/errors.hpp"
 #include "program/options/combinations.hpp"
 #include "program/options/declare.hpp"
+#include "program/options/password_command.hpp"
 #include "program/options/resume.hpp"
 
 namespace lockmark::cli {
@@ -93,6 +94,7 @@ void declare_targets(CLI::App& app, command_options& to, how_many count) {
   }
   declare(app, "--prefix", to.load.prefix, "PREFIX",
           "text that begins every name on the server (same as --set prefix=PREFIX)");
+  declare_password_command(app);
 }
 
 void declare_target_argument(CLI::App& app, command_options& to) {

@@ -10,8 +10,7 @@ std::string target_to_rerun(const std::string& given) {
   const auto read = connection_string::translate(given);
   if (!read) return config::redacted_argument(given);
   const config::target& whole = read->target;
-  const bool is_elsewhere =
-      whole.query.contains("password-file") || whole.query.contains("password-env");
+  const bool is_elsewhere = whole.password_from.rotates() || whole.query.contains("password-env");
   const bool is_open = whole.sentinel_password.empty() && (whole.password.empty() || is_elsewhere);
   if (is_open && without_credentials(read->url) == read->url) return read->url;
   // A URL that names a file or variable for its password needs no placeholder for it.
