@@ -32,7 +32,7 @@ lockmark_fuzz(run_inputs_fuzz SOURCES run_inputs_fuzz.cpp FUZZES lm_agent_files)
 
 lockmark_library(lm_agents
   SOURCES agent.cpp agent_inputs.cpp agent_link.cpp agent_run.cpp agent_worker_pool.cpp
-    assignment_writer.cpp coordinator.cpp
+    assignment_writer.cpp coordinator.cpp credential_copies.cpp
     coordinator_line.cpp event_codec.cpp far_member.cpp findings_codec.cpp host_clock.cpp
     invitation.cpp local_check.cpp locality.cpp merge_parts.cpp part.cpp relay.cpp
   USES lm_agents_wire lm_agent_files lm_proxy lm_participants lm_base fmt::fmt OpenSSL::Crypto)

@@ -107,6 +107,11 @@ void agent_inputs::download_files() {
       paths.push_back(attachment.shared_path());
       continue;
     }
+    if (attachment.is_credential()) {
+      if (!credentials_) credentials_.emplace(line_, assignment_.run(), store_.new_folder());
+      paths.push_back(credentials_->add(index));
+      continue;
+    }
     const file_listing listing = listing_of(attachment);
     if (attachment.is_adapter() && !store_.has(listing)) inputs_.has_new_adapter = true;
     const std::filesystem::path path =
@@ -117,6 +122,7 @@ void agent_inputs::download_files() {
     }
     paths.push_back(path);
   }
+  if (credentials_) credentials_->follow();
   for (int i = 0; i < std::min(assignment_.numbers_size(), assignment_.targets_size()); ++i) {
     const std::string& target = assignment_.targets(i);
     inputs_.targets[assignment_.numbers(i)] = localized(target, !is_command_target(target), paths);

@@ -8,12 +8,14 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "agents.pb.h"
 #include "harness/agents/coordinator_line.hpp"
+#include "harness/agents/credential_copies.hpp"
 #include "harness/agents/file_store.hpp"
 #include "harness/agents/relay.hpp"
 
@@ -57,6 +59,7 @@ class agent_inputs {
   file_store& store_;
   const wire::Assignment assignment_;
   std::shared_ptr<grpc::Channel> channel_;
+  std::optional<credential_copies> credentials_;
   std::unique_ptr<relay> relay_;
   local_inputs inputs_;
   std::exception_ptr failure_;

@@ -67,6 +67,8 @@ std::pair<wire::Assignment, run_access> assignment_writer::write(
     // In its own folder, an adapter keeps its installed packages and its compiled form.
     if (inputs_.files[set].is_adapter && agent.shares_files) {
       attachment.set_shared_path(inputs_.files[set].files.front().source.string());
+    } else if (inputs_.files[set].credential) {
+      attachment.set_is_credential(true);
     } else {
       attach(set, attachment);
     }

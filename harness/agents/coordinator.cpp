@@ -29,6 +29,16 @@ grpc::Status not_in_run() {
   return {grpc::StatusCode::PERMISSION_DENIED, "the agent is not part of the current run"};
 }
 
+grpc::Status send_text(std::string_view text, grpc::ServerWriter<wire::Chunk>& stream) {
+  constexpr std::size_t chunk_size = std::size_t{256} * 1024;
+  wire::Chunk chunk;
+  for (std::size_t sent = 0; sent < text.size(); sent += chunk_size) {
+    chunk.set_data(std::string(text.substr(sent, chunk_size)));
+    if (!stream.Write(chunk)) return grpc::Status::CANCELLED;
+  }
+  return grpc::Status::OK;
+}
+
 grpc::Status send_files(const file_set& set, grpc::ServerWriter<wire::Chunk>& to) {
   std::string buffer(std::size_t{256} << 10U, '\0');
   wire::Chunk chunk;
@@ -167,7 +177,8 @@ class coordinator::service final : public wire::Coordinator::Service {
     const agent_link* const link = link_of(request->caller());
     const auto access = link == nullptr ? std::nullopt : link->access(request->caller().run());
     if (!access || request->attachment() >= access->files.size()) return not_in_run();
-    return send_files(access->files[request->attachment()], *stream);
+    const file_set& set = access->files[request->attachment()];
+    return set.credential ? send_text(set.credential(), *stream) : send_files(set, *stream);
   }
 
   grpc::Status Relay(grpc::ServerContext* context, frame_stream* stream) override {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -29,6 +30,9 @@ struct file_set {
   std::vector<sent_file> files;  // the first one is the file that the job names
   std::uint64_t max_bytes = 0;
   bool is_adapter = false;
+  // For a credential, instead of `files`: its current text. Agents ask for it throughout the run.
+  // Called on any thread, and must not throw. Empty text keeps the agents' copy.
+  std::function<std::string()> credential{};
 };
 
 // A loopback address or a Unix socket of the coordinator's machine.

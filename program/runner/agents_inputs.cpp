@@ -5,12 +5,15 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <map>
 #include <sstream>
 
 #include "deploy/local/registry.hpp"
 #include "drivers/exec/adapter_dependencies.hpp"
 #include "harness/agents/locality.hpp"
+#include "harness/async/credentials.hpp"
+#include "harness/async/scope.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/url_text.hpp"
 #include "harness/faults/proxy/detour.hpp"
@@ -42,20 +45,45 @@ std::string with_parameter(const std::string& url, const std::string& name,
                      fmt::join(pairs, "&"));
 }
 
-// Agents have neither the coordinator's environment nor its password files.
-std::string with_passwords(std::string url, const config::target& t) {
-  if (t.query.contains("sentinel-password-env") || t.query.contains("sentinel-password-file")) {
+// Agents do not have the coordinator's environment.
+std::string with_fixed_passwords(std::string url, const config::target& t) {
+  if (t.query.contains("sentinel-password-env")) {
     url = with_parameter(url, "sentinel-password-env", "");
-    url = with_parameter(url, "sentinel-password-file", "");
     url = with_parameter(url, "sentinel-password", t.sentinel_password);
   }
-  if (!t.query.contains("password-env") && !t.query.contains("password-file")) return url;
-  url = with_parameter(with_parameter(url, "password-env", ""), "password-file", "");
+  if (t.query.contains("key-password-env") || t.query.contains("key-password-file")) {
+    url = with_parameter(with_parameter(url, "key-password-env", ""), "key-password-file", "");
+    url = with_parameter(url, "key-password", t.tls.key_password);
+  }
+  if (!t.query.contains("password-env")) return url;
+  url = with_parameter(url, "password-env", "");
   const auto authority = url.find("://") + 3;
   const auto at = url.substr(0, url.find_first_of("/?", authority)).rfind('@');
   return fmt::format("{}{}:{}@{}", url.substr(0, authority), percent_encoded(t.user),
                      percent_encoded(t.password),
                      url.substr(at == std::string::npos ? authority : at + 1));
+}
+
+std::string credential_in(const std::string& path) {
+  std::error_code missing;
+  const std::uintmax_t size = std::filesystem::file_size(path, missing);
+  if (missing || size > max_certificate_bytes) return {};
+  std::string text(size, '\0');
+  std::ifstream(path).read(text.data(), static_cast<std::streamsize>(size));
+  return text;
+}
+
+task<void> read_password(loop& l, password_source from, std::string& password) {
+  const time_point deadline = l.now() + std::chrono::seconds{10};
+  password = co_await current_password(l, from, password, deadline);
+}
+
+// The password command runs only on the coordinator, and agents get its output.
+std::string password_from(const password_source& from, std::string initial) {
+  const real_clock clock;
+  loop l(clock);
+  run_to_end(l, read_password(l, from, initial));
+  return initial;
 }
 
 // All servers of the cluster that `t` leads to, if lockmark started it.
@@ -116,6 +144,18 @@ class input_collector {
     return attach({.purpose = std::move(purpose),
                    .files = {{.source = file, .name = file.filename()}},
                    .max_bytes = max_bytes});
+  }
+
+  std::string attach_credential(std::string purpose, std::function<std::string()> text) {
+    return attach({.purpose = std::move(purpose), .files = {}, .credential = std::move(text)});
+  }
+
+  // Agents read a rotating password from a file that follows its source on the coordinator.
+  std::string with_password_file(const std::string& url, const std::string& parameter,
+                                 const password_source& from, const std::string& initial) {
+    if (!from.rotates()) return url;
+    const auto text = [from, initial] { return password_from(from, initial); };
+    return with_parameter(url, parameter, attach_credential(parameter, text));
   }
 
   void attach_option_files() {
@@ -187,12 +227,15 @@ class input_collector {
     std::string url = announced_.empty() ? given : faults::url_by(given, announced_);
     const auto t = config::parse_target(url);
     if (!t || t->hosts.empty()) return {.url = url, .endpoints = {}};
-    url = with_passwords(url, *t);
+    url = with_fixed_passwords(url, *t);
+    url = with_password_file(url, "password-file", t->password_from, t->password);
+    url = with_password_file(url, "sentinel-password-file", t->sentinel_password_from,
+                             t->sentinel_password);
     for (const char* name : {"ca", "cert", "key", "sslcrl", "passfile"}) {
       const auto file = t->query.find(name);
       if (file == t->query.end() || !names_regular_file(file->second)) continue;
-      const std::string purpose = fmt::format("the target's {} file", name);
-      url = with_parameter(url, name, attach_file(purpose, file->second, max_certificate_bytes));
+      const auto text = [path = file->second] { return credential_in(path); };
+      url = with_parameter(url, name, attach_credential(name, text));
     }
     agents::participant_target target{.url = url, .endpoints = {}};
     const auto add = [&](const config::host_port& address) {

@@ -1,0 +1,56 @@
+// An agent's copies of the passwords, certificates and keys of a run. They follow the originals on
+// the coordinator, so that participants can log in after a rotation.
+#pragma once
+
+#include <condition_variable>
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "harness/agents/coordinator_line.hpp"
+
+namespace lockmark::agents {
+
+class credential_copies {
+ public:
+  // `folder` must be private. It is removed with this object.
+  credential_copies(const coordinator_line& line, std::uint32_t run, std::filesystem::path folder);
+  ~credential_copies();
+  credential_copies(const credential_copies&) = delete;
+  credential_copies& operator=(const credential_copies&) = delete;
+  credential_copies(credential_copies&&) = delete;
+  credential_copies& operator=(credential_copies&&) = delete;
+
+  // Downloads an attachment and returns the path of its copy. Throws std::runtime_error.
+  std::filesystem::path add(std::uint32_t attachment);
+  // Starts to refresh the copies on a background thread. Call it once, after the last add().
+  void follow();
+
+ private:
+  struct copy {
+    std::uint32_t attachment = 0;
+    std::filesystem::path path;
+    std::string text;
+  };
+
+  void refresh(copy& one);
+  void refresh_until_stopped();
+
+  const coordinator_line& line_;
+  std::uint32_t run_;
+  std::filesystem::path folder_;
+  std::shared_ptr<grpc::Channel> channel_;
+  std::vector<copy> copies_;
+
+  std::mutex mutex_;
+  std::condition_variable stopping_;
+  std::shared_ptr<grpc::ClientContext> call_;  // the latest one
+  bool is_stopped_ = false;
+  std::thread thread_;
+};
+
+}  // namespace lockmark::agents
