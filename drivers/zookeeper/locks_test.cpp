@@ -5,6 +5,7 @@
 #include "drivers/conformance/refused_attempt.hpp"
 #include "drivers/zookeeper/paths.hpp"
 #include "drivers/zookeeper/testing/test_world.hpp"
+#include "drivers/zookeeper/tree.hpp"
 #include "harness/audit/message_proxy.hpp"
 
 namespace lockmark::zookeeper {
@@ -345,6 +346,34 @@ TEST(multi, layout_is_curators) {
     co_await a->close();
     co_await b->close();
   });
+}
+
+// The costs in docs/reference/locks.md. tests/exec/real_costs_test.cpp compares them with
+// Curator's.
+task<void> count_on_new_key(world& w, std::uint64_t expected) {
+  const auto a = co_await w.open();
+  const reply removed = co_await delete_tree(w.here, w.look, w.key_path(), w.in(seconds(10)));
+  EXPECT_TRUE(removed.ok());
+  const std::uint64_t before = a->sent().commands;
+  const auto held = co_await a->acquire(w.ask(seconds(5)));
+  const auto released = co_await a->release(w.ask(seconds(5)));
+  EXPECT_TRUE(held.done() && released.done());
+  EXPECT_EQ(a->sent().commands - before, expected) << w.kind.name;
+  co_await a->close();
+}
+
+template <std::uint64_t requests>
+void expect_on_new_key(std::initializer_list<lock_kind> locks) {
+  for (const lock_kind& lock : locks) {
+    world{lock, server_target(), 2}.run([](world& w) { return count_on_new_key(w, requests); });
+  }
+}
+
+TEST(new_keys, cost_the_documented_requests) {
+  expect_on_new_key<4>({persistent(), ephemeral()});
+  expect_on_new_key<8>({sequential(), read(), write()});
+  expect_on_new_key<19>({semaphore(), semaphore_mutex()});
+  expect_on_new_key<26>({multi()});
 }
 
 // A client that fails to get the second part releases the first as well.

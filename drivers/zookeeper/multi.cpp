@@ -61,7 +61,7 @@ lock_kind multi() {
              feature::server_wait | feature::fair | feature::reentrant,
       .promises = safety::session,
       .topologies = all_topologies,
-      .algorithm = "Curator 5.4, InterProcessMultiLock",
+      .algorithm = "Curator 5.9, InterProcessMultiLock",
       .cost = {9, 9},
       .options = {count_option("locks", "3", "the number of locks that make up the multi-lock")},
       .make = make_driver_of<multi_session, multi_nodes>,

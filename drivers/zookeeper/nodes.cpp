@@ -75,7 +75,9 @@ task<reply> node_maker::create_protected(node& n, std::string_view lock_name, ti
   const auto kind = is_numbered ? node_kind::ephemeral_sequential : node_kind::ephemeral;
   // Curator's default data: the client's address.
   const std::string data = n.marked_data ? n.mark : n.zk->local_address();
-  reply created = co_await parents_.create_child(n.zk, path, data, kind, deadline);
+  // Only Curator's recipes mark the name of a node.
+  const auto search = n.marked_data ? parent_search::by_create : parent_search::by_exists;
+  reply created = co_await parents_.create_child(n.zk, path, data, kind, deadline, search);
   if (created.ended != status::connection_lost) co_return created;
 
   const bool connected = co_await n.zk->connected_by(deadline);

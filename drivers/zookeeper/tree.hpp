@@ -18,7 +18,7 @@ inline constexpr std::string_view parent_tag = "created by lockmark";
 // handle::get without a watch.
 task<reply> read_node(std::shared_ptr<handle> zk, std::string path, time_point deadline);
 
-// Creates a container and its missing ancestors, as Curator does. It needs no rights above the
+// Creates a container and its missing ancestors. It needs no rights above the
 // deepest existing ancestor. Ok, or the failed reply with the path in `text`. Lock attempts use
 // this function, so unlike the others it gives up when the connection is lost.
 task<reply> create_containers(std::shared_ptr<handle> zk, std::string path, time_point deadline);

@@ -68,9 +68,9 @@ std::string text_of(const figures& f) {
       100 * f.success, f.jain_windowed, f.jain, 100 * f.owner_changes, f.commands);
 }
 
-// Sixteen clients in four processes, of ours as of theirs.
+// Sixteen clients in four processes, of ours as of theirs. `changes` override the job.
 program start(const likeness& what, const char* lock, const std::string& target,
-              const scratch& where) {
+              const scratch& where, const std::vector<std::string>& changes = {}) {
   std::vector<std::string> words{
       "run", "contended", "--on", target, "--quiet", "--out", (where / "runs").string()};
   std::vector<std::string> set{fmt::format("lock={}", lock),
@@ -85,17 +85,26 @@ program start(const likeness& what, const char* lock, const std::string& target,
   if (lock == what.ours) set.emplace_back("participants=4");
   if (std::string_view{lock} == "exec/redsync") set.emplace_back("options.retries=off");
   if (what.far) set.insert(set.end(), {"rtt=1ms", "rtt_jitter=1ms"});
+  set.insert(set.end(), changes.begin(), changes.end());
   for (std::string& s : set) words.insert(words.end(), {"--set", std::move(s)});
   return program(lockmark(std::move(words)), where.path());
 }
 
-figures figures_of(program& running, const scratch& where) {
+nlohmann::json finished_run(program& running, const scratch& where) {
   const ended e = running.wait(180s);
   EXPECT_TRUE(e.status == 0 || e.status == 3) << e.out << e.err;
-  const nlohmann::json run = read_json(only_folder(where / "runs") / "run.json");
+  return read_json(only_folder(where / "runs") / "run.json");
+}
+
+double commands_of(const nlohmann::json& run) {
+  return run.at("cost_per_acquire").at("server_commands_per_grant");
+}
+
+figures figures_of(program& running, const scratch& where) {
+  const nlohmann::json run = finished_run(running, where);
   const nlohmann::json& f = run.at("fairness");
   return {run.at("success_rate"), f.at("jain_windowed"), f.at("jain_run"),
-          f.at("owner_change_share"), run.at("cost_per_acquire").at("server_commands_per_grant")};
+          f.at("owner_change_share"), commands_of(run)};
 }
 
 class likeness_case final : public testing::Test {
@@ -132,6 +141,32 @@ class likeness_case final : public testing::Test {
   const likeness& what_;
 };
 
+// The first use of a key can cost more, for example to create a parent node or a row. Nobody waits
+// for a new key, so one short run is enough.
+class new_keys_case final : public testing::Test {
+ public:
+  explicit new_keys_case(const likeness& what) : what_(what) {}
+
+  void TestBody() override {
+    const double real = commands_per_grant(what_.real);
+    const double ours = commands_per_grant(what_.ours);
+    fmt::print("server commands per grant on new keys: {} {:.2f}, {} {:.2f}\n", what_.real, real,
+               what_.ours, ours);
+    EXPECT_NEAR(ours / real, 1, 0.05);
+  }
+
+ private:
+  double commands_per_grant(const char* lock) const {
+    const auto servers = local::cluster::start(what_.topology);
+    const scratch where;
+    program running = start(what_, lock, servers.target(), where,
+                            {"keys=unique", "load.think=50ms", "stop.duration=10s"});
+    return commands_of(finished_run(running, where));
+  }
+
+  const likeness& what_;
+};
+
 }  // namespace
 }  // namespace lockmark::cli
 
@@ -144,6 +179,8 @@ int main(int argc, char** argv) {
       name[name.find('/')] = '_';
       testing::RegisterTest("likeness", name.c_str(), nullptr, nullptr, __FILE__, __LINE__,
                             [&each]() -> testing::Test* { return new cli::likeness_case(each); });
+      testing::RegisterTest("new_keys", name.c_str(), nullptr, nullptr, __FILE__, __LINE__,
+                            [&each]() -> testing::Test* { return new cli::new_keys_case(each); });
     }
   };
   return conformance::run_tests(argc, argv, add_all, REDISSON_ONLY ? 1 : 4);

@@ -43,12 +43,22 @@ task<void> write_to_files(loop& l, const local::cluster& servers) {
   }
 }
 
-// Returns how many cycles were whole.
-task<std::uint64_t> take_and_give(loop& l, session& s, std::uint64_t times) {
+enum class keys_used : std::uint8_t { one, new_each_time };
+
+struct cycle_plan {
+  keys_used keys = keys_used::one;
+  std::uint64_t times = cycles;
+};
+
+// Returns how many cycles were whole. New keys share one parent node (see key_space::path), which
+// the cycle on key 0 has created.
+task<std::uint64_t> take_and_give(loop& l, session& s, cycle_plan plan) {
+  constexpr std::uint32_t step = 64;
   std::uint64_t whole = 0;
-  for (std::uint64_t i = 0; i < times; ++i) {
-    const auto got = co_await s.acquire(redis::by(l, 0, 20s));
-    const auto given = co_await s.release(redis::by(l, 0, 20s));
+  for (std::uint32_t i = 1; i <= plan.times; ++i) {
+    const std::uint32_t key = plan.keys == keys_used::one ? 0 : i * step;
+    const auto got = co_await s.acquire(redis::by(l, 0, 20s, key));
+    const auto given = co_await s.release(redis::by(l, 0, 20s, key));
     if (got.done() && given.done()) ++whole;
   }
   co_return whole;
@@ -90,11 +100,12 @@ task<server_counters> counts_at_rest(loop& l, driver& counter) {
 }
 
 // After one that is not counted: who begins asks what the server can, and loads its scripts.
-task<counted> count_cycles(loop& l, session& s, driver& counter, std::uint64_t times) {
+task<counted> count_cycles(loop& l, session& s, driver& counter, cycle_plan plan) {
   counted all;
-  co_await take_and_give(l, s, 1);
+  const cycle_plan first{.times = 1};
+  co_await take_and_give(l, s, first);
   const server_counters before = co_await counts_at_rest(l, counter);
-  all.whole = co_await take_and_give(l, s, times);
+  all.whole = co_await take_and_give(l, s, plan);
   all.by_server = co_await counts_at_rest(l, counter);
   for (const auto& [name, number] : before) all.by_server[name] -= number;
   co_return all;
@@ -102,14 +113,13 @@ task<counted> count_cycles(loop& l, session& s, driver& counter, std::uint64_t t
 
 // Closes the session whatever happens: one of a real client that is left open keeps the loop alive.
 // For a real client, prepare() and wipe() would start its program twice more, to change nothing.
-task<void> count(loop& l, driver& d, bool is_real, driver& counter, std::uint64_t times,
-                 counted& all) {
+task<void> count(loop& l, driver& d, bool is_real, driver& counter, cycle_plan plan, counted& all) {
   if (!is_real) co_await d.prepare(l, l.now() + 60s);
   const instance who{.id = "inst", .session_timeout = 20s};
   const auto s = co_await d.open(l, who, l.now() + 60s);
   std::exception_ptr failure;
   try {
-    all = co_await count_cycles(l, *s, counter, times);
+    all = co_await count_cycles(l, *s, counter, plan);
   } catch (...) {
     failure = std::current_exception();
   }
@@ -118,21 +128,32 @@ task<void> count(loop& l, driver& d, bool is_real, driver& counter, std::uint64_
   if (!is_real) co_await d.wipe(l, l.now() + 60s);
 }
 
+// Each driver has a run to itself, so that its new keys are new to the server.
+std::unique_ptr<driver> driver_with_many_keys(const lock_kind& kind, const std::string& url,
+                                              const option_values& options) {
+  static int runs = 0;
+  driver_setup setup{.target = url,
+                     .run_names = {fmt::format("test{}", ++runs), key_space::numbered(1'000'000)},
+                     .options = options};
+  for (const auto& o : kind.options) setup.options.emplace(o.name, o.preset);
+  return kind.make(setup);
+}
+
 // By a server whose counts our lock can read.
 counted counts(const lock_kind& kind, const option_values& options, const lock_kind& ours,
-               const std::string& url, std::uint64_t times = cycles) {
+               const std::string& url, cycle_plan plan) {
   const real_clock clock;
   loop l{clock};
   const auto counter = redis::driver_for(ours, url);
   counted all;
-  const auto d = redis::driver_for(kind, url, options);
-  run_to_end(l, count(l, *d, kind.name.starts_with("exec/"), *counter, times, all));
+  const auto d = driver_with_many_keys(kind, url, options);
+  run_to_end(l, count(l, *d, kind.name.starts_with("exec/"), *counter, plan, all));
   return all;
 }
 
 server_counters costs(const lock_kind& kind, const std::string& url,
-                      const option_values& options = {}) {
-  const auto [whole, by_server] = counts(kind, options, redis::redisson(), url);
+                      const option_values& options = {}, keys_used keys = keys_used::one) {
+  const auto [whole, by_server] = counts(kind, options, redis::redisson(), url, {keys});
   EXPECT_EQ(whole, cycles);
   server_counters all = of_locks(by_server);
   std::erase_if(all, [](const auto& named) { return named.second == 0; });
@@ -167,6 +188,9 @@ TEST_F(redissons, cost_what_ours_do) {
       SCOPED_TRACE(fmt::format("{} {}", real, kind));
       EXPECT_EQ(costs(client(real), url, {{"kind", kind}}), wanted);
     }
+    EXPECT_EQ(costs(client("exec/redisson"), url, {{"kind", kind}}, keys_used::new_each_time),
+              costs(ours, url, {}, keys_used::new_each_time))
+        << kind << " on new keys";
   }
 }
 
@@ -175,7 +199,7 @@ TEST_F(redissons, cost_what_ours_do) {
 // waits.
 std::string confirmed_by(const lock_kind& kind, const std::string& url,
                          const option_values& options = {}) {
-  server_counters all = counts(kind, options, redis::redisson(), url, 3).by_server;
+  server_counters all = counts(kind, options, redis::redisson(), url, {.times = 3}).by_server;
   return fmt::format("{}{}", all["cmd.wait"] > 0 ? "WAIT" : "",
                      all["cmd.waitaof"] > 0 ? "WAITAOF" : "");
 }
@@ -226,16 +250,22 @@ TEST(curators, cost_what_ours_do) {
       {{{"kind", "write"}}, zookeeper::write(), {}},
   };
   for (const twin& each : twins) {
-    const auto packets = [&](const lock_kind& kind, const option_values& options) {
-      const counted all = counts(kind, options, each.ours, servers.target(), many);
+    const auto packets = [&](const lock_kind& kind, const option_values& options, keys_used keys) {
+      const counted all = counts(kind, options, each.ours, servers.target(), {keys, many});
       EXPECT_EQ(all.whole, many);
       return static_cast<double>(all.by_server.at("packets_received"));
     };
-    const double wanted = packets(each.ours, each.options);
+    const double wanted = packets(each.ours, each.options, keys_used::one);
     for (const char* real : {"exec/curator", "exec/curator_5.4"}) {
-      EXPECT_NEAR(packets(client(real), each.real), wanted, many / 2.0 - 1)
+      EXPECT_NEAR(packets(client(real), each.real, keys_used::one), wanted, many / 2.0 - 1)
           << real << " " << each.ours.name;
     }
+    // Curator 5.4 creates parents in another way.
+    const double real = packets(client("exec/curator"), each.real, keys_used::new_each_time);
+    const double ours = packets(each.ours, each.options, keys_used::new_each_time);
+    fmt::print("{} on new keys: {:.2f} requests per grant, Curator {:.2f}\n", each.ours.name,
+               ours / many, real / many);
+    EXPECT_NEAR(real, ours, many / 2.0 - 1) << each.ours.name << " on new keys";
   }
 }
 
