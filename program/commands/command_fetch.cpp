@@ -1,5 +1,6 @@
 // lockmark fetch: downloads a shipped client's library and builds its adapter.
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <memory>
@@ -14,13 +15,13 @@
 namespace lockmark::cli {
 namespace {
 
-// Returns whether the script succeeded. It prints its own errors.
+// Returns whether the script succeeded. It prints its own errors. The guard ends the script and its
+// package manager if a signal ends lockmark.
 bool run_build_script(std::vector<std::string> arguments) {
-  child_process script({.program = exec::adapter_sources() / "build",
-                        .arguments = std::move(arguments),
-                        .inherit_descriptors = true,
-                        .own_group = false,
-                        .parent_death_signal = 0});
+  const child_options options{.program = exec::adapter_sources() / "build",
+                              .arguments = std::move(arguments),
+                              .inherit_descriptors = true};
+  child_process script = child_process::guarded(options, STDERR_FILENO);
   return script.wait() == 0;
 }
 
