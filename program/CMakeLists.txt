@@ -13,4 +13,5 @@ lockmark_test(cli_unit_test
     commands/help/command_line_test.cpp commands/table/table_lines_test.cpp
     console/progress_test.cpp console/wrap_test.cpp runner/exit_status_test.cpp
     runner/fault_catalogue_test.cpp runner/real_clients_test.cpp runner/result_index_test.cpp
+    runner/silent_targets_test.cpp
   USES lm_cli LABELS unit)

@@ -156,6 +156,21 @@ executed runner::execute_with_enough_clients(resolved_target& where, run_request
   }
 }
 
+executed runner::execute_unless_silent(resolved_target& where, run_request request) {
+  if (where.own) return execute_with_enough_clients(where, std::move(request));
+  const config::job job = request.job;
+  silent_.check(where.url, job);
+  const time_point since = real_clock{}.now();
+  try {
+    executed done = execute_with_enough_clients(where, std::move(request));
+    silent_.note_reached(where.url, job);
+    return done;
+  } catch (const no_server& e) {
+    silent_.note_failure(where.url, job, e.what(), real_clock{}.now() - since);
+    throw;
+  }
+}
+
 executed runner::measure(const planned_run& plan, resolved_target& where, run_request request) {
   if (!plan.job.trace_file.empty()) clear_progress();
   present_trace(plan.job, given_.output.quiet);
@@ -181,7 +196,7 @@ executed runner::measure(const planned_run& plan, resolved_target& where, run_re
   request.on_progress = [this, &plan, is_paced = request.pacer != nullptr](const run::progress& p) {
     show(plan, p, is_paced);
   };
-  executed done = execute_with_enough_clients(where, std::move(request));
+  executed done = execute_unless_silent(where, std::move(request));
   line_.reset();
   if (done.sent_to_gate) return done;
   note_status(exit_status(done.result));

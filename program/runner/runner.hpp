@@ -18,6 +18,7 @@
 #include "program/runner/options.hpp"
 #include "program/runner/result_folder.hpp"
 #include "program/runner/series_progress.hpp"
+#include "program/runner/silent_targets.hpp"
 
 namespace lockmark::cli {
 
@@ -94,6 +95,7 @@ class runner {
   int finish(const std::string& text, const std::vector<report::test_case>& cases, int exit_status);
 
  private:
+  executed execute_unless_silent(resolved_target& where, run_request request);
   executed execute_with_enough_clients(resolved_target& where, run_request request);
   void note_error(int its_status);
   void note_status(int of_run);
@@ -113,6 +115,7 @@ class runner {
   std::unique_ptr<metrics::exporter> exporter_;
   std::unique_ptr<agent_group> agents_;
   std::map<std::string, resolved_target> servers_;
+  silent_targets silent_;
   std::optional<series_progress> bar_;
   std::optional<progress_display> line_;
   std::string line_title_;
