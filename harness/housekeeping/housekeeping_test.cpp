@@ -25,6 +25,13 @@ struct scripted_admin final : server_admin {
     if (on.now() - start >= 2200ms) status.stop_reason = "almost full";
     co_return status;
   }
+  task<cluster_status> inspect_cluster(inspection /*depth*/, time_point /*deadline*/) override {
+    EXPECT_FALSE(std::exchange(is_inspecting, true)) << "two calls at a time";
+    co_await on.sleep_for(inspection_takes);
+    is_inspecting = false;
+    if (is_unreachable) throw no_server("no reply");
+    co_return cluster;
+  }
   task<std::vector<stored_run>> list_runs(time_point /*deadline*/) override {
     co_return std::vector<stored_run>(1, run_at(on.now() - start));
   }
@@ -40,6 +47,10 @@ struct scripted_admin final : server_admin {
   loop& on;
   time_point start;
   std::function<stored_run(duration elapsed)> run_at;
+  cluster_status cluster;
+  duration inspection_takes = 1ms;
+  bool is_inspecting = false;
+  bool is_unreachable = false;
   int heartbeats = 0;
   bool closed = false;
 };
@@ -65,6 +76,61 @@ TEST(housekeeper, survives_a_failed_heartbeat_and_checks_the_quota_as_often_as_a
   simulated_clock clock;
   loop l{clock};
   run_to_end(l, keep_house(l));
+}
+
+task<void> watch_failover(loop& l) {
+  auto owned = std::make_unique<scripted_admin>(l);
+  scripted_admin& admin = *owned;
+  admin.cluster.primaries[""] = "a";
+  admin.inspection_takes = 400ms;
+  housekeeper keeper(l, std::move(owned));
+  co_await keeper.check_target(false);
+  keeper.start(l.now());
+  co_await l.sleep_for(2s);
+  admin.is_unreachable = true;
+  co_await l.sleep_for(2s);
+  admin.is_unreachable = false;
+  admin.cluster.primaries.clear();
+  co_await l.sleep_for(2s);
+  EXPECT_TRUE(keeper.cluster().take_changes().empty()) << "the primary is only unknown";
+  admin.cluster.primaries[""] = "b";
+  while (!admin.is_inspecting) co_await l.sleep_for(10ms);
+  co_await keeper.inspect_again(false);
+  const std::vector<cluster_change> changes = keeper.cluster().take_changes();
+  EXPECT_EQ(changes.size(), 1U);
+  EXPECT_THAT(text_of(changes.at(0).what), HasSubstr("from a to b"));
+  EXPECT_EQ(changes.at(0).after, admin.start + 1400ms);
+  co_await keeper.finish();
+}
+
+TEST(housekeeper, reports_a_failover_once_although_inspections_fail_during_it) {
+  simulated_clock clock;
+  loop l{clock};
+  run_to_end(l, watch_failover(l));
+}
+
+void check_target_with(const std::function<void(scripted_admin&)>& set_up, bool is_external) {
+  simulated_clock clock;
+  loop l{clock};
+  auto admin = std::make_unique<scripted_admin>(l);
+  set_up(*admin);
+  housekeeper keeper(l, std::move(admin));
+  run_to_end(l, keeper.check_target(is_external));
+}
+
+TEST(housekeeper, refuses_a_defective_or_silent_target) {
+  const auto read_only = [](scripted_admin& a) {
+    a.cluster.is = cluster_status::defect::read_only;
+  };
+  const auto refusing = [](scripted_admin& a) { a.is_unreachable = true; };
+  const auto silent = [](scripted_admin& a) {
+    a.is_unreachable = true;
+    a.inspection_takes = 4s;
+  };
+  EXPECT_THROW(check_target_with(read_only, true), usage_error);
+  EXPECT_THROW(check_target_with(silent, false), no_server);
+  EXPECT_NO_THROW(check_target_with(silent, true)) << "the client may reach the server";
+  EXPECT_NO_THROW(check_target_with(refusing, false)) << "the driver explains the error";
 }
 
 task<void> survey_all(loop& l, server_admin& admin, std::vector<surveyed_run>& runs) {

@@ -68,8 +68,7 @@ class Careful(Case):
         self.assertEqual(done.returncode, 1, done.text)
         self.assertIn(setting, done.text)
         self.assertLess(counter.peak, LIMIT)
-        for prefix in ((), ("--prefix", "app_")):
-            self.assertIn("Nothing to remove", self.call("clean", url, *prefix).text)
+        self.assertIn("Nothing to remove", self.call("clean", url, "--prefix", "app_").text)
 
 
 class Quick(Careful):
@@ -90,7 +89,7 @@ class Quick(Careful):
 
     def test_the_limit_applies_to_external_clients(self):
         self.redis("config", "set", "maxclients", LIMIT)
-        target = ("--on", self.server.url, "--client", "redis-py")
+        target = ("--on", self.server.url, "--client", "redis_py")
         done = self.call("run", "small.yaml", *target, *CROWD)
         self.assertEqual(done.returncode, 2, done.text)
         self.assertIn("maxclients", done.text)

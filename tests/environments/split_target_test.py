@@ -6,9 +6,9 @@ import subprocess
 from support import BACKENDS, Balancer, Case, Servers, main, wait_for, with_hosts
 
 COMMANDS = (("run", "small.yaml"), ("table", "--scenarios", "small.yaml"), ("audit",),
-            ("capacity", "small.yaml", "--slo", "p99<1s"),
+            ("capacity", "small.yaml", "--slo", "p99<200ms"),
             ("gate", "small.yaml", "--quick", "--candidate", "hold=6ms"),
-            ("run", "small.yaml", "--client", "redis-py"))
+            ("run", "small.yaml", "--client", "redis_py"))
 
 
 def redis(port, *words):
@@ -136,7 +136,7 @@ class Extended(Split):
                               "--block", "3s", "--lease", "1s")
 
     def test_capacity_mentions_a_failover(self):
-        self.fail_over_during("capacity", "small.yaml", "--slo", "p99<1s", "--lease", "1s",
+        self.fail_over_during("capacity", "small.yaml", "--slo", "p99<200ms", "--lease", "1s",
                               "--budget", "1m")
 
     def test_audit_mentions_a_failover(self):
