@@ -1,6 +1,6 @@
 """Real servers, a balancer and a scratch folder for the tests of production set-ups.
 
-Run one script with `python3 tests/environments/NAME_test.py build/release/lockmark Quick`.
+Run one script with `python3 tests/environments/NAME_test.py build/release/bin/lockmark Quick`.
 """
 import contextlib
 import itertools
@@ -142,7 +142,7 @@ class Case(unittest.TestCase):
             [*map(str, launcher), LOCKMARK, *map(str, arguments)], env=environment, cwd=self.path,
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
             encoding="utf-8")
-        self.addCleanup(process.wait)
+        self.enterContext(process)
         self.addCleanup(process.kill)
         return process
 
