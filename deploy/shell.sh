@@ -31,7 +31,7 @@ test_packages=(
   libgtest-dev libgmock-dev libbenchmark-dev
   libhdrhistogram-java python3 chromium prometheus prometheus-pushgateway
   tmux libxml2-utils groff-base fish zsh mold git
-  haproxy nutcracker stunnel4 python3-redis
+  haproxy pgpool2 nutcracker stunnel4 python3-redis
 )
 # What fetches, builds and runs the real lock clients in clients/ and the checkers of
 # deploy/schema, as package:program. Where the program is on PATH, the package is not missing: a
@@ -112,7 +112,7 @@ install_without_services() {
   # Nor at the next boot, where systemd is the one that boots. Only for what was installed just now.
   local service
   for service in redis-server etcd postgresql pgbouncer prometheus prometheus-pushgateway \
-    haproxy nutcracker stunnel4 openssh-server:ssh munge slurmctld slurmd; do
+    haproxy pgpool2 nutcracker stunnel4 openssh-server:ssh munge slurmctld slurmd; do
     case " $* " in
       *" ${service%:*} "*)
         if [ -d /run/systemd/system ]; then

@@ -1,6 +1,8 @@
 # Needs no more than headers: every target URL is read by it.
 lockmark_library(lm_schemes SOURCES schemes.cpp)
 lockmark_library(lm_combined SOURCES combined.cpp USES lm_async)
+lockmark_library(lm_cluster_watch SOURCES server_sample.cpp cluster_watch.cpp
+  USES lm_async lm_config fmt::fmt)
 foreach(folder IN ITEMS memory faulty framing conformance redis zookeeper etcd mysql postgres exec)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})

@@ -25,7 +25,8 @@ lockmark_library(lm_etcd
   SOURCES servers.cpp channel.cpp channel_calls.cpp leases.cpp watches.cpp metrics_page.cpp
     preflight.cpp lock_session.cpp driver.cpp mutex.cpp lock_service.cpp rw.cpp
     admin.cpp channel_login.cpp keyspace.cpp member_monitor.cpp quota.cpp required_call.cpp
-  USES lm_etcd_protocol lm_async lm_tls lm_config)
+    sampler.cpp
+  USES lm_cluster_watch lm_etcd_protocol lm_async lm_tls lm_config)
 
 # Servers for tests: in memory, and behind sockets.
 lockmark_test_library(lm_etcd_fake SOURCES testing/fake_peer.cpp testing/fake_server.cpp

@@ -12,6 +12,7 @@
 #include "drivers/etcd/paths.hpp"
 #include "drivers/etcd/quota.hpp"
 #include "drivers/etcd/required_call.hpp"
+#include "drivers/etcd/sampler.hpp"
 #include "harness/base/run_id.hpp"
 
 namespace lockmark::etcd {
@@ -28,7 +29,9 @@ class etcd_admin final : public server_admin {
         prefix_(setup.run_names.prefix),
         run_(run_prefix(prefix_, setup.run_names.run)),
         tasks_(l),
-        members_(l, where_, member_monitor::depth::cluster) {}
+        members_(l, where_, member_monitor::depth::cluster),
+        sampler_(l, setup.target, run_ + marker_name),
+        cluster_(l, where_.hosts, sampler_, sampler::rules) {}
 
   task<void> heartbeat(time_point deadline) override {
     // On a full database, even the marker's write would raise NOSPACE.
@@ -67,6 +70,10 @@ class etcd_admin final : public server_admin {
     co_return quota_of_revisions(now.at - first_revision_, bytes_per_grant(run_));
   }
 
+  task<cluster_status> inspect_cluster(inspection depth, time_point deadline) override {
+    return cluster_.inspect_with_marker(*this, depth, deadline);
+  }
+
   // Reads the first key of each directory and skips the others.
   task<std::vector<stored_run>> list_runs(time_point deadline) override {
     co_await connect(deadline);
@@ -101,6 +108,8 @@ class etcd_admin final : public server_admin {
       channel_->close();
     }
     co_await members_.close();
+    co_await cluster_.close();
+    co_await sampler_.close();
     co_await tasks_.join();
   }
 
@@ -147,6 +156,8 @@ class etcd_admin final : public server_admin {
   traffic uncounted_;
   scope tasks_;
   member_monitor members_;
+  sampler sampler_;
+  cluster_watch cluster_;
   std::shared_ptr<channel> channel_;
   std::unique_ptr<lease_keeper> leases_;
   std::shared_ptr<lease> marker_;

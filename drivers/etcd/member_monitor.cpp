@@ -27,7 +27,6 @@ member_status status_on(std::string_view page) {
   if (number("etcd_server_has_leader") > 0) {
     told.leader = number("etcd_server_is_leader") > 0 ? told.member : ~told.member;
   }
-  told.is_learner = number("etcd_server_is_learner") > 0;
   told.size = number("etcd_mvcc_db_total_size_in_bytes");
   told.in_use = number("etcd_mvcc_db_total_size_in_use_in_bytes");
   told.at = number("etcd_debugging_mvcc_current_revision");

@@ -265,10 +265,16 @@ std::optional<locked> read_locked(std::string_view reply) {
 std::optional<member_status> read_status(std::string_view reply) {
   const auto response = read_as<wire::StatusResponse>(reply);
   if (!response || response->version().empty()) return std::nullopt;
-  return member_status{
-      response->version(),           response->header().member_id(), response->leader(),
-      response->db_size(),           response->db_size_in_use(),     response->db_size_quota(),
-      response->header().revision(), response->is_learner()};
+  return member_status{response->version(),
+                       response->header().member_id(),
+                       response->leader(),
+                       response->db_size(),
+                       response->db_size_in_use(),
+                       response->db_size_quota(),
+                       response->header().revision(),
+                       response->is_learner(),
+                       response->header().cluster_id(),
+                       response->header().raft_term()};
 }
 
 std::optional<alarms> read_alarms(std::string_view reply) {

@@ -106,6 +106,8 @@ struct member_status {
   std::int64_t quota = 0;    // in bytes; 0: unknown; negative: none
   revision at = 0;
   bool is_learner = false;
+  std::uint64_t cluster = 0;
+  std::uint64_t term = 0;
 };
 std::optional<member_status> read_status(std::string_view reply);
 struct alarms {

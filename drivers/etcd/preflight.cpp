@@ -139,11 +139,6 @@ std::vector<finding> judge_members(std::string_view server,
                m.address),
            .unchecked = true});
     }
-    if (m.status.is_learner) {
-      all.push_back(
-          {true, fmt::format("{} is a learner and cannot serve locks: remove it from the URL",
-                             m.address)});
-    }
     if (is_too_old(m.status.version)) {
       all.push_back({true, fmt::format("{} runs etcd {}; these locks need 3.4 or newer", m.address,
                                        m.status.version)});

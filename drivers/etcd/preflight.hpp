@@ -38,7 +38,7 @@ std::optional<finding> judge_descriptors(std::uint64_t limit, std::uint64_t in_u
                                          std::uint64_t connections);
 
 // Everything that the members tell: silent ones, versions without client-chosen watches (before
-// 3.4), no leader, alarms, learners, clocks that differ. `server`: the
+// 3.4), no leader, alarms, clocks that differ. `server`: the
 // target's name.
 std::vector<finding> judge_members(std::string_view server,
                                    const std::vector<member_report>& members);

@@ -59,12 +59,6 @@ TEST(judge_members, stops_before_what_cannot_work) {
   expect_fatal(m, "3.4 or newer");
 }
 
-TEST(judge_members, refuses_a_learner) {
-  member_report m = healthy("a:1");
-  m.status.is_learner = true;
-  expect_fatal(m, "learner");
-}
-
 TEST(judge_members, does_not_take_a_hidden_status_for_a_missing_leader) {
   const auto found = judge_members("etcd://a:1", {member_report{"a:1"}});
   ASSERT_THAT(found, SizeIs(1));

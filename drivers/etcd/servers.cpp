@@ -59,6 +59,19 @@ servers servers_at(std::string_view url) {
   return found;
 }
 
+servers one_server_at(std::string_view url, std::size_t host, const std::string& address) {
+  servers one = servers_at(url);
+  config::host_port at = one.hosts[host];
+  if (!address.empty()) {
+    config::tls_access tls = config::parse_target(url)->tls;
+    if (tls.server_name.empty()) tls.server_name = at.host;
+    one.secure = certificates_of(tls, "h2");
+    at.host = address;
+  }
+  one.hosts = {at};
+  return one;
+}
+
 std::string authority_of(const config::host_port& at) {
   return at.is_unix_socket() ? "localhost" : config::to_string(at);
 }

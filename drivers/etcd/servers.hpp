@@ -29,6 +29,9 @@ struct servers {
 // usage_error with a sentence that quotes nothing that may be secret.
 servers servers_at(std::string_view url);
 
+// Only one host of the URL. If `address` is set, connections go to that address of the host.
+servers one_server_at(std::string_view url, std::size_t host, const std::string& address);
+
 // The server's name in an HTTP request.
 std::string authority_of(const config::host_port& at);
 

@@ -13,7 +13,7 @@ else()
 endif()
 
 lockmark_library(lm_mysql
-  SOURCES servers.cpp route.cpp answer.cpp ${client} connection.cpp
+  SOURCES sampler.cpp servers.cpp route.cpp answer.cpp ${client} connection.cpp
           errors.cpp tables.cpp connector.cpp killer.cpp
           table_session.cpp bound_session.cpp table_driver.cpp preflight.cpp
           settings.cpp inspector.cpp survey.cpp privileges.cpp table_lifecycle.cpp quotas.cpp
@@ -23,6 +23,7 @@ lockmark_library(lm_mysql
 lockmark_test(mysql_test
   SOURCES servers_test.cpp tables_test.cpp errors_test.cpp shedlock_sql_test.cpp options_test.cpp
   USES lm_mysql LABELS unit)
+target_link_libraries(lm_mysql PUBLIC lm_cluster_watch)
 # No real server, but sockets and real time. It holds the client library to limits.hpp, to which
 # MySQL's own cannot be held.
 if(LOCKMARK_MYSQL_CLIENT STREQUAL mariadb)

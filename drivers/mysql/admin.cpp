@@ -9,6 +9,7 @@
 
 #include "drivers/mysql/errors.hpp"
 #include "drivers/mysql/quotas.hpp"
+#include "drivers/mysql/sampler.hpp"
 #include "drivers/mysql/survey.hpp"
 #include "drivers/mysql/table_lifecycle.hpp"
 #include "harness/base/strings.hpp"
@@ -24,18 +25,28 @@ using tables_by_run = std::map<std::string, std::set<std::string>>;
 class mysql_admin final : public server_admin {
  public:
   mysql_admin(loop& l, const driver_setup& setup)
-      : loop_(l), run_(setup.run_names), way_(read_servers(setup.target)), server_(l, way_) {}
+      : loop_(l),
+        run_(setup.run_names),
+        way_(read_servers(setup.target)),
+        server_(l, way_),
+        sampler_(l, way_.hosts(), run_.prefix),
+        cluster_(l, sampler_.addresses(), sampler_, sampler::rules) {}
 
   task<void> heartbeat(time_point deadline) override;
   task<quota_status> check_quota(time_point deadline) override {
     return quotas_.check(server_, deadline);
+  }
+  task<cluster_status> inspect_cluster(inspection depth, time_point deadline) override {
+    // A login every second would use up an hourly quota.
+    if (depth == inspection::quick && sampler_.is_costly()) co_return cluster_status{};
+    co_return co_await cluster_.inspect(depth, deadline);
   }
   task<std::vector<stored_run>> list_runs(time_point deadline) override;
   task<void> remove_run(std::string id, time_point deadline) override;
   task<void> close(time_point) override {
     server_.link().quit();
     survey_.reset();
-    co_return;
+    co_await cluster_.close();
   }
 
  private:
@@ -53,6 +64,8 @@ class mysql_admin final : public server_admin {
   time_point refresh_at_{};
   quota_watch quotas_;
   std::unique_ptr<survey> survey_;
+  sampler sampler_;
+  cluster_watch cluster_;
 };
 
 // The first value of a query that the server may deny; empty if it does.

@@ -339,7 +339,7 @@ TEST_F(hostile, no_lock_trusts_an_answer) {
     for (const std::string& shape : shapes) {
       fake::script s;
       s.answer = [&](std::string_view sql) -> fake::reply {
-        if (sql == "SELECT @@global.read_only") return {fake::result({"r"}, {{"0"}})};
+        if (sql.ends_with("innodb_read_only")) return {fake::result({"r", "i"}, {{"0", "0"}})};
         if (sql.starts_with("SET SESSION")) return {fake::ok()};
         return {shape};
       };

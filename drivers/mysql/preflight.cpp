@@ -28,8 +28,8 @@ constexpr std::string_view account_connections_query =
     "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE ID<>CONNECTION_ID() AND "
     "USER=SUBSTRING_INDEX(USER(), '@', 1)";
 
-// For the run's marker, the counters, and a sweeper or a final probe.
-constexpr std::uint64_t housekeeping_connections = 3;
+// For the run's marker, the counters, the cluster inspection, and a sweeper or a final probe.
+constexpr std::uint64_t housekeeping_connections = 4;
 
 // A setting that ends a hold or a wait of a lock that belongs to a connection. 0 turns it off.
 struct server_timeout {
@@ -53,7 +53,7 @@ double seconds_of(const server_timeout& timeout, const variables& values) {
   return std::strtod(value_of(values, timeout.name).c_str(), nullptr) * timeout.unit_seconds;
 }
 
-struct inspection {
+struct run_check {
   const endpoint& at;
   const route& way;
   const concerns about;
@@ -90,7 +90,7 @@ struct inspection {
   void look_at_other_servers();
 };
 
-void inspection::look_at_connections(std::uint64_t used_by_account) {
+void run_check::look_at_connections(std::uint64_t used_by_account) {
   const std::pair<std::string_view, std::uint64_t> limits[] = {
       {"max_connections", number("Threads_connected")}, {"max_user_connections", used_by_account}};
   for (const auto& [name, used] : limits) {
@@ -108,7 +108,7 @@ void inspection::look_at_connections(std::uint64_t used_by_account) {
 }
 
 // The estimate is a minimum, because retries are unpredictable. quota_watch covers the rest.
-void inspection::look_at_quota(const hourly_quota& quota, const table& rows) {
+void run_check::look_at_quota(const hourly_quota& quota, const table& rows) {
   constexpr std::uint64_t setup = 20;  // statements or logins outside the load
   constexpr std::uint64_t statements_per_login = 3;
   constexpr std::uint64_t unpaced_grants = 25'000;  // possible between two checks of quota_watch
@@ -135,7 +135,7 @@ void inspection::look_at_quota(const hourly_quota& quota, const table& rows) {
 }
 
 // `configured` has the values of a session with lockmark's settings.
-void inspection::look_at_timeout(const server_timeout& timeout, const variables& configured) {
+void run_check::look_at_timeout(const server_timeout& timeout, const variables& configured) {
   if (timeout.row_locks_only && !about.row_locks) return;
   const double needed =
       std::chrono::duration<double>(timeout.ends_holds ? load.longest_hold : load.wait).count();
@@ -153,17 +153,17 @@ void inspection::look_at_timeout(const server_timeout& timeout, const variables&
       timeout.ends_holds ? "lose the lock during the hold" : "stop waiting early", timeout.name));
 }
 
-void inspection::look_at_balancer(std::size_t servers) {
+// The inspection of the cluster accepts Galera nodes, which share only their committed rows.
+void run_check::look_at_balancer(std::size_t servers) {
+  if (!about.one_server) return;
   remark(
-      fmt::format("{}: this address leads to at least {} different servers. {}: use the address of "
-                  "a single writer",
-                  at.shown(), servers,
-                  about.one_server ? "This lock is local to one server, so clients of different "
-                                     "servers can hold it at the same time"
-                                   : "The lock works only if they replicate synchronously"));
+      fmt::format("{}: this address leads to at least {} different servers. This lock is local to "
+                  "one server, so clients of different servers can hold it at the same time: use "
+                  "the address of a single writer",
+                  at.shown(), servers));
 }
 
-void inspection::look_at_descriptors() {
+void run_check::look_at_descriptors() {
   constexpr std::uint64_t others = 64;  // files, loops, pipes
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return;
@@ -174,7 +174,7 @@ void inspection::look_at_descriptors() {
                   wanted_here(), limit.rlim_cur));
 }
 
-void inspection::look_at_isolation() {
+void run_check::look_at_isolation() {
   if (!about.row_locks) return;
   for (const char* name : {"tx_isolation", "transaction_isolation"}) {
     const auto level = said.find(name);
@@ -187,7 +187,7 @@ void inspection::look_at_isolation() {
   }
 }
 
-void inspection::look_at_other_servers() {
+void run_check::look_at_other_servers() {
   if (way.all_write() && about.one_server) {
     remark(
         fmt::format("{}: Galera does not replicate this lock, so with writers=all, clients of "
@@ -212,8 +212,7 @@ void inspection::look_at_other_servers() {
 }
 
 // Reads the server's settings and limits. True if the account has an hourly quota.
-task<bool> check_limits(inspection& now, inspector& server, const table& rows,
-                        time_point deadline) {
+task<bool> check_limits(run_check& now, inspector& server, const table& rows, time_point deadline) {
   now.said = co_await server.show(std::string{variables_query}, deadline);
   if (now.said.empty()) now.unchecked("timeouts and connection limits", "SHOW VARIABLES");
   variables status = co_await server.show(std::string{status_query}, deadline);
@@ -240,7 +239,7 @@ task<preflight_result> inspect(loop& l, route& way, const table& rows, concerns 
                                time_point deadline) {
   inspector server{l, way, {.override_timeouts = false}};
   co_await server.connect(deadline);
-  inspection now{.at = server.link().where(), .way = way, .about = about, .load = load};
+  run_check now{.at = server.link().where(), .way = way, .about = about, .load = load};
   const bool metered = co_await check_limits(now, server, rows, deadline);
   server.link().quit();
   now.look_at_descriptors();

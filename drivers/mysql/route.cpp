@@ -75,6 +75,21 @@ bool is_read_only(std::string_view value) {
   return value != "0" && value != "OFF";
 }
 
+// An Aurora reader has only innodb_read_only, and a compatible server may lack that variable.
+task<answer> ask_read_only(connection& c, time_point deadline) {
+  answer reply = co_await c.query("SELECT @@global.read_only, @@global.innodb_read_only", deadline);
+  if (!reply.done() && !reply.unknown) {
+    reply = co_await c.query("SELECT @@global.read_only", deadline);
+  }
+  co_return reply;
+}
+
+std::string read_only_reason(const answer& reply) {
+  const row values = reply.at(0);
+  if (is_read_only(values.text(0))) return "read_only is on";
+  return values.cells() > 1 && is_read_only(values.text(1)) ? "innodb_read_only is on" : "";
+}
+
 task<reached> route::reach(loop& l, connection& c, std::uint32_t instance, time_point deadline,
                            session_settings settings) {
   const std::size_t first = place(instance);
@@ -112,18 +127,24 @@ task<reached> route::try_one(connection& c, const endpoint& where, bool has_move
                              session_settings settings, time_point deadline) {
   reached unfit = co_await start_session(c, where, settings, deadline);
   if (unfit.failed()) co_return unfit;
-  const answer a = co_await c.query(
-      all_.galera ? "SHOW STATUS LIKE 'wsrep_ready'" : "SELECT @@global.read_only", deadline);
-  if (!a.done()) {
-    if (a.unknown || !all_.galera)
-      unfit = unusable(where, "check whether the server is writable", a);
-  } else if (all_.galera && (a.empty() || a.at(0, 2).cell(1) != "ON")) {
-    unfit.why =
-        fmt::format("{}: the server is not a Galera node, or is not ready (wsrep_ready is not ON)",
-                    where.shown());
-  } else if (!all_.galera && is_read_only(a.at(0, 1).text(0))) {
-    unfit.why = fmt::format("{}: the server is read-only (read_only is on)", where.shown());
-    unfit.read_only = true;
+  if (all_.galera) {
+    const answer ready = co_await c.query("SHOW STATUS LIKE 'wsrep_ready'", deadline);
+    if (ready.unknown) {
+      unfit = unusable(where, "check whether the server is writable", ready);
+    } else if (ready.done() && (ready.empty() || ready.at(0, 2).cell(1) != "ON")) {
+      unfit.why = fmt::format(
+          "{}: the server is not a Galera node, or is not ready (wsrep_ready is not ON)",
+          where.shown());
+    }
+  }
+  if (!unfit.failed()) {
+    const answer mode = co_await ask_read_only(c, deadline);
+    if (!mode.done()) {
+      unfit = unusable(where, "check whether the server is writable", mode);
+    } else if (const std::string reason = read_only_reason(mode); !reason.empty()) {
+      unfit.why = fmt::format("{}: the server is read-only ({})", where.shown(), reason);
+      unfit.read_only = true;
+    }
   }
   if (all_.galera && !unfit.failed()) {
     const std::string written = has_moved ? table_ : "";

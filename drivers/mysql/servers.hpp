@@ -16,6 +16,7 @@ namespace lockmark::mysql {
 // One server.
 struct endpoint {
   std::string host;
+  std::string address{};  // if set, the only address of `host` that connections use
   std::uint16_t port = 3306;
   std::string user;
   std::string password;  // never to be printed

@@ -36,9 +36,9 @@ task<bool> drop_table(loop& l, connection& c, std::string name, time_point deadl
 }
 
 task<bool> is_writable(connection& c, time_point deadline) {
-  const answer reply =
-      co_await must(c, "check the read_only setting", "SELECT @@global.read_only", deadline);
-  co_return !is_read_only(reply.scalar());
+  const answer reply = co_await ask_read_only(c, deadline);
+  if (!reply.done()) throw no_server(sentence(c.where(), "check the read_only setting", reply));
+  co_return read_only_reason(reply).empty();
 }
 
 task<void> table_lifecycle::create(loop& l, time_point contact_by, time_point deadline) {

@@ -1,7 +1,8 @@
 pkg_check_modules(libpq REQUIRED IMPORTED_TARGET libpq)
 
 lockmark_library(lm_postgres
-  SOURCES servers.cpp answer.cpp wire_bytes.cpp connection.cpp login.cpp errors.cpp tables.cpp
+  SOURCES sampler.cpp
+          servers.cpp answer.cpp wire_bytes.cpp connection.cpp login.cpp errors.cpp tables.cpp
           route.cpp connector.cpp lock_session.cpp bound_session.cpp lock_driver.cpp preflight.cpp
           advisory.cpp for_update.cpp lease_row.cpp unique_key.cpp
           login_parameters.cpp settings.cpp control_connection.cpp server_facts.cpp
@@ -13,6 +14,7 @@ set_source_files_properties(wire_bytes.cpp PROPERTIES
 lockmark_test(postgres_test
   SOURCES servers_test.cpp tables_test.cpp errors_test.cpp options_test.cpp
   USES lm_postgres LABELS unit)
+target_link_libraries(lm_postgres PUBLIC lm_cluster_watch)
 # No real server, but sockets and real time.
 lockmark_test(postgres_hostile_test
   SOURCES hostile_test.cpp testing/fake_server.cpp USES lm_postgres LABELS unit)

@@ -10,6 +10,7 @@
 
 #include "drivers/postgres/cleanup.hpp"
 #include "drivers/postgres/errors.hpp"
+#include "drivers/postgres/sampler.hpp"
 #include "drivers/postgres/tables.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/run_id.hpp"
@@ -27,9 +28,14 @@ class postgres_admin final : public server_admin {
         prefix_(setup.run_names.prefix),
         way_(read_servers(setup.target)),
         hello_{.application_name = fmt::format("{}{}", application_name_prefix, run_)},
-        control_(l, way_, &hello_) {}
+        control_(l, way_, &hello_),
+        sampler_(l, way_.hosts(), setup.run_names),
+        cluster_(l, sampler_.addresses(), sampler_, sampler::rules) {}
 
   task<void> heartbeat(time_point deadline) override;
+  task<cluster_status> inspect_cluster(inspection depth, time_point deadline) override {
+    return cluster_.inspect(depth, deadline);
+  }
   task<std::vector<stored_run>> list_runs(time_point deadline) override;
   task<void> remove_run(std::string id, time_point deadline) override;
   task<void> close(time_point deadline) override;
@@ -58,6 +64,8 @@ class postgres_admin final : public server_admin {
   route way_;
   greeting hello_;
   control_connection control_;
+  sampler sampler_;
+  cluster_watch cluster_;
   bool holds_lock_ = false;
   bool lock_denied_ = false;
   bool has_sequence_ = false;
@@ -207,6 +215,7 @@ task<void> postgres_admin::close(time_point deadline) {
   } catch (const no_server&) {
     c.drop();
   }
+  co_await cluster_.close();
 }
 
 }  // namespace

@@ -13,7 +13,6 @@ task<reached> control_connection::try_connect(time_point deadline) {
   // Behind a load balancer, the next connection may reach the primary.
   constexpr int retries = 4;
   for (int n = 0; n < retries && there.read_only && way_.hosts().size() == 1; ++n) {
-    met_read_only_ = true;
     const reached again = co_await way_.reach(loop_, link_, deadline);
     if (!again.failed()) there = again;
   }
@@ -48,7 +47,7 @@ task<std::string> control_connection::try_value(std::string sql, time_point dead
 }
 
 task<std::string> control_connection::server_identity(time_point deadline) {
-  return try_value("SELECT extract(epoch FROM pg_postmaster_start_time())", deadline);
+  return try_value("SELECT " + std::string{identity_expression}, deadline);
 }
 
 task<answer> control_connection::query_with_lock_timeout(std::string sql, duration patience,

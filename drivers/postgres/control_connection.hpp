@@ -9,6 +9,11 @@
 
 namespace lockmark::postgres {
 
+// Differs between servers, including clones, and after a restart. pgpool sends a query with a
+// volatile function to the primary, as it does with the lock calls.
+inline constexpr std::string_view identity_expression =
+    "extract(epoch FROM pg_postmaster_start_time())::text || ' ' || pg_is_in_recovery()::text";
+
 class control_connection {
  public:
   // `way` and `hello` must outlive this. Without `hello` the session keeps the server's defaults.
@@ -28,7 +33,7 @@ class control_connection {
   // The same for a query of one value. Empty: the query failed, or returned no row or NULL.
   task<std::string> try_value(std::string sql, time_point deadline);
 
-  // A value that differs between servers, and after a restart. Empty: unknown.
+  // The value of identity_expression. Empty: unknown.
   task<std::string> server_identity(time_point deadline);
 
   // Runs a statement that waits at most `patience` for a lock. Throws no_server if it cannot
@@ -36,8 +41,6 @@ class control_connection {
   task<answer> query_with_lock_timeout(std::string sql, duration patience, time_point deadline);
 
   connection& link() { return link_; }
-  // Whether the target's only address has led to a read-only server.
-  bool met_read_only() const { return met_read_only_; }
 
  private:
   loop& loop_;
@@ -45,7 +48,6 @@ class control_connection {
   const greeting* hello_;
   traffic sent_;
   connection link_;
-  bool met_read_only_ = false;
 };
 
 }  // namespace lockmark::postgres

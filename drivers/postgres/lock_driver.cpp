@@ -100,14 +100,14 @@ task<std::vector<finding>> lock_driver::preflight(loop& l, demand load, time_poi
   control_connection c{l, *way_, nullptr};
   co_await c.connect(deadline);
   load.clients = load.connections.connections_for(load.clients);
-  inspection check{.l = l,
-                   .control = c,
-                   .way = *way_,
-                   .about = concerns_,
-                   .load = load,
-                   .application_name = hello_.application_name};
+  run_check check{.l = l,
+                  .control = c,
+                  .way = *way_,
+                  .about = concerns_,
+                  .load = load,
+                  .application_name = hello_.application_name};
   co_await check_settings(check, deadline);
-  co_await check_proxies(check, table_, deadline);
+  co_await check_proxies(check, deadline);
   co_return std::move(check.found);
 }
 

@@ -25,9 +25,10 @@ constexpr const char* sessions_query =
     "UNION ALL SELECT 'database_used', count(*) - 1 FROM others WHERE datname = current_database()";
 
 // A run never takes the last connection that another client could use.
-void check_connections(inspection& check, bool pooled) {
+void check_connections(run_check& check, bool pooled) {
   const std::uint64_t clients = check.load.clients_in_all();
-  const std::uint64_t extra = check.about.sweeps ? 3 : 2;  // the marker and the counters
+  // For the marker, the counters, the cluster inspection and a sweeper.
+  const std::uint64_t extra = check.about.sweeps ? 4 : 3;
   const auto exceeded = [&](std::string_view limit) {
     const std::string problem = fmt::format(
         "the run needs {} connections plus {} for housekeeping, but {}", clients, extra, limit);
@@ -55,7 +56,7 @@ void check_connections(inspection& check, bool pooled) {
   }
 }
 
-void check_descriptors(inspection& check) {
+void check_descriptors(run_check& check) {
   constexpr std::uint64_t others = 64;  // files, loops, pipes
   const std::uint64_t wanted = check.load.clients_in_all();
   rlimit limit{};
@@ -67,7 +68,7 @@ void check_descriptors(inspection& check) {
                          wanted, limit.rlim_cur)});
 }
 
-void check_timeout(inspection& check, std::string_view name, std::string_view phase,
+void check_timeout(run_check& check, std::string_view name, std::string_view phase,
                    duration needed) {
   const auto limit = parse_timeout(check.text(name));
   if (!limit || limit->count() == 0 || *limit > needed) return;
@@ -80,7 +81,7 @@ void check_timeout(inspection& check, std::string_view name, std::string_view ph
             "hold time"));
 }
 
-void check_timeouts(inspection& check) {
+void check_timeouts(run_check& check) {
   const demand& load = check.load;
   if (check.about.transactions) {
     check_timeout(check, "idle_in_transaction_session_timeout", "hold", load.longest_hold);
@@ -95,7 +96,7 @@ void check_timeouts(inspection& check) {
   check_timeout(check, "lock_timeout", "wait", load.wait);
 }
 
-void check_isolation(inspection& check) {
+void check_isolation(run_check& check) {
   const std::string level = check.text("default_transaction_isolation");
   if (!check.about.writes || (level != "serializable" && level != "repeatable read")) return;
   check.warn(
@@ -104,7 +105,7 @@ void check_isolation(inspection& check) {
                   level));
 }
 
-void check_standbys(inspection& check) {
+void check_standbys(run_check& check) {
   const std::string commit = check.text("synchronous_commit");
   if (check.way.hosts().size() == 1 || !check.about.writes || commit.empty()) return;
   const bool waits = commit != "off" && commit != "local";
@@ -113,7 +114,7 @@ void check_standbys(inspection& check) {
       "replication is asynchronous, so a failover can lose locks that have not reached a standby");
 }
 
-task<bool> read_values(inspection& check, std::string sql, time_point deadline) {
+task<bool> read_values(run_check& check, std::string sql, time_point deadline) {
   const answer a = co_await check.control.try_query(std::move(sql), deadline);
   check.values.merge(read_settings(a));
   co_return a.done();
@@ -121,30 +122,30 @@ task<bool> read_values(inspection& check, std::string sql, time_point deadline) 
 
 }  // namespace
 
-std::string inspection::text(std::string_view name) const {
+std::string run_check::text(std::string_view name) const {
   const auto known = values.find(name);
   return known == values.end() ? "" : known->second;
 }
 
-std::uint64_t inspection::number(std::string_view name) const {
+std::uint64_t run_check::number(std::string_view name) const {
   return whole_number(text(name)).value_or(0);
 }
 
-void inspection::fail(std::string_view problem) {
+void run_check::fail(std::string_view problem) {
   warn(problem);
   found.back().fatal = true;
 }
 
-void inspection::warn(std::string_view problem) {
+void run_check::warn(std::string_view problem) {
   found.push_back({.sentence = fmt::format("{}: {}", way.at().shown(), problem)});
 }
 
-void inspection::skip(std::string_view check, std::string_view remedy) {
+void run_check::skip(std::string_view check, std::string_view remedy) {
   warn(fmt::format("could not check {}: {}", check, remedy));
   found.back().unchecked = true;
 }
 
-task<void> check_settings(inspection& check, time_point deadline) {
+task<void> check_settings(run_check& check, time_point deadline) {
   const bool pooled = check.control.link().is_pooled();
   bool allowed = co_await read_values(check, "SHOW ALL", deadline);
   if (!allowed) check.skip("timeouts and max_connections", "allow SHOW ALL");

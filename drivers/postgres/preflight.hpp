@@ -22,7 +22,7 @@ struct concerns {
 };
 
 // The input and the findings of one preflight.
-struct inspection {
+struct run_check {
   loop& l;
   control_connection& control;  // with the server's default settings
   route& way;
@@ -43,10 +43,10 @@ struct inspection {
 };
 
 // Connection limits, timeouts, isolation, password expiry and replication. Fills in `values`.
-task<void> check_settings(inspection& check, time_point deadline);
+task<void> check_settings(run_check& check, time_point deadline);
 
-// Load balancers and poolers (proxy_checks.cpp). Call it after check_settings().
-task<void> check_proxies(inspection& check, const table& rows, time_point deadline);
+// Poolers (proxy_checks.cpp). Call it after check_settings().
+task<void> check_proxies(run_check& check, time_point deadline);
 
 // Throws usage_error if a new table would be sent to a logical subscriber. A subscriber stops
 // replicating all tables when it receives a change to one that it does not have.

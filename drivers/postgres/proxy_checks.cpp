@@ -1,4 +1,4 @@
-// Finds out by experiment whether a load balancer or a pooler in front of the server breaks a lock.
+// Finds out by experiment whether a pooler in front of the server breaks a lock.
 #include <fmt/core.h>
 
 #include "drivers/postgres/errors.hpp"
@@ -7,46 +7,9 @@
 namespace lockmark::postgres {
 namespace {
 
-// Returns true if the address leads to servers that do not share this lock.
-task<bool> check_balancer(inspection& check, const table& rows, time_point deadline) {
-  constexpr int samples = 4;
-  constexpr std::string_view remedy = "use an address that leads only to the primary";
-  const std::string first = co_await check.control.server_identity(deadline);
-  if (first.empty() && !rows.exists()) {
-    check.skip("whether the address leads to several servers",
-               "grant EXECUTE on pg_postmaster_start_time()");
-  }
-  for (int n = 0; n < samples; ++n) {
-    control_connection other{check.l, check.way, nullptr};
-    const reached there = co_await other.try_connect(deadline);
-    if (there.failed()) break;
-    if (other.met_read_only()) {
-      check.fail(
-          fmt::format("this address leads to several servers, and some are read-only: {}", remedy));
-      co_return true;
-    }
-    // The nodes of a distributed database share their tables, so this is the better test.
-    if (rows.exists()) {
-      const answer a =
-          co_await other.try_query(fmt::format("SELECT 1 FROM {} LIMIT 0", rows.name()), deadline);
-      if (a.sqlstate != state::undefined_table) continue;
-      check.fail(fmt::format(
-          "this address leads to several servers, and only one has the run's table: {}", remedy));
-      co_return true;
-    }
-    const std::string server = co_await other.server_identity(deadline);
-    if (first.empty() || server.empty() || server == first) continue;
-    check.warn(fmt::format(
-        "this address leads to several servers, and each grants its own advisory locks: {}",
-        remedy));
-    co_return true;
-  }
-  co_return false;
-}
-
 // A client keeps a server process to itself only in session mode. This takes no lock, because the
 // lock could leak.
-task<bool> shares_sessions(inspection& check, control_connection& other, time_point deadline) {
+task<bool> shares_sessions(run_check& check, control_connection& other, time_point deadline) {
   const std::string sql = "SELECT pg_backend_pid()";
   const std::string first = co_await check.control.try_value(sql, deadline);
   if (first.empty()) {
@@ -62,7 +25,7 @@ task<bool> shares_sessions(inspection& check, control_connection& other, time_po
 }
 
 // Without leaks a connection holds one lock at a time, which cannot fill the shared lock table.
-void report_shared_sessions(inspection& check) {
+void report_shared_sessions(run_check& check) {
   constexpr std::string_view remedy =
       "connect directly to the server, use session pooling, or use postgres/advisory_xact";
   const std::uint64_t capacity =
@@ -79,7 +42,7 @@ void report_shared_sessions(inspection& check) {
                   remedy));
 }
 
-task<void> check_session_locks(inspection& check, time_point deadline) {
+task<void> check_session_locks(run_check& check, time_point deadline) {
   control_connection other{check.l, check.way, nullptr};
   if (check.control.link().is_pooled()) {
     const bool shared = co_await shares_sessions(check, other, deadline);
@@ -101,7 +64,7 @@ task<void> check_session_locks(inspection& check, time_point deadline) {
   }
 }
 
-task<void> check_transactions(inspection& check, time_point deadline) {
+task<void> check_transactions(run_check& check, time_point deadline) {
   const answer begun = co_await check.control.try_query("BEGIN", deadline);
   if (begun.done()) {
     co_await check.control.try_query("ROLLBACK", deadline);
@@ -115,11 +78,8 @@ task<void> check_transactions(inspection& check, time_point deadline) {
 
 }  // namespace
 
-task<void> check_proxies(inspection& check, const table& rows, time_point deadline) {
+task<void> check_proxies(run_check& check, time_point deadline) {
   const bool pooled = check.control.link().is_pooled();
-  const time_point halfway = deadline - (deadline - check.l.now()) / 2;
-  const bool balanced = co_await check_balancer(check, rows, halfway);
-  if (balanced) co_return;
   if (check.about.session_locks) co_await check_session_locks(check, deadline);
   if (pooled && check.about.transactions) co_await check_transactions(check, deadline);
   if (pooled && check.load.clients_in_all() > 1) {

@@ -35,6 +35,8 @@ task<server_role> ask_role_in_parts(connection& c, time_point deadline) {
   co_return role;
 }
 
+}  // namespace
+
 task<reached> try_server(connection& c, const endpoint& where, time_point deadline) {
   reached unfit;
   const connect_failure failure = co_await c.connect(where, deadline);
@@ -57,18 +59,17 @@ task<reached> try_server(connection& c, const endpoint& where, time_point deadli
     if (a.unknown == doubt::deadline) unfit.why += " (behind a pooler, check its pool size)";
   } else if (role.standby || role.read_only) {
     unfit.read_only = true;
-    unfit.why = fmt::format("{}: the server is read-only ({})", where.shown(),
-                            role.standby ? "it is a standby"
+    unfit.read_only_cause = role.standby ? "it is a standby"
                             : a.done()   ? "default_transaction_read_only is on"
-                                         : "transaction_read_only is on");
+                                         : "transaction_read_only is on";
+    unfit.why =
+        fmt::format("{}: the server is read-only ({})", where.shown(), unfit.read_only_cause);
     c.quit();
   } else {
     c.note_process(role.process);
   }
   co_return unfit;
 }
-
-}  // namespace
 
 task<reached> route::reach(loop& l, connection& c, time_point deadline) {
   const std::size_t first = place_;

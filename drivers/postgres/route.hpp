@@ -14,10 +14,11 @@ namespace lockmark::postgres {
 
 // Whether there is a connection to a usable server.
 struct reached {
-  std::string why;         // a sentence about each server; empty: there is a connection
-  bool for_good = false;   // all refused the login, and will refuse later ones too
-  bool read_only = false;  // a server answered, but cannot be written to
-  bool full = false;       // a server takes no more connections
+  std::string why;                     // a sentence about each server; empty: there is a connection
+  bool for_good = false;               // all refused the login, and will refuse later ones too
+  bool read_only = false;              // a server answered, but cannot be written to
+  bool full = false;                   // a server takes no more connections
+  std::string_view read_only_cause{};  // from try_server(): "it is a standby"
 
   bool failed() const { return !why.empty(); }
 };
@@ -40,6 +41,9 @@ class route {
   const std::vector<endpoint> hosts_;
   std::atomic<std::size_t> place_{0};  // index of hosts_
 };
+
+// Connects to one server, and stays connected if it is writable. REQUIRES: not connected.
+task<reached> try_server(connection& c, const endpoint& where, time_point deadline);
 
 // Like reach(), but throws no_server with the sentence.
 task<void> reach_or_throw(loop& l, connection& c, route& r, time_point deadline);

@@ -17,6 +17,7 @@ namespace lockmark::postgres {
 // One server.
 struct endpoint {
   std::string host;
+  std::string address{};  // if set, the only address of `host` that connections use
   std::uint16_t port = 5432;
   std::string user;
   std::string password;  // never to be printed

@@ -3,13 +3,14 @@ find_path(ZOOKEEPER_INCLUDE zookeeper/zookeeper.h REQUIRED)
 lockmark_library(lm_zookeeper
   SOURCES paths.cpp servers.cpp frames.cpp handle.cpp handle_requests.cpp
     session_socket.cpp four_letter.cpp nodes.cpp node_session.cpp parents.cpp tree.cpp
-    quota.cpp control_session.cpp inspect.cpp admin.cpp
+    quota.cpp control_session.cpp inspect.cpp admin.cpp sampler.cpp
     preflight.cpp driver.cpp persistent.cpp ephemeral.cpp sequential.cpp semaphore.cpp multi.cpp
   USES lm_async lm_config fmt::fmt ${ZOOKEEPER_ST})
 # <linux/tcp.h> and <netinet/tcp.h> exclude each other.
 set_source_files_properties(session_socket.cpp PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 target_include_directories(lm_zookeeper PRIVATE ${ZOOKEEPER_INCLUDE})
+target_link_libraries(lm_zookeeper PUBLIC lm_cluster_watch)
 lockmark_test(zookeeper_unit_test
   SOURCES frames_test.cpp paths_test.cpp servers_test.cpp preflight_test.cpp quota_test.cpp
   USES lm_zookeeper LABELS unit)

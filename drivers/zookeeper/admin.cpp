@@ -10,6 +10,7 @@
 #include "drivers/zookeeper/inspect.hpp"
 #include "drivers/zookeeper/paths.hpp"
 #include "drivers/zookeeper/preflight.hpp"
+#include "drivers/zookeeper/sampler.hpp"
 #include "drivers/zookeeper/tree.hpp"
 #include "harness/base/run_id.hpp"
 
@@ -68,7 +69,9 @@ class zookeeper_admin final : public server_admin {
         root_(root_path(where_.chroot, setup.run_names.prefix)),
         run_(path_of(setup.run_names.run)),
         marker_(run_ + marker_name),
-        control_(l, where_, root_, marker_lifetime) {}
+        control_(l, where_, root_, marker_lifetime),
+        sampler_(l, where_, root_, marker_),
+        cluster_(l, where_.hosts, sampler_, sampler::rules) {}
 
   task<void> heartbeat(time_point deadline) override {
     co_await connect(deadline);
@@ -95,6 +98,10 @@ class zookeeper_admin final : public server_admin {
     const auto problem = judge_quota(limit, 0, 0);
     if (problem && problem->fatal) result.stop_reason = problem->sentence;
     co_return result;
+  }
+
+  task<cluster_status> inspect_cluster(inspection depth, time_point deadline) override {
+    return cluster_.inspect_with_marker(*this, depth, deadline);
   }
 
   task<std::vector<stored_run>> list_runs(time_point deadline) override {
@@ -136,6 +143,7 @@ class zookeeper_admin final : public server_admin {
   task<void> close(time_point deadline) override {
     co_await remove_marker(deadline);
     co_await control_.close(deadline);
+    co_await cluster_.close();
   }
 
  private:
@@ -181,6 +189,8 @@ class zookeeper_admin final : public server_admin {
   const std::string run_;
   const std::string marker_;
   control_session control_;
+  sampler sampler_;
+  cluster_watch cluster_;
   bool marked_ = false;                          // the marker or its parents may exist
   std::map<std::string, write_counter> writes_;  // by run id
 };
