@@ -3,6 +3,7 @@ lockmark_library(lm_schemes SOURCES schemes.cpp)
 lockmark_library(lm_combined SOURCES combined.cpp USES lm_async)
 lockmark_library(lm_cluster_watch SOURCES server_sample.cpp cluster_watch.cpp
   USES lm_async lm_config fmt::fmt)
+lockmark_test(cluster_watch_test SOURCES cluster_watch_test.cpp USES lm_cluster_watch LABELS unit)
 foreach(folder IN ITEMS memory faulty framing conformance redis zookeeper etcd mysql postgres exec)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})

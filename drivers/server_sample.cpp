@@ -78,9 +78,8 @@ cluster_status judge_samples(const sample_list& samples, const cluster_rules& ru
       return other.host == sample.host && other.failure.empty();
     });
   };
-  std::set<std::string> doubts = sorted_texts(samples, is_of_dead_host, [](const auto& sample) {
-    return fmt::format("{} could not be inspected ({})", sample.address, sample.failure);
-  });
+  std::set<std::string> doubts =
+      sorted_texts(samples, is_of_dead_host, [](const auto& sample) { return sample.failure; });
   cluster_status status;
   status.reason = split_reason(samples, rules);
   if (!status.reason.empty()) {
@@ -94,6 +93,7 @@ cluster_status judge_samples(const sample_list& samples, const cluster_rules& ru
   }
   for (const server_sample& sample : samples) {
     if (sample.is_writable() && !sample.unproven.empty()) doubts.insert(sample.unproven);
+    if (!sample.failure.empty() && !sample.may_retry) doubts.insert(sample.failure);
     if (sample.sees_marker == false) doubts.emplace("the run's marker could not be written");
   }
   status.unproven = joined(doubts, {}, "; ");

@@ -71,7 +71,13 @@ class etcd_admin final : public server_admin {
   }
 
   task<cluster_status> inspect_cluster(inspection depth, time_point deadline) override {
-    return cluster_.inspect_with_marker(*this, depth, deadline);
+    const bool was_marked = marker_ != nullptr;
+    cluster_status status = co_await cluster_.inspect_with_marker(*this, depth, deadline);
+    if (!was_marked && marker_) {
+      co_await leases_->end(marker_, deadline);
+      marker_.reset();
+    }
+    co_return status;
   }
 
   // Reads the first key of each directory and skips the others.

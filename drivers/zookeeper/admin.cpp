@@ -101,7 +101,10 @@ class zookeeper_admin final : public server_admin {
   }
 
   task<cluster_status> inspect_cluster(inspection depth, time_point deadline) override {
-    return cluster_.inspect_with_marker(*this, depth, deadline);
+    const bool was_marked = marked_;
+    cluster_status status = co_await cluster_.inspect_with_marker(*this, depth, deadline);
+    if (!was_marked) co_await remove_marker(deadline);
+    co_return status;
   }
 
   task<std::vector<stored_run>> list_runs(time_point deadline) override {

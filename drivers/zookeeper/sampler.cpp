@@ -33,9 +33,9 @@ task<server_sample> sampler::sample(sample_request request) {
 task<void> sampler::ask_role(const servers& one, server_sample& result, time_point deadline) {
   const std::vector<word_answer> answers = co_await ask_all(loop_, one.hosts, "srvr", deadline);
   const word_answer& srvr = answers.front();
-  if (!srvr.accepted) result.failure = srvr.failure;
+  if (!srvr.accepted) result.failure = fmt::format("{}: {}", one.name(), srvr.failure);
   if (srvr.text.find("not currently serving requests") != std::string::npos) {
-    result.failure = "it is starting or has no quorum";
+    result.failure = one.name() + ": the server is starting or has no quorum";
   }
   auto fields = fields_in(srvr.text, ": ");
   const std::string mode = fields["Mode"];
@@ -62,7 +62,7 @@ task<void> sampler::look_for_marker(const servers& one, server_sample& result,
     if (last.ok() || last.ended == status::no_node) {
       result.sees_marker = last.ok();
     } else {
-      result.failure = describe_failure(last);
+      result.failure = control.explain(last, "read " + marker_);
     }
   } catch (const no_server& error) {
     result.failure = error.what();
