@@ -34,7 +34,8 @@ task<connect_failure> connection::connect(const endpoint& where, time_point dead
   where_ = &where;
   tag_.clear();
   ++logins_;
-  const resolved_host found = co_await resolve_host(loop_, where.host, deadline);
+  std::string host = where.address.empty() ? where.host : where.address;
+  const resolved_host found = co_await resolve_host(loop_, std::move(host), deadline);
   if (found.error) co_return connect_failure{connect_failure::unresolved, found.error.message()};
   const password_source& from = where.password_from;
   std::string password = co_await current_password(loop_, from, where.password, deadline);

@@ -60,6 +60,9 @@ struct connect_failure {
   bool failed() const { return why != reason::none; }
 };
 
+// The name or address that connections to this server look up.
+std::string host_to_resolve(const endpoint& where);
+
 class connection final : private socket_watch::listener {
  public:
   // `sent` must outlive the connection.

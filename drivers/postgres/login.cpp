@@ -49,14 +49,6 @@ bool is_numeric_address(std::string_view host) {
   return host.find(':') != host.npos || host.find_first_not_of("0123456789.") == host.npos;
 }
 
-// PGHOSTADDR may resolve a host name, but must not redirect the load from one address to another.
-std::string host_to_resolve(const endpoint& where) {
-  const auto given = where.parameters.find("hostaddr");
-  const bool is_name = !is_numeric_address(where.host) && !where.host.starts_with('/');
-  return is_name && given != where.parameters.end() && !given->second.empty() ? given->second
-                                                                              : where.host;
-}
-
 // Without a hook, libpq prompts on the terminal for the passphrase of an encrypted key.
 void prevent_passphrase_prompts() {
   static std::once_flag once;
@@ -84,6 +76,15 @@ bool find_state(std::string_view said, std::string& state, std::string& words) {
 }
 
 }  // namespace
+
+// PGHOSTADDR may resolve a host name, but must not redirect the load from one address to another.
+std::string host_to_resolve(const endpoint& where) {
+  if (!where.address.empty()) return where.address;
+  const auto given = where.parameters.find("hostaddr");
+  const bool is_name = !is_numeric_address(where.host) && !where.host.starts_with('/');
+  return is_name && given != where.parameters.end() && !given->second.empty() ? given->second
+                                                                              : where.host;
+}
 
 // Without a password, libpq reads ~/.pgpass at each login.
 void connection::begin_login(const std::string& address, const std::string& password) {

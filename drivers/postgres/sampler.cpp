@@ -45,7 +45,7 @@ sampler::sampler(loop& l, std::vector<endpoint> hosts, const names& run)
 std::vector<config::host_port> sampler::addresses() const {
   std::vector<config::host_port> all;
   all.reserve(hosts_.size());
-  for (const endpoint& where : hosts_) all.push_back({where.host, where.port});
+  for (const endpoint& where : hosts_) all.push_back({host_to_resolve(where), where.port});
   return all;
 }
 

@@ -71,7 +71,7 @@ class zookeeper_admin final : public server_admin {
         marker_(run_ + marker_name),
         control_(l, where_, root_, marker_lifetime),
         sampler_(l, where_, root_, marker_),
-        cluster_(l, where_.hosts, sampler_, sampler::rules) {}
+        cluster_(l, {where_.hosts.begin(), where_.hosts.end()}, sampler_, sampler::rules) {}
 
   task<void> heartbeat(time_point deadline) override {
     co_await connect(deadline);
