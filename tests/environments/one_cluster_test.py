@@ -23,7 +23,6 @@ from administration import (
 )
 from support import BACKENDS, Balancer, Case, Servers, main, wait_for, with_hosts
 
-SPLIT = "several servers that do not share their locks"
 PGPOOL = """\
 backend_clustering_mode = 'streaming_replication'
 listen_addresses = '127.0.0.1'
@@ -70,7 +69,7 @@ class Targets(Case):
 
     def assert_split(self, url, **options):
         text = self.refusal(url, **options)
-        self.assertRegex(text, "several|different|separate" if url.startswith("redis") else SPLIT)
+        self.assertRegex(text, "do not share their (keys|locks)")
         return text
 
     def assert_accepted(self, url, *arguments, proven=True, **options):
