@@ -5,18 +5,19 @@
 
 build_packages=(
   cmake ninja-build g++ pkg-config
-  libasio-dev libssl-dev libzookeeper-st-dev libmariadb-dev libpq-dev
+  libasio-dev libssl-dev libzookeeper-st-dev libsasl2-dev libmariadb-dev libpq-dev
   libfmt-dev libyaml-cpp-dev nlohmann-json3-dev libcli11-dev zlib1g-dev
   prometheus-cpp-dev libcurl4-openssl-dev
   libnghttp2-dev libprotobuf-dev protobuf-compiler libgrpc++-dev protobuf-compiler-grpc
   libjs-chart.js libkainjow-mustache-dev libcsv-dev
+  libsasl2-modules libsasl2-modules-gssapi-mit
 )
 # MariaDB's core packages are its programs without its system service. mariadb-install-db needs
 # my_print_defaults, which is in mariadb-client-core. PostgreSQL has no such package: its own makes
 # a data directory, which stays unused. openssl makes the certificates of local servers.
 server_packages=(
   redis-server
-  libzookeeper-java libslf4j-java default-jre-headless
+  libzookeeper-java libslf4j-java libnetty-java default-jre-headless
   mariadb-server-core mariadb-client-core galera-4
   etcd-server etcd-client postgresql pgbouncer
   openssl
@@ -27,11 +28,13 @@ server_packages=(
 # lockmark exports. tmux is the terminal in which progress is looked at; xmllint, groff, fish and
 # zsh read what is written for them. mold links the test programs. git is what ./release works on.
 # HAProxy, twemproxy (nutcracker) and stunnel stand in for the proxies of production clusters.
+# MIT Kerberos provides a KDC for logins to ZooKeeper.
 test_packages=(
   libgtest-dev libgmock-dev libbenchmark-dev
   libhdrhistogram-java python3 chromium prometheus prometheus-pushgateway
   tmux libxml2-utils groff-base fish zsh mold git
   haproxy pgpool2 nutcracker stunnel4 python3-redis
+  krb5-kdc krb5-admin-server krb5-user
 )
 # What fetches, builds and runs the real lock clients in clients/ and the checkers of
 # deploy/schema, as package:program. Where the program is on PATH, the package is not missing: a
@@ -112,7 +115,8 @@ install_without_services() {
   # Nor at the next boot, where systemd is the one that boots. Only for what was installed just now.
   local service
   for service in redis-server etcd postgresql pgbouncer prometheus prometheus-pushgateway \
-    haproxy pgpool2 nutcracker stunnel4 openssh-server:ssh munge slurmctld slurmd; do
+    haproxy pgpool2 nutcracker stunnel4 openssh-server:ssh munge slurmctld slurmd \
+    krb5-kdc krb5-admin-server; do
     case " $* " in
       *" ${service%:*} "*)
         if [ -d /run/systemd/system ]; then

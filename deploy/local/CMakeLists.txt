@@ -2,6 +2,7 @@ add_subdirectory(clock_shim)
 add_subdirectory(link_shim)
 add_subdirectory(session_shim)
 
+find_package(OpenSSL REQUIRED)
 lockmark_library(lm_local
   SOURCES
     ask.cpp certificates.cpp cluster.cpp directory.cpp etcd.cpp etcd_tls.cpp fail_over.cpp
@@ -10,7 +11,7 @@ lockmark_library(lm_local
     postgres_replicated.cpp postgres_tls.cpp probe.cpp process.cpp record.cpp redis.cpp
     redis_cluster.cpp redis_sentinel.cpp redis_tls.cpp registry.cpp roles.cpp settings.cpp
     leader_crash.cpp shell.cpp state_counts.cpp topology.cpp versions.cpp zookeeper.cpp
-  USES lm_base lm_time fmt::fmt nlohmann_json::nlohmann_json)
+  USES lm_base lm_time fmt::fmt nlohmann_json::nlohmann_json OpenSSL::SSL)
 lockmark_templates(lm_local lockmark::local)
 add_dependencies(lm_local lockmark_session)
 lockmark_test_library(lm_local_testing SOURCES testing/test_support.cpp USES lm_local)

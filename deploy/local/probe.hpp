@@ -21,10 +21,13 @@ enum class verdict {
 struct probe {
   std::string question;  // empty if the server speaks first
   verdict (*judge)(std::string_view answer) = nullptr;
+  // If set, the probe uses TLS, with client.pem and client.key from this folder.
+  std::string tls_folder{};
 };
 
-probe redis_probe();      // PING; ready at PONG
-probe zookeeper_probe();  // srvr; ready once it reports its mode, which needs a quorum
+probe redis_probe();  // PING; ready at PONG
+// srvr; ready once it reports its mode, which needs a quorum.
+probe zookeeper_probe(std::string tls_folder = "");
 // Of etcd's health: it reads from a majority; and of its status, the whole answer by HTTP.
 probe etcd_probe();
 probe etcd_status_probe();

@@ -32,6 +32,11 @@ bool is(const cluster_info& cluster, std::string_view kind) {
   return kind_of(cluster.topology).starts_with(kind);
 }
 
+bool is_zookeeper_ensemble(std::string_view topology) {
+  const std::string kind = kind_of(topology);
+  return kind.starts_with("zookeeper-") && kind != "zookeeper-tls";
+}
+
 // In JSON, whose numbers of 64 bits are strings: of {"leader":"123"} the digits; empty: none.
 std::string number_at(const std::string& json, std::string_view name) {
   const std::string before = fmt::format("\"{}\":\"", name);
@@ -49,8 +54,9 @@ role role_of(const cluster_info& cluster, const server_info& server) {
     const std::string said = answer_of({"INFO replication\r\n", judge_info}, server.port, patience);
     return either(!said.empty(), said.find("role:master") != said.npos);
   }
-  if (is(cluster, "zookeeper-")) {
-    const std::string said = answer_of(zookeeper_probe(), server.port, patience);
+  if (is_zookeeper_ensemble(cluster.topology)) {
+    const probe srvr = zookeeper_probe(is(cluster, "zookeeper-3-tls") ? cluster.directory : "");
+    const std::string said = answer_of(srvr, server.port, patience);
     return either(!said.empty(), said.find("Mode: leader") != said.npos);
   }
   if (is(cluster, "etcd-")) {
@@ -171,12 +177,11 @@ std::string owner_of(const cluster_info& cluster, std::string_view key) {
 }
 
 bool can_partition(std::string_view topology) {
-  return kind_of(topology).starts_with("zookeeper-");
+  return is_zookeeper_ensemble(topology);
 }
 
 bool elects_leader(std::string_view topology) {
-  const std::string kind = kind_of(topology);
-  return kind.starts_with("zookeeper-") || kind.starts_with("etcd-");
+  return is_zookeeper_ensemble(topology) || kind_of(topology).starts_with("etcd-");
 }
 
 bool can_cut_replication(std::string_view topology) {

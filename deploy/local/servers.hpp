@@ -7,26 +7,28 @@
 
 namespace lockmark::local {
 
-plan single_redis(site& where);                  // redis.cpp
-plan redis_sentinel(site& where);                // redis_sentinel.cpp
-plan redis_cluster(site& where);                 // redis_cluster.cpp
-plan redis_clusters(site& where);                // the same
-plan redis_independent(site& where);             // redis.cpp
-plan redis_tls(site& where);                     // redis_tls.cpp
-plan single_zookeeper(site& where);              // zookeeper.cpp
-plan zookeeper_ensemble(site& where, int size);  // zookeeper.cpp
-plan single_etcd(site& where);                   // etcd.cpp
-plan etcd_cluster(site& where, int size);        // etcd.cpp
-plan etcd_tls(site& where);                      // etcd_tls.cpp
-plan single_mariadb(site& where);                // mariadb.cpp
-plan replicated_mariadb(site& where);            // mariadb_replicated.cpp
-plan galera_mariadb(site& where);                // mariadb_galera.cpp
-plan tls_mariadb(site& where);                   // mariadb_tls.cpp
-plan single_mysql(site& where);                  // mysql.cpp
-plan single_postgres(site& where);               // postgres.cpp
-plan replicated_postgres(site& where);           // postgres_replicated.cpp
-plan pooled_postgres(site& where);               // postgres_pgbouncer.cpp
-plan tls_postgres(site& where);                  // postgres_tls.cpp
+plan single_redis(site& where);            // redis.cpp
+plan redis_sentinel(site& where);          // redis_sentinel.cpp
+plan redis_cluster(site& where);           // redis_cluster.cpp
+plan redis_clusters(site& where);          // the same
+plan redis_independent(site& where);       // redis.cpp
+plan redis_tls(site& where);               // redis_tls.cpp
+plan single_etcd(site& where);             // etcd.cpp
+plan etcd_cluster(site& where, int size);  // etcd.cpp
+plan etcd_tls(site& where);                // etcd_tls.cpp
+plan single_mariadb(site& where);          // mariadb.cpp
+plan replicated_mariadb(site& where);      // mariadb_replicated.cpp
+plan galera_mariadb(site& where);          // mariadb_galera.cpp
+plan tls_mariadb(site& where);             // mariadb_tls.cpp
+plan single_mysql(site& where);            // mysql.cpp
+plan single_postgres(site& where);         // postgres.cpp
+plan replicated_postgres(site& where);     // postgres_replicated.cpp
+plan pooled_postgres(site& where);         // postgres_pgbouncer.cpp
+plan tls_postgres(site& where);            // postgres_tls.cpp
+
+// zookeeper.cpp. `secure`: clients need mutual TLS and SASL.
+plan single_zookeeper(site& where, bool secure);
+plan zookeeper_ensemble(site& where, int size, bool secure);
 
 // "127.0.0.1:6379,127.0.0.1:6380": where clients find them.
 std::string addresses_of(std::span<const server_spec> servers);

@@ -65,8 +65,10 @@ class server_counter {
   }
 
   void count_zookeeper() {
-    const std::string reply =
-        ask({"mntr", [](std::string_view r) { return judge_last_count(r, "zk_watch_count"); }});
+    const probe mntr{"mntr",
+                     [](std::string_view r) { return judge_last_count(r, "zk_watch_count"); },
+                     kind_of(cluster_.topology).ends_with("-tls") ? cluster_.directory : ""};
+    const std::string reply = answer_of(mntr, server_.port, counting_limit);
     if (has_data_) add("nodes", reply, "zk_znode_count");
     add("watches", reply, "zk_watch_count");
   }

@@ -24,6 +24,7 @@ COPY --from=build /lockmark/build/package/*.deb /tmp/
 # hadolint ignore=DL3008,SC2086
 RUN apt-get update \
  && apt-get install -y --no-install-recommends ca-certificates $SERVERS /tmp/*.deb \
+      libsasl2-modules libsasl2-modules-gssapi-mit \
  && rm -rf /var/lib/apt/lists/* /tmp/*.deb \
  && useradd --uid 10001 --create-home lockmark
 USER 10001

@@ -18,6 +18,7 @@ set(lm_libraries
   "Chart.js|libjs-chart.js|source|MIT|2014-2022 Chart.js Contributors"
   "yaml-cpp|libyaml-cpp-dev|shared|MIT|2008-2015 Jesse Beder"
   "ZooKeeper C client|libzookeeper-st-dev|shared|Apache-2.0|2009-2022 Apache Software Foundation"
+  "Cyrus SASL|libsasl2-dev|shared|BSD-4-Clause|1998-2003 Carnegie Mellon University"
   "libcsv|libcsv-dev|shared|LGPL-2.1-or-later|2008-2013 Robert Gamble"
   "fmt|libfmt-dev|shared|MIT|2012-2022 Victor Zverovich"
   "prometheus-cpp|prometheus-cpp-dev|shared|MIT|2016-2022 Jupp Mueller and Gregor Jasny"

@@ -1,15 +1,18 @@
 find_library(ZOOKEEPER_ST zookeeper_st REQUIRED)
 find_path(ZOOKEEPER_INCLUDE zookeeper/zookeeper.h REQUIRED)
+find_library(SASL2 sasl2 REQUIRED)
+find_path(SASL2_INCLUDE sasl/sasl.h REQUIRED)
 lockmark_library(lm_zookeeper
   SOURCES paths.cpp servers.cpp frames.cpp handle.cpp handle_requests.cpp
     session_socket.cpp four_letter.cpp nodes.cpp node_session.cpp parents.cpp tree.cpp
+    dialer.cpp relay.cpp relay_cost.cpp sasl_client.cpp server_stream.cpp sockets.cpp
     quota.cpp control_session.cpp inspect.cpp admin.cpp sampler.cpp
     preflight.cpp driver.cpp persistent.cpp ephemeral.cpp sequential.cpp semaphore.cpp multi.cpp
-  USES lm_async lm_config fmt::fmt ${ZOOKEEPER_ST})
+  USES lm_async lm_tls lm_config fmt::fmt ${ZOOKEEPER_ST} ${SASL2})
 # <linux/tcp.h> and <netinet/tcp.h> exclude each other.
 set_source_files_properties(session_socket.cpp PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
-target_include_directories(lm_zookeeper PRIVATE ${ZOOKEEPER_INCLUDE})
+target_include_directories(lm_zookeeper PRIVATE ${ZOOKEEPER_INCLUDE} ${SASL2_INCLUDE})
 target_link_libraries(lm_zookeeper PUBLIC lm_cluster_watch)
 lockmark_test(zookeeper_unit_test
   SOURCES frames_test.cpp paths_test.cpp servers_test.cpp preflight_test.cpp quota_test.cpp

@@ -48,12 +48,12 @@ std::uint64_t elections(const std::string& target) {
 }
 
 // Keeps a node coming and going, until the process is killed.
-task<void> write_without_end(loop& l, std::string hosts) {
+task<void> write_without_end(loop& l, servers where) {
   constexpr duration pause = std::chrono::milliseconds(50);
   constexpr duration patience = std::chrono::seconds(5);
   while (true) {
     scope tasks{l};
-    const auto zk = handle::open(l, tasks, {hosts, std::chrono::seconds(10)});
+    const auto zk = handle::open(l, tasks, {where, std::chrono::seconds(10)});
     while (!zk->over()) {
       co_await zk->connected_by(l.now() + patience);
       co_await zk->create("/busy", "", node_kind::ephemeral, l.now() + patience);
@@ -85,7 +85,7 @@ class writing_process {
     try {
       const real_clock clock;
       loop l{clock};
-      run_to_end(l, write_without_end(l, servers_at(target).host_list()));
+      run_to_end(l, write_without_end(l, servers_at(target)));
     } catch (const std::exception& e) {
       fmt::print(stderr, "the writing process: {}\n", e.what());
     }

@@ -10,6 +10,13 @@ draft interpret_zookeeper(const parts& given) {
   for (const parameter& p : given.parameters) {
     if (p.is("backup")) {
       for (const config::host_port& h : split_hosts(p.value)) d.hosts.push_back(h);
+    } else if (p.is("sasl saslmechanism")) {
+      const std::string name = lower_case(p.value);
+      d.query["sasl"] = name == "kerberos" ? "gssapi" : name;
+    } else if (p.is("saslservice")) {
+      d.query["sasl-service"] = p.value;
+    } else if (p.is("saslhost")) {
+      d.query["sasl-host"] = p.value;
     } else {
       d.read(p, "session client canbereadonly randomizehosts");
     }

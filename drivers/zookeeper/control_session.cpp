@@ -26,20 +26,22 @@ std::string diagnose(const word_answer& srvr) {
     return "the server is in read-only mode because it has lost its quorum, and locks need writes";
   if (srvr.text.find("not currently serving requests") != std::string::npos)
     return "the server is not serving requests because it is starting or has no quorum";
-  if (srvr.text.starts_with(tls_alert)) return fmt::format("the port requires TLS: {}", tls_remedy);
+  if (srvr.text.starts_with(tls_alert)) return "the port requires TLS; add tls=yes to the URL";
   return "";
 }
 
 }  // namespace
 
-no_server no_session(const servers& where, std::string_view why) {
-  std::string text = fmt::format("{}: timed out opening a session: {}", where.name(),
-                                 why.empty() ? "the server did not reply" : why);
+no_server no_session(const servers& where, const handle& zk, std::string_view diagnosis) {
+  if (zk.was_refused()) return no_server(fmt::format("{}: {}", where.name(), zk.last_failure()));
+  std::string_view why = diagnosis.empty() ? std::string_view(zk.last_failure()) : diagnosis;
+  if (why.empty()) why = silent_server;
+  std::string text = fmt::format("{}: timed out opening a session: {}", where.name(), why);
   if (why == closed_by_server) {
-    text += fmt::format(
-        ". Check that it has a quorum and has not reached maxClientCnxns. If the port requires "
-        "TLS, {}",
-        tls_remedy);
+    text += ". Check that it has a quorum and has not reached maxClientCnxns";
+    text += where.uses_tls() ? ", that the port is its secureClientPort, and that it accepts the "
+                               "client certificate (the cert and key parameters)"
+                             : ". If the port requires TLS, add tls=yes to the URL";
   }
   return no_server(text);
 }
@@ -47,8 +49,7 @@ no_server no_session(const servers& where, std::string_view why) {
 control_session::control_session(loop& l, servers where, std::string root, duration session_timeout)
     : loop_(l),
       where_(std::move(where)),
-      settings_{where_.host_list(), session_timeout, where_.login, std::move(root),
-                max_listing_bytes},
+      settings_{where_, session_timeout, std::move(root), max_listing_bytes},
       tasks_(l) {}
 
 task<void> control_session::check_reachable(time_point deadline) {
@@ -72,7 +73,7 @@ task<void> control_session::connect(time_point deadline) {
   if (!login_error_.empty()) throw no_server(login_error_);
   const bool connected = co_await try_connect(deadline);
   const std::string diagnosis = std::exchange(diagnosis_, "");
-  if (!connected) throw no_session(where_, diagnosis.empty() ? zk_->last_failure() : diagnosis);
+  if (!connected) throw no_session(where_, *zk_, diagnosis);
 }
 
 task<void> control_session::close(time_point deadline) {
@@ -95,10 +96,17 @@ task<void> control_session::run_once(work what, time_point deadline) {
 std::string control_session::explain(const reply& r, std::string_view action) const {
   if (requires_authentication(r)) {
     return fmt::format(
-        "{}: the server requires SASL or another authentication scheme (enforce.auth.schemes), but "
-        "lockmark's ZooKeeper client supports only digest authentication. For SASL, use --lock "
-        "exec/curator with LOCKMARK_JAVA_OPTIONS=-Djava.security.auth.login.config=FILE",
-        where_.name());
+        "{}: the server requires {} (sessionRequireClientSASLAuth or enforce.auth.schemes). {}",
+        where_.name(), where_.uses_sasl() ? "another login than SASL" : "SASL or another login",
+        where_.uses_sasl() ? "For x509, add a client certificate to the URL"
+                           : "Add a user, a password and sasl=digest-md5 to the URL, or "
+                             "sasl=gssapi for Kerberos");
+  }
+  if (r.ended == status::no_rights && where_.uses_sasl()) {
+    return fmt::format(
+        "{}: the SASL user has no permission to {}. Change the ACL, or choose a writable chroot "
+        "or prefix",
+        where_.name(), action);
   }
   if (r.ended == status::no_rights) {
     return fmt::format(

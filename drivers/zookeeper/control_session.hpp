@@ -12,8 +12,8 @@
 
 namespace lockmark::zookeeper {
 
-// The error for a session that could not be opened. `why` is handle::last_failure().
-no_server no_session(const servers& where, std::string_view why);
+// The error for a session that could not be opened. A `diagnosis` replaces the handle's own.
+no_server no_session(const servers& where, const handle& zk, std::string_view diagnosis = "");
 
 class control_session {
  public:

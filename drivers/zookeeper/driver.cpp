@@ -11,6 +11,7 @@
 #include "drivers/zookeeper/inspect.hpp"
 #include "drivers/zookeeper/paths.hpp"
 #include "drivers/zookeeper/preflight.hpp"
+#include "drivers/zookeeper/relay_cost.hpp"
 #include "drivers/zookeeper/servers.hpp"
 #include "drivers/zookeeper/tree.hpp"
 #include "harness/base/process.hpp"
@@ -61,15 +62,18 @@ class zookeeper_driver final : public driver {
     if (nodes_ == run_nodes::unknown) nodes_ = run_nodes::none;
 
     duration granted{};
+    description security;
     const time_point created_by = deadline + creating_within;
     control_session control(l, where_, root_, preset_session_timeout);
     co_await control.check_reachable(deadline);
     const control_session::work create = [&] {
       granted = control.zk()->session_timeout();
-      return create_or_undo(l, control, created_by);
+      return create_and_measure(l, control, created_by, security);
     };
     co_await control.run_once(create, deadline);
-    co_return co_await describe(l, granted, created_by);
+    description is = co_await describe(l, granted, created_by);
+    is.insert(is.end(), security.begin(), security.end());
+    co_return is;
   }
 
   task<std::vector<finding>> preflight(loop& l, demand load, time_point deadline) override {
@@ -86,12 +90,16 @@ class zookeeper_driver final : public driver {
   // A dedicated root needs no change to an existing ACL, which setAcl would replace. Below it the
   // user owns every node. `auth` stands for the users that the zkCli.sh session has logged in as.
   std::vector<std::string> permissions() const override {
-    const std::string user =
-        where_.login.empty() ? "lockmark" : where_.login.substr(0, where_.login.find(':'));
-    std::vector<std::string> lines{"addauth digest " + cli_argument(user + ":PASSWORD")};
+    const std::string user = where_.user.empty() ? "lockmark" : where_.user;
+    std::vector<std::string> lines;
+    std::string acl = "auth::cdr";
+    if (where_.uses_sasl())
+      acl = fmt::format("sasl:{}:cdr", where_.user.empty() ? "PRINCIPAL" : user);
+    else
+      lines.push_back("addauth digest " + cli_argument(user + ":PASSWORD"));
     for (const std::string& path : with_ancestors(root_))
       lines.push_back("create " + cli_argument(path));
-    lines.back() += R"( "" auth::cdr)";
+    lines.back() += R"( "" )" + cli_argument(acl);
     return lines;
   }
 
@@ -104,9 +112,8 @@ class zookeeper_driver final : public driver {
 
   task<std::unique_ptr<session>> open(loop& l, instance who, time_point deadline) override {
     nodes_ = run_nodes::possible;
-    session_setup setup{{.hosts = where_.host_list(),
+    session_setup setup{{.where = where_,
                          .session_timeout = timeout_or_preset(who.session_timeout),
-                         .login = where_.login,
                          .root = root_,
                          .on_session_lost = who.on_error},
                         run_,
@@ -118,9 +125,9 @@ class zookeeper_driver final : public driver {
     const time_point by = std::min(deadline, l.now() + who.login_within);  // one session, one login
     const bool connected = co_await opened->connect(by);
     if (connected) co_return opened;
-    const std::string why = opened->last_failure();
+    const std::string why = no_session(where_, opened->current_session()).what();
     co_await opened->close();
-    throw no_session(where_, why);
+    throw no_server(why);
   }
 
   std::uint64_t connections(const demand& d) const override { return d.instances; }
@@ -153,6 +160,12 @@ class zookeeper_driver final : public driver {
     std::vector<std::string> paths;
     for (std::uint32_t k = 0; k < prepared_keys(); ++k) paths.push_back(run_ + '/' + keys_.path(k));
     return paths;
+  }
+
+  task<void> create_and_measure(loop& l, control_session& control, time_point deadline,
+                                description& security) {
+    co_await create_or_undo(l, control, deadline);
+    security = co_await describe_relay(l, where_, control.zk(), deadline);
   }
 
   task<void> create_or_undo(loop& l, control_session& control, time_point deadline) {
@@ -199,7 +212,9 @@ class zookeeper_driver final : public driver {
                         std::vector<finding>* found) {
     const auto zk = control.zk();
     const std::uint64_t sessions = std::uint64_t{load.instances} + 1;  // one for the run's marker
-    add_finding(found, judge_descriptors(descriptor_limit(), descriptors_in_use(), sessions));
+    // A socket and its duplicate (handle.cpp), and the relay's two sockets.
+    const std::uint64_t each = where_.needs_relay() ? 4 : 2;
+    add_finding(found, judge_descriptors(descriptor_limit(), descriptors_in_use(), sessions, each));
     add_finding(found, judge_session_timeout(load.session_timeout, zk->session_timeout()));
 
     const std::vector<std::string> trial{run_ + "/preflight"};

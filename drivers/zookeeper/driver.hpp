@@ -4,7 +4,7 @@
 // chroot, are created and removed again. The server never removes a container that has not had a
 // child, so a run that dies before its wipe leaves its unused keys for `lockmark clean`.
 //
-// With a user in the target, every session sends the servers the digest of user and password, and
+// With a login in the target, every session authenticates with SASL or the digest scheme, and
 // its nodes belong to that user alone (Curator's ACLProvider with CREATOR_ALL). The one exception
 // is <chroot>/<prefix>lockmark itself, which holds the runs of all users.
 #pragma once

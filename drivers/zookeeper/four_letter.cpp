@@ -4,19 +4,19 @@
 #include <charconv>
 #include <utility>
 
+#include "drivers/zookeeper/server_stream.hpp"
 #include "harness/async/scope.hpp"
-#include "harness/async/stream.hpp"
 
 namespace lockmark::zookeeper {
 namespace {
 
 constexpr std::size_t longest_answer = 1 << 20;
 
-task<void> ask_into(loop& l, config::host_port at, std::string word, time_point deadline,
+task<void> ask_into(loop& l, server_address at, std::string word, time_point deadline,
                     word_answer& answer) {
-  stream server{l};
-  std::error_code error = co_await server.connect(at.host, at.port, deadline);
-  answer.accepted = !error;
+  server_stream server(l, at);
+  std::error_code error = co_await server.connect(at.host, deadline);
+  answer.accepted = !error || is_hang_up(error);
   if (!error) error = co_await server.write_all(word, deadline);
   std::string part(4096, '\0');
   while (!error && answer.text.size() < longest_answer) {
@@ -24,20 +24,16 @@ task<void> ask_into(loop& l, config::host_port at, std::string word, time_point 
     answer.text.append(part, 0, some.bytes);
     error = some.error;
   }
-  if (error == std::errc::timed_out) {
-    answer.text.clear();
-    answer.failure = "the server did not reply";
-    answer.timed_out = true;
-  } else if (answer.text.empty()) {
-    answer.failure =
-        error == asio::error::eof ? "the server closed the connection" : error.message();
-  }
+  // A name lookup that runs out of time has its own error.
+  answer.timed_out = error == std::errc::timed_out || (!answer.accepted && l.now() >= deadline);
+  if (answer.timed_out) answer.text.clear();
+  if (answer.text.empty()) answer.failure = explain_error(at, error).text;
 }
 
 }  // namespace
 
-task<std::vector<word_answer>> ask_all(loop& l, std::vector<config::host_port> hosts,
-                                       std::string word, time_point deadline) {
+task<std::vector<word_answer>> ask_all(loop& l, std::vector<server_address> hosts, std::string word,
+                                       time_point deadline) {
   std::vector<word_answer> answers(hosts.size());
   scope questions{l};
   for (std::size_t i = 0; i < hosts.size(); ++i)

@@ -1,4 +1,5 @@
-// ZooKeeper's four-letter words: a server's report on itself, over a plain TCP connection.
+// ZooKeeper's four-letter words: a server's report on itself, over a new connection. They need
+// TLS if the port does, but no SASL login.
 #pragma once
 
 #include <cstdint>
@@ -7,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "drivers/zookeeper/servers.hpp"
 #include "harness/async/loop.hpp"
-#include "harness/config/target.hpp"
 
 namespace lockmark::zookeeper {
 
@@ -22,8 +23,8 @@ struct word_answer {
 
 // Sends `word` to all hosts concurrently, and reads from each until it closes the connection or the
 // deadline passes. The answers are in the order of the hosts.
-task<std::vector<word_answer>> ask_all(loop& l, std::vector<config::host_port> hosts,
-                                       std::string word, time_point deadline);
+task<std::vector<word_answer>> ask_all(loop& l, std::vector<server_address> hosts, std::string word,
+                                       time_point deadline);
 
 // Parses "name<separator>value" lines. A server that does not allow the word answers with a
 // sentence, which has no such lines; `numbers_in` skips values that are not numbers.

@@ -12,6 +12,8 @@ constexpr std::int32_t notification = -1;
 constexpr std::int32_t ping = -2;
 constexpr std::int32_t login = -4;
 constexpr std::int32_t watches = -8;
+// The server echoes any number. This one is positive and far from those of the C client.
+constexpr std::int32_t sasl_exchange = 0x7ffffffe;
 
 // Reads a message field by field from its beginning; each read returns false if the field is not
 // complete.
@@ -114,6 +116,40 @@ std::string wrong_in(std::string_view frame, std::optional<body> awaited) {
   if (!awaited) return fmt::format("a reply to request {}, which was never sent", request);
   if (error != 0 || rest.read(*awaited)) return "";
   return fmt::format("a truncated reply to request {}", request);
+}
+
+bool grants_session(std::string_view frame) {
+  constexpr std::size_t length_and_version = 8;
+  frame_reader rest(frame);
+  std::int32_t timeout = 0;
+  return rest.skip(length_and_version) && rest.number(timeout) && timeout > 0;
+}
+
+std::string sasl_request(std::string_view token) {
+  constexpr std::size_t opcode = 102;
+  std::string frame;
+  for (const std::size_t field :
+       {12 + token.size(), std::size_t{sasl_exchange}, opcode, token.size()}) {
+    for (const unsigned shift : {24U, 16U, 8U, 0U}) frame += static_cast<char>(field >> shift);
+  }
+  return frame.append(token);
+}
+
+std::optional<sasl_reply> parse_sasl_reply(std::string_view frame) {
+  constexpr std::size_t token_offset = 24;
+  frame_reader rest(frame);
+  sasl_reply reply;
+  std::int32_t request = 0;
+  if (!rest.skip(4) || !rest.number(request) || !rest.skip(8) || !rest.number(reply.error))
+    return std::nullopt;
+  if (request != sasl_exchange) return std::nullopt;
+  if (reply.error != 0) return reply;
+  std::int32_t size = 0;
+  if (!rest.number(size) || size < -1) return std::nullopt;
+  if (size == -1) return reply;
+  if (!rest.skip(static_cast<std::size_t>(size))) return std::nullopt;
+  reply.token.emplace(frame.substr(token_offset, static_cast<std::size_t>(size)));
+  return reply;
 }
 
 }  // namespace lockmark::zookeeper

@@ -38,4 +38,18 @@ std::optional<std::int64_t> frame_length(std::string_view begin);
 // the body expected by the oldest unanswered request, if there is one.
 std::string wrong_in(std::string_view frame, std::optional<body> awaited);
 
+// These take and return complete messages too.
+
+// False if the reply to a session request reports that the session has expired.
+bool grants_session(std::string_view frame);
+
+std::string sasl_request(std::string_view token);
+
+struct sasl_reply {
+  std::int32_t error = 0;
+  std::optional<std::string> token{};
+};
+// Nothing if the message is not a valid reply to sasl_request().
+std::optional<sasl_reply> parse_sasl_reply(std::string_view frame);
+
 }  // namespace lockmark::zookeeper

@@ -31,6 +31,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::vector<char> copy(data + 1, data + size);
   const std::string_view frame{copy.data(), copy.size()};
   assert(frame_length(frame).has_value() == (frame.size() >= 4));
+  const auto sasl = parse_sasl_reply(frame);
+  assert(!sasl || !sasl->token || frame.size() >= 24 + sasl->token->size());
+  assert(!grants_session(frame) || frame.size() >= 12);
   const bool whole = is_believed(frame, asked);
   for (std::size_t shorter = frame.size(); shorter-- > 0;) {
     if (!is_believed(frame.substr(0, shorter), asked)) continue;

@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include <random>
+
 namespace lockmark::zookeeper {
 namespace {
 
@@ -24,6 +26,36 @@ std::string frame(std::int32_t request, std::int32_t error, const std::string& r
 }
 
 const std::string stat(68, 's');
+
+TEST(frames, sasl_tokens_survive_and_truncated_replies_are_rejected) {
+  std::mt19937 random(66);
+  for (int round = 0; round < 200; ++round) {
+    std::string token(random() % 300, '\0');
+    for (char& byte : token) byte = static_cast<char>(random());
+    const std::string request = sasl_request(token);
+    const std::string id = request.substr(4, 4);
+    EXPECT_EQ(request, text(id + number(102) + text(token)));
+    const std::string reply = text(id + std::string(12, '\0') + text(token));
+    EXPECT_EQ(parse_sasl_reply(reply).value_or(sasl_reply{}).token, token);
+    EXPECT_FALSE(parse_sasl_reply(reply.substr(0, random() % reply.size())));
+  }
+}
+
+TEST(frames, sasl_replies_without_a_token) {
+  const std::string start = sasl_request("").substr(4, 4) + std::string(8, '\0');
+  const auto parsed = [&](const std::string& rest) {
+    return parse_sasl_reply(text(start + rest)).value_or(sasl_reply{1, "invalid"});
+  };
+  EXPECT_EQ(parsed(number(-115)).error, -115);
+  EXPECT_EQ(parsed(number(0) + number(-1)).token, std::nullopt);
+  EXPECT_EQ(parsed(number(0) + number(-2)).token, "invalid");
+  EXPECT_FALSE(parse_sasl_reply(frame(7, 0, text("for another request"))));
+}
+
+TEST(frames, an_expired_session_has_no_timeout) {
+  EXPECT_TRUE(grants_session(text(number(0) + number(4000))));
+  EXPECT_FALSE(grants_session(text(number(0) + number(0))));
+}
 
 // Every kind of reply, as real servers send it.
 TEST(frames, of_servers_are_believed) {

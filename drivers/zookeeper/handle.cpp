@@ -3,6 +3,9 @@
 //     an established session zookeeper_interest is only needed for pings and time-outs;
 //   * it closes its socket inside zookeeper_process, zookeeper_interest and a request that it
 //     cannot send, hence the duplicate; the last of these needs care, see notice_failed_send();
+//   * it cannot be given a connected socket, but reports the one that it has just opened, before it
+//     has sent anything; so it connects to a port that refuses, and gets the dialer's socket under
+//     the same descriptor;
 //   * it trusts what it reads, hence the look into the socket beforehand (session_socket.hpp);
 //   * every queued request gets exactly one callback, in zookeeper_close at the latest;
 //   * requests made without a connection stay in its queue until the next flush;
@@ -12,8 +15,7 @@
 //   * zookeeper_close blocks its thread for up to 3 s while it waits for the server, hence the
 //     goodbye before it;
 //   * it keeps a server found for read-only mode in one variable of the whole process, so that mode
-//     is never requested; the only other global state in use is the random order of the servers,
-//     and any order will do.
+//     is never requested.
 #include "drivers/zookeeper/handle.hpp"
 
 #include <fcntl.h>
@@ -55,11 +57,11 @@ void silence_library() {
 
 handle::handle(loop& l, const handle_settings& s)
     : loop_(l),
-      hosts_(s.hosts),
-      has_login_(!s.login.empty()),
+      name_(s.where.name()),
+      has_login_(!s.where.user.empty() || s.where.uses_sasl()),
       root_(s.root),
       on_session_lost_(s.on_session_lost),
-      poked_(l),
+      dialer_(l, s.where),
       inbox_(s.max_reply_bytes) {
   silence_library();
   const auto timeout_ms =
@@ -67,17 +69,24 @@ handle::handle(loop& l, const handle_settings& s)
   const auto on_session_event = [](zhandle_t*, int, int state, const char*, void* self) {
     static_cast<handle*>(self)->session_changed(state);
   };
-  zk_ = zookeeper_init2(s.hosts.c_str(), on_session_event, static_cast<int>(timeout_ms), nullptr,
-                        this, ZOO_NO_LOG_CLIENTENV, drop_log_line);
+  zk_ = zookeeper_init2(refusing_address().c_str(), on_session_event, static_cast<int>(timeout_ms),
+                        nullptr, this, ZOO_NO_LOG_CLIENTENV, drop_log_line);
   if (zk_ == nullptr)
-    throw no_server(fmt::format("zookeeper://{}: cannot resolve the address: {}", s.hosts,
-                                std::strerror(errno)));
-  // Otherwise every zookeeper_interest resolves the names again.
+    throw no_server(fmt::format("{}: cannot create a session: {}", name_, std::strerror(errno)));
+  // Otherwise every zookeeper_interest calls getaddrinfo.
   zoo_set_servers_resolution_delay(zk_, -1);
-  // Sent first on each connection.
-  if (has_login_)
-    zoo_add_auth(zk_, "digest", s.login.data(), static_cast<int>(s.login.size()), nullptr, nullptr);
-  look_again_at_ = loop_.now();
+  add_digest_login(s.where.password);
+}
+
+// In the digest scheme, the password is part of the identity. The first password therefore stays
+// in use after a rotation: it owns the nodes that the run has created.
+void handle::add_digest_login(const std::string& password) {
+  const servers& where = dialer_.where();
+  if (where.user.empty() || where.uses_sasl()) return;
+  if (std::ranges::count(digest_passwords_, password) > 0) return;
+  digest_passwords_.push_back(password);
+  const std::string login = where.user + ':' + password;
+  zoo_add_auth(zk_, "digest", login.data(), static_cast<int>(login.size()), nullptr, nullptr);
 }
 
 handle::~handle() {
@@ -135,7 +144,7 @@ void handle::session_changed(int state) {
   if (state == ZOO_CONNECTED_STATE) {
     heard_at_ = loop_.now();
     if (std::exchange(was_connected_, true)) ++sent_.reconnects;
-    local_address_ = address_of(duplicate_);
+    dialer_.note_session();
     cork(duplicate_);
     inbox_.forget();
     if (zoo_recv_timeout(zk_) <= 0) disbelieve("a session timeout of zero or less");
@@ -144,16 +153,15 @@ void handle::session_changed(int state) {
   const bool ended = state == ZOO_AUTH_FAILED_STATE || state == ZOO_EXPIRED_SESSION_STATE;
   if (ended && end_cause_.empty()) {
     end_cause_ = state == ZOO_AUTH_FAILED_STATE ? "authentication failed" : "session expired";
-    last_failure_ = end_cause_;
     if (on_session_lost_) on_session_lost_(end_cause_);
   }
   wake_everybody();
 }
 
 std::string handle::last_error() const {
-  if (!end_cause_.empty()) return std::string(end_cause_);
+  if (!end_cause_.empty()) return end_cause_;
   if (connected()) return last_error_.empty() ? "connection loss" : last_error_;
-  return last_failure_.empty() ? "no connection" : fmt::format("no connection: {}", last_failure_);
+  return last_failure().empty() ? "no connection" : "no connection: " + last_failure();
 }
 
 // The pump -------------------------------------------------------------------------------------
@@ -162,21 +170,67 @@ task<void> handle::pump(std::shared_ptr<handle> self) {
   while (!self->over()) {
     if (self->connected())
       co_await self->converse();
-    else
+    else if (self->watch_)
       co_await self->connect();
+    else
+      co_await self->dial();
   }
   co_await self->say_goodbye();
   self->free_session();
+  co_await self->dialer_.join();
 }
 
-// One step towards a connection.
-task<void> handle::connect() {
-  look();
-  if (connected() || over()) co_return;
-  if (!watch_) {
-    co_await poked_.wait_until(look_again_at_);
+// Gives the library a connection to the next server, or fails its queued requests.
+task<void> handle::dial() {
+  if (std::exchange(next_must_fail_, false)) fail_attempt();
+  // An established session keeps trying, because it may hold locks.
+  bool is_refused = false;
+  if (!was_connected_) is_refused = co_await dialer_.is_refused();
+  if (is_refused) {
+    end_cause_ = dialer_.failure();
+    close();
     co_return;
   }
+  const unique_fd socket = co_await dialer_.next(session_timeout());
+  if (closing_) co_return;
+  if (!socket) {
+    if (!asked_.empty()) fail_attempt();
+    co_return;
+  }
+  duplicate_ = fcntl(socket.get(), F_DUPFD_CLOEXEC, 0);
+  const int fd = duplicate_ == -1 ? -1 : begin_attempt();
+  if (fd == -1 || dup3(duplicate_, fd, O_CLOEXEC) == -1) {
+    dialer_.note_end(std::strerror(errno));
+    if (duplicate_ != -1) ::close(std::exchange(duplicate_, -1));
+    co_return;
+  }
+  watch_ = std::make_unique<fd_watch>(loop_, duplicate_);
+  add_digest_login(dialer_.password());
+}
+
+// Returns the library's new socket, or -1. After a failure, its first call only suggests a pause.
+int handle::begin_attempt() {
+  int fd = -1;
+  int events = 0;
+  timeval wait{};
+  for (int tries = 0; tries < 2 && fd == -1; ++tries) {
+    if (zookeeper_interest(zk_, &fd, &events, &wait) != ZOK) return -1;
+  }
+  return fd;
+}
+
+// Ends all queued requests as connection_lost.
+void handle::fail_attempt() {
+  const int fd = begin_attempt();
+  if (fd == -1) return;
+  cut(fd);
+  zookeeper_process(zk_, ZOOKEEPER_WRITE);
+}
+
+// One step of the handshake.
+task<void> handle::connect() {
+  look();
+  if (!watch_ || connected() || over()) co_return;
   const unsigned ready = co_await watch_->wait(interest_, look_again_at_);
   if (ready == 0 || closing_) co_return;
   process(((ready & fd_watch::readable) != 0 ? ZOOKEEPER_READ : 0) |
@@ -216,11 +270,11 @@ bool handle::may_read() {
 
 // The library will see the connection end, and so will all waiters.
 void handle::disbelieve(const std::string& what) {
-  nonsense_ = fmt::format("zookeeper://{}: sent an invalid ZooKeeper message: {}", hosts_, what);
+  nonsense_ = fmt::format("{}: sent an invalid ZooKeeper message: {}", name_, what);
   cut(duplicate_);
 }
 
-// Lets the library do what is due (ping, time out, connect), and asks what to wait for.
+// Lets the library do what is due (ping, time out), and asks what to wait for.
 void handle::look() {
   int fd = -1;
   int events = 0;
@@ -229,7 +283,6 @@ void handle::look() {
   look_again_at_ =
       loop_.now() + std::chrono::seconds(wait.tv_sec) + std::chrono::microseconds(wait.tv_usec);
   if (rc != ZOK) {
-    next_must_fail_ = false;
     // A ping that it cannot send leaves the library connected: the end is still to be read.
     if (!connected()) lose_connection();
     return;
@@ -237,10 +290,6 @@ void handle::look() {
   interest_ = ((events & ZOOKEEPER_READ) != 0 ? fd_watch::readable : 0U) |
               ((events & ZOOKEEPER_WRITE) != 0 ? fd_watch::writable : 0U);
   push(duplicate_);  // a ping
-  if (fd == -1 || watch_) return;
-  duplicate_ = fcntl(fd, F_DUPFD_CLOEXEC, 0);
-  if (duplicate_ != -1) watch_ = std::make_unique<fd_watch>(loop_, duplicate_);
-  if (std::exchange(next_must_fail_, false)) cut(duplicate_);
 }
 
 // A request that cannot be sent makes the library close its socket and do no more. Unlike any other
@@ -254,12 +303,10 @@ void handle::notice_failed_send() {
 }
 
 void handle::lose_connection() {
-  if (errno != 0 && end_cause_.empty()) {
-    // The library reports the end of the stream as EHOSTDOWN.
-    const bool closed = errno == EHOSTDOWN || errno == ECONNRESET || errno == EPIPE;
-    last_failure_ = closed ? closed_by_server : std::strerror(errno);
-  }
   if (!watch_) return;
+  // The library reports the end of the stream as EHOSTDOWN.
+  const bool closed = errno == EHOSTDOWN || errno == ECONNRESET || errno == EPIPE;
+  dialer_.note_end(std::string(closed ? closed_by_server : errno == 0 ? "" : std::strerror(errno)));
   watch_->interrupt();
   watch_.reset();
   add_bytes(duplicate_, sent_);
@@ -270,8 +317,10 @@ void handle::close(time_point deadline) {
   close_by_ = deadline;
   closing_ = true;
   wake_everybody();
-  poked_.set();
-  if (watch_) watch_->interrupt();
+  if (watch_)
+    watch_->interrupt();
+  else
+    dialer_.cancel();
 }
 
 // The library's own close blocks while it waits for the server. So the request is sent here, and

@@ -18,6 +18,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "drivers/zookeeper/dialer.hpp"
 #include "drivers/zookeeper/session_socket.hpp"
 #include "harness/async/fd_watch.hpp"
 #include "harness/async/scope.hpp"
@@ -27,9 +28,6 @@
 struct _zhandle;
 
 namespace lockmark::zookeeper {
-
-// A value of handle::last_failure().
-inline constexpr std::string_view closed_by_server = "the server closed the connection";
 
 // How a request ended.
 enum class status : std::uint8_t {
@@ -77,11 +75,10 @@ struct node_watch {
 };
 
 struct handle_settings {
-  std::string hosts;  // "h1:2181,h2:2181"; names are resolved at once, and that blocks
+  servers where;
   duration session_timeout{};
-  // "user:password" of the digest scheme. Nodes created then belong to that user alone, except for
-  // `root`, below which other users create theirs. Empty: nodes are open to everybody.
-  std::string login{};
+  // After a login, new nodes belong to that user alone, except for `root`, below which other users
+  // create theirs. Without a login, nodes are open to everybody.
   std::string root{};  // see root_path()
   std::size_t max_reply_bytes = frame_limit;
   // Called with the cause when the server ends the session.
@@ -91,7 +88,7 @@ struct handle_settings {
 class handle {
  public:
   // Starts to connect. The pump that maintains the connection runs in `tasks` and holds the handle
-  // until close(). Throws no_server when a host name cannot be resolved.
+  // until close(). Throws no_server if the process is out of memory or descriptors.
   static std::shared_ptr<handle> open(loop& l, scope& tasks, const handle_settings& s);
   ~handle();
   handle(const handle&) = delete;
@@ -107,15 +104,24 @@ class handle {
   // The session has ended for good.
   bool over() const;
 
+  // It never began, because a certificate or the login was refused.
+  bool was_refused() const { return !was_connected_ && !end_cause_.empty(); }
+
   // By this client's clock, the server cannot have expired the session yet.
   bool alive() const;
 
   duration session_timeout() const;  // as negotiated
   // This end of the connection, "127.0.0.1"; what Curator writes into its nodes.
-  const std::string& local_address() const { return local_address_; }
+  const std::string& local_address() const { return dialer_.local_address(); }
   // Why the last attempt to connect failed, in words; empty if unknown.
-  const std::string& last_failure() const { return last_failure_; }
+  const std::string& last_failure() const {
+    return end_cause_.empty() ? dialer_.failure() : end_cause_;
+  }
   const std::string& root() const { return root_; }
+
+  // The part of the last request's time that the relay spent waiting for the server; nothing if
+  // there is no relay. Valid only while requests do not overlap.
+  std::optional<duration> last_server_time() const { return dialer_.last_server_time(); }
 
   // The most recent cause of failure, without paths or other text that varies by request.
   std::string last_error() const;
@@ -155,6 +161,10 @@ class handle {
   handle(loop& l, const handle_settings& s);
   static task<void> pump(std::shared_ptr<handle> self);
   task<void> connect();
+  task<void> dial();
+  int begin_attempt();
+  void fail_attempt();
+  void add_digest_login(const std::string& password);
   task<void> converse();
   task<void> say_goodbye();
   void look();
@@ -178,17 +188,18 @@ class handle {
   _zhandle* zk_ = nullptr;
   bool closing_ = false;
   time_point close_by_ = time_point::max();
-  const std::string hosts_;
+  const std::string name_;  // of the servers
   const bool has_login_;
   const std::string root_;
   const std::function<void(std::string_view)> on_session_lost_;
 
+  dialer dialer_;
+  std::vector<std::string> digest_passwords_;  // that the library sends on each connection
   int duplicate_ = -1;  // of the client's socket, which it closes in the middle of its calls
   std::unique_ptr<fd_watch> watch_;
   unsigned interest_ = 0;
   time_point look_again_at_{};
   bool next_must_fail_ = false;  // the next attempt to connect
-  signal poked_;
 
   // In the order of their requests, which is that of the replies.
   std::deque<std::shared_ptr<call>> asked_;
@@ -196,10 +207,8 @@ class handle {
   std::string nonsense_;  // the sentence about the server's invalid message
   time_point heard_at_{};
   bool was_connected_ = false;
-  std::string local_address_;
-  std::string last_failure_;
-  std::string last_error_;      // of a request
-  std::string_view end_cause_;  // empty unless the server has ended the session
+  std::string last_error_;  // of a request
+  std::string end_cause_;   // empty unless the servers have ended or refused the session
   std::vector<signal*> waiting_for_change_;
   std::unordered_map<node_watch*, std::shared_ptr<node_watch>> watches_;
   traffic sent_;

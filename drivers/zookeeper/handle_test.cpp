@@ -42,7 +42,8 @@ TEST(handle, requests_end_with_their_connection) {
   world{sequential(), server_target()}.run([](world& w) -> task<void> {
     message_proxy between{w.here, {{"127.0.0.1", server_port()}}};
     scope tasks{w.here};
-    const auto zk = handle::open(w.here, tasks, {between.address(), seconds(10), "", ""});
+    const auto zk =
+        handle::open(w.here, tasks, {servers_at("zookeeper://" + between.address()), seconds(10)});
     EXPECT_TRUE(co_await zk->connected_by(w.in(seconds(10))));
     try {
       for (int round = 0; round < 3; ++round) co_await fail_to_send(w, *zk, between);

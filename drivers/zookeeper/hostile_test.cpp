@@ -134,7 +134,7 @@ struct end {
 // Requests the children of a node, once.
 task<void> ask(loop& l, std::string host, duration within, end& e) {
   scope tasks{l};
-  const auto zk = handle::open(l, tasks, {std::move(host), 10s, "", ""});
+  const auto zk = handle::open(l, tasks, {servers_at("zookeeper://" + host), 10s});
   const time_point start = l.now();
   try {
     const bool connected = co_await zk->connected_by(l.now() + 20s);

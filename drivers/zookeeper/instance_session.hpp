@@ -37,7 +37,7 @@ class instance_session : public session {
 
   // REQUIRES: called once, before anything else. False: not connected by the deadline.
   task<bool> connect(time_point deadline) { return zk_->connected_by(deadline); }
-  const std::string& last_failure() const { return zk_->last_failure(); }
+  const handle& current_session() const { return *zk_; }
 
   bool alive() const override { return zk_->alive(); }
   task<void> close() override {

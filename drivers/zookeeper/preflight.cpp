@@ -116,8 +116,7 @@ std::optional<finding> judge_quota(const quota& q, std::uint64_t nodes, std::uin
 }
 
 std::optional<finding> judge_descriptors(std::uint64_t limit, std::uint64_t in_use,
-                                         std::uint64_t sessions) {
-  constexpr std::uint64_t each = 2;  // a socket, and its duplicate: see handle.cpp
+                                         std::uint64_t sessions, std::uint64_t each) {
   constexpr std::uint64_t spare = 32;
   const std::uint64_t needed = each * sessions + in_use + spare;
   if (needed <= limit) return std::nullopt;

@@ -33,7 +33,7 @@ std::optional<finding> judge_quota(const quota& q, std::uint64_t nodes, std::uin
 // Whether this process may have enough file descriptors for the run's sessions, in addition to
 // `in_use`.
 std::optional<finding> judge_descriptors(std::uint64_t limit, std::uint64_t in_use,
-                                         std::uint64_t sessions);
+                                         std::uint64_t sessions, std::uint64_t each = 2);
 
 // A note if some servers do not answer.
 std::optional<finding> judge_silence(const std::vector<std::string>& silent, std::size_t all);

@@ -7,6 +7,9 @@
 
 namespace lockmark::zookeeper {
 
+inline constexpr std::array<std::string_view, 3> sasl_parameters{"sasl", "sasl-service",
+                                                                 "sasl-host"};
+
 inline constexpr std::array schemes{
     config::scheme{.name = "zookeeper",
                    .default_port = 2181,
@@ -15,7 +18,8 @@ inline constexpr std::array schemes{
                    .usage = "zookeeper://h1,h2,h3[/chroot]",
                    .topology = "zookeeper",
                    .topology_of_several = "zookeeper-3",
-                   .counts_hosts = true},
+                   .counts_hosts = true,
+                   .client_parameters = sasl_parameters},
 };
 
 }  // namespace lockmark::zookeeper

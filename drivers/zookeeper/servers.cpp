@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "harness/async/tls.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/driver.hpp"
 
@@ -15,7 +16,65 @@ namespace {
       "the ZooKeeper URL {}; expected zookeeper://[user:password@]host[:port],.../chroot", why);
 }
 
+std::string parameter_or(const config::target& where, const char* name, const std::string& preset) {
+  const auto found = where.client_parameters.find(name);
+  if (found == where.client_parameters.end()) return preset;
+  if (found->second.empty()) throw usage_error("the ZooKeeper URL has no value for {}", name);
+  return found->second;
+}
+
+sasl_mechanism mechanism_of(const config::target& where) {
+  const std::string name = parameter_or(where, "sasl", "");
+  if (name == "digest-md5") {
+    if (where.user.empty())
+      throw usage_error("the ZooKeeper URL has sasl=digest-md5, which needs a user and a password");
+    return sasl_mechanism::digest_md5;
+  }
+  if (name == "gssapi") {
+    if (where.user.empty() && where.password.empty()) return sasl_mechanism::gssapi;
+    throw usage_error(
+        "the ZooKeeper URL has sasl=gssapi, which logs in with your Kerberos ticket; remove the "
+        "user and the password");
+  }
+  if (!name.empty()) {
+    throw usage_error(
+        "the ZooKeeper URL has an unknown SASL mechanism; use sasl=digest-md5, or sasl=gssapi for "
+        "Kerberos");
+  }
+  if (where.client_parameters.empty()) return sasl_mechanism::none;
+  throw usage_error("the ZooKeeper URL has {} but no SASL mechanism; add sasl=gssapi",
+                    where.client_parameters.begin()->first);
+}
+
+std::shared_ptr<const tls_context> tls_for(const config::tls_access& tls, const std::string& host) {
+  if (!tls.on) return nullptr;
+  const tls_settings settings{.ca = tls.ca,
+                              .cert = tls.cert,
+                              .key = tls.key,
+                              .verify = tls.verify,
+                              .server_name = tls.server_name.empty() ? host : tls.server_name,
+                              .verify_name = tls.verify_name,
+                              .key_password = tls.key_password};
+  try {
+    return std::make_shared<tls_context>(settings);
+  } catch (const std::runtime_error& wrong) {
+    throw usage_error("{}", wrong.what());
+  }
+}
+
+// A server keeps its name if `nat` puts a proxy in front of it, whichever of the two is listed.
+std::string own_name(const config::target& where, const config::host_port& listed) {
+  for (const auto& [server, proxy] : where.nat) {
+    if (proxy == listed) return server.host;
+  }
+  return listed.host;
+}
+
 }  // namespace
+
+const char* name_of(sasl_mechanism mechanism) {
+  return mechanism == sasl_mechanism::gssapi ? "GSSAPI" : "DIGEST-MD5";
+}
 
 std::string servers::host_list() const {
   return joined(
@@ -31,21 +90,24 @@ servers servers_at(std::string_view url) {
   if (!parsed) refuse(parsed.error().sentence);
   const config::target& where = *parsed;
   if (where.scheme != "zookeeper") refuse("has the wrong scheme");
-  if (where.tls.on || where.tls.preferred)
-    throw usage_error(
-        "the ZooKeeper URL asks for TLS, which lockmark's ZooKeeper client does not support: {}",
-        tls_remedy);
-  if (!where.client_parameters.empty())
-    refuse(
-        fmt::format("has the unsupported parameter '{}'", where.client_parameters.begin()->first));
   if (std::ranges::any_of(where.hosts, &config::host_port::is_unix_socket))
     refuse("names a Unix socket, but ZooKeeper listens only on TCP");
+  servers found;
+  found.sasl = mechanism_of(where);
   if (where.user.empty() != where.password.empty())
     refuse("has a user without a password, or a password without a user");
-  servers found;
-  for (const config::host_port& host : where.hosts) found.hosts.push_back(where.reached_at(host));
+  for (const config::host_port& host : where.hosts) {
+    const std::string name = own_name(where, host);
+    // ZooKeeper servers expect this constant in place of their name.
+    const std::string sasl_host = found.sasl == sasl_mechanism::digest_md5 ? "zk-sasl-md5" : name;
+    found.hosts.push_back({where.reached_at(host), tls_for(where.tls, name),
+                           parameter_or(where, "sasl-host", sasl_host)});
+  }
   found.chroot = where.path;
-  if (!where.user.empty()) found.login = fmt::format("{}:{}", where.user, where.password);
+  found.user = where.user;
+  found.password = where.password;
+  found.password_from = where.password_from;
+  found.sasl_service = parameter_or(where, "sasl-service", "zookeeper");
   return found;
 }
 

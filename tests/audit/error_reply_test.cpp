@@ -147,8 +147,8 @@ task<void> use_zookeeper(failing_server& server) {
   scope tasks{server.here};
   bool is_done = false;
   tasks.spawn(server.inject_until([&is_done] { return is_done; }));
-  const auto session =
-      zookeeper::handle::open(server.here, tasks, {server.proxy.address(), 20s, "", ""});
+  const auto session = zookeeper::handle::open(
+      server.here, tasks, {zookeeper::servers_at("zookeeper://" + server.proxy.address()), 20s});
   const time_point deadline = server.here.now() + 60s;
   EXPECT_TRUE(co_await session->connected_by(deadline));
   const std::string doomed = "/doomed";

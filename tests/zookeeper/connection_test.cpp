@@ -51,19 +51,12 @@ void add_tls_tunnel(local::site& where, local::plan& plan, int tls_port) {
                         tls_port, folder));
 }
 
-TEST(connection, tls_is_refused_and_works_through_a_tunnel) {
+TEST(connection, tls_works_through_a_tunnel) {
   local::port_source ports(std::nullopt);
   const int tls_port = ports.take("tls");
   const test_server server(
       "", [&](local::site& where, local::plan& plan) { add_tls_tunnel(where, plan, tls_port); });
-  expect_refusal(run_briefly(server.url() + "?tls=yes"), "stunnel");
-  expect_refusal(run_briefly(fmt::format("zookeeper://127.0.0.1:{}", tls_port)), "stunnel");
   expect_success(run_briefly(server.url(1)));
-}
-
-TEST(connection, sasl_is_refused_with_the_alternative) {
-  const test_server server("", require_sasl);
-  expect_refusal(run_briefly(server.url()), "For SASL, use --lock exec/curator");
 }
 
 TEST(connection, read_only_mode_is_named) {

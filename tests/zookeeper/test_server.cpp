@@ -90,7 +90,8 @@ void test_server::create(const arguments& paths, const std::string& data) const 
 void test_server::with_sessions(int count, const session_action& action) const {
   const real_clock clock;
   loop l{clock};
-  run_to_end(l, run_in_sessions(l, {address(), test_timeout}, count, action));
+  run_to_end(
+      l, run_in_sessions(l, {servers_at("zookeeper://" + address()), test_timeout}, count, action));
 }
 
 const test_server& open_server() {

@@ -119,8 +119,8 @@ using deed = std::function<task<void>(loop&, std::shared_ptr<zk::handle>)>;
 
 task<void> in_a_session(loop& l, const deed& what) {
   scope tasks{l};
-  const auto session = zk::handle::open(
-      l, tasks, {fmt::format("127.0.0.1:{}", zookeeper_server().port), 10s, "", ""});
+  const std::string url = fmt::format("zookeeper://127.0.0.1:{}", zookeeper_server().port);
+  const auto session = zk::handle::open(l, tasks, {zk::servers_at(url), 10s});
   const bool connected = co_await session->connected_by(l.now() + 10s);
   EXPECT_TRUE(connected);
   co_await what(l, session);

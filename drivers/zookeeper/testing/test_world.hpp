@@ -90,7 +90,7 @@ class world {
   task<void> whole(task<void> (*what)(world&)) {
     scope tasks{here};
     const servers where = servers_at(setup_.target);
-    look = handle::open(here, tasks, {where.host_list(), seconds(10), where.login});
+    look = handle::open(here, tasks, {where, seconds(10)});
     std::exception_ptr failure;
     try {
       co_await backend->prepare(here, in(seconds(10)));
