@@ -13,6 +13,7 @@
 #include "harness/audit/generated/sequence_id.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/housekeeping/housekeeper.hpp"
+#include "harness/housekeeping/survey.hpp"
 
 namespace lockmark::audit {
 namespace {
@@ -99,9 +100,11 @@ class auditor {
     }
     co_await bench_.close_sessions();
     co_await keeper_.finish();
-    if (may_have_created_) co_await clean_up(result);
-    if (!bench_.error().empty()) throw no_server(bench_.error());
-    if (failure) std::rethrow_exception(failure);
+    std::string leftovers;
+    if (may_have_created_) leftovers = co_await clean_up();
+    if (!bench_.error().empty()) failure = std::make_exception_ptr(no_server(bench_.error()));
+    if (failure) housekeeping::rethrow_with(failure, leftovers);
+    if (!leftovers.empty()) result.notes.push_back(leftovers);
     conclude(result);
   }
 
@@ -142,7 +145,8 @@ class auditor {
     if (keeper_.cluster().is_split()) result.doubt = "the target is not one cluster";
   }
 
-  task<void> clean_up(audit_result& result) {
+  // Returns the warning about data that remains, if any.
+  task<std::string> clean_up() {
     std::string error;
     try {
       co_await bench_.wipe();
@@ -150,8 +154,7 @@ class auditor {
       error = e.what();
     }
     const std::string target = config::parse_target(about().target)->redacted();
-    std::string warning = keeper_.leftovers(error, target, bench_.run_names());
-    if (!warning.empty()) result.notes.push_back(std::move(warning));
+    co_return keeper_.leftovers(error, target, bench_.run_names());
   }
 
   bool is_wanted(const std::string& id) const {

@@ -81,4 +81,20 @@ std::string split_leftovers_warning(const names& run) {
       clean_arguments(run));
 }
 
+void rethrow_with(const std::exception_ptr& why, const std::string& more) {
+  if (more.empty()) std::rethrow_exception(why);
+  const auto extended = [&](const std::exception& e) {
+    return fmt::format("{}; {}", e.what(), more);
+  };
+  try {
+    std::rethrow_exception(why);
+  } catch (const no_server& e) {
+    throw no_server(extended(e));
+  } catch (const usage_error& e) {
+    throw usage_error(extended(e));
+  } catch (const std::exception& e) {
+    throw std::runtime_error(extended(e));
+  }
+}
+
 }  // namespace lockmark::housekeeping

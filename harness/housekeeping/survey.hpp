@@ -1,6 +1,7 @@
 // Finds the runs that have data on a server and decides which of them are abandoned.
 #pragma once
 
+#include <exception>
 #include <string>
 #include <vector>
 
@@ -32,5 +33,8 @@ std::string leftovers_warning(const std::string& cause, const std::string& targe
 
 // The same for a run on a split target, which has data on servers that its clean-up did not reach.
 std::string split_leftovers_warning(const names& run);
+
+// Appends `more`, such as one of these warnings, to the error's message and keeps its kind.
+[[noreturn]] void rethrow_with(const std::exception_ptr& why, const std::string& more);
 
 }  // namespace lockmark::housekeeping

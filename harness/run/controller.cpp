@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "harness/faults/injector.hpp"
+#include "harness/housekeeping/survey.hpp"
 #include "harness/load/batching.hpp"
 #include "harness/stats/stationarity.hpp"
 #include "harness/trace/key_census.hpp"
@@ -90,7 +91,9 @@ task<void> run_controller::conduct(result& r) {
   co_await close(
       r, may_have_created_ ? wipe_timeout(job_) : std::min(job_.command_timeout, farewell_within));
   co_await end_the_stuck(r);
-  if (failure && window_.start_ns.load() == window::never) rethrow_with(failure, leftovers_);
+  if (failure && window_.start_ns.load() == window::never) {
+    housekeeping::rethrow_with(failure, leftovers_);
+  }
 }
 
 task<std::exception_ptr> run_controller::run_block(result& r) {

@@ -47,7 +47,6 @@ class run_controller {
   task<void> load_rows();
   task<void> measure_floor(result& r);
   task<void> open();
-  [[noreturn]] static void rethrow_with(const std::exception_ptr& why, const std::string& more);
   [[noreturn]] void throw_with_count(const std::exception_ptr& why, duration elapsed) const;
   task<void> warm_up(result& r);
   task<void> measure(result& r);

@@ -8,6 +8,7 @@
 #include "harness/base/process.hpp"
 #include "harness/faults/injector.hpp"
 #include "harness/housekeeping/limits.hpp"
+#include "harness/housekeeping/survey.hpp"
 #include "harness/run/controller.hpp"
 #include "harness/run/demand.hpp"
 
@@ -120,26 +121,9 @@ task<void> run_controller::open() {
 void run_controller::throw_with_count(const std::exception_ptr& why, duration elapsed) const {
   const std::int64_t connected = collector_->sum(&gauges::connected);
   if (connected == 0) std::rethrow_exception(why);
-  rethrow_with(why,
-               fmt::format("{} of {} clients had connected after {:.1f} s", connected,
-                           job_.clients_in_all(), std::chrono::duration<double>(elapsed).count()));
-}
-
-// Appends `more`, if any, to the message and keeps the kind of error.
-void run_controller::rethrow_with(const std::exception_ptr& why, const std::string& more) {
-  if (more.empty()) std::rethrow_exception(why);
-  const auto extended = [&](const std::exception& e) {
-    return fmt::format("{}; {}", e.what(), more);
-  };
-  try {
-    std::rethrow_exception(why);
-  } catch (const no_server& e) {
-    throw no_server(extended(e));
-  } catch (const usage_error& e) {
-    throw usage_error(extended(e));
-  } catch (const std::exception& e) {
-    throw std::runtime_error(extended(e));
-  }
+  housekeeping::rethrow_with(
+      why, fmt::format("{} of {} clients had connected after {:.1f} s", connected,
+                       job_.clients_in_all(), std::chrono::duration<double>(elapsed).count()));
 }
 
 }  // namespace lockmark::run

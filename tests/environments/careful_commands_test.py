@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from support import Balancer, Case, Servers, main, wait_for, with_hosts
+from support import ROOT, Balancer, Case, Servers, main, wait_for, with_hosts
 
 LIMIT = 30
 CASES = ("--case", "exclusion.*", "--case", "waiter.order", "--case", "release.by-stranger",
@@ -16,9 +16,14 @@ LOADS = (("run", "small.yaml"), ("table", "--scenarios", "small.yaml", "--repeat
 CROWD = ("--set", f"load.instances={2 * LIMIT}", "--set", "load.clients=1")
 
 
-def output_of(*command):
-    return subprocess.run(list(map(str, command)), text=True, capture_output=True,
+def output_of(*command, cwd=None):
+    return subprocess.run(list(map(str, command)), text=True, capture_output=True, cwd=cwd,
                           check=True).stdout
+
+
+def data_folder(server):
+    [pid] = server.pids.values()
+    return Path(f"/proc/{pid}/cwd").resolve()
 
 
 def free_port():
@@ -89,7 +94,7 @@ class Quick(Careful):
 
     def test_the_limit_applies_to_external_clients(self):
         self.redis("config", "set", "maxclients", LIMIT)
-        target = ("--on", self.server.url, "--client", "redis_py")
+        target = ("--on", self.server.url, "--client", ROOT / "clients/examples/python/my_lock.py")
         done = self.call("run", "small.yaml", *target, *CROWD)
         self.assertEqual(done.returncode, 2, done.text)
         self.assertIn("maxclients", done.text)
@@ -119,18 +124,16 @@ class Quick(Careful):
 class Extended(Careful):
     def test_mysql_connection_limit(self):
         server = self.enterContext(Servers("mysql"))
-        login = urlsplit(server.url)
-        password = [f"-p{login.password}"] if login.password else []
-        output_of("mariadb", "--no-defaults", "-h127.0.0.1", f"-P{server.port}",
-                  f"-u{login.username}", *password, "-e", f"SET GLOBAL max_connections={LIMIT}")
+        output_of("mariadb", "--no-defaults", "--user=root", "--socket=mariadb.sock", "-e",
+                  f"SET GLOBAL max_connections={LIMIT}", cwd=data_folder(server))
         self.respects_the_limit(server.url, "mysql/for_update", "max_connections")
 
     def test_postgres_connection_limit(self):
         server = self.enterContext(Servers("postgres"))
-        output_of("psql", server.url, "-c",
-                  f"CREATE ROLE app LOGIN PASSWORD 'secret' CONNECTION LIMIT {LIMIT}")
-        url = f"postgres://app:secret@127.0.0.1:{server.port}{urlsplit(server.url).path}"
-        self.respects_the_limit(url, "postgres/advisory", "CONNECTION LIMIT")
+        logins = data_folder(server).parent / "logins"
+        output_of("psql", f"host=127.0.0.1 port={server.port} user=postgres passfile={logins}",
+                  "-c", f"ALTER ROLE lockmark CONNECTION LIMIT {LIMIT}")
+        self.respects_the_limit(server.url, "postgres/advisory", "CONNECTION LIMIT")
 
     def test_zookeeper_connection_limit(self):
         with Servers("zookeeper") as model:

@@ -3,12 +3,12 @@ import json
 import re
 import subprocess
 
-from support import BACKENDS, Balancer, Case, Servers, main, wait_for, with_hosts
+from support import BACKENDS, ROOT, Balancer, Case, Servers, main, wait_for, with_hosts
 
 COMMANDS = (("run", "small.yaml"), ("table", "--scenarios", "small.yaml"), ("audit",),
             ("capacity", "small.yaml", "--slo", "p99<200ms"),
             ("gate", "small.yaml", "--quick", "--candidate", "hold=6ms"),
-            ("run", "small.yaml", "--client", "redis_py"))
+            ("run", "small.yaml", "--client", ROOT / "clients/examples/python/my_lock.py"))
 
 
 def redis(port, *words):
