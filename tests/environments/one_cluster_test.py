@@ -140,7 +140,8 @@ class Extended(Targets):
         for topology in ("redis-cluster", "zookeeper-3", "etcd-3", "mysql-replicated",
                          "postgres-replicated", "etcd-tls", "postgres-pgbouncer"):
             with self.subTest(topology), Servers(topology) as servers:
-                self.assert_accepted(servers.url)
+                pooled = topology == "postgres-pgbouncer"
+                self.assert_accepted(servers.url, *["--lock", "postgres/advisory_xact"] * pooled)
                 listed = urlsplit(servers.url).netloc.rpartition("@")[2].split(",")
                 if len(listed) > 1:
                     hosts = ",".join([local(free_port()), *reversed(listed)])
