@@ -88,8 +88,8 @@ TEST_F(balancer, kill_spares_a_foreign_connection_with_the_same_id) {
   finish(holder->close());
 }
 
-TEST_F(balancer, doctor_warns_and_leaves_no_table) {
-  EXPECT_THAT(details(doctor("mysql/for_update"), "warning"), HasSubstr("2 different servers"));
+TEST_F(balancer, doctor_fails_and_leaves_no_table) {
+  EXPECT_THAT(details(doctor("mysql/for_update"), "failed"), HasSubstr("do not share their locks"));
   EXPECT_EQ(tables() + tables(second_server()), "");
 }
 
