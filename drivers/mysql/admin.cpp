@@ -17,6 +17,9 @@
 namespace lockmark::mysql {
 namespace {
 
+// Listing and removing runs may take minutes, but connecting does not.
+constexpr duration admin_connect_timeout = std::chrono::seconds{5};
+
 // Load balancers close connections that stay idle.
 constexpr duration marker_keepalive = std::chrono::seconds{20};
 
@@ -107,7 +110,9 @@ task<void> mysql_admin::find_servers(time_point deadline) {
   if (survey_ && std::ranges::none_of(survey_->servers(), &connection::broken)) co_return;
   survey_.reset();
   auto found = std::make_unique<survey>(loop_, run_.prefix);
-  co_await found->explore_all(way_.hosts(), deadline);
+  const auto shares = std::ssize(way_.hosts()) + 1;  // as explore_all() divides its time
+  const time_point explored_by = std::min(deadline, loop_.now() + shares * admin_connect_timeout);
+  co_await found->explore_all(way_.hosts(), explored_by);
   for (connection& c : found->servers()) {
     // MySQL caches UPDATE_TIME for a day by default.
     co_await optional_value(

@@ -6,6 +6,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <map>
 
 #include "drivers/postgres/cleanup.hpp"
@@ -17,6 +18,9 @@
 
 namespace lockmark::postgres {
 namespace {
+
+// Listing and removing runs may take minutes, but connecting does not.
+constexpr duration admin_connect_timeout = std::chrono::seconds{5};
 
 constexpr std::string_view server_time_ms = "(extract(epoch FROM now()) * 1000)::bigint";
 
@@ -105,7 +109,8 @@ task<void> postgres_admin::store_heartbeat(time_point deadline) {
 
 task<postgres_admin::relations_by_run> postgres_admin::find_relations(std::string id,
                                                                       time_point deadline) {
-  co_await control_.connect(deadline);
+  const time_point connected_by = std::min(deadline, loop_.now() + admin_connect_timeout);
+  co_await control_.connect(connected_by);
   // The comparison of names can use the catalog's index, and needs no escaping, unlike LIKE.
   const std::string start = fmt::format("{}lockmark_{}", prefix_, id);
   std::string sql = fmt::format(

@@ -17,6 +17,9 @@
 namespace lockmark::zookeeper {
 namespace {
 
+// Listing and removing runs may take minutes, but connecting does not.
+constexpr duration admin_connect_timeout = std::chrono::seconds{5};
+
 constexpr const char* marker_name = "/.running";
 constexpr duration cons_within = std::chrono::seconds(1);
 
@@ -153,6 +156,7 @@ class zookeeper_admin final : public server_admin {
   std::string path_of(std::string_view id) const { return fmt::format("{}/{}", root_, id); }
 
   task<void> connect(time_point deadline) {
+    deadline = std::min(deadline, loop_.now() + admin_connect_timeout);
     if (!control_.zk()) co_await control_.check_reachable(deadline);
     co_await control_.connect(deadline);
   }
