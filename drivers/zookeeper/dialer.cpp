@@ -81,24 +81,24 @@ task<std::vector<std::string>> dialer::resolve(wait_limit limit) {
 // Comes before the connection, so that a missing ticket leaves no session on the server.
 task<std::shared_ptr<sasl_client>> dialer::start_login(wait_limit limit) {
   auto login = std::make_shared<sasl_client>(where_, server(), password_);
-  if (where_.sasl == sasl_mechanism::gssapi) {
-    std::string earlier_failure = std::exchange(failure_, "the Kerberos KDC did not reply");
-    // A request that was abandoned still occupies a thread.
-    bool in_time = true;
-    if (ticket_request_) in_time = co_await wait_for_call(*ticket_request_, limit);
-    if (in_time) {
-      const background_call& request = ticket_request_.emplace([login] { login->start(); });
-      in_time = co_await wait_for_call(request, limit);
-    }
-    if (!in_time) {
-      fail({failure_});
-      co_return nullptr;
-    }
-    ticket_request_.reset();
-    failure_ = std::move(earlier_failure);
-  } else {
-    login->start();
+  const char* const stall =
+      where_.sasl == sasl_mechanism::gssapi
+          ? "the Kerberos KDC did not reply, or no name server did"
+          : "the SASL library cannot resolve this machine's name; add it to /etc/hosts";
+  std::string earlier_failure = std::exchange(failure_, stall);
+  // A call that was abandoned still occupies a thread.
+  bool in_time = true;
+  if (login_start_) in_time = co_await wait_for_call(*login_start_, limit);
+  if (in_time) {
+    const background_call& call = login_start_.emplace([login] { login->start(); });
+    in_time = co_await wait_for_call(call, limit);
   }
+  if (!in_time) {
+    fail({failure_});
+    co_return nullptr;
+  }
+  login_start_.reset();
+  failure_ = std::move(earlier_failure);
   if (login->error().empty()) co_return login;
   fail({login->error(), true});
   co_return nullptr;

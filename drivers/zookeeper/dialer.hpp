@@ -70,7 +70,7 @@ class dialer {
   std::string local_address_;
   bool is_cancelled_ = false;
   signal cancelled_;
-  std::optional<background_call> ticket_request_;
+  std::optional<background_call> login_start_;
   std::shared_ptr<relay> relay_;
   scope relays_;
 };

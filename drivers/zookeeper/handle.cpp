@@ -69,8 +69,13 @@ handle::handle(loop& l, const handle_settings& s)
   const auto on_session_event = [](zhandle_t*, int, int state, const char*, void* self) {
     static_cast<handle*>(self)->session_changed(state);
   };
-  zk_ = zookeeper_init2(refusing_address().c_str(), on_session_event, static_cast<int>(timeout_ms),
-                        nullptr, this, ZOO_NO_LOG_CLIENTENV, drop_log_line);
+  // On a host with only IPv6, the library's AI_ADDRCONFIG accepts only the mapped form.
+  for (const char* prefix : {"", "::ffff:"}) {
+    const std::string address = prefix + refusing_address();
+    zk_ = zookeeper_init2(address.c_str(), on_session_event, static_cast<int>(timeout_ms), nullptr,
+                          this, ZOO_NO_LOG_CLIENTENV, drop_log_line);
+    if (zk_ != nullptr) break;
+  }
   if (zk_ == nullptr)
     throw no_server(fmt::format("{}: cannot create a session: {}", name_, std::strerror(errno)));
   // Otherwise every zookeeper_interest calls getaddrinfo.

@@ -16,8 +16,8 @@ class sasl_client {
   sasl_client(const servers& where, const server_address& server, const std::string& password);
   ~sasl_client();
 
-  // Both compute the next token(). For GSSAPI, start() may block while it asks the KDC for a
-  // ticket.
+  // Both compute the next token(). start() may block: the library looks up this machine's name, and
+  // asks the KDC for a Kerberos ticket.
   void start();
   void answer(std::string_view challenge);
 

@@ -62,12 +62,14 @@ std::shared_ptr<const tls_context> tls_for(const config::tls_access& tls, const 
   }
 }
 
-// A server keeps its name if `nat` puts a proxy in front of it, whichever of the two is listed.
+// A server keeps its name if `nat` puts proxies in front of it, whichever address is listed.
 std::string own_name(const config::target& where, const config::host_port& listed) {
+  const config::host_port* name = &listed;
   for (const auto& [server, proxy] : where.nat) {
-    if (proxy == listed) return server.host;
+    // Behind two proxies, `nat` also has the address of the first one.
+    if (proxy == listed && (name == &listed || name->host == "127.0.0.1")) name = &server;
   }
-  return listed.host;
+  return name->host;
 }
 
 }  // namespace

@@ -7,6 +7,8 @@
 #include <stdexcept>
 #include <utility>
 
+#include "harness/config/scheme.hpp"
+
 namespace lockmark::audit {
 namespace {
 
@@ -107,6 +109,7 @@ std::string bench::url_through(const message_proxy& proxy) const {
   std::string url = faults::url_by(about_.target, proxy.addresses());
   const config::target target = *config::parse_target(about_.target);
   const std::string& host = target.hosts.front().host;
+  if (config::find_scheme(target.scheme)->verifies_names_by_nat) return url;
   // The certificate names the server, not the proxy.
   if (target.tls.on && target.tls.verify && target.tls.server_name.empty() && host != "127.0.0.1") {
     url += fmt::format("{}server-name={}", url.find('?') == std::string::npos ? '?' : '&', host);

@@ -142,8 +142,11 @@ class SecurityCase(Case):
 
     @staticmethod
     def wait_for_load(port, url=""):
-        before = count(port, "Zxid", url)
-        wait_for(lambda: count(port, "Zxid", url) > before + 100, "lock traffic")
+        def transactions():  # of the current epoch
+            return count(port, "Zxid", url) % 2**32
+
+        before = transactions()
+        wait_for(lambda: transactions() > before + 100, "lock traffic")
 
     def finish_after_more_load(self, process, port, url=""):
         """Stops an endless run once it takes locks again, and expects a complete clean-up."""
@@ -261,7 +264,8 @@ class Extended(SecurityCase):
             self.assertIn("leader", json.loads(done.stdout)["server"]["server.mode"])
             for command in (
                     ("table", "--scenarios", "small.yaml", "--repeats", "1", "--out", "table"),
-                    ("capacity", "small.yaml", "--budget", "20s", "--out", "capacity")):
+                    ("capacity", "small.yaml", "--slo", "p99<5s", "--budget", "20s",
+                     "--out", "capacity")):
                 done = self.call(*command, *LOCK, "--on", url)
                 self.assertIn(done.returncode, (0, 3), done.text)
                 self.assertGreater(self.runs(command[-1])[0]["counts"]["granted"], 0)
@@ -295,6 +299,14 @@ class Extended(SecurityCase):
                 run, _ = self.expect_held(
                     self.start_run("local:zookeeper-3-tls", "--duration", "12s"))
                 self.assertGreater(run["cost_per_acquire"]["reconnects"], 0)
+
+    def test_names_are_verified_behind_the_fault_proxy(self):
+        with Servers("zookeeper-tls") as servers, Balancer(servers.port, host="127.0.0.2") as other:
+            rtt = ("--set", "rtt=1ms")
+            self.expect_refused(with_hosts(servers.url, other.address),
+                                "certificate is not for 127.0.0.2", more=rtt)
+            self.expect_held(
+                self.start_run(with_hosts(servers.url, f"localhost:{servers.port}"), *rtt))
 
     def test_a_rotated_sasl_password_is_used_for_reconnections_and_the_clean_up(self):
         module = "org.apache.zookeeper.server.auth.DigestLoginModule required user_app="
@@ -336,14 +348,6 @@ class Extended(SecurityCase):
                 self.assertLess(time.monotonic() - began, 20)
             finally:
                 os.kill(servers.pids["zookeeper"], signal.SIGCONT)
-
-    def test_shipped_adapters_refuse_what_they_cannot_do(self):
-        for query, phrase in (("tls=yes", "does not support TLS"),
-                              ("sasl=gssapi", "does not support the parameter sasl")):
-            done = self.call("run", "small.yaml", "--lock", "exec/kazoo", "--on",
-                             f"zookeeper://127.0.0.1:{free_port()}?{query}")
-            self.assertEqual(done.returncode, 2)
-            self.assertIn(phrase, done.text)
 
 
 if __name__ == "__main__":

@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "harness/config/scheme.hpp"
+
 namespace lockmark::faults {
 namespace {
 
@@ -22,7 +24,9 @@ std::vector<std::string> translations(const config::target& t, const detours& wa
       t.scheme.find("+sentinel") != std::string::npos || t.scheme.find("+cluster") != t.scheme.npos;
   std::map<config::host_port, config::host_port> all;
   for (const auto& [name, reached] : t.nat) all[name] = way_to(ways, reached);
-  if (discovers) {
+  const bool needs_names = config::find_scheme(t.scheme)->verifies_names_by_nat &&
+                           (t.tls.on || !t.client_parameters.empty());
+  if (discovers || needs_names) {
     for (const auto& [server, way] : ways) all.emplace(server, way);
   }
   std::vector<std::string> texts;
