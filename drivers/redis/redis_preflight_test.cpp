@@ -61,7 +61,7 @@ TEST_F(redis_preflight_server, warns_of_a_server_that_evicts) {
 
 // A login without the right to run scripts is told so, unless the lock needs none.
 TEST_F(redis_preflight_server, names_the_missing_right) {
-  redis_cli(url(), "ACL SETUSER u on '>topsecret' '~*' '&*' '+@all' -eval");
+  redis_cli(url(), "ACL SETUSER u on '>topsecret' '~*' '&*' '+@all' -eval -evalsha");
   const auto lacking = found_by(lua(), url_as("u:topsecret"));
   const auto content = found_by(setnx(), url_as("u:topsecret"));
   redis_cli(url(), "ACL DELUSER u");

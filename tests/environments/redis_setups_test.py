@@ -142,9 +142,9 @@ class RedisCase(Case):
         wait_for(lambda: beats() >= later, "the run to refresh its marker")
         run.send_signal(signal.SIGINT)
         done = self.finish(run)
-        self.assertIn(f"127.0.0.1:{old}", done.text)
-        self.assertIn(f"127.0.0.1:{new}", done.text)
-        self.assert_empty(new)
+        self.assertIn(f"from 127.0.0.1:{old} to 127.0.0.1:{new}", done.text)
+        # An unlock latch expires by itself if the failover interrupts its removal.
+        self.assertEqual([key for key in cli(new, "KEYS *").split() if "latch" not in key], [])
 
     def assert_follows_sentinel(self, lock, *settings):
         # The sentinel cannot demote this primary, so no error makes the clients leave it.
@@ -224,8 +224,8 @@ class Quick(RedisCase):
         self.assert_refused(url("+cluster", one, other), "name different primaries", one, other)
         alias = self.balancer(one)
         self.assert_runs(url("+cluster", one, alias))
-        self.assert_runs(url("+clusters", one, other), "redlock", "options.node_timeout=5s")
-        self.assert_refused(url("+clusters", one, alias), "not independent", lock="redlock")
+        self.assert_runs(url("+clusters", one, other), "sharded")
+        self.assert_refused(url("+clusters", one, alias), "not independent", lock="sharded")
         self.assert_refused(url("+cluster", one) + "/3", "remove /3 from the URL")
         self.assert_refused(url("+cluster", self.redis()), "is not a Redis Cluster")
 
@@ -271,6 +271,11 @@ class Quick(RedisCase):
             self.assert_runs(url("", port), *lock)
         self.assert_empty(port)
 
+    def test_cached_scripts_without_eval(self):
+        target = url("", self.redis("rename-command EVAL ''"))
+        self.assertIn("empties the script cache", self.assert_runs(target, "redisson"))
+        self.assert_refused(target, "to run EVAL", lock="redisson_fair")
+
     def test_sentinel_failover(self):
         self.assert_follows_sentinel("redisson")
 
@@ -284,7 +289,13 @@ class Extended(RedisCase):
     def test_cluster_failover(self):
         with Servers("redis-cluster") as servers:
             ports = list(servers.ports.values())
+
+            def knows_all_replicas(port):
+                return cli(port, "CLUSTER NODES").count("slave") == 3
+
             for lock in ("lua", "redisson"):
+                # Nodes ignore a failover request from a node that they do not know as a replica.
+                wait_for(lambda: all(map(knows_all_replicas, ports)), "the nodes to agree")
                 new = next(port for port in ports if "connected" in cli(port, "ROLE").split())
                 old = int(cli(new, "ROLE").split()[2])
                 self.assert_follows(servers.url, lock, old, new,
