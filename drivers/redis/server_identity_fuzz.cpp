@@ -6,7 +6,8 @@
 #include "drivers/redis/server_identity.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  using namespace lockmark::redis;
+  using lockmark::redis::local_address_in;
+  using lockmark::redis::server_identity;
   const std::string_view text{reinterpret_cast<const char*>(data), size};
   const server_identity id = server_identity::from_info(text);
   for (const std::string& name : {id.run_id, id.port, id.primary, local_address_in(text)}) {
