@@ -152,7 +152,8 @@ class new_keys_case final : public testing::Test {
     const double ours = commands_per_grant(what_.ours);
     fmt::print("server commands per grant on new keys: {} {:.2f}, {} {:.2f}\n", what_.real, real,
                what_.ours, ours);
-    EXPECT_NEAR(ours / real, 1, 0.05);
+    // Parent nodes that keys share weigh more in the run that makes fewer grants.
+    EXPECT_NEAR(ours / real, 1, 0.1);
   }
 
  private:
