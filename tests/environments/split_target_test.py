@@ -128,8 +128,8 @@ class Extended(Split):
             self.refuses_split(backend, COMMANDS[:-1])
 
     def test_table_mentions_a_failover(self):
-        self.fail_over_during("table", "--scenarios", "small.yaml", "--lock", "redis/lua", "--duration",
-                              "4s", "--lease", "1s")
+        self.fail_over_during("table", "--scenarios", "small.yaml", "--lock", "redis/lua",
+                              "--duration", "4s", "--lease", "1s")
 
     def test_gate_mentions_a_failover(self):
         self.fail_over_during("gate", "small.yaml", "--quick", "--candidate", "hold=50ms",
