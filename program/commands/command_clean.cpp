@@ -80,9 +80,10 @@ task<void> refuse_split_target(loop& l, server_admin& admin) {
                     status.reason);
 }
 
-task<int> list_and_remove(loop& l, server_admin& admin, const clean_options& g) {
+task<int> list_and_remove(loop& l, server_admin& admin, const clean_options& g,
+                          bool lists_every_server) {
   std::vector<surveyed_run> runs = co_await housekeeping::survey(l, admin, g.runs);
-  co_await refuse_split_target(l, admin);
+  if (!lists_every_server) co_await refuse_split_target(l, admin);
   if (runs.empty()) {
     const char* const hint =
         g.load.prefix.empty() ? " If the runs used a prefix, add --prefix." : "";
@@ -104,10 +105,11 @@ task<int> list_and_remove(loop& l, server_admin& admin, const clean_options& g) 
   co_return complete && !kept_named_run ? 0 : 1;
 }
 
-task<void> clean_and_disconnect(loop& l, server_admin& admin, const clean_options& g, int& status) {
+task<void> clean_and_disconnect(loop& l, server_admin& admin, const clean_options& g,
+                                bool lists_every_server, int& status) {
   std::exception_ptr failure;
   try {
-    status = co_await list_and_remove(l, admin, g);
+    status = co_await list_and_remove(l, admin, g, lists_every_server);
   } catch (...) {
     failure = std::current_exception();
   }
@@ -139,7 +141,8 @@ int clean_target(clean_options g) {
   loop l{clock};
   const auto admin = make_admin(l);
   int status = 0;
-  run_to_end(l, clean_and_disconnect(l, *admin, g, status));
+  const bool lists_every_server = where.redacted.starts_with("mysql");
+  run_to_end(l, clean_and_disconnect(l, *admin, g, lists_every_server, status));
   return status;
 }
 

@@ -138,7 +138,7 @@ class Quick(Targets):
 class Extended(Targets):
     def test_healthy_clusters(self):
         for topology in ("redis-cluster", "zookeeper-3", "etcd-3", "mysql-replicated",
-                         "postgres-replicated", "etcd-tls", "postgres-pgbouncer"):
+                         "postgres-replicated", "etcd-tls", "zookeeper-tls", "postgres-pgbouncer"):
             with self.subTest(topology), Servers(topology) as servers:
                 pooled = topology == "postgres-pgbouncer"
                 self.assert_accepted(servers.url, *["--lock", "postgres/advisory_xact"] * pooled)
@@ -226,7 +226,8 @@ class Extended(Targets):
         with (Servers("mysql") as servers,
               self.clone(servers, "--user=root", "--innodb-read-only",
                          "--innodb-force-recovery=6") as reader):
-            self.assertIn("innodb_read_only is on", self.refusal(reader, "--lock", "mysql/get_lock"))
+            text = self.refusal(reader, "--lock", "mysql/get_lock")
+            self.assertIn("innodb_read_only is on", text)
             both = f"127.0.0.2:{servers.port},127.0.0.1:{servers.port}"
             self.assert_accepted(with_hosts(servers.url, both))
 

@@ -3,6 +3,7 @@ import json
 import re
 import subprocess
 
+from administration import share_password
 from support import BACKENDS, ROOT, Balancer, Case, Servers, main, wait_for, with_hosts
 
 COMMANDS = (("run", "small.yaml"), ("table", "--scenarios", "small.yaml"), ("audit",),
@@ -25,6 +26,7 @@ class Split(Case):
     def refuses_split(self, backend, commands):
         with (Servers(backend) as one, Servers(backend) as other,
               Balancer(one.port, other.port) as balancer):
+            share_password(one, other)
             url = with_hosts(one.url, balancer.address)
             for command in commands:
                 with self.subTest(backend=backend, command=command):
@@ -32,7 +34,8 @@ class Split(Case):
                     self.assertEqual(done.returncode, 2, done.text)
                     self.assertNotIn("NOT HELD", done.text)
                     self.assertIn(balancer.address, done.text)
-            for command in ("doctor", "clean"):
+            # On MySQL, clean reaches every server behind a balancer.
+            for command in ("doctor",) if backend == "mysql" else ("doctor", "clean"):
                 with self.subTest(backend=backend, command=command):
                     done = self.call(command, url)
                     self.assertEqual(done.returncode, 2, done.text)
