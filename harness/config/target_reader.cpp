@@ -58,9 +58,9 @@ bool path_fits(path_rule rule, const std::string& path) {
   switch (rule) {
     case path_rule::any: return true;
     case path_rule::none: return path.empty();
-    case path_rule::required_name:  // a database number may follow
+    case path_rule::required_name:  // a database other than 0 may follow; dialects drop a /0
       if (!has_slash) return !path.empty();
-      return path.front() != '/' && path.back() != '/' &&
+      return path.front() != '/' && path.back() != '/' && !path.ends_with("/0") &&
              path_fits(path_rule::database_number, path.substr(path.find('/') + 1));
     case path_rule::optional_name: return !has_slash;
     case path_rule::chroot:
