@@ -86,8 +86,7 @@ void wait_for_full_strength(const cluster_info& cluster) {
 
 bool survives_leader_crash(std::string_view topology) {
   const std::string kind = kind_of(topology);
-  return kind == "redis-sentinel" || kind == "redis-cluster" ||
-         (elects_leader(topology) && kind != "etcd-tls");
+  return kind == "redis-sentinel" || kind == "redis-cluster" || elects_leader(topology);
 }
 
 void crash_leader(cluster& servers) {

@@ -32,9 +32,10 @@ bool is(const cluster_info& cluster, std::string_view kind) {
   return kind_of(cluster.topology).starts_with(kind);
 }
 
-bool is_zookeeper_ensemble(std::string_view topology) {
+// "etcd-3" is an ensemble of "etcd", but "etcd-tls" is a single server.
+bool is_ensemble_of(const std::string& product, std::string_view topology) {
   const std::string kind = kind_of(topology);
-  return kind.starts_with("zookeeper-") && kind != "zookeeper-tls";
+  return kind.starts_with(product + "-") && kind != product + "-tls";
 }
 
 // In JSON, whose numbers of 64 bits are strings: of {"leader":"123"} the digits; empty: none.
@@ -54,7 +55,7 @@ role role_of(const cluster_info& cluster, const server_info& server) {
     const std::string said = answer_of({"INFO replication\r\n", judge_info}, server.port, patience);
     return either(!said.empty(), said.find("role:master") != said.npos);
   }
-  if (is_zookeeper_ensemble(cluster.topology)) {
+  if (is_ensemble_of("zookeeper", cluster.topology)) {
     const probe srvr = zookeeper_probe(is(cluster, "zookeeper-3-tls") ? cluster.directory : "");
     const std::string said = answer_of(srvr, server.port, patience);
     return either(!said.empty(), said.find("Mode: leader") != said.npos);
@@ -177,11 +178,11 @@ std::string owner_of(const cluster_info& cluster, std::string_view key) {
 }
 
 bool can_partition(std::string_view topology) {
-  return is_zookeeper_ensemble(topology);
+  return is_ensemble_of("zookeeper", topology);
 }
 
 bool elects_leader(std::string_view topology) {
-  return is_zookeeper_ensemble(topology) || kind_of(topology).starts_with("etcd-");
+  return is_ensemble_of("zookeeper", topology) || is_ensemble_of("etcd", topology);
 }
 
 bool can_cut_replication(std::string_view topology) {
