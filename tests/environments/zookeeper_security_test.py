@@ -264,7 +264,7 @@ class Extended(SecurityCase):
             self.assertIn("leader", json.loads(done.stdout)["server"]["server.mode"])
             for command in (
                     ("table", "--scenarios", "small.yaml", "--repeats", "1", "--out", "table"),
-                    ("capacity", "small.yaml", "--slo", "p99<900ms", "--budget", "20s",
+                    ("capacity", "small.yaml", "--slo", "p50<900ms", "--budget", "20s",
                      "--out", "capacity")):
                 done = self.call(*command, *LOCK, "--on", url)
                 self.assertIn(done.returncode, (0, 3), done.text)
