@@ -35,6 +35,7 @@ constexpr known_error known_errors[] = {
     {"unhealthy cluster", trouble::not_now},
     {"not capable", trouble::unexpected},
     {"leader changed", trouble::unknown},
+    {"raft proposal dropped", trouble::unknown},  // while leadership is being transferred
     {"timed out", trouble::unknown},
     {"server stopped", trouble::unknown},
 };

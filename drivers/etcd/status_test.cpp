@@ -35,6 +35,7 @@ TEST(judge_status, knows_etcds_errors) {
       {14, "etcdserver: no leader", trouble::not_now},
       {8, "etcdserver: too many requests", trouble::not_now},
       {14, "etcdserver: leader changed", trouble::unknown},
+      {2, "raft proposal dropped", trouble::unknown},
       {14, "etcdserver: request timed out, possibly due to previous leader failure",
        trouble::unknown},
       {14, "etcdserver: server stopped", trouble::unknown},
