@@ -55,6 +55,15 @@ void prevent_passphrase_prompts() {
   std::call_once(once, PQsetSSLKeyPassHook_OpenSSL, PQdefaultSSLKeyPassHook_OpenSSL);
 }
 
+// libpq ends its messages with a newline, and indents hints on a further line.
+std::string on_one_line(std::string_view message) {
+  std::string text(message.substr(0, message.find_last_not_of('\n') + 1));
+  for (auto at = text.find('\n'); at != text.npos; at = text.find('\n', at)) {
+    text.replace(at, text.compare(at, 2, "\n\t") == 0 ? 2 : 1, "; ");
+  }
+  return text;
+}
+
 bool is_state(std::string_view text) {
   return text.size() == 5 && std::ranges::all_of(text, [](char c) {
            return std::isdigit(static_cast<unsigned char>(c)) != 0 || (c >= 'A' && c <= 'Z');
@@ -188,7 +197,7 @@ bool connection::is_asked_for_plain_password() const {
 // `last_status`: of the library before its last step.
 connect_failure connection::failure_of_login(int last_status) const {
   const std::string_view said = PQerrorMessage(handle_);
-  connect_failure failure{reason::nonsense, "", quotable(said, 500)};
+  connect_failure failure{reason::nonsense, "", quotable(on_one_line(said), 500)};
   std::string words;
   const auto mentions = [said](std::string_view text) { return said.find(text) != said.npos; };
   const bool by_library = mentions("requirement \"!password\"");
