@@ -263,7 +263,9 @@ int run_program(int argc, char** argv) {
   } catch (const std::exception& e) {
     // usage_error, no_server, config_error, write_error and library exceptions: sentences.
     fail(config::without_quoted_credentials(e.what(), words));
-    return exit_status_of_error(e.what());
+    const bool was_interrupted =
+        interrupts_so_far() > 0 && dynamic_cast<const no_server*>(&e) != nullptr;
+    return was_interrupted ? 3 : exit_status_of_error(e.what());
   }
 }
 

@@ -71,6 +71,12 @@ void loop::run_ready() {
   running_.clear();
 }
 
+void loop::skip(duration d) {
+  if (simulated_ != nullptr) return simulated_->advance_to(now() + d);
+  skipped_ += d;
+  arm(now());
+}
+
 void loop::add_timer(timer& t, time_point when) {
   timers_.add(t, when);
   if (simulated_ == nullptr && (!alarm_at_ || when < *alarm_at_)) arm(when);
@@ -80,7 +86,7 @@ void loop::add_timer(timer& t, time_point when) {
 // the kernel for every command that is answered in time.
 void loop::arm(time_point when) {
   alarm_at_ = when;
-  alarm_.expires_at(when);
+  alarm_.expires_at(when - skipped_);
   alarm_.async_wait([this](const std::error_code& error) {
     if (error) return;
     alarm_at_.reset();

@@ -28,7 +28,7 @@ class loop {
   loop(const loop&) = delete;
   loop& operator=(const loop&) = delete;
 
-  time_point now() const { return clock_.now(); }
+  time_point now() const { return clock_.now() + skipped_; }
   asio::io_context& context() { return context_; }
 
   // Grows whenever the loop switches to something else: equal before and after a co_await that did
@@ -60,6 +60,10 @@ class loop {
     if (!ready_.empty() && running_.empty()) run_ready();
   }
 
+  // Moves this loop's time forward, so that the deadlines of its pending calls pass early. Its
+  // times then differ from those of other loops, so use this only to abandon the loop's work.
+  void skip(duration d);
+
   void add_timer(timer& t, time_point when);
   void remove_timer(timer& t) { timers_.remove(t); }
 
@@ -70,6 +74,7 @@ class loop {
   void run_simulated();
 
   const clock& clock_;
+  duration skipped_{};
   simulated_clock* simulated_ = nullptr;
   asio::io_context context_;
   timer_queue timers_;

@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "harness/base/interrupts.hpp"
 #include "harness/housekeeping/limits.hpp"
 #include "harness/housekeeping/survey.hpp"
 
@@ -28,6 +29,21 @@ std::uint64_t growth_of(const std::string& name, const server_counters& before,
   return to - std::min(from, to);
 }
 
+// Ends the calls on a loop when the user interrupts them, unless they finish promptly and so can
+// remove their probes.
+task<void> abandon_on_interrupt(loop& l, signal& finished, bool& was_abandoned) {
+  constexpr duration look_every = std::chrono::milliseconds{20};
+  for (int looks_of_grace = 25;;) {
+    const bool has_finished = co_await finished.wait_until(l.now() + look_every);
+    if (has_finished) break;
+    if (interrupts_so_far() == 0 || --looks_of_grace > 0) continue;
+    was_abandoned = true;
+    l.skip(contact_timeout);
+  }
+  // The admin may still be connecting in the background.
+  if (was_abandoned) l.skip(std::chrono::minutes{1});
+}
+
 }  // namespace
 
 housekeeper::housekeeper(loop& l, std::unique_ptr<server_admin> admin)
@@ -36,15 +52,27 @@ housekeeper::housekeeper(loop& l, std::unique_ptr<server_admin> admin)
 task<void> housekeeper::check_target(bool is_external_client) {
   if (!admin_) co_return;
   const time_point began = loop_.now();
+  signal finished(loop_);
+  bool was_abandoned = false;
+  scope watcher(loop_);
+  watcher.spawn(abandon_on_interrupt(loop_, finished, was_abandoned));
   cluster_status status;
+  std::exception_ptr failure;
   try {
     status = co_await admin_->inspect_cluster(inspection::thorough, began + contact_timeout);
   } catch (const no_server& e) {
-    if (!is_external_client && loop_.now() - began > silent_after) throw;
+    if (!is_external_client && loop_.now() - began > silent_after)
+      failure = std::current_exception();
     status.unproven = e.what();
   } catch (const usage_error& e) {
     status.unproven = e.what();
+  } catch (...) {
+    failure = std::current_exception();
   }
+  finished.set();
+  co_await watcher.join();
+  if (was_abandoned) throw no_server("interrupted while connecting to the servers");
+  if (failure) std::rethrow_exception(failure);
   if (status.is != cluster_status::defect::none) throw usage_error(status.reason);
   unproven_ = status.unproven;
   cluster_.add(status, began, loop_.now());

@@ -31,8 +31,9 @@ class housekeeper {
   bool has_server() const { return admin_ != nullptr; }
 
   // Inspects the cluster thoroughly. Throws usage_error if it is not one writable cluster, and
-  // no_server if it is silent. Other errors are left for driver::prepare() to explain. An external
-  // client may reach a server that lockmark cannot, so silence does not refuse it.
+  // no_server if it is silent or the user interrupts the wait. Other errors are left for
+  // driver::prepare() to explain. An external client may reach a server that lockmark cannot, so
+  // silence does not refuse it.
   task<void> check_target(bool is_external_client);
 
   // Schedules the first heartbeat and quota check. REQUIRES: finish() is awaited later.
