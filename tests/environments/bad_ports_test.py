@@ -20,7 +20,6 @@ from pathlib import Path
 from support import BACKENDS, LOCKMARK, Case, main
 
 # Both limits leave room for a busy machine. A lookup that blocks takes 150 s, which exceeds them.
-# After a signal, a command finishes the current attempt to connect, which takes up to 6 s.
 GIVES_UP_WITHIN = 60
 STOPS_WITHIN = 20
 RESOLV_CONF = "nameserver 127.0.0.1\noptions timeout:30 attempts:5\n"
