@@ -15,9 +15,9 @@ cli::program start_long_run(const std::string& job, const std::string& url,
           dir.path()};
 }
 
-TEST(cleanup, a_million_keys_are_refused_before_any_is_created) {
+TEST(cleanup, a_run_on_a_million_keys_leaves_no_node) {
   const int before = open_server().node_count();
-  expect_refusal(run_briefly(open_server().url(), {"keys=uniform(1000000)"}), "jute.maxbuffer");
+  expect_success(run_briefly(open_server().url(), {"keys=uniform(1000000)"}));
   EXPECT_EQ(open_server().node_count(), before);
 }
 
