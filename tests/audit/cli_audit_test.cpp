@@ -6,7 +6,7 @@
 namespace lockmark::cli {
 namespace {
 
-void expect_class_passes(const char* name) {
+[[maybe_unused]] void expect_class_passes(const char* name) {
   expect_script_passes("tests/audit/audit_test.py", {lockmark({}).front(), name});
 }
 
