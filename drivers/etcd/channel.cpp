@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "drivers/etcd/channel_line.hpp"
+#include "harness/async/resolver.hpp"
 
 namespace lockmark::etcd {
 namespace {
@@ -13,6 +14,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr duration connect_within = 3s;  // with TLS
+constexpr duration lookup_within = 1s;   // while other members are left to try
 // A connection that lasted no longer counts as a failed attempt.
 constexpr duration short_lived = 1s;
 
@@ -112,7 +114,17 @@ task<bool> channel::connect() {
   const auto here = std::make_shared<line>(*this, at);
   line_ = here;
   const time_point limit = loop_.now() + connect_within;
-  const std::error_code error = co_await here->wire.connect(at.host, at.port, limit);
+  const bool is_last = attempts_ + 1 >= where_.hosts.size();
+  const time_point resolved_by = is_last ? limit : loop_.now() + lookup_within;
+  // close() cannot cancel a lookup, so it is awaited in steps.
+  std::error_code error;
+  for (time_point step = loop_.now(); line_ == here && step < resolved_by && loop_.now() >= step;) {
+    step = std::min(resolved_by, loop_.now() + 50ms);
+    const resolved_host found = co_await resolve_host(loop_, at.host, step);
+    error = found.error;
+    if (!error) break;
+  }
+  if (!error && line_ == here) error = co_await here->wire.connect(at.host, at.port, limit);
   if (line_ != here) co_return false;
   if (error) {
     lose(error == std::errc::timed_out ? "did not reply in time" : error.message());
