@@ -90,7 +90,7 @@ void read_redis_login(draft& d, const parts& given) {
           std::exchange(d.user, "");
     if (!d.password.empty()) d.query["sentinel-password"] = std::exchange(d.password, "");
   } else if (!d.user.empty() && d.user != "default" && !given.login_has_colon &&
-             !given.has("password* pwd auth")) {
+             !given.has("password* pwd auth") && !has_password_command()) {
     d.password = std::exchange(d.user, "");
     d.notes.emplace_back("using the text before '@' as the password, as redis-cli and Lettuce do");
   }

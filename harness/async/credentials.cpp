@@ -14,8 +14,10 @@
 namespace lockmark {
 namespace {
 
-constexpr duration command_output_lifetime = std::chrono::seconds{5};
-constexpr duration rotation_grace = std::chrono::seconds{1};
+// The cluster inspection logs in every second, and a command may cost a second of CPU time.
+constexpr duration command_output_lifetime = std::chrono::seconds{30};
+// Enough for the coordinator's next login to be refused, and its new password to reach an agent.
+constexpr duration rotation_grace = std::chrono::milliseconds{2500};
 constexpr duration rotation_poll = std::chrono::milliseconds{250};
 
 void refresh_command_password() {

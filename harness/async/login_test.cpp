@@ -71,7 +71,7 @@ TEST_F(login_test, a_refused_login_waits_briefly_for_the_next_password) {
   std::ofstream(file) << "old";
   const time_point start = l.now();
   EXPECT_FALSE(result_of(password_has_changed(l, from, "old", start + 1min)));
-  EXPECT_LE(l.now() - start, 1s);
+  EXPECT_LE(l.now() - start, 2500ms);
   scope rotation{l};
   rotation.spawn(write_later(l, file, "new"));
   EXPECT_TRUE(result_of(password_has_changed(l, from, "old", start + 1min)));

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <array>
+#include <atomic>
 #include <cstdlib>
 #include <mutex>
 #include <optional>
@@ -21,6 +22,7 @@ constexpr int command_poll_ms = 20;
 constexpr std::size_t longest_command_output = std::size_t{64} * 1024;
 
 struct command_memory {
+  std::atomic<bool> has_run = false;
   std::mutex mutex;
   std::optional<password_result> latest;
 };
@@ -57,19 +59,23 @@ password_result password_in(std::string output, int status) {
   return {.value = std::move(output)};
 }
 
-password_result execute_password_command(const std::string& command) {
+password_result execute_password_command(const std::string& command, bool is_first) {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) throw std::system_error(errno, std::system_category());
   const unique_fd from_child(ends[0]);
   unique_fd to_parent(ends[1]);
   ::fcntl(from_child.get(), F_SETFL, O_NONBLOCK);
   const int interrupts_before = interrupts_so_far();
-  child_process child({.program = "/bin/sh",
-                       .arguments = {"-c", command},
-                       .environment = {password_command_variable},
-                       .descriptors = {{0, child_options::null_device},
-                                       {1, to_parent.get()},
-                                       {2, child_options::null_device}}});
+  const child_options options{
+      .program = "/bin/sh",
+      .arguments = {"-c", command},
+      .environment = {password_command_variable},
+      .descriptors = {
+          {0, child_options::null_device}, {1, to_parent.get()}, {2, child_options::null_device}}};
+  // At startup, a signal ends lockmark at once, so a guard must end the command. Later, forking a
+  // guard would stall the load.
+  child_process child =
+      is_first ? child_process::guarded(options, from_child.get()) : child_process(options);
   to_parent.reset();
   std::string output;
   for (int waited_ms = 0; waited_ms < command_seconds * 1000; waited_ms += command_poll_ms) {
@@ -95,7 +101,8 @@ password_result run_password_command() {
   password_result result;
   try {
     const char* const command = std::getenv(password_command_variable);
-    result = execute_password_command(command == nullptr ? "" : command);
+    const bool is_first = !remembered_output().has_run.exchange(true);
+    result = execute_password_command(command == nullptr ? "" : command, is_first);
   } catch (const std::system_error& error) {
     result = command_failure(fmt::format("cannot be started: {}", error.what()));
   }

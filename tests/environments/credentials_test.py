@@ -170,11 +170,13 @@ class Quick(Case):
                 self.assertNotRegex(done.text, r"token\d")
 
     def test_a_failing_command_shows_none_of_its_output(self):
-        done = self.call("doctor", self.accounts["postgres-tls"].url,
-                         env={"LOCKMARK_PASSWORD_COMMAND": "echo s3cret; echo s3cret >&2; exit 4"})
-        self.assertEqual(done.returncode, 2)
-        self.assertIn("the password command, which", done.text)
-        self.assertNotIn("s3cret", done.text)
+        command = "echo s3cret; echo s3cret >&2; exit 4"
+        for name, account in self.accounts.items():
+            with self.subTest(name):
+                done = self.call("doctor", account.url, env={"LOCKMARK_PASSWORD_COMMAND": command})
+                self.assertEqual(done.returncode, 2)
+                self.assertIn("the password command, which", done.text)
+                self.assertNotIn("s3cret", done.text)
 
     def test_only_the_user_can_give_a_command(self):
         account = self.accounts["redis-tls"]
