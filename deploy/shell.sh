@@ -10,7 +10,6 @@ build_packages=(
   prometheus-cpp-dev libcurl4-openssl-dev
   libnghttp2-dev libprotobuf-dev protobuf-compiler libgrpc++-dev protobuf-compiler-grpc
   libjs-chart.js libkainjow-mustache-dev libcsv-dev
-  libsasl2-modules libsasl2-modules-gssapi-mit
 )
 # MariaDB's core packages are its programs without its system service. mariadb-install-db needs
 # my_print_defaults, which is in mariadb-client-core. PostgreSQL has no such package: its own makes
@@ -18,6 +17,7 @@ build_packages=(
 server_packages=(
   redis-server
   libzookeeper-java libslf4j-java libnetty-java default-jre-headless
+  libsasl2-modules libsasl2-modules-gssapi-mit
   mariadb-server-core mariadb-client-core galera-4
   etcd-server etcd-client postgresql pgbouncer
   openssl
