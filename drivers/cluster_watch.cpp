@@ -56,14 +56,44 @@ task<cluster_status> cluster_watch::inspect_with_marker(server_admin& admin, ins
                                                         time_point deadline) {
   if (depth == inspection::quick) co_return co_await inspect(depth, deadline);
   const time_point halfway = deadline - (deadline - loop_.now()) / 2;
+  has_marker_ = false;
   try {
     co_await admin.heartbeat(deadline);
   } catch (const no_server&) {
     if (loop_.now() > halfway) throw;  // otherwise the survey may find the cause
   }
   co_await background_.join();
-  co_await survey(thorough_connections, deadline);
+  co_await survey(thorough_connections, deadline, has_marker_);
   co_return status_;
+}
+
+// The new leader is seen both before and after the old one, so a failover cannot pass for a split.
+task<cluster_status> cluster_watch::inspect_with_connection(
+    std::function<task<server_sample>()> own, inspection depth, time_point deadline) {
+  cluster_status status = co_await inspect(depth, deadline);
+  if (status.is != cluster_status::defect::none || former_leaders_.empty()) co_return status;
+  server_sample kept = co_await own();
+  if (!kept.is_writable() || !former_leaders_.contains(kept.id)) {
+    former_leaders_.clear();
+    co_return status;
+  }
+  kept.cluster = kept.id;
+  std::vector<server_sample> samples = co_await sample_all(1, deadline);
+  const cluster_status compared = judge(std::move(samples), std::move(kept));
+  if (compared.is == cluster_status::defect::split) status = compared;
+  status.primaries.clear();  // the old leader still leads
+  co_return status;
+}
+
+cluster_status cluster_watch::judge(std::vector<server_sample> samples,
+                                    std::optional<server_sample> witness) const {
+  cluster_status status = judge_samples(samples, rules_);
+  if (!witness || status.is != cluster_status::defect::none) return status;
+  witness->host = hosts_.size();
+  witness->address = "an earlier connection";
+  samples.push_back(std::move(*witness));
+  const cluster_status with_witness = judge_samples(samples, rules_);
+  return with_witness.is == cluster_status::defect::split ? with_witness : status;
 }
 
 task<void> cluster_watch::close() {
@@ -141,21 +171,27 @@ task<std::vector<server_sample>> cluster_watch::sample_all(unsigned connections,
   co_return std::move(r.samples);
 }
 
-task<void> cluster_watch::survey(unsigned connections, time_point deadline) {
+task<void> cluster_watch::survey(unsigned connections, time_point deadline, bool expects_marker) {
+  std::optional<server_sample> witness = witness_;
+  if (expects_marker && !witness) witness.emplace();
+  if (expects_marker) witness->sees_marker = true;
   const time_point halfway = deadline - (deadline - loop_.now()) / 2;
   std::vector<server_sample> samples = co_await sample_all(connections, halfway);
-  cluster_status found = judge_samples(samples, rules_);
+  cluster_status found = judge(samples, witness);
   if (found.is != cluster_status::defect::none && !closing_) {
     const time_point again_at = std::min(loop_.now() + between_surveys, deadline);
     co_await loop_.sleep_until(again_at);
     samples = co_await sample_all(connections, deadline);
-    const std::string suspicion = std::exchange(found, judge_samples(samples, rules_)).reason;
+    const std::string suspicion = std::exchange(found, judge(samples, witness)).reason;
     if (found.is == cluster_status::defect::none) {
       found.unproven = "only one of two checks found that " + suspicion;
     }
   }
   for (const server_sample& sample : samples) {
     if (sample.failure.empty()) known_.insert(role_key(sample));
+    if (rules_.has_lasting_id && !witness_ && !sample.cluster.empty()) {
+      witness_ = server_sample{.name = sample.name, .cluster = sample.cluster};
+    }
   }
   const std::vector<std::string> failures = distinct(samples, &server_sample::failure);
   const bool has_answer =
@@ -190,7 +226,7 @@ bool cluster_watch::needs_survey(const std::vector<server_sample>& samples) {
   // Without epochs, another leader may be a second one behind a balancer.
   const server_sample* report = leader_report(samples);
   if (report != nullptr && report->epoch == 0 && report->leader != leader_) return true;
-  return judge_samples(samples, rules_).is != cluster_status::defect::none;
+  return judge(samples, witness_).is != cluster_status::defect::none;
 }
 
 void cluster_watch::note_primary(const std::vector<server_sample>& samples) {
@@ -199,7 +235,9 @@ void cluster_watch::note_primary(const std::vector<server_sample>& samples) {
   if (report == nullptr || report->epoch < epoch_ || status_.is == cluster_status::defect::split) {
     return;
   }
+  if (!leader_.empty()) former_leaders_.insert(leader_);
   leader_ = report->leader;
+  former_leaders_.erase(leader_);
   epoch_ = report->epoch;
   const auto itself = std::ranges::find(samples, leader_, &server_sample::id);
   const std::string name = itself == samples.end() ? leader_ : describe_sample(*itself);

@@ -5,9 +5,15 @@
 // a second survey finds it too. A quick inspection takes one sample of each address, and starts a
 // short survey only if something has changed. It runs in the background, so that a silent server
 // does not delay the caller.
+//
+// A balancer may send all new connections to a second server while the old ones stay on the first.
+// New connections alone would show that as a failover, so they are also compared with a witness:
+// what is known from an earlier connection.
 #pragma once
 
+#include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -51,6 +57,11 @@ class cluster_watch {
   // The same for a sampler that looks for the run's marker, which `admin` writes first.
   task<cluster_status> inspect_with_marker(server_admin& admin, inspection depth,
                                            time_point deadline);
+  // The admin's heartbeat calls this whenever it has written or found the marker.
+  void note_marker() { has_marker_ = true; }
+  // The same for an admin that keeps a connection. `own` samples it, without reconnecting.
+  task<cluster_status> inspect_with_connection(std::function<task<server_sample>()> own,
+                                               inspection depth, time_point deadline);
   // Must be called last if inspect() was called.
   task<void> close();
 
@@ -65,7 +76,9 @@ class cluster_watch {
   task<void> sample_address(round& r, sample_request request);
   task<void> sample_host(round& r, std::size_t host);
   task<std::vector<server_sample>> sample_all(unsigned connections, time_point deadline);
-  task<void> survey(unsigned connections, time_point deadline);
+  task<void> survey(unsigned connections, time_point deadline, bool expects_marker = false);
+  cluster_status judge(std::vector<server_sample> samples,
+                       std::optional<server_sample> witness) const;
   task<void> poll();
   bool needs_survey(const std::vector<server_sample>& samples);
   void note_primary(const std::vector<server_sample>& samples);
@@ -80,6 +93,9 @@ class cluster_watch {
   std::set<std::string> known_;               // servers and roles that a survey has explained
   std::map<std::string, std::string> names_;  // of leaders by id, fixed when first reported
   std::string leader_;
+  std::set<std::string> former_leaders_;
+  std::optional<server_sample> witness_;  // the first sample with a lasting cluster id
+  bool has_marker_ = false;
   std::uint64_t epoch_ = 0;
   std::string unreachable_;      // the failures of the latest survey, if no server answered
   time_point first_reply_by_{};  // for a target's only server, which gets all of the caller's time

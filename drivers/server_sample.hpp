@@ -45,6 +45,7 @@ struct cluster_rules {
   on_read_only clients = on_read_only::fail;
   std::string_view evidence;  // completes "do not share their locks: "
   std::string_view remedy;
+  bool has_lasting_id = false;  // server_sample::cluster survives restarts and failovers
 };
 
 // The address, and the server's own name if that adds anything.

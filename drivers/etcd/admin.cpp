@@ -48,7 +48,7 @@ class etcd_admin final : public server_admin {
       if (!marker_) break;
       const std::string put = put_request(run_ + marker_name, marker_->id);
       const answer said = co_await channel_->call(put_path, put, deadline);
-      if (said.ok()) co_return;
+      if (said.ok()) co_return cluster_.note_marker();
       if (said.what != trouble::lease_gone) break;
       marker_->over = true;
     }

@@ -18,7 +18,8 @@ class sampler final : public server_sampler {
   static constexpr cluster_rules rules{
       .clients = on_read_only::fail,
       .evidence = "their cluster ids differ, or a key written to one is missing on another",
-      .remedy = "Use only the voting members of one cluster"};
+      .remedy = "Use only the voting members of one cluster",
+      .has_lasting_id = true};
 
   sampler(loop& l, std::string url, std::string marker);
 

@@ -42,7 +42,10 @@ class mysql_admin final : public server_admin {
   task<cluster_status> inspect_cluster(inspection depth, time_point deadline) override {
     // A login every second would use up an hourly quota.
     if (depth == inspection::quick && sampler_.is_costly()) co_return cluster_status{};
-    co_return co_await cluster_.inspect(depth, deadline);
+    std::function<task<server_sample>()> own = [this, deadline] {
+      return sample_connection(loop_, server_.link(), deadline);
+    };
+    co_return co_await cluster_.inspect_with_connection(std::move(own), depth, deadline);
   }
   task<std::vector<stored_run>> list_runs(time_point deadline) override;
   task<void> remove_run(std::string id, time_point deadline) override;

@@ -35,6 +35,12 @@ task<void> identify_server(loop& l, connection& c, server_sample& found, time_po
 
 }  // namespace
 
+task<server_sample> sample_connection(loop& l, connection& c, time_point deadline) {
+  server_sample found;
+  if (c.connected()) co_await identify_server(l, c, found, deadline);
+  co_return found;
+}
+
 sampler::sampler(loop& l, std::vector<endpoint> hosts, std::string prefix)
     : loop_(l),
       hosts_(std::move(hosts)),

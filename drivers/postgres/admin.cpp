@@ -38,7 +38,8 @@ class postgres_admin final : public server_admin {
 
   task<void> heartbeat(time_point deadline) override;
   task<cluster_status> inspect_cluster(inspection depth, time_point deadline) override {
-    return cluster_.inspect(depth, deadline);
+    const auto own = [this, deadline] { return sample_connection(control_.link(), deadline); };
+    return cluster_.inspect_with_connection(own, depth, deadline);
   }
   task<std::vector<stored_run>> list_runs(time_point deadline) override;
   task<void> remove_run(std::string id, time_point deadline) override;

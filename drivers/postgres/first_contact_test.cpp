@@ -128,7 +128,7 @@ TEST_F(no_login, closed_port) {
 TEST_F(no_login, unknown_host) {
   endpoint e = where;
   e.host = "nowhere.invalid";
-  EXPECT_THAT(attempt(e, "hush"), AllOf(HasSubstr("nowhere.invalid"), HasSubstr("translate")));
+  EXPECT_THAT(attempt(e, "hush"), AllOf(HasSubstr("nowhere.invalid"), HasSubstr("cannot resolve")));
 }
 
 // A listener that accepts connections and stays silent.

@@ -39,6 +39,14 @@ task<void> identify_server(connection& c, server_sample& found, time_point deadl
 
 }  // namespace
 
+task<server_sample> sample_connection(connection& c, time_point deadline) {
+  server_sample found;
+  if (!c.connected()) co_return found;
+  const answer reply = co_await c.query("SHOW transaction_read_only", deadline);
+  if (reply.done() && reply.at(0, 1).text(0) == "off") co_await identify_server(c, found, deadline);
+  co_return found;
+}
+
 sampler::sampler(loop& l, std::vector<endpoint> hosts, const names& run)
     : loop_(l), hosts_(std::move(hosts)), claim_id_(advisory_id(run.run, " survey", run.prefix)) {}
 

@@ -11,6 +11,9 @@
 
 namespace lockmark::postgres {
 
+// Tells the id of the server that an open connection reaches, and whether it is writable.
+task<server_sample> sample_connection(connection& c, time_point deadline);
+
 class sampler final : public server_sampler {
  public:
   static constexpr cluster_rules rules{

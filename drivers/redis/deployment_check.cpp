@@ -204,7 +204,8 @@ cluster_status deployment_check::judge(const server_census& census,
     }
     const bool has_remedy = !server.accepts_writes() && !server.refusal->remedy.empty();
     const bool two_grant = std::ranges::count_if(servers, &found_server::accepts_writes) > 1;
-    status.is = two_grant ? cluster_status::defect::split : cluster_status::defect::read_only;
+    const bool is_split = two_grant || server.id.is_writable_replica;
+    status.is = is_split ? cluster_status::defect::split : cluster_status::defect::read_only;
     status.reason = fmt::format("{} {}; {}", who, state_of(server),
                                 has_remedy ? server.refusal->remedy : remedy_for_replica(where_));
   } else if (servers.size() > 1) {

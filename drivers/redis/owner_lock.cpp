@@ -106,7 +106,7 @@ class owner_session final : public lock_session {
       if (!valkey && !redis) {
         throw usage_error(
             "options.release: {} has no compare-and-delete command (DELIFEQ needs Valkey 9.0, and "
-            "DELEX needs Redis 8.4); use release=script",
+            "DELEX needs Redis 8.4); use release=script, or compare_then_del if EVAL is disabled",
             run_.places[place].name());
       }
       deletes_by_delifeq_.push_back(valkey);

@@ -83,7 +83,7 @@ class zookeeper_admin final : public server_admin {
       const reply found = co_await read_node(zk, marker_, deadline);
       if (found.ended != status::no_node) {
         control_.check(found, fmt::format("read {}", marker_));
-        co_return;
+        co_return cluster_.note_marker();
       }
     }
     co_await control_.require_room(1, deadline);
@@ -92,6 +92,7 @@ class zookeeper_admin final : public server_admin {
     control_.check(parent, fmt::format("create {}", parent.text));
     const reply created = co_await zk->create(marker_, "", node_kind::ephemeral, deadline);
     control_.check(created, fmt::format("create {}", marker_));
+    cluster_.note_marker();
   }
 
   task<quota_status> check_quota(time_point deadline) override {

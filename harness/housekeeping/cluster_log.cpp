@@ -5,7 +5,9 @@
 namespace lockmark::housekeeping {
 
 void cluster_log::add(const cluster_status& status, time_point began, time_point ended) {
+  is_split_ = status.is == cluster_status::defect::split;
   for (const auto& [part, server] : status.primaries) {
+    if (is_split_) break;
     const auto known = primaries_.find(part);
     if (known != primaries_.end() && known->second.server != server) {
       message what{part.empty() ? "failover" : "failover_of_part", {known->second.server, server}};
@@ -14,7 +16,6 @@ void cluster_log::add(const cluster_status& status, time_point began, time_point
     }
     primaries_[part] = {server, began};
   }
-  is_split_ = status.is == cluster_status::defect::split;
   if (is_split_) split_reason_ = status.reason;
   if (status.is != cluster_status::defect::none && reported_defects_.insert(status.reason).second) {
     const std::string kind = is_split_ ? "split_target" : "read_only";

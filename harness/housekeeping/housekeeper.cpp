@@ -91,7 +91,10 @@ task<void> housekeeper::first_round() {
 task<void> housekeeper::inspect_again(bool has_lock_failed) {
   if (!admin_) co_return;
   co_await take_turn();
-  if (has_lock_failed || !cluster_.split_reason().empty()) {
+  // Some splits escape quick inspections. The short blocks of a gate share a thorough one.
+  const bool is_due = loop_.now() >= next_thorough_inspection_;
+  if (is_due || has_lock_failed || !cluster_.split_reason().empty()) {
+    next_thorough_inspection_ = loop_.now() + std::chrono::seconds{10};
     co_await inspect(inspection::thorough, contact_timeout);
   } else {
     co_await inspect(inspection::quick, inspection_timeout);

@@ -40,7 +40,7 @@ class housekeeper {
   void start(time_point first);
   // Brings the first heartbeat and quota check forward and waits for them. Call it at most once.
   task<void> first_round();
-  // Inspects the cluster after the work: thoroughly if the lock has failed or a split was seen.
+  // Inspects the cluster after the work, thoroughly unless a recent call found nothing wrong.
   task<void> inspect_again(bool has_lock_failed);
   // Starts no further calls, so that finish() need not wait for one.
   void stop();
@@ -87,6 +87,7 @@ class housekeeper {
   bool stopping_ = false;
   duration quota_interval_ = heartbeat_interval;
   time_point next_quota_check_{};
+  time_point next_thorough_inspection_{};
   time_point counting_since_{};
   std::uint64_t counted_rounds_ = 0;
   cluster_log cluster_;

@@ -102,6 +102,28 @@ class Quick(Split):
                 self.assertEqual(self.finish(process).returncode, 0)
                 self.assertEqual(redis(server.port, "dbsize"), "0")
 
+    def test_new_connections_that_move_to_another_primary_are_a_split(self):
+        for backend in BACKENDS:
+            with (self.subTest(backend), Servers(backend) as one, Servers(backend) as other,
+                  Balancer(one.port) as balancer):
+                share_password(one, other)
+                process = self.start("run", "small.yaml", "--duration", "4s", "--out", backend,
+                                     "--on", with_hosts(one.url, balancer.address))
+                wait_for(lambda b=balancer: b.busiest > 100, "the load")
+                balancer.ports = [other.port]
+                done = self.finish(process)
+                self.assertEqual(done.returncode, 3, done.text)
+                [run] = self.runs(backend)
+                self.assertEqual({event["kind"] for event in run["cluster"]["events"]},
+                                 {"split_target"}, done.text)
+
+    def test_a_failover_is_no_excuse_for_expired_leases(self):
+        self.fail_over_during("run", "small.yaml", "--duration", "3s", "--lease", "20ms",
+                              "--hold", "50ms", "--set", "warmup=0s")
+        [run] = self.runs("out")
+        self.assertFalse(run["verdict"]["held"])
+        self.assertIsNone(run["verdict"]["cause"])
+
     def test_a_failover_is_in_the_summary_and_the_timeline(self):
         self.fail_over_during("run", "small.yaml", "--duration", "4s", "--lease", "1s")
         [run] = self.runs("out")

@@ -78,6 +78,7 @@ class Balancer:
     def __init__(self, *ports, host="127.0.0.1", port=0):
         self.ports = list(ports)
         self.accepted = 0
+        self.busiest = 0  # the most reads on one connection
         self._turns = itertools.count()
         self._open = set()
         family = socket.AF_INET6 if ":" in host else socket.AF_INET
@@ -108,7 +109,8 @@ class Balancer:
             for one, other in ((client, server), (server, client)):
                 one.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 ready.register(one, selectors.EVENT_READ, other)
-            while True:
+            for reads in itertools.count():
+                self.busiest = max(self.busiest, reads)
                 for key, _ in ready.select():
                     data = key.fileobj.recv(65536)
                     if not data:
