@@ -94,8 +94,10 @@ constexpr std::array sentences{
              "the same lock",
              "可能的原因：目标不是同一个集群，不同的服务器可能授予同一把锁"},
     sentence{"cause_failover",
-             "probable cause: the failover at about {} s, which moved the primary from {} to {}",
-             "可能的原因：约第 {} s 的故障转移，主节点从 {} 切换到 {}"},
+             "the first of them coincides with a failover, noticed at {} s, from {} to {}; "
+             "repeat the run to tell whether the lock also fails without one",
+             "首次违规与一次故障转移同时发生（第 {} s 发现，从 {} 切换到 {}）；"
+             "请重新运行，以确认没有故障转移时锁是否也会失效"},
     sentence{"cause_unproven", "lockmark could not confirm that the target is one cluster: {}",
              "lockmark 无法确认目标是同一个集群：{}"},
     sentence{"agent_lost",

@@ -14,7 +14,9 @@ namespace {
 // How long a cluster may take to replace a server, and its clients to leave the old primary.
 constexpr duration failover_aftermath = std::chrono::seconds{30};
 // Clients may learn of a failover this much earlier than the server that lockmark asks.
-constexpr duration failover_lead = std::chrono::seconds{3};
+constexpr duration failover_lead = std::chrono::seconds{1};
+
+constexpr duration split_lead = std::chrono::seconds{5};
 
 double seconds_into_window(const result& r, time_point at) {
   return std::chrono::duration<double>(at - from_ns(r.window_start_ns)).count();
@@ -42,6 +44,19 @@ std::optional<time_point> first_overlap(const result& r) {
   return first;
 }
 
+// A lease that ends while its lock is held explains an overlap without any failover.
+bool outlasts_lease(const check::violation& v, const config::job& job) {
+  return duration{v.second.granted_ns - v.first.granted_ns} >= job.lease * 9 / 10;
+}
+
+// The first sighting of a second server can look like a failover.
+bool begins_a_split(const housekeeping::cluster_change& change,
+                    const std::vector<housekeeping::cluster_change>& changes) {
+  return change.kind == "failover" && std::ranges::any_of(changes, [&](const auto& other) {
+           return other.kind == "split_target" && change.before + split_lead >= other.after;
+         });
+}
+
 std::optional<message> cause_of_violations(
     const result& r, const std::vector<housekeeping::cluster_change>& changes) {
   if (r.violations() == 0) return std::nullopt;
@@ -52,12 +67,14 @@ std::optional<message> cause_of_violations(
   if (std::ranges::any_of(r.faults, [](const fault_finding& f) { return f.violations > 0; })) {
     return std::nullopt;
   }
+  const auto is_expiry = [&](const check::violation& v) { return outlasts_lease(v, r.job); };
+  if (first && std::ranges::all_of(r.found.violations, is_expiry)) return std::nullopt;
   for (const housekeeping::cluster_change& change : changes) {
     if (change.kind != "failover") continue;
     const time_point until = change.before + std::max(failover_aftermath, r.job.lease);
     if (first && (*first < change.after - failover_lead || *first > until)) continue;
     return message{"cause_failover",
-                   {fmt::format("{:.0f}", seconds_into_window(r, change.before)),
+                   {fmt::format("{:.1f}", seconds_into_window(r, change.before)),
                     change.what.values.at(0), change.what.values.at(1)}};
   }
   if (r.cluster.unproven.empty() || !r.job.faults.empty()) return std::nullopt;
@@ -71,18 +88,21 @@ void add_cluster_changes(result& r, const std::vector<housekeeping::cluster_chan
   std::vector<housekeeping::cluster_change> unplanned;
   for (const housekeeping::cluster_change& change : changes) {
     if (is_caused_by_job(change, r.job, injected)) continue;
+    if (is_still_split && begins_a_split(change, changes)) continue;
     unplanned.push_back(change);
     const double from_s = seconds_into_window(r, change.after);
     const double until_s = seconds_into_window(r, change.before);
     r.cluster.events.push_back({change.kind, from_s, until_s, change.what});
-    r.marks.push_back({from_s, until_s - from_s, change.kind, text_of(change.what), false});
+    const std::string text = fmt::format("{} (noticed at {:.1f} s)", text_of(change.what), until_s);
+    r.marks.push_back({from_s, until_s - from_s, change.kind, text, false});
   }
   r.cluster.cause = cause_of_violations(r, unplanned);
   if (unplanned.empty()) return;
   std::ranges::stable_sort(r.marks, {}, &mark::at_s);
-  // That message blames the client for locks that the cluster has lost.
+  if (!is_still_split) return;
+  // That message blames the client for locks that another server has.
   std::erase_if(r.shortfalls, [](const message& m) { return m.id == "locks_not_held"; });
-  if (is_still_split) r.shortfalls.push_back({"split_results", {}});
+  r.shortfalls.push_back({"split_results", {}});
 }
 
 void subtract_overhead(server_counters& counted, const housekeeping::counter_overhead& overhead,
