@@ -38,7 +38,8 @@ task<bool> drop_table(loop& l, connection& c, std::string name, time_point deadl
 task<bool> is_writable(connection& c, time_point deadline) {
   const answer reply = co_await ask_read_only(c, deadline);
   if (!reply.done()) throw no_server(sentence(c.where(), "check the read_only setting", reply));
-  co_return read_only_reason(reply).empty();
+  const bool accepts_writes = read_only_reason(reply).empty();
+  co_return accepts_writes;
 }
 
 task<void> table_lifecycle::create(loop& l, time_point contact_by, time_point deadline) {
