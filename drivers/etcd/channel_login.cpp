@@ -46,10 +46,11 @@ task<void> channel::log_in(std::shared_ptr<channel> self, std::shared_ptr<line> 
   }
   const answer said = login.raw();
   if (said.what == trouble::bad_login && !is_repeated) {
-    const bool has_changed =
-        co_await password_has_changed(self->loop_, where.password_from, password, limit);
+    const password_change change =
+        co_await wait_for_new_password(self->loop_, where.password_from, password, limit);
     if (self->line_ != here) co_return;
-    if (has_changed) co_return self->tasks_.spawn(log_in(self, here, true));
+    if (change == password_change::changed) co_return self->tasks_.spawn(log_in(self, here, true));
+    if (change == password_change::pending) co_return self->lose(login.complaint());
   }
   const auto token = said.ok() ? read_token(said.body) : std::nullopt;
   if (!token && said.what != trouble::no_login) {

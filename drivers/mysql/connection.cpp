@@ -41,8 +41,9 @@ task<connect_failure> connection::connect(const endpoint& where, time_point dead
   std::string password = co_await current_password(loop_, from, where.password, deadline);
   connect_failure failure = co_await connect_to_any(found.addresses, password, deadline);
   if (failure.error != access_denied) co_return failure;
-  const bool has_changed = co_await password_has_changed(loop_, from, password, deadline);
-  if (!has_changed) co_return failure;
+  const password_change change = co_await wait_for_new_password(loop_, from, password, deadline);
+  failure.awaits_password = change == password_change::pending;
+  if (change != password_change::changed) co_return failure;
   password = co_await current_password(loop_, from, where.password, deadline);
   co_return co_await connect_to_any(found.addresses, password, deadline);
 }

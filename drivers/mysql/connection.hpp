@@ -26,6 +26,7 @@ struct connect_failure {
   static constexpr unsigned nonsense = 2027;
   unsigned error = 0;
   std::string text;
+  bool awaits_password = false;  // refused, but a rotated password may still arrive
 };
 
 class connection {

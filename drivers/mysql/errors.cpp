@@ -61,7 +61,7 @@ bool is_permanent(unsigned error) {
 }
 
 bool is_permanent(const connect_failure& failure) {
-  return is_permanent(failure.error) &&
+  return is_permanent(failure.error) && !failure.awaits_password &&
          failure.text.find("max_user_connections") == std::string::npos;
 }
 

@@ -56,6 +56,7 @@ struct connect_failure {
   reason why = reason::none;
   std::string sqlstate;  // if refused
   std::string text;
+  bool awaits_password = false;  // refused, but a rotated password may still arrive
 
   bool failed() const { return why != reason::none; }
 };

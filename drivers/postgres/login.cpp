@@ -130,8 +130,9 @@ task<connect_failure> connection::connect(const endpoint& where, time_point dead
   connect_failure failure = co_await connect_to_any(found.addresses, password, deadline);
   // PgBouncer reports a wrong password as a protocol violation.
   if (failure.sqlstate == "28P01" || failure.sqlstate == "08P01") {
-    const bool has_changed = co_await password_has_changed(loop_, from, password, deadline);
-    if (!has_changed) co_return failure;
+    const password_change change = co_await wait_for_new_password(loop_, from, password, deadline);
+    failure.awaits_password = change == password_change::pending;
+    if (change != password_change::changed) co_return failure;
     password = co_await current_password(loop_, from, where.password, deadline);
     failure = co_await connect_to_any(found.addresses, password, deadline);
   }

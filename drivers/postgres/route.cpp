@@ -42,7 +42,7 @@ task<reached> try_server(connection& c, const endpoint& where, time_point deadli
   const connect_failure failure = co_await c.connect(where, deadline);
   if (failure.failed()) {
     unfit.why = sentence(where, failure);
-    unfit.for_good = is_permanent(failure.sqlstate);
+    unfit.for_good = is_permanent(failure.sqlstate) && !failure.awaits_password;
     unfit.full = failure.sqlstate == state::too_many_connections;
     co_return unfit;
   }

@@ -29,6 +29,10 @@ std::error_code too_many_clients() {
   return {EUSERS, std::system_category()};
 }
 
+std::error_code outdated_password() {
+  return {EKEYREJECTED, std::system_category()};
+}
+
 task<void> receive_into(link& from, signal& started, received& got) {
   started.set();
   got = co_await from.receive(time_point::max());
@@ -152,8 +156,9 @@ task<std::error_code> link::open_with_current_password(time_point deadline) {
   } catch (const refused_login&) {
     refusal = std::current_exception();
   }
-  const bool has_changed = co_await password_has_changed(loop_, from, password, deadline);
-  if (!has_changed) std::rethrow_exception(refusal);
+  const password_change change = co_await wait_for_new_password(loop_, from, password, deadline);
+  if (change == password_change::unchanged) std::rethrow_exception(refusal);
+  if (change == password_change::pending) co_return outdated_password();
   password = co_await current_password(loop_, from, initial, deadline);
   co_return co_await connect_and_log_in(password, deadline);
 }
@@ -319,6 +324,8 @@ task<std::error_code> link::ask(std::string_view bytes, reply& into, time_point 
 std::string predicate(std::error_code error) {
   if (error == std::errc::timed_out) return "did not reply in time";
   if (error == asio::error::eof) return "closed the connection";
+  if (error == outdated_password())
+    return "rejected the password, and no new one was available yet";
   if (error == too_many_clients()) {
     return "refused the login: max number of clients reached; raise maxclients or use fewer "
            "clients";

@@ -159,9 +159,9 @@ task<bool> dialer::is_refused() {
   if (refusals_in_a_row_ < where_.hosts.size()) co_return false;
   refusals_in_a_row_ = 0;
   if (where_.sasl != sasl_mechanism::digest_md5) co_return true;
-  const bool has_changed = co_await password_has_changed(loop_, where_.password_from, password_,
-                                                         loop_.now() + password_within);
-  co_return !has_changed;
+  const password_change change = co_await wait_for_new_password(
+      loop_, where_.password_from, password_, loop_.now() + password_within);
+  co_return change == password_change::unchanged;
 }
 
 std::optional<duration> dialer::last_server_time() const {

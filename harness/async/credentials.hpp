@@ -1,6 +1,7 @@
 // The password for a login that is about to begin.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "harness/async/loop.hpp"
@@ -14,10 +15,20 @@ namespace lockmark {
 task<std::string> current_password(loop& l, password_source from, std::string initial,
                                    time_point deadline);
 
-// For a login that the server has refused: whether current_password() now has another password, so
-// that the login is worth repeating. Waits a little for one, because a rotation may change the
-// server before the source.
-task<bool> password_has_changed(loop& l, password_source from, std::string refused,
-                                time_point deadline);
+enum class password_change : std::uint8_t {
+  changed,    // current_password() has another password, so the login is worth repeating
+  unchanged,  // the refusal is final
+  pending,    // the deadline came first; a later login may still succeed
+};
+
+// For a login that the server has refused. Waits for a new password, because a rotation may change
+// the server before the source. The grace period starts at the first refusal of a password, so it
+// can span many logins with short deadlines.
+task<password_change> wait_for_new_password(loop& l, password_source from, std::string refused,
+                                            time_point deadline);
+
+// For a process whose password file may be a copy of the coordinator's command output. Extends the
+// grace period by the time for which the coordinator may keep an old output.
+void allow_for_copied_passwords();
 
 }  // namespace lockmark

@@ -70,11 +70,28 @@ TEST_F(login_test, a_refused_login_waits_briefly_for_the_next_password) {
   const password_source from{.file = file};
   std::ofstream(file) << "old";
   const time_point start = l.now();
-  EXPECT_FALSE(result_of(password_has_changed(l, from, "old", start + 1min)));
-  EXPECT_LE(l.now() - start, 2500ms);
   scope rotation{l};
   rotation.spawn(write_later(l, file, "new"));
-  EXPECT_TRUE(result_of(password_has_changed(l, from, "old", start + 1min)));
+  EXPECT_EQ(result_of(wait_for_new_password(l, from, "old", start + 1min)),
+            password_change::changed);
+  const time_point again = l.now();
+  EXPECT_EQ(result_of(wait_for_new_password(l, from, "new", start + 1min)),
+            password_change::unchanged);
+  EXPECT_EQ(l.now() - again, 2500ms);
+}
+
+TEST_F(login_test, the_grace_period_spans_logins_with_short_deadlines) {
+  const password_source from{.file = file};
+  std::ofstream(file) << "revoked";
+  const auto refuse_at = [&](time_point when) {
+    run_to_end(l, l.sleep_until(when));
+    return result_of(wait_for_new_password(l, from, "revoked", when + 50ms));
+  };
+  const time_point start = l.now();
+  EXPECT_EQ(refuse_at(start), password_change::pending);
+  EXPECT_EQ(refuse_at(start + 2400ms), password_change::pending);
+  EXPECT_EQ(refuse_at(start + 2500ms), password_change::unchanged);
+  EXPECT_EQ(refuse_at(start + 1h), password_change::pending);
 }
 
 TEST(password_command, accepts_exactly_one_line) {

@@ -10,6 +10,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "harness/async/credentials.hpp"
 #include "harness/async/fd_watch.hpp"
 #include "harness/async/scope.hpp"
 #include "harness/load/worker.hpp"
@@ -199,6 +200,7 @@ int be_participant(const outfitter& equip) {
     throw usage_error("participant is an internal command; use lockmark run");
   }
   prctl(PR_SET_NAME, "lm-participant");
+  allow_for_copied_passwords();
   for (const int fd : {control_fd, common_memory_fd, own_memory_fd}) fcntl(fd, F_SETFD, FD_CLOEXEC);
   std::string text;
   if (!receive_text(control_fd, text)) return 1;

@@ -101,14 +101,17 @@ class Quick(Case):
         write_atomically(self.path / "secret", new)
         account.change_password(new)
         done = self.end_rotation(process, front)
-        saved = b"".join(f.read_bytes() for f in self.path.glob("runs/**/*") if f.is_file())
-        for secret in (old, new, "cat secret"):
-            self.assertNotIn(secret, done.text + saved.decode(errors="replace"))
+        self.check_secrets(done, old, new)
         return done
+
+    def check_secrets(self, done, *secrets):
+        saved = b"".join(f.read_bytes() for f in self.path.glob("runs/**/*") if f.is_file())
+        for secret in secrets:
+            self.assertNotIn(secret, done.text + saved.decode(errors="replace"))
 
     def check_survived(self, done):
         self.assertIn(done.returncode, (0, 3), done.text)
-        self.assertNotRegex(done.text, "refused the login|authentication failed|lockmark clean")
+        self.assertNotRegex(done.text, "INCOMPLETE|lockmark clean")
 
     def test_a_password_file_is_read_at_each_login(self):
         etcd = EtcdAccount(self.enterContext(Servers("etcd")))
@@ -122,10 +125,34 @@ class Quick(Case):
         self.assertEqual(done.returncode, 2, done.text)
         self.assertIn("refused the login", done.text)
 
+    def rotate_with_slow_command(self, account, **how):
+        """The command prints the new password only after several logins have run out of time."""
+        busy = self.path / "busy"
+        process, front = self.start_rotation(
+            account, "", "--wait", "300ms",
+            "--password-command", "while [ -e busy ]; do sleep 0.02; done; cat secret", **how)
+        busy.touch()
+        new = "pw" + os.urandom(8).hex()
+        account.change_password(new)
+        logins = front.accepted + 12
+        front.reset()
+        wait_for(lambda: front.accepted >= logins or process.poll() is not None, "refused logins")
+        write_atomically(self.path / "secret", new)
+        busy.unlink()
+        (self.path / "rotated").touch()
+        done = self.finish(process)
+        self.check_secrets(done, new, "cat secret")
+        self.check_survived(done)
+
+    def test_a_command_may_be_slower_than_an_attempt(self):
+        for name, account in self.accounts.items():
+            if name != "etcd-tls":  # its user cannot change the password
+                with self.subTest(name):
+                    self.rotate_with_slow_command(account)
+
     def test_agents_follow_the_password_command(self):
-        self.check_survived(self.rotate_password(
-            self.accounts["mysql-tls"], "", "--password-command", "cat secret",
-            launcher=[ROOT / "tests/agents/isolated_agents", "1"]))
+        self.rotate_with_slow_command(self.accounts["mysql-tls"],
+                                      launcher=[ROOT / "tests/agents/isolated_agents", "1"])
 
     def test_a_client_certificate_is_read_at_each_login(self):
         account = Account(self.enterContext(Servers("redis-tls")))
