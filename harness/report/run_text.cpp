@@ -34,6 +34,9 @@ std::string exclusion_text(const json& content, const row& r) {
                        r.only_stale_tokens ? " of fencing token order" : "",
                        cause ? "; " + text_of(*cause) : "");
   }
+  if (std::ranges::count(r.reasons, "split_results", &message::id) > 0) {
+    return "unknown: no violation was observed, but the target was not one cluster";
+  }
   const json& exposure = verdict.at("exposure");
   const auto chances = whole_count(exposure.at("chances"));
   const std::string of = exposure_text(exposure.at("of"));

@@ -113,6 +113,8 @@ class Quick(Split):
                 balancer.ports = [other.port]
                 done = self.finish(process)
                 self.assertEqual(done.returncode, 3, done.text)
+                self.assertIn("verdict unknown: no violation", done.text)
+                self.assertNotIn("verdict held", done.text)
                 [run] = self.runs(backend)
                 self.assertEqual({event["kind"] for event in run["cluster"]["events"]},
                                  {"split_target"}, done.text)
