@@ -44,6 +44,11 @@ task<unique_fd> dialer::next(duration session_timeout) {
   if (attempts_++ > 0 && current_ == 0 && !is_cancelled_)
     co_await cancelled_.wait_until(loop_.now() + session_timeout / 60);
   unique_fd socket;
+  if (refusals_in_a_row_ > 0 && where_.sasl == sasl_mechanism::digest_md5 && !is_cancelled_) {
+    // Runs the password command again. The wait is short, because the session may expire.
+    co_await wait_for_new_password(loop_, where_.password_from, password_,
+                                   loop_.now() + password_within / 4);
+  }
   if (is_cancelled_) co_return socket;
   password_ = co_await current_password(loop_, where_.password_from, where_.password,
                                         loop_.now() + password_within);

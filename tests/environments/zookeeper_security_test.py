@@ -68,8 +68,8 @@ def running(*argv, env=None):
 
 
 @contextlib.contextmanager
-def zookeeper(settings="", jaas="", options=()):
-    """Yields the plain-text port of a new server."""
+def zookeeper(settings="", jaas="", options=(), data=None):
+    """Yields the plain-text port of a new server, which keeps its state in `data` if given."""
     port = free_port()
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
@@ -79,8 +79,9 @@ def zookeeper(settings="", jaas="", options=()):
             settings += ("authProvider.1=org.apache.zookeeper.server.auth."
                          "SASLAuthenticationProvider\nsessionRequireClientSASLAuth=true\n")
         (folder / "zoo.cfg").write_text(
-            f"dataDir={folder}\nclientPort={port}\nclientPortAddress=127.0.0.1\ntickTime=500\n"
-            f"forceSync=no\nadmin.enableServer=false\n4lw.commands.whitelist=*\n{settings}")
+            f"dataDir={data or folder}\nclientPort={port}\nclientPortAddress=127.0.0.1\n"
+            "tickTime=500\nforceSync=no\nadmin.enableServer=false\n4lw.commands.whitelist=*\n"
+            + settings)
         jars = ("zookeeper", "netty-codec", "netty-resolver", "netty-transport-native-unix-common")
         with running("java", "-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", *options,
                      "-cp", ":".join(f"/usr/share/java/{jar}.jar" for jar in jars),
@@ -332,6 +333,21 @@ class Extended(SecurityCase):
             process.send_signal(signal.SIGINT)
             self.assertNotIn("rejected", self.finish(process).text)
         self.assertEqual(count(new, "Node count"), nodes)
+
+    def test_a_session_that_outlives_a_restart_runs_the_password_command_again(self):
+        module = "org.apache.zookeeper.server.auth.DigestLoginModule required user_app="
+        password, data = self.path / "password", self.path / "data"
+        password.write_text("first")
+        with zookeeper(jaas=module + '"first"', data=data) as port:
+            proxy = self.enterContext(Balancer(port))
+            process = self.start_run(f"zookeeper://app@{proxy.address}?sasl=digest-md5",
+                                     "--duration", "10m", "--set", "give_up_after=15s",
+                                     "--password-command", "cat password")
+            self.wait_for_load(port)
+        password.write_text("second")
+        with zookeeper(jaas=module + '"second"', data=data) as port:
+            proxy.ports = [port]
+            self.finish_after_more_load(process, port)
 
     def test_a_paused_server_neither_hangs_a_run_nor_delays_a_signal(self):
         with Servers("zookeeper-tls") as servers, Balancer(servers.port) as proxy:
