@@ -324,8 +324,7 @@ task<std::error_code> link::ask(std::string_view bytes, reply& into, time_point 
 std::string predicate(std::error_code error) {
   if (error == std::errc::timed_out) return "did not reply in time";
   if (error == asio::error::eof) return "closed the connection";
-  if (error == outdated_password())
-    return "rejected the password, and no new one was available yet";
+  if (error == outdated_password()) return "refused the login, and no new password arrived in time";
   if (error == too_many_clients()) {
     return "refused the login: max number of clients reached; raise maxclients or use fewer "
            "clients";

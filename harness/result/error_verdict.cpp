@@ -81,11 +81,14 @@ error_verdict judge_errors(const result& r) {
 void apply_error_verdict(result& r) {
   const auto& texts = r.totals.errors.texts;
   const auto cause = std::ranges::find_if(texts, &error_counts::entry::from_driver);
-  if (r.how == ending::server_lost && cause != texts.end() &&
-      r.why.find(cause->text) == std::string::npos) {
-    r.why = cause->text == no_external_reply
-                ? fmt::format("{}: it hangs, or {}", cause->text, r.why)
-                : fmt::format("{}; most common error: {}", r.why, cause->text);
+  // The short summary leaves out the part about the clean-up, so the cause goes before it.
+  const std::size_t end = std::min(r.why.find("; clean-up is incomplete"), r.why.size());
+  if (r.how == ending::server_lost && cause != texts.end() && r.why.find(cause->text) >= end) {
+    if (cause->text == no_external_reply) {
+      r.why = fmt::format("{}: it hangs, or {}", cause->text, r.why);
+    } else {
+      r.why.insert(end, "; most common error: " + cause->text);
+    }
   }
   const error_verdict v = judge_errors(r);
   if (!v.many || !v.summary) return;

@@ -125,6 +125,16 @@ class Quick(Case):
         self.assertEqual(done.returncode, 2, done.text)
         self.assertIn("refused the login", done.text)
 
+    def test_a_revoked_password_is_the_first_cause_in_the_summary(self):
+        account = self.accounts["mysql-tls"]
+        process, front = self.start_rotation(
+            account, "password-file=secret", "--set", "participants=2", "--duration", "10m",
+            "--set", "give_up_after=3s")
+        account.change_password("pw" + os.urandom(8).hex())
+        done = self.end_rotation(process, front)
+        self.assertEqual(done.returncode, 2, done.text)
+        self.assertIn("refused the login", done.text.partition("clean-up is incomplete")[0])
+
     def rotate_with_slow_command(self, account, **how):
         """The command prints the new password only after several logins have run out of time."""
         busy = self.path / "busy"
