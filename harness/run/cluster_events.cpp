@@ -81,6 +81,19 @@ std::optional<message> cause_of_violations(
   return message{"cause_unproven", {r.cluster.unproven}};
 }
 
+// Inspections use connections of their own, so they miss a balancer that switches between two of
+// them. Only a client that reconnects in that moment is affected.
+void note_unexplained_reconnections(result& r) {
+  const auto& n = r.totals.counts;
+  const std::uint64_t timeouts = n[counter::doubt_deadline] + n[counter::refused_deadline];
+  if (n[counter::doubt_lost] == 0 && r.sent.reconnects <= timeouts) return;
+  const std::string doubt =
+      "clients lost their connections during the run, and lockmark cannot tell whether they all "
+      "reconnected to the same cluster";
+  if (r.cluster.unproven.empty()) r.cluster.unproven = doubt;
+  if (std::ranges::count(r.preflight, doubt) == 0) r.preflight.push_back(doubt);
+}
+
 }  // namespace
 
 void add_cluster_changes(result& r, const std::vector<housekeeping::cluster_change>& changes,
@@ -96,10 +109,15 @@ void add_cluster_changes(result& r, const std::vector<housekeeping::cluster_chan
     const std::string text = fmt::format("{} (noticed at {:.1f} s)", text_of(change.what), until_s);
     r.marks.push_back({from_s, until_s - from_s, change.kind, text, false});
   }
+  if (changes.empty() && r.job.faults.empty() && r.how == ending::complete) {
+    note_unexplained_reconnections(r);
+  }
   r.cluster.cause = cause_of_violations(r, unplanned);
   if (unplanned.empty()) return;
   std::ranges::stable_sort(r.marks, {}, &mark::at_s);
-  if (!is_still_split) return;
+  const bool was_split =
+      std::ranges::count(unplanned, "split_target", &housekeeping::cluster_change::kind) > 0;
+  if (!is_still_split && !was_split) return;
   // That message blames the client for locks that another server has.
   std::erase_if(r.shortfalls, [](const message& m) { return m.id == "locks_not_held"; });
   r.shortfalls.push_back({"split_results", {}});

@@ -1,0 +1,48 @@
+#include "harness/run/cluster_events.hpp"
+
+#include <gmock/gmock.h>
+
+namespace lockmark::run {
+namespace {
+
+using testing::ElementsAre;
+using testing::Field;
+using testing::HasSubstr;
+using testing::IsEmpty;
+
+housekeeping::cluster_change change_of_kind(const std::string& kind) {
+  return {.kind = kind, .what = {kind, {"first", "second"}}};
+}
+
+result complete_result() {
+  result r;
+  r.how = ending::complete;
+  return r;
+}
+
+TEST(cluster_events, a_split_that_has_ended_still_invalidates_the_run) {
+  result r = complete_result();
+  add_cluster_changes(r, {change_of_kind("split_target")}, {}, false);
+  EXPECT_THAT(r.shortfalls, ElementsAre(Field(&message::id, "split_results")));
+}
+
+TEST(cluster_events, a_failover_explains_reconnections_and_keeps_the_run_valid) {
+  result r = complete_result();
+  r.sent.reconnects = 4;
+  add_cluster_changes(r, {change_of_kind("failover")}, {}, false);
+  EXPECT_THAT(r.shortfalls, IsEmpty());
+  EXPECT_THAT(r.cluster.unproven, IsEmpty());
+}
+
+TEST(cluster_events, reconnections_without_a_cause_leave_the_cluster_unproven) {
+  result r = complete_result();
+  add_cluster_changes(r, {}, {}, false);
+  EXPECT_THAT(r.cluster.unproven, IsEmpty());
+  r.sent.reconnects = 4;
+  add_cluster_changes(r, {}, {}, false);
+  EXPECT_THAT(r.cluster.unproven, HasSubstr("cannot tell"));
+  EXPECT_THAT(r.preflight, ElementsAre(r.cluster.unproven));
+}
+
+}  // namespace
+}  // namespace lockmark::run
