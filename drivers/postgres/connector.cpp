@@ -8,6 +8,9 @@ task<reached> connector::connect(loop& l, connection& link, time_point deadline)
   const answer reply = co_await greet(link, setup_, deadline);
   if (reply.done()) co_return login;
   login.why = sentence(link.where(), "begin a session", reply);
+  if (reply.sqlstate == "42P01") {
+    login.why += "; the run's table was dropped, or this address leads to several servers";
+  }
   login.for_good = is_permanent(reply.sqlstate);
   link.drop();
   co_return login;

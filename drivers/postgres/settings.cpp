@@ -39,12 +39,15 @@ task<answer> greet_server(connection& c, const greeting& hello, time_point deadl
   std::vector<std::string> statements;
   for (const auto& [name, value] : wanted) statements.push_back(set_statement(c, name, value));
   answer all = co_await c.batch(statements, hello.prepared, deadline);
-  if (all.done() || all.unknown) co_return all;
+  const auto is_unsupported = [](const answer& a) {
+    return a.sqlstate == "42704" || a.sqlstate == "0A000";
+  };
+  // After any other error, preparing the statements again would only find them prepared already.
+  if (!is_unsupported(all)) co_return all;
   // Other servers that speak this protocol do not have every setting.
   for (const auto& [name, value] : wanted) {
     answer one = co_await c.query(set_statement(c, name, value), deadline);
-    const bool unsupported = one.sqlstate == "42704" || one.sqlstate == "0A000";
-    if (one.unknown || (!one.done() && !unsupported)) co_return one;
+    if (one.unknown || (!one.done() && !is_unsupported(one))) co_return one;
   }
   co_return co_await c.batch({}, hello.prepared, deadline);
 }

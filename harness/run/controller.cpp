@@ -113,6 +113,10 @@ task<std::exception_ptr> run_controller::run_block(result& r) {
     r.why = e.what();
   }
   if (load_began_) co_await drain(r);
+  if (r.how == ending::failed) {
+    const bool is_split = co_await blame_split(r);
+    if (is_split && failure) failure = std::make_exception_ptr(usage_error(r.why));
+  }
   if (window_.start_ns.load() != window::never) {
     co_await count_on_server(r);
     draw_conclusions(r);

@@ -68,6 +68,7 @@ class run_controller {
   task<void> ask_server(result& r, time_point deadline);
   task<void> discount_housekeeping(result& r, std::uint64_t rounds);
   task<void> check_cluster(result& r);
+  task<bool> blame_split(result& r);
   task<void> check_progress(result& r);
   task<void> close(result& r, duration wipe_within);
   task<void> end_workers(result& r);

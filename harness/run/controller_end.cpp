@@ -105,6 +105,18 @@ task<void> run_controller::check_cluster(result& r) {
   add_cluster_changes(r, log.take_changes(), faults_.all(), log.is_split());
 }
 
+// A client that reaches a second server fails with an error such as "no such table". The sessions
+// are still open, so a balancer that overflows sends the inspection there too.
+task<bool> run_controller::blame_split(result& r) {
+  if (!housekeeper_.has_server() || !pool_started_ || !pool_.failure() || interrupts() > 0) {
+    co_return false;
+  }
+  co_await housekeeper_.inspect_again(true);
+  if (!housekeeper_.cluster().is_split()) co_return false;
+  r.why = fmt::format("{}; a client failed with: {}", housekeeper_.cluster().split_reason(), r.why);
+  co_return true;
+}
+
 // After the server's counters were read, and before the load's sessions close.
 task<void> run_controller::check_progress(result& r) {
   if (r.found.suspects.empty()) co_return;

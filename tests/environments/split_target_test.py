@@ -22,6 +22,15 @@ def calls_of(port, command):
     return int(found[1]) if found else 0
 
 
+class Overflow(Balancer):
+    """Sends all new connections to the second server once more than 12 have been open."""
+
+    def _forward(self, client, port):
+        if len(self._open) > 12:
+            self.ports = self.ports[-1:]
+        super()._forward(client, self.ports[0])
+
+
 class Split(Case):
     def refuses_split(self, backend, commands):
         with (Servers(backend) as one, Servers(backend) as other,
@@ -118,6 +127,17 @@ class Quick(Split):
                 [run] = self.runs(backend)
                 self.assertEqual({event["kind"] for event in run["cluster"]["events"]},
                                  {"split_target"}, done.text)
+
+    def test_a_missing_table_on_a_second_server_is_reported_as_a_split(self):
+        for backend in ("mysql", "postgres"):
+            with (self.subTest(backend), Servers(backend) as one, Servers(backend) as other,
+                  Overflow(one.port, other.port) as balancer):
+                share_password(one, other)
+                done = self.call("run", "small.yaml", "--lock", f"{backend}/for_update",
+                                 "--clients", "24", "--on", with_hosts(one.url, balancer.address))
+                self.assertEqual(done.returncode, 2, done.text)
+                self.assertRegex(done.text,
+                                 rf"{other.port}.* a client failed with: .*(not|n't) exist")
 
     def test_a_failover_is_no_excuse_for_expired_leases(self):
         self.fail_over_during("run", "small.yaml", "--duration", "3s", "--lease", "20ms",
