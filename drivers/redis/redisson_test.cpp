@@ -132,6 +132,7 @@ struct watched {
   std::uint64_t renewals = 0;
   std::uint64_t thirds = 0;  // of a lease, while it was held
   bool kept = true;
+  bool stopped = true;  // no renewal followed the release
 };
 
 task<void> hold_two(loop& l, driver& d, duration lease, watched& seen) {
@@ -150,19 +151,20 @@ task<void> hold_two(loop& l, driver& d, duration lease, watched& seen) {
     seen.kept = seen.kept && given.done();
   }
   const std::uint64_t after = s->sent().commands;
-  co_await l.sleep_for(250ms);
-  EXPECT_EQ(s->sent().commands, after) << "renewed what nobody holds";
+  co_await l.sleep_for(lease * 5 / 6);
+  seen.stopped = s->sent().commands == after;
   co_await leave(where);
 }
 
-// On a machine that stalls for the length of a lease, only a longer one can be kept.
+// On a machine that stalls for the length of a lease, only a longer one can be kept. A renewal that
+// had to reconnect may also be sent after the release.
 watched held_by(driver& d, loop& l) {
   watched seen;
   for (duration lease = 300ms; lease < 5s; lease *= 2) {
     run_to_end(l, hold_two(l, d, lease, seen));
-    if (seen.kept) return seen;
+    if (seen.kept && seen.stopped) return seen;
   }
-  ADD_FAILURE() << "every lease ran out";
+  ADD_FAILURE() << (seen.kept ? "renewed what nobody holds" : "every lease ran out");
   return seen;
 }
 

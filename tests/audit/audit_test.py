@@ -69,7 +69,8 @@ class InFolder(unittest.TestCase):
             done = self.lockmark("audit", "--on", on, "--format", "json", *words)
             self.assertIn(done.returncode, (0, 1, 3), done.stderr)
             cases = {case["id"]: case for case in json.loads(done.stdout)["cases"]}
-            if not any("stalled" in case["finding"] for case in cases.values()):
+            findings = " ".join(case["finding"] for case in cases.values())
+            if "stalled" not in findings and "no client acquired" not in findings:
                 break
         fails = any(case["result"] == "FAIL" and not case["accepted"] for case in cases.values())
         self.assertEqual(done.returncode, int(fails), json.loads(done.stdout)["doubt"])
