@@ -22,13 +22,15 @@ double seconds_into_window(const result& r, time_point at) {
   return std::chrono::duration<double>(at - from_ns(r.window_start_ns)).count();
 }
 
-// Faults on clients and on their connections cannot change the cluster.
+// Faults on clients and on their connections cannot change the cluster. A user's command may be
+// meant to cause a failover, but a split that follows it is still news.
 bool is_caused_by_job(const housekeeping::cluster_change& change, const config::job& job,
                       const std::vector<faults::infliction>& injected) {
   const std::vector<faults::fault_plan> plans = faults::read_faults(job.faults);
   return std::ranges::any_of(injected, [&](const faults::infliction& f) {
     const faults::fault_plan& plan = plans.at(f.plan);
     if (faults::hits_participants(plan) || plan.what->of_links()) return false;
+    if (f.kind == "run_command" && change.kind == "split_target") return false;
     const bool was_over = f.over && f.began + f.lasted + failover_aftermath < change.after;
     return f.began <= change.before && !was_over;
   });

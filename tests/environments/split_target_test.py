@@ -128,6 +128,20 @@ class Quick(Split):
                 self.assertEqual({event["kind"] for event in run["cluster"]["events"]},
                                  {"split_target"}, done.text)
 
+    def test_a_command_of_the_job_does_not_hide_a_split(self):
+        (self.path / "faulty.yaml").write_text(
+            (self.path / "small.yaml").read_text() + "faults:\n  - {at: 100ms, do: run, command: "
+            "'touch running; while [ ! -e moved ]; do sleep 0.02; done'}\n")
+        with Servers("redis") as one, Servers("redis") as other, Balancer(one.port) as balancer:
+            process = self.start("run", "faulty.yaml", "--duration", "4s", "--out", "out",
+                                 "--on", f"redis://{balancer.address}")
+            wait_for((self.path / "running").exists, "the command")
+            balancer.ports = [one.port, other.port]
+            (self.path / "moved").touch()
+            done = self.finish(process)
+            self.assertEqual(done.returncode, 3, done.text)
+            self.assertIn("verdict unknown", done.text)
+
     def test_a_missing_table_on_a_second_server_is_reported_as_a_split(self):
         for backend in ("mysql", "postgres"):
             with (self.subTest(backend), Servers(backend) as one, Servers(backend) as other,
