@@ -39,6 +39,11 @@ duration dialer::time_for_attempt(duration session_timeout) const {
   return std::min<duration>(longest, std::chrono::seconds(1U << rounds));
 }
 
+time_point dialer::handshake_deadline(duration session_timeout) const {
+  if (where_.hosts.size() == 1) return time_point::max();
+  return loop_.now() + 2 * time_for_attempt(session_timeout);
+}
+
 task<unique_fd> dialer::next(duration session_timeout) {
   current_ = attempts_ % where_.hosts.size();
   if (attempts_++ > 0 && current_ == 0 && !is_cancelled_)

@@ -29,6 +29,9 @@ class dialer {
   // A socket on which to request a session, or none if this attempt failed.
   task<unique_fd> next(duration session_timeout);
 
+  // When a new session should give up on a server that has accepted the socket and is silent.
+  time_point handshake_deadline(duration session_timeout) const;
+
   // The outcome of the last socket. `cause` is the C client's view, and may be empty.
   void note_session();
   void note_end(std::string cause);

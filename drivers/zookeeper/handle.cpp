@@ -211,6 +211,8 @@ task<void> handle::dial() {
   }
   watch_ = std::make_unique<fd_watch>(loop_, duplicate_);
   add_digest_login(dialer_.password());
+  handshake_by_ =
+      was_connected_ ? time_point::max() : dialer_.handshake_deadline(session_timeout());
 }
 
 // Returns the library's new socket, or -1. After a failure, its first call only suggests a pause.
@@ -236,7 +238,11 @@ void handle::fail_attempt() {
 task<void> handle::connect() {
   look();
   if (!watch_ || connected() || over()) co_return;
-  const unsigned ready = co_await watch_->wait(interest_, look_again_at_);
+  const unsigned ready = co_await watch_->wait(interest_, std::min(look_again_at_, handshake_by_));
+  if (ready == 0 && !closing_ && watch_ && loop_.now() >= handshake_by_) {
+    handshake_by_ = time_point::max();
+    cut(duplicate_);
+  }
   if (ready == 0 || closing_) co_return;
   process(((ready & fd_watch::readable) != 0 ? ZOOKEEPER_READ : 0) |
           ((ready & fd_watch::writable) != 0 ? ZOOKEEPER_WRITE : 0));

@@ -199,6 +199,7 @@ class handle {
   std::unique_ptr<fd_watch> watch_;
   unsigned interest_ = 0;
   time_point look_again_at_{};
+  time_point handshake_by_ = time_point::max();
   bool next_must_fail_ = false;  // the next attempt to connect
 
   // In the order of their requests, which is that of the replies.

@@ -118,6 +118,16 @@ class Extended(Failovers):
             self.assertEqual([event["kind"] for event in run["cluster"]["events"]],
                              ["split_target"])
 
+    def test_a_run_starts_although_one_member_is_paused(self):
+        with Servers("zookeeper-3") as servers:
+            pid = next(servers.pids[name] for name, port in servers.ports.items()
+                       if zookeeper_mode(port) == "follower")
+            os.kill(pid, signal.SIGSTOP)
+            done = self.call("run", "small.yaml", "--on", servers.url, "--set", "load.instances=8")
+            os.kill(pid, signal.SIGCONT)
+            self.assertIn(done.returncode, (0, 3), done.text)
+            self.assertIn("1 of 3 servers did not reply", done.text)
+
     def test_a_silent_replica_is_no_event(self):
         for backend in ("mysql", "postgres"):
             topology, lock, _ = FAILOVERS[backend]
