@@ -182,6 +182,10 @@ void connection::note_failure(std::string cause, errors treatment) {
 
 // Without an error, the deadline passed first.
 refusal connection::unavailable(std::error_code error, errors treatment) {
+  if (error && how_ == target::form::sentinel && !at_->login_refusal().empty()) {
+    note_failure(at_->login_refusal(), treatment);
+    return refusal::unavailable;
+  }
   note_failure(error ? sentence(link_.where(), error)
                      : fmt::format("the deadline passed before a command was sent to {}", name()),
                treatment);

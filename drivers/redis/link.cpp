@@ -29,10 +29,6 @@ std::error_code too_many_clients() {
   return {EUSERS, std::system_category()};
 }
 
-std::error_code outdated_password() {
-  return {EKEYREJECTED, std::system_category()};
-}
-
 task<void> receive_into(link& from, signal& started, received& got) {
   started.set();
   got = co_await from.receive(time_point::max());
@@ -226,7 +222,9 @@ task<std::error_code> link::log_in(const std::string& password, bool reconnectin
           fmt::format("{} refused SELECT ({}); remove /{} from the URL to use database 0",
                       where_.name(), excerpt(r.text), where_.db));
     }
-    throw refused_login(fmt::format("{} refused the login: {}", where_.name(), excerpt(r.text)));
+    throw refused_login(fmt::format("{}{} refused the login: {}", where_.name(),
+                                    what_ == server::sentinel ? ": a Sentinel" : "",
+                                    excerpt(r.text)));
   }
   co_return error;
 }
@@ -319,6 +317,10 @@ task<std::error_code> link::ask(std::string_view bytes, reply& into, time_point 
   ++count_.round_trips;
   if (!error) error = co_await read(into, deadline);
   co_return error;
+}
+
+std::error_code outdated_password() {
+  return {EKEYREJECTED, std::system_category()};
 }
 
 std::string predicate(std::error_code error) {

@@ -122,4 +122,7 @@ std::string predicate(std::error_code error);
 // Whether the server is none of Redis, rather than one that cannot be reached now.
 bool is_no_redis(std::error_code error);
 
+// From open(): the server refused the login, but a rotated password may still arrive.
+std::error_code outdated_password();
+
 }  // namespace lockmark::redis

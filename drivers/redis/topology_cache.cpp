@@ -112,9 +112,15 @@ task<bool> topology_cache::ask(host_port at, time_point deadline) {
       co_await ask_about_messages(asked, deadline);
     }
   } catch (const no_server& refused) {
-    reason_ = refused.what();
+    reason_ = login_refusal_ = refused.what();
     co_return false;
   }
+  if (error == outdated_password()) {
+    reason_ = login_refusal_ = fmt::format("{}: {} {}", where_.name(),
+                                           of_sentinel ? "a Sentinel" : "a node", predicate(error));
+    co_return false;
+  }
+  if (!error) login_refusal_.clear();
   if (!error) co_return understand(said, at);
   reason_ = fmt::format("{}: none of the servers is available. The last one tried, {}:{}, {}",
                         where_.name(), at.host, at.port, predicate(error));

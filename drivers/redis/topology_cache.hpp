@@ -43,6 +43,8 @@ class topology_cache {
   task<bool> look(time_point deadline);
   // The reason, as a sentence.
   const std::string& reason() const { return reason_; }
+  // Why a server that was asked for the topology refused the login; empty once one has replied.
+  const std::string& login_refusal() const { return login_refusal_; }
 
   // Sentinel: looks for the master and opens the link to it; the server itself must say that it is
   // the master. Between the death of one master and the promotion of another, it looks repeatedly.
@@ -118,6 +120,7 @@ class topology_cache {
   std::map<host_port, std::optional<replication>> replications_;
   time_point next_look_{};
   std::string reason_;
+  std::string login_refusal_;
   bool shards_messages_ = false;
   bool looking_ = false;
   bool found_ = false;

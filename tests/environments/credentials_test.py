@@ -237,5 +237,29 @@ class Quick(Case):
                 self.assertFalse((self.path / "ran").exists())
 
 
+class Extended(Case):
+    def test_a_revoked_sentinel_password_is_named_as_the_cause(self):
+        servers = self.enterContext(Servers("redis-sentinel"))
+        sentinels = [port for name, port in servers.ports.items() if "sentinel" in name]
+
+        def set_password(password):
+            for port in sentinels:
+                run_tool("redis-cli", "-e", "-p", port, "ACL", "SETUSER", "watcher", "on",
+                         "resetpass", ">" + password, "+@all", "allchannels")
+
+        set_password("first")
+        (self.path / "secret").write_text("first")
+        url = with_query(servers.url, "sentinel-user=watcher&sentinel-password-file=secret")
+        process = self.start("run", "small.yaml", "--on", url, "--duration", "10m")
+        next(line for line in process.stderr if "measuring" in line)
+        set_password("second")
+        for port in set(servers.ports.values()) - set(sentinels):
+            run_tool("redis-cli", "-e", "-p", port, "CLIENT", "KILL", "TYPE", "normal")
+        done = self.finish(process)
+        self.assertEqual(done.returncode, 2, done.text)
+        self.assertIn("a Sentinel refused the login",
+                      done.text.partition("clean-up is incomplete")[0])
+
+
 if __name__ == "__main__":
     main()
