@@ -23,7 +23,7 @@ double seconds_into_window(const result& r, time_point at) {
 }
 
 // Faults on clients and on their connections cannot change the cluster. A user's command may be
-// meant to cause a failover, but a split that follows it is still news.
+// meant to cause a failover, but a split that follows it must be reported.
 bool is_caused_by_job(const housekeeping::cluster_change& change, const config::job& job,
                       const std::vector<faults::infliction>& injected) {
   const std::vector<faults::fault_plan> plans = faults::read_faults(job.faults);
@@ -83,8 +83,8 @@ std::optional<message> cause_of_violations(
   return message{"cause_unproven", {r.cluster.unproven}};
 }
 
-// Inspections use connections of their own, so they miss a balancer that switches between two of
-// them. Only a client that reconnects in that moment is affected.
+// A balancer can switch to another server and back between two inspections. A client that
+// reconnects in that moment stays on the other server unnoticed.
 void note_unexplained_reconnections(result& r) {
   const auto& n = r.totals.counts;
   const std::uint64_t timeouts = n[counter::doubt_deadline] + n[counter::refused_deadline];
