@@ -115,7 +115,10 @@ class Compatibility(unittest.TestCase):
             before = index.read_text()
             (self.directory / "small.yaml").write_text(interface.JOB.replace("10ms", "11ms"))
             refused = self.lockmark.call("table", "--resume", index.parent)
-            self.assertIn("hold is 10ms in the stored run but 11ms", refused.stderr)
+            # If the index has the text of the job, lockmark quotes the changed line.
+            has_text = "hold: 10ms" in before
+            self.assertIn("'hold: 10ms' is now 'hold: 11ms'" if has_text
+                          else "hold is 10ms in the stored run but 11ms", refused.stderr)
             self.assertEqual(index.read_text(), before)
             (self.directory / "small.yaml").write_text(interface.JOB)
             rows = json.loads(self.lockmark.output("table", "--resume", index.parent,

@@ -77,6 +77,13 @@ def write_results(lockmark):
             assert done.returncode != 2, done.stderr
 
 
+def anonymized(text, host, directory):
+    """The host's name is replaced only as a whole value, because it may be part of a word."""
+    text = re.sub(f'(?<=[">]){re.escape(host["name"])}(?=["<])', "example", text)
+    text = text.replace(host["kernel"], "example").replace(host["cpu_model"], "example")
+    return text.replace(str(directory), "/example")
+
+
 def store_files(lockmark, release):
     host = json.loads(lockmark.read("run/*/run.json"))["provenance"]["host"]
     for pattern in ("run/*/*", "table/*/*", "table/table_runs.json", "gate/*/gate.json",
@@ -86,8 +93,7 @@ def store_files(lockmark, release):
             text = file.read_text(encoding="utf-8")
             must_be_valid = file.name == "run.json" and not pattern.startswith("results")
             assert not must_be_valid or json.loads(text)["verdict"]["valid"], file
-            for key in ("name", "kernel", "cpu_model"):
-                text = text.replace(json.dumps(host[key]), '"example"')
+            text = anonymized(text, host, lockmark.directory)
             stored = release / file.relative_to(lockmark.directory)
             stored.parent.mkdir(parents=True, exist_ok=True)
             stored.write_text(text, encoding="utf-8")
