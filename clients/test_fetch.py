@@ -7,9 +7,11 @@ Offline gives pip a folder of small stand-in packages. Downloads uses the real r
 """
 
 import hashlib
+import json
 import os
 import re
 import shutil
+import socket
 import subprocess
 import sys
 import tempfile
@@ -231,6 +233,30 @@ class Downloads(Fetching):
         ):
             with self.subTest(client):
                 self.assertRegex(self.fetch(client, status=1), f"nearby versions: .*{neighbor}")
+
+    def failure_after_edit(self, client, file, old, new, **options):
+        """Edit a fetched library, and return its error for a server that never replies."""
+        self.fetch(client)
+        source = self.out / client / file
+        original = source.read_text()
+        self.assertIn(old, original)
+        source.write_text(original.replace(old, new))
+        command = ("timeout", "60", self.out / client / "adapter")
+        pipes = dict(stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            hosts = [f"127.0.0.1:{silent.getsockname()[1]}"]
+            server = dict(scheme="", hosts=hosts, user="", password="", path="")
+            hello = dict(op="hello", server=server, options=options, prefix="/p", clients=1)
+            with subprocess.Popen(command, **pipes) as adapter:
+                print(json.dumps(hello), file=adapter.stdin, flush=True)
+                reply = adapter.stdout.readline()
+                adapter.terminate()
+        source.write_text(original)
+        return json.loads(reply)["failed"]
+
+    def test_kazoo_that_ignores_the_node_name_is_refused(self):
+        edit = ("lib/kazoo/recipe/lock.py", "_NODE_NAME", "_RENAMED")
+        self.assertIn("nodes=kazoo", self.failure_after_edit("kazoo", *edit))
 
     def publish_curator(self, has_right_checksum):
         """Put an empty Curator 5.99.0 in a repository that Maven searches before Central."""

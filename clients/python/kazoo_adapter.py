@@ -33,10 +33,20 @@ class Kazoo(lockmark.Adapter):
             timeout=max(1.0, setup.session_timeout),
             auth_data=login if setup.password else None,
         )
+        if setup.options.get("nodes") != "kazoo":
+            self.check_node_names()
         self.zookeeper.add_listener(lambda state: setup.alive(state == KazooState.CONNECTED))
         self.zookeeper.start(timeout=max(1.0, setup.connect_timeout))
         setup.version = f"kazoo {__version__}"
         setup.features.add("fair")
+
+    def check_node_names(self) -> None:
+        """_NODE_NAME is private, so another version of kazoo may ignore the override."""
+        if not getattr(self.new_lock(0, "/probe"), "create_path", "").endswith("-lock-"):
+            raise RuntimeError(
+                f"cannot make kazoo {__version__} use Curator's node names; use kazoo@2.10.0,"
+                " or set the option nodes=kazoo if no Curator client shares the locks"
+            )
 
     def new_lock(self, client: int, name: str) -> Lock:
         kind = Lock if self.setup.options.get("nodes") == "kazoo" else CuratorsLock
