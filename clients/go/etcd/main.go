@@ -41,6 +41,10 @@ func (l *library) connect(setup *lockmark.Setup) (err error) {
 	}
 	setup.Features["no timeout"] = !isMutex
 	setup.Features["shared mode"] = l.kind == "write"
+	if _, ok := createRevision(&concurrency.Mutex{}); isMutex && !ok {
+		return errors.New("cannot read the fencing token from Mutex.IsOwner in " + setup.Version +
+			"; use etcd@3.7.0 or earlier")
+	}
 	l.etcd, err = clientv3.New(clientv3.Config{Endpoints: setup.Hosts,
 		Username: setup.User, Password: setup.Password, DialTimeout: setup.ConnectTimeout})
 	if err != nil {
@@ -91,10 +95,32 @@ func (l *library) lock(
 	if err := mutex.Lock(ctx); err != nil {
 		return nil, err
 	}
-	// The revision that created the mutex's key orders its holders. IsOwner exposes it, but in a
-	// type that changed in version 3.7.
-	call.Token = reflect.ValueOf(mutex).Elem().FieldByName("myRev").Int()
+	call.Token, _ = createRevision(mutex) // connect has checked that this works
 	return mutex.Unlock, nil
+}
+
+// createRevision returns the revision that created the mutex's key, which orders its holders.
+// IsOwner returns it in a protobuf message, which is behind GetCompare since version 3.7.
+// Reflection on the exported names lets this compile with both types.
+func createRevision(mutex *concurrency.Mutex) (int64, bool) {
+	owner := mutex.IsOwner()
+	value := reflect.ValueOf(&owner)
+	if getter := value.MethodByName("GetCompare"); getter.IsValid() {
+		value = getter.Call(nil)[0]
+	}
+	for _, field := range []string{"TargetUnion", "CreateRevision"} {
+		for value.Kind() == reflect.Pointer || value.Kind() == reflect.Interface {
+			value = value.Elem()
+		}
+		if value.Kind() != reflect.Struct {
+			return 0, false
+		}
+		value = value.FieldByName(field)
+	}
+	if !value.CanInt() {
+		return 0, false
+	}
+	return value.Int(), true
 }
 
 // lockWithin adds a timeout, which RWMutex lacks. A grant after the timeout is released at once.
