@@ -258,6 +258,15 @@ class Downloads(Fetching):
         edit = ("lib/kazoo/recipe/lock.py", "_NODE_NAME", "_RENAMED")
         self.assertIn("nodes=kazoo", self.failure_after_edit("kazoo", *edit))
 
+    def test_redlock_that_ignores_the_overrides_is_refused(self):
+        for old, new, message in (
+            ('this.emit("error", error);', "", "cannot observe the errors"),
+            ("settings.retryDelay +", "", "cannot end the retries"),
+        ):
+            with self.subTest(message):
+                edit = ("node_modules/redlock/dist/cjs/index.js", old, new)
+                self.assertIn(message, self.failure_after_edit("node_redlock", *edit))
+
     def publish_curator(self, has_right_checksum):
         """Put an empty Curator 5.99.0 in a repository that Maven searches before Central."""
         folder = self.folder / "repository/org/apache/curator/curator-recipes/5.99.0"

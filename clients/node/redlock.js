@@ -96,6 +96,32 @@ function attemptsOn(shared) {
   return Attempt;
 }
 
+// Attempt relies on undocumented behavior: the library calls this.emit, and reads its settings
+// before each retry. This checks both on a closed connection, which sends nothing.
+async function checkAttempts() {
+  const closed = nodes[0].duplicate({ lazyConnect: true });
+  closed.disconnect();
+  async function countErrors(retryCount) {
+    const Attempt = attemptsOn(new Redlock([closed], { retryCount, retryDelay: 0 }));
+    const attempt = new Attempt({ wait: 0 });
+    let errors = 0;
+    attempt.emit = (_event, error) => (errors += error instanceof Error);
+    try {
+      await attempt.acquire(["probe"], 1000);
+    } catch {
+      // Every attempt on a closed connection fails.
+    }
+    return errors;
+  }
+  const errors = await countErrors(0);
+  const title = `node-redlock ${versionOf("redlock")}`;
+  const advice = "use node_redlock@5.0.0-beta.2";
+  if (errors === 0) throw new Error(`cannot observe the errors of ${title}; ${advice}`);
+  if (ownRetries && (await countErrors(1)) !== errors) {
+    throw new Error(`cannot end the retries of ${title} at a deadline; ${advice} or retries=off`);
+  }
+}
+
 function granted(lock, call) {
   call.handle = lock;
   call.valid = lock.expiration - Date.now();
@@ -108,6 +134,7 @@ lockmark.run({
     nodes = setup.hosts.map((address) => connectTo(address, setup));
     AcquireAttempt = attemptsOn(new Redlock(nodes, { retryCount: ownRetries ? UNLIMITED : 0 }));
     OtherAttempt = attemptsOn(new Redlock(nodes, ownRetries ? {} : { retryCount: 0 }));
+    await checkAttempts();
     await reachMajority(setup);
     setup.version = `node-redlock ${versionOf("redlock")}, ioredis ${versionOf("ioredis")}`;
     setup.features.add("validity");
