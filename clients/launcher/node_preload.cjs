@@ -8,16 +8,39 @@ const helper = path.join(__dirname, "../sdk/node/lockmark");
 const links = process.env.LOCKMARK_NODE_LINKS;
 const loader = /** @type {any} */ (require("node:module"));
 
+/**
+ * The loader's hooks are not public, so this exits unless a probe shows that they work.
+ * @param {string} hooks @param {() => boolean} probe
+ */
+function checkHooks(hooks, probe) {
+  try {
+    if (!isMainThread || probe()) return;
+  } catch {
+    // A missing or ignored hook can also make the probe throw.
+  }
+  const problem = `cannot load the adapter: Node.js ${process.version} lacks or ignores ${hooks}`;
+  fs.writeSync(2, `lockmark: ${problem}; put Node.js 20, 22 or 24 first on PATH\n`);
+  process.exit(2);
+}
+module.exports = { checkHooks };
+
 // The installed helper library comes before a copy in the project, which may be out of date.
+const aliases = new Map([["lockmark", `${helper}/index.js`], ["lockmark-probe", __filename]]);
 const usualFile = loader._resolveFilename;
 loader._resolveFilename = (/** @type {string} */ name, /** @type {unknown[]} */ ...rest) =>
-  usualFile.call(loader, name === "lockmark" ? `${helper}/index.js` : name, ...rest);
+  usualFile.call(loader, aliases.get(name) ?? name, ...rest);
+const loadProbe = () => loader.createRequire(__filename)("lockmark-probe");
+checkHooks("Module._resolveFilename", () => loadProbe().checkHooks === checkHooks);
 
 // Local code finds the packages that node_packages.cjs has linked before any others. Node.js would
 // otherwise prefer a node_modules folder, which may hold an old copy or another checkout.
 const usualPaths = loader._nodeModulePaths;
 loader._nodeModulePaths = (/** @type {string} */ folder) =>
   links && !folder.includes("/node_modules/") ? [links, ...usualPaths(folder)] : usualPaths(folder);
+if (links) {
+  const firstPath = () => loader.createRequire("/probe.js").resolve.paths("probe")[0];
+  checkHooks("Module._nodeModulePaths", () => firstPath() === links);
+}
 
 /** Node.js would quote its own source and list its own frames. @param {any} error */
 function reportFatalError(error) {

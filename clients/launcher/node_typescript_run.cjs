@@ -5,6 +5,7 @@ const fs = require("node:fs");
 const { register } = require("node:module");
 const path = require("node:path");
 const { pathToFileURL } = require("node:url");
+const { checkHooks } = require("./node_preload.cjs");
 
 /** @type {import("./node_typescript_compile.cjs").Program} */
 const { modules } = JSON.parse(fs.readFileSync(process.env.LOCKMARK_NODE_PROGRAM ?? "", "utf8"));
@@ -18,6 +19,7 @@ loader._resolveFilename = (name, parent, ...rest) => {
   return usualFile.call(loader, wanted, parent, ...rest);
 };
 
+checkHooks("Module._extensions", () => typeof loader._extensions[".js"] === "function");
 // Node.js also gives this function the files whose extension it does not know.
 const loadJavaScript = loader._extensions[".js"];
 /** @param {any} module @param {string} file */
@@ -29,6 +31,16 @@ function load(module, file) {
 }
 loader._extensions[".js"] = load;
 loader._extensions[".ts"] = load;
+
+// The probe must be an existing TypeScript file, and this one does nothing if Node.js runs it.
+const probe = fs.realpathSync(path.join(__dirname, "../sdk/node/lockmark/index.d.ts"));
+checkHooks("Module._load, _extensions or _compile", () => {
+  modules[probe] = { code: "module.exports = true;", imports: {}, isEsm: false };
+  const isCompiled = loader._load(probe, null, false) === true;
+  delete modules[probe];
+  delete require.cache[probe];
+  return isCompiled;
+});
 
 process.argv.splice(1, 1);
 const adapter = fs.realpathSync(process.argv[1]);

@@ -1,11 +1,13 @@
 """Tests of what only the node helper offers."""
 
 import json
+import os
 import subprocess
 import tempfile
 import time
 import unittest
 from pathlib import Path
+from unittest import mock
 
 from .adapter_process import KEY, LAUNCH, Process
 from .cycle_cases import FAILED, GRANTED, MS, RELEASED, RELEASING, Plan, cycle
@@ -326,6 +328,26 @@ class TypeScript(NodeCase):
                 self.assertEqual(lock.ready.get("label"), "Date,package,shop", lock.ready)
                 trace = lock.call("acquire", "a")["trace"]
                 self.assertRegex(trace, rf"(?s)service\.ts:9:.*lock\.{extension}:9:")
+
+    def test_node_that_ignores_a_loader_hook_is_refused(self):
+        self.write("package.json", {"dependencies": {"local": "file:local"}})
+        self.write("local/package.json", {"name": "local"})
+        self.write("lock.ts", "console.log('started');")
+        self.assertEqual(self.launch("lock.ts").stdout, "started\n")
+        for hook, owner, key in (
+            ("_resolveFilename", "", "_resolveFilename"),
+            ("_nodeModulePaths", "", "_nodeModulePaths"),
+            ("_extensions", "._extensions", ".js"),
+        ):
+            code = f"""const owner = require("node:module"){owner}, usual = owner["{key}"];
+              for (const key of ["{key}", ".ts"]) {{
+                Object.defineProperty(owner, key, {{ get: () => usual, set() {{}} }});
+              }}"""
+            options = f'--require "{self.write("ignore.cjs", code)}"'
+            with self.subTest(hook), mock.patch.dict(os.environ, NODE_OPTIONS=options):
+                done = self.launch("lock.ts")
+                self.assertEqual((done.returncode, done.stdout), (2, ""))
+                self.assertRegex(done.stderr, f"lacks or ignores .*{hook}")
 
     def test_edit_takes_effect_and_is_described(self):
         self.write_project("commonjs")
