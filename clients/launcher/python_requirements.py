@@ -14,6 +14,7 @@ roots             the folders besides PROJECT and its src from which the project
 
 from __future__ import annotations
 
+import contextlib
 import importlib
 import os
 import re
@@ -21,7 +22,7 @@ import sys
 from pathlib import Path
 from urllib.parse import unquote
 
-from python_project import Project, provide_pip
+from python_project import Project, normalized, provide_pip
 
 OPTION = re.compile(r"(-[rcef]|--(?:requirement|constraint|editable|find-links))[\s=]*(.+)")
 REQUIREMENT = re.compile(r"(\w[\w.-]*)\s*(?:\[.*\])?\s*(?:==\s*([\w.+!]+)(?=\s|$)|[=<>~!(]|$)")
@@ -36,6 +37,13 @@ def local_path(requirement: str) -> str | None:
         return unquote(re.sub(r"^file:(//(localhost)?)?", "", text))
     is_path = text.startswith(".") or "/" in text or text.endswith(ARCHIVES)
     return text if is_path and "://" not in text else None
+
+
+def metadata_folders(site: Path, name: str) -> list[Path]:
+    """The .dist-info or .egg-info folders of a package that is installed in site."""
+    stem = re.compile(rf"{re.escape(normalized(name))}(-\d.*)?")
+    named = (path for path in site.glob("*.*-info") if stem.fullmatch(normalized(path.stem)))
+    return [*sorted(named), *site.glob("EGG-INFO")]
 
 
 class Plan:
@@ -106,8 +114,10 @@ class Plan:
             found = importlib.import_module("importlib.metadata").distribution(name)
         except Exception:  # the two modules have different errors for a missing package
             return None
-        folder = getattr(found, "_path", name)
-        self.files["inputs"] += [f"{folder}/METADATA", f"{folder}/PKG-INFO"]
+        # found.files is no help: system packages often have no list of their files.
+        with contextlib.suppress(NotImplementedError):  # the package is not in a folder
+            for folder in metadata_folders(Path(str(found.locate_file(""))), name):
+                self.files["inputs"] += [f"{folder}/METADATA", f"{folder}/PKG-INFO"]
         return str(found.version)
 
     def is_satisfied(self, line: str, *, is_needed: bool) -> bool:

@@ -96,6 +96,26 @@ class Projects(unittest.TestCase):
         output = self.command(LAUNCH, "a/benchmarks/lock.py", PIP_FIND_LINKS=links, **settings)
         self.assertRegex(output, "^wire1 ")
 
+    def plan(self, requirement, prelude=""):
+        """Run python_requirements.py without pip, and with the packages in the folder site."""
+        self.write("requirements.txt", requirement)
+        self.write("site/sitecustomize.py", f"import sys\nsys.modules['pip'] = None\n{prelude}")
+        self.write("site/My_Wire-1.dist-info/METADATA", "Name: My.Wire\nVersion: 1")
+        self.write("plan/inputs")
+        script = LAUNCH.with_name("launcher") / "python_requirements.py"
+        self.command(sys.executable, "-B", script, ".", "plan", PYTHONPATH=str(self.root / "site"))
+        return {file.name: file.read_text() for file in (self.root / "plan").iterdir()}
+
+    def test_metadata_is_found_without_private_attributes(self):
+        prelude = (
+            "import importlib.metadata as m, types\n"
+            "def public(name, find=m.distribution):\n"
+            "    d = find(name)\n"
+            "    return types.SimpleNamespace(version=d.version, locate_file=d.locate_file)\n"
+            "m.distribution = public"
+        )
+        self.assertIn("/My_Wire-1.dist-info/METADATA\n", self.plan("my-wire", prelude)["inputs"])
+
     def test_load_error_has_no_frames_of_the_launcher(self):
         self.write("lockmark.py")
         self.write("lock.py", "\nimport missing_module")
