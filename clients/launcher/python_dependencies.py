@@ -40,6 +40,16 @@ def optional_module(name: str) -> Any:
 METADATA = optional_module("importlib.metadata")
 
 
+def packaging_module(name: str) -> Any:
+    """A module of the packaging library, or else of pip's private copy. May raise ImportError."""
+    # A project can have its own module named packaging, which must not run.
+    spec = importlib.util.find_spec("packaging")
+    folders = list(spec.submodule_search_locations or []) if spec else []
+    is_library = all(PathFinder.find_spec(part, folders) for part in ("markers", "specifiers"))
+    public = optional_module(f"packaging.{name}") if is_library else None
+    return public or importlib.import_module(f"pip._vendor.packaging.{name}")
+
+
 def normalized(name: str) -> str:
     return re.sub(r"[-_.]+", "_", name).lower()
 
@@ -64,10 +74,9 @@ def owner_of(module: str, folder: Path) -> Any:
 
 
 def applies(marker: str) -> bool:
-    markers = optional_module("pip._vendor.packaging.markers")
     try:
-        return markers is None or bool(markers.Marker(marker).evaluate())
-    except ValueError:
+        return bool(packaging_module("markers").Marker(marker).evaluate())
+    except (ImportError, ValueError):
         return True
 
 

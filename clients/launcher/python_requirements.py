@@ -22,6 +22,7 @@ import sys
 from pathlib import Path
 from urllib.parse import unquote
 
+from python_dependencies import packaging_module
 from python_project import Project, normalized, provide_pip
 
 OPTION = re.compile(r"(-[rcef]|--(?:requirement|constraint|editable|find-links))[\s=]*(.+)")
@@ -127,12 +128,12 @@ class Plan:
             return False
         version = self.installed_version(match[1])
         try:
-            parsed = importlib.import_module("pip._vendor.packaging.requirements").Requirement(line)
+            parsed = packaging_module("requirements").Requirement(line)
             if parsed.marker and not parsed.marker.evaluate():
                 return True
             if version is not None:
                 return bool(parsed.specifier.contains(version, prereleases=True))
-        except (ImportError, ValueError):  # without pip, only exact versions are compared
+        except (ImportError, ValueError):  # without a parser, only exact versions are compared
             if ";" in line:
                 return True
         return not is_needed if version is None else match[2] in (None, version)

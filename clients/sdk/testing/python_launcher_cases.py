@@ -116,6 +116,21 @@ class Projects(unittest.TestCase):
         )
         self.assertIn("/My_Wire-1.dist-info/METADATA\n", self.plan("my-wire", prelude)["inputs"])
 
+    def test_versions_are_compared_by_packaging_without_pip(self):
+        self.write("site/packaging/__init__.py")
+        self.write("site/packaging/markers.py")
+        self.write("site/packaging/specifiers.py")
+        self.write(
+            "site/packaging/requirements.py",
+            "from unittest.mock import Mock\n"
+            "Requirement = lambda _: Mock(marker=None, **{'specifier.contains.return_value': 0})",
+        )
+        self.assertEqual(self.plan("my-wire>=2")["missing"], "my-wire>=2\n")
+
+    def test_own_module_named_packaging_does_not_run(self):
+        self.write("site/packaging.py", "raise SystemExit('ran')")
+        self.assertEqual(self.plan("my-wire==1")["missing"], "")
+
     def test_load_error_has_no_frames_of_the_launcher(self):
         self.write("lockmark.py")
         self.write("lock.py", "\nimport missing_module")
