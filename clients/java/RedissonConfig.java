@@ -74,7 +74,15 @@ final class RedissonConfig {
   // Config has no public way to ask for its mode.
   private static BaseConfig<?> serversOf(Config config) throws ReflectiveOperationException {
     for (String mode : MODES) {
-      Method getter = Config.class.getDeclaredMethod("get" + mode + "Config");
+      String name = "get" + mode + "Config";
+      Method getter;
+      try {
+        getter = Config.class.getDeclaredMethod(name);
+      } catch (NoSuchMethodException e) {
+        throw new IllegalStateException(
+            "cannot read the server mode, because this version of Redisson has no Config." + name
+            + "; use redisson@4.7.0 or earlier");
+      }
       getter.setAccessible(true);
       if (getter.invoke(config) instanceof BaseConfig<?> servers) return servers;
     }
