@@ -1,10 +1,10 @@
 # The client library: MariaDB Connector/C (Debian's default-libmysqlclient-dev), or MySQL's own.
 if(LOCKMARK_MYSQL_CLIENT STREQUAL mariadb)
   pkg_check_modules(mysql_client REQUIRED IMPORTED_TARGET libmariadb)
-  set(client client.cpp client_mariadb.cpp limits.cpp)
+  set(client client.cpp client_mariadb.cpp library_version.cpp limits.cpp tls_mariadb.cpp)
 elseif(LOCKMARK_MYSQL_CLIENT STREQUAL mysql)
   pkg_check_modules(mysql_client REQUIRED IMPORTED_TARGET mysqlclient)
-  set(client client.cpp client_mysql.cpp socket_bytes.cpp)
+  set(client client.cpp client_mysql.cpp library_version.cpp socket_bytes.cpp)
   set_source_files_properties(socket_bytes.cpp PROPERTIES
     SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 else()
@@ -22,6 +22,7 @@ lockmark_library(lm_mysql
   USES lm_tls lm_config fmt::fmt PkgConfig::mysql_client)
 lockmark_test(mysql_test
   SOURCES servers_test.cpp tables_test.cpp errors_test.cpp shedlock_sql_test.cpp options_test.cpp
+    library_version_test.cpp
   USES lm_mysql LABELS unit)
 target_link_libraries(lm_mysql PUBLIC lm_cluster_watch)
 # No real server, but sockets and real time. It holds the client library to limits.hpp, to which

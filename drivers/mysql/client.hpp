@@ -16,12 +16,9 @@
 
 namespace lockmark::mysql {
 
-// Called once in the process before the first client, while there is one thread.
+// Called once in the process before the first client, while there is one thread. Throws usage_error
+// if the library's version is not supported.
 void prepare_library();
-
-// Whether the library takes the server's certificate for genuine where no authority has signed it,
-// if the server proves by the password that it is its own.
-bool library_proves_certificates();
 
 // What a call in progress waits for.
 struct awaited {
@@ -66,7 +63,7 @@ class client {
   const char* const* row() const;
   const unsigned long* lengths() const;
   std::size_t columns() const;
-  // The rows are not wanted any more. Reads no more of them from the server.
+  // Frees the result. REQUIRES: fetch() has failed or has found no more rows.
   void forget_rows();
 
   // Of the connection. -1: there is no socket to wait for, only a time.

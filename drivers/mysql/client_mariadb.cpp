@@ -1,12 +1,11 @@
 // MariaDB Connector/C: each call of its API exists in two halves, _start and _cont, which run it on
 // a stack of its own.
+#include <errmsg.h>
 #include <fcntl.h>
 #include <mysql.h>
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <mutex>
 
 // Oracle's library has a header of the same name. MariaDB's also defines MYSQL_VERSION_ID, so its
 // own macro is tested.
@@ -15,11 +14,12 @@
     "This mysql.h is not MariaDB's: install libmariadb-dev (or Debian's \
 default-libmysqlclient-dev), or configure with -DLOCKMARK_MYSQL_CLIENT=mysql for MySQL's own."
 #endif
-#include <ma_pvio.h>
 
 #include "drivers/mysql/client.hpp"
 #include "drivers/mysql/client_state.hpp"
+#include "drivers/mysql/library_version.hpp"
 #include "drivers/mysql/limits.hpp"
+#include "drivers/mysql/tls_mariadb.hpp"
 #include "harness/async/fd_watch.hpp"
 #include "harness/base/process.hpp"
 
@@ -37,105 +37,76 @@ int happened_of(unsigned events) {
          ((events & fd_watch::writable) != 0 ? MYSQL_WAIT_WRITE : 0);
 }
 
-// The library makes the socket blocking for the TLS handshake and leaves it so: a later read would
+// Version 3.3 makes the socket blocking for the TLS handshake and leaves it so: a later read would
 // stop this thread, with all its connections, until the server sends something.
 void stop_blocking(int fd) {
   const int flags = fcntl(fd, F_GETFL);
   if (flags >= 0) fcntl(fd, F_SETFL, flags | O_NONBLOCK);
 }
 
-// Unless it verifies certificates, the library logs in unencrypted if the server offers no TLS.
-// The guard fails that first write on connections that have this user data, so that neither the
-// user name nor the password's hash is sent.
-constexpr const char* tls_required = "lockmark.tls_required";
+// The host argument of a login. The library reads it twice: it resolves it before it opens the
+// socket, and copies it for TLS after the server's greeting. A lookup would block the thread, so
+// the argument is a numeric address until the socket exists, and the host name from then on.
+class host_argument {
+ public:
+  const char* start_with(const std::string& address, const std::string& name) {
+    name_ = name;
+    text_ = address;
+    text_.resize(std::max(address.size(), name.size()));
+    return text_.c_str();
+  }
 
-bool is_forbidden_login(const MARIADB_PVIO& socket) {
-  if (socket.bytes_sent > 0 || (socket.mysql->server_capabilities & CLIENT_SSL) != 0) return false;
-  void* required = nullptr;
-  mysql_get_optionv(socket.mysql, MARIADB_OPT_USERDATA, const_cast<char*>(tls_required), &required);
-  return required != nullptr;
-}
+  void switch_to_name() { std::copy_n(name_.c_str(), name_.size() + 1, text_.data()); }
 
-// The library's own lookup would block the thread, so it connects to the address in this user data.
-// It still checks the certificate against the host name.
-constexpr const char* numeric_address = "lockmark.address";
+  // Whether the library took its copy too early, and would check a certificate against the address.
+  bool was_copied_early(MYSQL* library) const {
+    const char* copy = nullptr;
+    mariadb_get_infov(library, MARIADB_CONNECTION_HOST, &copy);
+    return copy != nullptr && copy != name_;
+  }
 
-MA_PVIO_CINFO with_numeric_address(MA_PVIO_CINFO server) {
-  void* address = nullptr;
-  mysql_get_optionv(server.mysql, MARIADB_OPT_USERDATA, const_cast<char*>(numeric_address),
-                    &address);
-  if (address != nullptr) server.host = static_cast<const char*>(address);
-  return server;
-}
-
-// MARIADB_PVIO_PLUGIN of mysql/client_plugin.h, which includes a header that is not installed.
-struct socket_plugin {
-  static constexpr int type = 101;
-  st_mysql_client_plugin header;
-  PVIO_METHODS* methods;
+ private:
+  std::string name_;
+  std::string text_;  // never reallocated while the library points to it
 };
-
-void install_socket_hooks(MYSQL* library) {
-  auto* const sockets = reinterpret_cast<socket_plugin*>(
-      mysql_client_find_plugin(library, "pvio_socket", socket_plugin::type));
-  if (sockets == nullptr) return;  // the library cannot connect either
-  static const auto unguarded_write = sockets->methods->async_write;
-  static PVIO_METHODS guarded = *sockets->methods;
-  guarded.async_write = [](MARIADB_PVIO* to, const uchar* bytes, size_t length) -> ssize_t {
-    if (!is_forbidden_login(*to)) return unguarded_write(to, bytes, length);
-    errno = EPERM;
-    return -1;
-  };
-  static const auto connect_by_name = sockets->methods->connect;
-  guarded.connect = [](MARIADB_PVIO* socket, MA_PVIO_CINFO* server) -> my_bool {
-    MA_PVIO_CINFO numeric = with_numeric_address(*server);
-    return connect_by_name(socket, &numeric);
-  };
-  sockets->methods = &guarded;
-}
-
-// Before version 3.4, a CA file alone makes the library verify the chain but not the name. In all
-// other cases it verifies both or neither, and both is the safe choice.
-bool needs_full_verification(const config::tls_access& tls) {
-  return tls.on && tls.verify &&
-         (tls.verify_name || tls.ca.empty() || library_proves_certificates());
-}
-
-void ask_for_tls(MYSQL& library, const config::tls_access& tls) {
-  const my_bool enforced = 1;
-  const my_bool verified = needs_full_verification(tls) ? 1 : 0;
-  mysql_options(&library, MYSQL_OPT_SSL_ENFORCE, &enforced);
-  mysql_options(&library, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &verified);
-  if (tls.on) mysql_optionsv(&library, MARIADB_OPT_USERDATA, tls_required, &library);
-  if (!tls.ca.empty()) mysql_options(&library, MYSQL_OPT_SSL_CA, tls.ca.c_str());
-  if (!tls.cert.empty()) mysql_options(&library, MYSQL_OPT_SSL_CERT, tls.cert.c_str());
-  if (!tls.key.empty()) mysql_options(&library, MYSQL_OPT_SSL_KEY, tls.key.c_str());
-  // Even an empty passphrase prevents a prompt.
-  mysql_options(&library, MARIADB_OPT_TLS_PASSPHRASE, tls.key_password.c_str());
-}
 
 struct mariadb_state final : client_state {
   MYSQL* logged_in = nullptr;
   int refused = 0;  // what the query's call returned
   int wanted = 0;   // events that the library waits for; 0: its call has ended
   bool with_tls = false;
+  host_argument host_text;
+  mariadb_tls tls;
+  std::string tls_error;  // set if lockmark ended the login
 
   awaited need() {
+    if (now == call::log_in) check_login();
     awaited a;
     a.over = wanted == 0;
     a.events = events_of(wanted);
     if ((wanted & MYSQL_WAIT_TIMEOUT) != 0) {
       a.at_most = std::chrono::milliseconds{mysql_get_timeout_value_ms(library)};
     }
-    if (a.over && now == call::log_in && with_tls && logged_in != nullptr) {
-      stop_blocking(mysql_get_socket(library));
-    }
     return a;
+  }
+
+  // Called after each step of a login.
+  void check_login() {
+    tls_error = tls.rejection();
+    if (tls.checks_name() && host_text.was_copied_early(library)) {
+      tls_error = "this version of MariaDB Connector/C cannot check the certificate's host name";
+      cut();
+    }
+    if (wanted == 0 && with_tls && logged_in != nullptr) stop_blocking(mysql_get_socket(library));
   }
 
   void step(int happened) {
     switch (now) {
-      case call::log_in: wanted = mysql_real_connect_cont(&logged_in, library, happened); break;
+      case call::log_in: {
+        const mariadb_tls::in_use for_callbacks{tls};
+        wanted = mysql_real_connect_cont(&logged_in, library, happened);
+        break;
+      }
       case call::query: wanted = mysql_real_query_cont(&refused, library, happened); break;
       case call::fetch: wanted = mysql_fetch_row_cont(&row, result, happened); break;
       case call::none: break;
@@ -158,21 +129,14 @@ mariadb_state& own(client_state& s) {
 }  // namespace
 
 void prepare_library() {
+  check_mariadb_version(mysql_get_client_version());
   mysql_server_init(0, nullptr, nullptr);
-}
-
-// From MariaDB 11.4 on, a server does so for a library from 3.4 on.
-bool library_proves_certificates() {
-  constexpr unsigned long from = 3'04'00;
-  return mysql_get_client_version() >= from;
 }
 
 client::client() : state_(std::make_unique<mariadb_state>()) {
   mariadb_state& s = own(*state_);
   s.library = mysql_init(nullptr);
   if (s.library == nullptr) throw std::bad_alloc();
-  static std::once_flag guarded;
-  std::call_once(guarded, install_socket_hooks, s.library);
   mysql_options(s.library, MYSQL_OPT_NONBLOCK, nullptr);
   // The library knows only where its plugins were when it was built; a package may bring its own.
   static const auto plugins = find_helper("mariadb_plugins");
@@ -190,18 +154,19 @@ awaited client::log_in(const endpoint& where, const std::string& address,
                        const std::string& password) {
   mariadb_state& s = own(*state_);
   s.set_login(where, address, password);
-  if (!where.is_unix_socket()) {
-    mysql_optionsv(s.library, MARIADB_OPT_USERDATA, numeric_address, s.address.data());
-  }
+  const std::string name = s.host;
+  s.host = s.host_text.start_with(where.is_unix_socket() ? name : address, name);
   s.with_tls = where.tls.on || where.tls.preferred;
-  if (s.with_tls) ask_for_tls(*s.library, where.tls);
+  s.tls.configure(*s.library, where);
   set_limits(*s.library, where.tls.on && where.tls.verify);
   s.now = client_state::call::log_in;
+  const mariadb_tls::in_use for_callbacks{s.tls};
   // CLIENT_FOUND_ROWS: an UPDATE counts the rows it finds, even unchanged ones, as in Java's
   // drivers.
   s.wanted = mysql_real_connect_start(&s.logged_in, s.library, s.host, where.user.c_str(),
                                       s.password.c_str(), where.database.c_str(), where.port,
                                       s.socket_path, CLIENT_FOUND_ROWS);
+  if (s.wanted != 0 && socket() >= 0) s.host_text.switch_to_name();
   return s.need();
 }
 
@@ -230,7 +195,7 @@ bool client::failed() const {
   using call = client_state::call;
   const mariadb_state& s = own(*state_);
   switch (s.now) {
-    case call::log_in: return s.logged_in == nullptr;
+    case call::log_in: return s.logged_in == nullptr || !s.tls_error.empty();
     case call::query: return s.refused != 0;
     case call::fetch: return s.row == nullptr && error() != 0;
     case call::none: break;
@@ -239,11 +204,12 @@ bool client::failed() const {
 }
 
 unsigned client::error() const {
-  return mysql_errno(state_->library);
+  return own(*state_).tls_error.empty() ? mysql_errno(state_->library) : CR_SSL_CONNECTION_ERROR;
 }
 
 std::string client::text() const {
-  return mysql_error(state_->library);
+  const std::string& tls_error = own(*state_).tls_error;
+  return tls_error.empty() ? mysql_error(state_->library) : tls_error;
 }
 
 bool client::too_large() const {
@@ -251,10 +217,8 @@ bool client::too_large() const {
   return state_->library->net.error == would_not_grow;
 }
 
-// A result that knows its connection would make the library read on to the end of the rows.
+// The library reads any remaining rows. There are none, or cut() has shut the socket down.
 void client::forget_rows() {
-  if (state_->result == nullptr) return;
-  state_->result->handle = nullptr;
   mysql_free_result(std::exchange(state_->result, nullptr));
 }
 
@@ -264,9 +228,12 @@ int client::socket() const {
 
 // The library counts the bytes of its socket, and forgets them with it.
 client::count client::bytes() const {
-  const MARIADB_PVIO* const socket = state_->library->net.pvio;
-  if (socket == nullptr) return {};
-  return {socket->bytes_read, socket->bytes_sent};
+  if (socket() < 0) return {};
+  std::size_t in = 0;
+  std::size_t out = 0;
+  mariadb_get_infov(state_->library, MARIADB_CONNECTION_BYTES_READ, &in);
+  mariadb_get_infov(state_->library, MARIADB_CONNECTION_BYTES_SENT, &out);
+  return {in, out};
 }
 
 }  // namespace lockmark::mysql

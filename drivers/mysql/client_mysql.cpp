@@ -16,6 +16,7 @@
 
 #include "drivers/mysql/client.hpp"
 #include "drivers/mysql/client_state.hpp"
+#include "drivers/mysql/library_version.hpp"
 #include "drivers/mysql/limits.hpp"
 #include "drivers/mysql/socket_bytes.hpp"
 #include "harness/async/client_key.hpp"
@@ -135,11 +136,8 @@ mysql_state& own(client_state& s) {
 }  // namespace
 
 void prepare_library() {
+  check_mysql_version(mysql_get_client_version(), MYSQL_VERSION_ID);
   mysql_library_init(0, nullptr, nullptr);
-}
-
-bool library_proves_certificates() {
-  return false;
 }
 
 client::client() : state_(std::make_unique<mysql_state>()) {

@@ -83,6 +83,8 @@ MYSQL_DATA* read_definitions(MYSQL* library, MYSQL_FIELD*, unsigned cells) {
   }
 }
 
+// The library has no option that limits the definitions. library_version.hpp lists the versions in
+// which this table and the rows have a known layout.
 const st_mariadb_methods* with_limits(const st_mariadb_methods* all) {
   static const st_mariadb_methods ours = [all] {
     library_methods = all;

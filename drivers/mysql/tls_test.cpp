@@ -81,23 +81,43 @@ TEST(tls, refuses_a_wrong_authority) {
 TEST(tls, verify_ca_does_not_check_the_name) {
   std::string url = running().target();
   url.replace(url.find("127.0.0.1"), 9, "127.1");
-  if (!library_proves_certificates()) {  // newer libraries accept any name for a local server
-    EXPECT_THAT(talk(url), HasSubstr("TLS failed"));
-  }
+  EXPECT_THAT(talk(url), HasSubstr("TLS failed"));
   url.replace(url.find("tls=yes"), 7, "sslmode=verify-ca");
   EXPECT_THAT(talk(url), HasSubstr("TLS_"));
+}
+
+task<void> log_in(loop& l, const endpoint& server, connect_failure& failure) {
+  traffic sent;
+  connection c{l, sent};
+  failure = co_await c.connect(server, l.now() + 20s);
+}
+
+connect_failure log_in_as(const std::string& host, bool checks_name) {
+  const real_clock clock;
+  loop l{clock};
+  prepare_library();
+  endpoint server = read_servers(running().target()).hosts[0];
+  server.address = std::exchange(server.host, host);
+  server.tls.verify_name = checks_name;
+  connect_failure failure;
+  run_to_end(l, log_in(l, server, failure));
+  return failure;
+}
+
+// A name with an empty label cannot be resolved, so the library has made no lookup of its own.
+TEST(tls, connects_to_the_address_and_checks_the_name) {
+  EXPECT_EQ(log_in_as("localhost", true).text, "");
+  EXPECT_EQ(log_in_as("no..such.name", false).text, "");
+  EXPECT_EQ(log_in_as("no..such.name", true).error, connect_failure::no_tls);
 }
 
 TEST(tls, is_used_if_preferred) {
   EXPECT_THAT(talk(without_query() + "?sslmode=prefer"), HasSubstr("TLS_"));
 }
 
-// Without the authority's certificate, the server's is trusted only on request; or if the server
-// proves by the password that it is its own, as MariaDB from 11.4 on does for a library from 3.4
-// on.
+// Without the authority's certificate, the server's is trusted only on request.
 TEST(tls, verifies_unless_told_not_to) {
-  EXPECT_THAT(talk(without_query() + "?tls=yes"),
-              HasSubstr(library_proves_certificates() ? "TLS_" : "TLS failed"));
+  EXPECT_THAT(talk(without_query() + "?tls=yes"), HasSubstr("TLS failed"));
   EXPECT_THAT(talk(without_query() + "?tls=yes&verify=no"), AllOf(Not(""), Not(HasSubstr("my"))));
 }
 
