@@ -72,11 +72,12 @@ endif()
 
 # share_headers(TARGET KIND LEVEL [LIBRARY...]): in a unity build, gives the target the headers in
 # lm_KIND_headers, precompiled at this optimization level. They refer to symbols of lm_async.
+# g++ 14 rejects headers that were precompiled at another level.
 function(share_headers name kind level)
   if(LOCKMARK_UNITY LESS 2)
     return()
   endif()
-  set(owner lm_${kind}_pch)
+  set(owner lm_${kind}_pch${level})
   if(NOT TARGET ${owner})
     add_library(${owner} OBJECT EXCLUDE_FROM_ALL ${lm_empty_source})
     target_link_libraries(${owner} PRIVATE lm_flags ${ARGN})
@@ -156,7 +157,7 @@ function(lockmark_library name)
   target_compile_options(${name} PRIVATE ${level})
   set_property(GLOBAL APPEND PROPERTY lm_objects${level} $<TARGET_OBJECTS:${name}>)
   if(";${name};${arg_USES};" MATCHES ";lm_(async|config|load|run|participants);")
-    share_headers(${name} optimized -O2)
+    share_headers(${name} optimized ${level})
   endif()
 endfunction()
 

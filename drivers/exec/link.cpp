@@ -229,7 +229,7 @@ void link::take_line(std::string_view line) {
       [[fallthrough]];
     case answer::kind::lost: loss_ = loss_report{*said, std::string{line}}; break;
     case answer::kind::report:
-    case answer::kind::outcome: return deliver(std::move(*said), line);
+    case answer::kind::outcome: return deliver(*said, line);
   }
 }
 
