@@ -27,7 +27,10 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <string_view>
 #include <utility>
+
+#include "harness/base/errors.hpp"
 
 namespace lockmark::zookeeper {
 namespace {
@@ -41,6 +44,20 @@ void add_bytes(int fd, traffic& sum) {
   const tcp_bytes moved = count_tcp_bytes(fd);
   sum.bytes_out += moved.out;
   sum.bytes_in += moved.in;
+}
+
+// Most of the properties at the top of this file are undocumented, and so is the real type of the
+// callback of zoo_aremove_watches. Before you add a series, run `./check --area zookeeper` with it.
+// The library has no function that reports its version.
+void check_library_version() {
+  constexpr std::string_view version = ZOO_VERSION;
+  for (const std::string_view series : {"3.7.", "3.8.", "3.9."}) {
+    if (version.starts_with(series)) return;
+  }
+  throw usage_error(
+      "ZooKeeper's C client {} is not supported; build lockmark with a version from 3.7 to 3.9, or "
+      "use its tarball or wheel, which includes the library",
+      version);
 }
 
 // The client library formats its log lines in process-wide buffers, without a lock. Level 0, which
@@ -63,6 +80,7 @@ handle::handle(loop& l, const handle_settings& s)
       on_session_lost_(s.on_session_lost),
       dialer_(l, s.where),
       inbox_(s.max_reply_bytes) {
+  check_library_version();
   silence_library();
   const auto timeout_ms =
       std::chrono::duration_cast<std::chrono::milliseconds>(s.session_timeout).count();
