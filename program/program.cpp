@@ -177,6 +177,16 @@ std::string unexpected(std::vector<std::string> extra, const std::vector<std::st
       has_pairs ? " (put a connection string in quotes, and --set before a job key)" : "");
 }
 
+// An option that takes one value and was given several, or null.
+const CLI::Option* repeated_option(const CLI::App& app) {
+  for (const CLI::Option* option : app.get_options()) {
+    const bool takes_one = option->get_items_expected_max() == 1 &&
+                           option->get_multi_option_policy() == CLI::MultiOptionPolicy::Throw;
+    if (takes_one && option->count() > 1) return option;
+  }
+  return app.get_subcommands().empty() ? nullptr : repeated_option(*app.get_subcommands().front());
+}
+
 int run(const std::vector<std::string>& given) {
   std::vector<std::string> words = with_help_as_option(take_password_command(given));
   const row* const command = command_of(words);
@@ -222,11 +232,11 @@ int run(const std::vector<std::string>& given) {
   } catch (const CLI::ExtrasError&) {
     const std::vector<std::string> extra = app.remaining(true);
     return fail_to_parse(unexpected(extra, words) + suggestion(app, extra), words);
+  } catch (const CLI::ArgumentMismatch& e) {
+    const CLI::Option* const repeated = repeated_option(app);
+    return fail_to_parse(repeated ? repeated->get_name() + " can be given only once" : e.what(),
+                         words);
   } catch (const CLI::ParseError& e) {
-    const std::string_view problem = e.what();
-    if (const auto at = problem.find(": At Most 1 required"); at != problem.npos) {
-      return fail_to_parse(fmt::format("{} can be given only once", problem.substr(0, at)), words);
-    }
     if (e.get_exit_code() != 0) return fail_to_parse(e.what(), words);
     std::ostringstream help;
     status = app.exit(e, help);

@@ -1,6 +1,8 @@
 #include "drivers/zookeeper/server_stream.hpp"
 
 #include <fmt/format.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
 
 namespace lockmark::zookeeper {
@@ -21,10 +23,12 @@ std::string remedy_for_tls(const tls_settings& settings, std::error_code error) 
       return "; set ca to the certificate of the authority that signed the server's";
     default: break;
   }
-  const std::string message = error.message();
-  if (message.find("wrong version number") != std::string::npos)
+  const auto code = static_cast<unsigned long>(error.value());
+  if (ERR_GET_LIB(code) != ERR_LIB_SSL) return "";
+  if (ERR_GET_REASON(code) == SSL_R_WRONG_VERSION_NUMBER)
     return "; check that this is the server's secureClientPort";
-  if (message.find("alert") == std::string::npos) return "";
+  const bool is_alert_from_server = ERR_GET_REASON(code) >= SSL_AD_REASON_OFFSET;
+  if (!is_alert_from_server) return "";
   return settings.cert.empty()
              ? "; the server may require a client certificate (the cert and key parameters)"
              : "; check that the server trusts the client certificate";

@@ -123,6 +123,13 @@ TEST_F(usage, suggests_what_was_meant) {
                AllOf(HasSubstr("--durration 5s"), HasSubstr("lockmark run --help")));
 }
 
+TEST_F(usage, names_an_option_that_was_repeated) {
+  expect_error(run({"run", "contended", "--duration", "1s", "--duration", "2s"}),
+               HasSubstr("--duration can be given only once"));
+  expect_error(run({"run", "contended", "--set", "hold=1ms", "--set", "wait=1s", "--duration"}),
+               AllOf(HasSubstr("--duration"), Not(HasSubstr("only once"))));
+}
+
 // Without a command, and with `help`, there is help.
 TEST_F(usage, helps) {
   for (const std::vector<std::string>& words : {std::vector<std::string>{}, {"help"}, {"--help"}}) {
