@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <deque>
+#include <exception>
 #include <kainjow/mustache.hpp>
 #include <sstream>
 #include <stdexcept>
@@ -85,10 +86,10 @@ class values : public kainjow::mustache::context<std::string> {
     }
   }
 
-  // As json::at does.
   [[noreturn]] static void refuse(const std::string& path) {
     const std::string key = path.substr(path.rfind('.') + 1);
-    throw json::out_of_range::create(403, fmt::format("key '{}' not found", key), nullptr);
+    json::object().at(key);  // throws json::out_of_range
+    std::terminate();
   }
 
   bool some(const std::string& names) const {
