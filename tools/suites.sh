@@ -95,7 +95,7 @@ count_cases() {
     record_failure "$preset $program: failed cases: $failures, skipped cases: $skipped" \
       $((failures + skipped))
   elif [ "$cases" -eq 0 ] ||
-    grep -qs ":$program\$" "build/$preset/Testing/Temporary/LastTestsFailed.log"; then
+    ! grep -qs "<testcase name=\"$program\" .*status=\"run\"" "build/$preset/programs.xml"; then
     record_failure "$preset $program: crashed, timed out or failed outside a test case"
   fi
 }
@@ -103,9 +103,10 @@ count_cases() {
 # run_suite PRESET LABELS JOBS: runs the programs that build_suite has built.
 run_suite() {
   local preset=$1 labels=$2 jobs=$3 program
-  rm -rf "build/$preset/results" "build/$preset/Testing/Temporary/LastTestsFailed.log"
+  rm -rf "build/$preset/results" "build/$preset/programs.xml"
   GTEST_OUTPUT="xml:$PWD/build/$preset/results/" \
-    ctest_for "$preset" "$labels" -j "$jobs" --output-on-failure --no-label-summary 2>&1 |
+    ctest_for "$preset" "$labels" -j "$jobs" --output-on-failure --no-label-summary \
+    --output-junit "$PWD/build/$preset/programs.xml" 2>&1 |
     tee "$scratch/ctest" | grep --line-buffered -vE '^$|^Internal ctest|^ +Start +[0-9]+:' || true
   sed -nE "s|^ *[0-9]+/[0-9]+ Test +#[0-9]+: ([^ ]+) .* ([0-9.]+) sec.*|\2 $preset \1|p" \
     "$scratch/ctest" >>"$scratch/times"
