@@ -50,6 +50,8 @@ target_include_directories(lm_flags INTERFACE ${PROJECT_SOURCE_DIR})
 target_compile_options(lm_flags INTERFACE
   -Wall -Wextra -Wconversion -Wshadow -Wno-restrict $<$<BOOL:${LOCKMARK_WERROR}>:-Werror>
   $<$<CONFIG:Debug>:-g1>)
+# A relative __FILE__ lets ccache reuse the objects of another checkout.
+target_compile_options(lm_flags INTERFACE -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # Warnings are g++'s business: clang's differ with its version.
   target_compile_options(lm_flags INTERFACE -w)

@@ -164,6 +164,9 @@ configure() {
 build() {
   local preset=$1
   shift
+  # These settings let ccache handle precompiled headers, and share objects between checkouts.
+  local -x CCACHE_BASEDIR=$PWD CCACHE_NOHASHDIR=1
+  local -x CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
   local command=(cmake --build --preset "$preset" --parallel "$(nproc)")
   if [ $# -gt 0 ]; then command+=(--target "$@"); fi
   quietly "build/logs/build-$preset" "${command[@]}"
