@@ -76,3 +76,24 @@ in_root() {
     mount -t tmpfs tmpfs "$root/tmp"
     exec chroot "$root" sh -c "cd \"\$folder\" && exec \"\$@\"" sh "$@"' bash "$@"
 }
+
+# ensure_root RELEASE ROOT: creates the chroot unless a complete one exists.
+ensure_root() {
+  if [ -e "$2/usr" ]; then return 0; fi
+  make_root "$1" "$2.part"
+  mv "$2.part" "$2"
+}
+
+# in_root_with_tree ROOT [NAME=VALUE]... COMMAND...: runs it in the chroot, where the current
+# folder has the same path. The host's choice of compiler and its PATH do not apply.
+in_root_with_tree() {
+  # shellcheck disable=SC2016  # expanded by the inner shell
+  env -u CC -u CXX -u TMPDIR HOME=/root LC_ALL=C.UTF-8 \
+    PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
+    unshare --mount --pid --fork --kill-child bash -eu -c '
+      mount -t proc proc "$0/proc"
+      mount --rbind /dev "$0/dev"
+      mkdir -p "$0$PWD"
+      mount --bind "$PWD" "$0$PWD"
+      exec chroot "$0" env -C "$PWD" "$@"' "$@"
+}

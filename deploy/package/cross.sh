@@ -8,19 +8,10 @@ cross_root=$PWD/build/debian/cross-arm64-$cross_release
 
 # in_cross_root COMMAND...: runs it in the chroot, where the source tree has the same path.
 in_cross_root() {
-  # shellcheck disable=SC2016  # expanded by the inner shell
-  env -u CC -u CXX -u TMPDIR HOME=/root LC_ALL=C.UTF-8 \
-    PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
-    DEB_HOST_ARCH=arm64 \
+  in_root_with_tree "$cross_root" DEB_HOST_ARCH=arm64 \
     PKG_CONFIG_LIBDIR=/usr/lib/aarch64-linux-gnu/pkgconfig:/usr/share/pkgconfig \
     CMAKE_CXX_COMPILER_LAUNCHER=ccache CCACHE_DIR=/root/ccache \
-    CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime \
-    unshare --mount --pid --fork --kill-child bash -eu -c '
-      mount -t proc proc "$0/proc"
-      mount --rbind /dev "$0/dev"
-      mkdir -p "$0$PWD"
-      mount --bind "$PWD" "$0$PWD"
-      exec chroot "$0" env -C "$PWD" "$@"' "$cross_root" "$@"
+    CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime "$@"
 }
 
 # prepare_cross_root: creates the chroot if it is missing, and updates its packages.
@@ -28,10 +19,7 @@ prepare_cross_root() {
   [ "$(dpkg --print-architecture 2>/dev/null)" = amd64 ] ||
     die "cross-compiling for arm64 requires Debian on x86-64"
   check_root_needs
-  if [ ! -e "$cross_root/usr" ]; then
-    make_root "$cross_release" "$cross_root.part"
-    mv "$cross_root.part" "$cross_root"
-  fi
+  ensure_root "$cross_release" "$cross_root"
   # The host's Debian suites include the security updates, which the bundled libraries need.
   # shellcheck disable=SC2016  # expanded by apt
   apt-get indextargets --format 'deb $(REPO_URI) $(RELEASE) main' 'Created-By: Packages' \
