@@ -1,5 +1,7 @@
 #include "drivers/postgres/control_connection.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
 #include "drivers/postgres/errors.hpp"
@@ -47,7 +49,7 @@ task<std::string> control_connection::try_value(std::string sql, time_point dead
 }
 
 task<std::string> control_connection::server_identity(time_point deadline) {
-  return try_value("SELECT " + std::string{identity_expression}, deadline);
+  return try_value(fmt::format("SELECT {}", identity_expression), deadline);
 }
 
 task<answer> control_connection::query_with_lock_timeout(std::string sql, duration patience,
