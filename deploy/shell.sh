@@ -52,7 +52,7 @@ launcher_packages=(
 # A clang with libFuzzer, which g++ has not. A newer one on PATH is preferred to it.
 fuzz_packages=(clang-19 libclang-rt-19-dev)
 lint_packages=(
-  clang-tidy-22 clang-format-14 shellcheck python3-pip golang-go:go nodejs:node npm:npm
+  clang-tidy-22 clang-format-22 shellcheck python3-pip golang-go:go nodejs:node npm:npm
   ca-certificates
 )
 

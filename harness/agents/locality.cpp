@@ -128,8 +128,8 @@ bool network_mark::exists_here(const std::string& name) {
 }
 
 std::string file_view() {
-  struct stat mounts {};
-  struct stat root {};
+  struct stat mounts{};
+  struct stat root{};
   if (stat("/proc/self/ns/mnt", &mounts) != 0 || stat("/", &root) != 0) return {};
   return fmt::format("{} {} {} {}", mounts.st_ino, root.st_dev, root.st_ino, geteuid());
 }

@@ -42,7 +42,7 @@ file_listing list_files(const file_set& set) {
   std::string state;
   std::uint64_t total = 0;
   for (const sent_file& file : set.files) {
-    struct stat about {};
+    struct stat about{};
     if (stat(file.source.c_str(), &about) != 0 || !S_ISREG(about.st_mode) ||
         access(file.source.c_str(), R_OK) != 0) {
       throw usage_error("--agents: cannot send {}, because {} is not a readable file", set.purpose,

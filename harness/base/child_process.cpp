@@ -51,7 +51,7 @@ class blocked_signals {
 // With the caller's mask, ignored and blocked signals stay so. Without it, all get their defaults.
 void reset_signals(const sigset_t* callers_mask) {
   for (int number = 1; number < NSIG; ++number) {
-    struct sigaction action {};
+    struct sigaction action{};
     if (sigaction(number, nullptr, &action) != 0 || action.sa_handler == SIG_DFL) continue;
     if (callers_mask == nullptr || action.sa_handler != SIG_IGN) std::signal(number, SIG_DFL);
   }

@@ -50,8 +50,7 @@ std::string with_interval(const json& figure, number_format format, const char* 
 }
 
 std::string list_at(const json& object, const char* name, std::string_view between) {
-  return joined(
-      look(object, {name}), [](const json& one) { return report::shown(one); }, between);
+  return joined(look(object, {name}), [](const json& one) { return report::shown(one); }, between);
 }
 
 const json& element_at(const json& list, std::size_t index) {

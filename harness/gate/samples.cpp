@@ -90,7 +90,7 @@ std::vector<difference> pair_differences(const metric& m, std::size_t index, con
 }
 
 difference unpaired_doubt(std::size_t index, const samples& all) {
-  const auto any_round = [index](const std::vector<round_blocks>& side, bool value_doubt::*flag) {
+  const auto any_round = [index](const std::vector<round_blocks>& side, bool value_doubt::* flag) {
     return std::ranges::any_of(side, [&](const round_blocks& r) {
       const auto is_doubted = [&](const block& b) { return doubt_in(b, index).*flag; };
       return 2 * std::ranges::count_if(r, is_doubted) > ssize(r);

@@ -10,8 +10,7 @@ namespace {
 
 std::string printable_error(std::string_view raw) {
   std::string line = without_logins(raw);
-  std::ranges::replace_if(
-      line, [](unsigned char c) { return c < 0x20 || c == 0x7f; }, ' ');
+  std::ranges::replace_if(line, [](unsigned char c) { return c < 0x20 || c == 0x7f; }, ' ');
   if (line.size() > error_counts::max_text_bytes) {
     // Prefer to cut between words: half a password would escape redact().
     std::size_t end = error_counts::max_text_bytes - 3;

@@ -35,7 +35,7 @@ class family_builder {
   void histogram(const char* name, const char* help);
 
   template <typename number>
-  requires std::is_arithmetic_v<number>
+    requires std::is_arithmetic_v<number>
   void add(const label_list& own, number value) {
     prometheus::ClientMetric& m = add_series(own);
     m.counter.value = m.gauge.value = static_cast<double>(value);

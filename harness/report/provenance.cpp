@@ -72,7 +72,7 @@ provenance provenance_of_fields(const json& object) {
 }
 
 provenance combined(const std::vector<provenance>& all) {
-  const auto values = [&all](std::string provenance::*member) {
+  const auto values = [&all](std::string provenance::* member) {
     std::vector<std::string> found = distinct(all, member);
     std::erase(found, "");
     std::ranges::sort(found);

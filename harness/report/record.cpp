@@ -36,8 +36,7 @@ std::string csv_document(const record& columns, const std::vector<record>& recor
   std::string text = joined(columns, &record::value_type::first, ",") + "\r\n";
   const auto cell = [](const record::value_type& field) {
     if (!field.second.is_array()) return csv_cell(field.second);
-    return csv_text(joined(
-        field.second, [](const json& one) { return shown(one, "null"); }, "; "));
+    return csv_text(joined(field.second, [](const json& one) { return shown(one, "null"); }, "; "));
   };
   for (const record& r : records) text += joined(r, cell, ",") + "\r\n";
   return text;

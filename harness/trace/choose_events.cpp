@@ -69,8 +69,8 @@ std::optional<std::pair<std::string, std::string>> begin_and_end_values(const co
 
 bool is_newest_first(const column_search& search) {
   const std::size_t time = search.plan.index(search.plan.source_of_time());
-  const auto first = parse_time((*search.rows.records().front())[time], {});
-  const auto last = parse_time((*search.rows.records().back())[time], {});
+  const auto first = parse_time((*search.rows.records().front()) [time], {});
+  const auto last = parse_time((*search.rows.records().back()) [time], {});
   return first && last && first->ns > last->ns;
 }
 

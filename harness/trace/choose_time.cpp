@@ -126,8 +126,8 @@ bool counts_days(const column_search& search, std::size_t index) {
   const column_profile& values = search.rows[index];
   return values.smallest > 40'000 && values.largest < 60'000 &&
          values.largest - values.smallest < 32 &&
-         std::ranges::any_of(search.rows.records(),
-                             [&](const record* r) { return (*r)[index].size() > 10; });
+         std::ranges::any_of(
+             search.rows.records(), [&](const record* r) { return (*r)[index].size() > 10; });
 }
 
 // In "timestamp_ms", the unit of a compact date is only its resolution.

@@ -56,7 +56,7 @@ def _node_modules() -> Path:
 
 
 def _clang_format(files: list[Path]) -> bool:
-    return passes("clang-format-14", "--dry-run", "--Werror", *files)
+    return passes("clang-format-22", "--dry-run", "--Werror", *files)
 
 
 def _shellcheck(files: list[Path]) -> bool:

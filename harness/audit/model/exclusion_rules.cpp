@@ -22,10 +22,13 @@ bool has_lapsed(const evidence& e, const hold& held, time_point at) {
   if (!e.lock.has_watchdog) return false;
   const call_record& grant = *held.grant;
   const time_point since = at - grant.lease + lease_margin(e.lock);
-  return held.since() < since && std::ranges::none_of(e.h.requests, [&](const request_record& r) {
-           return r.process == grant.process && r.key.value_or(grant.key) == grant.key &&
-                  r.at > since && r.at < at;
-         });
+  return held.since() < since && std::ranges::none_of(
+                                     e.h.requests,
+                                     [&](const request_record& r) {
+                                       return r.process == grant.process &&
+                                              r.key.value_or(grant.key) == grant.key &&
+                                              r.at > since && r.at < at;
+                                     });
 }
 
 // Whether the lock was still taken after the call, which then cannot have deleted it.

@@ -132,8 +132,7 @@ std::string accepted_text(const audit_result& r) {
     for (const std::string& rule : c.shown.rules) text += " " + rule;
     // A finding may quote the client, whose text must not start a line.
     std::string comment = c.shown.finding;
-    std::ranges::replace_if(
-        comment, [](unsigned char letter) { return letter < ' '; }, ' ');
+    std::ranges::replace_if(comment, [](unsigned char letter) { return letter < ' '; }, ' ');
     text += fmt::format("  # {}\n", comment);
   }
   return text;

@@ -30,7 +30,7 @@ struct table_side {
   std::string letter;
   std::string name;
   comparison table;
-  const row* row_pair::*member;
+  const row* row_pair::* member;
 };
 
 std::string one_or_both(const std::string& a, const std::string& b) {
@@ -79,7 +79,7 @@ record change_fields(const row_pair& p, const figure& f) {
   const auto value = [&f](const row* r) {
     return r == nullptr ? json() : value_json(f, (*r)[f.name]);
   };
-  const auto end = [&f](const row* r, double interval::*which) {
+  const auto end = [&f](const row* r, double interval::* which) {
     const std::optional<interval> range = r == nullptr ? std::nullopt : r->interval_of(f);
     return range ? json((*range).*which) : json();
   };
