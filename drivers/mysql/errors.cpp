@@ -108,6 +108,9 @@ std::string sentence(const endpoint& where, const connect_failure& failure) {
     case 2026:
       return told("TLS failed; check the target's tls, ca, cert, key and verify parameters");
     case 5010:
+      if (where.tls.on && where.tls.verify) {
+        return told("the client library does not allow the account's authentication plugin");
+      }
       return told(
           "the server requests a cleartext password, which lockmark sends only over TLS with a "
           "verified certificate; add ?tls=yes");

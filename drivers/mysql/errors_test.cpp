@@ -54,5 +54,14 @@ TEST(errors, knows_what_ends_a_connection) {
   EXPECT_TRUE(ends_connection(2013));
 }
 
+TEST(errors, tls_is_advised_for_a_refused_plugin_only_if_it_is_missing) {
+  const connect_failure refused{5010, "Authentication plugin is not allowed"};
+  const auto advice = [&](const char* url) {
+    return sentence(read_servers(url).hosts[0], refused);
+  };
+  EXPECT_NE(advice("mysql://h/db").find("add ?tls=yes"), std::string::npos);
+  EXPECT_EQ(advice("mysql://h/db?tls=yes").find("add ?tls=yes"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace lockmark::mysql
