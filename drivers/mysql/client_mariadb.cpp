@@ -151,13 +151,13 @@ client::~client() {
 }
 
 awaited client::log_in(const endpoint& where, const std::string& address,
-                       const std::string& password) {
+                       const std::string& password, std::function<duration()> time_left) {
   mariadb_state& s = own(*state_);
   s.set_login(where, address, password);
   const std::string name = s.host;
   s.host = s.host_text.start_with(where.is_unix_socket() ? name : address, name);
   s.with_tls = where.tls.on || where.tls.preferred;
-  s.tls.configure(*s.library, where);
+  s.tls.configure(*s.library, where, std::move(time_left));
   set_limits(*s.library, where.tls.on && where.tls.verify);
   s.now = client_state::call::log_in;
   const mariadb_tls::in_use for_callbacks{s.tls};

@@ -163,7 +163,7 @@ client::~client() {
 }
 
 awaited client::log_in(const endpoint& where, const std::string& address,
-                       const std::string& password) {
+                       const std::string& password, std::function<duration()> /*time_left*/) {
   mysql_state& s = own(*state_);
   ask_for_tls(*s.library, where.tls);
   s.set_login(where, address, password);

@@ -288,6 +288,16 @@ TEST_F(hostile, tls_is_not_given_up) {
   EXPECT_EQ(peer.received(), "") << "credentials were sent in plain text";
 }
 
+TEST_F(hostile, a_stalled_tls_handshake_ends_at_the_deadline) {
+  fake::script s;
+  s.first = {fake::greeting("mysql_native_password", fake::with_tls)};
+  s.login = [](std::string_view) { return fake::reply{}; };
+  const fake::server peer{s};
+  for (const char* query : {"?tls=yes", "?tls=yes&verify=no", "?sslmode=prefer"}) {
+    EXPECT_THAT(ask(peer, "SELECT 1", 300ms, query).sentence, HasSubstr("the login timed out"));
+  }
+}
+
 // Every statement of every lock, answered with every wrong shape.
 task<void> hold_once(loop& l, driver& d) {
   const time_point limit = l.now() + patience;

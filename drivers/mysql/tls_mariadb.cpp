@@ -3,6 +3,11 @@
 #include <fmt/core.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
+#include <poll.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
 
 #include "drivers/mysql/library_version.hpp"
 
@@ -24,7 +29,8 @@ void set_files(MYSQL& library, const config::tls_access& tls) {
 
 }  // namespace
 
-void mariadb_tls::configure(MYSQL& library, const endpoint& server) {
+void mariadb_tls::configure(MYSQL& library, const endpoint& server,
+                            std::function<duration()> time_left) {
   const config::tls_access& tls = server.tls;
   if (!tls.on && !tls.preferred) {
     // Version 3.4 verifies by default, which turns TLS on.
@@ -33,6 +39,7 @@ void mariadb_tls::configure(MYSQL& library, const endpoint& server) {
   }
   check_mariadb_tls_version(mysql_get_client_version(), MARIADB_PACKAGE_VERSION_ID);
   library_ = &library;
+  time_left_ = std::move(time_left);
   host_ = server.is_unix_socket() ? "localhost" : server.host;
   // Anyone can get a certificate from a public authority, so only its name proves anything.
   checks_name_ = tls.on && tls.verify && (tls.verify_name || tls.ca.empty());
@@ -49,6 +56,23 @@ void mariadb_tls::configure(MYSQL& library, const endpoint& server) {
 void mariadb_tls::set_checks(bool is_required) {
   set_switch(*library_, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, checks_name_);
   if (is_required && !checks_name_) mysql_options(library_, MARIADB_OPT_TLS_PEER_FP, "");
+
+  // This version cannot suspend the handshake, and its own wait has no time limit.
+  int (*const wait)(my_socket, my_bool, int) = [](my_socket socket, my_bool to_read, int) {
+    return current_ != nullptr && current_->wait_for(socket, to_read != 0) ? 1 : 0;
+  };
+  mysql_optionsv(library_, MARIADB_OPT_IO_WAIT, wait);
+}
+
+bool mariadb_tls::wait_for(int socket, bool to_read) const {
+  using std::chrono::milliseconds;
+  pollfd request{socket, static_cast<short>(to_read ? POLLIN : POLLOUT), 0};
+  for (duration left = time_left_(); left > duration::zero(); left = time_left_()) {
+    const auto slice =
+        std::chrono::ceil<milliseconds>(std::min<duration>(left, milliseconds{1000}));
+    if (poll(&request, 1, static_cast<int>(slice.count())) > 0) return true;
+  }
+  return false;
 }
 
 #else

@@ -5,21 +5,24 @@
 //   1. If TLS is required and the server does not offer it, nothing is sent.
 //   2. If the certificate fails a requested check, neither the user name nor a hash is sent.
 //   3. No other check is made.
+//   4. The handshake ends at the login's deadline.
 #pragma once
 
 #include <mysql.h>
 #include <openssl/types.h>
 
+#include <functional>
 #include <string>
 
 #include "drivers/mysql/servers.hpp"
+#include "harness/time/clock.hpp"
 
 namespace lockmark::mysql {
 
 class mariadb_tls {
  public:
   // Call this before the login starts. Throws usage_error if the library cannot do what is asked.
-  void configure(MYSQL& library, const endpoint& server);
+  void configure(MYSQL& library, const endpoint& server, std::function<duration()> time_left);
 
   bool checks_name() const { return checks_name_; }
 
@@ -37,12 +40,14 @@ class mariadb_tls {
 
  private:
   void set_checks(bool is_required);
-  std::string find_problem() const;
+  bool wait_for(int socket, bool to_read) const;  // version 3.3
+  std::string find_problem() const;               // version 3.4
 
   static inline thread_local mariadb_tls* current_ = nullptr;
 
   MYSQL* library_ = nullptr;
   std::string host_;
+  std::function<duration()> time_left_;
   bool checks_chain_ = false;
   bool checks_name_ = false;
   SSL* session_ = nullptr;  // owned by the library
