@@ -63,18 +63,24 @@ make_root() {
 }
 
 # in_root ROOT FOLDER COMMAND...: runs it there, in namespaces of its own: what it mounts or leaves
-# running is gone when it ends.
+# running is gone when it ends. It uses pivot_root, because a process in a chroot cannot create user
+# namespaces, which some tests need.
 in_root() {
   # shellcheck disable=SC2016  # for the shells there
   env -u LOCKMARK_INTEROP HOME=/root unshare --mount --pid --fork --kill-child bash -eu -c '
     root=$1
     export folder=$2
     shift 2
+    mount --bind "$root" "$root"
     mount -t proc proc "$root/proc"
     mount --rbind /dev "$root/dev"
     mount --rbind /sys "$root/sys"
     mount -t tmpfs tmpfs "$root/tmp"
-    exec chroot "$root" sh -c "cd \"\$folder\" && exec \"\$@\"" sh "$@"' bash "$@"
+    cd "$root"
+    pivot_root . .
+    hash -r
+    umount --lazy .
+    exec sh -c "cd \"\$folder\" && exec \"\$@\"" sh "$@"' bash "$@"
 }
 
 # ensure_root RELEASE ROOT: creates the chroot unless a complete one exists.
