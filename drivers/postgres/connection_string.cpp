@@ -97,6 +97,7 @@ std::vector<parameter> libpq_defaults(const std::string& service) {
       continue;
     const parameter p(o->keyword, o->val);
     if (p.is("passfile") && p.value == default_passfile) continue;
+    if (p.is("sslcertmode") && p.value == "allow") continue;  // libpq 16 and later fill this in
     has_host = has_host || p.is("host hostaddr");
     found.push_back(p);
   }
