@@ -1,6 +1,7 @@
 """The linters and type checkers. Python and npm tools are installed under build/ on first use."""
 
 import hashlib
+import re
 import shutil
 import sys
 from collections.abc import Callable
@@ -78,11 +79,23 @@ def _mypy(files: list[Path]) -> bool:
     return all(results)
 
 
+def _go_series(text: str) -> int:
+    """Return 24 for the line "go 1.24.4" or "go1.24.4", and 0 if the text has no such line."""
+    found = re.search(r"^go ?1\.(\d+)", text, re.MULTILINE)
+    return int(found[1]) if found else 0
+
+
 def _go_vet(files: list[Path]) -> bool:
+    installed = _go_series(require("go", "env", "GOVERSION"))
     results = []
     for folder in sorted({file.parent for file in files}):
-        in_module = any((parent / "go.mod").exists() for parent in (folder, *folder.parents))
-        package = ["."] if in_module else [file.name for file in folder.glob("*.go")]
+        manifests = (parent / "go.mod" for parent in (folder, *folder.parents))
+        module = next((manifest for manifest in manifests if manifest.exists()), None)
+        needed = _go_series(module.read_text()) if module else 0
+        if 0 < installed < needed:
+            print(f"lint: go vet skips {folder}, which needs Go 1.{needed}", flush=True)
+            continue
+        package = ["."] if module else [file.name for file in folder.glob("*.go")]
         results.append(passes("env", "-C", folder, "go", "vet", *package))
     return all(results)
 
