@@ -15,7 +15,7 @@
 #include <string>
 
 #include "drivers/mysql/servers.hpp"
-#include "harness/time/clock.hpp"
+#include "harness/driver.hpp"
 
 namespace lockmark::mysql {
 
