@@ -109,11 +109,14 @@ std::string sentence(const endpoint& where, const connect_failure& failure) {
       return told("TLS failed; check the target's tls, ca, cert, key and verify parameters");
     case 5010:
       if (where.tls.on && where.tls.verify) {
-        return told("the client library does not allow the account's authentication plugin");
+        return told(
+            "the client library does not allow the account's authentication plugin; use another "
+            "one");
       }
       return told(
-          "the server requests a cleartext password, which lockmark sends only over TLS with a "
-          "verified certificate; add ?tls=yes");
+          "the server requests a cleartext or weakly hashed password, which lockmark sends only "
+          "over TLS with a verified certificate; use sslmode=verify-full as the target's TLS mode, "
+          "or change the account's authentication plugin");
     case 2059:
     case 2061:
       return told(

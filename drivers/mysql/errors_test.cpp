@@ -59,8 +59,9 @@ TEST(errors, tls_is_advised_for_a_refused_plugin_only_if_it_is_missing) {
   const auto advice = [&](const char* url) {
     return sentence(read_servers(url).hosts[0], refused);
   };
-  EXPECT_NE(advice("mysql://h/db").find("add ?tls=yes"), std::string::npos);
-  EXPECT_EQ(advice("mysql://h/db?tls=yes").find("add ?tls=yes"), std::string::npos);
+  EXPECT_NE(advice("mysql://h/db").find("verify-full"), std::string::npos);
+  EXPECT_NE(advice("mysql://h/db?sslmode=require").find("verify-full"), std::string::npos);
+  EXPECT_EQ(advice("mysql://h/db?tls=yes").find("verify-full"), std::string::npos);
 }
 
 }  // namespace
