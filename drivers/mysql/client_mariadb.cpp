@@ -44,6 +44,13 @@ void stop_blocking(int fd) {
   if (flags >= 0) fcntl(fd, F_SETFL, flags | O_NONBLOCK);
 }
 
+// Makes reads give up at once even while the library has made the socket blocking. The handshake
+// then waits in mariadb_tls, which knows the deadline.
+void limit_blocking_reads(int fd) {
+  const timeval shortest{.tv_sec = 0, .tv_usec = 1};
+  setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &shortest, sizeof shortest);
+}
+
 // The host argument of a login. The library reads it twice: it resolves it before it opens the
 // socket, and copies it for TLS after the server's greeting. A lookup would block the thread, so
 // the argument is a numeric address until the socket exists, and the host name from then on.
@@ -166,7 +173,10 @@ awaited client::log_in(const endpoint& where, const std::string& address,
   s.wanted = mysql_real_connect_start(&s.logged_in, s.library, s.host, where.user.c_str(),
                                       s.password.c_str(), where.database.c_str(), where.port,
                                       s.socket_path, CLIENT_FOUND_ROWS);
-  if (s.wanted != 0 && socket() >= 0) s.host_text.switch_to_name();
+  if (s.wanted != 0 && socket() >= 0) {
+    s.host_text.switch_to_name();
+    if (s.with_tls) limit_blocking_reads(socket());
+  }
   return s.need();
 }
 

@@ -288,13 +288,17 @@ TEST_F(hostile, tls_is_not_given_up) {
   EXPECT_EQ(peer.received(), "") << "credentials were sent in plain text";
 }
 
+// The library takes another path if the greeting has arrived before its first read, so this
+// repeats.
 TEST_F(hostile, a_stalled_tls_handshake_ends_at_the_deadline) {
   fake::script s;
   s.first = {fake::greeting("mysql_native_password", fake::with_tls)};
   s.login = [](std::string_view) { return fake::reply{}; };
   const fake::server peer{s};
   for (const char* query : {"?tls=yes", "?tls=yes&verify=no", "?sslmode=prefer"}) {
-    EXPECT_THAT(ask(peer, "SELECT 1", 300ms, query).sentence, HasSubstr("the login timed out"));
+    for (int round = 0; round < 4; ++round) {
+      EXPECT_THAT(ask(peer, "SELECT 1", 300ms, query).sentence, HasSubstr("the login timed out"));
+    }
   }
 }
 
