@@ -321,6 +321,9 @@ option_table<job> workload_keys() {
 
 option_table<job> run_control_keys() {
   return {
+    declare("probe", &job::probe, "true",
+            "whether two clients check before the load that the lock refuses a second holder and "
+            "is free after a release; turn it off for a lock with a minimum hold time"),
     declare("warmup", &job::warmup, "1s", {0s, 24h},
             "how long the load runs before the measurement starts"),
     declare("cooldown", &job::cooldown, "false",
@@ -441,6 +444,7 @@ std::string print_job(const job& printed) {
   // Releases that predate these keys can still read a job that does not use them.
   std::erase(settings, std::pair<std::string, std::string>{"prefix", ""});
   std::erase(settings, std::pair<std::string, std::string>{"connections", "auto"});
+  std::erase(settings, std::pair<std::string, std::string>{"probe", "true"});
   std::erase(settings, std::pair<std::string, std::string>{"cooldown", "false"});
   std::erase(settings, std::pair<std::string, std::string>{"trace.columns", ""});
   std::erase_if(settings, [&](const auto& s) {

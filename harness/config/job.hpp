@@ -97,6 +97,7 @@ struct job {
   duration session_timeout{};
   guard_kind guard{};
 
+  bool probe{};
   duration warmup{};
   bool cooldown{};
   std::uint64_t stop_samples{};        // 0: none

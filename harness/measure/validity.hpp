@@ -34,14 +34,14 @@ struct self_measurement {
   std::int64_t reported_p50_ns = 0;
   std::int64_t pipe_p50_ns = 0;  // taken out of the response
   std::int64_t pipe_p99_ns = 0;
-  bool pipe_unknown = false;          // a client in another process did not stamp its answers
+  bool pipe_unknown = false;  // a client in another process did not stamp its answers
   // Of the time of a closed loop's clients or keys, whichever is larger: the share that was spent
   // between the processes, and the share in which a client had run out of planned cycles.
   double pipe_share = 0;
   double unplanned_share = 0;
   std::string key_that_needs_calls{};  // of the job; empty: the adapter cannot run cycles
-  std::int64_t timer_lag_p99_ns = 0;  // late sends despite a free client
-  std::int64_t hiccup_p999_ns = 0;    // of the wakings of an idle thread
+  std::int64_t timer_lag_p99_ns = 0;   // late sends despite a free client
+  std::int64_t hiccup_p999_ns = 0;     // of the wakings of an idle thread
   std::int64_t hiccup_p99_of_time_ns = 0;
   freezing frozen;
   std::optional<message> late_hosts;  // began or ended later than agreed
@@ -61,7 +61,10 @@ struct self_measurement {
   std::uint64_t times_throttled = 0;
   bool server_saturated = false;      // its CPU was fully used
   std::optional<double> cpu_waiting;  // share of the window in which some task waited for a core
-  std::optional<double> floor_rate_per_s;  // rate of the harness without a lock behind it
+  // Of this machine during the window, in cores; unset if the system does not report them.
+  std::optional<double> other_programs_cores;  // used by anything but the run and its servers
+  std::optional<double> run_queue_cores;       // mean number of the run's threads awaiting a core
+  std::optional<double> floor_rate_per_s;      // rate of the harness without a lock behind it
   bool littles_law_fails = false;
   double littles_law_difference = 0;  // relative
 };

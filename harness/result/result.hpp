@@ -18,6 +18,7 @@
 #include "harness/measure/stage_meter.hpp"
 #include "harness/measure/validity.hpp"
 #include "harness/result/bottleneck.hpp"
+#include "harness/result/probe_finding.hpp"
 #include "harness/result/progress_verdict.hpp"
 #include "harness/stats/confidence.hpp"
 #include "harness/trace/summary.hpp"
@@ -130,11 +131,14 @@ struct result {
   safety promises = safety::none;
   std::uint32_t holders = 1;  // how many clients may hold a key at once; 0: any number
   std::vector<std::string> arguments;
+  std::vector<std::string> limits;  // "--require p99<20ms"; the program judges them afterwards
   std::optional<trace::summary> trace;
   std::optional<client_code> client;  // of an external client
   bool paced = false;                 // a pacer chose the rates
   // An acquire and a release without other load, if that was measured before the run.
   duration idle_latency{};
+
+  std::optional<probe_finding> probe;  // unset if the run never came to the lock probe
 
   // How it ended.
   ending how = ending::failed;

@@ -107,6 +107,7 @@ json verdict_section(const result& r) {
   j["cause"] = r.cluster.cause ? message_json(*r.cluster.cause) : json();
   j["stuck"] = r.progress.stuck();
   j["progress"] = progress_section(r);
+  j["probe"] = r.probe ? json{{"state", name_of(r.probe->state)}, {"text", r.probe->text}} : json();
   j["errors"] = errors_section(r);
   j["valid"] = r.verdict.valid;
   j["incomplete"] = r.verdict.incomplete;
@@ -391,7 +392,7 @@ json harness_section(const result& r) {
 
 json to_json(const result& r) {
   json j;
-  j["schema_version"] = "1.16";
+  j["schema_version"] = "1.17";
   j["run"] = run_section(r);
   j["verdict"] = verdict_section(r);
   j["counts"] = counts_section(r);

@@ -67,6 +67,7 @@ result blank_result(const setup& s) {
   r.has_server = !s.external || s.external->has_server;
   r.scenario = s.scenario;
   r.arguments = s.arguments;
+  r.limits = s.limits;
   r.lock_has = s.lock.has;
   r.promises = s.lock.promises;
   r.holders = s.holders;

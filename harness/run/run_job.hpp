@@ -44,6 +44,7 @@ struct setup {
   std::string topology;
   std::string scenario{};
   std::vector<std::string> arguments{};
+  std::vector<std::string> limits{};  // as in result
   // The harness's performance without a server, measured once the server has answered: a user
   // without a server is told so at once. Null: not wanted.
   std::function<floor_measurement()> measure_floor{};

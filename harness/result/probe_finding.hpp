@@ -1,0 +1,33 @@
+// What the lock probe found before the load.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace lockmark::run {
+
+enum class probe_state : std::uint8_t { inconclusive, off, passed, granted_twice, never_freed };
+
+// The name in run.json.
+constexpr std::string_view name_of(probe_state s) {
+  switch (s) {
+    case probe_state::inconclusive: return "inconclusive";
+    case probe_state::off: return "off";
+    case probe_state::passed: return "passed";
+    case probe_state::granted_twice: return "granted_twice";
+    case probe_state::never_freed: return "never_freed";
+  }
+  return "?";
+}
+
+struct probe_finding {
+  probe_state state = probe_state::inconclusive;
+  std::string text{};  // a clause about what was observed
+
+  bool has_failed() const {
+    return state == probe_state::granted_twice || state == probe_state::never_freed;
+  }
+};
+
+}  // namespace lockmark::run
