@@ -8,9 +8,10 @@
 set(lm_batches program reports setup)
 set(lm_program_sources "^program/")
 set(lm_reports_sources
-  "^harness/(claims|metrics|report|result|templates|audit/report)/"
+  "^harness/(claims|metrics|report|result|templates|verdict|audit/report)/"
   "^harness/capacity/(answer|curve|plan|report|study)"
-  "^harness/gate/(block_log|exports|history|identity|latencies|metrics|outcome|threshold|trend)")
+  "^harness/gate/(block_log|candidate|exports|history|identity|latencies|metrics)"
+  "^harness/gate/(outcome|threshold|trend)")
 set(lm_setup_sources
   "^deploy/" "^harness/(audit|doctor|housekeeping)/"
   "^harness/faults/([^/]+$|proxy/(command|process|serve)\\.cpp)"

@@ -8,7 +8,7 @@ lockmark_library(lm_result
   SOURCES bottleneck.cpp client_json.cpp error_verdict.cpp folder.cpp freezes.cpp load_json.cpp
     progress_rules.cpp result_json.cpp result_sections.cpp
     shortfalls.cpp verdict_json.cpp
-  USES lm_measure nlohmann_json::nlohmann_json)
+  USES lm_measure lm_verdict nlohmann_json::nlohmann_json)
 target_sources(lm_result PRIVATE build_info.cpp)
 add_dependencies(lm_result lm_revision)
 set(lm_build_facts

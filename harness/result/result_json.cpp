@@ -9,6 +9,7 @@
 #include "harness/external_session.hpp"
 #include "harness/result/client_json.hpp"
 #include "harness/result/json_values.hpp"
+#include "harness/verdict/run_ledger.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -388,6 +389,10 @@ json harness_section(const result& r) {
   return j;
 }
 
+verdicts::ledger open_limits(const result& r) {
+  return verdicts::plan_of_run(r.limits).only({verdicts::kind::limit});
+}
+
 }  // namespace
 
 json to_json(const result& r) {
@@ -415,6 +420,7 @@ json to_json(const result& r) {
   j["hosts"] = hosts_section(r);
   j["client"] = r.client ? client_section(*r.client) : json();
   j["provenance"] = provenance_section(r);
+  verdicts::add_conclusion(j, open_limits(r));
   return j;
 }
 
@@ -431,6 +437,7 @@ json to_json_while_running(const result& known) {
   j["verdict"]["progress"] = json();
   j["verdict"]["valid"] = json();
   j["verdict"]["checked"] = json();
+  verdicts::add_conclusion(j, open_limits(known));
   return j;
 }
 

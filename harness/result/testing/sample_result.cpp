@@ -39,6 +39,7 @@ void identify(result& r) {
 
 void find(result& r) {
   r.found.transfers = 5'000;
+  r.verdict.valid = true;
   r.found.chances = 5'000;
   r.found.lasting_holds = 5'000;
   r.found.grants = 4'900;

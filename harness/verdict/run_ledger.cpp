@@ -1,0 +1,261 @@
+#include "harness/verdict/run_ledger.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <optional>
+
+#include "harness/verdict/saved.hpp"
+
+namespace lockmark::verdicts {
+namespace {
+
+// A lock that grants less than this without a fault is not doing its job.
+constexpr double least_usual_success = 0.9;
+
+// Reads the evidence in a run.json. A field that an older format lacks is null, and the checks that
+// did not exist then are no obligations of such a run.
+class run_evidence {
+ public:
+  run_evidence(const nlohmann::ordered_json& content, ledger limits)
+      : content_(content),
+        found_(std::move(limits)),
+        has_limits_(std::ranges::count(found_.all(), kind::limit, &obligation::of) > 0),
+        attempts_(std::max<std::uint64_t>(1, count("/samples"))) {}
+
+  ledger read() && {
+    read_ending();
+    read_target();
+    read_probe();
+    read_progress();
+    if (is_complete()) {
+      read_validity();
+      read_errors();
+      read_reservations();
+    }
+    read_exclusion();
+    if (!is_complete()) found_.add_missing(plan_of_run({}));
+    return std::move(found_);
+  }
+
+ private:
+  const nlohmann::ordered_json& at(const char* path) const {
+    static const nlohmann::ordered_json none;
+    const nlohmann::ordered_json::json_pointer place(path);
+    return content_.contains(place) ? content_.at(place) : none;
+  }
+
+  std::uint64_t count(const char* path) const {
+    return at(path).is_number() && at(path) > 0 && at(path) < 1e19 ? at(path).get<std::uint64_t>()
+                                                                   : 0;
+  }
+
+  bool is_complete() const { return at("/run/complete") == true; }
+
+  // The run's own reason with this id, or its first reason. Older runs have only the sentences.
+  std::optional<message> reason(std::string_view id = "") const {
+    for (const auto& saved : at("/verdict/messages")) {
+      if (id.empty() || saved.at("id") == id) return saved_message(saved);
+    }
+    if (!id.empty()) return std::nullopt;
+    const auto& sentence = at("/verdict/reasons/0");
+    return sentence.is_string() ? sentence.get<std::string>() : "no reason was recorded";
+  }
+
+  void check(kind of, const std::optional<message>& problem) {
+    problem ? found_.refute(of, *problem) : found_.prove(of, attempts_);
+  }
+
+  void read_ending() {
+    if (is_complete()) return found_.prove(kind::completed, 1);
+    const std::string status = at("/run/status");
+    std::string why = at("/run/why").is_string() ? at("/run/why") : "the run did not finish";
+    why.erase(std::min({why.find("; clean-up is incomplete"), why.find('\n'), why.size()}));
+    if (status == "running") return found_.leave_open(kind::completed, why);
+    if (status == "interrupted") return found_.leave_open(kind::completed, why, status);
+    found_.refute(kind::completed, why, status);
+  }
+
+  void read_target() {
+    const std::optional<message> split = reason("split_results");
+    if (const auto& unproven = at("/cluster/unproven"); unproven.is_string() && !split) {
+      found_.leave_open(kind::one_target, {"verdict_unproven_target", {unproven}});
+    } else if (split || at("/cluster").is_object()) {
+      check(kind::one_target, split);
+    }
+    if (at("/client").is_object()) check(kind::same_code, reason("client_changed"));
+  }
+
+  // A probe that fails also shows as a violation or as a stuck key.
+  void read_probe() {
+    if (!at("/verdict/probe").is_object()) return;
+    const std::string result = at("/verdict/probe/state");
+    const std::string text = at("/verdict/probe/text");
+    if (result == "passed") return found_.prove(kind::lock_probe, 1);
+    if (result == "granted_twice") return found_.refute(kind::exclusion, text);
+    if (result != "never_freed") found_.leave_open(kind::lock_probe, text);
+  }
+
+  void read_progress() {
+    if (!at("/verdict/progress").is_object()) return;
+    if (const auto& worst = at("/verdict/progress/keys/0/message"); !worst.is_null()) {
+      const bool is_stuck = at("/verdict/progress/state") == "stuck";
+      found_.record({.of = kind::progress,
+                     .is = is_stuck ? state::refuted : state::unknown,
+                     .why = saved_message(worst)});
+    } else if (at("/verdict/progress/state") == "stuck") {
+      found_.refute(kind::progress, "a key could not be acquired although no client held it");
+    } else if (is_complete() && count("/counts/granted") == 0) {
+      found_.leave_open(kind::progress, "no attempt was granted");
+    } else if (is_complete()) {
+      found_.prove(kind::progress, count("/counts/granted"));
+    }
+  }
+
+  // An INVALID run refutes the first of these obligations that explains it. Noise only makes a lock
+  // look slower, so a run with limits leaves the decision to them.
+  void read_validity() {
+    const bool is_valid = at("/verdict/valid") == true;
+    const bool is_excused = has_limits_ && at("/verdict/only_noise") == true;
+    std::optional<kind> blamed;
+    if (at("/verdict/incomplete") == true) {
+      blamed = kind::load_delivered;
+    } else if (!is_valid && at("/verdict/errors/many") == true) {
+      blamed = kind::calls_answered;
+    } else if (!is_valid && !is_excused) {
+      blamed = kind::valid_timings;
+    } else if (!is_valid || !at("/verdict/bound").is_null()) {
+      blamed = kind::full_speed;
+    }
+    const bool is_explained =
+        found_.has(kind::one_target, state::refuted) || found_.has(kind::same_code, state::refuted);
+    for (const kind of :
+         {kind::load_delivered, kind::calls_answered, kind::valid_timings, kind::full_speed}) {
+      if (of == blamed) {
+        is_explained ? found_.leave_open(of) : found_.refute(of, why_spoiled(of));
+        return;
+      }
+      found_.prove(of, attempts_);
+    }
+  }
+
+  message why_spoiled(kind of) const {
+    if (of == kind::load_delivered || of == kind::calls_answered) return *reason();
+    if (const auto starved = reason("starved")) return *starved;
+    if (of == kind::valid_timings) return *reason();
+    return {at("/verdict/valid") == true ? "verdict_bound" : "verdict_noisy", {}};
+  }
+
+  void read_errors() {
+    if (!at("/verdict/errors").is_object()) return;
+    if (at("/verdict/errors/unexpected") != true) return found_.prove(kind::no_errors, attempts_);
+    found_.refute(kind::no_errors,
+                  {"verdict_errors",
+                   {at("/verdict/errors/total").dump(), at("/verdict/errors/texts/0/text")}});
+  }
+
+  void read_reservations() {
+    if (at("/verdict/checked/all") == false) {
+      found_.leave_open(kind::advisory, saved_message(at("/verdict/checked/message")));
+    }
+    if (!at("/faults").empty()) return;
+    if (const auto& success = at("/success_rate");
+        success.is_number() && success < least_usual_success) {
+      const double percent = std::floor(100 * success.get<double>());
+      found_.refute(kind::advisory, {"verdict_few_granted", {fmt::format("{:.0f}", percent)}});
+    } else if (at("/verdict/saturated") == true) {
+      found_.refute(kind::advisory, {"verdict_saturated", {}});
+    }
+  }
+
+  // A violation counts in any run. Its absence counts only if the experiment took place.
+  void read_exclusion() {
+    if (const std::uint64_t violations = count("/verdict/violations"); violations > 0) {
+      const char* const id = violations == 1 ? "verdict_violation" : "verdict_violations";
+      return found_.refute(kind::exclusion, {id, {std::to_string(violations)}});
+    }
+    if (const auto& untested = at("/verdict/untested"); !untested.is_null()) {
+      return found_.leave_open(kind::exclusion, saved_message(untested));
+    }
+    if (!is_complete() || at("/verdict/incomplete") == true || at("/verdict/held") != true) {
+      return found_.leave_open(kind::exclusion);
+    }
+    const std::uint64_t chances = count("/verdict/exposure/chances");
+    chances > 0 ? found_.prove(kind::exclusion, chances)
+                : found_.leave_open(kind::exclusion, {"untested_no_meeting", {}});
+  }
+
+  const nlohmann::ordered_json& content_;
+  ledger found_;
+  const bool has_limits_;
+  const std::uint64_t attempts_;
+};
+
+// Before format 1.17, all limits shared one verdict.
+ledger saved_limits(const nlohmann::ordered_json& content) {
+  if (content.contains("conclusion")) {
+    const auto is_of_limit = [](const obligation& o) { return !o.subject.empty(); };
+    return read_obligations(content.at("conclusion")).where(is_of_limit);
+  }
+  ledger limits;
+  if (!content.contains("limits") || content.at("limits").is_null()) return limits;
+  const auto& word = content.at("limits").at("verdict");
+  limits.record({.of = kind::limit,
+                 .is = word == "FAILED"   ? state::refuted
+                       : word == "PASSED" ? state::proven
+                                          : state::unknown,
+                 .observations = 1,
+                 .why = content.at("limits").at("text").get<std::string>()});
+  return limits;
+}
+
+}  // namespace
+
+ledger plan_of_run(const std::vector<std::string>& limits) {
+  ledger plan;
+  for (const kind of : {kind::exclusion, kind::progress, kind::completed, kind::load_delivered,
+                        kind::calls_answered, kind::valid_timings, kind::no_errors,
+                        kind::lock_probe, kind::full_speed}) {
+    plan.leave_open(of);
+  }
+  for (const std::string& limit : limits) plan.record({.of = kind::limit, .subject = limit});
+  return plan;
+}
+
+ledger ledger_of_run(const nlohmann::ordered_json& content) {
+  return run_evidence(content, saved_limits(content)).read();
+}
+
+void add_conclusion(nlohmann::ordered_json& content, const ledger& limits) {
+  const ledger found = run_evidence(content, limits).read();
+  auto& flags = content.at("verdict");
+  if (flags.at("held") == true && !found.has(kind::exclusion, state::proven)) {
+    flags["held"] = nullptr;
+  }
+  if (flags.at("valid") == true && content.at("run").at("complete") != true) {
+    flags["valid"] = false;
+    flags["bound"] = nullptr;
+  }
+  content["conclusion"] = conclusion_json(conclude(found));
+}
+
+ledger under_faults(const ledger& of_run) {
+  ledger kept;
+  for (obligation o : of_run.all()) {
+    if (o.of == kind::calls_answered || o.of == kind::valid_timings || o.of == kind::full_speed) {
+      continue;
+    }
+    if (o.of == kind::completed && o.is == state::refuted) o.is = state::unknown;
+    if (grade_of(o) == grade::undecided && o.cause != "interrupted") o.cause = "incomplete";
+    kept.record(std::move(o));
+  }
+  return kept;
+}
+
+message saved_message(const nlohmann::ordered_json& saved) {
+  if (saved.at("id").is_null()) return saved.at("values").at(0).get<std::string>();
+  return {saved.at("id").get<std::string>(), saved.at("values")};
+}
+
+}  // namespace lockmark::verdicts

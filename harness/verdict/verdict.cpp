@@ -1,0 +1,161 @@
+#include "harness/verdict/verdict.hpp"
+
+#include <algorithm>
+#include <array>
+#include <tuple>
+
+namespace lockmark::verdicts {
+namespace {
+
+struct consequence {
+  grade allows;
+  const char* word;  // the id of a message
+  const char* type;
+};
+
+struct kind_rule {
+  std::string_view name;
+  consequence if_unknown;
+  consequence if_refuted;
+};
+
+constexpr consequence reservation{grade::qualified, "word_qualified", "reservation"};
+constexpr consequence not_tested{grade::qualified, "word_qualified", "untested"};
+constexpr consequence unfinished{grade::undecided, "word_undecided", "incomplete"};
+constexpr consequence inconclusive{grade::undecided, "word_inconclusive", "inconclusive"};
+constexpr consequence invalid_run{grade::undecided, "word_invalid", "invalid"};
+
+// In the order of `kind`.
+constexpr std::array<kind_rule, kind_count> kind_rules{{
+    {"exclusion", not_tested, {grade::fail, "word_not_held", "violation"}},
+    {"progress", reservation, {grade::fail, "word_stuck", "stuck"}},
+    {"completed", unfinished, {grade::error, "word_error", "failed"}},
+    {"limit",
+     {grade::undecided, "word_undecided", "undecided"},
+     {grade::fail, "word_failed", "threshold"}},
+    {"no_regression", inconclusive, {grade::fail, "word_regression", "regression"}},
+    {"conformance",
+     {grade::undecided, "word_inconclusive", "INCONCLUSIVE"},
+     {grade::fail, "word_failed", "FAIL"}},
+    {"required_rate", inconclusive, {grade::fail, "word_failed", "capacity"}},
+    {"some_rate", inconclusive, {grade::error, "word_error", "no_rate"}},
+    {"one_target", reservation, invalid_run},
+    {"same_code", unfinished, invalid_run},
+    {"load_delivered", unfinished, invalid_run},
+    {"calls_answered", unfinished, invalid_run},
+    {"valid_timings", unfinished, invalid_run},
+    {"no_errors", reservation, reservation},
+    {"lock_probe", reservation, reservation},
+    {"full_speed", reservation, reservation},
+    {"advisory", reservation, reservation},
+}};
+
+// REQUIRES: `o` is not proven.
+const consequence& consequence_of(const obligation& o) {
+  const kind_rule& rule = kind_rules.at(static_cast<std::size_t>(o.of));
+  return o.is == state::refuted ? rule.if_refuted : rule.if_unknown;
+}
+
+bool has_no_reason(const obligation& o) {
+  return o.why == message("");
+}
+
+bool is_untested(const obligation& o) {
+  return o.why.id.starts_with("untested_");
+}
+
+}  // namespace
+
+std::string_view name_of(grade g) {
+  constexpr std::array names{"fail", "error", "undecided", "qualified", "pass"};
+  return names.at(static_cast<std::size_t>(g));
+}
+
+std::string_view name_of(kind k) {
+  return kind_rules.at(static_cast<std::size_t>(k)).name;
+}
+
+std::string_view name_of(state s) {
+  constexpr std::array names{"unknown", "proven", "refuted"};
+  return names.at(static_cast<std::size_t>(s));
+}
+
+std::string_view name_of(lock_state s) {
+  constexpr std::array names{"held", "not tested", "unknown", "STUCK", "NOT HELD"};
+  return names.at(static_cast<std::size_t>(s));
+}
+
+grade grade_of(const obligation& o) {
+  return o.is == state::proven ? grade::pass : consequence_of(o).allows;
+}
+
+std::string sentence_of(const obligation& o, language in) {
+  std::string text = text_of(o.why, in);
+  if (has_no_reason(o)) text = text_of({"verdict_not_shown", {std::string(name_of(o.of))}}, in);
+  if (is_untested(o)) text = text_of({"verdict_exclusion_was", {text}}, in);
+  // The text about a limit quotes it.
+  const bool needs_subject = !o.subject.empty() && text.find(o.subject) == std::string::npos;
+  return needs_subject ? text_of({"closing_in", {o.subject, text}}, in) : text;
+}
+
+int verdict::exit_status() const {
+  constexpr std::array statuses{1, 2, 3, 0, 0};
+  return statuses.at(static_cast<std::size_t>(grade_));
+}
+
+std::string verdict::word(language in) const {
+  return text_of({findings_.empty() ? "word_pass" : consequence_of(findings_[0]).word, {}}, in);
+}
+
+std::string verdict::type() const {
+  if (findings_.empty()) return "";
+  return findings_[0].cause.empty() ? consequence_of(findings_[0]).type : findings_[0].cause;
+}
+
+std::string verdict::reason(language in) const {
+  return findings_.empty() ? "" : sentence_of(findings_[0], in);
+}
+
+std::string verdict::explanation(language in) const {
+  const auto others = std::ranges::count(findings_, grade_, grade_of) - 1;
+  return others <= 0 ? reason(in)
+                     : text_of({"verdict_more", {reason(in), std::to_string(others)}}, in);
+}
+
+std::string verdict::headline(language in) const {
+  if (findings_.empty()) return word(in);
+  const std::string text = explanation(in);
+  return text.starts_with(word(in)) ? text : text_of({"closing_in", {word(in), text}}, in);
+}
+
+verdict conclude(ledger obligations) {
+  ledger least;
+  least.leave_open(kind::completed);
+  obligations.add_missing(least);
+
+  verdict v;
+  v.findings_ = obligations.all();
+  std::erase_if(v.findings_, [](const obligation& o) { return o.is == state::proven; });
+  std::ranges::stable_sort(v.findings_, {}, [](const obligation& o) {
+    return std::tuple(grade_of(o), has_no_reason(o), o.is != state::refuted);
+  });
+  if (!v.findings_.empty()) {
+    // Obligations that were never reached follow from the deciding one, and add nothing to it.
+    const auto rest = std::remove_if(v.findings_.begin() + 1, v.findings_.end(), has_no_reason);
+    v.findings_.erase(rest, v.findings_.end());
+  }
+  v.grade_ = v.findings_.empty() ? grade::pass : grade_of(v.findings_[0]);
+  v.obligations_ = std::move(obligations);
+  return v;
+}
+
+lock_state lock_state_of(const ledger& obligations) {
+  if (obligations.has(kind::exclusion, state::refuted)) return lock_state::not_held;
+  if (obligations.has(kind::progress, state::refuted)) return lock_state::stuck;
+  if (const obligation* open = obligations.find(kind::exclusion, state::unknown)) {
+    return is_untested(*open) ? lock_state::not_tested : lock_state::unknown;
+  }
+  return obligations.has(kind::exclusion, state::proven) ? lock_state::held : lock_state::unknown;
+}
+
+}  // namespace lockmark::verdicts
