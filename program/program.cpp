@@ -21,6 +21,7 @@
 #include "harness/driver.hpp"
 #include "harness/faults/proxy/serve.hpp"
 #include "harness/result/build_info.hpp"
+#include "harness/verdict/verdict.hpp"
 #include "program/commands/help/help_page.hpp"
 #include "program/console/about.hpp"
 #include "program/console/terminal.hpp"
@@ -275,7 +276,8 @@ int run_program(int argc, char** argv) {
     fail(config::without_quoted_credentials(e.what(), words));
     const bool was_interrupted =
         interrupts_so_far() > 0 && dynamic_cast<const no_server*>(&e) != nullptr;
-    return was_interrupted ? 3 : exit_status_of_error(e.what());
+    if (was_interrupted) return 3;
+    return verdicts::conclude(verdicts::ledger_of_error(e.what())).exit_status();
   }
 }
 

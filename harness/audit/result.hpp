@@ -58,9 +58,9 @@ struct audit_result {
   duration lease{};
   duration session_timeout{};
   duration took{};
-  bool is_complete = true;  // false: interrupted
-  std::string doubt{};      // why the cases cannot support a pass; empty if they can
-  std::uint64_t seed = 0;   // of the generated sequences
+  bool is_complete = false;  // false: interrupted
+  std::string doubt{};       // why the cases cannot support a pass; empty if they can
+  std::uint64_t seed = 0;    // of the generated sequences
   std::vector<case_result> cases{};
   std::vector<std::string> notes{};
   std::string client_file{};  // options.client

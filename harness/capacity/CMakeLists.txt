@@ -3,7 +3,8 @@ lockmark_library(lm_capacity
     floor_estimate.cpp json_text.cpp key_demand.cpp key_limit.cpp objective.cpp
     objective_evidence.cpp observed.cpp plan.cpp plan_timeouts.cpp probe.cpp queue_model.cpp
     rate_search.cpp rate_search_conclusion.cpp report_chart.cpp report_comparison.cpp
-    report_json.cpp report_output.cpp report_pages.cpp report_summary.cpp step_meter.cpp stepper.cpp
+    report_json.cpp report_ledger.cpp
+    report_output.cpp report_pages.cpp report_summary.cpp step_meter.cpp stepper.cpp
     study.cpp study_calibration.cpp study_inputs.cpp study_replay.cpp study_sweep.cpp
     trace_bursts.cpp trace_queues.cpp usl.cpp words.cpp
   USES lm_config lm_measure lm_report lm_run lm_stats lm_trace fmt::fmt

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "harness/capacity/testing/made_up_findings.hpp"
+#include "harness/report/testing/rendered.hpp"
 #include "harness/trace/spool.hpp"
 
 namespace lockmark::capacity {
@@ -174,9 +175,9 @@ TEST(capacity_answer, sets_the_first_line_the_color_and_the_required_status) {
                 AllOf(StartsWith(e.start), HasSubstr("spread evenly over 1000000 keys")));
     EXPECT_THAT(report::render(result, "md"), StartsWith(fmt::format("**{}", e.start)));
     EXPECT_THAT(report::render(result, "html"), HasSubstr(e.color));
-    EXPECT_EQ(exit_status_of({study_json(f, {})}), 0);
+    EXPECT_EQ(report::exit_status_of(output_of({study_json(f, {})})), 0);
     f.is_required = true;
-    EXPECT_EQ(exit_status_of({study_json(f, {})}), e.required_status);
+    EXPECT_EQ(report::exit_status_of(output_of({study_json(f, {})})), e.required_status);
     EXPECT_THAT(report::render(output_of({study_json(f, {})}), "junit"), HasSubstr(e.junit));
   }
 }

@@ -13,7 +13,7 @@
 
 namespace lockmark::capacity {
 
-inline constexpr const char* schema_version = "1.4";
+inline constexpr const char* schema_version = "1.5";
 
 // One study, without the fields that study_json() takes from the runs.
 nlohmann::ordered_json to_json(const findings& r);
@@ -25,12 +25,11 @@ nlohmann::ordered_json study_json(const findings& r, const std::vector<report::r
 // One study is the whole of capacity.json, and several are listed under `studies`. REQUIRES: at
 // least one study.
 report::output output_of(const std::vector<nlohmann::ordered_json>& studies);
-int exit_status_of(const std::vector<nlohmann::ordered_json>& studies);
 
 // The studies in a saved capacity.json of any 1.x version. Throws usage_error, which names `file`.
 std::vector<nlohmann::ordered_json> read_studies(std::string_view json_text,
                                                  const std::string& file);
-// `runs` matter only for versions before 1.3. Throws as read_studies() does.
+// `runs` matter only for versions before 1.5. Throws as read_studies() does.
 report::output read_output(std::string_view json_text, const std::string& file,
                            const std::vector<report::recorded_run>& runs);
 

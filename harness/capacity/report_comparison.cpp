@@ -6,9 +6,11 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/capacity/report_chart.hpp"
+#include "harness/capacity/report_ledger.hpp"
 #include "harness/capacity/report_pages.hpp"
 #include "harness/capacity/report_summary.hpp"
 #include "harness/report/provenance.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::capacity {
 namespace {
@@ -55,8 +57,6 @@ std::string common_part(const study_list& studies, const char* part) {
 
 void add_answers(const study_list& studies, report::sheet& to) {
   const json& first = studies.front();
-  const auto tones = distinct(studies, tone_of);
-  to.verdict = tones.size() == 1 ? tones.front() : report::tone::doubtful;
   const std::string reason = common_part(studies, "reason");
   const bool has_question = !verdict_of(first).empty();
   if (has_question) {
@@ -117,7 +117,8 @@ void add_rows(const study_list& studies, report::sheet& to) {
              {cause_text(study)}};
     if (!has_question) continue;
     const char* const servers = "servers like this one";
-    cells.insert(cells.begin() + 1, {verdict_of(study), tone_of(study), verdict_of(study)});
+    const report::tone shade = report::tone_of(verdicts::conclude(ledger_of(study, studies)));
+    cells.insert(cells.begin() + 1, {verdict_of(study), shade, verdict_of(study)});
     cells.push_back({report::shown(plan_data(study, "shards of the lock", "shards"), "-")});
     const json& each = plan_data(study, servers, "confirmed_server_per_s");
     const bool is_bound = each.is_number() && plan_data(study, servers, "servers").is_null();

@@ -48,8 +48,8 @@ TEST(capacity_comparison, has_one_row_and_one_curve_for_each_study) {
 }
 
 TEST(capacity_comparison, fails_a_requirement_if_any_answer_is_no) {
-  EXPECT_EQ(exit_status_of(two_rows()), 0);
-  EXPECT_EQ(exit_status_of(two_rows(true)), 1);
+  EXPECT_EQ(report::exit_status_of(output_of(two_rows())), 0);
+  EXPECT_EQ(report::exit_status_of(output_of(two_rows(true))), 1);
 }
 
 TEST(capacity_comparison, is_the_same_after_it_was_saved) {

@@ -4,12 +4,16 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/capacity/report.hpp"
+#include "harness/capacity/report_ledger.hpp"
 #include "harness/capacity/report_pages.hpp"
 #include "harness/capacity/report_summary.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/record.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
+#include "harness/report/verdict_view.hpp"
+#include "harness/verdict/run_ledger.hpp"
+#include "harness/verdict/saved.hpp"
 
 namespace lockmark::capacity {
 namespace {
@@ -28,6 +32,18 @@ std::string name_in_job(const json& study) {
     std::erase(lock.client_file, '"');
   }
   return report::name_of_lock(lock);
+}
+
+// What the runs show about the lock itself. Their timings are judged step by step instead.
+json lock_checks_of(const std::vector<report::recorded_run>& runs) {
+  using verdicts::kind;
+  verdicts::ledger all;
+  for (const report::recorded_run& run : runs) {
+    if (look(run.content, {"run", "complete"}) != true) continue;
+    all.add(report::from_content(run, verdicts::ledger_of_run)
+                .only({kind::exclusion, kind::progress, kind::lock_probe, kind::no_errors}));
+  }
+  return {{"obligations", verdicts::obligations_json(all)}};
 }
 
 // Adds the fields that come from the runs, unless the study has them.
@@ -65,6 +81,11 @@ void check_fields(const json& study, const std::string& file) {
   const json& rate = look(study, {"highest_rate_per_s"});
   if (!rate.is_null() && !look(rate, {"value"}).is_number()) {
     report::refuse_result(file, "highest_rate_per_s has no value");
+  }
+  try {
+    verdicts::read_obligations(look(study, {"lock_checks"}));
+  } catch (const json::exception& e) {
+    report::refuse_result(file, e.what());
   }
   if (study.at("objectives").empty()) report::refuse_result(file, "it has no objective");
   for (const json& text : study.at("objectives")) {
@@ -152,79 +173,49 @@ void add_records(const json& study, std::vector<record>& records) {
   }
 }
 
-// Neither the answer nor the search reached a conclusion.
-bool is_inconclusive(const json& study) {
-  const std::string verdict = verdict_of(study);
-  if (verdict == "YES" || verdict == "NO") return false;
-  if (text_at(look(study, {"unconfirmed"}), "verdict") == "NO") return false;
-  return !look(study, {"highest_rate_per_s"}).is_object() ||
-         is_true(look(study, {"limited_by_harness"}));
-}
-
-bool meets_no_rate(const json& study) {
-  return text_at(look(study, {"unconfirmed"}), "verdict") == "NO";
-}
-
-report::test_case study_case(const json& study, bool is_required) {
-  using result = report::test_case::outcome;
+report::test_case study_case(const json& study, const verdicts::verdict& v) {
   const std::vector<std::string> summary = summary_of(study);
-  const std::string verdict = verdict_of(study);
   report::test_case c;
   c.scenario = "capacity " + text_at(study, "scenario");
   c.name = label_of(study);
   c.report = joined(summary, {}, "\n") + "\n";
   report::add_provenance(report::provenance_of_fields(study), c);
-  const auto end_as = [&c](result how, std::string type, std::string message) {
-    c.how = how;
-    c.type = std::move(type);
-    c.message = std::move(message);
-  };
+  const bool is_about_rate =
+      v.type() == "capacity" || v.type() == "no_rate" || v.type() == "inconclusive";
+  report::set_result(c, v, is_about_rate ? summary.front() : "");
   const json& rate = look(study, {"highest_rate_per_s", "value"});
-  if (const json& failure = look(study, {"lock_failure"}); failure.is_object()) {
-    end_as(result::failed, text_at(failure, "type"), text_at(failure, "message"));
-  } else if (is_required && verdict == "NO") {
-    end_as(result::failed, "capacity", summary.front());
-  } else if (look(study, {"ended_early", "exit_status"}) == 2) {
-    end_as(result::error, "unmeasured", text_at(look(study, {"ended_early"}), "why"));
-  } else if (meets_no_rate(study)) {
-    end_as(result::error, "no_rate", summary.front());
-  } else if (is_inconclusive(study) || (is_required && verdict != "YES")) {
-    end_as(result::skipped, "inconclusive", summary.front());
-  } else if (!rate.is_null()) {
+  if (v.exit_status() == 0 && !rate.is_null())
     c.properties.emplace_back("highest_rate_per_s", rate.dump());
-  }
-  if (!verdict.empty()) c.properties.emplace_back("answer", verdict);
+  if (const std::string answer = verdict_of(study); !answer.empty())
+    c.properties.emplace_back("answer", answer);
   return c;
 }
 
-report::output studies_output(std::vector<json> content, std::string document) {
+// `saved` is the document that the studies were read from; empty for new ones.
+report::output studies_output(std::vector<json> content, std::string saved) {
   const auto studies = std::make_shared<const std::vector<json>>(std::move(content));
-  report::output result{.fill =
-                            [studies](report::sheet& to) {
-                              studies->size() == 1 ? fill_study(studies->front(), to)
-                                                   : fill_comparison(*studies, to);
-                            },
-                        .json = [text = std::move(document)] { return text; },
-                        .csv =
-                            [studies] {
-                              std::vector<record> records;
-                              for (const json& study : *studies) add_records(study, records);
-                              return report::csv_document(records.front(), records);
-                            }};
+  const auto fill = [studies](report::sheet& to) {
+    to.has_headline = to.lists_findings = true;
+    studies->size() == 1 ? fill_study(studies->front(), to) : fill_comparison(*studies, to);
+  };
+  const auto document = [studies, saved = std::move(saved)](const verdicts::verdict& v) {
+    if (!saved.empty()) return saved;
+    if (studies->size() == 1) return report::json_document(studies->front(), v);
+    return report::json_document(
+        {{"capacity_schema_version", schema_version}, {"studies", *studies}}, v);
+  };
+  const auto table = [studies](const verdicts::verdict& v) {
+    std::vector<record> records;
+    for (const json& study : *studies) add_records(study, records);
+    return report::csv_document(records.front(), records, v);
+  };
+  report::output result{.fill = fill, .json = document, .csv = table};
   for (const json& study : *studies) {
-    result.cases.push_back(study_case(study, is_true(look(study, {"required"}))));
+    const verdicts::ledger found = ledger_of(study, *studies);
+    result.cases.push_back(study_case(study, verdicts::conclude(found)));
+    result.obligations.add(found, studies->size() == 1 ? "" : label_of(study));
   }
   return result;
-}
-
-int study_status(const json& study) {
-  const bool is_required = is_true(look(study, {"required"}));
-  const std::string verdict = verdict_of(study);
-  if (is_required && verdict == "NO") return 1;
-  if (const json& early = look(study, {"ended_early", "exit_status"}); early.is_number_integer()) {
-    return early.get<int>();
-  }
-  return is_inconclusive(study) || (is_required && verdict != "YES") ? 3 : 0;
 }
 
 }  // namespace
@@ -232,22 +223,13 @@ int study_status(const json& study) {
 json study_json(const findings& r, const std::vector<report::recorded_run>& runs) {
   json study = to_json(r);
   add_run_fields(runs, study);
+  study["lock_checks"] = lock_checks_of(runs);
   // Parsing turns the numbers that are not finite into null, as in a saved file.
   return json::parse(report::json_document(study));
 }
 
 report::output output_of(const std::vector<json>& studies) {
-  if (studies.size() == 1) return studies_output(studies, report::json_document(studies.front()));
-  const json all{{"capacity_schema_version", schema_version}, {"studies", studies}};
-  return studies_output(studies, report::json_document(all));
-}
-
-int exit_status_of(const std::vector<json>& studies) {
-  const std::vector<int> statuses = distinct(studies, study_status);
-  const auto has = [&statuses](int status) { return std::ranges::count(statuses, status) > 0; };
-  if (has(1)) return 1;
-  if (has(2) || std::ranges::all_of(studies, meets_no_rate)) return 2;
-  return has(3) ? 3 : 0;
+  return studies_output(studies, "");
 }
 
 std::vector<json> read_studies(std::string_view json_text, const std::string& file) {
@@ -269,7 +251,14 @@ std::vector<json> read_studies(std::string_view json_text, const std::string& fi
 report::output read_output(std::string_view json_text, const std::string& file,
                            const std::vector<report::recorded_run>& runs) {
   std::vector<json> studies = read_studies(json_text, file);
-  for (json& study : studies) add_run_fields(runs, study);
+  for (json& study : studies) {
+    add_run_fields(runs, study);
+    if (study.contains("lock_checks")) continue;
+    std::vector<report::recorded_run> own = runs;
+    std::erase_if(
+        own, [text = study.dump()](const auto& run) { return text.find(run.name) == text.npos; });
+    study["lock_checks"] = lock_checks_of(own);
+  }
   return studies_output(std::move(studies), std::string(json_text));
 }
 

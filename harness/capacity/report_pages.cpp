@@ -338,7 +338,6 @@ void fill_study(const json& study, report::sheet& to) {
   to.title = "Capacity of " + label_of(study);
   if (verdict_of(study).empty()) to.markdown_title = to.title;
   to.starts_with_conclusion = true;
-  to.verdict = tone_of(study);
   text_role role = text_role::headline;
   for (const std::string& sentence : summary_of(study)) {
     const text_role own_role = std::exchange(role, text_role::paragraph);

@@ -4,6 +4,8 @@
 
 #include <cmath>
 
+#include "harness/report/verdict_view.hpp"
+
 namespace lockmark::capacity {
 namespace {
 
@@ -103,15 +105,6 @@ std::string verdict_of(const json& study) {
   return text_at(look(study, {"answer"}), "verdict");
 }
 
-report::tone tone_of(const json& study) {
-  if (look(study, {"lock_failure"}).is_object()) return report::tone::bad;
-  std::string verdict = verdict_of(study);
-  if (verdict.empty()) verdict = text_at(look(study, {"unconfirmed"}), "verdict");
-  if (verdict.empty() && look(study, {"highest_rate_per_s"}).is_object()) verdict = "YES";
-  if (verdict == "YES") return report::tone::good;
-  return verdict == "NO" ? report::tone::bad : report::tone::doubtful;
-}
-
 std::string question_of(const json& study) {
   return as_rate_with_unit(look(study, {"wanted_per_s"})) + " with " +
          list_at(study, "objectives", " and ");
@@ -153,7 +146,8 @@ void add_answer(const json& study, const std::string& text, report::sheet& to) {
   const std::string question = question_of(study) + ". ";
   const std::size_t at = to.made_for == report::medium::html ? text.find(question) : text.npos;
   const std::size_t end = at == text.npos ? text.size() : at + question.size() - 1;
-  to.conclusion.add({text.substr(0, end), report::text_role::headline, to.verdict});
+  to.conclusion.add(
+      {text.substr(0, end), report::text_role::headline, report::tone_of(to.verdict)});
   if (end < text.size()) to.conclusion.add({text.substr(end + 1)});
 }
 

@@ -15,7 +15,6 @@ std::string label_of(const json& study);
 std::string setup_of(const json& study);
 // "YES", "NO" or "UNKNOWN". Empty for a study without a wanted rate.
 std::string verdict_of(const json& study);
-report::tone tone_of(const json& study);
 
 // "20000/s with p99<100ms"
 std::string question_of(const json& study);

@@ -317,7 +317,7 @@ TEST_F(a_study, finds_no_rate_if_a_lone_client_misses_the_objective) {
   conduct(usual("p99<50ms"));
   EXPECT_EQ(simulation_.runs, 2);
   EXPECT_THAT(shown_as("text", found_), HasSubstr("No rate meets the objective"));
-  EXPECT_EQ(exit_status_of({study_json(found_, {})}), 2);
+  EXPECT_EQ(report::exit_status_of(output_of({study_json(found_, {})})), 2);
 }
 
 TEST_F(a_study, refuses_a_quantile_for_which_samples_are_too_few) {

@@ -22,7 +22,7 @@ bool is_violated(const report::recorded_run& r) {
 }
 
 bool has_valid_timings(const report::recorded_run& r) {
-  return took_place(r) && r.content.at("verdict").value("valid", json(true)) == true;
+  return took_place(r) && r.content.at("verdict").value("valid", json()) == true;
 }
 
 // Violations count even if the run is INVALID.

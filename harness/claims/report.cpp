@@ -10,6 +10,7 @@
 
 #include "harness/report/record.hpp"
 #include "harness/report/sheet/sheet.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::claims {
 namespace {
@@ -158,23 +159,36 @@ report::record experiment_record(const tested& t, const experiment& x) {
   return fields;
 }
 
-std::string claims_csv(const std::vector<tested>& all) {
+std::string claims_csv(const std::vector<tested>& all, const verdicts::verdict& v) {
   std::vector<report::record> records;
   for (const tested& t : all) {
     for (const experiment& x : t.what.experiments) records.push_back(experiment_record(t, x));
   }
   const tested none{claim{}, evidence({}), judgement{}};
-  return report::csv_document(experiment_record(none, experiment{}), records);
+  return report::csv_document(experiment_record(none, experiment{}), records, v);
+}
+
+// A claim that turns out to be false is a result like any other.
+verdicts::ledger ledger_of_claim(const tested& t) {
+  using verdicts::kind;
+  verdicts::ledger found;
+  const std::string invalid = t.found.invalid_runs_text();
+  t.found.has_incomplete_run() ? found.leave_open(kind::completed, invalid)
+                               : found.prove(kind::completed, 1);
+  if (t.verdict.is != answer::inconclusive) return found;
+  found.leave_open(invalid.empty() ? kind::advisory : kind::valid_timings, t.verdict.because,
+                   "inconclusive");
+  return found;
 }
 
 report::test_case claim_case(const tested& t) {
   report::test_case c;
   c.scenario = "claims";
   c.name = fmt::format("{}. {}", t.what.id, t.what.says);
-  c.message = c.report = verdict_sentence(t);
+  c.report = verdict_sentence(t);
   c.properties = {{"verdict", std::string(name_of(t.verdict.is))}};
   report::add_provenance(origin_of(t.found), c);
-  if (t.verdict.is == answer::inconclusive) c.how = report::test_case::outcome::skipped;
+  report::set_result(c, verdicts::conclude(ledger_of_claim(t)), c.report);
   return c;
 }
 
@@ -191,14 +205,19 @@ report::output output_of(const std::vector<tested>& all, const std::string& prog
     if (to.made_for != medium::terminal) to.add_section().add_table(verdicts_table(*shared));
     for (const tested& t : *shared) add_claim(t, program, to);
   };
-  const auto document = [shared] {
+  const auto document = [shared](const verdicts::verdict& v) {
     json list = json::array();
     for (const tested& t : *shared) list.push_back(json_of(t));
-    return report::json_document(list);
+    return report::json_document(std::move(list), v);
   };
   report::output result{
-      .fill = fill, .json = document, .csv = [shared] { return claims_csv(*shared); }};
-  for (const tested& t : all) result.cases.push_back(claim_case(t));
+      .fill = fill, .json = document, .csv = [shared](const verdicts::verdict& v) {
+        return claims_csv(*shared, v);
+      }};
+  for (const tested& t : all) {
+    result.cases.push_back(claim_case(t));
+    result.obligations.add(ledger_of_claim(t), "claim " + t.what.id);
+  }
   return result;
 }
 

@@ -8,7 +8,7 @@ namespace lockmark::gate {
 namespace {
 
 conclusion amended(const block_log& log) {
-  conclusion c;
+  conclusion c{.how = decision::pass};
   c.pairs = 40;
   log.amend(c);
   return c;

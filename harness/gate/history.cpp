@@ -50,13 +50,14 @@ std::map<std::string, double> changes_in(const ordered_json& worsening) {
 }  // namespace
 
 std::string history_line(const outcome& o) {
+  const verdicts::verdict v = verdicts::conclude(ledger_of(o));
   ordered_json line{{"time", o.started_utc},
                     {"commit", o.commit.empty() ? ordered_json() : ordered_json(o.commit)},
                     {"lockmark_commit", member_or_null(o.provenance, "git_revision")},
                     {"job", o.job},
                     {"baseline", o.baseline},
                     {"candidate", o.candidate},
-                    {"verdict", verdict_of(o)},
+                    {"verdict", verdict_of(o, v)},
                     {"seed", o.seed},
                     {"order", o.order},
                     {"pairs", o.found.pairs},
@@ -68,6 +69,7 @@ std::string history_line(const outcome& o) {
   report::set_fields(report::provenance_fields(provenance_of(o)), line);
   report::set_fields(identity_fields(o), line);
   line["invalid"] = o.is_invalid;
+  line["grade"] = name_of(v.is());
   line.erase("started_utc");  // the same as "time"
   for (const finding& f : o.found.metrics) {
     line["baseline_values"][f.of.name] = f.baseline;
@@ -93,6 +95,7 @@ std::vector<history_record> parse_history(std::string_view text) {
          metric_values(member_or_null(line, "baseline_values")),
          metric_values(line.at("candidate_values")), report::provenance_of_fields(line),
          changes_in(member_or_null(line, "worsening")), member_or_null(line, "invalid") == true});
+    records.back().has_reservations = member_or_null(line, "grade") == "qualified";
     records.back().origin.started_utc = records.back().time;
   }
   return records;

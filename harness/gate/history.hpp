@@ -23,6 +23,7 @@ struct history_record {
   // By metric, the relative change from baseline to candidate within the pairs, if it is known.
   std::map<std::string, double> paired_changes{};
   bool is_invalid = false;
+  bool has_reservations = false;
 };
 
 // Ends with a line break.

@@ -10,6 +10,7 @@
 #include "harness/gate/metrics.hpp"
 #include "harness/report/record.hpp"
 #include "harness/report/sheet/sheet.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::gate {
 
@@ -77,7 +78,7 @@ std::string medians_text(const conclusion& c) {
 }
 
 // Both sides in one text, if they differ.
-std::string of_both(const outcome& o, std::string side_identity::*member) {
+std::string of_both(const outcome& o, std::string side_identity::* member) {
   const std::string from = o.baseline_identity.value_or(side_identity{}).*member;
   const std::string to = o.candidate_identity.value_or(side_identity{}).*member;
   if (from == to) return to.empty() ? "" : to + " (both sides)";
@@ -96,8 +97,29 @@ std::vector<std::string> origin_lines(const outcome& o) {
   return lines;
 }
 
-tone tone_of(decision d) {
-  return d == decision::pass ? tone::good : d == decision::regression ? tone::bad : tone::doubtful;
+tone tone_of_decision(decision how) {
+  return report::tone_of(verdicts::conclude(ledger_of(how, 1, "")));
+}
+
+verdicts::verdict verdict_of_metric(const finding& f, bool only_warns) {
+  const bool warns = only_warns && f.how == decision::regression;
+  return verdicts::conclude(ledger_of(warns ? decision::warning : f.how, f.pairs, f.why));
+}
+
+std::vector<report::sheet_cell> error_row(const outcome& o) {
+  using verdicts::state;
+  const verdicts::ledger of_rate = o.checks.only({verdicts::kind::no_regression});
+  const decision how = of_rate.has(verdicts::kind::no_regression, state::refuted)
+                           ? decision::regression
+                       : of_rate.all().empty() ? decision::pass
+                                               : decision::inconclusive;
+  const auto rate = [](const error_count& side) {
+    return report::sheet_cell{fmt::format("{:.3g} %", 100 * side.rate())};
+  };
+  const tone shade = tone_of_decision(how);
+  return {
+      {"error_rate"}, rate(o.baseline_errors),           rate(o.candidate_errors), {"n/a"}, {"n/a"},
+      {"n/a"},        {std::string(name_of(how)), shade}};
 }
 
 // "10 pairs in 75 s, seed 7", "10 runs against 12 stored runs in 40 s, seed 7"
@@ -122,7 +144,8 @@ std::string control_text(const outcome& o) {
                      has_bounds(a) ? range_text(control, a) : "no confidence interval");
 }
 
-report::sheet_table findings_table(const conclusion& c) {
+report::sheet_table findings_table(const outcome& o) {
+  const conclusion& c = o.found;
   report::sheet_table table{"",
                             {{"", "metric", false},
                              {"", "baseline"},
@@ -139,24 +162,28 @@ report::sheet_table findings_table(const conclusion& c) {
                           {f.is_change_known ? change_text(f.of, f.shown.effect) : "n/a"},
                           {bounds_text(f, c)},
                           {blind_spot_text(f, c)},
-                          {verdict, tone_of(f.how), f.how == decision::pass ? "" : verdict}});
+                          {verdict, report::tone_of(verdict_of_metric(f, o.only_warns)),
+                           f.how == decision::pass ? "" : verdict}});
   }
+  if (o.baseline_errors.failed + o.candidate_errors.failed > 0) table.rows.push_back(error_row(o));
   return table;
 }
 
-void add_verdict(const outcome& o, report::sheet& to) {
-  const std::string headline =
-      fmt::format("gate {}: {}", o.job, o.is_invalid ? "INVALID" : verdict_of(o));
-  to.verdict = o.only_warns ? tone::doubtful : tone_of(o.found.how);
-  const char* const sign = to.verdict == tone::good  ? "✅"
-                           : to.verdict == tone::bad ? "❌"
-                                                     : "⚠️";
+void add_headline_and_reasons(const outcome& o, report::sheet& to) {
+  const verdicts::verdict& v = to.verdict;
+  std::string word = verdict_of(o, v);
+  if (word == "PASS") word = v.word();
+  if (word == "INCONCLUSIVE" && o.is_invalid) word = "INVALID";
+  const std::string headline = fmt::format("gate {}: {}", o.job, word);
+  const tone shade = report::tone_of(v);
+  const char* const sign = v.is_green() ? "✅" : shade == tone::bad ? "❌" : "⚠️";
+  to.has_headline = to.lists_findings = true;
   to.title = "Regression gate";
   to.markdown_title = fmt::format("{} lockmark {}", sign, headline);
   to.is_comment = true;
   to.starts_with_conclusion = true;
   if (to.made_for != report::medium::markdown) {
-    to.conclusion.add({headline, text_role::headline, tone_of(o.found.how)});
+    to.conclusion.add({headline, text_role::headline, shade});
   }
   for (const std::string& reason : o.found.reasons) {
     to.conclusion.add({reason, text_role::item, tone::plain, 2});
@@ -173,7 +200,7 @@ void add_verdict(const outcome& o, report::sheet& to) {
 
 void fill_outcome(const outcome& o, report::sheet& to) {
   const bool is_terminal = to.made_for == report::medium::terminal;
-  add_verdict(o, to);
+  add_headline_and_reasons(o, to);
   to.method = {"baseline: " + o.baseline, "candidate: " + o.candidate};
   if (is_terminal) {
     to.method.push_back(pairs_text(o) + "; in-memory control lock " + control_text(o));
@@ -181,7 +208,7 @@ void fill_outcome(const outcome& o, report::sheet& to) {
   to.add_method(origin_lines(o));
   if (!o.found.metrics.empty()) {
     report::sheet_section& section = to.add_section();
-    section.add_table(findings_table(o.found));
+    section.add_table(findings_table(o));
     const std::string medians = medians_text(o.found);
     if (!medians.empty()) section.add({medians, text_role::note});
   }
@@ -197,9 +224,8 @@ void fill_outcome(const outcome& o, report::sheet& to) {
        "the gate at most 5 % of the time."});
 }
 
-report::test_case case_for(const outcome& o, const std::string& name, decision how,
+report::test_case case_for(const outcome& o, const std::string& name, const verdicts::verdict& v,
                            const std::string& why) {
-  using outcome_of_case = report::test_case::outcome;
   report::test_case c;
   c.scenario = fmt::format("gate {}", o.job);
   c.name = name;
@@ -210,28 +236,48 @@ report::test_case case_for(const outcome& o, const std::string& name, decision h
     if (value.is_null()) continue;
     c.properties.emplace_back(field, value.is_string() ? value.get<std::string>() : value.dump());
   }
-  if (how == decision::pass) return c;
-  const bool fails = how == decision::regression && !o.only_warns;
-  c.how = fails ? outcome_of_case::failed : outcome_of_case::skipped;
-  c.type = fails ? "regression" : how == decision::inconclusive ? "inconclusive" : "warning";
-  c.message = why;
+  report::set_result(c, v, why);
+  if (v.is() == verdicts::grade::fail) c.type = "regression";
   return c;
 }
 
 }  // namespace
 
-int exit_status(const outcome& o) {
-  if (o.found.how == decision::inconclusive) return 3;
-  return o.found.how == decision::regression && !o.only_warns ? 1 : 0;
+verdicts::ledger ledger_of(decision how, std::uint64_t pairs, const std::string& why) {
+  using verdicts::kind;
+  verdicts::ledger found;
+  found.prove(kind::completed, 1);
+  if (how == decision::regression) {
+    found.refute(kind::no_regression, why);
+  } else if (how == decision::inconclusive) {
+    found.leave_open(kind::no_regression, why);
+  } else {
+    found.prove(kind::no_regression, pairs);
+  }
+  if (how == decision::warning) found.refute(kind::advisory, why, "warning");
+  return found;
 }
 
-std::string verdict_of(const outcome& o) {
-  if (o.only_warns && o.found.how == decision::regression) return "WARNING";
-  return std::string(name_of(o.found.how));
+verdicts::ledger ledger_of(const outcome& o) {
+  const conclusion& c = o.found;
+  const std::string why = c.reasons.empty() ? "" : c.reasons.front();
+  const bool warns = o.only_warns && c.how == decision::regression;
+  verdicts::ledger found = ledger_of(warns ? decision::warning : c.how, c.pairs, why);
+  if (c.violations > 0) found.refute(verdicts::kind::exclusion, why);
+  if (o.is_invalid) found.refute(verdicts::kind::load_delivered, why);
+  found.add(o.checks);
+  return found;
+}
+
+std::string verdict_of(const outcome& o, const verdicts::verdict& v) {
+  if (v.is() == verdicts::grade::fail) return "REGRESSION";
+  if (v.exit_status() != 0) return "INCONCLUSIVE";
+  return o.found.how == decision::pass ? "PASS" : "WARNING";
 }
 
 std::string missed_text(const outcome& o) {
   if (o.found.how != decision::pass || o.found.rounds == 0) return "";
+  if (verdicts::conclude(ledger_of(o)).exit_status() != 0) return "";
   const auto share = [](double part) { return fmt::format("{:.0f} %", std::ceil(100 * part)); };
   std::vector<std::string> cases;
   double of_processes = 0;
@@ -267,21 +313,20 @@ report::provenance provenance_of(const outcome& o) {
 
 report::output output_of(const outcome& o) {
   const auto shared = std::make_shared<const outcome>(o);
-  const auto document = [shared] {
-    return shared->saved_json.empty() ? report::json_document(outcome_json(*shared))
+  const auto document = [shared](const verdicts::verdict& v) {
+    return shared->saved_json.empty() ? report::json_document(outcome_json(*shared, v), v)
                                       : shared->saved_json;
   };
-  report::output result{.fill = [shared](report::sheet& to) { fill_outcome(*shared, to); },
-                        .json = document,
-                        .csv = [shared] { return outcome_csv(*shared); }};
+  report::output result{
+      .fill = [shared](report::sheet& to) { fill_outcome(*shared, to); },
+      .json = document,
+      .csv = [shared](const verdicts::verdict& v) { return outcome_csv(*shared, v); },
+      .obligations = ledger_of(o)};
   for (const finding& f : o.found.metrics) {
-    result.cases.push_back(case_for(o, f.of.name, f.how, f.why));
+    result.cases.push_back(case_for(o, f.of.name, verdict_of_metric(f, o.only_warns), f.why));
   }
-  report::test_case whole = case_for(o, "session", o.found.how, joined(o.found.reasons, {}, "; "));
-  if (o.is_invalid) {
-    whole.how = report::test_case::outcome::error;
-    whole.type = "invalid";
-  }
+  report::test_case whole = case_for(o, "session", verdicts::conclude(result.obligations),
+                                     joined(o.found.reasons, {}, "; "));
   whole.seconds = o.took_s;
   whole.report = report::render(result, "text");
   result.cases.push_back(std::move(whole));

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "harness/gate/error_rates.hpp"
 #include "harness/gate/identity.hpp"
 #include "harness/gate/session.hpp"
 #include "harness/report/junit.hpp"
@@ -33,6 +34,9 @@ struct outcome {
   nlohmann::ordered_json provenance;
   std::string stored;  // the run of a stored baseline and its source; else empty
   conclusion found;
+  verdicts::ledger checks;  // see candidate_checks.hpp
+  error_count baseline_errors;
+  error_count candidate_errors;
 
   // Results from before format 1.4 have neither.
   std::optional<side_identity> baseline_identity;
@@ -49,11 +53,14 @@ struct outcome {
   std::string saved_json;
 };
 
-// The exit status of the process: 0, 1 or 3.
-int exit_status(const outcome& o);
+// For a session of any release.
+verdicts::ledger ledger_of(const outcome& o);
+
+// The ledger of something that has only this result, such as one metric.
+verdicts::ledger ledger_of(decision how, std::uint64_t pairs, const std::string& why);
 
 // "PASS", "REGRESSION", "INCONCLUSIVE"; "WARNING" for a regression that only warns.
-std::string verdict_of(const outcome& o);
+std::string verdict_of(const outcome& o, const verdicts::verdict& v);
 
 // Text and Markdown start with the verdict, and the Markdown fits a comment on a pull request. CSV
 // and JUnit have one entry per metric. A JUnit case fails for a regression and is skipped if it is
@@ -70,9 +77,9 @@ std::string missed_text(const outcome& o);
 report::record identity_fields(const outcome& o);
 
 // With schema_version; includes figures that the text leaves out.
-nlohmann::ordered_json outcome_json(const outcome& o);
+nlohmann::ordered_json outcome_json(const outcome& o, const verdicts::verdict& v);
 
-std::string outcome_csv(const outcome& o);
+std::string outcome_csv(const outcome& o, const verdicts::verdict& v);
 
 // The date of the session, and the CPU and versions of the candidate.
 report::provenance provenance_of(const outcome& o);

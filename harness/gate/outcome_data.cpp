@@ -8,6 +8,8 @@
 #include "harness/report/formats.hpp"
 #include "harness/report/record.hpp"
 #include "harness/report/text.hpp"
+#include "harness/report/verdict_view.hpp"
+#include "harness/verdict/saved.hpp"
 
 namespace lockmark::gate {
 namespace {
@@ -33,6 +35,19 @@ json identity_json(const std::optional<side_identity>& side) {
           {"client_version", report::text_or_null(side->client_version)}};
 }
 
+json errors_json(const error_count& side) {
+  return {{"failed", side.failed},
+          {"calls", side.calls},
+          {"top_error", report::text_or_null(side.top_error)}};
+}
+
+// Null before format 1.5.
+error_count errors_of_side(const json& side) {
+  return {report::count_of(report::look(side, {"failed"})),
+          report::count_of(report::look(side, {"calls"})),
+          report::shown(report::look(side, {"top_error"}), "")};
+}
+
 json metric_json(const finding& f) {
   json j;
   j["name"] = f.of.name;
@@ -54,9 +69,9 @@ json metric_json(const finding& f) {
   return j;
 }
 
-report::record metric_record(const outcome& o, const json& found) {
+report::record metric_record(const outcome& o, const verdicts::verdict& v, const json& found) {
   report::record fields{{"job", o.job},
-                        {"session_verdict", verdict_of(o)},
+                        {"session_verdict", verdict_of(o, v)},
                         {"baseline_name", o.baseline},
                         {"candidate_name", o.candidate},
                         {"commit", report::text_or_null(o.commit)},
@@ -73,6 +88,9 @@ report::record metric_record(const outcome& o, const json& found) {
   fields.emplace_back("invalid", o.is_invalid);
   fields.emplace_back("could_miss_share_of_blocks",
                       report::look(found, {"could_miss", "share_of_blocks"}));
+  fields.emplace_back("baseline_error_rate", o.baseline_errors.rate());
+  fields.emplace_back("candidate_error_rate", o.candidate_errors.rate());
+  fields.emplace_back("top_error", report::text_or_null(o.candidate_errors.top_error));
   return fields;
 }
 
@@ -160,6 +178,12 @@ outcome outcome_in(const json& j, const std::string& file) {
   o.candidate_identity = identity_in(report::look(j, {"sides", "candidate"}));
   o.is_identical = report::is_true(report::look(j, {"identical"}));
   o.is_invalid = report::is_true(report::look(j, {"invalid"}));
+  o.baseline_errors = errors_of_side(report::look(j, {"errors", "baseline"}));
+  o.candidate_errors = errors_of_side(report::look(j, {"errors", "candidate"}));
+  // The other obligations follow from the fields above.
+  o.checks = verdicts::read_obligations(report::look(j, {"conclusion"})).where([](const auto& one) {
+    return one.of != verdicts::kind::no_regression || !one.subject.empty();
+  });
   // The verdict WARNING also stands for a regression that only warns.
   const bool hides_regression =
       c.how == decision::warning &&
@@ -183,7 +207,7 @@ report::record identity_fields(const outcome& o) {
           {"baseline_server_version", report::look(from, {"server_version"})}};
 }
 
-json outcome_json(const outcome& o) {
+json outcome_json(const outcome& o, const verdicts::verdict& v) {
   json metrics = json::array();
   for (const finding& f : o.found.metrics) metrics.push_back(metric_json(f));
   json runs = json::array();
@@ -192,9 +216,9 @@ json outcome_json(const outcome& o) {
         {{"baseline", baseline.empty() ? json() : json(baseline)}, {"candidate", candidate}});
   }
   json j;
-  j["schema_version"] = "1.4";
-  j["verdict"] = verdict_of(o);
-  j["exit_status"] = exit_status(o);
+  j["schema_version"] = "1.5";
+  j["verdict"] = verdict_of(o, v);
+  j["exit_status"] = v.exit_status();
   j["reasons"] = o.found.reasons;
   j["notes"] = o.found.notes;
   j["job"] = o.job;
@@ -220,17 +244,19 @@ json outcome_json(const outcome& o) {
   j["sides"] = {{"baseline", identity_json(o.baseline_identity)},
                 {"candidate", identity_json(o.candidate_identity)}};
   j["identical"] = o.is_identical;
+  j["errors"] = {{"baseline", errors_json(o.baseline_errors)},
+                 {"candidate", errors_json(o.candidate_errors)}};
   report::set_fields(report::provenance_fields(provenance_of(o)), j);
   j["started_utc"] = o.started_utc;  // never null
   return j;
 }
 
-std::string outcome_csv(const outcome& o) {
+std::string outcome_csv(const outcome& o, const verdicts::verdict& v) {
   std::vector<report::record> records;
   records.reserve(o.found.metrics.size());
-  for (const finding& f : o.found.metrics) records.push_back(metric_record(o, metric_json(f)));
-  if (records.empty()) records.push_back(metric_record(o, json()));
-  return report::csv_document(records.front(), records);
+  for (const finding& f : o.found.metrics) records.push_back(metric_record(o, v, metric_json(f)));
+  if (records.empty()) records.push_back(metric_record(o, v, json()));
+  return report::csv_document(records.front(), records, v);
 }
 
 outcome read_outcome(std::string_view json_text, const std::string& file) {

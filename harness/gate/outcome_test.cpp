@@ -25,6 +25,10 @@ std::string outcome_text(const outcome& o) {
   return report::render(output_of(o), "text");
 }
 
+nlohmann::ordered_json saved_outcome(const outcome& o) {
+  return nlohmann::ordered_json::parse(report::render(output_of(o), "json"));
+}
+
 std::vector<report::test_case> outcome_cases(const outcome& o) {
   return output_of(o).cases;
 }
@@ -71,15 +75,15 @@ TEST(gate_outcome, has_the_verdict_first) {
 }
 
 TEST(gate_outcome, ends_with_the_status_of_its_verdict) {
-  EXPECT_EQ(exit_status(made()), 0);
-  EXPECT_EQ(exit_status(made(3)), 1);
+  EXPECT_EQ(report::exit_status_of(output_of(made())), 0);
+  EXPECT_EQ(report::exit_status_of(output_of(made(3))), 1);
   outcome doubtful = made();
   doubtful.found.how = decision::inconclusive;
-  EXPECT_EQ(exit_status(doubtful), 3);
+  EXPECT_EQ(report::exit_status_of(output_of(doubtful)), 3);
   outcome elsewhere = made(3);
   elsewhere.only_warns = true;
-  EXPECT_EQ(exit_status(elsewhere), 0);
-  EXPECT_EQ(verdict_of(elsewhere), "WARNING");
+  EXPECT_EQ(report::exit_status_of(output_of(elsewhere)), 0);
+  EXPECT_EQ(saved_outcome(elsewhere).at("verdict"), "WARNING");
 }
 
 // A stored baseline of few runs.
@@ -87,7 +91,7 @@ TEST(gate_outcome, that_warns_is_no_failure) {
   outcome o = made();
   o.found.how = o.found.metrics[0].how = decision::warning;
   o.found.stored = 3;
-  EXPECT_EQ(exit_status(o), 0);
+  EXPECT_EQ(report::exit_status_of(output_of(o)), 0);
   EXPECT_THAT(outcome_text(o), AllOf(StartsWith("gate contended: WARNING\n"),
                                      HasSubstr("15 runs against 3 stored runs in 75 s")));
   o.found.stored = 1;
@@ -167,9 +171,9 @@ TEST(gate_output, of_an_incomplete_side_is_invalid) {
   o.found.how = decision::inconclusive;
   o.is_invalid = true;
   EXPECT_THAT(outcome_text(o), StartsWith("gate contended: INVALID\n"));
-  EXPECT_EQ(exit_status(o), 3);
+  EXPECT_EQ(report::exit_status_of(output_of(o)), 3);
   EXPECT_EQ(outcome_cases(o).back().how, how::error);
-  EXPECT_EQ(outcome_json(o).at("verdict"), "INCONCLUSIVE");
+  EXPECT_EQ(saved_outcome(o).at("verdict"), "INCONCLUSIVE");
 }
 
 TEST(gate_output, reads_the_files_of_every_release) {
@@ -193,7 +197,7 @@ TEST(gate_output, survives_a_damaged_file) {
 }
 
 TEST(gate_json, holds_every_figure) {
-  const auto j = outcome_json(made(3));
+  const auto j = saved_outcome(made(3));
   EXPECT_EQ(j.at("verdict"), "REGRESSION");
   EXPECT_EQ(j.at("exit_status"), 1);
   EXPECT_EQ(j.at("metrics").size(), known_metrics(true).size());

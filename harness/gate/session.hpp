@@ -43,7 +43,7 @@ std::string order_of_sides(std::uint64_t seed, std::size_t pairs);
 // The reported result of a metric. The two bounds of `shown` hold together with 95 %.
 struct finding {
   metric of;
-  decision how = decision::pass;
+  decision how = decision::inconclusive;
   std::string why;  // a clause; empty if it passed
   double baseline = 0;
   double candidate = 0;  // medians over all blocks, or the pooled values
@@ -55,7 +55,7 @@ struct finding {
 };
 
 struct conclusion {
-  decision how = decision::pass;
+  decision how = decision::inconclusive;
   std::vector<std::string> reasons;  // sentences; none for a PASS
   std::vector<std::string> notes;    // further remarks
   std::vector<finding> metrics;

@@ -133,6 +133,7 @@ std::string session::why_worse(const finding& f, std::size_t index) const {
 
 finding session::find_count(finding f, std::size_t index) const {
   f.shown.effect = std::expm1(worsening(f.of, f.baseline, f.candidate));
+  f.how = decision::pass;
   if (is_exact_count_worse(index)) {
     f.how = decision::regression;
     f.why = f.of.is_counted_by_server
@@ -221,7 +222,7 @@ void session::judge(conclusion& c, bool disturbed) const {
   }
   if (failed_) c.reasons.push_back(*failed_);
   const bool worthless = disturbed || spoiled_;
-  if (worthless) c.how = decision::inconclusive;
+  c.how = worthless || c.pairs == 0 ? decision::inconclusive : decision::pass;
   if (c.violations > 0 || failed_) c.how = decision::regression;
   for (finding& f : c.metrics) {
     // The machine differed as well: a timing can neither blame nor clear the candidate.

@@ -8,6 +8,7 @@
 #include "harness/base/errors.hpp"
 #include "harness/config/quantity.hpp"
 #include "harness/report/figures.hpp"
+#include "harness/report/formats.hpp"
 #include "harness/stats/confidence.hpp"
 
 namespace lockmark::gate {
@@ -34,22 +35,11 @@ config::parsed<double> parse_limit(unit of, std::string_view text) {
   return percent ? *number / 100 : *number;
 }
 
-bool fails(comparison how, double value, double limit) {
-  if (how == comparison::above) return value > limit;
-  if (how == comparison::at_least) return value >= limit;
-  if (how == comparison::below) return value < limit;
-  return value <= limit;
-}
-
 comparison opposite(comparison how) {
   if (how == comparison::above) return comparison::at_most;
   if (how == comparison::at_least) return comparison::below;
   if (how == comparison::below) return comparison::at_least;
   return comparison::above;
-}
-
-bool is_upper(const threshold& t) {
-  return t.fails_if == comparison::above || t.fails_if == comparison::at_least;
 }
 
 // A quantile of the attempts of all clients together.
@@ -58,6 +48,13 @@ bool is_of_all(const report::figure& f) {
 }
 
 }  // namespace
+
+bool threshold::is_broken_by(double value) const {
+  if (fails_if == comparison::above) return value > limit;
+  if (fails_if == comparison::at_least) return value >= limit;
+  if (fails_if == comparison::below) return value < limit;
+  return value <= limit;
+}
 
 config::parsed<threshold> parse_threshold(std::string_view text, bool required) {
   threshold t;
@@ -105,19 +102,25 @@ std::optional<std::string> broken_by(const threshold& t, const report::recorded_
   }
   // A censored value breaks every upper limit it can be compared with: the time-out that censored
   // it shows that no wait may be longer.
-  const bool broken = r.censored ? is_upper(t) : fails(t.fails_if, *r.value, t.limit);
+  const bool broken = r.censored ? t.is_upper() : t.is_broken_by(*r.value);
   if (!broken) return std::nullopt;
+  const auto& error = report::look(run.content, {"verdict", "errors", "texts"});
+  const bool quotes_error =
+      !error.empty() && (t.figure.starts_with("error") || r.censored || f.in == unit::share);
   return fmt::format(
-      "{} was {}{}, which {} {}", t.figure, r.censored ? "> " : "", report::value_text(f, *r.value),
-      t.required ? "does not meet the requirement" : "meets the failure condition", t.text);
+      "{} was {}{}, which {} {}{}", t.figure, r.censored ? "> " : "",
+      report::value_text(f, *r.value),
+      t.required ? "does not meet the requirement" : "meets the failure condition", t.text,
+      quotes_error ? "; most common error: " + report::shown(report::look(error.front(), {"text"}))
+                   : "");
 }
 
 bool is_lost(const threshold& t, const run::live_view& so_far) {
-  if (!is_upper(t)) return false;
+  if (!t.is_upper()) return false;
   if (t.figure == "violations") {
     const std::uint64_t found =
         std::max(so_far.found.certain_violations, so_far.found.stale_tokens);
-    return fails(t.fails_if, static_cast<double>(found), t.limit);
+    return t.is_broken_by(static_cast<double>(found));
   }
   const report::figure& f = report::known_figure(t.figure);
   if (!is_of_all(f)) return false;
@@ -128,7 +131,7 @@ bool is_lost(const threshold& t, const run::live_view& so_far) {
   const double low = f.q - 5 * std::sqrt(f.q * (1 - f.q) / n);
   if (low <= 0) return false;
   const stats::quantile_ns value = all.at_quantile(low);
-  return fails(t.fails_if, static_cast<double>(value.value_ns), t.limit) || value.censored;
+  return t.is_broken_by(static_cast<double>(value.value_ns)) || value.censored;
 }
 
 }  // namespace lockmark::gate

@@ -2,10 +2,11 @@
 //
 //   FIGURE OPERATOR VALUE     figure:    p50 p90 p95 p99 p99.9 p99.99 max (acquire, response),
 //                                        tps, success_rate, handoff_p50, handoff_p99,
-//                                        commands, round_trips (per acquire), violations
+//                                        commands, round_trips (per acquire), violations,
+//                                        errors, error_rate
 //                             operator:  > >= < <=
 //                             value:     a duration for times ("20ms"), "100/s" for tps, "99.9%"
-//                                        for success_rate, else a number
+//                                        for success_rate and error_rate, else a number
 #pragma once
 
 #include <cstdint>
@@ -29,6 +30,12 @@ struct threshold {
   bool required = false;  // the text says what has to hold, not what fails
 
   std::string_view option() const { return required ? "--require" : "--fail"; }
+  // "--require p99<20ms"
+  std::string name() const { return std::string(option()) + " " + text; }
+  bool is_upper() const {
+    return fails_if == comparison::above || fails_if == comparison::at_least;
+  }
+  bool is_broken_by(double value) const;
 };
 
 // `text`: what must not be, such as "p99>20ms"; of one that is required, what must be.

@@ -13,6 +13,7 @@
 #include "harness/report/record.hpp"
 #include "harness/report/sheet/sheet.hpp"
 #include "harness/report/text.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::gate {
 namespace {
@@ -83,6 +84,17 @@ report::sheet_table metrics_table(sessions shown) {
   return table;
 }
 
+verdicts::ledger ledger_of_record(const history_record& r) {
+  const std::string why = "the latest verdict is " + verdict_label(r);
+  decision how = decision::inconclusive;
+  for (const decision known : {decision::pass, decision::warning, decision::regression}) {
+    if (r.verdict == name_of(known)) how = known;
+  }
+  verdicts::ledger found = ledger_of(how, 1, why);
+  if (r.has_reservations) found.refute(verdicts::kind::advisory, why + ", with reservations");
+  return found;
+}
+
 report::sheet_table sessions_table(sessions shown) {
   report::sheet_table table{"",
                             {{"", "time", false}, {"", "commit", false}, {"", "verdict", false}}};
@@ -92,9 +104,7 @@ report::sheet_table sessions_table(sessions shown) {
   }
   for (const std::string& name : metrics) table.columns.push_back({"", name});
   for (const history_record& r : shown) {
-    const report::tone shade = r.verdict == "REGRESSION" ? report::tone::bad
-                               : r.verdict == "PASS"     ? report::tone::good
-                                                         : report::tone::doubtful;
+    const report::tone shade = report::tone_of(verdicts::conclude(ledger_of_record(r)));
     table.rows.push_back({{r.time}, {commit_label(r)}, {verdict_label(r), shade}});
     for (const std::string& name : metrics) {
       const auto value = r.candidate_values.find(name);
@@ -172,10 +182,7 @@ void add_subject(sessions all, report::sheet& to) {
     }
   }
   to.conclusion.add({trend_summary(all), report::text_role::line});
-  if (last.verdict != "PASS") {
-    to.verdict = std::max(
-        to.verdict, last.verdict == "REGRESSION" ? report::tone::bad : report::tone::doubtful);
-  }
+  to.has_headline = true;
 }
 
 std::map<std::string, std::vector<history_record>> by_subject(sessions history) {
@@ -184,7 +191,7 @@ std::map<std::string, std::vector<history_record>> by_subject(sessions history) 
   return all;
 }
 
-std::string trend_json(sessions history) {
+std::string trend_json(sessions history, const verdicts::verdict& v) {
   std::vector<report::record> all;
   for (const history_record& r : history) {
     all.push_back({{"time", r.time},
@@ -198,21 +205,16 @@ std::string trend_json(sessions history) {
     all.back().emplace_back("paired_changes", r.paired_changes);
     all.back().emplace_back("invalid", r.is_invalid);
   }
-  return report::json_document(report::objects_of(all));
+  return report::json_document(report::objects_of(all), v);
 }
 
 report::test_case latest_case(sessions all) {
   report::test_case c;
   c.scenario = "gate history";
   c.name = subject_of(all.back());
-  c.message = c.report = trend_summary(all);
+  c.report = trend_summary(all);
   report::add_provenance(all.back().origin, c);
-  if (all.back().verdict == "REGRESSION") {
-    c.how = report::test_case::outcome::failed;
-    c.type = "regression";
-  } else if (all.back().verdict != "PASS") {
-    c.how = report::test_case::outcome::skipped;
-  }
+  report::set_result(c, verdicts::conclude(ledger_of_record(all.back())), c.report);
   return c;
 }
 
@@ -224,11 +226,13 @@ report::output output_of(const std::vector<history_record>& history) {
     to.title = "Gate history";
     for (const auto& [subject, records] : by_subject(*shared)) add_subject(records, to);
   };
-  report::output result{.fill = fill,
-                        .json = [shared] { return trend_json(*shared); },
-                        .csv = [shared] { return otava_csv(*shared); }};
+  report::output result{
+      .fill = fill,
+      .json = [shared](const verdicts::verdict& v) { return trend_json(*shared, v); },
+      .csv = [shared](const verdicts::verdict&) { return otava_csv(*shared); }};
   for (const auto& [subject, records] : by_subject(history)) {
     result.cases.push_back(latest_case(records));
+    result.obligations.add(ledger_of_record(records.back()), subject);
   }
   return result;
 }

@@ -70,7 +70,7 @@ struct self_measurement {
 };
 
 struct validity {
-  bool valid = true;
+  bool valid = false;
   bool bound = false;      // closed loop limited by the harness: ">=" and "<="
   bool saturated = false;  // open loop: the lock could not keep up; numbers are right, and grow
   // The requested experiment did not take place, so not even a bound can be concluded from it.

@@ -211,7 +211,7 @@ void add_figures(family_builder& p, const moment& m) {
 
 std::string_view verdict_of(const moment& m) {
   if (m.now != stage::ended) return "pending";
-  if (!m.known.verdict.valid) return "invalid";
+  if (!m.known.verdict.valid || m.known.how != run::ending::complete) return "invalid";
   return m.known.verdict.bound ? "bound" : "valid";
 }
 

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "harness/metrics/conclusions.hpp"
+#include "harness/report/cross_check.hpp"
+#include "harness/verdict/run_ledger.hpp"
 
 namespace lockmark::metrics {
 namespace {
@@ -14,12 +16,12 @@ namespace {
 constexpr std::array verdict_labels{"held", "not_tested", "unknown", "stuck", "not_held"};
 
 std::size_t verdict_code(const report::row& r) {
-  const std::optional<double>& violations = r["violations"].value;
-  if (violations.value_or(0) > 0) return 4;
-  if (r.stuck()) return 3;
-  if (r.untested) return 1;
-  // A run that missed its faults or stopped early says nothing about the experiment.
-  return !violations || !r.complete || r.fell_short ? 2 : 0;
+  return static_cast<std::size_t>(r.lock_state());
+}
+
+// Like the other codes, it is 0 for the best.
+int grade_code(verdicts::grade g) {
+  return static_cast<int>(verdicts::grade::pass) - static_cast<int>(g);
 }
 
 int validity_code(const report::row& r) {
@@ -48,7 +50,8 @@ bool command_results::has_conclusion() const {
 }
 
 void command_results::add_run(const std::string& row_name, std::uint64_t repetition,
-                              const report::row& run, run_details details) {
+                              report::row run, run_details details) {
+  if (session_.command == "faults") run.obligations = verdicts::under_faults(run.obligations);
   if (!run_names_.insert(run.run).second) return;
   ++runs_by_verdict_.at(verdict_code(run));
   if (runs_.size() == most_finished_runs) {
@@ -67,14 +70,18 @@ void command_results::add_run(const std::string& row_name, std::uint64_t repetit
   repeats.reserve(row.repeats.size());
   for (const auto& [number, repeat] : row.repeats) repeats.push_back(repeat);
   row.values = report::merged(std::move(repeats));
+  row.values.add_obligations(row.errors);
 }
 
-void command_results::add_row(const std::string& row_name, const std::string& scenario) {
+void command_results::add_row(const std::string& row_name, const std::string& scenario,
+                              const std::string& why) {
   if (has_conclusion()) return;
   entry& row = rows_[row_name];
   row.row_name = row_name;
   row.sequence = ++sequence_;
   row.lacks_runs = true;
+  row.errors = verdicts::ledger_of_error(why);
+  row.values.add_obligations(row.errors);
   if (row.repeats.empty()) row.values.scenario = scenario;
 }
 
@@ -85,6 +92,8 @@ void command_results::add_runs_to(family_builder& out) const {
     out.set_subject(std::move(subject));
     out.gauge("lockmark_finished_run_verdict", "Verdict code of a finished run.");
     out.add({}, verdict_code(run.values));
+    out.gauge("lockmark_finished_run_grade", "Grade code of a finished run.");
+    out.add({}, grade_code(run.values.verdict().is()));
     out.gauge("lockmark_finished_run_validity", "Validity code of a finished run.");
     out.add({}, validity_code(run.values));
     out.gauge("lockmark_finished_run_figure",
@@ -113,12 +122,19 @@ void command_results::add_rows_to(family_builder& out) const {
   std::ranges::sort(shown, std::greater{},
                     [](const entry* e) { return std::pair(e->values.failed(), e->sequence); });
   shown.resize(std::min(shown.size(), most_rows));
-  for (const entry* row : shown) {
+  std::vector<report::row> checked;
+  checked.reserve(shown.size());
+  for (const entry* row : shown) checked.push_back(row->values);
+  if (session_.command == "table") report::cross_check(checked);
+  for (std::size_t i = 0; i < shown.size(); ++i) {
+    const entry* const row = shown[i];
     out.set_subject(row_labels(row->row_name, row->values));
+    out.gauge("lockmark_row_grade", "Grade code of a row, over all its runs.");
+    out.add({}, grade_code(checked[i].verdict().is()));
     out.gauge("lockmark_row_verdict", "Verdict code of a row, over all its runs.");
     out.add({}, std::max<std::size_t>(verdict_code(row->values), row->lacks_runs ? 2 : 0));
     out.gauge("lockmark_row_validity", "Validity code of a row.");
-    out.add({}, row->lacks_runs ? 3 : validity_code(row->values));
+    out.add({}, row->lacks_runs ? 3 : validity_code(checked[i]));
     out.gauge("lockmark_row_runs", "Number of finished runs in a row.");
     out.add({}, row->repeats.size());
     out.gauge("lockmark_row_figure",
@@ -139,6 +155,14 @@ families command_results::exported() const {
   out.add({}, static_cast<double>(session_.started_wall_ns) / 1e9);
   out.gauge("lockmark_session_finished", "1 once the command has printed its result.");
   out.add({}, is_finished_);
+  out.gauge("lockmark_session_grade",
+            "Grade of the command: 0 pass, 1 qualified, 2 undecided, 3 error, 4 fail.");
+  out.add({}, grade_code(verdict_.is()));
+  for (const verdicts::obligation& o : verdict_.obligations().all()) {
+    if (o.of != verdicts::kind::limit) continue;
+    out.gauge("lockmark_session_limit", "Grade code of each --fail and --require limit.");
+    out.add({{"limit", o.subject}}, grade_code(verdicts::grade_of(o)));
+  }
   out.counter("lockmark_finished_runs_total", "All finished runs of the command, by verdict.");
   for (std::size_t code = 0; code < verdict_labels.size(); ++code) {
     out.add({{"verdict", verdict_labels.at(code)}}, runs_by_verdict_.at(code));

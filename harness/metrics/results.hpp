@@ -41,12 +41,13 @@ class command_results {
 
   // Runs with the same `row_name` are repeats, and a run replaces an earlier one with the same
   // `repetition` in its row. Adding the same run again has no effect.
-  void add_run(const std::string& row_name, std::uint64_t repetition, const report::row& run,
+  void add_run(const std::string& row_name, std::uint64_t repetition, report::row run,
                run_details details = {});
   // A run of this row could not be made, so the row is exported as incomplete.
-  void add_row(const std::string& row_name, const std::string& scenario);
+  void add_row(const std::string& row_name, const std::string& scenario, const std::string& why);
   // The contents of capacity.json or gate.json, whichever the command writes.
   void set_conclusion(nlohmann::ordered_json document) { conclusion_ = std::move(document); }
+  void set_verdict(verdicts::verdict v) { verdict_ = std::move(v); }
   void set_finished() { is_finished_ = true; }
 
   // The runs of a capacity search or a gate are parts of one result, and form no rows.
@@ -60,6 +61,7 @@ class command_results {
     std::uint64_t sequence = 0;  // higher is newer
     run_details details{};
     std::map<std::uint64_t, report::row> repeats{};  // only in a row
+    verdicts::ledger errors{};                       // of the runs that could not be made
     bool lacks_runs = false;  // a run of the row could not be made or did not finish
   };
 
@@ -73,6 +75,7 @@ class command_results {
   std::map<std::string, entry> rows_;
   std::uint64_t sequence_ = 0;
   nlohmann::ordered_json conclusion_;
+  verdicts::verdict verdict_ = verdicts::conclude({});
   bool is_finished_ = false;
 };
 

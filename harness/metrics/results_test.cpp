@@ -68,7 +68,7 @@ TEST(results, keep_the_violations_of_an_earlier_invalid_repeat) {
 
 TEST(results, never_call_an_unmeasured_row_held) {
   command_results results({"faults", "1"});
-  results.add_row("no server", "holder_paused");
+  results.add_row("no server", "holder_paused", "no server");
   report::row missed_its_fault = run_with("b0", 100);
   missed_its_fault.fell_short = true;
   results.add_run("no fault", 0, missed_its_fault);
@@ -82,7 +82,7 @@ TEST(results, never_call_an_unmeasured_row_held) {
 TEST(results, do_not_call_a_row_held_after_its_server_died) {
   command_results results({"table", "1"});
   results.add_run("a", 0, run_with("a0", 100));
-  results.add_row("a", "contended");
+  results.add_row("a", "contended", "no server");
   EXPECT_EQ(page_of(results).value("lockmark_row_verdict"), 2);
   EXPECT_EQ(page_of(results).value("lockmark_row_validity"), 3);
   EXPECT_EQ(page_of(results).value("lockmark_row_figure", {{"figure", "tps"}}), 100);

@@ -2,12 +2,12 @@ lockmark_library(lm_report
   SOURCES cause.cpp caveats.cpp escape.cpp fault_matrix.cpp fault_output.cpp figures.cpp formats.cpp
     hold_bars.cpp junit.cpp load_text.cpp markdown.cpp names.cpp output.cpp provenance.cpp
     ranking.cpp read.cpp record.cpp row.cpp run_brief.cpp run_text.cpp text.cpp timeline.cpp
-    wrap.cpp
+    cross_check.cpp verdict_view.cpp wrap.cpp
     sheet/chart.cpp sheet/sheet_html.cpp sheet/sheet_markdown.cpp sheet/sheet_terminal.cpp
     sheet/terminal_table.cpp
     table/closing.cpp table/columns.cpp table/footnotes.cpp table/language.cpp
     table/pull_request.cpp table/table.cpp
-  USES lm_base lm_stats lm_templates fmt::fmt nlohmann_json::nlohmann_json)
+  USES lm_base lm_stats lm_templates lm_verdict fmt::fmt nlohmann_json::nlohmann_json)
 lockmark_templates(lm_report lockmark::report)
 lockmark_templates(lm_report lockmark::report::sheet_page sheet)
 lockmark_test(report_test

@@ -4,8 +4,10 @@
 
 #include <algorithm>
 
+#include "harness/report/formats.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/text.hpp"
+#include "harness/verdict/run_ledger.hpp"
 
 namespace lockmark::report {
 
@@ -27,15 +29,13 @@ void add_reason(fault_cell& cell, const std::string& reason) {
   if (std::ranges::find(cell.reasons, reason) == cell.reasons.end()) cell.reasons.push_back(reason);
 }
 
-// Returns whether the run is STUCK.
-bool add_progress(fault_cell& cell, const json& verdict) {
+void add_progress(fault_cell& cell, const json& verdict) {
   const json progress = verdict.value("progress", json());
-  if (progress.is_null() || progress.at("keys").empty()) return false;
+  if (progress.is_null() || progress.at("keys").empty()) return;
   const std::string state = progress.at("state");
   if (state == "stuck") ++cell.stuck;
   if (state == "expected") ++cell.stuck_expected;
   add_reason(cell, progress.at("keys").at(0).at("text"));
-  return state == "stuck";
 }
 
 void add_run(fault_cell& cell, const json& content) {
@@ -51,21 +51,23 @@ void add_run(fault_cell& cell, const json& content) {
     add_reason(cell, fmt::format("INVALID{}: {}", complete ? " timings" : "",
                                  verdict.at("reasons").at(0).get<std::string>()));
   }
-  const bool stuck = add_progress(cell, verdict);
+  add_progress(cell, verdict);
   if (const json checked = verdict.value("checked", json());
       !checked.is_null() && checked.at("all") == false) {
     const json& note = checked.at("message");
     add_reason(cell, text_of(message{note.at("id").get<std::string>(), note.at("values")}));
   }
-  const bool untested = verdict.contains("held") && verdict.at("held").is_null();
-  if (untested) ++cell.untested;
+  const verdicts::ledger found = verdicts::under_faults(verdicts::ledger_of_run(content));
+  cell.obligations.add(found);
+  if (lock_state_of(found) == verdicts::lock_state::not_tested) ++cell.untested;
+  if (lock_state_of(found) == verdicts::lock_state::held) ++cell.safe;
+  cell.lost_updates += count_of(look(content, {"safety", "lost_updates"})) +
+                       count_of(look(content, {"safety", "guard", "lost_updates"}));
   const json& violations = verdict.at("violations");
   if (!violations.is_null() && violations > 0) {
     ++cell.violated;
     cell.violations += whole_count(violations);
     cell.stale_tokens += std::min(token_findings(content), whole_count(violations));
-  } else if (complete && !untested && !stuck) {
-    ++cell.safe;
   }
   if (content.at("safety").contains("guard") && !content.at("safety").at("guard").is_null()) {
     const json& guard = content.at("safety").at("guard");

@@ -42,6 +42,8 @@ struct fault_cell {
   std::uint64_t stale_tokens = 0;    // of the violations, those that only concern token order
   std::uint64_t stuck = 0;           // runs
   std::uint64_t stuck_expected = 0;  // runs in which that is the lock's documented behavior
+  std::uint64_t lost_updates = 0;    // of the guarded resource, or of an optimistic lock
+  verdicts::ledger obligations;
   std::vector<std::string> reasons;  // why runs were stuck, incomplete or INVALID, each once
 };
 

@@ -11,6 +11,7 @@
 #include "harness/report/record.hpp"
 #include "harness/report/sheet/sheet.hpp"
 #include "harness/report/text.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -54,8 +55,7 @@ std::string next_grant_text(const fault_cell& c) {
 }
 
 tone shade_of(const fault_cell& c) {
-  if (c.violated > 0 || c.stuck > 0) return tone::bad;
-  return c.safe < c.runs ? tone::doubtful : tone::good;
+  return tone_of(verdicts::conclude(c.obligations));
 }
 
 // Two at once, of that those without the paused or dead holder, and what a fence would have done.
@@ -127,6 +127,7 @@ void add_scenario_table(const std::vector<fault_cell>& cells, sheet_section& to)
                      {"", "runs with violations"},
                      {"", "violations"},
                      {"", "between untargeted clients"},
+                     {"", "lost updates"},
                      {"", "stale accesses"},
                      {"", "fencing", false},
                      {"", "longest recovery"},
@@ -143,6 +144,7 @@ void add_scenario_table(const std::vector<fault_cell>& cells, sheet_section& to)
                           {std::to_string(c.violated), c.violated > 0 ? tone::bad : tone::plain},
                           {std::to_string(c.violations)},
                           {std::to_string(c.among_others)},
+                          {std::to_string(c.lost_updates)},
                           {std::to_string(c.stale_accesses)},
                           {c.fenced ? "would reject stale accesses" : "no token"},
                           {recovery_text(c)},
@@ -162,6 +164,7 @@ std::vector<std::string> details_of(const fault_cell& c) {
   if (c.stale_tokens > 0) {
     all.push_back(counted(c.stale_tokens, "grant") + " with a fencing token that did not increase");
   }
+  if (c.lost_updates > 0) all.push_back(counted(c.lost_updates, "lost update"));
   all.insert(all.end(), c.reasons.begin(), c.reasons.end());
   if (!c.theory.empty()) all.push_back(theory_text(c));
   return all;
@@ -178,13 +181,15 @@ void add_scenario_paragraphs(const std::vector<fault_cell>& cells, sheet_section
 }
 
 void add_fault_summary(const std::vector<fault_cell>& cells, sheet& to) {
-  const auto with = [&cells](tone shade) { return std::ranges::count(cells, shade, shade_of); };
-  std::string text = fmt::format("{} of {} combinations of lock and scenario were safe.",
-                                 with(tone::good), cells.size());
-  if (with(tone::bad) > 0) text += fmt::format(" Violated or stuck: {}.", with(tone::bad));
-  if (with(tone::doubtful) > 0) text += fmt::format(" Not fully tested: {}.", with(tone::doubtful));
+  const auto safe = std::ranges::count_if(cells, [](const auto& c) { return c.safe == c.runs; });
+  const auto failed = std::ranges::count(cells, tone::bad, shade_of);
+  std::string text =
+      fmt::format("{} of {} combinations of lock and scenario were safe.", safe, cells.size());
+  if (failed > 0) text += fmt::format(" Violated or stuck: {}.", failed);
+  if (const auto others = std::ssize(cells) - safe - failed; others > 0) {
+    text += fmt::format(" Not fully tested: {}.", others);
+  }
   to.conclusion.add({text});
-  for (const fault_cell& c : cells) to.verdict = std::max(to.verdict, shade_of(c));
 }
 
 void fill_faults(const std::vector<fault_cell>& cells, const std::vector<std::string>& skipped,
@@ -232,6 +237,8 @@ record cell_fields(const fault_cell& c) {
                 {"name", c.name},
                 {"client_file", text_or_null(c.client_file)}};
   append_fields(provenance_fields(c.origin), fields);
+  fields.emplace_back("lost_updates", c.lost_updates);
+  fields.emplace_back("grade", name_of(verdicts::conclude(c.obligations).is()));
   return fields;
 }
 
@@ -239,18 +246,9 @@ test_case case_of_cell(const fault_cell& cell) {
   test_case c;
   c.scenario = cell.scenario;
   c.name = fmt::format("{} on {}", cell.name, cell.topology);
-  c.message = verdict_text(cell);
-  c.report = c.message + "\n" + joined(details_of(cell), {}, "\n");
+  set_result(c, verdicts::conclude(cell.obligations), verdict_text(cell));
+  c.report = verdict_text(cell) + "\n" + joined(details_of(cell), {}, "\n");
   add_provenance(cell.origin, c);
-  if (shade_of(cell) == tone::bad) {
-    c.how = test_case::outcome::failed;
-    c.type = cell.violated > 0 ? "violation" : "stuck";
-  } else if (cell.incomplete > 0) {
-    c.how = test_case::outcome::error;
-    c.type = "incomplete";
-  } else if (cell.safe == 0) {
-    c.how = test_case::outcome::skipped;
-  }
   return c;
 }
 
@@ -272,15 +270,24 @@ output faults_output(const std::vector<recorded_run>& runs,
     for (const fault_cell& c : *cells) all.push_back(cell_fields(c));
     return all;
   };
-  output result{.fill = [cells, skipped](sheet& to) { fill_faults(*cells, skipped, to); },
-                .json = [records] { return json_document(objects_of(records())); },
-                .csv = [records] { return csv_document(cell_fields({}), records()); }};
-  for (const fault_cell& c : *cells) result.cases.push_back(case_of_cell(c));
+  output result{
+      .fill = [cells, skipped](sheet& to) { fill_faults(*cells, skipped, to); },
+      .json =
+          [records](const verdicts::verdict& v) { return json_document(objects_of(records()), v); },
+      .csv =
+          [records](const verdicts::verdict& v) {
+            return csv_document(cell_fields({}), records(), v);
+          }};
+  for (const fault_cell& c : *cells) {
+    result.cases.push_back(case_of_cell(c));
+    result.obligations.add(c.obligations,
+                           fmt::format("{} {} on {}", c.name, c.scenario, c.topology));
+  }
   for (const std::string& line : skipped) {
     test_case& c = result.cases.emplace_back();
     c.scenario = "skipped scenarios";
-    c.name = c.message = line;
-    c.how = test_case::outcome::skipped;
+    c.name = line;
+    set_not_applicable(c, "", line);
   }
   return result;
 }

@@ -59,6 +59,12 @@ reading commands_per_second(const json& content) {
   return {*tps.value * *each.value};
 }
 
+reading error_rate(const json& content) {
+  const json& errors = look_up(content, "/verdict/errors", true);
+  if (errors.is_null() || errors.at("operations") == 0) return {};
+  return {errors.at("failed_operations").get<double>() / errors.at("operations").get<double>()};
+}
+
 // After the first fault of the run; without a further grant, longer than the run saw.
 reading recovery(const json& content) {
   if (!content.contains("faults") || content.at("faults").empty()) return {};
@@ -260,6 +266,18 @@ constexpr std::array registry{
            .of_verdict = true,
            .csv = "violations",
            .json = "/violations"},
+    figure{.name = "errors",
+           .words = "errors",
+           .in = unit::count,
+           .is = better::less,
+           .path = "/verdict/errors/total",
+           .younger = true},
+    figure{.name = "error_rate",
+           .words = "share of the calls that ended with an error",
+           .in = unit::share,
+           .is = better::less,
+           .younger = true,
+           .computed = error_rate},
     figure{.name = "overlaps_among_others",
            .words = "overlaps that did not involve the paused holder",
            .in = unit::count,

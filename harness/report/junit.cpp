@@ -12,6 +12,7 @@
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
 #include "harness/report/text.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::report {
 
@@ -44,36 +45,11 @@ properties properties_of(const recorded_run& run) {
   return all;
 }
 
-void judge(const recorded_run& run, const row& r, test_case& c) {
-  const auto end = [&c](outcome how, std::string type, std::string message) {
-    c.how = how;
-    c.type = std::move(type);
-    c.message = std::move(message);
-  };
-  const json& about = run.content.at("run");
-  const std::string why = shown(about.at("why"), "");
-  if (r["violations"].value.value_or(0) > 0) {
-    return end(outcome::failed, "violation", verdict_sentence(run));
-  }
-  if (r.stuck()) return end(outcome::failed, "stuck", verdict_sentence(run));
-  if (about.at("status") == "interrupted") return end(outcome::skipped, "interrupted", why);
-  if (!r.complete) {
-    const std::string status = shown(about.at("status"), "");
-    return end(outcome::error, status == "running" ? "incomplete" : status, why);
-  }
-  const json limits = run.content.value("limits", json::object());
-  const std::string of_limits = limits.value("verdict", "");
-  if (of_limits == "FAILED") return end(outcome::failed, "threshold", limits.at("text"));
-  if (of_limits == "PASSED") {
-    c.properties.emplace_back("note", limits.at("text"));
-    return;
-  }
-  if (!r.valid) {
-    return end(outcome::error, "invalid",
-               fmt::format("INVALID: {}", fmt::join(texts_of(r.reasons), "; ")));
-  }
-  if (of_limits == "UNDECIDED") return end(outcome::error, "undecided", limits.at("text"));
-  if (r.untested) return end(outcome::skipped, "untested", text_of(*r.untested));
+// Empty if the verdict's own reason says enough.
+std::string message_of_run(const recorded_run& run, const row& r, const verdicts::verdict& v) {
+  if (r.failed()) return verdict_sentence(run);
+  if (v.type() != "invalid") return "";
+  return fmt::format("INVALID: {}", fmt::join(texts_of(r.reasons), "; "));
 }
 
 json json_of(const properties& all) {
@@ -172,8 +148,9 @@ test_case test_case_of(const recorded_run& run) {
     c.seconds = real_of(about.at("window_s")) + real_of(about.at("warmup_s"));
     c.started_utc = shown(about.at("started_utc"), "");
     c.properties = properties_of(run);
-    judge(run, r, c);
   });
+  const verdicts::verdict v = r.verdict();
+  set_result(c, v, message_of_run(run, r, v));
   if (r.progress_note) c.properties.emplace_back("progress", r.progress);
   if (r.partly_checked) c.properties.emplace_back("checked", text_of(*r.partly_checked));
   if (r.errors > 0) {
@@ -184,13 +161,11 @@ test_case test_case_of(const recorded_run& run) {
   return c;
 }
 
-test_case unmeasured(std::string scenario, std::string name, std::string why) {
+test_case unmeasured(std::string scenario, std::string name, const std::string& why) {
   test_case c;
   c.scenario = std::move(scenario);
   c.name = std::move(name);
-  c.how = test_case::outcome::error;
-  c.type = "unmeasured";
-  c.message = std::move(why);
+  set_result(c, verdicts::conclude(verdicts::ledger_of_error(why)));
   return c;
 }
 

@@ -1,9 +1,7 @@
 // Runs as JUnit XML, which every CI service reads: a test suite per scenario, a test case per lock
 // and topology.
 //
-//   <failure>  the lock did not hold
-//   <error>    the figures are INVALID, the server was lost, the run was killed or never began
-//   <skipped>  interrupted: inconclusive
+// verdict_view.hpp chooses the element of each case.
 //
 // Provenance is in <properties>: of the suite where all its cases agree, else of the case.
 #pragma once
@@ -20,7 +18,7 @@ namespace lockmark::report {
 test_case test_case_of(const recorded_run& run);
 
 // A run that was requested but could not be measured.
-test_case unmeasured(std::string scenario, std::string name, std::string why);
+test_case unmeasured(std::string scenario, std::string name, const std::string& why);
 
 // Well-formed whatever the names contain. Suites in the order of their first case. Cases of
 // different clients that share a name get the paths of those clients. Names that still

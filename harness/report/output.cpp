@@ -3,28 +3,40 @@
 #include "harness/base/errors.hpp"
 #include "harness/report/junit.hpp"
 #include "harness/report/sheet/sheet.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::report {
-namespace {
 
 sheet filled_sheet(const output& result, medium made_for) {
-  sheet s{.made_for = made_for};
+  sheet s{.made_for = made_for, .verdict = verdicts::conclude(result.obligations)};
   result.fill(s);
+  add_verdict(s);
   return s;
 }
 
-}  // namespace
+std::vector<test_case> junit_cases(const output& result) {
+  const verdicts::verdict v = verdicts::conclude(result.obligations);
+  std::vector<test_case> cases = result.cases;
+  const auto shows_it = [&v](const test_case& c) { return c.grade <= v.is(); };
+  if (v.is_green() || std::ranges::any_of(cases, shows_it)) return cases;
+  test_case& whole = cases.emplace_back();
+  whole.scenario = result.command;
+  whole.name = result.command.empty() ? "lockmark" : "lockmark " + result.command;
+  set_result(whole, v);
+  return cases;
+}
 
 std::string render(const output& result, std::string_view format, const terminal& on) {
-  if (format == "json") return result.json();
-  if (format == "csv") return result.csv();
-  if (format == "junit") return junit_xml(result.cases);
+  const auto v = [&result] { return verdicts::conclude(result.obligations); };
+  if (format == "json") return result.json(v());
+  if (format == "csv") return result.csv(v());
+  if (format == "junit") return junit_xml(junit_cases(result));
   if (format == "md") return sheet_markdown(filled_sheet(result, medium::markdown));
   if (format == "html") {
-    return result.html ? result.html() : sheet_html(filled_sheet(result, medium::html));
+    return result.html ? result.html(v()) : sheet_html(filled_sheet(result, medium::html));
   }
   if (format == "text") {
-    return result.text ? result.text(on)
+    return result.text ? result.text(on, v())
                        : sheet_terminal(filled_sheet(result, medium::terminal), on.width, on.look);
   }
   throw usage_error("unknown format {}; use text, md, html, json, csv or junit", format);

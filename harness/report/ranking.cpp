@@ -107,27 +107,28 @@ row merged(std::vector<row> repeats) {
   one.intervals.resize(one.values.size());
   for (std::size_t i = 0; i < one.values.size(); ++i) merge_figure(one, repeats, i);
   one.bound = std::ranges::any_of(repeats, &row::bound);
-  // A few limited runs do not make the median of all runs a bound.
   for (const auto part :
        {&affected_metrics::throughput, &affected_metrics::median, &affected_metrics::tail}) {
-    const auto limited =
-        std::ranges::count_if(repeats, [&](const row& r) { return r.bound && r.affected.*part; });
-    if (one.bound) one.affected.*part = 2 * static_cast<std::size_t>(limited) >= repeats.size();
+    const auto is_limited = [part](const row& r) { return r.bound && r.affected.*part; };
+    if (one.bound) one.affected.*part = std::ranges::any_of(repeats, is_limited);
   }
   one.reasons.clear();
   for (const row& r : repeats) add_reasons(one.reasons, r.reasons);
-  // Violations and their cause also count in runs that are left out.
+  // Violations and their cause, and a lost server, also count in runs that are left out.
+  one.obligations = {};
   for (const row& r : every_run) {
+    one.add_obligations(r.obligations);
     for (const message& m : r.reasons) {
       const bool is_of_cluster = m.id.starts_with("cause_") || m.id.starts_with("failover") ||
                                  m.id == "split_target" || m.id == "read_only";
-      if (is_of_cluster) add_reasons(one.reasons, {m});
+      if (is_of_cluster || m.id == "incomplete_because") add_reasons(one.reasons, {m});
     }
   }
   merge_progress_and_errors(one, every_run);
   // A violation stands even if the run's measurements do not.
-  const auto violations = static_cast<std::size_t>(&known_figure("violations") - figures().data());
-  merge_figure(one, every_run, violations);
+  for (const char* name : {"violations", "errors"}) {
+    merge_figure(one, every_run, static_cast<std::size_t>(&known_figure(name) - figures().data()));
+  }
   one.only_stale_tokens = std::ranges::any_of(every_run, &row::only_stale_tokens) &&
                           std::ranges::all_of(every_run, [](const row& r) {
                             return r.only_stale_tokens || r["violations"].value.value_or(0) == 0;
@@ -146,10 +147,14 @@ row merged(std::vector<row> repeats) {
 
 namespace {
 
+bool goes_last(const row& r) {
+  return r.failed() || r.is_of_broken_lock;
+}
+
 // Without an interval for each of the rows of a scenario there are no ranks.
 void rank_scenario(std::vector<row*> rows) {
-  std::erase_if(rows,
-                [](const row* r) { return !r->valid || r->is_bound(ranked_by(*r)) || r->stuck(); });
+  std::erase_if(
+      rows, [](const row* r) { return !r->valid || r->is_bound(ranked_by(*r)) || goes_last(*r); });
   const auto interval_of = [](const row* r) { return r->interval_of(ranked_by(*r)); };
   if (std::ranges::any_of(rows, [&](const row* r) { return !interval_of(r); })) return;
   const auto best = [&](const row* r) {
@@ -170,7 +175,7 @@ std::vector<row> ranked(std::vector<row> rows) {
   const auto group = [](const row& r) { return std::pair(r.scenario, r.sweep); };
   const auto scenarios = distinct(rows, group);
   const auto place = [&](const row& r) {
-    return std::tuple(std::ranges::find(scenarios, group(r)), !r.valid || r.stuck(),
+    return std::tuple(std::ranges::find(scenarios, group(r)), goes_last(r), !r.valid,
                       r.is_bound(ranked_by(r)), r.valid ? slowness(r) : 0.0);
   };
   std::stable_sort(rows.begin(), rows.end(),

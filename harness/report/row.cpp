@@ -8,19 +8,16 @@
 #include "harness/base/lists.hpp"
 #include "harness/report/cause.hpp"
 #include "harness/report/text.hpp"
+#include "harness/verdict/run_ledger.hpp"
 
 namespace lockmark::report {
 namespace {
 
 using json = nlohmann::ordered_json;
+using verdicts::saved_message;
 
 std::string text_or_empty(const json& value) {
   return value.is_null() ? "" : value.get<std::string>();
-}
-
-message message_of(const json& m) {
-  if (m.at("id").is_null()) return m.at("values").at(0).get<std::string>();
-  return {m.at("id").get<std::string>(), m.at("values")};
 }
 
 // Older runs have the sentences only.
@@ -32,14 +29,14 @@ std::vector<message> reasons_of_verdict(const json& verdict) {
     }
     return reasons;
   }
-  for (const json& m : verdict.at("messages")) reasons.push_back(message_of(m));
+  for (const json& m : verdict.at("messages")) reasons.push_back(saved_message(m));
   return reasons;
 }
 
 // Runs before version 1.4 do not say it.
 std::optional<message> why_untested(const json& verdict) {
   if (!verdict.contains("untested") || verdict.at("untested").is_null()) return std::nullopt;
-  return message_of(verdict.at("untested"));
+  return saved_message(verdict.at("untested"));
 }
 
 // Runs before version 1.5 have an extrapolation only.
@@ -94,7 +91,7 @@ std::vector<message> reasons_of(const json& content) {
   // Added after the first version of the schema.
   const json& fairness = content.at("fairness");
   if (fairness.contains("starvation")) {
-    for (const json& m : fairness.at("starvation")) reasons.push_back(message_of(m));
+    for (const json& m : fairness.at("starvation")) reasons.push_back(saved_message(m));
   }
   if (auto contention = contention_of(content)) reasons.push_back(std::move(*contention));
   const json& durations = content.at("durations");
@@ -135,7 +132,7 @@ void read_progress_and_errors(const json& verdict, row& r) {
     r.unexpected_errors = errors.at("unexpected");
     // Many errors are among the verdict's own reasons.
     if (r.unexpected_errors && errors.at("many") == false) {
-      r.reasons.push_back(message_of(errors.at("message")));
+      r.reasons.push_back(saved_message(errors.at("message")));
     }
   }
   const json progress = verdict.value("progress", json());
@@ -144,7 +141,7 @@ void read_progress_and_errors(const json& verdict, row& r) {
   if (progress.at("keys").empty()) return;
   // A blocked key is idle for another reason than slow hand-offs or low demand.
   std::erase_if(r.reasons, [](const message& m) { return m.id.starts_with("held_less_"); });
-  r.progress_note = message_of(progress.at("keys").at(0).at("message"));
+  r.progress_note = saved_message(progress.at("keys").at(0).at("message"));
   r.reasons.insert(r.stuck() ? r.reasons.begin() : r.reasons.end(), *r.progress_note);
 }
 
@@ -173,10 +170,11 @@ row read_row(const json& content) {
   const std::uint64_t tokens = token_findings(content);
   r.only_stale_tokens = tokens > 0 && verdict.at("violations") == tokens;
   r.untested = why_untested(verdict);
+  r.obligations = verdicts::ledger_of_run(content);
   // Runs before version 1.14 always checked every key.
   if (const json checked = verdict.value("checked", json());
       !checked.is_null() && checked.at("all") == false) {
-    r.partly_checked = r.reasons.emplace_back(message_of(checked.at("message")));
+    r.partly_checked = r.reasons.emplace_back(saved_message(checked.at("message")));
   }
   // If nothing was measured, the figures have that reason already.
   if (r.untested && r.untested->id != "untested_nothing") r.reasons.push_back(*r.untested);
@@ -218,6 +216,12 @@ bool row::failed() const {
   return stuck() || (*this)["violations"].value.value_or(0) > 0;
 }
 
+void row::add_obligations(const verdicts::ledger& of_run) {
+  obligations.add(of_run);
+  if (obligations.has(verdicts::kind::completed, verdicts::state::refuted))
+    complete = valid = false;
+}
+
 std::uint64_t token_findings(const json& content) {
   const auto count = [](const json& section, const char* name) -> std::uint64_t {
     return section.contains(name) ? whole_count(section.at(name)) : 0;
@@ -246,8 +250,9 @@ std::vector<row> by_backend(std::vector<row> rows, std::span<const std::string_v
   const auto locks = distinct(rows, lock);
   const auto place = [&](const row& r) {
     const std::string_view backend = std::string_view(r.lock).substr(0, r.lock.find('/'));
-    return std::tuple(std::ranges::find(scenarios, group(r)), std::ranges::find(backends, backend),
-                      std::ranges::find(locks, lock(r)), std::ranges::find(topologies, r.topology));
+    return std::tuple(std::ranges::find(scenarios, group(r)), r.is_of_broken_lock,
+                      std::ranges::find(backends, backend), std::ranges::find(locks, lock(r)),
+                      std::ranges::find(topologies, r.topology));
   };
   std::stable_sort(rows.begin(), rows.end(),
                    [&](const row& a, const row& b) { return place(a) < place(b); });

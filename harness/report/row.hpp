@@ -16,6 +16,7 @@
 #include "harness/report/figures.hpp"
 #include "harness/report/provenance.hpp"
 #include "harness/report/read.hpp"
+#include "harness/verdict/verdict.hpp"
 
 namespace lockmark::report {
 
@@ -52,8 +53,8 @@ struct row {
   bool only_noise = false;    // INVALID only because of delays in the load generator or its host
   bool bound = false;         // the harness was the limit: rates are lower, times upper bounds
   affected_metrics affected;  // by `bound`
-  std::optional<message> untested;  // why the lock's verdict could not have been another one
-  std::vector<message> reasons;     // of both verdicts
+  std::optional<message> untested;        // why the lock's verdict could not have been another one
+  std::vector<message> reasons;           // of both verdicts
   std::optional<message> partly_checked;  // keys were dropped from the check; also in `reasons`
   std::string progress;  // "ok", "unconfirmed", "expected" or "stuck"; empty: not recorded
   std::optional<message> progress_note;  // about the worst key
@@ -61,6 +62,8 @@ struct row {
   std::string top_error;  // the most common text
   std::uint64_t top_error_count = 0;
   bool unexpected_errors = false;  // in a run without injected faults
+  verdicts::ledger obligations;    // of all its runs
+  bool is_of_broken_lock = false;  // set by cross_check()
   bool only_stale_tokens = false;  // there are violations, and none of them is an overlap
   std::vector<reading> values = std::vector<reading>(figures().size());  // as figures() has them
   // Of a row of several runs, in the same order; empty: of one run.
@@ -89,6 +92,12 @@ struct row {
   bool stuck() const { return progress == "stuck"; }
   // A violation was found, or the lock was stuck.
   bool failed() const;
+
+  verdicts::verdict verdict() const { return verdicts::conclude(obligations); }
+  verdicts::lock_state lock_state() const { return verdicts::lock_state_of(obligations); }
+
+  // Records a run that is not in the medians. After an error, the row is no longer valid.
+  void add_obligations(const verdicts::ledger& of_run);
 };
 
 // The number of a run's violations that are stale fencing tokens without an overlap of holds.
@@ -125,8 +134,8 @@ row merged(std::vector<row> repeats);
 
 // Groups rows by scenario, in the order of each scenario's first row; within one the fastest first
 // (by grants per second, at a given rate by the p99, after a fault by the recovery), then bounds,
-// which are never ranked among what was measured, and unranked rows at the end in their given
-// order. Rows of several runs get ranks: rows whose intervals overlap are not told
+// which are never ranked among what was measured, then INVALID rows in their given order, and
+// broken locks last. Rows of several runs get ranks: rows whose intervals overlap are not told
 // apart.
 std::vector<row> ranked(std::vector<row> rows);
 

@@ -104,11 +104,8 @@ std::vector<run_line> usual_lines(const row& r, const std::vector<run_line>& ful
 }
 
 // The timings, the errors and the blocked keys of such a run all follow from the loss.
-std::vector<run_line> lost_server_lines(const recorded_run& run,
-                                        const std::vector<run_line>& full) {
-  std::string why = shown(run.content.at("run").at("why"), "");
-  why.erase(std::min(why.find("; clean-up is incomplete"), why.size()));
-  std::vector<run_line> lines{{"measurement", "INCOMPLETE: " + why, tone::doubtful}};
+std::vector<run_line> lost_server_lines(const std::vector<run_line>& full) {
+  std::vector<run_line> lines{{"measurement", "INCOMPLETE", tone::doubtful}};
   copy_lines(full, "verdict", "exclusion", lines);
   cut_last_line(lines, "exclusion", " (violation rate");
   for (const char* label : {"violation", "fault", "meanwhile"})
@@ -123,14 +120,23 @@ bool lost_its_server(const recorded_run& run) {
       run, [](const auto& content) { return content.at("run").at("status") == "server_lost"; });
 }
 
+bool has_failed_probe(const recorded_run& run) {
+  const json& state = look(run.content, {"verdict", "probe", "state"});
+  return state == "granted_twice" || state == "never_freed";
+}
+
 std::string run_brief(const recorded_run& run, const std::filesystem::path& folder,
                       const std::string& next_command, std::size_t width, const style& look) {
   const row r = row_of(run);
   const std::vector<run_line> full = run_lines(run);
   const std::size_t room = width - brief_label_width;
-  std::vector<run_line> lines =
-      lost_its_server(run) ? lost_server_lines(run, full)
-                           : usual_lines(r, full, histogram_text(granted_responses(folder), room));
+  std::vector<run_line> lines;
+  if (lost_its_server(run)) {
+    lines = lost_server_lines(full);
+  } else if (!has_failed_probe(run)) {
+    lines = usual_lines(r, full, histogram_text(granted_responses(folder), room));
+  }
+  copy_lines(full, "result", "result", lines);
 
   std::string text = joined(terminal_lines(run_title(run), width), {}, "\n") + "\n";
   for (run_line& line : lines) {

@@ -14,6 +14,7 @@
 #include "harness/report/markdown.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/text.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::report {
 
@@ -21,22 +22,27 @@ extern const lockmark::templates::texts templates;
 
 namespace {
 
+std::string unknown_text(const row& r) {
+  if (!r["violations"].value) return "unknown: " + r.verdict().reason();
+  const char* const why = r.obligations.has(verdicts::kind::one_target, verdicts::state::refuted)
+                              ? "the target was not one cluster"
+                          : r.complete ? "the requested experiment did not take place"
+                                       : "the run did not finish";
+  return fmt::format("unknown: no violation was observed, but {}", why);
+}
+
 std::string exclusion_text(const json& content, const row& r) {
   const json& verdict = content.at("verdict");
-  if (r.untested) return text_of(*r.untested);
-  if (verdict.at("held").is_null()) {
-    return r.reasons.empty() ? "unknown" : "unknown: " + text_of(r.reasons.front());
-  }
-  if (!verdict.at("held").get<bool>()) {
+  if (look(verdict, {"probe", "state"}) == "granted_twice") return r.verdict().headline();
+  if (r["violations"].value.value_or(0) > 0) {
     const std::string violations = verdict.at("violations").dump();
     const std::optional<message> cause = cluster_cause(content);
     return fmt::format("NOT HELD: {} violation{}{}{}", violations, violations == "1" ? "" : "s",
                        r.only_stale_tokens ? " of fencing token order" : "",
                        cause ? "; " + text_of(*cause) : "");
   }
-  if (std::ranges::count(r.reasons, "split_results", &message::id) > 0) {
-    return "unknown: no violation was observed, but the target was not one cluster";
-  }
+  if (r.untested) return text_of(*r.untested);
+  if (r.lock_state() == verdicts::lock_state::unknown) return unknown_text(r);
   const json& exposure = verdict.at("exposure");
   const auto chances = whole_count(exposure.at("chances"));
   const std::string of = exposure_text(exposure.at("of"));
@@ -54,12 +60,8 @@ std::string exclusion_text(const json& content, const row& r) {
 
 std::string verdict_text(const json& content, const row& r) {
   if (!r.stuck() || !r.progress_note) return exclusion_text(content, r);
-  const bool violated = content.at("verdict").at("held") == false;
+  const bool violated = r.lock_state() == verdicts::lock_state::not_held;
   return (violated ? exclusion_text(content, r) + "; " : "") + text_of(*r.progress_note);
-}
-
-tone verdict_tone(const json& held) {
-  return held.is_null() ? tone::doubtful : held.get<bool>() ? tone::good : tone::bad;
 }
 
 std::string figures_text(const json& content, const row& r) {
@@ -155,6 +157,7 @@ json data_of(const json& content, const row& r) {
   json data = content;
   data["limits"] = content.value("limits", json());
   data["verdict_says"] = verdict_text(content, r);
+  data["headline"] = r.verdict().headline();
   data["figures_are"] = figures_text(content, r);
   std::vector<message> of_figures = r.reasons;
   if (r.untested) std::erase(of_figures, *r.untested);
@@ -199,16 +202,17 @@ std::string on_one_line(const std::string& text) {
 std::vector<run_line> lines_of(const json& data, const row& r) {
   std::istringstream text(
       templates::filled({templates, on_one_line, formatted, true}, "run_lines", data));
+  const verdicts::verdict v = r.verdict();
   std::vector<run_line> lines;
   for (std::string each; std::getline(text, each);) {
     const auto tab = each.find('\t');
     run_line& l = lines.emplace_back(run_line{each.substr(0, tab), each.substr(tab + 1)});
-    if (l.label == "verdict") l.shade = verdict_tone(data.at("verdict").at("held"));
-    if (l.label == "verdict" && r.fell_short && l.shade == tone::good) l.shade = tone::doubtful;
+    if (l.label == "result") l.shade = tone_of(v);
+    if (l.label == "verdict") l.shade = tone_of_lock(v);
     if (l.label == "figures" && !r.valid) l.shade = tone::doubtful;
     if (l.label == "progress" || l.label == "errors") l.shade = tone::doubtful;
     if (l.label == "checked") l.shade = tone::doubtful;
-    if (l.label == "violation" || (l.label == "verdict" && r.stuck())) l.shade = tone::bad;
+    if (l.label == "violation") l.shade = tone::bad;
   }
   return lines;
 }
@@ -244,10 +248,7 @@ std::string run_summary_terminal(const recorded_run& run, std::size_t width, con
   return from_content(run, [&](const json& content) {
     constexpr std::size_t indent = 11;
     std::string text = joined(terminal_lines(title_of(content), width), {}, "\n") + "\n";
-    std::vector<run_line> lines = lines_of(data_of(content, r), r);
-    // What scrolled away is what matters most.
-    const auto verdict = std::ranges::find(lines, "verdict", &run_line::label);
-    if (verdict != lines.end()) lines.push_back(*verdict);
+    const std::vector<run_line> lines = lines_of(data_of(content, r), r);
     for (const run_line& l : lines) {
       std::string label = l.label;
       for (const std::string& part : terminal_lines(l.text, width - indent)) {
@@ -279,7 +280,9 @@ std::string run_markdown(const recorded_run& run) {
     json data = data_of(content, r);
     data["title"] = title_of(content);
     data["lines"] = json::array();
-    for (const run_line& l : lines_of(data, r)) {
+    std::vector<run_line> lines = lines_of(data, r);
+    std::ranges::stable_partition(lines, [](const run_line& l) { return l.label == "result"; });
+    for (const run_line& l : lines) {
       if (l.label == "response" || l.label == "service") continue;
       data["lines"].push_back({{"label", l.label}, {"says", l.text}});
     }

@@ -21,8 +21,9 @@ struct run_line {
 std::vector<run_line> run_lines(const recorded_run& run);
 std::string run_title(const recorded_run& run);
 
-// Such a run gets the short summary even in a pipe, because its timings only reflect the loss.
+// Such runs get the short summary even in a pipe, because they have no timings worth showing.
 bool lost_its_server(const recorded_run& run);
+bool has_failed_probe(const recorded_run& run);
 
 // The short summary for a terminal: about eight lines, and more only if something went wrong. The
 // histogram comes from the latency log in `folder`, and is left out if that cannot be read.

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "harness/verdict/verdict.hpp"
+
 namespace lockmark::report {
 
 struct test_case {
@@ -13,7 +15,9 @@ struct test_case {
 
   std::string scenario;
   std::string name;  // "LOCK on TOPOLOGY"
-  outcome how = outcome::passed;
+  // Only verdict_view.hpp sets these two.
+  outcome how = outcome::error;
+  verdicts::grade grade = verdicts::grade::undecided;
   std::string type;     // unless passed: one word, such as "violation"
   std::string message;  // unless passed: one sentence
   std::string report;   // the text shown to a person

@@ -87,6 +87,11 @@ int test_claims(const context& c, const claims_options& g, runner& runs) {
   const auto result = [&] {
     return with_failures(claims::output_of(all, own_name(c)), runs.folder().index().failures);
   };
+  const auto save = [&runs](const report::output& of) {
+    for (const char* format : {"md", "json"}) {
+      runs.save(fmt::format("claims.{}", format), report::render(of, format));
+    }
+  };
   for (const claims::claim& what : chosen(g)) {
     if (runner::is_interrupted()) break;
     claims::evidence found = gather(g, what, runs);
@@ -94,20 +99,14 @@ int test_claims(const context& c, const claims_options& g, runner& runs) {
     runs.say(
         fmt::format("claim {}: {}: {}", what.id, claims::name_of(verdict.is), verdict.because));
     all.push_back({what, std::move(found), verdict});
-    const report::output so_far = result();
-    for (const char* format : {"md", "json"}) {
-      runs.save(fmt::format("claims.{}", format), report::render(so_far, format));
-    }
-    runs.publish(so_far);
+    save(runs.publish(result()));
   }
-  if (!all.empty()) runs.save_report(result());
-  const bool lacks_evidence = std::ranges::any_of(all, [](const claims::tested& t) {
-    const bool is_open = t.verdict.is == claims::answer::inconclusive;
-    return t.found.has_incomplete_run() || (is_open && !t.found.invalid_runs_text().empty());
-  });
-  int status = runs.error_status();
-  if (status == 0 && (runner::is_interrupted() || lacks_evidence)) status = 3;
-  return runs.finish(result(), status);
+  const report::output whole = runs.ended(result());
+  if (!all.empty()) {
+    save(whole);
+    runs.save_report(whole);
+  }
+  return runs.finish(whole);
 }
 
 int print_list(const claims_options& g) {

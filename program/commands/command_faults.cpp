@@ -85,25 +85,17 @@ void check_trials(const fault_request& g, const std::vector<fault_trial>& trials
 }
 
 report::output save_matrix(const std::vector<report::recorded_run>& made,
-                           const std::vector<std::string>& skipped, runner& runs) {
+                           const std::vector<std::string>& skipped, bool has_ended, runner& runs) {
   result_index& index = runs.folder().index();
   index.details = {{"skipped", skipped}, {"runs", nlohmann::ordered_json::array()}};
   for (const report::recorded_run& run : made) index.details["runs"].push_back(run.name);
   report::output result = fault_result(made, skipped, index.failures);
+  result = has_ended ? runs.ended(std::move(result)) : runs.publish(std::move(result));
   for (const char* format : {"md", "json"}) {
     runs.save(fmt::format("faults.{}", format), report::render(result, format));
   }
   runs.save_index();
   return result;
-}
-
-int matrix_status(const std::vector<report::fault_cell>& cells, const runner& runs) {
-  if (runs.error_status() == 2) return 2;
-  if (runner::is_interrupted()) return 3;
-  const auto failed = [](const report::fault_cell& c) { return c.violated > 0 || c.stuck > 0; };
-  if (std::ranges::any_of(cells, failed)) return 1;
-  const auto unfinished = [](const report::fault_cell& c) { return c.incomplete > 0; };
-  return std::ranges::any_of(cells, unfinished) ? 3 : runs.error_status();
 }
 
 int run_scenarios(const context& c, const fault_request& g, runner& runs) {
@@ -121,11 +113,11 @@ int run_scenarios(const context& c, const fault_request& g, runner& runs) {
     made.push_back(std::move(*run));
     const report::fault_cell cell = report::fault_cells({made.back()}).front();
     runs.say(fmt::format("{}: {}", printable(t.plan.row), report::verdict_text(cell)));
-    if (runs.is_time_to_save()) runs.publish(save_matrix(made, skipped, runs));
+    if (runs.is_time_to_save()) save_matrix(made, skipped, false, runs);
   }
-  const report::output result = save_matrix(made, skipped, runs);
+  const report::output result = save_matrix(made, skipped, true, runs);
   runs.save_report(result);
-  return runs.finish(result, matrix_status(report::fault_cells(made), runs));
+  return runs.finish(result);
 }
 
 }  // namespace

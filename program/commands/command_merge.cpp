@@ -6,12 +6,12 @@
 
 #include "harness/agents/merge_parts.hpp"
 #include "harness/report/read.hpp"
+#include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
 #include "harness/result/folder.hpp"
 #include "program/console/terminal.hpp"
 #include "program/options/declare.hpp"
 #include "program/runner/commands.hpp"
-#include "program/runner/execute.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -43,7 +43,7 @@ int merge(const context& c, const merge_options& g) {
              report::run_summary_terminal(written, width_of(stdout), style_of(screen_of(stdout))));
   fmt::print("run folder: {}\n", folder.path().string());
   fmt::print(stderr, "lockmark: {}\n", r.why);
-  return exit_status(r);
+  return report::row_of(written).verdict().exit_status();
 }
 
 }  // namespace

@@ -8,10 +8,11 @@
 
 #include "harness/report/html/page.hpp"
 #include "harness/report/junit.hpp"
+#include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
-#include "harness/result/result_json.hpp"
 #include "program/commands/explain.hpp"
 #include "program/commands/run_summary.hpp"
+#include "program/console/progress.hpp"
 #include "program/console/terminal.hpp"
 #include "program/console/wrap.hpp"
 #include "program/options/declare.hpp"
@@ -48,22 +49,31 @@ std::string usual_target(const catalogue& known, const config::job& job) {
   return fmt::format("local:{}", first);
 }
 
-// Adds the verdict on the limits to run.json, so that every later report repeats it. Returns the
-// line to print and the exit status.
-std::pair<std::string, int> record_limits(const limit_verdict& limits, executed& done) {
-  using outcome = limit_verdict::outcome;
-  if (limits.is == outcome::unchanged) return {"", exit_status(done.result)};
-  const auto [word, status] = limits.is == outcome::failed      ? std::pair("FAILED", 1)
-                              : limits.is == outcome::undecided ? std::pair("UNDECIDED", 3)
-                                                                : std::pair("PASSED", 0);
-  done.written.content["limits"] = {{"verdict", word}, {"text", limits.text}};
-  save(done.folder / "run.json", run::dump(done.written.content));
-  return {fmt::format("{}: {}", word, limits.text), status};
+// The line about the limits ends the output, unless something else decides the verdict. Only the
+// text format shares standard output with messages.
+void print_run(const context& c, const run_options& g, const executed& done) {
+  const std::string& format = g.output.format;
+  const auto print_note = [&format](const std::string& line) {
+    if (format == "text") return print_result(line + "\n");
+    fmt::print(stderr, "{}\n", line);
+  };
+  const report::row summary = report::row_of(done.written);
+  const auto limits = done.written.content.value("limits", nlohmann::ordered_json());
+  const bool ends_with_limits = !limits.is_null() && summary.complete &&
+                                (!summary.failed() || limits.at("verdict") == "FAILED");
+  report::recorded_run shown = done.written;
+  if (ends_with_limits && format == "text") shown.content.erase("limits");
+  if (format != "junit") print_result(run_report(c, shown, done.folder, format, g.verbose));
+  print_note("run folder: " + done.folder.string());
+  if (ends_with_limits) {
+    print_note(printable(limits.at("verdict").get<std::string>() + ": " +
+                         limits.at("text").get<std::string>()));
+  }
 }
 
 void save_page(runner& runs, const std::filesystem::path& run_folder) {
   if (!runs.has_live_report()) return;
-  runs.save_report({.html = [&run_folder] {
+  runs.save_report({.html = [&run_folder](const verdicts::verdict&) {
     try {
       return report::html::page({run_folder});
     } catch (const usage_error& e) {
@@ -87,6 +97,7 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
   request.history = g.history;
   std::optional<gate_channel> gate = gate_channel::inherited();
   if (gate) request.gate = &*gate;
+  request.limits = limits;
   request.is_enough = watch_limits(limits);
   request.on_finding = [&runs](const std::string& sentence) {
     runs.say("lockmark: pre-run check: " + sentence);
@@ -95,36 +106,17 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
       runs.measure(plan, runs.servers(target, inject::needs_of(plan.job)), std::move(request));
   if (done.sent_to_gate) return 0;
 
-  // Only the text format shares standard output with messages.
-  const std::string& format = g.output.format;
-  const auto print_note = [&format](const std::string& line) {
-    if (format == "text") return print_result(line + "\n");
-    fmt::print(stderr, "{}\n", line);
-  };
-  const auto print_report = [&] {
-    if (format != "junit") {
-      print_result(run_report(c, done.written, done.folder, format, g.verbose));
-    }
-    print_note("run folder: " + done.folder.string());
-  };
-  limit_verdict judged;
-  try {
-    judged = judge_limits(limits, done);
-  } catch (const usage_error&) {
-    print_report();
-    save_page(runs, done.folder);
-    throw;
-  }
-  // The text ends with the verdict on the limits, and the other formats contain it.
-  if (format == "text") print_report();
-  const auto [line, status] = record_limits(judged, done);
-  if (format != "text") print_report();
-  if (!line.empty()) print_note(line);
+  print_run(c, g, done);
   save_page(runs, done.folder);
-  const report::test_case verdict = report::test_case_of(done.written);
-  if (!done.result.why.empty()) print_message("lockmark: " + done.result.why);
-  if (format == "junit") return runs.finish(report::output{.cases = {verdict}}, status);
-  return runs.finish("", {verdict}, status);
+  const report::output result{.cases = {report::test_case_of(done.written)},
+                              .obligations = report::row_of(done.written).obligations};
+  const verdicts::verdict v = verdicts::conclude(result.obligations);
+  if (!done.result.why.empty() && !report::has_failed_probe(done.written)) {
+    print_message("lockmark: " + done.result.why);
+  } else if (v.is() == verdicts::grade::error) {
+    print_message("lockmark: " + v.reason());
+  }
+  return g.output.format == "junit" ? runs.finish(result) : runs.finish_printed(result);
 }
 
 int run_one_job(const context& c, const run_options& g) {

@@ -93,26 +93,26 @@ int tour(const context& c, const command_options& g, runner& runs) {
       "A lock should have only one holder at a time. This demo starts a temporary Redis server and "
       "shows how a common lock recipe fails. It takes about half a minute.");
   std::vector<std::filesystem::path> folders;
-  int status = 0;
+  // The violations are the point of the demo, which only has to complete.
+  report::output demo;
   for (const scene& s : scenes()) {
-    if (interrupts() > 0) {
-      status = 3;
-      break;
-    }
+    if (interrupts() > 0) break;
     const report::recorded_run run = play(runs, s);
     folders.emplace_back(std::filesystem::path(g.output.out) / run.name);
     if (const report::row r = report::row_of(run); r.fell_short) {
       print_message("lockmark: " + text_of(r.reasons.front()));
-      status = 3;
+      demo.obligations.leave_open(verdicts::kind::completed, r.reasons.front());
       break;
     }
+    demo.obligations.prove(verdicts::kind::completed, 1);
   }
   if (!folders.empty()) {
-    runs.save_report(
-        {.html = [&] { return report::html::page(folders, report::html::order::as_given); }});
+    runs.save_report({.html = [&](const verdicts::verdict&) {
+      return report::html::page(folders, report::html::order::as_given);
+    }});
   }
-  if (status == 0) status = runs.error_status();
-  if (status != 0) return runs.finish("", {}, status);
+  if (!verdicts::conclude(runs.ended(demo).obligations).is_green())
+    return runs.finish_printed(demo);
   const std::filesystem::path page = std::filesystem::path(g.output.out) / "report.html";
   fmt::print(
       "\n"
@@ -121,7 +121,7 @@ int tour(const context& c, const command_options& g, runner& runs) {
       "  {name} run contended --on redis://YOUR-HOST:6379\n"
       "  {name} faults holder_paused --locks 'redis/*'\n",
       page.string(), fmt::arg("name", own_name(c)));
-  return runs.finish("", {}, 0);
+  return runs.finish_printed(demo);
 }
 
 }  // namespace

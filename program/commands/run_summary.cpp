@@ -28,7 +28,8 @@ std::string run_report(const context& c, const report::recorded_run& run,
     return rendered(report::output_of_runs(rows, language::english, false), format);
   }
   const report::style look = style_of(screen_of(stdout));
-  if (verbose || (isatty(STDOUT_FILENO) != 1 && !report::lost_its_server(run))) {
+  const bool has_timings = !report::lost_its_server(run) && !report::has_failed_probe(run);
+  if (verbose || (isatty(STDOUT_FILENO) != 1 && has_timings)) {
     return report::run_summary_terminal(run, width_of(stdout), look);
   }
   const std::filesystem::path folder = is_directory(path) ? path : path.parent_path();

@@ -27,6 +27,13 @@ void output_file::remove_stale() const {
   }
 }
 
+void output_file::replace_stale(const std::string& text) const {
+  remove_stale();
+  std::error_code unknown;
+  if (*this && !std::filesystem::exists(std::filesystem::symlink_status(path_, unknown)))
+    write(text);
+}
+
 void output_file::write(const std::string& text) const {
   try {
     write_whole_file(path_, text);

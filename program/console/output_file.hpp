@@ -16,6 +16,8 @@ class output_file {
 
   // Removes the file of an earlier command, so that CI cannot publish it if this one is killed.
   void remove_stale() const;
+  // The same, but leaves this text in its place. Does nothing to a pipe or a device.
+  void replace_stale(const std::string& text) const;
 
   // The file gets its name once it is complete. REQUIRES: a file was requested. Throws usage_error.
   void write(const std::string& text) const;

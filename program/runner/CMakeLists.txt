@@ -8,7 +8,8 @@ lockmark_library(lm_runner
     admins.cpp catalogue.cpp execute.cpp jobs.cpp limits.cpp next_step.cpp participants.cpp
     client_features.cpp client_option.cpp gate_channel.cpp recorded_execution.cpp row_labels.cpp
     resolved_target.cpp short_options.cpp traces.cpp verdict_setup.cpp watching.cpp
-    any_server.cpp client_check.cpp client_sizing.cpp lock_patterns.cpp silent_targets.cpp
+    any_server.cpp client_check.cpp command_ledger.cpp
+    client_sizing.cpp lock_patterns.cpp silent_targets.cpp
     job_template.cpp junit_names.cpp live_report.cpp
     options.cpp result_folder.cpp result_index.cpp runner.cpp series_progress.cpp
   USES lm_console lm_participants lm_proxy lm_metrics lm_workloads lm_combined lm_local lm_inject

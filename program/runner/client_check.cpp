@@ -10,6 +10,7 @@
 #include "harness/config/target.hpp"
 #include "harness/report/escape.hpp"
 #include "harness/result/client_json.hpp"
+#include "harness/verdict/ledger.hpp"
 #include "program/runner/execute.hpp"
 
 namespace lockmark::cli {
@@ -52,7 +53,7 @@ void check_agent_code(const exec::client_choice& choice, const client_code& expe
   throw usage_error(
       "{}{} is not the same as on the coordinator: {}. Install the same code on every machine, "
       "and pin the versions of its dependencies",
-      other_code_mark, report::terminal_text(expected.name), why);
+      verdicts::other_code_mark, report::terminal_text(expected.name), why);
 }
 
 }  // namespace

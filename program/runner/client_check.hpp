@@ -24,14 +24,6 @@ std::optional<exec::client_snapshot> inspect_client(const config::job& job,
 std::string code_differences(const client_code& code, const std::string& here,
                              const client_code& other, const std::string& there);
 
-// An error about different code has this mark, which survives the way from an agent or from a side
-// of a gate. Such an error is a shortfall, so its exit status is 3 instead of 2.
-inline constexpr std::string_view other_code_mark = "INVALID, different code: ";
-
-inline int exit_status_of_error(std::string_view message) {
-  return message.find(other_code_mark) == std::string_view::npos ? 2 : 3;
-}
-
 // Adds the coordinator's code to the options that agents receive.
 option_values with_expected_code(option_values options, const client_code& code);
 

@@ -104,6 +104,7 @@ std::unique_ptr<inject::local_injector> injector_for(resolved_target& where, con
 void connect_to_user(const run_request& e, run::setup& s) {
   s.scenario = e.scenario;
   s.arguments = e.arguments;
+  for (const gate::threshold& limit : e.limits) s.limits.push_back(limit.name());
   s.interrupts = &interrupts();
   s.on_progress = e.on_progress;
   s.on_finding = e.on_finding;
@@ -300,16 +301,7 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   connect_to_user(e, s);
   std::atomic<bool> seen_enough{false};
   show(e, s, seen_enough);
-  executed done = run_and_record(e, s, clock);
-  done.ended_early = seen_enough;
-  return done;
-}
-
-int exit_status(const run::result& r) {
-  if (r.violations() > 0 || r.progress.stuck()) return 1;
-  if (r.how == run::ending::server_lost || r.how == run::ending::failed) return 2;
-  if (r.how == run::ending::interrupted || !r.verdict.valid) return 3;
-  return 0;
+  return run_and_record(e, s, clock);
 }
 
 }  // namespace lockmark::cli

@@ -7,6 +7,7 @@
 
 #include "harness/base/interrupts.hpp"
 #include "harness/driver.hpp"
+#include "harness/gate/threshold.hpp"
 #include "harness/metrics/exporter.hpp"
 #include "harness/report/read.hpp"
 #include "harness/run/run_job.hpp"
@@ -39,6 +40,7 @@ struct run_request {
   std::function<void(const client_code&)> on_client{};
   // Gets the run folder when the measurement window opens; or empty.
   std::function<void(const std::filesystem::path&)> on_window{};
+  std::vector<gate::threshold> limits{};
   duration idle_latency{};  // as in run::result
 };
 
@@ -46,7 +48,6 @@ struct executed {
   run::result result;
   report::recorded_run written;  // the contents of the run folder
   std::filesystem::path folder;
-  bool ended_early = false;   // because of run_request::is_enough
   bool sent_to_gate = false;  // the gate already has the result, and `written` is empty
 };
 
@@ -68,8 +69,5 @@ std::string new_run_id();
 
 // The names of the run's keys, the same in every process of the run.
 names names_of(const config::job& job, const std::string& run_id);
-
-// A result's exit status, as on the design page.
-int exit_status(const run::result& r);
 
 }  // namespace lockmark::cli

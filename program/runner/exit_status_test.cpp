@@ -5,10 +5,16 @@
 #include <string>
 #include <vector>
 
+#include "harness/report/row.hpp"
+#include "harness/result/result_json.hpp"
 #include "program/runner/execute.hpp"
 
 namespace lockmark::cli {
 namespace {
+
+int exit_status(const run::result& r) {
+  return report::row_of({"run", run::to_json(r)}).verdict().exit_status();
+}
 
 run::result held() {
   run::result r;

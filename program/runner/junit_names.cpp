@@ -10,6 +10,7 @@
 #include "drivers/exec/sha256.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/report/junit.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -120,6 +121,10 @@ std::vector<report::test_case> with_junit_names(std::vector<report::test_case> c
     if (c.name.find(' ') != std::string::npos) c.name = without_volatile_parts(c.name, directory);
   }
   return cases;
+}
+
+std::string junit_text(const report::output& result, const std::vector<std::string>& options) {
+  return report::junit_xml(with_junit_names(report::junit_cases(result), options));
 }
 
 }  // namespace lockmark::cli

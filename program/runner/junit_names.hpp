@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "harness/report/output.hpp"
 #include "harness/report/test_case.hpp"
 
 namespace lockmark::cli {
@@ -20,5 +21,8 @@ std::string junit_label(const std::vector<std::string>& options, const std::stri
 std::vector<report::test_case> with_junit_names(std::vector<report::test_case> cases,
                                                 const std::vector<std::string>& options,
                                                 std::string directory = {});
+
+// The result as JUnit XML with these names.
+std::string junit_text(const report::output& result, const std::vector<std::string>& options);
 
 }  // namespace lockmark::cli

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "harness/gate/threshold.hpp"
-#include "program/runner/execute.hpp"
+#include "harness/result/result.hpp"
 
 namespace lockmark::cli {
 
@@ -18,19 +18,10 @@ struct limit_texts {
 // Throws usage_error that begins with the option.
 std::vector<gate::threshold> read_limits(const limit_texts& texts);
 
-struct limit_verdict {
-  // `unchanged`: the exit status of the run stands.
-  enum class outcome : std::uint8_t { unchanged, passed_despite_noise, failed, undecided };
-  outcome is = outcome::unchanged;
-  std::string text;  // the reason, unless the outcome is `unchanged`
-};
-
-// Throws usage_error if a metric was not measured.
-limit_verdict judge_limits(const std::vector<gate::threshold>& limits, const executed& done);
-
-// Whether the limit would also have been met without the noise of the host. Noise adds latency and
-// costs throughput, so it cannot have helped to meet a limit on how bad a metric may be.
-bool is_met_despite_noise(const gate::threshold& limit, const report::recorded_run& run);
+// Judges the limits, and adds them and the verdict that follows to `content`, the run.json of `r`.
+// `ended_early`: the run was stopped because it seemed unable to meet a limit.
+void judge_limits(const std::vector<gate::threshold>& limits, const run::result& r,
+                  bool ended_early, nlohmann::ordered_json& content);
 
 // Returns, once a second, whether a limit is certain to be broken; empty without limits.
 std::function<bool(const run::live_view&)> watch_limits(std::vector<gate::threshold> limits);

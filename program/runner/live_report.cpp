@@ -89,9 +89,7 @@ void live_report::write_until_stopped() {
 void live_report::write(content now) {
   try {
     if (now.so_far != rendered_results_) {
-      report::sheet sheet;
-      now.so_far->fill(sheet);
-      results_page_ = report::page_of(sheet);
+      results_page_ = report::page_of(report::filled_sheet(*now.so_far, report::medium::html));
       rendered_results_ = now.so_far;
     }
     timeline_.read_more();

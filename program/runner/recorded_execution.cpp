@@ -10,7 +10,12 @@
 #include "harness/base/files.hpp"
 #include "harness/result/folder.hpp"
 #include "harness/result/result_json.hpp"
+#include "harness/verdict/run_ledger.hpp"
+#include "harness/verdict/saved.hpp"
+#include "program/console/output_file.hpp"
+#include "program/runner/command_ledger.hpp"
 #include "program/runner/gate_channel.hpp"
+#include "program/runner/limits.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -27,6 +32,7 @@ class recorded_execution {
     s.on_stuck = [this](run::result& r, const std::string& sentence) { give_up(r, sentence); };
     s.on_window = [this](const run::result& so_far) {
       folder_->begin(so_far);
+      remove_plan();
       begun_ = true;
       if (request_.exporter != nullptr) request_.exporter->begin(so_far);
       if (request_.on_window) request_.on_window(folder_->path());
@@ -44,6 +50,11 @@ class recorded_execution {
     done.folder = folder_->path();
     done.sent_to_gate = sent_to_gate_;
     if (!sent_to_gate_) done.written = {done.folder.filename().string(), write(measured)};
+    if (!sent_to_gate_ && !request_.limits.empty()) {
+      const bool ended_early = setup_.seen_enough != nullptr && *setup_.seen_enough;
+      judge_limits(request_.limits, measured, ended_early, done.written.content);
+      save(done.folder / "run.json", run::dump(done.written.content));
+    }
     done.result = std::move(measured);
     return done;
   }
@@ -55,6 +66,15 @@ class recorded_execution {
     folder_ = std::make_unique<run::run_folder>(path, setup_.job);
     begun_ = sent_to_gate_ = false;
     saved_violations_ = 0;
+    save(plan_file(), verdict_text(verdicts::plan_of_run(setup_.limits)));
+  }
+
+  // It holds the run's obligations until there is a run.json.
+  std::filesystem::path plan_file() const { return folder_->path() / "verdict.json"; }
+
+  void remove_plan() const {
+    std::error_code ignored;
+    std::filesystem::remove(plan_file(), ignored);
   }
 
   // A run that is killed must not lose its violations. To keep this off the path of the
@@ -67,6 +87,8 @@ class recorded_execution {
       content["verdict"]["held"] = false;
       content["verdict"]["violations"] = so_far;
       content["safety"]["certain_violations"] = so_far;
+      content["conclusion"] =
+          verdicts::conclusion_json(verdicts::conclude(verdicts::ledger_of_run(content)));
       write_whole_file(folder_->path() / "run.json", run::dump(content));
     } catch (const std::runtime_error&) {
       return;  // the end of the run meets the same problem and reports it
@@ -113,6 +135,7 @@ class recorded_execution {
 
   // Returns the contents of run.json, even if the file could not be written.
   nlohmann::ordered_json write(run::result& measured) {
+    remove_plan();
     try {
       return folder_->finish(measured);
     } catch (const run::write_error& e) {

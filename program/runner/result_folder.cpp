@@ -16,6 +16,7 @@
 #include "harness/report/row.hpp"
 #include "harness/result/build_info.hpp"
 #include "harness/result/client_json.hpp"
+#include "harness/verdict/ledger.hpp"
 #include "program/console/output_file.hpp"
 #include "program/console/progress.hpp"
 #include "program/console/terminal.hpp"
@@ -199,7 +200,7 @@ void result_folder::record_client(const client_code& code, const std::string& bu
   throw usage_error(
       "{}the client {} has changed during this command ({}); start again, and leave its files "
       "unchanged until the command ends",
-      other_code_mark, printable(code.name),
+      verdicts::other_code_mark, printable(code.name),
       code_differences(code, "now", first.code, "in the earlier runs"));
 }
 

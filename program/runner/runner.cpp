@@ -11,7 +11,6 @@
 #include "harness/report/junit.hpp"
 #include "harness/report/row.hpp"
 #include "program/console/terminal.hpp"
-#include "program/runner/client_check.hpp"
 #include "program/runner/client_sizing.hpp"
 #include "program/runner/junit_names.hpp"
 #include "program/runner/next_step.hpp"
@@ -20,30 +19,11 @@
 namespace lockmark::cli {
 namespace {
 
-int exit_status_of(const report::row& r) {
-  if (r.failed()) return 1;
-  return r.valid ? 0 : 3;
-}
-
 // Violations count even if the hypervisor took CPU time from the run.
 bool was_disturbed(const report::recorded_run& run) {
   const report::row r = report::row_of(run);
   const auto is_steal = [](const message& m) { return m.id == "steal"; };
   return std::ranges::any_of(r.reasons, is_steal) && !r.failed();
-}
-
-// A JUnit file must not be all green if the command did not succeed.
-std::vector<report::test_case> with_ending(std::vector<report::test_case> cases,
-                                           const std::string& command, int exit_status) {
-  using outcome = report::test_case::outcome;
-  const auto has_passed = [](const report::test_case& c) { return c.how == outcome::passed; };
-  if (exit_status == 0 || !std::ranges::all_of(cases, has_passed)) return cases;
-  const bool was_interrupted = runner::is_interrupted();
-  cases.push_back(report::unmeasured(
-      command, "lockmark " + command,
-      was_interrupted ? "interrupted" : fmt::format("ended with exit status {}", exit_status)));
-  if (was_interrupted) cases.back().how = outcome::skipped;
-  return cases;
 }
 
 bool uses_agents(const agent_options& asked) {
@@ -55,6 +35,7 @@ bool uses_agents(const agent_options& asked) {
 report::output with_failures(report::output result, const std::vector<failed_run>& failures) {
   for (const failed_run& f : failures) {
     result.cases.push_back(report::unmeasured(f.scenario, f.row, f.why));
+    result.obligations.add(verdicts::ledger_of_error(f.why), f.row);
   }
   return result;
 }
@@ -66,6 +47,7 @@ runner::runner(const context& c, const command_options& given, const std::string
       command_(command),
       junit_("--junit", given.output.junit),
       folder_(command == "run" || command == "try" ? "" : command, given, std::move(folder)),
+      ledger_(command, folder_.path(), !given.resume.empty()),
       metrics_(given.metrics, command, given.target(), c.arguments),
       live_(command) {
   interrupts();
@@ -77,12 +59,19 @@ int runner::conduct(const std::string& suite, const std::string& name,
     return body();
   } catch (const std::exception& e) {
     clear_progress();
-    live_.stop_with_error(without_logins(e.what()));
-    if (!is_finished_ && command_ == "gate")
-      metrics_.add_failed_gate(suite.substr(suite.find(' ') + 1));
-    if (!is_finished_) metrics_.finish(false);
-    if (junit_ && !is_finished_) {
-      cases_.push_back(report::unmeasured(suite, name, without_logins(e.what())));
+    const std::string error = without_logins(e.what());
+    live_.stop_with_error(error);
+    if (is_finished_) throw;
+    const bool was_interrupted =
+        dynamic_cast<const interrupted_error*>(&e) != nullptr ||
+        (is_interrupted() && dynamic_cast<const no_server*>(&e) != nullptr);
+    const verdicts::ledger obligations = ledger_.after_error(error, was_interrupted);
+    ledger_.save_error(obligations);
+    if (command_ == "gate") metrics_.add_failed_gate(suite.substr(suite.find(' ') + 1));
+    metrics_.show_verdict(verdicts::conclude(obligations));
+    metrics_.finish(false);
+    if (junit_) {
+      cases_.push_back(report::unmeasured(suite, name, error));
       junit_.write(report::junit_xml(with_junit_names(cases_, given_.saved)));
     }
     throw;
@@ -113,7 +102,7 @@ void runner::start() {
   if (std::exchange(is_started_, true)) return;
   clear_progress();
   metrics_.start();
-  junit_.remove_stale();
+  junit_.replace_stale(junit_text(ledger_.so_far({}), given_.saved));
   agents_ = gather_agents(given_.agents, given_.output.quiet);
 }
 
@@ -160,9 +149,19 @@ void runner::start_live_report(const std::filesystem::path& run_folder) {
   say("live report: " + file_url(live_.file()));
 }
 
-void runner::publish(report::output so_far) {
+report::output runner::publish(report::output so_far) {
+  so_far = ledger_.so_far(std::move(so_far));
+  // --resume must find a failure even if this command is killed.
+  if (lock_state_of(so_far.obligations) >= verdicts::lock_state::stuck)
+    ledger_.save(so_far.obligations);
   metrics_.show_conclusion(so_far);
-  live_.show_results(std::move(so_far));
+  live_.show_results(so_far);
+  return so_far;
+}
+
+report::output runner::ended(report::output result) const {
+  // A run records an interrupt that affects it.
+  return ledger_.ended(std::move(result), is_interrupted() && command_ != "run");
 }
 
 void runner::save_report(const report::output& result) {
@@ -175,7 +174,7 @@ void runner::save_report(const report::output& result) {
   } catch (const file_error& e) {
     std::error_code ignored;
     std::filesystem::remove(live_.file(), ignored);  // it would claim that the run continues
-    if (status_ != 2) print_message(fmt::format("lockmark: warning: {}", e.what()));
+    print_message(fmt::format("lockmark: warning: {}", e.what()));
   }
 }
 
@@ -224,6 +223,7 @@ executed runner::measure(const planned_run& plan, resolved_target& where, run_re
   } else {
     announce(plan.row, "connecting");
   }
+  ledger_.begin();
   // A command that is killed during its first run can then be resumed. The index of an earlier
   // command stays until this one has a run.
   const std::string& command = folder_.index().command;
@@ -236,6 +236,7 @@ executed runner::measure(const planned_run& plan, resolved_target& where, run_re
   request.arguments = context_.arguments;
   request.exporter = metrics_.exporter();
   request.on_window = [this, &plan](const std::filesystem::path& run_folder) {
+    claim_folder();
     live_.show_run(run_folder, plan.row);
     start_live_report(run_folder);
   };
@@ -247,7 +248,6 @@ executed runner::measure(const planned_run& plan, resolved_target& where, run_re
   executed done = execute_unless_silent(where, std::move(request));
   line_.reset();
   if (done.sent_to_gate) return done;
-  note_status(exit_status(done.result));
   metrics_.add_run(plan.row, plan.repetition, done.written, &done.result);
   record(plan, done.written);
   return done;
@@ -260,6 +260,7 @@ void runner::add(const planned_run& plan, const report::recorded_run& run) {
 }
 
 void runner::record(const planned_run& plan, const report::recorded_run& run) {
+  claim_folder();
   if (folder_.index().command.empty()) return;
   folder_.record_client(run);
   if (junit_) cases_.push_back(report::test_case_of(run));
@@ -276,7 +277,8 @@ std::optional<report::recorded_run> runner::resumed(const planned_run& plan,
   }
   if (!best || (undisturbed_only && was_disturbed(*best))) return std::nullopt;
   folder_.require_same_client(*best, plan.job);
-  note_status(exit_status_of(report::row_of(*best)));
+  ledger_.begin();
+  ledger_.note_load();
   metrics_.add_run(plan.row, plan.repetition, *best);
   last_run_ended_ = real_clock{}.now();
   return best;
@@ -315,23 +317,22 @@ void runner::fail(const planned_run& plan, const std::string& why) {
   if (!bar_ || std::ranges::count(failures, reason, &failed_run::why) == 0) {
     print_message(fmt::format("lockmark: {}: {}", printable(plan.row), reason));
   }
-  metrics_.add_unmeasured(plan.row, plan.scenario);
+  metrics_.add_unmeasured(plan.row, plan.scenario, reason);
   failures.push_back({plan.row, plan.scenario, reason});
-  note_error(exit_status_of_error(reason));
 }
 
-void runner::note_error(int its_status) {
-  if (error_status_ != 2) error_status_ = its_status;
-  note_status(its_status);
-}
-
-void runner::note_status(int of_run) {
-  const auto severity = [](int s) { return s == 0 ? 0 : 4 - s; };
-  if (severity(of_run) > severity(status_)) status_ = of_run;
-}
-
-int runner::status() const {
-  return status_ == 0 && is_interrupted() ? 3 : status_;
+// The results of an earlier command stay until this one has measured something. They must not
+// outlast that, because this command may be killed before it replaces them.
+void runner::claim_folder() {
+  if (std::exchange(has_claimed_folder_, true)) return;
+  ledger_.note_load();
+  metrics_.show_verdict(verdicts::conclude(ledger_.so_far({}).obligations));
+  if (folder_.index().command.empty() || !given_.resume.empty()) return;
+  for (const char* ending : {".json", ".md", ".zh.md", ".csv"}) {
+    std::error_code ignored;
+    std::filesystem::remove(folder_.path() / (command_ + ending), ignored);
+  }
+  save_index();
 }
 
 series_progress& runner::use_progress_bar() {
@@ -363,38 +364,37 @@ bool runner::is_time_to_save() const {
 void runner::save(const std::string& name, const std::string& text) {
   constexpr int time_per_save = 10;
   next_save_ = last_run_ended_ + time_per_save * (real_clock{}.now() - last_run_ended_);
-  if (folder_.save(name, text)) return;
-  note_error(2);
+  if (!folder_.save(name, text)) ledger_.note_error(name + " could not be written");
 }
 
 void runner::save_index() {
   if (folder_.index().command.empty() || folder_.save_index()) return;
-  note_error(2);
+  ledger_.note_error("the index could not be written");
 }
 
-int runner::finish(const report::output& result, int exit_status, const std::string& epilogue) {
-  metrics_.show_conclusion(result);
+int runner::finish(const report::output& result, const std::string& epilogue) {
+  const report::output whole = ended(result);
   const std::string format = page_format(given_.output.format);
-  if (format == "junit") {
-    return finish(report::junit_xml(with_junit_names(result.cases, given_.saved)), result.cases,
-                  exit_status);
-  }
-  return finish(rendered(result, format) + (format == "text" ? epilogue : ""), result.cases,
-                exit_status);
+  if (format == "junit") return finish_with(whole, junit_text(whole, given_.saved));
+  return finish_with(whole, rendered(whole, format) + (format == "text" ? epilogue : ""));
 }
 
-int runner::finish(const std::string& text, const std::vector<report::test_case>& cases,
-                   int exit_status) {
+int runner::finish_printed(const report::output& result) {
+  return finish_with(ended(result), "");
+}
+
+int runner::finish_with(const report::output& whole, const std::string& text) {
+  const int exit_status = verdicts::conclude(whole.obligations).exit_status();
+  metrics_.show_conclusion(whole);
   clear_progress();
   stop_servers();
   const std::string& command = folder_.index().command;
   if (!is_interrupted()) folder_.index().exit_status = exit_status;
+  ledger_.begin();
+  ledger_.save(whole.obligations);
   save_index();
   is_finished_ = true;
-  if (junit_) {
-    junit_.write(report::junit_xml(
-        with_junit_names(with_ending(cases, command, exit_status), given_.saved)));
-  }
+  if (junit_) junit_.write(junit_text(whole, given_.saved));
   print_result(text);
   if (!command.empty())
     say(fmt::format("{} and run folders: {}", command, folder_.path().string()));

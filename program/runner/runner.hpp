@@ -14,6 +14,7 @@
 #include "harness/report/output.hpp"
 #include "program/console/output_file.hpp"
 #include "program/console/progress.hpp"
+#include "program/runner/command_ledger.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/execute.hpp"
 #include "program/runner/live_report.hpp"
@@ -43,6 +44,7 @@ class runner {
   int conduct(const std::string& suite, const std::string& name, const std::function<int()>& body);
 
   result_folder& folder() { return folder_; }
+  command_ledger& ledger() { return ledger_; }
   static bool is_interrupted() { return interrupts() > 0; }
 
   // Throws usage_error if the job cannot run on this target. Reads its trace, but starts nothing.
@@ -73,11 +75,6 @@ class runner {
   // Records and prints that a run could not be made. The command can continue with other runs.
   void fail(const planned_run& plan, const std::string& why);
 
-  // The most severe exit status of the runs and files so far, in the order 1, 2, 3, 0.
-  int status() const;
-  // 2 or 3 if a run could not be made or a file could not be written, and otherwise 0.
-  int error_status() const { return error_status_; }
-
   // Replaces the progress line of each run by one bar for all of them.
   series_progress& use_progress_bar();
   void announce(const std::string& title, const std::string& activity);
@@ -86,8 +83,10 @@ class runner {
   void say(const std::string& line);
 
   // Shows the results so far in the live report and in the metrics. It renders nothing on this
-  // thread, so a run may be in progress.
-  void publish(report::output so_far);
+  // thread, so a run may be in progress. Returns them as those of an unfinished command.
+  report::output publish(report::output so_far);
+  // The result with the obligations of the whole command, for its last files.
+  report::output ended(report::output result) const;
   // Replaces the live report by the final one.
   void save_report(const report::output& result);
   bool has_live_report() const { return !live_.file().empty(); }
@@ -98,10 +97,10 @@ class runner {
   // save() have taken ten times as long as that save.
   bool is_time_to_save() const;
   // Completes the index, writes the JUnit file, prints the result in the requested format, and
-  // waits for a last scrape. `epilogue` follows the text format. Returns `exit_status`.
-  int finish(const report::output& result, int exit_status, const std::string& epilogue = "");
-  // The same for a command that renders its own text.
-  int finish(const std::string& text, const std::vector<report::test_case>& cases, int exit_status);
+  // waits for a last scrape. `epilogue` follows the text format. Returns the exit status.
+  int finish(const report::output& result, const std::string& epilogue = "");
+  // The same for a command that has printed its result.
+  int finish_printed(const report::output& result);
 
  private:
   executed execute_unless_silent(resolved_target& where, run_request request);
@@ -109,8 +108,8 @@ class runner {
   void record(const planned_run& plan, const report::recorded_run& run);
   void start_live_report(const std::filesystem::path& run_folder = {});
   std::string report_name() const;
-  void note_error(int its_status);
-  void note_status(int of_run);
+  void claim_folder();
+  int finish_with(const report::output& whole, const std::string& text);
   void show(const planned_run& plan, run::progress now, bool is_paced);
 
   const context& context_;
@@ -118,9 +117,9 @@ class runner {
   const std::string command_;
   const output_file junit_;
   result_folder folder_;
+  command_ledger ledger_;
   std::vector<report::test_case> cases_;  // of the runs so far, in case the command fails
-  int status_ = 0;
-  int error_status_ = 0;
+  bool has_claimed_folder_ = false;
   bool is_started_ = false;
   bool is_finished_ = false;
   time_point last_run_ended_ = real_clock{}.now();
@@ -135,7 +134,7 @@ class runner {
   std::string line_title_;
 };
 
-// Adds a JUnit case for each run that could not be made.
+// Adds an obligation and a JUnit case for each run that could not be made.
 report::output with_failures(report::output result, const std::vector<failed_run>& failures);
 
 }  // namespace lockmark::cli

@@ -83,17 +83,27 @@ void prometheus_export::add_run(const std::string& row, std::uint64_t repetition
   export_results();
 }
 
-void prometheus_export::add_unmeasured(const std::string& row, const std::string& scenario) {
+void prometheus_export::add_unmeasured(const std::string& row, const std::string& scenario,
+                                       const std::string& why) {
   if (!results_) return;
-  results_->add_row(row, scenario);
+  results_->add_row(row, scenario, why);
   export_results();
+}
+
+void prometheus_export::show_verdict(verdicts::verdict v) {
+  if (!results_) return;
+  results_->set_verdict(std::move(v));
+  exporter_->show_results(results_->exported());
 }
 
 void prometheus_export::show_conclusion(const report::output& so_far) {
   start();
-  if (!results_ || !results_->has_conclusion() || !so_far.json) return;
-  results_->set_conclusion(nlohmann::ordered_json::parse(so_far.json()));
-  export_results();
+  if (!results_) return;
+  if (results_->has_conclusion() && so_far.json) {
+    results_->set_conclusion(nlohmann::ordered_json::parse(report::render(so_far, "json")));
+    has_results_ = true;
+  }
+  show_verdict(verdicts::conclude(so_far.obligations));
 }
 
 void prometheus_export::export_results() {

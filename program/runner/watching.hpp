@@ -41,7 +41,8 @@ class prometheus_export {
   // `measured` is null unless this process made the run.
   void add_run(const std::string& row, std::uint64_t repetition, const report::recorded_run& run,
                const run::result* measured = nullptr);
-  void add_unmeasured(const std::string& row, const std::string& scenario);
+  void add_unmeasured(const std::string& row, const std::string& scenario, const std::string& why);
+  void show_verdict(verdicts::verdict v);
   void show_conclusion(const report::output& so_far);
 
   // Exports the verdict INVALID, so that a dashboard does not show the previous gate instead.

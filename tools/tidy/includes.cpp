@@ -119,7 +119,7 @@ const std::vector<direction>& directions_at_the_edges() {
        .except = {},
        .forbidden = {"harness/async/", "harness/report/", "asio"},
        .allowed = {"harness/report/figures.hpp", "harness/report/formats.hpp",
-                   "harness/report/row.hpp"},
+                   "harness/report/row.hpp", "harness/report/cross_check.hpp"},
        .allowed_in_tests = {},
        .instead = "metrics show the results of runs and commands, and do nothing else"},
   };

@@ -39,7 +39,8 @@ report::tone tone_of(verdict v);
 // The name of the lock, or the label or file of the user's own client.
 std::string lock_name_of(const audit_result& r);
 report::provenance provenance_of(const audit_result& r);
-report::tone overall_tone(const audit_result& r);
+verdicts::ledger ledger_of(const case_result& c);
+verdicts::ledger ledger_of(const audit_result& r);
 std::string title_of(const audit_result& r);
 // "1 finding: 3 FAIL, 2 LIMIT, 61 PASS, 40 SKIP in 31 s"
 std::string summary_of(const audit_result& r);
@@ -69,10 +70,11 @@ std::string event_text(const trace_event& e, std::size_t width);
 std::vector<std::string> trace_lines(const std::vector<trace_event>& events, std::size_t width,
                                      std::size_t usual_events);
 
-std::string audit_text(const audit_result& r, const report::terminal& on, bool is_verbose);
-std::string audit_json(const audit_result& r);
-std::string audit_csv(const audit_result& r);
+std::string audit_text(const audit_result& r, const verdicts::verdict& v,
+                       const report::terminal& on, bool is_verbose);
+std::string audit_json(const audit_result& r, const verdicts::verdict& v);
+std::string audit_csv(const audit_result& r, const verdicts::verdict& v);
 std::vector<report::test_case> audit_cases(const audit_result& r);
-std::string audit_html(const audit_result& r);
+std::string audit_html(const audit_result& r, const verdicts::verdict& v);
 
 }  // namespace lockmark::audit

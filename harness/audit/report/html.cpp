@@ -5,6 +5,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/report/escape.hpp"
 #include "harness/report/sheet/shell.hpp"
+#include "harness/report/verdict_view.hpp"
 #include "harness/templates/fill.hpp"
 
 namespace lockmark::audit {
@@ -69,15 +70,15 @@ page_data group_data(const audit_result& r, const finding_group& g) {
 
 }  // namespace
 
-std::string audit_html(const audit_result& r) {
+std::string audit_html(const audit_result& r, const verdicts::verdict& v) {
   page_data data{{"summary", summary_of(r)},
-                 {"doubt", doubt_of(r)},
-                 {"overall", report::box_class(overall_tone(r))},
+                 {"doubt", r.doubt.empty() && !v.is_green() ? v.word() : doubt_of(r)},
+                 {"overall", report::box_class(report::tone_of(v))},
                  {"method", method_of(r)},
                  {"notes", r.notes}};
-  for (const verdict v :
+  for (const verdict is :
        {verdict::fail, verdict::inconclusive, verdict::limit, verdict::pass, verdict::skip}) {
-    for (const finding_group& g : grouped(r, v)) data["groups"].push_back(group_data(r, g));
+    for (const finding_group& g : grouped(r, is)) data["groups"].push_back(group_data(r, g));
   }
   const lockmark::templates::kind markup{templates, report::markup_text};
   return report::html_document({.title = "Audit of " + title_of(r),

@@ -10,6 +10,7 @@
 #include "harness/report/read.hpp"
 #include "harness/report/record.hpp"
 #include "harness/report/text.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::audit {
 namespace {
@@ -118,8 +119,8 @@ case_result case_in(const nlohmann::ordered_json& saved, const std::string& file
 
 }  // namespace
 
-std::string audit_json(const audit_result& r) {
-  nlohmann::ordered_json all{{"schema", "1.2"},
+std::string audit_json(const audit_result& r, const verdicts::verdict& v) {
+  nlohmann::ordered_json all{{"schema", "1.3"},
                              {"lock", r.lock},
                              {"client", r.client},
                              {"features", r.features},
@@ -145,7 +146,7 @@ std::string audit_json(const audit_result& r) {
   for (const finding_group& g : grouped(r, verdict::fail)) {
     all["findings"].push_back(finding_json(g));
   }
-  return report::json_document(all);
+  return report::json_document(std::move(all), v);
 }
 
 audit_result read_audit(std::string_view json_text, const std::string& file) {
@@ -178,27 +179,24 @@ audit_result read_audit(std::string_view json_text, const std::string& file) {
   return r;
 }
 
-std::string audit_csv(const audit_result& r) {
+std::string audit_csv(const audit_result& r, const verdicts::verdict& v) {
   std::vector<report::record> records;
   records.reserve(r.cases.size());
   for (const case_result& c : r.cases) records.push_back(case_record(r, c));
-  return report::csv_document(case_record(r, case_result{}), records);
+  return report::csv_document(case_record(r, case_result{}), records, v);
 }
 
 // Only a FAIL that is not accepted, or a doubt about the whole audit, turns a CI job red.
 std::vector<report::test_case> audit_cases(const audit_result& r) {
-  using outcome = report::test_case::outcome;
   constexpr std::size_t report_width = 200;
   constexpr std::size_t report_events = 100;
   std::vector<report::test_case> all;
   for (const case_result& c : r.cases) {
     report::test_case one;
     one.name = c.id;
-    one.how = c.fails_audit()               ? outcome::failed
-              : c.shown.is == verdict::pass ? outcome::passed
-                                            : outcome::skipped;
-    one.type = c.is_accepted ? "accepted" : name_of(c.shown.is);
-    one.message = c.fails_audit() ? c.shown.finding : one.type + ": " + c.shown.finding;
+    report::set_result(one, verdicts::conclude(ledger_of(c)));
+    if (c.shown.is == verdict::skip)
+      report::set_not_applicable(one, "SKIP", "SKIP: " + c.shown.finding);
     one.report = c.title + "\n";
     if (c.shown.is != verdict::pass && c.shown.is != verdict::skip) {
       one.report += joined(trace_lines(c.shown.events, report_width, report_events), {}, "\n");
@@ -211,9 +209,8 @@ std::vector<report::test_case> audit_cases(const audit_result& r) {
   if (!r.doubt.empty()) {
     report::test_case whole;
     whole.name = "audit";
-    whole.how = outcome::error;
-    whole.type = name_of(verdict::inconclusive);
-    whole.message = doubt_of(r);
+    const audit_result only_doubt{.is_complete = true, .doubt = r.doubt};
+    report::set_result(whole, verdicts::conclude(ledger_of(only_doubt)), doubt_of(r));
     whole.report = summary_of(r) + "\n";
     all.push_back(std::move(whole));
   }

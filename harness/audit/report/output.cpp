@@ -68,7 +68,7 @@ void fill_audit(const audit_result& r, bool verbose, report::sheet& to) {
   to.markdown_title = "lockmark audit of " + title_of(r);
   to.is_comment = true;
   to.starts_with_conclusion = true;
-  to.verdict = overall_tone(r);
+  to.has_headline = !r.doubt.empty();
   if (!r.doubt.empty()) to.conclusion.add({doubt_of(r), report::text_role::headline});
   to.conclusion.add({summary_of(r), report::text_role::headline});
   for (const std::string& note : r.notes) to.conclusion.add({"Note: " + note});
@@ -90,14 +90,16 @@ report::output output_of(const audit_result& r, bool verbose) {
   const auto shared = std::make_shared<const audit_result>(r);
   return {.fill = [shared, verbose](report::sheet& to) { fill_audit(*shared, verbose, to); },
           .json =
-              [shared] {
-                return shared->saved_json.empty() ? audit_json(*shared) : shared->saved_json;
+              [shared](const verdicts::verdict& v) {
+                return shared->saved_json.empty() ? audit_json(*shared, v) : shared->saved_json;
               },
-          .csv = [shared] { return audit_csv(*shared); },
+          .csv = [shared](const verdicts::verdict& v) { return audit_csv(*shared, v); },
           .cases = audit_cases(r),
           .text = [shared, verbose](
-                      const report::terminal& on) { return audit_text(*shared, on, verbose); },
-          .html = [shared] { return audit_html(*shared); }};
+                      const report::terminal& on,
+                      const verdicts::verdict& v) { return audit_text(*shared, v, on, verbose); },
+          .html = [shared](const verdicts::verdict& v) { return audit_html(*shared, v); },
+          .obligations = ledger_of(r)};
 }
 
 }  // namespace lockmark::audit

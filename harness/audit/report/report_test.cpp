@@ -20,7 +20,8 @@ audit_result sample_audit() {
   const std::vector<trace_event> events{
       {{}, "A", event_kind::request, "GET <script>", "\"a\""},
       {std::chrono::milliseconds{402}, "A", event_kind::intervention, "paused"}};
-  audit_result r{.lock = "some/lock", .target = "memory:", .rerun = "lockmark audit"};
+  audit_result r{
+      .lock = "some/lock", .target = "memory:", .rerun = "lockmark audit", .is_complete = true};
   r.cases.push_back({"exclusion.stress", "passes"});
   r.cases.push_back({"holder.paused", "pauses", {verdict::limit, "two holders"}});
   for (const char* id : {"release.reset.1", "release.reset.2", "release.reset.3"}) {
@@ -65,7 +66,8 @@ TEST(audit_report, is_the_same_after_it_was_saved) {
 }
 
 TEST(audit_report, reads_version_1_0) {
-  auto old = nlohmann::ordered_json::parse(audit_json(audit_of_a_client()));
+  auto old =
+      nlohmann::ordered_json::parse(report::render(output_of(audit_of_a_client(), false), "json"));
   old["schema"] = "1.0";
   old["lock"] = "exec/lock [orders]";
   for (const char* name : {"name", "client_file", "rerun", "cpu", "server_version",
@@ -82,9 +84,9 @@ TEST(audit_report, reads_version_1_0) {
 }
 
 TEST(audit_report, survives_a_damaged_file) {
-  report::expect_survives_damage(audit_json(audit_of_a_client()), [](const std::string& text) {
-    return output_of(read_audit(text, "saved.json"), false);
-  });
+  report::expect_survives_damage(
+      report::render(output_of(audit_of_a_client(), false), "json"),
+      [](const std::string& text) { return output_of(read_audit(text, "saved.json"), false); });
 }
 
 TEST(audit_report, fits_80_columns) {
@@ -112,7 +114,7 @@ case_result failure_of(const char* id, const char* cause, std::uint32_t failures
 }
 
 TEST(audit_report, tells_causes_with_the_same_finding_apart) {
-  audit_result r;
+  audit_result r{.is_complete = true};
   r.cases = {failure_of("a", "leftover: acquire ends with SET", 3, 1),
              failure_of("b", "leftover: acquire ends with DEL", 3, 1),
              failure_of("c", "leftover: release", 3, 1)};
@@ -125,7 +127,7 @@ TEST(audit_report, tells_causes_with_the_same_finding_apart) {
 }
 
 TEST(audit_report, shows_the_most_reliable_and_shortest_case_of_each_cause) {
-  audit_result r;
+  audit_result r{.is_complete = true};
   r.cases = {failure_of("long", "x", 3, 5),      failure_of("rare", "x", 2, 1),
              failure_of("other", "y", 3, 9),     failure_of("best", "x", 3, 4),
              failure_of("traceless", "x", 3, 0), failure_of("known", "x", 3, 2)};
@@ -142,23 +144,25 @@ TEST(audit_report, shows_the_most_reliable_and_shortest_case_of_each_cause) {
     }
     EXPECT_THAT(text, Not(HasSubstr("about long")));
   }
-  EXPECT_THAT(audit_html(r), HasSubstr("<details id=\"best\" open>"));
-  EXPECT_THAT(audit_html(r), HasSubstr("<details id=\"long\">"));
+  EXPECT_THAT(report::render(output_of(r, false), "html"), HasSubstr("<details id=\"best\" open>"));
+  EXPECT_THAT(report::render(output_of(r, false), "html"), HasSubstr("<details id=\"long\">"));
   EXPECT_THAT(audit_junit(r), HasSubstr("failures=\"5\""));
-  const auto findings = nlohmann::json::parse(audit_json(r))["findings"];
+  const auto findings =
+      nlohmann::json::parse(report::render(output_of(r, false), "json"))["findings"];
   ASSERT_EQ(findings.size(), 2U);
   EXPECT_EQ(findings[0]["cases"], nlohmann::json({"best", "long", "rare", "traceless", "known"}));
-  EXPECT_THAT(audit_csv(r), HasSubstr(",rules,cause,replay,doubt,seed"));
-  EXPECT_THAT(audit_csv(r), HasSubstr(",harm,x,sequence.a-1,,"));
+  EXPECT_THAT(report::render(output_of(r, false), "csv"),
+              HasSubstr(",rules,cause,replay,doubt,seed"));
+  EXPECT_THAT(report::render(output_of(r, false), "csv"), HasSubstr(",harm,x,sequence.a-1,,"));
 }
 
 TEST(audit_report, is_never_green_with_a_doubt) {
   audit_result r = sample_audit();
   r.cases.resize(1);
-  EXPECT_EQ(overall_tone(r), report::tone::good);
+  EXPECT_EQ(report::exit_status_of(output_of(r, false)), 0);
   EXPECT_THAT(audit_junit(r), HasSubstr("errors=\"0\""));
   r.doubt = "release always throws";
-  EXPECT_EQ(overall_tone(r), report::tone::doubtful);
+  EXPECT_EQ(report::exit_status_of(output_of(r, false)), 3);
   report::expect_in_every_format(output_of(r, false), {r.doubt});
   EXPECT_THAT(audit_junit(r), HasSubstr("errors=\"1\""));
 }
@@ -189,10 +193,11 @@ TEST(audit_report, never_hides_a_fault_a_proof_or_their_neighbors) {
 }
 
 TEST(audit_report, escapes_what_clients_send) {
-  EXPECT_THAT(audit_html(sample_audit()), HasSubstr("GET &lt;script&gt;"));
-  EXPECT_THAT(audit_html(sample_audit()), Not(HasSubstr("<script")));
+  EXPECT_THAT(report::render(output_of(sample_audit(), false), "html"),
+              HasSubstr("GET &lt;script&gt;"));
+  EXPECT_THAT(report::render(output_of(sample_audit(), false), "html"), Not(HasSubstr("<script")));
   EXPECT_THAT(audit_junit(sample_audit()), Not(HasSubstr("<script")));
-  const auto json = nlohmann::json::parse(audit_json(sample_audit()));
+  const auto json = nlohmann::json::parse(report::render(output_of(sample_audit(), false), "json"));
   EXPECT_EQ(json["cases"][2]["trace"][0]["text"], "GET <script>");
 }
 
@@ -207,7 +212,7 @@ TEST(accepted_findings, turn_only_their_own_failures_green) {
 }
 
 audit_result with_accepted(const std::string& file, const char* id = "release.reset.12") {
-  audit_result r;
+  audit_result r{.is_complete = true};
   r.cases = {failure_of(id, "x", 3, 1)};
   r.cases[0].shown.rules = {"harm", "release"};
   r.cases[0].replay_id = "sequence.a-1.b2";

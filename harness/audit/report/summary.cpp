@@ -7,13 +7,14 @@
 #include "harness/base/lists.hpp"
 #include "harness/config/quantity.hpp"
 #include "harness/report/row.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::audit {
 
 report::tone tone_of(verdict v) {
-  if (v == verdict::pass) return report::tone::good;
-  if (v == verdict::fail) return report::tone::bad;
-  return v == verdict::skip ? report::tone::plain : report::tone::doubtful;
+  if (v == verdict::skip) return report::tone::plain;
+  const case_result one{.id = "", .title = "", .shown = {v}, .attempts = 1};
+  return report::tone_of(verdicts::conclude(ledger_of(one)));
 }
 
 std::string lock_name_of(const audit_result& r) {
@@ -32,9 +33,31 @@ report::provenance provenance_of(const audit_result& r) {
   return {r.started_utc, r.cpu, r.server_version, r.client, r.lockmark_version};
 }
 
-report::tone overall_tone(const audit_result& r) {
-  if (std::ranges::any_of(r.cases, &case_result::fails_audit)) return report::tone::bad;
-  return r.is_complete && r.doubt.empty() ? report::tone::good : report::tone::doubtful;
+// The audit tolerates a few inconclusive cases; its doubt says when there are too many.
+verdicts::ledger ledger_of(const case_result& c) {
+  using verdicts::kind;
+  verdicts::ledger found;
+  found.prove(kind::completed, 1);
+  if (c.fails_audit()) {
+    found.refute(kind::conformance, c.shown.finding);
+  } else if (c.shown.is == verdict::pass) {
+    found.prove(kind::conformance, c.attempts);
+  } else if (c.shown.is != verdict::skip) {
+    const std::string type(c.is_accepted ? "accepted" : name_of(c.shown.is));
+    found.prove(kind::conformance, 1);
+    found.refute(kind::advisory, type + ": " + c.shown.finding, type);
+  }
+  return found;
+}
+
+verdicts::ledger ledger_of(const audit_result& r) {
+  verdicts::ledger all;
+  for (const case_result& c : r.cases) all.add(ledger_of(c), c.id);
+  if (!r.doubt.empty()) all.leave_open(verdicts::kind::conformance, r.doubt);
+  if (!r.is_complete) {
+    all.leave_open(verdicts::kind::completed, {"verdict_interrupted", {}}, "interrupted");
+  }
+  return all;
 }
 
 std::string title_of(const audit_result& r) {

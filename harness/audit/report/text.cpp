@@ -9,6 +9,7 @@
 
 #include "harness/audit/report/formats.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::audit {
 namespace {
@@ -20,7 +21,7 @@ class text_writer {
   text_writer(const audit_result& r, std::size_t width, const report::style& look)
       : result_(r), width_(std::max<std::size_t>(width, 40)), look_(look) {}
 
-  std::string write(bool is_verbose) {
+  std::string write(const verdicts::verdict& v, bool is_verbose) {
     add_wrapped(title_of(result_), 0);
     add_wrapped(method_of(result_), 0);
     for (const std::string& line : report::provenance_lines(provenance_of(result_)))
@@ -33,10 +34,12 @@ class text_writer {
     }
     text_ += '\n';
     for (const std::string& note : result_.notes) add_wrapped("Note: " + note, 0);
-    for (const std::string& conclusion : {summary_of(result_), doubt_of(result_)}) {
+    // The cases above show each finding, and a doubt has a sentence of its own.
+    const std::string word = v.is_green() || !result_.doubt.empty() ? "" : v.word();
+    for (const std::string& conclusion : {word, summary_of(result_), doubt_of(result_)}) {
       if (conclusion.empty()) continue;
       for (const std::string& line : report::terminal_lines(conclusion, width_)) {
-        text_ += look_.paint(line, overall_tone(result_)) + '\n';
+        text_ += look_.paint(line, report::tone_of(v)) + '\n';
       }
     }
     return text_;
@@ -150,8 +153,9 @@ std::vector<std::string> trace_lines(const std::vector<trace_event>& events, std
   return lines;
 }
 
-std::string audit_text(const audit_result& r, const report::terminal& on, bool is_verbose) {
-  return text_writer(r, on.width, on.look).write(is_verbose);
+std::string audit_text(const audit_result& r, const verdicts::verdict& v,
+                       const report::terminal& on, bool is_verbose) {
+  return text_writer(r, on.width, on.look).write(v, is_verbose);
 }
 
 }  // namespace lockmark::audit

@@ -37,6 +37,7 @@ struct simulated_runs {
   observation run(const config::job& job, const std::vector<objective>& objectives,
                   run::pacer* pacer) {
     observation o;
+    o.valid = true;
     o.run = fmt::format("run-{}", ++runs);
     random = stats::random_source{job.seed};
     seeds.push_back(job.seed);

@@ -77,4 +77,9 @@ std::string_view change_name(change_kind kind) {
   return names.at(static_cast<std::size_t>(kind));
 }
 
+tone tone_of(const metric_change& change) {
+  if (!change.is_real()) return tone::plain;
+  return change.kind == change_kind::better ? tone::good : tone::bad;
+}
+
 }  // namespace lockmark::report

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "harness/report/row.hpp"
+#include "harness/report/style.hpp"
 
 namespace lockmark::report {
 
@@ -44,5 +45,7 @@ struct metric_change {
 metric_change change_of(const row_pair& rows, const figure& f);
 
 std::string_view change_name(change_kind kind);
+
+tone tone_of(const metric_change& change);
 
 }  // namespace lockmark::report

@@ -68,8 +68,15 @@ void add_method(const comparison& c, sheet& to) {
   if (c.shape == layout::overview || c.shape == layout::sweep) {
     to.method.push_back(text_of({"table_servers", {servers}}, to.in));
   }
-  if (c.repeats > 1)
-    to.method.push_back(text_of({"table_medians", {std::to_string(c.repeats)}}, to.in));
+  const auto has_fewer_runs = [&c](const row& r) {
+    const bool left_out = std::ranges::count(r.reasons, "runs_left_out", &message::id) > 0;
+    return left_out || (!r.is_unmeasured() && r.runs.size() < c.repeats);
+  };
+  if (c.repeats > 1) {
+    const char* const id =
+        std::ranges::any_of(c.rows, has_fewer_runs) ? "table_medians_at_most" : "table_medians";
+    to.method.push_back(text_of({id, {std::to_string(c.repeats)}}, to.in));
+  }
   to.add_method(provenance_lines(provenance_of_rows(c.rows), to.in));
 }
 
@@ -105,7 +112,8 @@ void add_by_scenario(const comparison& c, layout_parts& to) {
     to.charts.push_back(std::move(chart));
     add_fastest(found, rows, scenarios.size() > 1, to);
   }
-  if (std::string text = closing_text(c.rows, to.in); !text.empty()) {
+  found.add_class_limits(to);
+  if (std::string text = closing_text(c.rows, to.in); !text.empty() && to.names_winners) {
     to.conclusion.push_back(std::move(text));
   }
   row_refs undeclared;
@@ -116,7 +124,9 @@ void add_by_scenario(const comparison& c, layout_parts& to) {
 }
 
 void fill_comparison(const comparison& c, bool wide, sheet& to) {
-  layout_parts parts{.in = to.in};
+  const verdicts::obligation* const open =
+      to.verdict.obligations().find(verdicts::kind::completed, verdicts::state::unknown);
+  layout_parts parts{.in = to.in, .names_winners = open == nullptr};
   switch (c.shape) {
     case layout::overview: add_overview(c, parts); break;
     case layout::topologies: add_topologies(c, parts); break;
@@ -125,9 +135,6 @@ void fill_comparison(const comparison& c, bool wide, sheet& to) {
   }
   to.title = parts.title;
   to.conclusion.add_all(parts.conclusion, text_role::line);
-  if (!std::ranges::all_of(c.rows, &row::valid)) to.verdict = tone::doubtful;
-  if (std::ranges::any_of(c.rows, lacks_runs)) to.verdict = tone::doubtful;
-  if (std::ranges::any_of(c.rows, &row::failed)) to.verdict = tone::bad;
   add_method(c, to);
 
   const bool is_html = to.made_for == medium::html;
@@ -160,8 +167,9 @@ output output_of(const comparison& c, language in, bool wide) {
     fill_comparison(*shared, wide, to);
   };
   return {.fill = fill,
-          .json = [shared] { return table_json(shared->rows); },
-          .csv = [shared] { return table_csv(shared->rows); }};
+          .json = [shared](const verdicts::verdict& v) { return table_json(shared->rows, v); },
+          .csv = [shared](const verdicts::verdict& v) { return table_csv(shared->rows, v); },
+          .obligations = ledger_of_rows(shared->rows)};
 }
 
 }  // namespace lockmark::report

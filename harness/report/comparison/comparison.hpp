@@ -5,15 +5,11 @@
 #include <string>
 #include <vector>
 
+#include "harness/report/cross_check.hpp"
 #include "harness/report/output.hpp"
 #include "harness/report/row.hpp"
 
 namespace lockmark::report {
-
-// The scenarios of an overview.
-inline constexpr const char* peak_scenario = "peak";
-inline constexpr const char* latency_scenario = "one_client";
-inline constexpr const char* hot_key_scenario = "contended";
 
 enum class layout : std::uint8_t {
   overview,     // one row per lock

@@ -35,9 +35,7 @@ comparison two_locks() {
 }
 
 sheet sheet_of(const comparison& c, language in, medium made_for = medium::terminal) {
-  sheet s{.made_for = made_for};
-  output_of(c, in, false).fill(s);
-  return s;
+  return filled_sheet(output_of(c, in, false), made_for);
 }
 
 const sheet_table& table_in(const sheet& s) {
@@ -97,7 +95,7 @@ TEST(overview, never_praises_a_lock_that_failed) {
   comparison c = two_locks();
   c.rows.back()["violations"] = {2};
   const sheet s = sheet_of(c, language::english);
-  EXPECT_EQ(s.verdict, tone::bad);
+  EXPECT_EQ(s.verdict.is(), verdicts::grade::fail);
   EXPECT_EQ(texts_in(s.conclusion).front(), "DID NOT HOLD: redis/redisson.");
   EXPECT_THAT(texts_in(table_in(s).rows.at(0)), Contains("NOT HELD, best-effort"));
   EXPECT_THAT(texts_in(s.conclusion), AllOf(Not(Contains(HasSubstr("No safety violation"))),

@@ -10,6 +10,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/report/table/columns.hpp"
 #include "harness/report/table/language.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -18,8 +19,16 @@ bool has_violations(const row* r) {
   return (*r)["violations"].value.value_or(0) > 0;
 }
 
+// The strongest first.
+constexpr std::array safety_classes{"transaction", "lease+token", "session", "best-effort"};
+
 bool was_tested(const row* r) {
-  return !r->untested && (*r)["violations"].value.has_value();
+  const verdicts::lock_state lock = r->lock_state();
+  return lock != verdicts::lock_state::not_tested && lock != verdicts::lock_state::unknown;
+}
+
+const char* semicolon(language in) {
+  return in == language::chinese ? "；" : "; ";
 }
 
 // The other reasons describe a run without casting doubt on it. They are in the details.
@@ -103,18 +112,20 @@ sheet_cell findings::metric_cell(const row* r, std::string_view metric) {
   if (value.value && !value.censored && r->is_bound(f)) {
     has_bounds_ = true;
     for (const message& m : r->reasons) {
-      if (can_limit(m.id, f)) bound_causes_.mark({m});
+      if (can_limit(m.id, f) || m.id == "peak_below_one_client") bound_causes_.mark({m});
     }
   }
   return {r->cell(metric), r->valid ? tone::plain : tone::doubtful};
 }
 
 sheet_cell findings::exclusion_cell(const row_refs& rows) const {
-  if (std::ranges::any_of(rows, has_violations)) return {translated("NOT HELD", in_), tone::bad};
-  if (std::ranges::any_of(rows, &row::stuck)) return {translated("STUCK", in_), tone::bad};
-  if (std::ranges::any_of(rows, was_tested)) return {translated("held", in_), tone::good};
-  const bool ran = !std::ranges::all_of(rows, &row::is_unmeasured);
-  return {translated(ran ? "not tested" : "not measured", in_), tone::doubtful};
+  if (std::ranges::all_of(rows, &row::is_unmeasured)) {
+    return {translated("not measured", in_), tone::doubtful};
+  }
+  verdicts::ledger all;
+  for (const row* r : rows) all.add(r->obligations);
+  return {translated(name_of(verdicts::lock_state_of(all)), in_),
+          tone_of_lock(verdicts::conclude(all))};
 }
 
 sheet_cell findings::lock_cell(const row_refs& rows, const std::string& name) {
@@ -138,9 +149,9 @@ void findings::add_notes(layout_parts& to) const {
     to.notes.push_back(sentence_of({"table_reimplemented", {list}}, in_));
   }
   if (has_bounds_) {
-    const std::string causes =
-        joined(bound_causes_.all(), {}, in_ == language::chinese ? "；" : "; ");
-    to.notes.push_back(sentence_of({"table_bounds", {causes}}, in_));
+    const std::string causes = joined(bound_causes_.all(), {}, semicolon(in_));
+    to.notes.push_back(sentence_of({"table_bounds", {causes}}, in_) + " " +
+                       sentence_of({"table_bounds_order", {}}, in_));
   }
   if (has_timeouts_) to.notes.push_back(sentence_of({"table_timeouts", {}}, in_));
   std::size_t number = 0;
@@ -159,8 +170,14 @@ std::string findings::best_text(const row_refs& sorted, const figure& f) const {
     return value < range.low || value > range.high;
   });
   const std::string value = value_with_unit(best, f);
-  return level.empty() ? text_of({"table_best", {name(best), value}}, in_)
-                       : text_of({"table_level", {name(best), value, names(level)}}, in_);
+  std::string text = level.empty()
+                         ? text_of({"table_best", {name(best), value}}, in_)
+                         : text_of({"table_level", {name(best), value, names(level)}}, in_);
+  // A bound does not show that its lock is slower.
+  row_refs bounds(sorted.begin() + 1, sorted.end());
+  std::erase_if(bounds,
+                [&](const row* r) { return !r->is_bound(f) || std::ranges::count(level, r) > 0; });
+  return bounds.empty() ? text : text_of({"table_may_be_faster", {text, names(bounds)}}, in_);
 }
 
 void findings::add_best(const row_refs& rows, std::string_view metric, const message& subject,
@@ -171,7 +188,7 @@ void findings::add_best(const row_refs& rows, std::string_view metric, const mes
   std::erase_if(sorted, [&](const row* r) {
     return !coordinate(r, metric) || (*r)[metric].censored || has_failed(*r);
   });
-  if (sorted.empty() || rows.size() < 2) return;
+  if (sorted.empty() || rows.size() < 2 || !to.names_winners) return;
   std::ranges::stable_sort(sorted, {},
                            [&](const row* r) { return sign * coordinate(r, metric).value_or(0); });
   const auto caveat = [this](const row* r) {
@@ -187,13 +204,33 @@ void findings::add_best(const row_refs& rows, std::string_view metric, const mes
     add("table_unguaranteed", {text_of(subject, in_), best_text({best}, f), caveat(best)});
     return;
   }
-  add("table_guaranteed", {text_of(subject, in_), best_text(guaranteed, f)});
+  std::vector<std::string> winners;
+  for (const std::string& its_class : distinct(guaranteed, &row::safety_class)) {
+    row_refs members = guaranteed;
+    std::erase_if(members, [&](const row* r) { return r->safety_class != its_class; });
+    winners.push_back(
+        text_of({"table_of_class", {best_text(members, f), translated(its_class, in_)}}, in_));
+    to.classes.insert(its_class);
+  }
+  add("table_by_class", {text_of(subject, in_), joined(winners, {}, semicolon(in_))});
   std::set<std::string_view> mentioned;
   for (const row* r : sorted) {
     if (r == guaranteed.front()) break;
     if (!mentioned.insert(missing_guarantee(*r)).second) continue;
     add("table_faster", {name(*r), value_with_unit(*r, f), caveat(r)});
   }
+}
+
+void findings::add_class_limits(layout_parts& to) const {
+  std::vector<std::string> limits;
+  for (const std::string its_class : safety_classes) {
+    if (!to.classes.contains(its_class)) continue;
+    const std::string what = text_of({"breaks_" + its_class, {}}, in_);
+    limits.push_back(text_of({"table_of_class", {what, translated(its_class, in_)}}, in_));
+  }
+  if (limits.empty()) return;
+  to.conclusion.push_back(
+      sentence_of({"table_class_limits", {joined(limits, {}, semicolon(in_))}}, in_));
 }
 
 void findings::add_unguaranteed(layout_parts& to) const {
@@ -209,6 +246,7 @@ void findings::add_list(const row_refs& rows, const char* id, layout_parts& to) 
 }
 
 void findings::add_verdicts(layout_parts& to) const {
+  add_class_limits(to);
   add_unguaranteed(to);
   const std::vector<std::string> rest = std::exchange(to.conclusion, {});
   add_list(rows_where(rows_, has_violations), "closing_violated", to);
@@ -217,10 +255,13 @@ void findings::add_verdicts(layout_parts& to) const {
   add_list(rows_where(rows_, std::mem_fn(&row::is_unmeasured)), "closing_unmeasured", to);
   add_list(rows_where(rows_, [](const row* r) { return lacks_runs(*r); }), "closing_lacks_runs",
            to);
-  add_list(rows_where(rows_, [](const row* r) { return !r->valid && !r->is_unmeasured(); }),
+  add_list(rows_where(rows_,
+                      [](const row* r) {
+                        return !r->valid && !r->is_unmeasured() && !r->failed() && !lacks_runs(*r);
+                      }),
            "closing_invalid", to);
   to.conclusion.insert(to.conclusion.end(), rest.begin(), rest.end());
-  if (!has_failures && !rows_where(rows_, was_tested).empty()) {
+  if (!has_failures && to.names_winners && !rows_where(rows_, was_tested).empty()) {
     to.conclusion.push_back(sentence_of({"table_held", {}}, in_));
   }
 }

@@ -17,6 +17,8 @@ using row_refs = std::vector<const row*>;
 
 struct layout_parts {
   language in = language::english;
+  bool names_winners = true;        // false until every run has been made
+  std::set<std::string> classes{};  // the safety classes that have a winner
   std::string title{};
   std::vector<sheet_table> tables{};
   std::vector<std::string> notes{};
@@ -51,10 +53,12 @@ class findings {
 
   void add_notes(layout_parts& to) const;
 
-  // Names the best rows by the metric among the locks that held and have a safety guarantee, and
-  // then the other locks that beat them. `subject` is like "Highest throughput".
+  // Names the best row by the metric in each safety class, and then the locks without a class that
+  // beat them all. `subject` is like "Highest throughput".
   void add_best(const row_refs& rows, std::string_view metric, const message& subject,
                 layout_parts& to) const;
+  // Says what breaks each class that add_best() has named.
+  void add_class_limits(layout_parts& to) const;
   void add_list(const row_refs& rows, const char* id, layout_parts& to) const;
   // Lists the locks without a safety guarantee. Puts failures before the other sentences, or says
   // at the end that there was no violation.

@@ -4,6 +4,7 @@
 #include "harness/report/comparison/findings.hpp"
 #include "harness/report/comparison/layouts.hpp"
 #include "harness/report/table/closing.hpp"
+#include "harness/report/table/columns.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -48,6 +49,11 @@ sheet_table overview_table(const std::vector<row_refs>& locks, findings& found, 
                                   found.exclusion_cell(lock)};
     if (!std::ranges::all_of(lock, &row::is_unmeasured))
       cells.back().text += ", " + t(first.shown_safety());
+    const auto unfinished =
+        std::ranges::find_if(lock, [](const row* r) { return !r->complete && !r->failed(); });
+    if (unfinished != lock.end() && !(*unfinished)->is_unmeasured()) {
+      cells.back().text += ", " + t(state_text(**unfinished));
+    }
     if (found.has_several_topologies()) cells.insert(cells.begin() + 1, {first.topology});
     table.rows.push_back(std::move(cells));
   }
@@ -77,10 +83,16 @@ sheet_chart overview_chart(const std::vector<row_refs>& locks, const findings& f
 void add_overview(const comparison& c, layout_parts& to) {
   std::vector<row_refs> locks = rows_by_lock(c.rows);
   if (c.fastest_first) {
+    // A lock reaches at least the rate of one client, whatever its peak run shows.
     std::ranges::stable_sort(locks, std::greater{}, [](const row_refs& lock) {
-      return coordinate(in_scenario(lock, peak_scenario), "tps").value_or(0);
+      const row* const peak = in_scenario(lock, peak_scenario);
+      const bool is_bound = peak != nullptr && peak->is_bound(known_figure("tps"));
+      const row* const alone = is_bound ? in_scenario(lock, latency_scenario) : nullptr;
+      return std::max(coordinate(peak, "tps"), coordinate(alone, "tps"));
     });
   }
+  std::ranges::stable_partition(
+      locks, [](const row_refs& lock) { return std::ranges::none_of(lock, &row::failed); });
   findings found(c.rows, to.in);
   to.title = translated("Lock comparison", to.in);
   to.tables = {overview_table(locks, found, to.in)};

@@ -13,6 +13,7 @@
 #include "harness/report/record.hpp"
 #include "harness/report/table/columns.hpp"
 #include "harness/report/table/table.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -47,7 +48,7 @@ sheet_cell change_cell(const metric_change& change, language in) {
   const std::string size = change.relative ? fmt::format("{:+.1f} % ", 100 * *change.relative) : "";
   if (!change.is_real()) return {size + "?"};
   const std::string word = translated(change_name(change.kind), in);
-  return {size + word, change.kind == change_kind::better ? tone::good : tone::bad, word};
+  return {size + word, tone_of(change), word};
 }
 
 sheet_cell side_cell(const row& r, const figure& f, const sheet& to) {
@@ -57,13 +58,8 @@ sheet_cell side_cell(const row& r, const figure& f, const sheet& to) {
 }
 
 std::string row_state(const row& r, language in) {
-  const char* const state = r["violations"].value.value_or(0) > 0 ? "NOT HELD"
-                            : r.stuck()                           ? "STUCK"
-                            : r.is_unmeasured()                   ? "not measured"
-                            : !r.valid                            ? "INVALID"
-                            : r.untested                          ? "not tested"
-                                                                  : "held";
-  return translated(state, in);
+  const bool is_usable = r.valid || r.failed();
+  return translated(is_usable ? std::string(name_of(r.lock_state())) : state_text(r), in);
 }
 
 json side_json(const row* r) {
@@ -135,7 +131,7 @@ class two_tables {
     add_conclusion(to);
   }
 
-  std::string as_json() const {
+  std::string as_json(const verdicts::verdict& v) const {
     json all{{"schema_version", "1.0"}};
     for (const table_side& side : sides_) {
       json& about = all[&side == sides_.data() ? "a" : "b"] = json{{"name", side.name}};
@@ -152,10 +148,10 @@ class two_tables {
       }
       all["rows"].push_back(std::move(one));
     }
-    return json_document(all);
+    return json_document(std::move(all), v);
   }
 
-  std::string as_csv() const {
+  std::string as_csv(const verdicts::verdict& v) const {
     std::vector<record> records;
     for (const row_pair& p : pairs_) {
       for (const compared_metric& m : compared_metrics) {
@@ -163,7 +159,7 @@ class two_tables {
       }
     }
     const row none;
-    return csv_document(csv_record({&none, nullptr}, known_figure("tps")), records);
+    return csv_document(csv_record({&none, nullptr}, known_figure("tps")), records, v);
   }
 
   std::vector<test_case> cases() const {
@@ -173,26 +169,46 @@ class two_tables {
       c.scenario = scenario_text(p.either(), language::english);
       c.name = lock_of(p) + " on " + topology_of(p);
       add_provenance((p.b != nullptr ? p.b : p.a)->origin, c);
-      const std::string worse = changed_metrics(p, change_kind::worse, language::english);
-      if (p.b != nullptr && (p.b->failed() || !worse.empty())) {
-        c.how = test_case::outcome::failed;
-        c.type = p.b->stuck() ? "stuck" : p.b->failed() ? "violation" : "regression";
-        c.message = fmt::format(
-            "{} in {}", p.b->failed() ? row_state(*p.b, language::english) : "worse " + worse,
-            sides_[1].name);
-      } else if (p.b != nullptr && !p.b->valid) {
-        c.how = test_case::outcome::error;
-        c.type = "invalid";
-        c.message = fmt::format("{} in {}", row_state(*p.b, language::english), sides_[1].name);
-      } else if (!p.is_matched()) {
-        c.how = test_case::outcome::skipped;
-        c.message = "only in " + sides_[p.a != nullptr ? 0 : 1].name;
-      }
+      const bool is_spoiled = p.b != nullptr && (p.b->failed() || !p.b->valid);
+      set_result(c, verdicts::conclude(ledger_of(p)),
+                 is_spoiled ? row_state(*p.b, language::english) + " in " + sides_[1].name : "");
+    }
+    return all;
+  }
+
+  verdicts::ledger obligations() const {
+    verdicts::ledger all;
+    for (const row_pair& p : pairs_) {
+      all.add(ledger_of(p), label_of(p) + ", " + scenario_text(p.either(), in_));
+    }
+    if (std::ranges::none_of(pairs_, &row_pair::is_matched)) {
+      all.leave_open(verdicts::kind::no_regression, {"sides_no_match", {}});
+    }
+    for (const std::string& difference : differences(in_)) {
+      all.refute(verdicts::kind::advisory, difference);
     }
     return all;
   }
 
  private:
+  // B has to meet its own obligations, and must not be worse than A.
+  verdicts::ledger ledger_of(const row_pair& p) const {
+    using verdicts::kind;
+    verdicts::ledger found = p.b != nullptr ? p.b->obligations : verdicts::ledger{};
+    found.prove(kind::completed, 1);
+    const std::string worse = changed_metrics(p, change_kind::worse, language::english);
+    if (!p.is_matched()) {
+      found.refute(kind::advisory, "only in " + sides_[p.a != nullptr ? 0 : 1].name);
+    } else if (!worse.empty()) {
+      found.refute(kind::no_regression, fmt::format("worse {} in {}", worse, sides_[1].name));
+    } else if (p.a->valid && p.a->runs.size() > 1 && p.b->runs.size() > 1) {
+      found.prove(kind::no_regression, p.b->runs.size());
+    } else {
+      found.leave_open(kind::advisory, "too few valid runs to tell a change from chance");
+    }
+    return found;
+  }
+
   static std::string lock_of(const row_pair& p) {
     if (!p.is_matched()) return name_with_options(p.either());
     return one_or_both(name_with_options(*p.a), name_with_options(*p.b));
@@ -331,7 +347,6 @@ class two_tables {
 
   void add_conclusion(sheet& to) const {
     std::vector<std::string> sentences = differences(in_);
-    if (!sentences.empty()) to.verdict = tone::doubtful;
     const auto label = [this](const row_pair& p) {
       return label_of(p) + ", " + scenario_text(p.either(), in_);
     };
@@ -343,7 +358,6 @@ class two_tables {
       if (failed.empty()) continue;
       sentences.push_back(
           sentence_of({"sides_failed", {side.letter, joined(failed, {}, "; ")}}, in_));
-      if (side.member == &row_pair::b) to.verdict = tone::bad;
     }
     bool has_changes = false;
     for (const change_kind kind : {change_kind::worse, change_kind::better}) {
@@ -356,7 +370,6 @@ class two_tables {
       has_changes = true;
       const char* const id = kind == change_kind::worse ? "sides_worse" : "sides_better";
       sentences.push_back(sentence_of({id, {joined(changed, {}, "; ")}}, in_));
-      if (kind == change_kind::worse) to.verdict = tone::bad;
     }
     if (!has_changes) {
       const bool has_matches = std::ranges::any_of(pairs_, &row_pair::is_matched);
@@ -379,9 +392,10 @@ output side_by_side(const comparison& a, const std::string& name_a, const compar
   const auto both = std::make_shared<const two_tables>(
       table_side{"A", name_a, a, &row_pair::a}, table_side{"B", name_b, b, &row_pair::b}, in);
   return {.fill = [both](sheet& to) { both->fill(to); },
-          .json = [both] { return both->as_json(); },
-          .csv = [both] { return both->as_csv(); },
-          .cases = both->cases()};
+          .json = [both](const verdicts::verdict& v) { return both->as_json(v); },
+          .csv = [both](const verdicts::verdict& v) { return both->as_csv(v); },
+          .cases = both->cases(),
+          .obligations = both->obligations()};
 }
 
 }  // namespace lockmark::report

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "harness/report/html/page_data.hpp"
+#include "harness/report/sheet/shell.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::report::html {
 namespace {
@@ -102,15 +104,14 @@ json counts_of(const std::vector<subject>& subjects) {
 
 json overview_data(const std::vector<subject>& subjects, chart_sheet& sheet) {
   const json n = counts_of(subjects);
-  const bool all_held = n["held"] > 0 && n["unknown"] == 0;
+  verdicts::ledger all;
+  for (const subject& s : subjects) all.add(s.in_table.obligations, s.label + ", " + s.run.name);
+  const verdicts::verdict v = verdicts::conclude(std::move(all));
   json data{{"counts", n},
-            {"all_held", all_held},
-            {"verdict", n["broken"] > 0 || n["stuck"] > 0 ? "broken"
-                        : !all_held                       ? "unknown"
-                                                          : "held"},
-            {"trust", n["with_figures"] < n["runs"]                   ? "bad"
-                      : n["generator-limited"] > 0 || n["errors"] > 0 ? "doubtful"
-                                                                      : "good"},
+            {"banner", banner_of(v)},
+            {"trust", box_class(n["with_figures"] < n["runs"] ? tone::bad
+                                : v.is_green()                ? tone_of(v)
+                                                              : tone::doubtful)},
             {"remarked", std::ranges::any_of(subjects, [](const subject& s) {
                return !s.in_table.reasons.empty();
              })}};

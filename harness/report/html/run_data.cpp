@@ -6,6 +6,9 @@
 #include "harness/report/cause.hpp"
 #include "harness/report/html/page_data.hpp"
 #include "harness/report/load_text.hpp"
+#include "harness/report/run_text.hpp"
+#include "harness/report/sheet/shell.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::report::html {
 namespace {
@@ -59,14 +62,19 @@ json quantile_rows(const subject& s) {
 }
 
 // The class of a word in a table.
-std::string shade_of(std::string_view verdict) {
-  return verdict == "held" ? "ok" : verdict == "broken" || verdict == "stuck" ? "alarm" : "doubt";
+const char* word_class(tone shade) {
+  constexpr std::array classes{"plain", "ok", "doubt", "alarm"};
+  return classes.at(static_cast<std::size_t>(shade));
 }
 
 void add_verdict(const subject& s, json& data) {
   const row& r = s.in_table;
   const std::string verdict = verdict_of(s);
-  data["verdict"] = verdict;
+  const verdicts::verdict v = r.verdict();
+  data["banner"] = banner_of(v);
+  data["shade_of_held"] = word_class(tone_of_lock(v));
+  data["shade_of_run"] = word_class(tone_of(v));
+  data["probe"] = has_failed_probe(s.run) ? v.reason() : "";
   data["verdict_is"][verdict] = true;
   if (r.untested) data["untested"] = text_of(*r.untested);
   if (r.partly_checked) data["partly_checked"] = text_of(*r.partly_checked);
@@ -78,15 +86,18 @@ void add_verdict(const subject& s, json& data) {
   data["progress_note"] = r.progress_note ? text_of(*r.progress_note) : "";
   data["blocked_keys"] = s.at({"verdict", "progress", "keys"});
   data["error_texts"] = s.at({"verdict", "errors", "texts"});
-  data["limits"] = s.at({"limits"});
   data["only_stale_tokens"] = r.only_stale_tokens;
   data["exposure"] = exposure_text(shown(s.at({"verdict", "exposure", "of"})));
   data["too_few"] = below > 0.5;
   const bool rare = below > 0 && below <= 0.5;
   data["fewer_than"] = rare ? fmt::format("{:.0f}", std::floor(1 / below)) : "";
-  data["trust"] = !r.valid                                      ? "bad"
-                  : r.bound || r.stuck() || r.unexpected_errors ? "doubtful"
-                                                                : "good";
+  const bool is_doubtful = r.bound || r.stuck() || r.unexpected_errors;
+  const tone trust = !r.valid       ? tone::bad
+                     : is_doubtful  ? tone::doubtful
+                     : v.is_green() ? tone_of(v)
+                                    : tone::plain;
+  data["trust"] = box_class(trust);
+  data["shade_of_figures"] = word_class(trust);
   data["figures_are"][!r.complete           ? "incomplete"
                       : r.fell_short        ? "short"
                       : !r.valid            ? (verdict == "unknown" ? "of_nothing" : "wrong")
@@ -199,7 +210,6 @@ void add_facts(const std::string& prefix, const json& value, json& facts) {
 
 json run_data(const subject& s, bool full, chart_sheet& sheet) {
   const row& r = s.in_table;
-  const std::string state = state_of(s);
   const std::vector<std::string> reasons = texts_of(r.reasons);
   json data{{"id", s.id},
             {"label", s.label},
@@ -210,15 +220,10 @@ json run_data(const subject& s, bool full, chart_sheet& sheet) {
             {"safety_class", r.shown_safety()},
             {"held", held_word(s)},
             {"figures", figures_word(s)},
-            {"shade_of_held", shade_of(verdict_of(s))},
-            {"shade_of_figures", !r.valid                         ? "alarm"
-                                 : r.bound || r.unexpected_errors ? "doubt"
-                                                                  : "ok"},
             {"complete", r.complete},
             {"valid", r.valid},
             {"bound", r.bound && r.affected.tail},
             {"median_bound", r.bound && r.affected.median},
-            {"sound", state.empty() || state == "bound"},
             {"reasons", reasons},
             {"why", fmt::format("{}", fmt::join(reasons, "; "))},
             {"notes", s.notes},

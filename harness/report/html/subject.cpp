@@ -10,6 +10,8 @@
 #include <utility>
 
 #include "harness/base/input_file.hpp"
+#include "harness/report/sheet/shell.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::report::html {
 namespace {
@@ -200,17 +202,24 @@ void name_apart(std::vector<subject>& subjects) {
 }
 
 std::string verdict_of(const subject& s) {
-  const json& held = s.at({"verdict", "held"});
-  if (s.in_table.stuck() && held != false) return "stuck";
-  if (s.in_table.untested) return "untested";
-  if (!held.is_boolean()) return "unknown";
-  return held.get<bool>() ? "held" : "broken";
+  constexpr std::array names{"held", "untested", "unknown", "stuck", "broken"};
+  return names.at(static_cast<std::size_t>(s.in_table.lock_state()));
 }
 
 std::string held_word(const subject& s) {
-  const std::string verdict = verdict_of(s);
-  if (verdict == "stuck") return "STUCK";
-  return verdict == "broken" ? "NOT HELD" : verdict == "untested" ? "not tested" : verdict;
+  return std::string(name_of(s.in_table.lock_state()));
+}
+
+json banner_of(const verdicts::verdict& v) {
+  const verdicts::lock_state lock = verdicts::lock_state_of(v.obligations());
+  const bool has_lock_failed = lock >= verdicts::lock_state::stuck;
+  json banner{{"class", box_class(tone_of(v))}, {"limits", limit_lines(v)}};
+  if (v.is_green()) banner["class"] = "held";
+  if (has_lock_failed) banner["class"] = lock == verdicts::lock_state::stuck ? "stuck" : "broken";
+  banner["is_about_lock"] = v.is_green() || has_lock_failed;
+  banner["word"] = v.word();
+  banner["explanation"] = v.explanation();
+  return banner;
 }
 
 std::string figures_word(const subject& s) {

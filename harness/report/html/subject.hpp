@@ -44,6 +44,8 @@ void name_apart(std::vector<subject>& subjects);
 std::string verdict_of(const subject& s);
 // "held", "NOT HELD", "STUCK", "not tested" or "unknown".
 std::string held_word(const subject& s);
+// The box at the top of a page. It speaks of the lock if that decides the verdict.
+json banner_of(const verdicts::verdict& v);
 // "valid", "errors", "generator-limited", "INVALID" or "incomplete".
 std::string figures_word(const subject& s);
 // The state of its bar in a chart, see charts.hpp.

@@ -15,6 +15,7 @@
 #include "harness/base/messages.hpp"
 #include "harness/report/figures.hpp"
 #include "harness/report/style.hpp"
+#include "harness/verdict/verdict.hpp"
 
 namespace lockmark::report {
 
@@ -133,7 +134,9 @@ struct sheet {
   // HTML always shows the conclusion first, in the color of the verdict.
   sheet_section conclusion{};
   bool starts_with_conclusion = false;
-  tone verdict = tone::good;
+  verdicts::verdict verdict = verdicts::conclude({});
+  bool has_headline = false;    // the conclusion states the verdict in its own words
+  bool lists_findings = false;  // it should also name each finding, which add_verdict() completes
   std::vector<std::string> method{};  // lines above the sections, with the provenance
   std::vector<sheet_section> sections{};
 

@@ -6,6 +6,7 @@
 #include "harness/report/formats.hpp"
 #include "harness/report/sheet/parts.hpp"
 #include "harness/report/sheet/shell.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::report {
 
@@ -122,7 +123,7 @@ std::string html_document(const html_page& page) {
 }
 
 html_page page_of(const sheet& s) {
-  json data{{"verdict", box_class(s.verdict)}, {"conclusion", blocks_data(s.conclusion)}};
+  json data{{"verdict", box_class(tone_of(s.verdict))}, {"conclusion", blocks_data(s.conclusion)}};
   const auto add = [&data](const sheet_section& section) {
     if (section.blocks.empty()) return;
     data["sections"].push_back({{"heading", section.title},

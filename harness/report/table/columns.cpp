@@ -9,6 +9,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/report/table/footnotes.hpp"
 #include "harness/report/table/table.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -45,14 +46,6 @@ std::string durability_text(const row& r) {
   if (r.durability == "all but 1 s") return "may lose 1 s";
   if (r.durability == "as the kernel writes") return "no fsync";
   return or_dash(r.durability);
-}
-
-std::string state_text(const row& r) {
-  if (r.stuck()) return "STUCK";
-  if (r.is_unmeasured()) return "not measured";
-  if (!r.complete) return "incomplete";
-  if (r.valid && r.unexpected_errors) return "errors";
-  return r.valid ? "yes" : "INVALID";
 }
 
 bool has_ranks(const std::vector<row>& rows) {
@@ -167,9 +160,9 @@ class metrics_layout {
     add_text("durability", 2, [this](const row& r) { return translated(durability_text(r), in_); });
     add_figures(true);
     const auto state = [this](const row& r) {
-      const tone shade = r.valid && !r.unexpected_errors ? tone::plain : tone::doubtful;
-      return sheet_cell{translated(state_text(r), in_) + numbered_.mark(r.reasons),
-                        r.stuck() ? tone::bad : shade};
+      const std::string text = state_text(r);
+      return sheet_cell{translated(text, in_) + numbered_.mark(r.reasons),
+                        text == "yes" ? tone::plain : tone_of(r.verdict())};
     };
     columns_.push_back({{"", translated("valid", in_), false}, state});
     return keys;
@@ -234,6 +227,20 @@ sheet_section tps_by_topology(const std::vector<row>& rows, language in) {
   section.add({translated("\"-\" means that the lock was not run in that cluster mode.", in),
                text_role::note});
   return section;
+}
+
+std::string state_text(const row& r) {
+  using verdicts::state;
+  if (r.stuck()) return "STUCK";
+  if (r.is_unmeasured()) return "not measured";
+  if (r.obligations.has(verdicts::kind::limit, state::refuted)) return "FAILED";
+  const verdicts::obligation* const error =
+      r.obligations.find(verdicts::kind::completed, state::refuted);
+  if (error != nullptr && error->cause == "server_lost") return "server lost";
+  if (!r.complete) return "incomplete";
+  if (!r.valid) return "INVALID";
+  if (std::ranges::count(r.reasons, "runs_left_out", &message::id) > 0) return "some INVALID";
+  return r.unexpected_errors ? "errors" : "yes";
 }
 
 std::string scenario_text(const row& r, language in) {

@@ -17,4 +17,7 @@ std::string range_text(const row& r, const figure& f);
 // Whether some lock has rows on several topologies.
 bool has_several_topologies(const std::vector<row>& rows);
 
+// Whether the measurement can be used: "yes", or what is wrong with it.
+std::string state_text(const row& r);
+
 }  // namespace lockmark::report

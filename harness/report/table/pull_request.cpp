@@ -6,6 +6,7 @@
 
 #include "harness/report/markdown.hpp"
 #include "harness/report/table/table.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -19,14 +20,12 @@ std::string runs(std::size_t n) {
   return fmt::format("{} run{}", n, n == 1 ? "" : "s");
 }
 
-std::string title(const std::vector<row>& rows) {
+std::string title(const std::vector<row>& rows, const verdicts::verdict& v) {
   const auto failed = static_cast<std::size_t>(std::count_if(rows.begin(), rows.end(), not_held));
   if (failed > 0) return fmt::format("{} of {} NOT HELD", failed, runs(rows.size()));
   const auto stuck = std::ranges::count_if(rows, &row::stuck);
   if (stuck > 0) return fmt::format("{} of {} STUCK", stuck, runs(rows.size()));
-  const bool all_known = std::all_of(
-      rows.begin(), rows.end(), [](const row& r) { return r["violations"].value.has_value(); });
-  return fmt::format("{}, {}", runs(rows.size()), all_known ? "all held" : "none failed");
+  return fmt::format("{}, {}", runs(rows.size()), v.is_green() ? "all held" : v.word());
 }
 
 // "2 INVALID: do not use the results", for each count above 0.
@@ -88,12 +87,15 @@ std::size_t most_that_fit(std::size_t most, const std::function<bool(std::size_t
 
 void fill_comment(const std::vector<row>& rows, sheet& to) {
   std::vector<row> to_look_at;  // the most serious first
-  const auto odd = [](const row& r) { return r.failed() || !r.valid || r.unexpected_errors; };
+  const auto odd = [](const row& r) {
+    return r.verdict().exit_status() != 0 || r.unexpected_errors;
+  };
   std::ranges::copy_if(rows, std::back_inserter(to_look_at), odd);
   std::ranges::stable_partition(to_look_at, &row::failed);
-  to.markdown_title = "lockmark: " + title(rows);
+  to.markdown_title = "lockmark: " + title(rows, to.verdict);
   to.conclusion = row_counts(rows);
   to.starts_with_conclusion = true;
+  add_verdict(to);
   // `is_comment` is set last, because it would truncate the text that is measured here.
   const auto fill = [&](std::size_t looked_at, std::size_t shown) {
     to.sections = {first_rows(to_look_at, looked_at, to.in), first_rows(rows, shown, to.in)};

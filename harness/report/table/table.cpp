@@ -9,6 +9,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/report/record.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -49,6 +50,9 @@ record setup_fields(const row& r) {
                 {"client_file", text_or_null(r.client_file)},
                 {"safety_declared", r.declares_safety()}};
   append_fields(provenance_fields(r.origin), fields);
+  const verdicts::verdict v = r.verdict();
+  fields.emplace_back("grade", name_of(v.is()));
+  fields.emplace_back("headline", v.headline());
   return fields;
 }
 
@@ -96,14 +100,14 @@ void add_repeats(json& one, const row& r) {
 
 }  // namespace
 
-std::string table_csv(const std::vector<row>& rows) {
+std::string table_csv(const std::vector<row>& rows, const verdicts::verdict& of_command) {
   std::vector<record> records;
   records.reserve(rows.size());
   for (const row& r : rows) records.push_back(csv_fields(r));
-  return csv_document(csv_fields(row{}), records);
+  return csv_document(csv_fields(row{}), std::move(records), of_command);
 }
 
-std::string table_json(const std::vector<row>& rows) {
+std::string table_json(const std::vector<row>& rows, const verdicts::verdict& of_command) {
   json all = json::array();
   for (const row& r : rows) {
     json one{{"lock", r.lock}, {"topology", r.topology}, {"scenario", r.scenario}};
@@ -121,7 +125,18 @@ std::string table_json(const std::vector<row>& rows) {
     if (!r.runs.empty()) add_repeats(one, r);
     all.push_back(std::move(one));
   }
-  return json_document(all);
+  return json_document(std::move(all), of_command);
+}
+
+verdicts::ledger ledger_of_rows(const std::vector<row>& rows) {
+  verdicts::ledger all;
+  for (const row& r : rows) {
+    const std::string scenario = r.scenario.empty() ? "" : " " + r.scenario;
+    const std::string sweep = r.sweep.empty() ? "" : " at " + r.sweep;
+    all.add(r.obligations,
+            fmt::format("{}{}{} on {}", name_with_options(r), scenario, sweep, r.topology));
+  }
+  return all;
 }
 
 provenance provenance_of_rows(const std::vector<row>& rows) {
@@ -144,8 +159,9 @@ output output_of_runs(const std::vector<row>& ranked_rows, language in, bool wid
     }
   };
   return {.fill = fill,
-          .json = [rows] { return table_json(*rows); },
-          .csv = [rows] { return table_csv(*rows); }};
+          .json = [rows](const verdicts::verdict& v) { return table_json(*rows, v); },
+          .csv = [rows](const verdicts::verdict& v) { return table_csv(*rows, v); },
+          .obligations = ledger_of_rows(*rows)};
 }
 
 }  // namespace lockmark::report

@@ -36,9 +36,12 @@ provenance provenance_of_rows(const std::vector<row>& rows);
 
 // RFC 4180 with a header; nanoseconds and shares as numbers, "> N" for censored times, empty if
 // unknown, reasons separated by "; ".
-std::string table_csv(const std::vector<row>& rows);
+std::string table_csv(const std::vector<row>& rows, const verdicts::verdict& of_command);
 
 // An array of objects; the keys are the contract of `lockmark table --format json`.
-std::string table_json(const std::vector<row>& rows);
+std::string table_json(const std::vector<row>& rows, const verdicts::verdict& of_command);
+
+// The obligations of all rows, each under the name of its row.
+verdicts::ledger ledger_of_rows(const std::vector<row>& rows);
 
 }  // namespace lockmark::report

@@ -30,6 +30,18 @@ inline std::string runs_markdown(const std::vector<row>& rows) {
   return render(output_of_runs(rows, language::english, false), "md");
 }
 
+inline std::string table_csv(const std::vector<row>& rows) {
+  return table_csv(rows, verdicts::conclude(ledger_of_rows(rows)));
+}
+
+inline std::string table_json(const std::vector<row>& rows) {
+  return table_json(rows, verdicts::conclude(ledger_of_rows(rows)));
+}
+
+inline int exit_status_of(const output& result) {
+  return verdicts::conclude(result.obligations).exit_status();
+}
+
 inline void expect_lines_fit(const std::string& text, std::size_t width) {
   std::istringstream lines(text);
   for (std::string line; std::getline(lines, line);) EXPECT_LE(display_width(line), width) << line;

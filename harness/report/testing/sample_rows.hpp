@@ -31,6 +31,8 @@ inline row measured_row() {
   r.durability = "each change";
   r["violations"] = {0};
   r.complete = r.valid = true;
+  r.obligations.prove(verdicts::kind::completed, 1);
+  r.obligations.prove(verdicts::kind::exclusion, 5'000);
   return r;
 }
 
@@ -43,6 +45,7 @@ inline row bound_row() {
   r["handoff_p50"] = {};
   r["fairness"] = {};
   r.reasons = {message("busy_worker", {"97", "80"})};
+  r.obligations.refute(verdicts::kind::full_speed, {"verdict_bound", {}});
   return r;
 }
 
@@ -54,6 +57,8 @@ inline row invalid_row() {
   r.valid = false;
   r["violations"] = {3};
   r.reasons = {"debug build"};
+  r.obligations.refute(verdicts::kind::valid_timings, "debug build");
+  r.obligations.refute(verdicts::kind::exclusion, "3 violations");
   return r;
 }
 
@@ -66,6 +71,7 @@ inline row killed_row() {
   r.scenario = "contended";
   r.safety_class = "none";
   r.reasons = {"incomplete: the run has not ended yet, or was killed", "debug build"};
+  r.obligations.leave_open(verdicts::kind::completed, "the run has not ended yet, or was killed");
   return r;
 }
 

@@ -32,6 +32,7 @@
 #include "program/options/groups.hpp"
 #include "program/runner/admins.hpp"
 #include "program/runner/any_server.hpp"
+#include "program/runner/command_ledger.hpp"
 #include "program/runner/commands.hpp"
 #include "program/runner/execute.hpp"
 #include "program/runner/job_template.hpp"
@@ -234,10 +235,16 @@ int audit_lock(const context& c, const audit_options& g) {
   interrupts();
   const std::string id = new_run_id();
   const auto folder = std::filesystem::path(g.output.out) / (id + "-audit");
+  command_ledger ledger("audit", folder, false);
+  if (!g.plan.lists_only) {
+    ledger.begin();
+    junit.replace_stale(junit_text(ledger.so_far({}), g.saved));
+  }
   audit::audit_result result;
   try {
     result = audit_target(c, g, id, folder);
   } catch (const std::exception& e) {
+    ledger.save_error({});
     std::error_code has_log;
     std::filesystem::remove(folder, has_log);
     const report::test_case error = report::unmeasured("audit", "audit", without_logins(e.what()));
@@ -248,18 +255,18 @@ int audit_lock(const context& c, const audit_options& g) {
 
   audit::apply_accepted(result, accepted);
   const bool is_verbose = g.verbose || result.cases.size() == 1;
-  report::output page = audit::output_of(result, is_verbose);
-  page.cases = with_junit_names(std::move(page.cases), g.saved);
+  report::output page = ledger.ended(audit::output_of(result, is_verbose), false);
   const bool is_saved = save(folder / "audit.json", report::render(page, "json")) &&
                         save(folder / "accept.txt", audit::accepted_text(result)) &&
                         save(folder / "audit.html", report::render(page, "html"));
-  if (junit) junit.write(report::render(page, "junit"));
-  print_result(rendered(page, g.output.format));
+  if (!is_saved) page.obligations.add(verdicts::ledger_of_error("the report could not be saved"));
+  ledger.save(page.obligations);
+  if (junit) junit.write(junit_text(page, g.saved));
+  print_result(g.output.format == "junit" ? junit_text(page, g.saved)
+                                          : rendered(page, g.output.format));
   if (is_saved && !g.output.quiet)
     fmt::print(stderr, "report: {}\n", (folder / "audit.html").string());
-  if (std::ranges::any_of(result.cases, &audit::case_result::fails_audit)) return 1;
-  if (!result.is_complete || !result.doubt.empty()) return 3;
-  return is_saved ? 0 : 2;
+  return verdicts::conclude(page.obligations).exit_status();
 }
 
 void declare_audit_outputs(CLI::App& app, audit_options& g) {

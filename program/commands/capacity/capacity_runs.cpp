@@ -9,6 +9,8 @@
 #include "harness/capacity/step_meter.hpp"
 #include "harness/capacity/words.hpp"
 #include "harness/load/worker.hpp"
+#include "harness/report/row.hpp"
+#include "harness/report/run_text.hpp"
 #include "harness/report/text.hpp"
 #include "harness/result/error_verdict.hpp"
 
@@ -92,20 +94,15 @@ capacity::observation capacity_runs::make(const config::job& job, const std::str
   made_.push_back(done.written);
   if (runner::is_interrupted()) throw study_ended("interrupted", 3);
   const std::string& name = done.written.name;
-  if (done.result.violations() > 0) {
-    const std::optional<message>& cause = done.result.cluster.cause;
-    throw study_ended(
-        fmt::format(
-            "run {}: capacity cannot be measured because the lock had {} safety violations{}", name,
-            done.result.violations(), cause ? "; " + text_of(*cause) : ""),
-        1);
-  }
-  if (done.result.progress.stuck()) {
-    throw study_ended(
-        fmt::format("run {}: {}", name, text_of(done.result.progress.keys.front().summary)), 1);
-  }
-  if (done.result.how != run::ending::complete) {
-    throw study_ended(fmt::format("run {}: {}", name, done.result.why), 2);
+  // A step that overloads the lock is INVALID as a run, but the search needs it.
+  using verdicts::kind;
+  const verdicts::verdict v =
+      verdicts::conclude(report::row_of(done.written)
+                             .obligations.only({kind::exclusion, kind::progress, kind::completed}));
+  if (v.exit_status() != 0) {
+    const bool has_failed = v.is() == verdicts::grade::fail;
+    const std::string why = has_failed ? report::verdict_sentence(done.written) : done.result.why;
+    throw study_ended(fmt::format("run {}: {}", name, why), v.exit_status());
   }
   if (const auto hung = run::hung_clients_of(done.result)) {
     throw client_hung(fmt::format("run {} is INVALID: {}", name, text_of(*hung)));

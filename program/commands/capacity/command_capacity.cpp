@@ -24,7 +24,6 @@
 #include "program/console/terminal.hpp"
 #include "program/options/groups.hpp"
 #include "program/runner/any_server.hpp"
-#include "program/runner/client_check.hpp"
 #include "program/runner/client_features.hpp"
 
 namespace lockmark::cli {
@@ -46,7 +45,6 @@ void add_notes(capacity::findings& f) {
 // The steps of a search are judged one by one, so its run counts as valid. No confirmed rate rests
 // on the other runs, but the report marks their results.
 void note_runs(const std::vector<report::recorded_run>& made, capacity::findings& f) {
-  std::string untested;
   for (const report::recorded_run& run : made) {
     const auto is_in_run = [&run](const capacity::probed& step) {
       return std::ranges::count(step.runs, run.name) > 0;
@@ -59,11 +57,7 @@ void note_runs(const std::vector<report::recorded_run>& made, capacity::findings
       f.notes.push_back(fmt::format("Run {} may have distorted these results: {}.", run.name,
                                     joined(texts_of(changes), {}, "; ")));
     }
-    if (run.name == f.search.run && r.untested && text_of(*r.untested).starts_with("not tested")) {
-      untested = text_of(*r.untested);
-    }
   }
-  if (!untested.empty()) f.notes.push_back(fmt::format("Mutual exclusion was {}.", untested));
   if (!made.empty() && report::provenance_of_run(made.back().content).relayed) {
     f.notes.push_back(text_of(message("origin_relayed", {})));
   }
@@ -79,8 +73,7 @@ class capacity_command_run {
     settings_ = capacity_settings(given_, rows_.size());
     if (check_and_record_rows()) {
       const std::filesystem::path file = runner_.folder().path() / "capacity.json";
-      return runner_.finish(open_result(context_, {"capacity", file}, {}),
-                            runner_.folder().earlier_status().value_or(0));
+      return runner_.finish(open_result(context_, {"capacity", file}, {}));
     }
     std::vector<capacity::findings> all;
     for (capacity_row& row : rows_) {
@@ -94,11 +87,11 @@ class capacity_command_run {
       if (i > 0 && rows_[i].target != rows_[i - 1].target) runner_.stop_servers();
       if (!is_done[i]) study_row(i, all[i]);
     }
-    const report::output result = save(true);
+    const report::output result = runner_.ended(capacity::output_of(studies_));
+    save(result, true);
     runner_.save_report(result);
-    const int status = capacity::exit_status_of(studies_);
     runner_.say("");
-    return runner_.finish(result, status != 1 && runner_.error_status() == 2 ? 2 : status);
+    return runner_.finish(result);
   }
 
  private:
@@ -174,12 +167,13 @@ class capacity_command_run {
   }
 
   // Rendering a page would delay the collector, so a search saves only the data.
-  report::output save(bool with_markdown) {
-    report::output result = capacity::output_of(studies_);
+  void save(const report::output& result, bool with_markdown) {
     runner_.save("capacity.json", report::render(result, "json"));
     if (with_markdown) runner_.save("capacity.md", report::render(result, "md"));
-    runner_.publish(result);
-    return result;
+  }
+
+  void save_so_far(bool with_markdown) {
+    save(runner_.publish(capacity::output_of(studies_)), with_markdown);
   }
 
   // The plan must not recommend a lease to a lock that has none, or renew one that cannot be.
@@ -215,7 +209,7 @@ class capacity_command_run {
         [&](const capacity::probed* step) {
           if (step != nullptr) runs.show_step(*step);
           studies_[index] = capacity::study_json(found, runs.made());
-          save(step == nullptr);
+          save_so_far(step == nullptr);
         });
     study.find_rate();
     study.find_server_rate();
@@ -252,7 +246,7 @@ class capacity_command_run {
       const auto a = capacity::answer_to(found);
       const bool has_result = found.search.conclusion || (a && a->is == capacity::verdict::no);
       if (rows_.size() == 1 && !has_result) throw;
-      end_early(error, exit_status_of_error(error.what()));
+      end_early(error, verdicts::conclude(verdicts::ledger_of_error(error.what())).exit_status());
     }
     if (const auto why = capacity::why_unconfirmed(found);
         why && why->is == capacity::verdict::no) {
@@ -262,7 +256,7 @@ class capacity_command_run {
     const std::vector<report::recorded_run> none;
     note_runs(made ? made->made() : none, found);
     studies_[index] = capacity::study_json(found, made ? made->made() : none);
-    save(true);
+    save_so_far(true);
   }
 
   const context& context_;

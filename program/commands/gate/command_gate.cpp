@@ -270,12 +270,12 @@ int compare_sides(const context& c, gate_options& g, runner& runs) {
     runs.folder().index().options.push_back(fmt::format("--seed={}", plan.seed));
   }
   gate_bench bench(std::move(plan), runs);
-  if (const auto status = runs.folder().earlier_status()) {
-    return runs.finish(open_result(c, {"gate", runs.folder().path() / "gate.json"}, {}), *status);
+  if (runs.folder().earlier_status()) {
+    return runs.finish(open_result(c, {"gate", runs.folder().path() / "gate.json"}, {}));
   }
   gate::outcome o = bench.measure();
   o.commit = g.commit.empty() ? detect_user_commit(runs.folder().path()) : g.commit;
-  const report::output result = gate::output_of(o);
+  const report::output result = runs.ended(gate::output_of(o));
   for (const char* format : {"json", "md"}) {
     runs.save(fmt::format("gate.{}", format), report::render(result, format));
   }
@@ -290,8 +290,7 @@ int compare_sides(const context& c, gate_options& g, runner& runs) {
     otava.write(
         gate::otava_csv(gate::parse_history(read_input_file(g.history, 2 * max_result_bytes))));
   }
-  const int status = gate::exit_status(o);
-  return runs.finish(result, runs.error_status() == 2 && status != 1 ? 2 : status);
+  return runs.finish(result);
 }
 
 void declare_sides(CLI::App& app, gate_options& g) {

@@ -12,13 +12,31 @@
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
 #include "program/runner/any_server.hpp"
-#include "program/runner/limits.hpp"
 
 namespace lockmark::cli {
 namespace {
 
 constexpr std::uint64_t most_attempts = 3;  // for one block
 constexpr const char* interrupted_text = "the gate was interrupted before it reached a verdict";
+
+// The reasons of a gate name whatever kept it from passing, and its notes name the reservations.
+void add_checks(const gate::candidate_checks& checks, gate::outcome& o) {
+  o.checks = checks.obligations();
+  o.baseline_errors = checks.errors().baseline();
+  o.candidate_errors = checks.errors().candidate();
+  const verdicts::verdict v = verdicts::conclude(gate::ledger_of(o));
+  for (const verdicts::obligation& found : o.checks.all()) {
+    const std::string why = text_of(found.why);
+    const auto says_it = [&why](const std::string& text) { return text.find(why) != text.npos; };
+    if (std::ranges::any_of(o.found.reasons, says_it)) continue;
+    const verdicts::grade its_grade = verdicts::grade_of(found);
+    if (its_grade == verdicts::grade::qualified) {
+      o.found.notes.push_back(verdicts::sentence_of(found));
+    } else if (its_grade == v.is() && !v.is_green()) {
+      o.found.reasons.push_back(verdicts::sentence_of(found));
+    }
+  }
+}
 
 // Until a run has told the label of an adapter.
 std::string planned_name(const config::job& job) {
@@ -32,14 +50,17 @@ std::string planned_name(const config::job& job) {
 gate_bench::gate_bench(gate_plan plan, runner& runs)
     : plan_(std::move(plan)),
       runner_(runs),
-      order_(gate::order_of_sides(plan_.seed, gate::most_pairs)) {
+      order_(gate::order_of_sides(plan_.seed, gate::most_pairs)),
+      checks_(plan_.limits) {
   candidate_ = checked_side(plan_.candidate);
   if (plan_.stored.empty()) {
     baseline_ = checked_side(plan_.baseline);
   } else {
     check_stored_baseline(plan_.stored, candidate_.job.job);
+    for (const stored_run& one : plan_.stored) checks_.see_baseline(one.run);
+    checks_.set_baseline_stored();
   }
-  limit_tallies_.resize(plan_.limits.size());
+  for (const gate::threshold& limit : plan_.limits) runner_.ledger().plan_limit(limit.name());
   outcome_.job = candidate_.job.name;
   outcome_.seed = plan_.seed;
 }
@@ -116,7 +137,8 @@ report::recorded_run gate_bench::run(const used_side& side, std::uint64_t attemp
   if (auto earlier = replays_ ? runner_.resumed(block) : std::nullopt) return std::move(*earlier);
   if (plan_.in_process) {
     executed done = runner_.measure(block, *side.where);
-    if (exit_status(done.result) != 2) return std::move(done.written);
+    if (report::row_of(done.written).verdict().is() != verdicts::grade::error)
+      return std::move(done.written);
     throw run_failure(fmt::format("the {}'s run failed: {}", side.what.name, done.result.why));
   }
   const real_clock clock;
@@ -180,6 +202,11 @@ bool gate_bench::ends_session(const report::recorded_run& run, used_side& side) 
       unpaired_violations_ = static_cast<std::uint64_t>(summary["violations"].value.value_or(0));
     return true;
   }
+  // A violation in a usable run ends the session after its pair.
+  if (const auto failure = checks_.failure(); failure && !summary.failed()) {
+    spoiled_ = *failure;
+    return candidate_failed_ = true;
+  }
   const bool has_many_errors =
       report::is_true(report::look(run.content, {"verdict", "errors", "many"}));
   if (summary.fell_short && !has_many_errors && !gate::was_only_stalled(run)) {
@@ -200,6 +227,7 @@ std::optional<report::recorded_run> gate_bench::valid_run(used_side& side) {
   std::optional<report::recorded_run> usable;
   for (std::uint64_t attempt = 0; attempt < most_attempts; ++attempt) {
     report::recorded_run done = run(side, attempt);
+    is_candidate ? checks_.see_candidate(done) : checks_.see_baseline(done);
     if (ends_session(done, side)) return std::nullopt;
     const report::row summary = report::row_of(done);
     const bool has_many_errors = done.content.value(many_errors, false);
@@ -261,7 +289,7 @@ void gate_bench::take_pair() {
   outcome_.order += order_[number];
   outcome_.runs.emplace_back(baseline->name, candidate->name);
   tell(from, to);
-  judge_limits(*candidate);
+  end_pair(*candidate);
 }
 
 // A run of the candidate alone, if the baseline is stored.
@@ -275,32 +303,13 @@ void gate_bench::take_run() {
   restart_if_round_ended();
   outcome_.runs.emplace_back("", candidate->name);
   tell(stored_medians_, values);
-  judge_limits(*candidate);
+  end_pair(*candidate);
 }
 
-// A limit is broken if more than half of the candidate's valid runs break it, and at least six do.
-void gate_bench::judge_limits(const report::recorded_run& candidate) {
-  const report::row summary = report::row_of(candidate);
-  for (std::size_t i = 0; i < plan_.limits.size(); ++i) {
-    const gate::threshold& limit = plan_.limits[i];
-    limit_tally& runs = limit_tallies_[i];
-    if (limit.figure == "violations" && summary.untested) {
-      ++runs.unconfirmed;
-      continue;
-    }
-    if (!summary.valid) {
-      ++(is_met_despite_noise(limit, candidate) ? runs.met : runs.unconfirmed);
-      continue;
-    }
-    const auto said = gate::broken_by(limit, candidate);
-    ++(said ? runs.broken : runs.met);
-    const std::size_t checked = runs.met + runs.broken;
-    if (said && runs.broken * 2 > std::max(gate::first_rounds, checked)) {
-      session_->fail(
-          fmt::format("{} {}: {} of {} candidate runs failed this check; in the last run, {}",
-                      limit.option(), limit.text, runs.broken, checked, *said));
-    }
-  }
+// Checks the limits and the errors.
+void gate_bench::end_pair(const report::recorded_run& candidate) {
+  checks_.end_pair(candidate);
+  if (const auto failure = checks_.failure()) session_->fail(*failure);
 }
 
 // Shows the changes in the last pair.
@@ -312,6 +321,7 @@ void gate_bench::tell(const std::vector<double>& baseline, const std::vector<dou
 gate::outcome gate_bench::measure() {
   start(candidate_);
   if (plan_.stored.empty()) start(baseline_);
+  runner_.ledger().begin();
   runner_.save_index();
   const real_clock clock;
   const time_point began = clock.now();
@@ -353,17 +363,7 @@ gate::outcome gate_bench::conclude(double took_s) const {
     o.found.notes.push_back(
         "the stored baseline is from another machine, so a regression only produces a warning");
   }
-  for (std::size_t i = 0; i < plan_.limits.size(); ++i) {
-    const limit_tally& runs = limit_tallies_[i];
-    if (runs.met >= runs.broken + runs.unconfirmed || o.found.how == gate::decision::regression) {
-      continue;
-    }
-    o.found.how = gate::decision::inconclusive;
-    o.found.reasons.push_back(fmt::format(
-        "{} {}: only {} of {} candidate runs met this limit, and too few {} to fail it",
-        plan_.limits[i].option(), plan_.limits[i].text, runs.met, session_->pairs(),
-        plan_.limits[i].figure == "violations" ? "tested mutual exclusion" : "were valid"));
-  }
+  add_checks(checks_, o);
   if (!plan_.stored.empty() && plan_.stored.size() < gate::least_stored) {
     o.found.notes.push_back(
         fmt::format("with fewer than {} stored runs, slower timings only produce a warning; give "

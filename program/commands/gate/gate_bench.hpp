@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "harness/gate/block_log.hpp"
+#include "harness/gate/candidate_checks.hpp"
 #include "harness/gate/metrics.hpp"
 #include "harness/gate/outcome.hpp"
 #include "harness/gate/threshold.hpp"
@@ -67,7 +68,7 @@ class gate_bench {
   std::string flaw_of(const report::recorded_run& run, const used_side& side) const;
   std::optional<report::recorded_run> valid_run(used_side& side);
   bool ends_session(const report::recorded_run& run, used_side& side);
-  void judge_limits(const report::recorded_run& candidate);
+  void end_pair(const report::recorded_run& candidate);
   void tell(const std::vector<double>& baseline, const std::vector<double>& candidate);
   gate::outcome conclude(double took_s) const;
 
@@ -93,13 +94,7 @@ class gate_bench {
   bool candidate_failed_ = false;          // spoiled_ is the fault of its lock: a regression
   std::uint64_t unpaired_violations_ = 0;  // of the run that ended the session
   std::optional<std::string> spoiled_;
-  // The numbers of the candidate's runs, for each limit.
-  struct limit_tally {
-    std::size_t met = 0;
-    std::size_t broken = 0;
-    std::size_t unconfirmed = 0;  // host noise may be why the limit was not met
-  };
-  std::vector<limit_tally> limit_tallies_;
+  gate::candidate_checks checks_;
   std::vector<double> stored_medians_;  // by metric
   gate::block_log log_;
   gate_progress progress_;

@@ -35,10 +35,11 @@ std::vector<stored_run> candidate_runs_in(const std::filesystem::path& folder) {
 }
 
 void check_stored_run(const report::recorded_run& run, const config::job& job) {
-  if (!run.content.at("run").at("complete").get<bool>()) {
+  const report::row summary = report::row_of(run);
+  if (!summary.complete) {
     throw usage_error("--against: run {} is incomplete", run.name);
   }
-  if (!run.content.at("verdict").at("valid").get<bool>()) {
+  if (!summary.valid) {
     throw usage_error("--against: run {} is INVALID: {}", run.name, gate::reasons_of(run));
   }
   if (const std::string difference = gate::other_job(run, job); !difference.empty()) {

@@ -55,7 +55,7 @@ std::vector<gate::history_record> history_in(const report_options& g) {
 }
 
 // In JUnit, the cases get the same names as from the command that saved them.
-std::string rendered_as_saved(report::output result, const saved_result& saved,
+std::string rendered_as_saved(const report::output& result, const saved_result& saved,
                               const std::string& format) {
   if (format != "junit") return rendered(result, format);
   auto index = read_index(saved.file.parent_path(), saved.command).value_or(result_index{});
@@ -66,7 +66,7 @@ std::string rendered_as_saved(report::output result, const saved_result& saved,
     }
   }
   return report::junit_xml(
-      with_junit_names(std::move(result.cases), index.options, index.directory));
+      with_junit_names(report::junit_cases(result), index.options, index.directory));
 }
 
 std::string junit_of_runs(const std::vector<report::recorded_run>& runs) {
@@ -102,8 +102,15 @@ std::string report_of_results(const context& c, const report_options& g,
   };
   report::output both = report::side_by_side(table_in(results[0]), g.runs[0], table_in(results[1]),
                                              g.runs[1], g.view.in);
-  for (const saved_result& side : results) both = with_unfinished_note(std::move(both), c, side);
-  return rendered_as_saved(std::move(both), results[1], format);
+  for (std::size_t i = 0; i < results.size(); ++i) {
+    // The rows have their own obligations. An unfinished table may lack the rows that matter.
+    const verdicts::ledger of_side = with_saved_findings({}, c, results[i]).obligations;
+    both.obligations.add(of_side.where([](const verdicts::obligation& o) {
+      return o.of == verdicts::kind::completed && o.subject.empty();
+    }),
+                         g.runs[i]);
+  }
+  return rendered_as_saved(both, results[1], format);
 }
 
 std::string report_of_runs(const context& c, const report_options& g,

@@ -14,7 +14,6 @@
 #include "harness/claims/report.hpp"
 #include "harness/gate/outcome.hpp"
 #include "harness/report/fault_matrix.hpp"
-#include "harness/report/sheet/sheet.hpp"
 #include "program/commands/table/saved_table.hpp"
 #include "program/console/terminal.hpp"
 #include "program/runner/next_step.hpp"
@@ -57,7 +56,9 @@ std::vector<saved_result> results_in(const std::filesystem::path& folder) {
     const std::filesystem::path file = folder / fmt::format("{}.json", command);
     // The index alone means that the command was stopped before it wrote a result.
     const auto index = has_file(file) ? std::nullopt : read_index(folder, command);
-    if (has_file(file) || (index && !index->has_only_runs)) all.push_back({command, file});
+    const bool has_begun =
+        (index && !index->has_only_runs) || has_file(verdict_file(folder, command));
+    if (has_file(file) || has_begun) all.push_back({command, file});
   }
   return all;
 }
@@ -138,8 +139,11 @@ report::output open_claims(const context& c, const std::filesystem::path& file,
 report::output read_result(const context& c, const saved_result& saved, const result_view& view) {
   const std::filesystem::path folder = saved.file.parent_path();
   if (!has_file(saved.file)) {
-    throw usage_error("{} has no result yet; continue with {} {} --resume {}", folder.string(),
-                      own_name(c), saved.command, shell_word(folder.string()));
+    const std::string advice = saved.command == "audit"
+                                   ? "run the audit again"
+                                   : fmt::format("continue with {} {} --resume {}", own_name(c),
+                                                 saved.command, shell_word(folder.string()));
+    throw usage_error("UNDECIDED: {} has no result yet; {}", folder.string(), advice);
   }
   if (saved.command == "table") return read_table(folder).output(view.in, view.wide);
   const std::string text = read_input_file(saved.file, max_result_bytes);
@@ -192,26 +196,25 @@ std::optional<saved_result> table_of_runs(const std::vector<std::filesystem::pat
   return saved_result{"table", folder / "table.json"};
 }
 
-report::output with_unfinished_note(report::output result, const context& c,
-                                    const saved_result& saved) {
-  const auto index = read_index(saved.file.parent_path(), saved.command);
-  if (!index || index->has_only_runs || index->exit_status) return result;
-  const std::string note =
-      fmt::format("The command has not finished; continue with {} {} --resume {}", own_name(c),
-                  saved.command, shell_word(saved.file.parent_path().string()));
-  print_message("lockmark: " + note);
-  result.cases.push_back(report::unmeasured(saved.command, "lockmark " + saved.command, note));
-  result.fill = [fill = result.fill, note](report::sheet& to) {
-    fill(to);
-    to.method.insert(to.method.begin(), note);
-    if (to.verdict == report::tone::good) to.verdict = report::tone::doubtful;
-  };
+report::output with_saved_findings(report::output result, const context& c,
+                                   const saved_result& saved) {
+  const std::filesystem::path folder = saved.file.parent_path();
+  const auto index = read_index(folder, saved.command);
+  if (index && !index->has_only_runs && !index->exit_status) {
+    const std::string note =
+        fmt::format("The command has not finished; continue with {} {} --resume {}", own_name(c),
+                    saved.command, shell_word(folder.string()));
+    print_message("lockmark: " + note);
+    result.obligations.leave_open(verdicts::kind::completed, note);
+  }
+  result.obligations.add(saved_findings(folder, saved.command));
+  result.command = saved.command;
   return result;
 }
 
 report::output open_result(const context& c, const saved_result& saved, const result_view& view) {
   try {
-    return with_unfinished_note(read_result(c, saved, view), c, saved);
+    return with_saved_findings(read_result(c, saved, view), c, saved);
   } catch (const saved_json::exception&) {
     throw usage_error("{}: is damaged, or was not written by lockmark", saved.file.string());
   }

@@ -33,9 +33,10 @@ std::vector<std::filesystem::path> runs_in(const std::filesystem::path& path);
 // The table whose folder contains exactly these runs, if there is one.
 std::optional<saved_result> table_of_runs(const std::vector<std::filesystem::path>& runs);
 
-// If the command of `saved` has not finished, says so in the result and on standard error.
-report::output with_unfinished_note(report::output result, const context& c,
-                                    const saved_result& saved);
+// Adds what kept the command of `saved` from passing. If it has not finished, also says so on
+// standard error.
+report::output with_saved_findings(report::output result, const context& c,
+                                   const saved_result& saved);
 
 // Throws usage_error.
 report::output open_result(const context& c, const saved_result& saved, const result_view& view);

@@ -225,7 +225,7 @@ bool table_maker::measure(active_row& row, std::uint64_t repetition) {
     if (!done.result.why.empty()) {
       runner_.say(fmt::format("lockmark: {}: {}", printable(plan.row), done.result.why));
     }
-    if (runner_.is_time_to_save()) save();
+    if (runner_.is_time_to_save()) save(false);
   } catch (const no_server& failure) {
     fail(row, failure.what());
   } catch (const usage_error& failure) {
@@ -254,30 +254,35 @@ void table_maker::fail(active_row& row, const std::string& why) {
   runner_.fail({.row = row.record->name(), .scenario = row.of.title(), .job = {}}, why);
 }
 
-void table_maker::save() {
+void table_maker::save(bool has_ended) {
   const report::comparison so_far = table_.comparison();
-  const report::output english = report::output_of(so_far, language::english, given_.wide);
+  const auto in = [&](language wanted) {
+    report::output result = report::output_of(so_far, wanted, given_.wide);
+    if (has_ended) return runner_.ended(std::move(result));
+    const bool is_live = (wanted == language::chinese) == (given_.language == "zh");
+    return is_live ? runner_.publish(std::move(result))
+                   : runner_.ledger().so_far(std::move(result));
+  };
+  const report::output english = in(language::english);
   runner_.save("table.md", report::render(english, "md"));
-  const report::output chinese = report::output_of(so_far, language::chinese, given_.wide);
-  runner_.save("table.zh.md", report::render(chinese, "md"));
+  runner_.save("table.zh.md", report::render(in(language::chinese), "md"));
   runner_.save("table.csv", report::render(english, "csv"));
   runner_.save("table.json", report::render(english, "json"));
-  runner_.publish(given_.language == "zh" ? chinese : english);
   runner_.folder().index().details = table_details(table_);
   runner_.save_index();
 }
 
 int table_maker::finish() {
-  save();
+  save(true);
   const language in = given_.language == "zh" ? language::chinese : language::english;
-  report::output result = table_.output(in, given_.wide);
+  const report::output result = runner_.ended(table_.output(in, given_.wide));
   runner_.save_report(result);
   const std::filesystem::path& out = runner_.folder().path();
   std::string next_steps = "\n";
   const std::string next = next_command(context_, table_.comparison().rows, out);
   if (!next.empty()) next_steps += text_of({"closing_next", {next}}, in) + "\n";
   next_steps += text_of({"closing_report", {(out / "report.html").string()}}, in) + "\n";
-  return runner_.finish(result, runner_.status(), next_steps);
+  return runner_.finish(result, next_steps);
 }
 
 }  // namespace lockmark::cli

@@ -47,7 +47,7 @@ class table_maker {
   std::vector<std::string> time_limit() const;
   void log_if_done(const active_row& row);
   void fail(active_row& row, const std::string& why);
-  void save();
+  void save(bool has_ended);
   int finish();
 
   const context& context_;

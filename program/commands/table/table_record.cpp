@@ -7,6 +7,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/report/text.hpp"
+#include "harness/report/verdict_view.hpp"
 #include "harness/run/run_job.hpp"
 #include "program/runner/row_labels.hpp"
 
@@ -47,14 +48,6 @@ std::vector<message> workload_clauses(const config::job& job, const std::string&
   return clauses;
 }
 
-const report::test_case& worst_case(const std::vector<report::test_case>& cases) {
-  using outcome = report::test_case::outcome;
-  constexpr std::array worst_first{outcome::failed, outcome::error, outcome::skipped,
-                                   outcome::passed};
-  return *std::ranges::min_element(
-      cases, {}, [&](const report::test_case& c) { return std::ranges::find(worst_first, c.how); });
-}
-
 }  // namespace
 
 std::string recorded_row::name() const {
@@ -88,7 +81,10 @@ report::row table_record::merged(const recorded_row& of) const {
       r.topology = other.runs.begin()->second.topology;
     }
   }
-  if (!of.failure.empty()) r.reasons.push_back({"table_unmeasured", {of.failure}});
+  if (!of.failure.empty()) {
+    r.reasons.push_back({"table_unmeasured", {of.failure}});
+    r.add_obligations(verdicts::ledger_of_error(of.failure));
+  }
   if (!of.sweep_value.empty()) {
     r.sweep = sweep_key + "=" + of.sweep_value;
     // The values of a sweep form one line, even if they add a delay or change an option.
@@ -101,6 +97,15 @@ report::row table_record::merged(const recorded_row& of) const {
   return with_backend_labels(std::move(r));
 }
 
+std::vector<report::row> table_record::checked_rows() const {
+  std::vector<report::row> all;
+  for (const recorded_row& row : rows) {
+    if (!row.runs.empty() || !row.failure.empty()) all.push_back(merged(row));
+  }
+  report::cross_check(all);
+  return all;
+}
+
 report::comparison table_record::comparison() const {
   report::comparison c{.shape = shape, .repeats = repeats, .fastest_first = fastest_first};
   c.full = full;
@@ -109,9 +114,7 @@ report::comparison table_record::comparison() const {
   for (const auto& [title, job] : scenarios) {
     c.workloads.push_back({title, workload_clauses(job, sweep_key)});
   }
-  for (const recorded_row& row : rows) {
-    if (!row.runs.empty() || !row.failure.empty()) c.rows.push_back(merged(row));
-  }
+  c.rows = checked_rows();
   const std::vector<std::string> topologies = distinct(c.rows, &report::row::topology);
   c.rows = report::ranked(std::move(c.rows));
   if (fastest_first) return c;
@@ -126,17 +129,21 @@ report::comparison table_record::comparison() const {
 
 report::output table_record::output(language in, bool wide) const {
   report::output result = report::output_of(comparison(), in, wide);
-  result.cases.clear();
+  const std::vector<report::row> checked = checked_rows();
   for (const recorded_row& row : rows) {
+    if (row.runs.empty() && row.failure.empty()) continue;
+    const report::row& r = checked.at(result.cases.size());
     std::vector<report::test_case> cases = row.cases;
     if (!row.failure.empty()) {
       // A row keeps its name if it cannot be measured, so that CI can match it with earlier ones.
-      const report::row r = merged(row);
       cases.push_back(report::unmeasured(
           row.scenario, report::name_with_options(r) + " on " + r.topology, row.failure));
     }
-    if (cases.empty()) continue;
-    report::test_case& c = result.cases.emplace_back(worst_case(cases));
+    report::test_case& c =
+        result.cases.emplace_back(*std::ranges::min_element(cases, {}, &report::test_case::grade));
+    const verdicts::verdict v = r.verdict();
+    report::set_result(c, v,
+                       v.type() == c.type && v.exit_status() != 0 ? std::string(c.message) : "");
     if (!row.sweep_value.empty()) c.name += fmt::format(" at {}={}", sweep_key, row.sweep_value);
   }
   return result;

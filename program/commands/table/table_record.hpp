@@ -49,7 +49,8 @@ struct table_record {
 
   // The medians of a row's runs, or its reasons for having none.
   report::row merged(const recorded_row& of) const;
-  // Leaves out the rows that have neither a run nor a failure yet.
+  // One for each row that has a run or a failure, in the same order.
+  std::vector<report::row> checked_rows() const;
   report::comparison comparison() const;
   // Has one JUnit case for each row: that of its worst run, or of its failure.
   report::output output(language in, bool wide) const;

@@ -1,0 +1,116 @@
+// Limits and errors, on quiet and on noisy hosts.
+#include "harness/gate/candidate_checks.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "harness/gate/threshold_check.hpp"
+#include "harness/result/result_json.hpp"
+#include "harness/result/testing/sample_result.hpp"
+
+namespace lockmark::gate {
+namespace {
+
+using verdicts::state;
+
+// 1,000 granted attempts of 1 ms each.
+run::result block_without_failures() {
+  run::result r = run::sample_run().r;
+  r.totals = {};
+  r.hiccup = {};
+  r.bootstrap = {};
+  r.totals.counts[run::counter::granted] = 1000;
+  r.totals[run::series::response].record(1'000'000, 1000);
+  return r;
+}
+
+run::result made_noisy(run::result r) {
+  r.verdict = {.only_noise = true, .reasons = {message{"steal", {"9", "2"}}}};
+  return r;
+}
+
+run::result with_errors(run::result r, std::uint64_t errors) {
+  r.totals.counts[run::counter::release_doubt] = errors;
+  if (errors > 0) r.totals.errors.add("RuntimeError: release failed", errors);
+  return r;
+}
+
+report::recorded_run as_saved(const run::result& r) {
+  return {"block", run::to_json(r)};
+}
+
+state on_noisy_host(const char* limit, const run::result& r) {
+  return check_limit(*parse_threshold(limit, true), as_saved(made_noisy(r)), false).is;
+}
+
+TEST(check_limit, noise_excuses_a_slow_run_but_no_refusal_or_error) {
+  const run::result good = block_without_failures();
+  EXPECT_EQ(on_noisy_host("p99<100ms", good), state::proven);
+  EXPECT_EQ(on_noisy_host("p99<100us", good), state::unknown);
+  for (const auto& [ending, expected] :
+       {std::pair(run::counter::refused_busy, state::refuted),
+        std::pair(run::counter::doubt_lost, state::refuted),
+        std::pair(run::counter::refused_deadline, state::unknown)}) {
+    run::result r = good;
+    r.totals.counts[ending] = 30;
+    EXPECT_EQ(on_noisy_host("p99<100ms", r), expected);
+    EXPECT_EQ(on_noisy_host("success_rate>99%", r), expected);
+  }
+}
+
+TEST(check_limit, counts_errors) {
+  for (const char* limit : {"errors<1", "error_rate<0.1%"}) {
+    EXPECT_EQ(on_noisy_host(limit, block_without_failures()), state::proven);
+    EXPECT_EQ(on_noisy_host(limit, with_errors(block_without_failures(), 20)), state::refuted);
+  }
+}
+
+TEST(candidate_checks, one_block_breaks_a_maximum_unless_the_host_stalled_as_long) {
+  for (const std::int64_t stall_ns : {1'000'000, 190'000'000}) {
+    candidate_checks checks({*parse_threshold("max<150ms", true)});
+    for (int pair = 0; pair < 12; ++pair) {
+      run::result r = block_without_failures();
+      if (pair == 7) r.totals[run::series::response].record(200'000'000);
+      r.hiccup.record(stall_ns);
+      checks.see_candidate(as_saved(r));
+      checks.end_pair(as_saved(r));
+    }
+    const bool host_stalled = stall_ns > 1'000'000;
+    EXPECT_EQ(checks.failure().has_value(), !host_stalled);
+    EXPECT_TRUE(checks.obligations().has(verdicts::kind::limit,
+                                         host_stalled ? state::unknown : state::refuted));
+  }
+}
+
+decision of_errors(const std::vector<std::pair<std::uint64_t, std::uint64_t>>& pairs) {
+  error_rates rates;
+  for (const auto& [baseline, candidate] : pairs)
+    rates.add_pair({baseline, 1000}, {candidate, 1000});
+  return rates.decide();
+}
+
+TEST(error_rates, need_more_than_one_burst) {
+  using pairs = std::vector<std::pair<std::uint64_t, std::uint64_t>>;
+  EXPECT_EQ(of_errors(pairs(20, {0, 0})), decision::pass);
+  EXPECT_EQ(of_errors(pairs(3, {0, 20})), decision::regression);
+  EXPECT_EQ(of_errors(pairs(20, {0, 1})), decision::regression);
+  EXPECT_EQ(of_errors(pairs(20, {20, 40})), decision::regression);
+  EXPECT_EQ(of_errors(pairs(20, {20, 21})), decision::pass);
+  EXPECT_EQ(of_errors(pairs(20, {20, 0})), decision::pass);
+  EXPECT_EQ(of_errors({{0, 0}, {0, 40}, {0, 0}, {0, 0}}), decision::pass);
+  EXPECT_EQ(of_errors({{0, 0}, {0, 40}, {0, 40}, {0, 0}}), decision::inconclusive);
+}
+
+TEST(candidate_checks, quote_the_error) {
+  candidate_checks checks({});
+  const report::recorded_run bad = as_saved(with_errors(block_without_failures(), 20));
+  for (int pair = 0; pair < 3; ++pair) {
+    checks.see_baseline(as_saved(block_without_failures()));
+    checks.see_candidate(bad);
+    checks.end_pair(bad);
+  }
+  EXPECT_THAT(checks.failure().value_or(""), testing::HasSubstr("RuntimeError: release failed"));
+}
+
+}  // namespace
+}  // namespace lockmark::gate

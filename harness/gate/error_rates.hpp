@@ -1,0 +1,50 @@
+// Compares the error rates of the two sides of a gate.
+//
+// The baseline usually has no errors, so there is no ratio to test. Errors also come in bursts, so
+// their totals alone prove nothing. The candidate is worse if its total is higher beyond chance,
+// and it has the higher rate in pair after pair.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "harness/gate/decision.hpp"
+
+namespace lockmark::gate {
+
+struct error_count {
+  std::uint64_t failed = 0;
+  std::uint64_t calls = 0;
+  std::string top_error{};  // the most common text of the block with the most errors
+  std::uint64_t top_error_count = 0;
+
+  void add(const error_count& more);
+  double rate() const;
+};
+
+class error_rates {
+ public:
+  void add_pair(const error_count& baseline, const error_count& candidate);
+  // A stored baseline is the same for every run of the candidate.
+  void set_stored(const error_count& baseline) { baseline_ = baseline; }
+  void add_run(const error_count& candidate);
+
+  const error_count& baseline() const { return baseline_; }
+  const error_count& candidate() const { return candidate_; }
+
+  // Inconclusive if the candidate has clearly more errors, but in too few pairs.
+  decision decide() const;
+  // Both rates, and the candidate's most common error.
+  std::string text() const;
+
+ private:
+  void compare(const error_count& baseline, const error_count& candidate);
+
+  error_count baseline_;
+  error_count candidate_;
+  double pairs_ = 0;
+  double worse_pairs_ = 0;
+  double better_pairs_ = 0;
+};
+
+}  // namespace lockmark::gate

@@ -1,0 +1,41 @@
+// Shows a verdict in each format. No other code chooses the color of a result or its JUnit element.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "harness/report/record.hpp"
+#include "harness/report/style.hpp"
+#include "harness/report/test_case.hpp"
+#include "harness/verdict/verdict.hpp"
+
+namespace lockmark::report {
+
+struct sheet;
+
+tone tone_of(const verdicts::verdict& v);
+
+// The color of a statement about the lock alone. "held" is green only in a green result.
+tone tone_of_lock(const verdicts::verdict& v);
+
+// Sets the outcome and the type of the case, and lists the limits among its properties. The message
+// is `message`, or else the verdict's reason.
+void set_result(test_case& c, const verdicts::verdict& v, const std::string& message = "");
+
+// For something that does not apply, and so has no obligations.
+void set_not_applicable(test_case& c, std::string type, std::string message);
+
+// Makes sure that the conclusion states the sheet's verdict, unless that is a pass, and its limits.
+// It adds nothing that the conclusion already says.
+void add_verdict(sheet& to);
+
+// A sentence for each limit.
+std::vector<std::string> limit_lines(const verdicts::verdict& v);
+
+// An object gets the member `conclusion`, and each element of an array gets `command_grade`.
+std::string json_document(nlohmann::ordered_json content, const verdicts::verdict& v);
+
+// Appends the columns `command_grade` and `limits`.
+std::string csv_document(record columns, std::vector<record> records, const verdicts::verdict& v);
+
+}  // namespace lockmark::report
