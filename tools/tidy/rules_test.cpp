@@ -260,5 +260,14 @@ TEST(functions, are_found_by_their_braces) {
   EXPECT_THAT(names("#define M(x) {\nint f() {\n}\n"), ElementsAre("f 2+2"));
 }
 
+TEST(verdicts, are_decided_in_one_place) {
+  for (const char* line : {"shade = tone::good;", "c.how = outcome::passed;",
+                           "if (verdict.at(\"held\") == true)", "if (failed) return 1;"}) {
+    EXPECT_EQ(check_verdicts("program/commands/command_run.cpp", line).size(), 1U) << line;
+    EXPECT_TRUE(check_verdicts("program/commands/run_test.cpp", line).empty()) << line;
+  }
+  EXPECT_TRUE(check_verdicts("harness/report/verdict_view.cpp", "return tone::good;").empty());
+}
+
 }  // namespace
 }  // namespace lockmark::tidy

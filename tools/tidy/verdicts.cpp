@@ -1,0 +1,67 @@
+// Keeps verdicts in one place: other code records obligations, and shows what was concluded.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "tools/tidy/rules.hpp"
+#include "tools/tidy/text.hpp"
+
+namespace lockmark::tidy {
+namespace {
+
+struct reserved_decision {
+  std::vector<std::string_view> signs;
+  std::vector<std::string_view> owners;  // beginnings of paths
+  std::string_view instead;
+};
+
+const std::vector<reserved_decision>& reserved_decisions() {
+  static const std::vector<reserved_decision> table = {
+      // The last three color a progress bar, a checklist and the direction of a change.
+      {{"tone::good"},
+       {"harness/report/verdict_view.cpp", "harness/report/style.hpp",
+        "program/console/progress.cpp", "program/commands/doctor_report.cpp",
+        "harness/report/comparison/changes.cpp"},
+       "only a verdict is green: use report::tone_of()"},
+      {{"outcome::passed", "outcome::failed", "outcome::error", "outcome::skipped"},
+       {"harness/report/verdict_view.cpp", "harness/report/test_case.hpp",
+        "harness/report/junit.cpp"},
+       "a JUnit case gets its outcome from report::set_result()"},
+      {{"at(\"held\")", "\"verdict\", \"held\"", "/verdict/held"},
+       {"harness/verdict/"},
+       "ask the run's ledger whether the lock held: use row::lock_state()"},
+      {{"return 1;", "return 3;", "? 1 : 3", "? 3 : 0"},
+       // program.cpp handles exceptions, and table_lines.cpp returns a count.
+       {"harness/", "program/program.cpp", "program/commands/table/table_lines.cpp"},
+       "a command's exit status is that of its verdict: record an obligation instead"},
+  };
+  return table;
+}
+
+bool is_product_code(std::string_view path) {
+  return (path.starts_with("harness/") || path.starts_with("program/")) &&
+         !path.ends_with("_test.cpp") && path.find("/testing/") == std::string_view::npos;
+}
+
+}  // namespace
+
+std::vector<violation> check_verdicts(std::string_view path, std::string_view text) {
+  std::vector<violation> found;
+  if (!is_product_code(path)) return found;
+  const auto owns = [path](std::string_view owner) { return path.starts_with(owner); };
+  for (const reserved_decision& decision : reserved_decisions()) {
+    if (std::ranges::any_of(decision.owners, owns)) continue;
+    int number = 0;
+    for (const std::string_view line : lines_of(text)) {
+      ++number;
+      for (const std::string_view sign : decision.signs) {
+        if (line.find(sign) == std::string_view::npos) continue;
+        found.push_back(
+            {std::string{path}, number, fmt::format("has {}; {}", sign, decision.instead)});
+      }
+    }
+  }
+  return found;
+}
+
+}  // namespace lockmark::tidy
