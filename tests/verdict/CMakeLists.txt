@@ -4,3 +4,5 @@ target_compile_definitions(verdict_cli_test PRIVATE
   DEFECTIVE_LOCK="${CMAKE_CURRENT_SOURCE_DIR}/defective_lock.py"
   WITH_AGENTS=$<BOOL:${LOCKMARK_AGENTS}>)
 end_to_end_test(power_test SOURCES power_test.cpp USES lm_cli lm_conformance LABELS extended LONG)
+end_to_end_test(known_systems_test SOURCES ../combinations/python_test.cpp LONG
+  DEFINES SCRIPT="tests/verdict/known_systems_test.py" ARGUMENT="Quick" LABELS server)
