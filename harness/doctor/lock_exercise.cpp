@@ -2,13 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <array>
-#include <memory>
-#include <optional>
 #include <stdexcept>
 #include <utility>
 
 #include "harness/async/scope.hpp"
+#include "harness/doctor/client_pair.hpp"
 
 namespace lockmark::doctor {
 namespace {
@@ -18,7 +16,6 @@ using namespace std::chrono_literals;
 constexpr duration step_timeout = 8s;
 constexpr duration reply_grace = 4s;
 constexpr duration contended_wait = 400ms;
-constexpr duration retry_interval = 20ms;
 // Longer than the exercise, so that an expiry cannot pass for a hand-off.
 constexpr duration exercise_lease = 60s;
 
@@ -32,7 +29,14 @@ struct exclusion_failure : std::runtime_error {
 class exercise {
  public:
   exercise(loop& l, driver& lock, const exercise_plan& plan)
-      : loop_(l), driver_(lock), plan_(plan), places_(std::max(plan.holders, 1U)) {}
+      : loop_(l),
+        plan_(plan),
+        places_(std::max(plan.holders, 1U)),
+        clients_(l, lock,
+                 {.id = plan.run_id,
+                  .clients = places_,
+                  .session_timeout = plan.session_timeout,
+                  .lease = exercise_lease}) {}
 
   task<checklist> run() {
     checklist checks;
@@ -44,13 +48,8 @@ class exercise {
       stopped = result.status != check_status::ok;
       checks.push_back(std::move(result));
     }
-    for (const auto& opened : sessions_) {
-      try {
-        if (opened) co_await opened->close();
-      } catch (const std::exception& e) {
-        if (!stopped) checks.push_back({"disconnect", check_status::failed, e.what()});
-      }
-    }
+    const std::string error = co_await clients_.close();
+    if (!stopped && !error.empty()) checks.push_back({"disconnect", check_status::failed, error});
     co_return checks;
   }
 
@@ -79,7 +78,7 @@ class exercise {
   }
 
   task<void> perform(step next, check_result& result) {
-    last_error_.clear();
+    clients_.forget_error();
     result.status = check_status::failed;
     try {
       result.detail = co_await (this->*next.action)();
@@ -94,15 +93,8 @@ class exercise {
   }
 
   task<std::string> connect() {
-    for (std::uint32_t number = 0; number < sessions_.size(); ++number) {
-      instance who{.id = fmt::format("{}i{}", plan_.run_id, number),
-                   .number = number,
-                   .clients = number == 0 ? places_ : 1,
-                   .session_timeout = plan_.session_timeout};
-      who.lease = exercise_lease;
-      who.on_error = [this](std::string_view text) { last_error_ = text; };
-      sessions_[number] = co_await driver_.open(loop_, std::move(who), loop_.now() + step_timeout);
-    }
+    co_await clients_.open(0, loop_.now() + step_timeout);
+    co_await clients_.open(1, loop_.now() + step_timeout);
     co_return "clients A and B connected";
   }
 
@@ -119,9 +111,7 @@ class exercise {
     brief.deadline = loop_.now() + contended_wait;
     const auto reply = co_await b().acquire(brief);
     if (reply.done()) throw exclusion_failure("B was granted the lock while A held it");
-    if (!reply.refused(refusal::busy) && !reply.refused(refusal::deadline)) {
-      require("acquire", reply);
-    }
+    if (!is_taken(reply)) require("acquire", reply);
     co_return "B was not granted the lock while A held it";
   }
 
@@ -183,18 +173,15 @@ class exercise {
   task<std::string> read_lock() {
     request reading = request_of(0);
     reading.shared = true;
-    for (const auto& reader : sessions_) co_await must_acquire(*reader, reading);
-    for (const auto& reader : sessions_) co_await must_release(*reader, reading);
+    co_await must_acquire(a(), reading);
+    co_await must_acquire(b(), reading);
+    co_await must_release(a(), reading);
+    co_await must_release(b(), reading);
     co_return "A and B held the read lock together";
   }
 
-  // Polls if the lock does not wait on the server.
   task<void> must_acquire(session& client, request r) {
-    outcome<grant> reply = co_await client.acquire(r);
-    while (reply.refused(refusal::busy) && loop_.now() + 2 * retry_interval < r.deadline) {
-      co_await loop_.sleep_for(retry_interval);
-      reply = co_await client.acquire(r);
-    }
+    const auto reply = co_await clients_.acquire(client, r);
     require("acquire", reply);
   }
 
@@ -206,11 +193,9 @@ class exercise {
   template <class T>
   void require(std::string_view call, const outcome<T>& reply) const {
     if (reply.done()) return;
-    const std::string_view ending =
-        reply.refused() ? name_of(reply.why_refused()) : name_of(reply.why_in_doubt());
-    throw std::runtime_error(fmt::format(
-        "{} failed ({}); check the user's permissions, the server's log and any proxy in between",
-        call, last_error_.empty() ? ending : std::string_view(last_error_)));
+    throw std::runtime_error(
+        clients_.failure_of(call, reply) +
+        "; check the user's permissions, the server's log and any proxy in between");
   }
 
   request request_of(std::uint32_t client) const {
@@ -220,15 +205,13 @@ class exercise {
             .grace = reply_grace};
   }
 
-  session& a() const { return *sessions_[0]; }
-  session& b() const { return *sessions_[1]; }
+  session& a() const { return clients_.a(); }
+  session& b() const { return clients_.b(); }
 
   loop& loop_;
-  driver& driver_;
   const exercise_plan& plan_;
   const std::uint32_t places_;  // A takes all of them, so that B has to wait
-  std::string last_error_;
-  std::array<std::unique_ptr<session>, 2> sessions_;
+  client_pair clients_;
   bool releasing_ = false;
 };
 
