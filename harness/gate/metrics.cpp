@@ -123,7 +123,7 @@ value_doubt doubt_of(const metric& m, const report::recorded_run& run, pairing h
 
 // True for keys that say how long and how often to measure, not what.
 bool is_measure(std::string_view key) {
-  constexpr std::array<std::string_view, 6> keys{"warmup", "cooldown", "floor",
+  constexpr std::array<std::string_view, 7> keys{"warmup", "cooldown", "floor", "probe",
                                                  "seed",   "lock",     "prefix"};
   return key.starts_with("stop.") || key.starts_with("options.") ||
          std::ranges::find(keys, key) != keys.end();

@@ -1,8 +1,8 @@
 lockmark_library(lm_run
   SOURCES cluster_events.cpp collector.cpp controller.cpp controller_begin.cpp
     controller_blocks.cpp controller_end.cpp demand.cpp external_client.cpp
-    final_probe.cpp fit.cpp guarding.cpp judge_run.cpp run_job.cpp watch.cpp
-  USES lm_housekeeping lm_load lm_result)
+    final_probe.cpp fit.cpp guarding.cpp judge_run.cpp lock_probe.cpp run_job.cpp watch.cpp
+  USES lm_doctor lm_housekeeping lm_load lm_result)
 lockmark_test(run_test
   SOURCES batches_test.cpp blocks_test.cpp
     broken_driver_test.cpp descriptors_test.cpp driver_says_test.cpp freezes_test.cpp
@@ -11,4 +11,6 @@ lockmark_test(run_test
   USES lm_run lm_workloads lm_memory lm_faulty lm_combined LABELS unit LONG)
 lockmark_test(verdicts_test SOURCES verdicts_test.cpp cluster_events_test.cpp
   USES lm_participants lm_workloads lm_memory LABELS unit)
+lockmark_test(lock_probe_test SOURCES lock_probe_test.cpp
+  USES lm_run lm_workloads lm_memory lm_faulty LABELS unit)
 lockmark_benchmark(run_bench SOURCES run_bench.cpp USES lm_run lm_workloads lm_memory)

@@ -83,7 +83,7 @@ void run_controller::start_collecting() {
 
 task<void> run_controller::conduct(result& r) {
   std::exception_ptr failure = co_await run_block(r);
-  while (!failure && blocks_.finish) {
+  while (!failure && !probe_failed_ && blocks_.finish) {
     const bool again = co_await wait_for_next_block(r);
     if (!again) break;
     failure = co_await run_block(r);
@@ -101,6 +101,7 @@ task<std::exception_ptr> run_controller::run_block(result& r) {
   try {
     if (is_first_block_) {
       co_await begin(r);
+      if (probe_failed_) co_return nullptr;
     } else {
       co_await rewind(r);
     }

@@ -1,5 +1,5 @@
 // Takes one run from the first contact with the server to the final clean-up: inspect -> prepare
-// -> open -> warm up -> measure -> drain -> count -> close -> wipe.
+// -> probe -> open -> warm up -> measure -> drain -> count -> close -> wipe.
 //
 // Decides when phases begin and end. If a phase throws or never returns, the later phases still
 // follow: the load ends, the sessions close, the server is wiped, and the measurements count.
@@ -45,6 +45,7 @@ class run_controller {
   task<void> begin(result& r);
   task<void> look_ahead(result& r);
   task<void> load_rows();
+  task<void> probe(result& r);
   task<void> measure_floor(result& r);
   task<void> open();
   [[noreturn]] void throw_with_count(const std::exception_ptr& why, duration elapsed) const;
@@ -106,6 +107,7 @@ class run_controller {
   bool began_preparing_ = false;
   bool may_have_created_ = false;  // data on the servers
   std::string leftovers_;          // the warning, if wiping them failed
+  bool probe_failed_ = false;
   bool pool_started_ = false;
   bool load_began_ = false;
   bool pool_ended_ = true;
@@ -119,7 +121,8 @@ class run_controller {
   std::string not_passed_on_;  // the reason; empty: everything was
   server_counters server_before_;
   std::optional<housekeeping::counter_overhead> overhead_;
-  std::vector<std::uint64_t> commits_before_;  // of an optimistic lock, in earlier blocks
+  std::vector<std::uint64_t>
+      commits_before_;  // of an optimistic lock, in the probe and earlier blocks
   struct at_start {
     std::int64_t busy_ns = 0;
     std::int64_t elsewhere_ns = 0;

@@ -5,12 +5,14 @@
 #include <future>
 #include <utility>
 
+#include "harness/base/interrupts.hpp"
 #include "harness/base/process.hpp"
 #include "harness/faults/injector.hpp"
 #include "harness/housekeeping/limits.hpp"
 #include "harness/housekeeping/survey.hpp"
 #include "harness/run/controller.hpp"
 #include "harness/run/demand.hpp"
+#include "harness/run/lock_probe.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -39,6 +41,8 @@ task<void> run_controller::begin(result& r) {
   may_have_created_ = true;
   co_await look_ahead(r);
   if (setup_.needs_rows && setup_.keys.is_large()) co_await load_rows();
+  if (setup_.probe != nullptr) co_await probe(r);
+  if (probe_failed_) co_return;
   if (setup_.measure_floor) co_await measure_floor(r);
   co_await open();
 }
@@ -56,6 +60,37 @@ task<void> run_controller::load_rows() {
     co_await calls_.wait_for(
         setup_.behind.load_rows(loop_, static_cast<std::uint32_t>(from), until, by), by,
         "load_rows");
+  }
+}
+
+task<void> run_controller::probe(result& r) {
+  if (!job_.probe) {
+    r.probe = probe_finding{probe_state::off, "the lock probe was turned off with probe=false"};
+    co_return;
+  }
+  probe_record& record = *setup_.probe;
+  const bool is_needed = !record.is_final;
+  if (is_needed) {
+    const time_point by = loop_.now() + lock_probe_within + time_to_start(setup_);
+    auto probing = probe_lock(loop_, setup_, r.server_is);
+    probe_finding found = co_await calls_.wait_for(std::move(probing), by, "lock probe");
+    // The load's adapters would start after the interrupt, which then could not end their start.
+    if (setup_.external && interrupts() > 0 && !found.has_failed()) {
+      throw interrupted_error("interrupted during the lock probe");
+    }
+    record.add(std::move(found));
+  }
+  r.probe = record.finding;
+  if (r.probe->has_failed()) {
+    probe_failed_ = true;
+    fail_for_probe(r);
+    r.started_wall_ns = wall_time_ns();
+    r.window_start_ns = to_ns(loop_.now());
+    if (setup_.on_window) setup_.on_window(r);
+    co_await check_cluster(r);
+  } else if (is_needed && setup_.lock.has.has(feature::optimistic) && interrupts() == 0) {
+    const time_point by = loop_.now() + cleaning_within;
+    commits_before_ = co_await calls_.wait_for(setup_.behind.commits(loop_, by), by, "commits");
   }
 }
 

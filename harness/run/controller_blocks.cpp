@@ -41,6 +41,7 @@ task<void> run_controller::rewind(result& r) {
   next.workers = r.workers;
   next.server_is = std::move(r.server_is);
   next.preflight = std::move(r.preflight);
+  next.probe = std::move(r.probe);
   next.floor = r.floor;  // the gate needs only one for each process
   r = std::move(next);
 

@@ -21,6 +21,7 @@ class injector;
 namespace lockmark::run {
 
 class separate_pool;
+struct probe_record;
 
 // Prints the sentence on standard error and aborts.
 void end_with(const result& r, const std::string& sentence);
@@ -48,6 +49,8 @@ struct setup {
   // The harness's performance without a server, measured once the server has answered: a user
   // without a server is told so at once. Null: not wanted.
   std::function<floor_measurement()> measure_floor{};
+  // The run probes the lock unless this has a final finding, and adds its own. Null: no probe.
+  probe_record* probe = nullptr;
   // Inflicts the job's faults; null: jobs with faults are refused.
   faults::injector* injector = nullptr;
   // The instances live in these processes, here or on other machines, which were made for this job

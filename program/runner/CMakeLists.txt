@@ -9,7 +9,7 @@ lockmark_library(lm_runner
     client_features.cpp client_option.cpp gate_channel.cpp recorded_execution.cpp row_labels.cpp
     resolved_target.cpp short_options.cpp traces.cpp verdict_setup.cpp watching.cpp
     any_server.cpp client_check.cpp client_sizing.cpp lock_patterns.cpp silent_targets.cpp
-    job_template.cpp junit_names.cpp live_report.cpp
+    job_template.cpp junit_names.cpp live_report.cpp probe_memory.cpp
     options.cpp result_folder.cpp result_index.cpp runner.cpp series_progress.cpp
   USES lm_console lm_participants lm_proxy lm_metrics lm_workloads lm_combined lm_local lm_inject
     lm_exec lm_memory lm_faulty lm_redis lm_zookeeper lm_etcd lm_mysql lm_postgres

@@ -48,6 +48,7 @@ duration measure_idle_latency(const catalogue& known, resolved_target& where,
   request.job = latency_job(of.job);
   request.runs = folder;
   request.from = of.from;
+  request.probes = of.probes;
   duration latency{};
   try {
     const run::interval totals = execute(known, where, std::move(request)).result.totals;

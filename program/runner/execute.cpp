@@ -17,6 +17,7 @@
 #include "program/runner/any_server.hpp"
 #include "program/runner/client_check.hpp"
 #include "program/runner/participants.hpp"
+#include "program/runner/probe_memory.hpp"
 #include "program/runner/recorded_execution.hpp"
 #include "program/runner/traces.hpp"
 #include "program/runner/verdict_setup.hpp"
@@ -293,6 +294,8 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   s.needs_rows = needs_rows;
   s.trace = trace;
   if (client) watch_client(*client, s);
+  probe_memory own_probes;
+  s.probe = &(e.probes != nullptr ? *e.probes : own_probes).record_of(s, options, where);
   s.injector = injector.get();
   s.participants = workers.get();
   s.make_admin = admin_for(where, e.job, run_id);

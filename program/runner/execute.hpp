@@ -17,6 +17,7 @@ namespace lockmark::cli {
 
 class agent_group;
 class gate_channel;
+class probe_memory;
 
 struct run_request {
   config::job job;
@@ -40,6 +41,8 @@ struct run_request {
   // Gets the run folder when the measurement window opens; or empty.
   std::function<void(const std::filesystem::path&)> on_window{};
   duration idle_latency{};  // as in run::result
+  // The findings of the command's earlier runs; null: this run probes the lock by itself.
+  probe_memory* probes = nullptr;
 };
 
 struct executed {

@@ -240,6 +240,7 @@ executed runner::measure(const planned_run& plan, resolved_target& where, run_re
     start_live_report(run_folder);
   };
   request.from = agents_.get();
+  request.probes = &probes_;
   request.on_client = [this](const client_code& code) { folder_.record_client(code); };
   request.on_progress = [this, &plan, is_paced = request.pacer != nullptr](const run::progress& p) {
     show(plan, p, is_paced);

@@ -18,6 +18,7 @@
 #include "program/runner/execute.hpp"
 #include "program/runner/live_report.hpp"
 #include "program/runner/options.hpp"
+#include "program/runner/probe_memory.hpp"
 #include "program/runner/result_folder.hpp"
 #include "program/runner/series_progress.hpp"
 #include "program/runner/silent_targets.hpp"
@@ -129,6 +130,7 @@ class runner {
   live_report live_;
   std::unique_ptr<agent_group> agents_;
   std::map<std::string, resolved_target> servers_;
+  probe_memory probes_;
   silent_targets silent_;
   std::optional<series_progress> bar_;
   std::optional<progress_display> line_;

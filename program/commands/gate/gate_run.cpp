@@ -134,6 +134,7 @@ void side_process::start(std::uint64_t seed) {
   set.insert(set.end(), request_.side.set.begin(), request_.side.set.end());
   job_ = std::make_unique<private_job>(request_, set);
   local::launch what = launch_of(request_, *job_, log_);
+  if (probe_.is_final) what.environment.push_back(probe_variable(*probe_.finding));
   auto [ours, theirs] = gate_channel::create();
   if (offers_channel_) {
     what.input = theirs.descriptor();
@@ -146,6 +147,14 @@ void side_process::start(std::uint64_t seed) {
   }
   channel_ = std::move(ours);
   interrupts_passed_on_ = 0;
+  is_first_block_ = true;
+}
+
+report::recorded_run side_process::read_block(const std::string& folder) {
+  report::recorded_run block = report::read_run(folder);
+  const auto found = probe_of(block);
+  if (std::exchange(is_first_block_, false) && found) probe_.add(*found);
+  return block;
 }
 
 // Lets a waiting process clean up its servers, and prints any warning about that.
@@ -189,7 +198,7 @@ report::recorded_run side_process::measure(std::uint64_t seed,
   }
   while (channel_->is_open() && !child_.exits_within(0ms)) {
     const std::optional<std::string> message = channel_->receive(200ms);
-    if (message && *message != gate_channel::greeting) return report::read_run(*message);
+    if (message && *message != gate_channel::greeting) return read_block(*message);
     can_stay_running_ = can_stay_running_ || message.has_value();
     meanwhile();
     pass_on_interrupts();
@@ -204,7 +213,7 @@ report::recorded_run side_process::measure(std::uint64_t seed,
                                   sentence.empty() ? local::describe_status(status) : sentence));
   }
   std::filesystem::remove(log_);
-  return report::read_run(folder);
+  return read_block(folder);
 }
 
 }  // namespace lockmark::cli

@@ -14,6 +14,7 @@
 #include "harness/report/read.hpp"
 #include "program/commands/gate/gate_side.hpp"
 #include "program/runner/gate_channel.hpp"
+#include "program/runner/probe_memory.hpp"
 
 namespace lockmark::cli {
 
@@ -54,6 +55,7 @@ class side_process {
 
  private:
   void start(std::uint64_t seed);
+  report::recorded_run read_block(const std::string& folder);
   void pass_on_interrupts();
   int reap(const std::function<void()>& meanwhile);
 
@@ -61,7 +63,9 @@ class side_process {
   std::filesystem::path log_;
   std::unique_ptr<private_job> job_;
   std::optional<gate_channel> channel_;
-  child_process child_;  // its pid is 0 between processes
+  child_process child_;         // its pid is 0 between processes
+  run::probe_record probe_;     // of the earlier processes
+  bool is_first_block_ = true;  // of this process
   int interrupts_passed_on_ = 0;
   bool offers_channel_ = true;
   bool can_stay_running_ = false;
