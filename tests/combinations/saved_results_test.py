@@ -71,6 +71,7 @@ class SavedResults(unittest.TestCase):
         for backend in ("redis", "zookeeper", "etcd", "mysql", "postgres"):
             row = next(csv.DictReader(self.space.output(
                 "run", "one_client", "--on", f"local:{backend}", "--lock", "exec/lock", "--set", client,
+                "--set", "probe=false",
                 *"--duration 100ms --set warmup=0s --set floor=0s --format csv".split()).splitlines()))
             self.assertRegex(row["server_version"], r"^\w+ \d+\.\d+", backend)
 

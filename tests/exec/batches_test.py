@@ -61,13 +61,14 @@ class Batches(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.folder = Path(folder.name)
 
-    def run_lock(self, *words, command="run", source=ADAPTER, **statements):
+    def run_lock(self, *words, command="run", source=ADAPTER, probe=False, **statements):
         """Each keyword replaces the comment of that name in the adapter."""
         for place, statement in statements.items():
             source = source.replace(f"# {place}", statement)
         self.lines = source.splitlines()
         (self.folder / "lock.py").write_text(source)
         brief = ["warmup=0s", "floor=0s", "stop.duration=500ms", "stop.samples=100"]
+        brief.append(f"probe={str(probe).lower()}")
         done = subprocess.run(
             ["sh", "-c", 'TESTED_PID=$$ exec "$@"', "sh",
              self.binary, command, words[0], "--on", "local:redis", "--client", "lock.py",
@@ -89,7 +90,8 @@ class Batches(unittest.TestCase):
     def test_every_cycle_is_counted_once(self):
         for load in (["uncontended"], ["open_rate", "--keys", "unique", "--set", "participants=2"]):
             with self.subTest(load):
-                run = self.run_lock(*load, "--set", "load.instances=2", "--hold", "0s")
+                run = self.run_lock(*load, "--set", "load.instances=2", "--hold", "0s",
+                                    probe=True)
                 self.assertEqual(run["durations"]["pipe"]["count"], 0, self.errors)
                 cost = run["cost_per_acquire"]
                 self.assertGreaterEqual(cost["grants"], 100)
@@ -98,7 +100,7 @@ class Batches(unittest.TestCase):
                 self.assertIsNone(cost["client_commands_per_grant"])
 
     def test_correct_lock_holds(self):
-        verdict = self.run_lock(*CONTENDED)["verdict"]
+        verdict = self.run_lock(*CONTENDED, probe=True)["verdict"]
         self.assertEqual((self.status, verdict["violations"]), (0, 0), self.errors)
         self.assertGreater(verdict["exposure"]["chances"], 0)
 
@@ -106,6 +108,24 @@ class Batches(unittest.TestCase):
         run = self.run_lock(*CONTENDED, source=ADAPTER.replace(" NX", ""))
         self.assertEqual(self.status, 1, self.errors)
         self.assertGreater(run["verdict"]["violations"], 0)
+
+    def test_probe_fails_a_broken_lock_with_one_client(self):
+        for state, source in (
+            ("granted_twice", ADAPTER.replace(" NX", "")),
+            ("never_freed", ADAPTER.replace("released = self", "released = True or self")),
+        ):
+            with self.subTest(state):
+                run = self.run_lock("one_client", source=source, probe=True)
+                self.assertEqual((self.status, run["verdict"]["probe"]["state"]), (1, state))
+
+    def test_probe_runs_once_in_a_table_and_once_for_each_side_of_a_gate(self):
+        note = "setup.instance.endswith('i1') and print('A', file=open('probes', 'a'), flush=True)"
+        self.run_lock("--scenarios=one_client", "--repeats=2", command="table", probe=True,
+                      connect=note)
+        self.assertEqual((self.folder / "probes").read_text(), "A\n", self.errors)
+        self.run_lock("one_client", "--candidate", "hold=5ms", "--metrics=acquire_p50", "--quick",
+                      command="gate", probe=True, connect=note)
+        self.assertEqual((self.folder / "probes").read_text(), "A\n" * 3, self.errors)
 
     def test_killed_adapter_causes_no_violation(self):
         """Its last report shows a hold that the other process has long taken over."""
@@ -185,6 +205,9 @@ class Batches(unittest.TestCase):
             with self.subTest(stage):
                 self.run_lock("one_client", connect=f"setup.instance {stage} and ({interrupt})")
                 self.assertEqual(self.status, 3, self.errors)
+        self.run_lock("one_client", probe=True,
+                      connect=f"setup.instance.endswith('i1') and ({interrupt})")
+        self.assertEqual(self.status, 3, self.errors)
 
     def test_single_calls_are_a_bound(self):
         page = (ROOT / "docs/reference/adapter-protocol.md").read_text()
@@ -203,7 +226,7 @@ class Batches(unittest.TestCase):
         for place, more in (("acquire", []), ("release", ["--set", "participants=1"]),
                             ("acquire", ["--set", "renew=true"])):
             with self.subTest(place, more=more):
-                self.run_lock(*job, *more, **{place: "int('many')"})
+                self.run_lock(*job, *more, probe=True, **{place: "int('many')"})
                 self.assert_shows_line_of("int('many')")
                 self.assertIn(f"every {place} threw", self.errors)
 

@@ -33,7 +33,7 @@ constexpr const char* a_moment =
 class odd_clients : public testing::Test {
  protected:
   ended run_with(std::string_view mode, const std::string& job, duration limit = 30s) {
-    std::ofstream(dir_ / "job.yaml") << job;
+    std::ofstream(dir_ / "job.yaml") << job << "probe: false\n";  // the adapter locks nothing
     return run(dir_.path(),
                {"run", (dir_ / "job.yaml").string(), "--quiet", "--on", program_of(mode), "--out",
                 (dir_ / "runs").string()},

@@ -71,7 +71,7 @@ def build_wheel(folder, *unused, **more):
 
   const std::string briefly_ =
       " --on local:redis --set floor=0s --set warmup=50ms --set stop.duration=100ms "
-      "--set stop.samples=12 ";
+      "--set stop.samples=12 --set probe=false ";
   const std::string table_ =
       "$lockmark table --scenarios one_client --client my_lock.py --out out" + briefly_;
   scratch dir_;

@@ -38,7 +38,7 @@ class gated_project : public testing::Test {
 
   static constexpr const char* short_gate =
       "$lockmark gate one_client --on local:redis --set lock=exec/lock --quiet --set floor=0s "
-      "--set warmup=50ms --set stop.duration=100ms --set stop.samples=12 ";
+      "--set warmup=50ms --set stop.duration=100ms --set stop.samples=12 --set probe=false ";
   scratch dir_;
 };
 

@@ -51,7 +51,8 @@ TEST_P(old_kernel, a_killed_participant_is_noticed) {
 }
 
 TEST_P(old_kernel, the_exit_of_an_external_client_is_noticed) {
-  const ended e = run_job(fmt::format("exec:{} exits", LOCKMARK_ODD_ADAPTER), "stop.duration: 5m");
+  const ended e = run_job(fmt::format("exec:{} exits", LOCKMARK_ODD_ADAPTER),
+                          "stop.duration: 5m\nprobe: false");
   EXPECT_EQ(e.status, 2);
   EXPECT_THAT(e.err + e.out, HasSubstr("ended with exit status 3"));
 }

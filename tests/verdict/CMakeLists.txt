@@ -4,3 +4,4 @@ target_compile_definitions(verdict_cli_test PRIVATE
   DEFECTIVE_LOCK="${CMAKE_CURRENT_SOURCE_DIR}/defective_lock.py"
   WITH_AGENTS=$<BOOL:${LOCKMARK_AGENTS}>)
 end_to_end_test(power_test SOURCES power_test.cpp USES lm_cli lm_conformance LABELS extended LONG)
+end_to_end_test(probe_server_test SOURCES probe_server_test.cpp USES lm_cli LABELS server LONG)

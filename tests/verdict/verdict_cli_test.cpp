@@ -25,7 +25,7 @@ class verdict_cli : public agents_fixture {
     return with(std::move(command),
                 {"lock=exec/lock", client(defect), "load.instances=2", "load.clients=1",
                  "wait=300ms", "lease=500ms", "hold=10ms", "warmup=0s", "floor=0s",
-                 "command_timeout=5s", "session_timeout=1s"});
+                 "command_timeout=5s", "session_timeout=1s", "probe=false"});
   }
   static words brief(words command, const std::string& defect) {
     return with(light(std::move(command), defect), {"stop.duration=1s", "stop.at_most=1s"});
@@ -110,7 +110,8 @@ TEST_F(verdict_cli, capacity_fails) {
 }
 
 TEST_F(verdict_cli, faults_fails) {
-  expect_stuck(with(faults("work_outlives_lease", "exec/lock"), {client("leak"), "hold=10ms"}));
+  expect_stuck(with(faults("work_outlives_lease", "exec/lock"),
+                    {client("leak"), "hold=10ms", "probe=false"}));
 }
 
 TEST_F(verdict_cli, setnx_after_a_crash_is_expected) {
