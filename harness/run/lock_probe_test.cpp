@@ -81,7 +81,6 @@ constexpr const char* one_client_job = R"(
 load: {loop: closed, instances: 1, clients: 1}
 keys: own
 hold: 1ms
-think: 1ms
 lease: 10ms
 wait: 10ms
 warmup: 0s
