@@ -18,6 +18,7 @@ namespace lockmark::cli {
 
 class agent_group;
 class gate_channel;
+class probe_memory;
 
 struct run_request {
   config::job job;
@@ -42,6 +43,8 @@ struct run_request {
   std::function<void(const std::filesystem::path&)> on_window{};
   std::vector<gate::threshold> limits{};
   duration idle_latency{};  // as in run::result
+  // The findings of the command's earlier runs; null: this run probes the lock by itself.
+  probe_memory* probes = nullptr;
 };
 
 struct executed {
