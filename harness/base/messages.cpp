@@ -51,6 +51,10 @@ constexpr std::array sentences{
              "connections=shared with Redis",
              "压测程序。请为其增加核心（load.threads）或机器（--agents），或对 Redis 使用 "
              "connections=shared"},
+    sentence{"bottleneck_starved",
+             "this machine: other programs used CPU time that the run needed. Stop them, or use "
+             "another machine",
+             "本机：其他程序占用了本次运行所需的 CPU 时间。请停止这些程序，或换一台机器"},
     sentence{"bottleneck_none",
              "none: the lock kept up with the offered load. lockmark capacity finds its limit",
              "无：锁跟得上所施加的负载。可用 lockmark capacity 找出其上限"},
@@ -154,6 +158,10 @@ constexpr std::array sentences{
              "CPU 配额使压测程序停顿 {} 次"},
     sentence{"cpu_waiting", "too few CPU cores: tasks waited for a core {} % of the time",
              "CPU 核心不足：{} % 的时间有任务在等待核心"},
+    sentence{"starved",
+             "other programs used {} of this machine's {} cores, while on average {} of the run's "
+             "threads waited for a core",
+             "其他程序占用了本机 {} 个核心（共 {} 个），同时本次运行平均有 {} 个线程在等待核心"},
     sentence{"littles_law",
              "the sampled number of active clients differs by {} % from the number that the "
              "timestamps imply (Little's law)",

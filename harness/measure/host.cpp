@@ -87,11 +87,20 @@ std::optional<double> waiting_share(const host_sample& before, const host_sample
   return std::min(1.0, 1e3 * waited_us / static_cast<double>(window_ns));
 }
 
+std::set<int> allowed_cores() {
+  cpu_set_t mask;
+  CPU_ZERO(&mask);
+  std::set<int> cores;
+  if (sched_getaffinity(0, sizeof mask, &mask) != 0) return cores;
+  for (std::size_t core = 0; core < CPU_SETSIZE; ++core) {
+    if (CPU_ISSET(core, &mask)) cores.insert(static_cast<int>(core));
+  }
+  return cores;
+}
+
 double usable_cores() {
-  cpu_set_t allowed;
-  CPU_ZERO(&allowed);
-  double cores = std::thread::hardware_concurrency();
-  if (sched_getaffinity(0, sizeof allowed, &allowed) == 0) cores = CPU_COUNT(&allowed);
+  const std::size_t allowed = allowed_cores().size();
+  auto cores = static_cast<double>(allowed > 0 ? allowed : std::thread::hardware_concurrency());
   cores = std::min(cores, own_groups().cpu_quota().value_or(cores));
   return std::max(cores, 0.01);
 }

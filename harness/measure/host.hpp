@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -28,6 +29,8 @@ std::optional<std::uint64_t> waiting_us_in(std::string_view pressure);
 std::optional<double> waiting_share(const host_sample& before, const host_sample& after,
                                     std::int64_t window_ns);
 
+// The numbers of the cores in this process's affinity mask; empty: unknown.
+std::set<int> allowed_cores();
 // Cores that this process may use: affinity, then the cgroup's quota.
 double usable_cores();
 

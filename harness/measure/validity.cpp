@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "harness/measure/proc_files.hpp"
+
 namespace lockmark::run {
 namespace {
 
@@ -27,6 +29,12 @@ constexpr double most_pipe_share = 0.05;
 constexpr double most_unplanned_share = 0.02;
 // The throughput may then be more than twice what was measured.
 constexpr double most_frozen_of_a_bound = 0.5;
+// A run is starved if all of these are reached.
+constexpr double starving_share_of_others = 0.1;  // of the cores
+constexpr double starving_ticks_of_others = 4;    // on each core; fewer may be rounding errors
+constexpr double starving_busy_share = 0.5;       // of the cores, with the run's own use
+constexpr double starving_run_queue = 0.05;       // threads
+constexpr double starving_wait_per_cpu = 0.1;     // the run's waiting time over its CPU time
 
 std::string percent(double share, int decimals = 0) {
   return fmt::format("{:.{}f}", 100 * share, decimals);
@@ -97,6 +105,24 @@ std::vector<message> harness_limits(const self_measurement& m) {
   return limits;
 }
 
+// Waiting alone proves nothing, because a run can fill the cores by itself or exceed its quota.
+// Neither does the CPU use of other programs, because the run may not have needed their cores.
+std::optional<message> starved_by_others(const self_measurement& m) {
+  const core_sharing& s = m.sharing;
+  if (!m.other_programs_cores || !m.run_queue_cores || s.seconds <= 0) return std::nullopt;
+  const double others = *m.other_programs_cores;
+  const double least_share =
+      std::max(starving_share_of_others, starving_ticks_of_others * proc_tick_s / s.seconds);
+  const bool cores_were_taken =
+      others >= least_share * s.cores && others + s.run_cores >= starving_busy_share * s.cores;
+  const bool run_waited =
+      *m.run_queue_cores >= std::max(starving_run_queue, starving_wait_per_cpu * s.run_cores);
+  if (!cores_were_taken || !run_waited) return std::nullopt;
+  return message{"starved",
+                 {fmt::format("{:.1f}", others), fmt::format("{}", s.cores),
+                  fmt::format("{:.2f}", *m.run_queue_cores)}};
+}
+
 // What the delays come from, if others want the cores: names no limit of its own, because a busy
 // machine that lets the harness run in time spoils nothing.
 std::optional<message> why_late(const self_measurement& m, const std::vector<message>& limits) {
@@ -161,9 +187,10 @@ validity judge(const self_measurement& m) {
   // An open loop times each attempt from its due time, even on an agent that started late.
   // A noisy host also biases the samples for Little's law.
   auto limits = harness_limits(m);
+  const std::optional<message> starved = starved_by_others(m);
   const bool has_only_delays = std::ranges::all_of(v.reasons, [&](const message& defect) {
     return defect.id == "long_pipe" || (defect.id == "late_host" && !m.closed_loop) ||
-           (defect.id == "littles_law" && !limits.empty());
+           (defect.id == "littles_law" && (starved || !limits.empty()));
   });
   // A faster load generator would get no more out of a saturated server.
   if (m.closed_loop && m.server_saturated) {
@@ -172,11 +199,11 @@ validity judge(const self_measurement& m) {
              l.id == "late_attempts" || l.id == "hiccups";
     });
   }
+  if (starved) v.reasons.push_back(*starved);
   v.reasons.insert(v.reasons.end(), limits.begin(), limits.end());
   if (auto why = why_late(m, limits)) v.reasons.push_back(std::move(*why));
-  if (m.closed_loop) {
-    v.bound = !limits.empty();
-  } else {
+  v.bound = starved || (m.closed_loop && !limits.empty());
+  if (!m.closed_loop) {
     if (!limits.empty()) v.valid = false;
     judge_open_loop(m, v);
   }

@@ -5,6 +5,7 @@
 //   * a bound: a closed loop that the harness itself slowed down. Each of its delays can only have
 //     lowered the throughput and raised the latencies, so they stand as bounds (">=", "<=").
 // An open loop has no such excuse: the harness's delays are charged to the lock, so it is INVALID.
+// A run of either kind whose cores were taken by other programs is a bound.
 #pragma once
 
 #include <cstdint>
@@ -25,6 +26,13 @@ struct freezing {
   message sentence{"", {}};          // who, how long, and when
   std::int64_t suspended_ns = 0;     // the machine
   std::int64_t suspended_at_ns = 0;  // since the window began
+};
+
+// What other_programs_cores and run_queue_cores are compared with.
+struct core_sharing {
+  int cores = 0;         // that the run may use, regardless of a quota
+  double run_cores = 0;  // used by the run's processes
+  double seconds = 0;    // for which they were measured
 };
 
 struct self_measurement {
@@ -64,14 +72,15 @@ struct self_measurement {
   // Of this machine during the window, in cores; unset if the system does not report them.
   std::optional<double> other_programs_cores;  // used by anything but the run and its servers
   std::optional<double> run_queue_cores;       // mean number of the run's threads awaiting a core
-  std::optional<double> floor_rate_per_s;      // rate of the harness without a lock behind it
+  core_sharing sharing;
+  std::optional<double> floor_rate_per_s;  // rate of the harness without a lock behind it
   bool littles_law_fails = false;
   double littles_law_difference = 0;  // relative
 };
 
 struct validity {
   bool valid = true;
-  bool bound = false;      // closed loop limited by the harness: ">=" and "<="
+  bool bound = false;      // starved, or a closed loop limited by the harness: ">=" and "<="
   bool saturated = false;  // open loop: the lock could not keep up; numbers are right, and grow
   // The requested experiment did not take place, so not even a bound can be concluded from it.
   bool incomplete = false;

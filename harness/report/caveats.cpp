@@ -47,6 +47,7 @@ affected_metrics affected_metrics_of(const json& content) {
   if (ids.empty() || !std::ranges::all_of(ids, is_host_noise)) return {};
   affected_metrics affected{.throughput = false, .median = false, .tail = false};
   for (const std::string& id : ids) {
+    if (id == "starved") return {};
     if (is_rare_delay(id)) affected.tail = true;
     if (id.ends_with("_froze")) affected.throughput = affected.tail = true;
     if (id != "steal") continue;
@@ -71,7 +72,7 @@ bool can_limit(const std::string& reason_id, const figure& f) {
 
 bool is_host_noise(const std::string& reason_id) {
   return is_rare_delay(reason_id) || reason_id == "steal" || reason_id == "cpu_waiting" ||
-         reason_id.ends_with("_froze");
+         reason_id == "starved" || reason_id.ends_with("_froze");
 }
 
 }  // namespace lockmark::report

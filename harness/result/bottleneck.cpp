@@ -131,6 +131,21 @@ bottleneck choose_bottleneck(const result& r, double key_share, double pool_shar
   return without_saturation(r);
 }
 
+// Threads that wait for a core look like a slow server, and they keep keys and connections longer.
+bool starvation_explains(const result& r, const bottleneck& found) {
+  if (std::ranges::count(r.verdict.reasons, "starved", &message::id) == 0) return false;
+  // The job's own hold time and network delay are the same on any machine.
+  const bool mostly_holds = total_ns(r, series::hold) > 2 * total_ns(r, series::release);
+  if (found.kind == "hot_key") return !mostly_holds;
+  if (found.kind == "clients") return !mostly_holds && !r.job.arrives_by_rate();
+  if (found.kind == "pool") return r.job.rtt == duration{};
+  if (found.advice.id == "bottleneck_stall") {
+    return r.job.faults.empty() && r.totals.counts.not_granted() == 0 &&
+           r.totals.errors.total() == 0;
+  }
+  return found.kind == "server";
+}
+
 }  // namespace
 
 std::optional<double> server_cpu_share(const result& r) {
@@ -158,6 +173,9 @@ std::optional<bottleneck> find_bottleneck(const result& r) {
   const std::optional<message> outage = find_outage(r, busy_ns);
   bottleneck found = outage ? bottleneck{.kind = "outage", .advice = *outage}
                             : choose_bottleneck(r, key_share, pool_share);
+  if (starvation_explains(r, found)) {
+    found = {.kind = "load_generator", .advice = {"bottleneck_starved", {}}};
+  }
   found.key_wait_share = key_share;
   found.pool_wait_share = pool_share;
   return found;

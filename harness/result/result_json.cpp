@@ -379,6 +379,9 @@ json harness_section(const result& r) {
   j["steal_share"] = number(r.self.steal);
   j["times_throttled"] = r.self.times_throttled;
   j["cpu_waiting_share"] = r.self.cpu_waiting ? number(*r.self.cpu_waiting) : json();
+  j["other_programs_cores"] =
+      r.self.other_programs_cores ? number(*r.self.other_programs_cores) : json();
+  j["run_queue_cores"] = r.self.run_queue_cores ? number(*r.self.run_queue_cores) : json();
   j["offered_per_s"] = r.self.closed_loop ? json() : number(r.self.offered_per_s);
   j["achieved_per_s"] = r.self.closed_loop ? json() : number(r.self.achieved_per_s);
   j["floor"] = std::move(floor);

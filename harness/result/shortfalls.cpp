@@ -38,6 +38,8 @@ std::optional<message> client_shortfall(const result& r) {
 // Attempts queued for a client. The lock is saturated only if it was the cause.
 std::optional<message> explain_backlog(result& r) {
   if (!r.verdict.saturated || r.paced || !r.bottleneck) return std::nullopt;
+  // A starved run is a bound, with or without a backlog.
+  if (r.bottleneck->advice.id == "bottleneck_starved") return std::nullopt;
   const std::string_view cause = r.bottleneck->kind;
   if (cause != "clients" && cause != "load_generator") return std::nullopt;
   r.verdict.saturated = false;

@@ -1,6 +1,7 @@
 #include "harness/run/controller.hpp"
 
 #include <fmt/core.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <utility>
@@ -41,6 +42,14 @@ std::vector<std::uint32_t> hottest_keys(const trace::summary& replayed, const co
   return keys;
 }
 
+std::optional<cpu_meter> cpu_meter_for(const setup& s, const worker_pool& workers) {
+  if (!s.servers) return std::nullopt;
+  const bool has_agents = workers.cores() > 0;
+  auto roots = find_run_roots("/proc", getpid(), *s.servers, has_agents);
+  if (!roots) return std::nullopt;
+  return cpu_meter("/proc", std::move(*roots), allowed_cores());
+}
+
 }  // namespace
 
 run_controller::run_controller(const setup& s, loop& l, worker_pool& workers, window& w,
@@ -55,7 +64,8 @@ run_controller::run_controller(const setup& s, loop& l, worker_pool& workers, wi
       calls_(l, std::string(s.lock.name), s.stuck_after),
       faults_(l, faults::read_faults(s.job.faults), s.injector),
       housekeeper_(l, s.make_admin ? s.make_admin(l) : nullptr),
-      stages_(config::stages_of(s.job).stages, s.job.wait) {
+      stages_(config::stages_of(s.job).stages, s.job.wait),
+      cpu_meter_(cpu_meter_for(s, workers)) {
   start_collecting();
 }
 
@@ -254,6 +264,7 @@ void run_controller::open_window(result& r, time_point start, bool load_is_waiti
 }
 
 task<void> run_controller::measure(result& r) {
+  if (cpu_meter_) cpu_meter_->start(loop_.now());
   time_point start = loop_.now() + pool_.notice();
   if (window_.start_ns.load() == window::never) {
     open_window(r, start, false);
@@ -305,6 +316,7 @@ task<void> run_controller::end_window(result& r) {
   r.self.cpu_waiting = waiting_share(window_began_.host, host_after, r.window_ns);
   r.self.times_throttled =
       host_after.times_throttled.value_or(0) - window_began_.host.times_throttled.value_or(0);
+  if (cpu_meter_) cpu_meter_->stop(loop_.now(), r.self);
   if (job_.cooldown) co_await cool_down(r);
 }
 

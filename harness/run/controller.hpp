@@ -15,6 +15,7 @@
 #include "harness/housekeeping/housekeeper.hpp"
 #include "harness/load/driver_calls.hpp"
 #include "harness/load/worker_pool.hpp"
+#include "harness/measure/cpu_meter.hpp"
 #include "harness/run/collector.hpp"
 #include "harness/run/run_job.hpp"
 #include "harness/run/watch.hpp"
@@ -99,6 +100,7 @@ class run_controller {
   faults::schedule faults_;
   housekeeping::housekeeper housekeeper_;
   stage_meter stages_;
+  std::optional<cpu_meter> cpu_meter_;               // unset if this machine cannot be judged
   std::optional<check::guard_replay> guard_replay_;  // if the pool has no register for the job
   std::unique_ptr<collector> collector_;
   std::unique_ptr<watch> watch_;

@@ -143,6 +143,8 @@ result run_job_simulated(const setup& s, simulated_clock& clock) {
   r.harness_cpu = r.busiest_worker = 0;
   r.self.steal = 0;
   r.self.cpu_waiting.reset();
+  r.self.other_programs_cores.reset();
+  r.self.run_queue_cores.reset();
   r.self.times_throttled = 0;
   judge_run(r, 1);
   return r;

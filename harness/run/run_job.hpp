@@ -10,6 +10,7 @@
 
 #include "harness/load/worker.hpp"
 #include "harness/measure/hiccup.hpp"
+#include "harness/measure/run_processes.hpp"
 #include "harness/result/live.hpp"
 #include "harness/run/blocks.hpp"
 #include "harness/server_admin.hpp"
@@ -73,6 +74,8 @@ struct setup {
   // Empty for a single measurement. REQUIRES: no faults, no pacer and no participants.
   block_hooks blocks{};
 
+  // Tells local servers from other programs. Unset: the CPU use of other programs is not measured.
+  std::optional<server_location> servers{};
   // Removed from the error texts that drivers report.
   std::vector<std::string> secrets{};
 

@@ -19,6 +19,8 @@ void set_up_verdicts(const resolved_target& where, run::setup& s) {
   const bool by_option = where.form == "exec" && option != s.job.options.end();
   const auto server = config::parse_target(by_option ? option->second : where.url);
   if (server) s.secrets = {server->password, server->sentinel_password, server->tls.key_password};
+  s.servers = server ? run::server_location{server->scheme, server->hosts}
+                     : run::server_location{where.form};
   if (!s.lock.name.starts_with("exec/")) return;
   run::external_client& client = s.external.emplace();
   client.has_server = where.form != "exec";

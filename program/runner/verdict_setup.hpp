@@ -6,7 +6,7 @@
 
 namespace lockmark::cli {
 
-// Sets setup::external and setup::secrets.
+// Sets setup::external, setup::servers and setup::secrets.
 void set_up_verdicts(const resolved_target& where, run::setup& s);
 
 }  // namespace lockmark::cli
