@@ -58,13 +58,16 @@ constexpr std::array sentences{
     sentence{"bottleneck_none",
              "none: the lock kept up with the offered load. lockmark capacity finds its limit",
              "无：锁跟得上所施加的负载。可用 lockmark capacity 找出其上限"},
+    sentence{"bottleneck_not_granted",
+             "no resource was saturated, but {} % of the attempts were refused or failed",
+             "没有资源达到饱和，但有 {} % 的尝试被拒绝或失败"},
     sentence{"bottleneck_no_reply",
              "an outage: the server did not reply, and no lock was granted for {} s",
              "服务中断：服务器没有回复，{} s 内未授予任何锁"},
     sentence{"bottleneck_no_return",
-             "an outage: the client library or its server did not respond, and no lock was granted "
-             "for {} s",
-             "服务中断：客户端库或其服务器没有响应，{} s 内未授予任何锁"},
+             "an outage: the client library or its server failed or did not respond, and no lock "
+             "was granted for {} s",
+             "服务中断：客户端库或其服务器出错或没有响应，{} s 内未授予任何锁"},
     sentence{"bottleneck_stall",
              "an outage: no lock was granted for {} s although clients were waiting. The server "
              "stalled, or a key stayed locked",

@@ -115,7 +115,7 @@ value_doubt doubt_of(const metric& m, const report::recorded_run& run, pairing h
   const report::reading r = report::read_figure(f, run.content);
   d.may_be_worse = r.censored;
   if (r.censored) {
-    d.why = fmt::format("has only a lower bound ({}), because too many attempts timed out",
+    d.why = fmt::format("has only a lower bound ({}), because too many attempts were not granted",
                         report::cell_text(f, r));
   }
   return d;

@@ -108,7 +108,7 @@ TEST(gate_metrics, doubt_what_is_only_a_bound) {
   EXPECT_EQ(value_of("acquire_p99", run, "x"), 1e9);
   EXPECT_TRUE(doubts()[1].may_be_worse);
   EXPECT_EQ(doubts()[1].why,
-            "has only a lower bound (> 1.0 s), because too many attempts timed out");
+            "has only a lower bound (> 1.0 s), because too many attempts were not granted");
 }
 
 TEST(gate_metrics, need_a_run_as_lockmark_writes_it) {

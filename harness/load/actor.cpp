@@ -26,6 +26,11 @@ counter counter_of(refusal r) {
   return counter::refused_deadline;
 }
 
+// Adapters receive the wait time in whole milliseconds, and libraries round it further.
+bool is_well_before_timeout(duration waited, duration wait) {
+  return waited + 1ms < wait / 2;
+}
+
 }  // namespace
 
 actor::actor(const stage& s, session& lock, std::uint32_t number, std::uint32_t within)
@@ -217,6 +222,9 @@ void actor::missed(refusal r) {
   refusal_ = r;
   ++failures_;
   const time_point now = current_time();
+  // A waiting lock reports every refusal as a timeout, even if it did not wait.
+  refused_early_ =
+      r == refusal::deadline && !hurry_ && is_well_before_timeout(now - sent_, plan_.wait);
   if (r == refusal::unavailable) {
     failed(now);
   } else {
@@ -406,7 +414,8 @@ void actor::finish(time_point at) {
     const bool certain = ending_ == ending::refused;
     note(check::event_kind::ended, at, certain ? check::answer::refused : check::answer::in_doubt);
   }
-  const counter how = ending_ == ending::refused  ? counter_of(refusal_)
+  const counter how = ending_ == ending::refused
+                          ? counter_of(refused_early_ ? refusal::busy : refusal_)
                       : doubt_ == doubt::deadline ? counter::doubt_deadline
                                                   : counter::doubt_lost;
   count(how);

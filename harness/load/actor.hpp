@@ -164,6 +164,7 @@ class actor final : public client {
   bool in_flight_ = false;  // between the first try and the end or the release
   bool holding_ = false;
   bool hurry_ = false;
+  bool refused_early_ = false;  // the last try reported a timeout long before it was due
   ending ending_ = ending::open;
   refusal refusal_ = refusal::busy;
   doubt doubt_ = doubt::deadline;

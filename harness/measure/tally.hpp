@@ -10,12 +10,12 @@ namespace lockmark::run {
 // Every counted attempt ends as exactly one of the first eight.
 enum class counter : std::uint8_t {
   granted,            // optimistic: committed
-  refused_busy,       // one try, no retry policy
+  refused_busy,       // refused before the wait time-out, and not retried
   refused_deadline,   // not granted within the wait time-out
   refused_conflict,   // optimistic: lost to other clients until the wait time-out
   unavailable,        // no server was reachable within the wait time-out
   doubt_deadline,     // sent, never answered
-  doubt_lost,         // sent, connection lost
+  doubt_lost,         // sent, then the connection was lost or the client threw an exception
   in_flight_at_end,   // still waiting when the run was over
   dropped,            // open loop: due, but the backlog was full; not an attempt
   tries,              // calls of acquire, including refused ones of polling locks

@@ -79,16 +79,16 @@ std::string figures_text(const json& content, const row& r) {
 // The words that follow a count of run.json's `counts`.
 std::string_view counter_text(std::string_view name) {
   static constexpr std::pair<std::string_view, std::string_view> texts[] = {
-      {"refused_busy", "found the lock busy"},
+      {"refused_busy", "refused before the timeout"},
       {"refused_deadline", "timed out"},
       {"refused_conflict", "timed out after conflicts"},
       {"unavailable", "reached no server"},
       {"doubt_deadline", "in doubt (no reply)"},
-      {"doubt_lost", "in doubt (connection lost)"},
+      {"doubt_lost", "in doubt (failed with an error)"},
       {"in_flight_at_end", "still waiting at the end"},
       {"dropped", "dropped because no client was free"},
       {"release_not_owner", "lost the lock before release"},
-      {"release_doubt", "got no reply to the release"},
+      {"release_doubt", "got an error or no reply on release"},
       {"release_unavailable", "reached no server for the release"},
       {"renewals_lost", "failed to renew"},
       {"renewals_late", "renewed late"},

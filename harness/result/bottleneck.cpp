@@ -98,11 +98,21 @@ bool generator_is_busy(const result& r) {
   });
 }
 
+// An open loop without a backlog has kept up only if its attempts also got the lock.
+message advice_without_backlog(const result& r) {
+  constexpr double tolerated_share = 0.01;
+  const tally& n = r.totals.counts;
+  const double share = static_cast<double>(n.not_granted() - n[counter::in_flight_at_end]) /
+                       static_cast<double>(n.attempts());
+  if (share < tolerated_share) return {"bottleneck_none", {}};
+  return {"bottleneck_not_granted", {whole_percent(share)}};
+}
+
 // No resource is known to be saturated. The clients are the limit unless several of them at a time
 // spend most of their time waiting for a server whose CPU use is unknown.
 bottleneck without_saturation(const result& r) {
   if (r.job.arrives_by_rate() && !r.verdict.saturated)
-    return {.kind = "none", .advice = {"bottleneck_none", {}}};
+    return {.kind = "none", .advice = advice_without_backlog(r)};
   const double waiting = (total_ns(r, series::service) + total_ns(r, series::release)) /
                          static_cast<double>(r.window_ns);
   const double share = std::min(1.0, waiting / static_cast<double>(r.job.clients_in_all()));

@@ -14,8 +14,8 @@ struct result;
 inline constexpr double saturated_cpu_share = 0.85;
 
 struct bottleneck {
-  // "outage", "hot_key", "server", "pool", "clients", "load_generator", or "none" if the lock kept
-  // up with the offered load.
+  // "outage", "hot_key", "server", "pool", "clients", "load_generator", or "none" if an open loop
+  // saturated nothing.
   std::string_view kind;
   message advice;
 

@@ -89,9 +89,13 @@ void note_unexplained_reconnections(result& r) {
   const auto& n = r.totals.counts;
   const std::uint64_t timeouts = n[counter::doubt_deadline] + n[counter::refused_deadline];
   if (n[counter::doubt_lost] == 0 && r.sent.reconnects <= timeouts) return;
-  const std::string doubt =
-      "clients lost their connections during the run, and lockmark cannot tell whether they all "
-      "reconnected to the same cluster";
+  // An adapter reports an exception in the same way as a lost connection.
+  const bool is_certain = !r.lock.starts_with("exec/") || r.sent.reconnects > timeouts;
+  const std::string doubt = fmt::format(
+      "{} during the run, and lockmark cannot tell whether they all reconnected to the same "
+      "cluster",
+      is_certain ? "clients lost their connections"
+                 : "clients had errors that may have been lost connections");
   if (r.cluster.unproven.empty()) r.cluster.unproven = doubt;
   if (std::ranges::count(r.preflight, doubt) == 0) r.preflight.push_back(doubt);
 }

@@ -106,7 +106,7 @@ std::string nothing_measured(const result& r) {
     if (n > 0) text += fmt::format("; {} {}", n, what);
   };
   add(counts[counter::doubt_deadline], "got no reply");
-  add(counts[counter::doubt_lost], "lost their connection");
+  add(counts[counter::doubt_lost], "failed with an error");
   add(counts[counter::unavailable], "reached no server");
   add(counts[counter::in_flight_at_end], "did not finish");
   return text;

@@ -28,12 +28,13 @@ struct ending {
 };
 inline constexpr std::array<ending, 8> endings{
     ending{"granted", "granted"},
-    ending{"refused_busy", "refused: lock busy, not retried"},
+    ending{"refused_busy", "refused before the wait timeout, not retried"},
     ending{"refused_deadline", "refused: not granted within the wait timeout"},
     ending{"refused_conflict", "refused: commits conflicted until the wait timeout"},
     ending{"unavailable", "no server was reachable"},
     ending{"doubt_deadline", "in doubt: no reply to the request"},
-    ending{"doubt_lost", "in doubt: connection lost after the request was sent"},
+    ending{"doubt_lost",
+           "in doubt: failed with an error, such as an exception or a lost connection"},
     ending{"in_flight_at_end", "still waiting at the end of the run"}};
 
 struct stretch {
