@@ -12,6 +12,6 @@ lockmark_test(cli_unit_test
   SOURCES commands/explain_test.cpp commands/gate/gate_side_test.cpp
     commands/help/command_line_test.cpp commands/table/table_lines_test.cpp
     console/progress_test.cpp console/wrap_test.cpp runner/exit_status_test.cpp
-    runner/fault_catalogue_test.cpp runner/real_clients_test.cpp runner/result_index_test.cpp
-    runner/silent_targets_test.cpp
+    runner/fault_catalogue_test.cpp runner/job_template_test.cpp runner/real_clients_test.cpp
+    runner/result_index_test.cpp runner/silent_targets_test.cpp
   USES lm_cli LABELS unit)

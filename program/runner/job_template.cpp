@@ -45,9 +45,10 @@ std::vector<std::string> job_template::assignments(const command_options& given,
   append_settings(all, changes.defaults);
   config::job with_defaults = draft();
   for (const std::string& setting : changes.defaults) config::apply_set(with_defaults, setting);
-  append_settings(all, settings_of(given.load, with_defaults));
-  append_settings(all, given.set);
-  append_settings(all, changes.overrides);
+  std::vector<std::string> later = given.set;
+  append_settings(later, changes.overrides);
+  append_settings(all, settings_of(given.load, with_defaults, later));
+  append_settings(all, later);
   return all;
 }
 

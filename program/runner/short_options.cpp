@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 
 #include "harness/base/errors.hpp"
 #include "harness/config/load_limits.hpp"
@@ -10,24 +11,61 @@
 namespace lockmark::cli {
 namespace {
 
-// So many instances of so many clients each: as many instances as the job has, or fewer, so that
-// all have the same number of clients.
-std::vector<std::string> spread(const std::string& clients, const config::job& job) {
+std::uint64_t total_clients(const std::string& clients) {
   const auto count = config::parse_count(clients);
   if (!count || *count == 0) {
     throw usage_error("--clients: {}",
                       config::expected("a positive whole number", clients).sentence);
   }
-  const std::uint64_t all = *count;
-  if (all > config::max_clients) {
-    throw usage_error("--clients: {} is above the limit of {} clients", all, config::max_clients);
+  if (*count > config::max_clients) {
+    throw usage_error("--clients: {} is above the limit of {} clients", *count,
+                      config::max_clients);
   }
-  std::uint64_t instances = std::min(job.instances, all);
-  while (all % instances != 0) --instances;
-  std::vector<std::string> set{fmt::format("load.instances={}", instances),
-                               fmt::format("load.clients={}", all / instances)};
-  if (job.participants > instances) set.push_back(fmt::format("participants={}", instances));
-  return set;
+  return *count;
+}
+
+// The value that the last of the settings for `key` gives it, if there is one.
+std::optional<std::uint64_t> count_set_by(const std::vector<std::string>& settings,
+                                          const std::string& key,
+                                          std::uint64_t config::job::* member) {
+  std::optional<std::uint64_t> count;
+  for (const std::string& setting : settings) {
+    if (!setting.starts_with(key + "=")) continue;
+    config::job job = config::default_job();
+    config::apply_set(job, setting);
+    count = job.*member;
+  }
+  return count;
+}
+
+// Every instance has the same number of clients. Unless `later` decides, the result is the number
+// of instances that the job has, or the next lower one that divides the total.
+std::uint64_t instances_for(std::uint64_t all, const config::job& job,
+                            const std::vector<std::string>& later) {
+  const auto instances = count_set_by(later, "load.instances", &config::job::instances);
+  const auto each = count_set_by(later, "load.clients", &config::job::clients);
+  if (instances && each && *instances * *each != all) {
+    throw usage_error(
+        "--clients: load.instances={} and load.clients={} make {} clients, not {}; leave out one "
+        "of the three",
+        *instances, *each, *instances * *each, all);
+  }
+  if (instances && all % *instances != 0) {
+    throw usage_error(
+        "--clients: {0} cannot be spread evenly over load.instances={1}; use a multiple of {1}",
+        all, *instances);
+  }
+  if (each && all % *each != 0) {
+    throw usage_error(
+        "--clients: {0} cannot be divided into instances of load.clients={1}; use a multiple of "
+        "{1}",
+        all, *each);
+  }
+  if (instances) return *instances;
+  if (each) return all / *each;
+  std::uint64_t divisor = std::min(job.instances, all);
+  while (all % divisor != 0) --divisor;
+  return divisor;
 }
 
 // Only for the length of a run. A bare hold or wait could as well mean milliseconds.
@@ -81,7 +119,18 @@ std::string setting_of(std::string_view option, std::string_view key, const std:
   return set;
 }
 
-std::vector<std::string> settings_of(const short_options& given, const config::job& job) {
+std::vector<std::string> spread_clients(const std::string& clients, const config::job& job,
+                                        const std::vector<std::string>& later) {
+  const std::uint64_t all = total_clients(clients);
+  const std::uint64_t instances = instances_for(all, job, later);
+  std::vector<std::string> set{fmt::format("load.instances={}", instances),
+                               fmt::format("load.clients={}", all / instances)};
+  if (job.participants > instances) set.push_back(fmt::format("participants={}", instances));
+  return set;
+}
+
+std::vector<std::string> settings_of(const short_options& given, const config::job& job,
+                                     const std::vector<std::string>& later) {
   std::vector<std::string> set;
   const auto add = [&set](std::string_view option, std::string_view key, const std::string& value) {
     if (!value.empty()) set.push_back(setting_of(option, key, value));
@@ -99,7 +148,7 @@ std::vector<std::string> settings_of(const short_options& given, const config::j
   add_stages(set, given, job);
   add_trace(set, given);
   if (!given.clients.empty()) {
-    const auto all = spread(given.clients, job);
+    const auto all = spread_clients(given.clients, job, later);
     set.insert(set.end(), all.begin(), all.end());
   }
   if (!given.duration.empty()) {

@@ -1,5 +1,5 @@
 // The options that describe the load. Each stands for settings of the job, which --set may change
-// again.
+// again. Only the total of --clients always holds.
 #pragma once
 
 #include <string>
@@ -29,8 +29,15 @@ struct short_options {
   bool operator==(const short_options&) const = default;
 };
 
-// What these options, apart from --seed, set in this job. Throws usage_error.
-std::vector<std::string> settings_of(const short_options& given, const config::job& job);
+// What these options, apart from --seed, set in this job. `later` has the settings that will be
+// applied after them. Throws usage_error and config_error.
+std::vector<std::string> settings_of(const short_options& given, const config::job& job,
+                                     const std::vector<std::string>& later);
+
+// The same for --clients alone. The settings agree with load.instances and load.clients in `later`,
+// and a total that these rule out is a usage_error.
+std::vector<std::string> spread_clients(const std::string& clients, const config::job& job,
+                                        const std::vector<std::string>& later);
 
 // Returns "KEY=VALUE". Throws a usage_error that names the option if the value is invalid.
 std::string setting_of(std::string_view option, std::string_view key, const std::string& value);

@@ -12,6 +12,7 @@
 #include "harness/config/settings.hpp"
 #include "harness/config/target.hpp"
 #include "program/runner/client_option.hpp"
+#include "program/runner/short_options.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -119,6 +120,14 @@ gate_side read_side(gate_side common, const std::string& name,
     }
   }
   return side;
+}
+
+void keep_client_total(gate_side& side, const std::string& clients, config::job job) {
+  if (clients.empty()) return;
+  for (const std::string& setting : side.set) config::apply_set(job, setting);
+  if (job.clients_in_all() == *config::parse_count(clients)) return;
+  const std::vector<std::string> spread = spread_clients(clients, job, words_of(side.own));
+  side.set.insert(side.set.end(), spread.begin(), spread.end());
 }
 
 std::string side_text(const gate_side& side, const std::string& lock,

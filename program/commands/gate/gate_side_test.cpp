@@ -37,6 +37,19 @@ TEST(gate_side, has_what_both_have_and_what_it_says_itself) {
   EXPECT_THAT(other.program, HasSubstr("sh"));
 }
 
+TEST(gate_side, keeps_the_total_of_clients_with_its_own_instances) {
+  gate_side common;
+  common.set = {"load.instances=4", "load.clients=1"};
+  gate_side same = read_side(common, "baseline", {"hold=1ms"});
+  keep_client_total(same, "4", config::default_job());
+  EXPECT_EQ(same.set.back(), "hold=1ms");
+  gate_side fewer = read_side(common, "candidate", {"load.instances=2"});
+  keep_client_total(fewer, "4", config::default_job());
+  EXPECT_EQ(fewer.set.back(), "load.clients=2");
+  gate_side uneven = read_side(common, "candidate", {"load.instances=3"});
+  EXPECT_THROW(keep_client_total(uneven, "4", config::default_job()), usage_error);
+}
+
 TEST(gate_side, that_is_none_is_explained) {
   const std::pair<const char*, const char*> cases[] = {
       {"redis/lua", "--candidate: expected on=TARGET, with=PATH or a job's KEY=VALUE"},

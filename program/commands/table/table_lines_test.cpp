@@ -54,7 +54,8 @@ TEST(table_lines, take_short_options_over_their_own_settings_and_set_over_both) 
   table_options g;
   g.load.duration = "2s";
   g.load.clients = "6";
-  g.set = {"load.clients=9"};
+  g.set = {"hold=9ms"};
+  g.load.hold = "1ms";
   const table_line l{
       .lock = &known.lock("redis/lua"), .scenario = "contended", .option = "", .load = 0};
   const config::job job = job_of(g, l, "redis", 0);
@@ -62,7 +63,8 @@ TEST(table_lines, take_short_options_over_their_own_settings_and_set_over_both) 
   EXPECT_EQ(job.stop_samples, 0U);
   EXPECT_EQ(job.instances, 3U);
   EXPECT_EQ(job.participants, 3U) << "the table's four processes would exceed the instances";
-  EXPECT_EQ(job.clients, 9U);
+  EXPECT_EQ(job.clients, 2U);
+  EXPECT_EQ(config::print_distribution(job.hold), "9ms");
 }
 
 TEST(table_lines, have_one_row_for_each_client_beside_the_named_locks) {
@@ -218,6 +220,14 @@ TEST(table_sweep, splits_only_at_commas_outside_parentheses) {
   EXPECT_EQ(sweep.points[1].value, "5ms");
   EXPECT_THAT(read_sweep("clients=6", job_template("contended"), {}).points.at(0).settings,
               testing::ElementsAre("load.instances=3", "load.clients=2"));
+}
+
+TEST(table_sweep, of_clients_keeps_the_instances_that_the_user_set) {
+  command_options given;
+  given.set = {"load.instances=2"};
+  EXPECT_THAT(read_sweep("clients=8", job_template("contended"), given).points.at(0).settings,
+              testing::ElementsAre("load.instances=2", "load.clients=4"));
+  EXPECT_THROW(read_sweep("clients=8,9", job_template("contended"), given), usage_error);
 }
 
 TEST(table_sweep, reads_back_any_list_and_refuses_a_damaged_one) {

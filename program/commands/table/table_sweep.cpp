@@ -29,12 +29,12 @@ std::vector<std::string> split_sweep_values(std::string_view list) {
 }
 
 std::vector<std::string> settings_at(const std::string& key, const std::string& value,
-                                     const job_template& job) {
+                                     const job_template& job, const std::vector<std::string>& set) {
   short_options given;
   if (key == "clients") given.clients = value;
   if (key == "rate") given.rate = value;
   if (given == short_options{}) return {key + "=" + value};
-  return settings_of(given, job.draft());
+  return settings_of(given, job.draft(), set);
 }
 
 void check_sweep_key(const std::string& key) {
@@ -67,7 +67,7 @@ table_sweep read_sweep(const std::string& text, const job_template& job,
     }
     if (shown != value) shown += fmt::format(" ({})", sweep.points.size() + 1);
     try {
-      sweep.points.push_back({shown, settings_at(sweep.key, value, job)});
+      sweep.points.push_back({shown, settings_at(sweep.key, value, job, given.set)});
       job.resolve(given,
                   {.defaults = {"stop.duration=1s"}, .overrides = sweep.points.back().settings});
     } catch (const std::runtime_error& e) {
