@@ -119,7 +119,8 @@ void add_safety(family_builder& p, const moment& m) {
   p.add({{"kind", "certain"}}, m.found.certain_violations);
   p.add({{"kind", "possible"}}, m.found.possible_violations);
   p.add({{"kind", "stale_token"}}, m.found.stale_tokens);
-  p.add({{"kind", "lost_update"}}, m.found.lost_updates);
+  p.add({{"kind", "lost_update"}},
+        m.found.lost_updates + (m.found.guard ? m.found.guard->lost_updates : 0));
   p.add({{"kind", "broken_promise"}}, m.totals.counts[counter::broken_promises]);
 }
 

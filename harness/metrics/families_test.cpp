@@ -238,6 +238,13 @@ TEST(metrics, count_violations_by_kind) {
   }
 }
 
+TEST(metrics, count_the_lost_updates_of_the_guard) {
+  run::sample_run sample;
+  sample.r.found.guard.emplace().lost_updates = 3;
+  const scrape page = page_of(of_result(sample.r));
+  EXPECT_EQ(page.value("lockmark_violations_total", {{"kind", "lost_update"}}), 3);
+}
+
 // The largest commands have their names, the rest a common one; together they are the server's
 // total.
 TEST(metrics, name_the_largest_commands_of_the_server) {

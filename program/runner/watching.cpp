@@ -79,6 +79,8 @@ void prometheus_export::add_run(const std::string& row, std::uint64_t repetition
     details.violations_by_kind[kind] =
         report::count_of(report::look(run.content, {"safety", field}));
   }
+  details.violations_by_kind["lost_update"] +=
+      report::count_of(report::look(run.content, {"safety", "guard", "lost_updates"}));
   results_->add_run(name, repetition, values, std::move(details));
   export_results();
 }
