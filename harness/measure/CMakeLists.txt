@@ -4,6 +4,8 @@ lockmark_library(lm_measure
     local_findings.cpp proc_files.cpp run_processes.cpp stage_meter.cpp validity.cpp
   USES lm_async lm_base lm_check lm_config lm_faults lm_stats fmt::fmt)
 lockmark_test(measure_test
-  SOURCES cgroup_test.cpp cpu_model_test.cpp fault_findings_test.cpp history_checker_test.cpp
-    many_keys_test.cpp sampled_keys_test.cpp stage_meter_test.cpp validity_test.cpp
+  SOURCES cgroup_test.cpp cpu_meter_test.cpp cpu_model_test.cpp fault_findings_test.cpp
+    history_checker_test.cpp many_keys_test.cpp proc_files_test.cpp sampled_keys_test.cpp
+    stage_meter_test.cpp validity_test.cpp
   USES lm_measure LABELS unit)
+lockmark_fuzz(proc_files_fuzz SOURCES proc_files_fuzz.cpp proc_files.cpp LONGEST 256)

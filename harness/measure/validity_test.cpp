@@ -209,5 +209,40 @@ TEST(pressure, is_a_share_of_the_window) {
   EXPECT_EQ(waiting_share(before, after, 5'000'000'000), std::nullopt);
 }
 
+self_measurement beside_others(bool closed_loop, double others, double run_queue,
+                               core_sharing sharing) {
+  self_measurement m = clean(closed_loop);
+  m.other_programs_cores = others;
+  m.run_queue_cores = run_queue;
+  m.sharing = sharing;
+  return m;
+}
+
+TEST(starvation, makes_any_loop_a_valid_bound) {
+  for (const bool closed_loop : {true, false}) {
+    self_measurement m = beside_others(closed_loop, 1.4, 9, {2, 0.6, 0.25});
+    m.server_saturated = true;
+    const validity v = judge(m);
+    EXPECT_TRUE(v.valid && v.bound);
+    ASSERT_THAT(v.reasons, ElementsAre(Field(&message::id, "starved")));
+    EXPECT_THAT(text_of(v.reasons[0]), HasSubstr("used 1.4 of this machine's 2 cores"));
+  }
+}
+
+TEST(starvation, needs_other_programs_and_a_run_that_waits_for_their_cores) {
+  const auto is_bound = [](double others, double run_queue, core_sharing sharing) {
+    return judge(beside_others(true, others, run_queue, sharing)).bound;
+  };
+  EXPECT_FALSE(is_bound(0.05, 30, {2, 1.9, 5})) << "the run fills the cores by itself";
+  EXPECT_FALSE(is_bound(40, 0.1, {64, 4, 5})) << "the run did not need the other cores";
+  EXPECT_FALSE(is_bound(10, 8, {64, 2, 5})) << "it waited for its quota, and most cores were idle";
+  EXPECT_FALSE(is_bound(1.9, 0.01, {2, 0.02, 5})) << "the other programs gave way";
+  EXPECT_FALSE(is_bound(0.3, 30, {2, 1.7, 0.1})) << "a few ticks may be rounding errors";
+  EXPECT_TRUE(is_bound(0.3, 30, {2, 1.7, 5}));
+  self_measurement unknown = beside_others(true, 1.9, 9, {2, 0.1, 5});
+  unknown.run_queue_cores.reset();
+  EXPECT_FALSE(judge(unknown).bound);
+}
+
 }  // namespace
 }  // namespace lockmark::run

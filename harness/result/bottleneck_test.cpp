@@ -63,5 +63,34 @@ TEST_F(busy_clients, are_limited_by_a_server_that_reports_nothing) {
   EXPECT_EQ(advice(), "bottleneck_server");
 }
 
+TEST_F(busy_clients, do_not_blame_the_server_or_the_keys_on_a_starved_machine) {
+  r.verdict.reasons.push_back({"starved", {"1.9", "2", "9.00"}});
+  EXPECT_EQ(advice(), "bottleneck_starved");
+  r.server = {{"cpu_us.a", 100'000}};
+  EXPECT_EQ(advice(), "bottleneck_starved");
+  r.found.contention.contended_wait_ns = 8e10;
+  EXPECT_EQ(advice(), "bottleneck_starved");
+  r.totals[series::hold].record(10'000'000, 8000);
+  EXPECT_EQ(advice(), "bottleneck_hot_keys");
+}
+
+TEST_F(busy_clients, with_a_backlog_on_a_starved_machine_stay_valid) {
+  r.job.loop = config::loop_kind::open;
+  r.verdict.saturated = true;
+  r.verdict.reasons.push_back({"starved", {"1.9", "2", "9.00"}});
+  r.self.unserved_share = 0.5;
+  r.bottleneck = find_bottleneck(r);
+  apply_shortfalls(r);
+  EXPECT_EQ(advice(), "bottleneck_starved");
+  EXPECT_TRUE(r.verdict.valid);
+}
+
+TEST_F(busy_clients, have_kept_up_only_if_they_got_their_locks) {
+  r.job.loop = config::loop_kind::open;
+  EXPECT_EQ(advice(), "bottleneck_none");
+  r.totals.counts[counter::refused_busy] = 8000;
+  EXPECT_EQ(advice(), "bottleneck_not_granted");
+}
+
 }  // namespace
 }  // namespace lockmark::run

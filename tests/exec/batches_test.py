@@ -162,6 +162,32 @@ class Batches(unittest.TestCase):
         self.assertEqual(self.status, 3, self.errors)
         self.assertIn("outage_with_errors", self.reasons(run))
 
+    def test_early_refusal_of_a_waiting_lock_is_no_timeout(self):
+        waits = 'setup.features.add("server-side wait")'
+        refuse = "self.grants += 1\n        if self.grants % 2: return None"
+        for protocol in ("renew=false", "renew=true"):
+            with self.subTest(protocol):
+                run = self.run_lock("one_client", "--wait", "20s", "--set", protocol,
+                                    connect=waits, acquire=refuse)
+                counts = run["counts"]
+                self.assertGreater(counts["refused_busy"], 10, self.errors)
+                self.assertEqual(counts["refused_deadline"], 0)
+                self.assertEqual(counts["tries"], counts["attempts"])
+
+    def test_exception_is_quoted_and_is_no_lost_connection(self):
+        fail = "self.grants += 1; self.grants % 9 or int('many')"
+        for place, words in (("acquire", "failed with an error"), ("release", "got an error")):
+            for protocol in ("renew=false", "renew=true"):
+                with self.subTest(place=place, protocol=protocol):
+                    run = self.run_lock("one_client", "--set", protocol, "--out", place + protocol,
+                                        **{place: fail})
+                    self.assertIn("'many'", run["verdict"]["errors"]["texts"][0]["text"])
+                    (folder,) = (self.folder / (place + protocol)).glob("*/run.json")
+                    text = subprocess.run([self.binary, "report", folder.parent], text=True,
+                                          capture_output=True, check=False).stdout
+                    self.assertIn(words, " ".join(text.split()))
+                    self.assertNotIn("connection lost", text)
+
     def test_password_inside_an_option_is_hidden(self):
         fail = "self.grants += 1; self.grants == 9 and int(self.setup.options['db'])"
         run = self.run_lock("one_client", "--set", "options.db=host=x password=Zq77f", acquire=fail)
