@@ -167,6 +167,21 @@ TEST_F(watched, agrees_with_what_it_writes) {
   EXPECT_THAT(checked.out + checked.err, IsEmpty());
 }
 
+TEST_F(watched, counts_the_lost_updates_of_the_guard) {
+  const std::vector<std::string> broken = {
+      "--lock", "faulty/lock",    "--set",     "options.two_holders=1",
+      "--set",  "guard=register", "--metrics", "127.0.0.1:0"};
+  program p(lockmark(on("memory:", broken, "500ms")), dir_.path());
+  int pages = 0;
+  const scrape page(scrape_to_the_end(port_of(p), pages));
+  EXPECT_EQ(p.wait(10s).status, 1);
+  const double lost = read_json(only_folder(out()) / "run.json")["safety"]["guard"]["lost_updates"];
+  EXPECT_GT(lost, 0);
+  for (const char* name : {"lockmark_violations_total", "lockmark_finished_run_violations"}) {
+    EXPECT_EQ(page.value(name, {{"kind", "lost_update"}}), lost) << name;
+  }
+}
+
 // promtool does complain about a bad page.
 TEST_F(watched, is_checked_by_a_tool_that_complains) {
   const auto complaint = [this](const std::string& page) {
