@@ -98,11 +98,21 @@ bool generator_is_busy(const result& r) {
   });
 }
 
+// An open loop without a backlog has kept up only if its attempts also got the lock.
+message advice_without_backlog(const result& r) {
+  constexpr double tolerated_share = 0.01;
+  const tally& n = r.totals.counts;
+  const double share = static_cast<double>(n.not_granted() - n[counter::in_flight_at_end]) /
+                       static_cast<double>(n.attempts());
+  if (share < tolerated_share) return {"bottleneck_none", {}};
+  return {"bottleneck_not_granted", {whole_percent(share)}};
+}
+
 // No resource is known to be saturated. The clients are the limit unless several of them at a time
 // spend most of their time waiting for a server whose CPU use is unknown.
 bottleneck without_saturation(const result& r) {
   if (r.job.arrives_by_rate() && !r.verdict.saturated)
-    return {.kind = "none", .advice = {"bottleneck_none", {}}};
+    return {.kind = "none", .advice = advice_without_backlog(r)};
   const double waiting = (total_ns(r, series::service) + total_ns(r, series::release)) /
                          static_cast<double>(r.window_ns);
   const double share = std::min(1.0, waiting / static_cast<double>(r.job.clients_in_all()));
@@ -129,6 +139,21 @@ bottleneck choose_bottleneck(const result& r, double key_share, double pool_shar
     return {.kind = "server", .advice = {"bottleneck_server_disk", {whole_percent(disk)}}};
   }
   return without_saturation(r);
+}
+
+// Threads that wait for a core look like a slow server, and they keep keys and connections longer.
+bool starvation_explains(const result& r, const bottleneck& found) {
+  if (std::ranges::count(r.verdict.reasons, "starved", &message::id) == 0) return false;
+  // The job's own hold time and network delay are the same on any machine.
+  const bool mostly_holds = total_ns(r, series::hold) > 2 * total_ns(r, series::release);
+  if (found.kind == "hot_key") return !mostly_holds;
+  if (found.kind == "clients") return !mostly_holds && !r.job.arrives_by_rate();
+  if (found.kind == "pool") return r.job.rtt == duration{};
+  if (found.advice.id == "bottleneck_stall") {
+    return r.job.faults.empty() && r.totals.counts.not_granted() == 0 &&
+           r.totals.errors.total() == 0;
+  }
+  return found.kind == "server";
 }
 
 }  // namespace
@@ -158,6 +183,9 @@ std::optional<bottleneck> find_bottleneck(const result& r) {
   const std::optional<message> outage = find_outage(r, busy_ns);
   bottleneck found = outage ? bottleneck{.kind = "outage", .advice = *outage}
                             : choose_bottleneck(r, key_share, pool_share);
+  if (starvation_explains(r, found)) {
+    found = {.kind = "load_generator", .advice = {"bottleneck_starved", {}}};
+  }
   found.key_wait_share = key_share;
   found.pool_wait_share = pool_share;
   return found;
