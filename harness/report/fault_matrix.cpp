@@ -46,7 +46,10 @@ void add_run(fault_cell& cell, const json& content) {
   if (!complete) ++cell.incomplete;
   if (!finished) {
     const json why = content.at("run").value("why", json());
-    if (why.is_string()) add_reason(cell, "could not finish: " + why.get<std::string>());
+    if (why.is_string()) {
+      const bool is_of_probe = look(verdict, {"probe", "text"}) == why;
+      add_reason(cell, (is_of_probe ? "" : "could not finish: ") + why.get<std::string>());
+    }
   } else if (verdict.value("valid", json()) == false && !verdict.at("reasons").empty()) {
     add_reason(cell, fmt::format("INVALID{}: {}", complete ? " timings" : "",
                                  verdict.at("reasons").at(0).get<std::string>()));

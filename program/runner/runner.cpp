@@ -10,6 +10,7 @@
 #include "harness/config/redaction.hpp"
 #include "harness/report/junit.hpp"
 #include "harness/report/row.hpp"
+#include "harness/report/run_text.hpp"
 #include "program/console/terminal.hpp"
 #include "program/runner/client_sizing.hpp"
 #include "program/runner/junit_names.hpp"
@@ -297,7 +298,7 @@ std::optional<report::recorded_run> runner::run_isolated(const planned_run& plan
     resolved_target& where = servers(target, inject::needs_of(plan.job));
     if (!query.empty()) where.url += (where.url.find('?') == std::string::npos ? "?" : "&") + query;
     executed done = measure(plan, where);
-    if (!done.result.why.empty()) {
+    if (!done.result.why.empty() && !report::has_failed_probe(done.written)) {
       print_message(
           fmt::format("lockmark: {}: could not finish: {}", printable(plan.row), done.result.why));
     }

@@ -111,8 +111,7 @@ class SavedResults(unittest.TestCase):
         self.space.output(*TABLE, "--repeats", "1", "--out", "good")
         for command in ("run small.yaml", "table --scenarios small.yaml --repeats 1",
                         "capacity small.yaml --slo p90<500ms --cell 4s",
-                        # A baseline that fails the probe would end the gate before the candidate.
-                        "gate small.yaml --candidate lease=20s --quick --set probe=false",
+                        "gate small.yaml --candidate lease=20s --quick",
                         "faults holder_killed --duration 5s"):
             name = command.split()[0]
             self.space.output(*command.split(), *broken, "--out", name, "--junit", "own.xml",

@@ -195,9 +195,11 @@ bool gate_bench::ends_session(const report::recorded_run& run, used_side& side) 
     outcome_.started_utc = run.content.at("run").at("started_utc").get<std::string>();
     outcome_.provenance = run.content.at("provenance");
   }
-  if (summary.stuck() || (is_candidate && summary.failed() && !flaw_of(run, side).empty())) {
+  const bool is_no_lock = summary.stuck() || report::has_failed_probe(run);
+  if (is_no_lock || (is_candidate && summary.failed() && !flaw_of(run, side).empty())) {
     spoiled_ = fmt::format("{}: {}", whose, report::verdict_sentence(run));
     candidate_failed_ = is_candidate;
+    baseline_failed_ = !is_candidate;
     if (is_candidate)
       unpaired_violations_ = static_cast<std::uint64_t>(summary["violations"].value.value_or(0));
     return true;
@@ -267,12 +269,20 @@ void gate_bench::restart_if_round_ended() {
   }
 }
 
+// A broken baseline leaves nothing to compare, but must not hide that the candidate is broken too.
+void gate_bench::check_candidate_alone() {
+  const std::optional<std::string> of_baseline = std::exchange(spoiled_, std::nullopt);
+  valid_run(candidate_);
+  if (!candidate_failed_) spoiled_ = of_baseline;
+}
+
 void gate_bench::take_pair() {
   const std::size_t number = session_ ? session_->pairs() : 0;
   const bool baseline_first = order_.at(number) == 'b';
   std::optional<report::recorded_run> baseline, candidate;
   if (baseline_first) baseline = valid_run(baseline_);
   if (!spoiled_) candidate = valid_run(candidate_);
+  if (baseline_first && baseline_failed_) check_candidate_alone();
   if (!spoiled_ && !baseline_first) baseline = valid_run(baseline_);
   if (!baseline || !candidate) return;
   if (!session_) begin_session(*baseline, *candidate);

@@ -62,6 +62,7 @@ class gate_bench {
   bool can_replay(std::size_t pair);
   void restart_if_round_ended();
   void take_pair();
+  void check_candidate_alone();
   void take_run();
   std::string place_text(std::size_t pair) const;
   report::recorded_run run(const used_side& side, std::uint64_t attempt);
@@ -92,6 +93,7 @@ class gate_bench {
   std::optional<gate::session> session_;
   std::vector<gate::metric> metrics_;
   bool candidate_failed_ = false;          // spoiled_ is the fault of its lock: a regression
+  bool baseline_failed_ = false;           // its lock did
   std::uint64_t unpaired_violations_ = 0;  // of the run that ended the session
   std::optional<std::string> spoiled_;
   gate::candidate_checks checks_;
