@@ -61,7 +61,7 @@ class fake_proc : public testing::Test {
     std::filesystem::create_symlink("socket:[77]", folder / "6");
   }
   std::optional<pids> roots(const char* host, bool has_agents = false) const {
-    return find_run_roots(root_, self, {"redis", {{host, 6379}}}, has_agents);
+    return find_run_roots(root_, self, {{{host, 6379}}, {{"redis-server"}}}, has_agents);
   }
   template <class Change>
   self_measurement one_second_of(Change change) const {

@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
 #include <fstream>
 #include <string_view>
 
@@ -13,32 +12,15 @@
 namespace lockmark::run {
 namespace {
 
-struct server_programs {
-  std::string_view scheme;  // the beginning of it
-  std::string_view names;
-};
-
-// A port does not lead to every process of a target. Other users' sockets cannot be inspected, and
-// the target does not list replicas or the servers behind a proxy or a container's published port.
-constexpr std::array known_server_programs{
-    server_programs{"redis", "redis-server redis-sentinel valkey-server keydb-server dragonfly"},
-    server_programs{"postgres", "postgres postmaster pgbouncer"},
-    server_programs{"mysql", "mysqld mariadbd proxysql"}, server_programs{"etcd", "etcd"},
-    server_programs{"zookeeper", "java"}};
-
 std::string command_line_of(const std::filesystem::path& proc, int pid) {
   return readable_text(proc / std::to_string(pid) / "cmdline");
 }
 
 bool is_server_program(const std::filesystem::path& proc, int pid, std::string_view name,
-                       std::string_view scheme) {
-  const bool may_use_any = scheme == "exec" || scheme == "tcp";
-  const bool is_listed = std::ranges::any_of(known_server_programs, [&](const server_programs& p) {
-    return (may_use_any || scheme.starts_with(p.scheme)) &&
-           std::ranges::count(split(p.names, ' '), name) > 0;
+                       const std::vector<server_program>& programs) {
+  return std::ranges::any_of(programs, [&](const server_program& p) {
+    return p.name == name && command_line_of(proc, pid).find(p.argument) != std::string::npos;
   });
-  return is_listed && (name != "java" || command_line_of(proc, pid).find(
-                                             "org.apache.zookeeper.server") != std::string::npos);
 }
 
 bool is_agent_program(const std::filesystem::path& proc, int pid, std::string_view name) {
@@ -98,7 +80,7 @@ std::optional<std::set<int>> find_server_processes(const std::filesystem::path& 
   for (const auto& [pid, process] : all) {
     // With socket activation, init holds the socket, and every program descends from it.
     const bool listens = pid != 1 && remove_sockets_of(proc, pid, sockets);
-    if (listens || is_server_program(proc, pid, process.name, servers.scheme)) found.insert(pid);
+    if (listens || is_server_program(proc, pid, process.name, servers.programs)) found.insert(pid);
   }
   return found.empty() ? std::nullopt : std::optional{found};
 }

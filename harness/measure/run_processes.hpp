@@ -14,10 +14,16 @@
 
 namespace lockmark::run {
 
-// The parts of a target that locate its servers.
+struct server_program {
+  std::string name;        // of the process
+  std::string argument{};  // a part of its command line, if the name is not enough
+};
+
+// A port does not lead to every process of a target. Other users' sockets cannot be inspected, and
+// the target does not list replicas or the servers behind a proxy or a container's published port.
 struct server_location {
-  std::string scheme;
   std::vector<config::host_port> hosts{};
+  std::vector<server_program> programs{};
 };
 
 using process_table = std::map<int, process_stat>;  // by process id

@@ -90,7 +90,7 @@ void note_unexplained_reconnections(result& r) {
   const std::uint64_t timeouts = n[counter::doubt_deadline] + n[counter::refused_deadline];
   if (n[counter::doubt_lost] == 0 && r.sent.reconnects <= timeouts) return;
   // An adapter reports an exception in the same way as a lost connection.
-  const bool is_certain = !r.lock.starts_with("exec/") || r.sent.reconnects > timeouts;
+  const bool is_certain = !r.client || r.sent.reconnects > timeouts;
   const std::string doubt = fmt::format(
       "{} during the run, and lockmark cannot tell whether they all reconnected to the same "
       "cluster",

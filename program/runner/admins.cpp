@@ -16,13 +16,16 @@ namespace {
 struct admin_row {
   std::string_view backend;  // the first word of its topologies' names
   admin_factory make;
+  std::vector<run::server_program> programs;
 };
 
 std::vector<admin_row> admin_rows() {
   return {
-      {"mysql", mysql::make_admin}, {"zookeeper", zookeeper::make_admin},
-      {"redis", redis::make_admin}, {"postgres", postgres::make_admin},
-      {"etcd", etcd::make_admin},
+      {"mysql", mysql::make_admin, {{"mysqld"}, {"mariadbd"}, {"proxysql"}}},
+      {"zookeeper", zookeeper::make_admin, {{"java", "org.apache.zookeeper.server"}}},
+      {"redis", redis::make_admin, {{"redis-server"}, {"redis-sentinel"}, {"valkey-server"}}},
+      {"postgres", postgres::make_admin, {{"postgres"}, {"postmaster"}, {"pgbouncer"}}},
+      {"etcd", etcd::make_admin, {{"etcd"}}},
   };
 }
 
@@ -43,6 +46,15 @@ admin_maker admin_for(const resolved_target& where, const config::job& job,
     return [make = row.make, setup](loop& l) { return make(l, setup); };
   }
   return nullptr;
+}
+
+std::vector<run::server_program> server_programs_for(std::string_view scheme) {
+  std::vector<run::server_program> all;
+  for (const admin_row& row : admin_rows()) {
+    if (scheme != "exec" && scheme != "tcp" && !scheme.starts_with(row.backend)) continue;
+    all.insert(all.end(), row.programs.begin(), row.programs.end());
+  }
+  return all;
 }
 
 housekeeping::stand_in_maker stand_in_for(const catalogue& known, const resolved_target& where,

@@ -1,6 +1,7 @@
 #include "program/runner/verdict_setup.hpp"
 
 #include "harness/config/target.hpp"
+#include "program/runner/admins.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -19,8 +20,9 @@ void set_up_verdicts(const resolved_target& where, run::setup& s) {
   const bool by_option = where.form == "exec" && option != s.job.options.end();
   const auto server = config::parse_target(by_option ? option->second : where.url);
   if (server) s.secrets = {server->password, server->sentinel_password, server->tls.key_password};
-  s.servers = server ? run::server_location{server->scheme, server->hosts}
-                     : run::server_location{where.form};
+  run::server_location& servers = s.servers.emplace();
+  if (server) servers.hosts = server->hosts;
+  servers.programs = server_programs_for(server ? server->scheme : where.form);
   if (!s.lock.name.starts_with("exec/")) return;
   run::external_client& client = s.external.emplace();
   client.has_server = where.form != "exec";
