@@ -45,6 +45,22 @@ def panel_of(dashboard, title):
     return next(panel for panel in dashboard["panels"] if panel["title"] == title)
 
 
+def good_results(name, start, grade):
+    """Metrics with the best verdicts for every dashboard. Older releases have no `grade`."""
+    session = f'command="gate",session="{name}"'
+    lock = f'{session},lock="{name}",topology="t",scenario="s"'
+    row, study = f'{lock},row="{name}"', f'{lock},study="{name}"'
+    run = f'{row},run="{name}"'
+    values = [("session_start_timestamp_seconds", session, start), ("session_finished", session, 1),
+              ("session_grade", session, grade), ("row_grade", row, grade),
+              ("row_verdict", row, 0), ("row_validity", row, 0), ("finished_run_grade", run, grade),
+              ("finished_run_verdict", run, 0), ("capacity_verdict", study, 0),
+              ("capacity_answer", study, 0),
+              ("gate_verdict", f'{session},scenario="s",baseline="a",candidate="b"', 0)]
+    return "".join(f"lockmark_{metric}{{{labels}}} {value}\n"
+                   for metric, labels, value in values if value is not None)
+
+
 class Case(unittest.TestCase):
     """Has a scratch folder, `self.path`, with the job small.yaml."""
 
@@ -156,7 +172,9 @@ class Quick(Case):
         runs = self.runs("table")
         live = self.view("live", MINUTES_LATER)
         agreement.check_latest_run(live, max(runs.values(), key=lambda r: r["run"]["started_utc"]))
-        self.assertEqual(live["Verdict"].only().color, "green")
+        grade = read(self.path / "table/table.json")[0]["command_grade"]
+        agreement.check_grade(live["Verdict"].only(), grade)
+        agreement.check_grade(live["Commands"][0]["grade"], grade)
         safety = self.view("safety", MINUTES_LATER)
         longest = max(run["longest_gap"]["length_ns"] for run in runs.values()) / 1e9
         check(safety["Longest gap"].only(), longest, TIME, "Longest gap")
@@ -215,6 +233,61 @@ class Quick(Case):
         self.assertIn("LockmarkViolation", self.fired())
         self.check_rules()
 
+    def test_a_missed_limit_is_red_although_the_lock_held(self):
+        self.monitor("push")
+        self.lockmark("run small.yaml --on local:redis --require errors>0", "run")
+        (row,) = self.view("comparison")["Locks side by side"]
+        self.assertEqual((row["verdict"].text, row["verdict"].color), ("held", "text"))
+        for cell in (row["command's grade"], self.view("live")["Verdict"].only(),
+                     self.view("safety")["Verdict"].only()):
+            agreement.check_grade(cell, "fail")
+
+    def test_a_good_verdict_is_green_only_with_grade_0(self):
+        """Uses synthetic metrics, because real grades depend on the load of the machine."""
+        self.monitor("push")
+        grades = [None, 0, 1, 2, 3, 4]
+        self.prometheus.push("all", "".join(
+            good_results(f"s{grade}", start, grade) for start, grade in enumerate(grades)))
+        for grade, (word, color), answer in zip(
+                grades, [("no grade", "text"), *agreement.GRADES.values()],
+                ["YES", "YES", "YES with reservations",
+                 "YES (command UNDECIDED)", "YES (command ERROR)", "YES (command FAILED)"]):
+            name, is_old = f"s{grade}", grade is None
+            comparison, live, safety = (self.view(dashboard, lock=name)
+                                        for dashboard in ("comparison", "live", "safety"))
+            (row,), (run,) = comparison["Locks side by side"], safety["Finished runs"]
+            (study,) = self.view("capacity", lock=name)["Capacity"]
+            gate = self.view("gate", gate_session=name)
+            for cell, text in [
+                    (row["grade"], word), (row["command's grade"], word), (run["grade"], word),
+                    (live["Commands"][0]["grade"], word),
+                    (live["Verdict"].only(), "no violation observed" if is_old else word),
+                    (study["answer"], answer), (study["command's grade"], word),
+                    (gate["Verdict"].only(), "PASS" if is_old else word),
+                    (gate["All gates"].by("session")[name]["verdict"], "PASS" if is_old else word)]:
+                self.assertEqual((cell.text, cell.color), (text, color), name)
+            for cell in (row["verdict"], row["validity"], run["verdict"], study["safety"]):
+                self.assertEqual(cell.color, "text", cell)
+        agreement.check_grade(self.view("safety")["Verdict"].only(), "fail")
+
+    def test_an_earlier_pass_does_not_hide_a_killed_command(self):
+        self.monitor("push")
+        self.prometheus.push("earlier", good_results("earlier", 1, 0))
+        agreement.check_grade(self.view("gate")["Verdict"].only(), "pass")
+        with subprocess.Popen(
+                [LOCKMARK, *"gate small.yaml --on memory: --block 20s --candidate hold=2ms".split(),
+                 "--out", "gate", *self.export], cwd=self.path, stdin=subprocess.DEVNULL,
+                env=dict(os.environ, XDG_RUNTIME_DIR=str(self.path)), stdout=subprocess.DEVNULL,
+                stderr=subprocess.DEVNULL) as gate:
+            try:
+                wait_for(lambda: self.prometheus.query("lockmark_session_finished == 0"), "a push")
+            finally:
+                gate.kill()
+        for name in ("gate", "live", "safety"):
+            agreement.check_grade(self.view(name)["Verdict"].only(), "undecided")
+        self.assertEqual([row["verdict"].text for row in self.view("gate")["All gates"]],
+                         ["UNDECIDED", "PASS"])
+
     def test_a_pushed_gate(self):
         self.monitor("push")
         self.lockmark("gate small.yaml --on local:redis --set keys=own --quick --block 500ms "
@@ -243,10 +316,11 @@ class Extended(Case):
         self.lockmark(f"{search} 5000/s --locks redis/lua,redis/redisson", "second")
         view = self.view("capacity", MINUTES_LATER)
         self.assertEqual((view.empty(), len(view["Capacity"])), (set(), 2))
-        for study in read(self.path / "second/capacity.json")["studies"]:
-            agreement.check_study(view, study, 0.9)
-        agreement.check_study(self.view("capacity", capacity_session=first),
-                              read(self.path / "first/capacity.json"), 0.9)
+        both, one = (read(self.path / out / "capacity.json") for out in ("second", "first"))
+        for study in both["studies"]:
+            agreement.check_study(view, study, 0.9, both["conclusion"]["grade"])
+        agreement.check_study(self.view("capacity", capacity_session=first), one, 0.9,
+                              one["conclusion"]["grade"])
 
     def test_two_scraped_gates(self):
         self.monitor("scrape")

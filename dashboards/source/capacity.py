@@ -5,7 +5,7 @@ from grafana_foundation_sdk.builders.dashboard import Row
 from grafana_foundation_sdk.models.dashboard import Dashboard, VariableOption
 from layout import Item, any_of, choice, dashboard, filters, sessions
 from panels import Column, curve, listing
-from promql import last, newest, result, series
+from promql import command_grade, graded, last, newest, result, series
 from styles import BLUE, GREEN, ORANGE, PLAIN, RED, YELLOW, Style
 
 STUDIES = "lockmark_capacity_verdict"
@@ -13,7 +13,10 @@ SESSION = 'session=~"$capacity_session"'
 STUDY = 'study=~"$study"'
 SEARCH = 'search="$search"'
 NEWEST = newest(last(STUDIES, STUDY), "capacity_session", per="study")
-ANSWER = Style(words={0: ("YES", GREEN), 1: ("UNKNOWN", YELLOW), 2: ("NO", RED)})
+ANSWER = styles.graded(
+    Style(words={0: ("YES", PLAIN), 1: ("UNKNOWN", YELLOW), 2: ("NO", RED)}),
+    ["YES", "YES with reservations", "YES (command UNDECIDED)", "YES (command ERROR)",
+     "YES (command FAILED)"])
 STEP_VERDICT = Style(words={0: ("passes", GREEN), 1: ("unclear", YELLOW), 2: ("fails", RED)})
 
 
@@ -35,7 +38,8 @@ def summary() -> list[Item]:
                 "the confirmed rate. The limit is an estimate, and 'low' and 'high' are its 95 % "
                 "interval. A dash means that there is no such result, or none yet.",
                 ["study", "session"], [
-                    Column("answer", ANSWER, of_study("answer")),
+                    Column("answer", ANSWER, graded(of_study("answer"))),
+                    Column("command's grade", styles.GRADE, command_grade(of_study("verdict"))),
                     Column("wanted", styles.RATE, of_study("wanted_per_second")),
                     Column("confirmed", styles.RATE, of_study("confirmed_per_second", SEARCH)),
                     Column("limit", styles.RATE, limit("estimate")),

@@ -6,7 +6,7 @@ from grafana_foundation_sdk.builders.dashboard import Row
 from grafana_foundation_sdk.models.dashboard import Dashboard
 from layout import dashboard, filters, sessions
 from panels import Column, bars, listing
-from promql import last, newest, result
+from promql import command_grade, last, newest, or_no_grade, result
 from runs import finished_runs
 
 SESSION = 'session=~"$session"'
@@ -28,11 +28,15 @@ def side_by_side() -> table.Panel:
                ("hand-off p50", styles.SECONDS, "handoff_p50"),
                ("fairness", styles.RATIO, "fairness"),
                ("commands per grant", styles.RATIO, "commands")]
+    verdicts = of_row("lockmark_row_verdict")
     return listing(
         "Locks side by side", "The rows of the report: medians of the valid runs, and the "
         "violations of all runs. A dash means that the result was not measured or had too few "
-        "samples.", ["row", "scenario", "session"], [
-            Column("verdict", styles.VERDICT, of_row("lockmark_row_verdict")),
+        "samples. The command's grade also covers its limits and its other rows.",
+        ["row", "scenario", "session"], [
+            Column("grade", styles.GRADE, or_no_grade(of_row("lockmark_row_grade"), verdicts)),
+            Column("command's grade", styles.GRADE, command_grade(verdicts)),
+            Column("verdict", styles.VERDICT, verdicts),
             Column("validity", styles.VALIDITY, of_row("lockmark_row_validity")),
             Column("runs", styles.COUNT, of_row("lockmark_row_runs")),
             *(Column(title, style, figure(name)) for title, style, name in figures)],

@@ -7,12 +7,17 @@ from grafana_foundation_sdk.models.common import BigValueColorMode
 from grafana_foundation_sdk.models.dashboard import Dashboard
 from layout import Item, dashboard, sessions
 from panels import Column, bars, instant, listing, named_number, number
-from promql import last_in_range, newest
-from styles import GREEN, ORANGE, RED, YELLOW, Style
+from promql import command_grade, graded, last_in_range, newest
+from styles import GREEN, RED, YELLOW, Style
 
-VERDICT = Style(words={0: ("PASS", GREEN), 1: ("WARNING", YELLOW), 2: ("INCONCLUSIVE", ORANGE),
-                       3: ("INVALID", ORANGE), 4: ("REGRESSION", RED)})
-NEWEST = newest(last_in_range("lockmark_gate_verdict"), "gate_session")
+VERDICT = Style(words={0: ("PASS", GREEN), 1: ("WARNING", YELLOW), 2: ("INCONCLUSIVE", YELLOW),
+                       3: ("INVALID", YELLOW), 4: ("REGRESSION", RED)})
+GRADED_VERDICT = styles.graded(VERDICT, [styles.GRADES[grade][0] for grade in range(5)])
+STARTED = 'lockmark_session_start_timestamp_seconds{command="gate"}'
+GRADES = command_grade(f"group by (session) ({last_in_range(STARTED)})")
+# A gate that is running or was killed has no verdict. It gets code 0, which shows only its grade.
+UNFINISHED = f'label_replace(0 * ({GRADES} >= 2), "scenario", "unfinished gate", "", "")'
+NEWEST = newest(f"{last_in_range('lockmark_gate_verdict')} or {UNFINISHED}", "gate_session")
 
 
 def of_gates(name: str, labels: str, matchers: str = "") -> str:
@@ -23,13 +28,18 @@ def of_gate(name: str, labels: str, matchers: str = "") -> str:
     return f"{of_gates(name, labels, matchers)} and on (session) {NEWEST}"
 
 
+def verdicts(labels: str) -> str:
+    return f"({of_gates('verdict', labels)} or on (session) {UNFINISHED})"
+
+
 def headline() -> list[Item]:
     def change(bound: str) -> str:
         return of_gate("change_ratio", "metric", f'bound="{bound}"')
 
+    verdict = f"{graded(verdicts('scenario'))} and on (session) {NEWEST}"
     return [
-        named_number("Verdict", "Verdict of the newest selected gate.", VERDICT,
-                     instant(of_gate("verdict", "scenario"), "{{scenario}}"),
+        named_number("Verdict", "Verdict of the newest selected gate, in the color of its grade.",
+                     GRADED_VERDICT, instant(verdict, "{{scenario}}"),
                      ).color_mode(BigValueColorMode.BACKGROUND).span(6),
         number("Violations", "Safety violations of the candidate.", styles.VIOLATIONS,
                instant(of_gate("violations", "scenario"), "violations")),
@@ -73,7 +83,7 @@ def history() -> list[Item]:
         Row("History"),
         listing("All gates", "Every gate in the time range.",
                 ["session", "scenario", "baseline", "candidate"],
-                [Column("verdict", VERDICT, of_gates("verdict", sides)),
+                [Column("verdict", GRADED_VERDICT, graded(verdicts(sides))),
                  Column("pairs", styles.COUNT, of_gates("pairs", sides))], sort_by=["session"]),
     ]
 
@@ -81,5 +91,5 @@ def history() -> list[Item]:
 def build() -> Dashboard:
     return dashboard(
         "gate", "The results of lockmark gate. They appear when the gate has ended.",
-        [sessions("gate_session", "lockmark_gate_verdict")],
+        [sessions("gate_session", STARTED)],
         [*headline(), *values(), *history()], since="now-24h")

@@ -6,17 +6,17 @@ from grafana_foundation_sdk.models.dashboard import Dashboard
 from layout import Item, dashboard, run_events
 from panels import (Column, Query, bars, distribution, instant, lines, listing, number, over_time,
                     states)
-from promql import (RUN, RUN_NAME, last, last_in_range, named, of_latest_run, per_run,
-                    per_second, quantile, rate, series, while_measuring, without_warm_up)
-from runs import finished_runs, run_filters, verdict
-from styles import BLUE, GREEN, PLAIN, YELLOW, Style
+from promql import (RUN, RUN_NAME, command_grade, last, last_in_range, named, of_latest_run,
+                    per_run, per_second, quantile, rate, series, while_measuring, without_warm_up)
+from runs import commands, finished_runs, run_filters, verdict
+from styles import BLUE, PLAIN, YELLOW, Style
 
 ACQUIRE = "lockmark_acquire_duration_seconds_bucket"
 HANDOFF = "lockmark_handoff_duration_seconds_bucket"
 RESPONSE = 'phase="response"'
 GRANTED = 'outcome="granted"'
 PHASE = Style(words={0: ("warming up", PLAIN), 1: ("measuring", BLUE), 2: ("draining", YELLOW),
-                     3: ("ended", GREEN)})
+                     3: ("ended", PLAIN)})
 PHASES = {"measuring": 1, "draining": 2, "ended": 3}
 VALIDITIES = {"pending": -1, "valid": 0, "bound": 1, "invalid": 2}
 
@@ -33,15 +33,15 @@ def success(granted: str, attempts: str, dropped: str) -> str:
 def command() -> list[Item]:
     def total(selector: str) -> str:
         values = f"max by (command, session, verdict) ({last_in_range(selector)})"
-        selected = last("lockmark_finished_run_verdict")
-        return f"sum by (command, session) ({values}) and on (session) {selected}"
+        return f"sum by (command, session) ({values}) and on (session) {commands()}"
 
-    state = Style(words={0: ("unfinished", YELLOW), 1: ("finished", GREEN)})
+    state = Style(words={0: ("unfinished", YELLOW), 1: ("finished", PLAIN)})
     return [
         verdict().span(12).height(5),
-        listing("Commands", "Each lockmark command that has finished a run in the time range. A "
-                "run has failed if it had a safety violation or was stuck.",
+        listing("Commands", "Each lockmark command in the time range. Its grade includes its "
+                "limits. A run has failed if it had a safety violation or was stuck.",
                 ["command", "session"], [
+                    Column("grade", styles.GRADE, command_grade(commands())),
                     Column("state", state, total("lockmark_session_finished")),
                     Column("runs", styles.COUNT, total("lockmark_finished_runs_total")),
                     Column("failed runs", styles.VIOLATIONS,

@@ -34,6 +34,25 @@ def result(labels: str, metric: str, *matchers: str) -> str:
     return f"max by ({labels}) ({last(metric, *matchers)})"
 
 
+def or_no_grade(grades: str, results: str) -> str:
+    """The `grades`, and -1 for the `results` of older releases, which export none."""
+    return f"(({grades}) or 0 * ({results}) - 1)"
+
+
+def command_grade(results: str) -> str:
+    """The grade of the command of each of the `results`, with the labels of that result."""
+    grade = last_in_range("lockmark_session_grade")
+    # A command that is also pushed may have been scraped last while it was still undecided.
+    final = f"{grade} and {last_in_range('lockmark_session_finished')} == 1"
+    grades = f"(max by (session) ({final}) or max by (session) ({grade}))"
+    return or_no_grade(f"0 * ({results}) + on (session) group_left () {grades}", results)
+
+
+def graded(verdicts: str) -> str:
+    """Combines each verdict code with the grade of its command, for styles.graded()."""
+    return f"({verdicts}) + 10 * ({command_grade(verdicts)} + 1)"
+
+
 def per_run(expression: str, *more_labels: str) -> str:
     """A sum that never combines two runs."""
     return f"sum by ({', '.join([RUN, *more_labels])}) ({expression})"

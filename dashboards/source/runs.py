@@ -6,7 +6,7 @@ from grafana_foundation_sdk.builders.dashboard import QueryVariable
 from grafana_foundation_sdk.models.common import BigValueColorMode
 from layout import filters
 from panels import Column, instant, listing, named_number
-from promql import in_progress, last, result, series
+from promql import command_grade, in_progress, last, last_in_range, or_no_grade, result, series
 
 LOCK = "lock, topology"
 
@@ -31,15 +31,30 @@ VIOLATIONS = violations(
     'kind!="possible"')
 
 
+def commands() -> str:
+    """The commands of the selected runs, and those without a finished run, which name no lock."""
+    started = last_in_range('lockmark_session_grade{instance=~"$instance"}')
+    return (f"group by (command, session) ({last('lockmark_finished_run_verdict')} or ({started}"
+            f" unless on (session) {last_in_range('lockmark_finished_run_verdict')}))")
+
+
 def verdict() -> stat.Panel:
     finished = last("lockmark_finished_run_verdict")
     failed = f"max by ({LOCK}) ({finished} >= 3 or 4 * sgn({VIOLATIONS} > 0))"
     any_run = f"group({finished} or {last('lockmark_run_info')})"
+    grades = command_grade(commands())
+    # A result without a grade ranks between a pass and a pass with reservations.
+    worst = or_no_grade(f"max({grades} > 0) or min({grades})", any_run)
+    # Grades are offset by 10, so that -1 to 4 do not collide with the codes of failures.
+    style = styles.Style(words={**styles.FAILURES,
+                                **{10 + code: word for code, word in styles.GRADES.items()},
+                                9: styles.FAILURE.words[0]})
     return named_number(
         "Verdict", "Names each lock that had a safety violation or was stuck in any run of the "
-        "time range. Overlaps that clock error could explain are not counted.", styles.FAILURE,
+        "time range. Otherwise shows the worst grade of the commands, which are UNDECIDED until "
+        "they end. Overlaps that clock error could explain are not counted.", style,
         instant(failed, "{{lock}} on {{topology}}"),
-        instant(f"0 * {any_run} unless on () {failed}", "all selected runs"),
+        instant(f"10 + {worst} unless on () {failed}", "all selected commands"),
     ).color_mode(BigValueColorMode.BACKGROUND)
 
 
@@ -54,6 +69,7 @@ def finished_runs(*matchers: str) -> table.Panel:
     return listing(
         "Finished runs", "Exact results of each run in the time range, from its run.json. A dash "
         "means that the result was not measured or had too few samples.", ["row", "run"], [
+            Column("grade", styles.GRADE, or_no_grade(of_run("grade"), of_run("verdict"))),
             Column("verdict", styles.VERDICT, of_run("verdict")),
             Column("validity", styles.VALIDITY, of_run("validity")),
             *(Column(title, style, of_run("figure", f'figure="{name}"'))

@@ -70,10 +70,30 @@ VIOLATIONS = Style("none", GREEN, {1: RED}, decimals=0)
 DOUBTS = Style("none", GREEN, {1: YELLOW}, decimals=0)
 GAP = Style("s", GREEN, {1: ORANGE})
 
+# Only a grade makes a command, row or run green. Results of older releases have none.
+GRADES = {-1: ("no grade", PLAIN), 0: ("PASS", GREEN), 1: ("PASS with reservations", YELLOW),
+          2: ("UNDECIDED", YELLOW), 3: ("ERROR", RED), 4: ("FAILED", RED)}
+GRADE = Style(words={code: word for code, word in GRADES.items()})
 FAILURES: dict[int | str, tuple[str, str]] = {3: ("STUCK", RED), 4: ("NOT HELD", RED)}
-FAILURE = Style(words={0: ("no violation observed", GREEN), **FAILURES})
-VERDICT = Style(words={0: ("held", GREEN), 1: ("not tested", PLAIN), 2: ("unknown", YELLOW),
+FAILURE = Style(words={0: ("no violation observed", PLAIN), **FAILURES})
+VERDICT = Style(words={0: ("held", PLAIN), 1: ("not tested", PLAIN), 2: ("unknown", YELLOW),
                        **FAILURES})
-VALIDITY = Style(words={-1: ("pending", PLAIN), 0: ("valid", GREEN),
-                        1: ("limited by the load generator", YELLOW), 2: ("INVALID", RED),
-                        3: ("incomplete", ORANGE)})
+VALIDITY = Style(words={-1: ("pending", PLAIN), 0: ("valid", PLAIN),
+                        1: ("limited by the load generator", YELLOW), 2: ("INVALID", YELLOW),
+                        3: ("incomplete", YELLOW)})
+
+
+def graded(verdicts: Style, best: list[str]) -> Style:
+    """The style for the codes of promql.graded(): each verdict in the color of its grade.
+
+    `best` has the text of verdict 0 for each grade from 0 to 4.
+    """
+    words: dict[int | str, tuple[str, str]] = {}
+    for grade, (_, grade_color) in GRADES.items():
+        for code, (text, color) in verdicts.words.items():
+            if code == 0:
+                word = (best[grade] if grade >= 0 else text, grade_color)
+            else:
+                word = (text, grade_color if grade > 0 else color)
+            words[int(code) + 10 * (grade + 1)] = word
+    return Style(words=words)

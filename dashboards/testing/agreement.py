@@ -7,6 +7,22 @@ TIME = {" ns": 1e-9, " µs": 1e-6, " ms": 1e-3, " s": 1, " min": 60}
 RATE = {" /s": 1}
 SHARE = {"%": 0.01}
 NUMBER = {"": 1}
+GRADES = {"pass": ("PASS", "green"), "qualified": ("PASS with reservations", "yellow"),
+          "undecided": ("UNDECIDED", "yellow"), "error": ("ERROR", "red"),
+          "fail": ("FAILED", "red")}
+
+
+def check_grade(cell, grade):
+    assert (cell.text, cell.color) == GRADES[grade], f"the report has {grade}, but not {cell}"
+
+
+def _check_answer(cell, answer, grade):
+    """The verdict of a gate or the answer of a study, which has the color of the grade."""
+    if answer in ("PASS", "YES") and grade == "qualified":
+        answer += " with reservations"
+    elif answer == "YES" and grade != "pass":
+        answer += f" (command {GRADES[grade][0]})"
+    assert (cell.text, cell.color) == (answer, GRADES[grade][1]), (answer, grade, cell)
 
 
 def check(cell, expected, suffixes, where):
@@ -65,6 +81,9 @@ def check_table(view, rows, index):
         validity = ("INVALID" if not row["valid"] else
                     "limited by the load generator" if row["bound"] else "valid")
         assert shown[name]["validity"].text == validity, (row, shown[name])
+        check_grade(shown[name]["grade"], row["grade"])
+        check_grade(shown[name]["command's grade"], row["command_grade"])
+        assert "green" not in (shown[name]["verdict"].color, shown[name]["validity"].color)
         assert shown[name]["runs"].value == list(names.values()).count(name), shown[name]
         assert (shown[name]["verdict"].text == "NOT HELD") == (row["violations"] > 0), shown[name]
         bar = name if validity == "valid" else f"{name} ({validity})"
@@ -83,6 +102,7 @@ def check_runs(view, runs):
     """`runs` maps the names of run folders to their run.json."""
     shown = view["Finished runs"].by("run")
     for name, run in runs.items():
+        check_grade(shown[name]["grade"], run["conclusion"]["grade"])
         for column, expected, unit in [
                 ("violations", run["verdict"]["violations"], NUMBER),
                 ("throughput", run["tps"], RATE), ("success", run["success_rate"], SHARE),
@@ -109,10 +129,12 @@ def _step_latency(step, q):
     return value and (math.inf if value["at_least"] else value["s"])
 
 
-def check_study(view, study, quantile):
+def check_study(view, study, quantile, grade):
+    """`grade` is that of the whole command."""
     name = f"{study['name']} on {study['topology']}"
     row = view["Capacity"].by("study")[name]
-    assert row["answer"].text == study["answer"]["verdict"], row
+    _check_answer(row["answer"], study["answer"]["verdict"], grade)
+    check_grade(row["command's grade"], grade)
     limit = study["limit_per_s"] or {}
     for column, expected in [
             ("wanted", study["wanted_per_s"]),
@@ -157,7 +179,8 @@ def _changes(metric):
 
 
 def check_gate(view, gate):
-    assert view["Verdict"].only().text == ("INVALID" if gate["invalid"] else gate["verdict"])
+    _check_answer(view["Verdict"].only(), "INVALID" if gate["invalid"] else gate["verdict"],
+                  gate["conclusion"]["grade"])
     check(view["Violations"].only(), gate["violations"], NUMBER, "violations")
     (sides,) = view["Sides"]
     assert [sides[side].text for side in ("baseline", "candidate", "pairs")] == [

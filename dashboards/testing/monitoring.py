@@ -91,6 +91,16 @@ class Monitoring(Prometheus, contextlib.ExitStack):
         wait_for(is_ready, program)
         return address
 
+    def push(self, group, text):
+        """Replaces a group of the Pushgateway, and waits until Prometheus has scraped it."""
+        # The Pushgateway would refuse lockmark's gauges next to untyped metrics of the same name.
+        names = set(re.findall(r"^\w+", text, re.MULTILINE))
+        text = "".join(f"# TYPE {name} gauge\n" for name in names) + text
+        LOCAL.open(urllib.request.Request(f"{self.gateway}/metrics/job/lockmark/instance/{group}",
+                                          text.encode(), method="PUT"), timeout=30).close()
+        pushed = time.time()
+        wait_for(lambda: self.query(f"min(timestamp(up)) > {pushed}"), "a scrape")
+
     def finished_sessions(self):
         """The IDs of the commands whose end Prometheus has seen, oldest first."""
         found = self.query("last_over_time(lockmark_session_finished[1h]) == 1")
