@@ -328,9 +328,9 @@ constexpr std::array sentences{
              "只有 {} % 的尝试获得了锁"},
     sentence{"verdict_saturated", "the lock could not keep up with the load", "锁跟不上负载"},
     sentence{"peak_below_one_client",
-             "the peak ({}/s) is below the rate of one client ({}/s), so the machine was busy or "
-             "more clients slow this lock down",
-             "峰值（{}/s）低于单客户端的速率（{}/s）：机器繁忙，或客户端增多会拖慢该锁"},
+             "the peak of {} ({}/s) is below its rate with one client ({}/s), so the machine was "
+             "busy or more clients slow it down",
+             "{} 的峰值（{}/s）低于单客户端的速率（{}/s）：机器繁忙，或客户端增多会拖慢该锁"},
     sentence{"closing_stuck", "STUCK: {}", "卡死：{}"},
     sentence{"closing_in", "{}: {}", "{}：{}"},
     sentence{"closing_soonest", "Fastest recovery after a holder crashes: {}",

@@ -168,8 +168,9 @@ TEST(capacity_answer, sets_the_first_line_the_color_and_the_required_status) {
   };
   for (const expected& e : {expected{500, "YES: ", "verdict good", 0, "failures=\"0\""},
                             expected{1000, "UNKNOWN: ", "verdict doubtful", 3, "<skipped"},
-                            expected{2000, "NO: ", "verdict bad", 1, "<failure"}}) {
+                            expected{2000, "NO: ", "verdict doubtful", 1, "<failure"}}) {
     findings f = many_keys_with_limit(e.wanted, 1000);
+    f.is_complete = true;
     const report::output result = output_of({study_json(f, {})});
     EXPECT_THAT(report::render(result, "text"),
                 AllOf(StartsWith(e.start), HasSubstr("spread evenly over 1000000 keys")));

@@ -16,6 +16,7 @@ nlohmann::ordered_json row_with_limit(const char* lock, double limit_per_s, bool
   findings f = question(2000, "uniform(1000000)", "5ms");
   f.what.lock = lock;
   f.is_required = is_required;
+  f.is_complete = true;
   f.search = search_with_limit(f, limit_per_s);
   probed& step = f.search.probes.emplace_back();
   step.granted_per_s = limit_per_s;

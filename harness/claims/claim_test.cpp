@@ -19,7 +19,7 @@ report::recorded_run run_with(double tps, int violations = 0, bool complete = tr
   json content;
   content["run"] = {{"complete", complete}};
   content["tps"] = tps;
-  content["verdict"] = {{"violations", violations}};
+  content["verdict"] = {{"violations", violations}, {"valid", true}};
   return {"run", content};
 }
 

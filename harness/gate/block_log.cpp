@@ -6,14 +6,13 @@
 #include <cmath>
 
 #include "harness/gate/metrics.hpp"
-#include "harness/report/row.hpp"
 
 namespace lockmark::gate {
 
 void block_log::add_used(const report::recorded_run& run) {
   ++used_;
   if (has_only_noise(run)) ++noisy_;
-  if (!report::row_of(run).valid) ++invalid_;
+  if (run.content.at("verdict").at("valid") == false) ++invalid_;
   if (has_slow_pipe(run)) ++slow_pipe_;
 }
 

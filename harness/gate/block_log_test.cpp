@@ -8,7 +8,8 @@ namespace lockmark::gate {
 namespace {
 
 conclusion amended(const block_log& log) {
-  conclusion c{.how = decision::pass};
+  conclusion c;
+  c.how = decision::pass;
   c.pairs = 40;
   log.amend(c);
   return c;

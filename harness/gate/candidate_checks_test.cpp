@@ -16,9 +16,8 @@ using verdicts::state;
 // 1,000 granted attempts of 1 ms each.
 run::result block_without_failures() {
   run::result r = run::sample_run().r;
-  r.totals = {};
-  r.hiccup = {};
-  r.bootstrap = {};
+  r.totals = run::interval();
+  r.hiccup.reset();
   r.totals.counts[run::counter::granted] = 1000;
   r.totals[run::series::response].record(1'000'000, 1000);
   return r;

@@ -28,6 +28,8 @@ outcome session_with(const std::string& commit, const std::map<std::string, doub
     f.of = {name, name == "throughput" || name == "success_rate"};
     f.baseline = f.candidate = value;
   }
+  o.found.how = decision::pass;
+  o.found.pairs = 1;
   return o;
 }
 

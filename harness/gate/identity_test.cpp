@@ -35,7 +35,8 @@ TEST(gate_identity, does_not_pass_batches_against_a_baseline_of_single_calls) {
   const side_identity called{.client_fingerprint = "client", .calls_through_pipe = true};
   const auto verdict = [](const side_identity& baseline, const side_identity& candidate,
                           decision reached) {
-    conclusion c{.how = decision::pass};
+    conclusion c;
+    c.how = decision::pass;
     c.how = reached;
     compare_protocols(baseline, candidate, c);
     return c.how;

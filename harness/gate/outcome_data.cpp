@@ -182,6 +182,7 @@ outcome outcome_in(const json& j, const std::string& file) {
   o.candidate_errors = errors_of_side(report::look(j, {"errors", "candidate"}));
   // The other obligations follow from the fields above.
   o.checks = verdicts::read_obligations(report::look(j, {"conclusion"})).where([](const auto& one) {
+    if (one.of == verdicts::kind::completed) return one.is != verdicts::state::proven;
     return one.of != verdicts::kind::no_regression || !one.subject.empty();
   });
   // The verdict WARNING also stands for a regression that only warns.

@@ -33,6 +33,9 @@ report::row run_with(const std::string& name, double tps, double violations = 0)
   r.untested.reset();
   r["tps"].value = tps;
   r["violations"].value = violations;
+  r.obligations = r.obligations.only({verdicts::kind::completed});
+  r.obligations.prove(verdicts::kind::exclusion, 1);
+  if (violations > 0) r.obligations.refute(verdicts::kind::exclusion, "two holders");
   return r;
 }
 
@@ -70,7 +73,8 @@ TEST(results, never_call_an_unmeasured_row_held) {
   command_results results({"faults", "1"});
   results.add_row("no server", "holder_paused", "no server");
   report::row missed_its_fault = run_with("b0", 100);
-  missed_its_fault.fell_short = true;
+  missed_its_fault.obligations = {};
+  missed_its_fault.obligations.refute(verdicts::kind::load_delivered, "the fault never began");
   results.add_run("no fault", 0, missed_its_fault);
   const scrape page = page_of(results);
   EXPECT_EQ(page.value("lockmark_row_verdict", {{"row", "no server"}}), 2);

@@ -52,12 +52,12 @@ TEST(caveats, apply_per_metric_in_the_report_of_one_run) {
                              testing::ContainsRegex("rate       [0-9]")));
 }
 
-TEST(caveats, of_a_minority_of_runs_leave_the_median_measured) {
+TEST(caveats, of_any_run_mark_the_median) {
   const row limited = row_of(limited_by("busy_worker"));
   row measured = limited;
   measured.bound = false;
-  EXPECT_THAT(bounds_in(merged({measured, limited, measured})), testing::IsEmpty());
-  EXPECT_THAT(bounds_in(merged({limited, limited, measured})), ElementsAre("tps", "p50", "p99"));
+  EXPECT_THAT(bounds_in(merged({measured, limited, measured})), ElementsAre("tps", "p50", "p99"));
+  EXPECT_THAT(bounds_in(merged({measured, measured, measured})), testing::IsEmpty());
 }
 
 TEST(footnotes, that_differ_only_in_numbers_are_printed_once) {

@@ -22,7 +22,10 @@ void check_peak(const row& one_client, row& peak) {
   const double alone = one_client["tps"].value.value_or(0);
   if (!one_client.valid || !peak.valid) return;
   if (peak["tps"].value.value_or(0) >= least_plausible_peak * alone) return;
-  const message why{"peak_below_one_client", {peak.cell("tps"), one_client.cell("tps")}};
+  const figure& tps = known_figure("tps");
+  const message why{
+      "peak_below_one_client",
+      {name_with_options(peak), cell_text(tps, peak["tps"]), cell_text(tps, one_client["tps"])}};
   peak.reasons.push_back(why);
   peak.obligations.refute(verdicts::kind::advisory, why);
   if (!peak.bound) peak.affected = {.median = false, .tail = false};

@@ -27,7 +27,10 @@ recorded_run run_of(const std::string& lock, const std::string& scenario, int vi
   json content;
   content["run"] = {
       {"lock", lock}, {"scenario", scenario}, {"topology", "redis"}, {"complete", true}};
-  content["verdict"] = {{"violations", violations}};
+  content["verdict"] = {{"violations", violations},
+                        {"held", violations == 0},
+                        {"valid", true},
+                        {"exposure", {{"chances", 9}}}};
   content["safety"] = {{"guard", {{"stale_accesses", violations}, {"fenced", false}}}};
   content["provenance"] = {{"lock_options", json::object()}};
   content["faults"] = json::array({fault});
@@ -90,7 +93,8 @@ TEST(fault_matrix, on_a_terminal) {
 // A run may be both: it says nothing of the lock, once.
 TEST(fault_matrix, calls_no_run_safe_that_was_cut_short_or_tested_nothing) {
   std::vector<recorded_run> runs(3, run_of("redis/lua", "holder_paused", 0, 1'500'000'000));
-  for (const std::size_t cut : {0, 1}) runs[cut].content["run"]["complete"] = false;
+  for (const std::size_t cut : {0, 1})
+    runs[cut].content["run"].update({{"complete", false}, {"status", "failed"}});
   for (const std::size_t idle : {1, 2}) runs[idle].content["verdict"]["held"] = nullptr;
   const auto cells = fault_cells(runs);
   EXPECT_EQ(verdict_text(cells[0]),

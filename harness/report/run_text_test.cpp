@@ -44,11 +44,11 @@ TEST(run_text, complete_run) {
 // Where the first lines scroll away, the verdict is still to be seen.
 TEST(run_text, ends_with_the_verdict) {
   run::sample_run s;
-  EXPECT_THAT(summary(s.r, 1000), testing::ContainsRegex("\nverdict    held: [^\n]*\n$"));
+  EXPECT_THAT(summary(s.r, 1000), testing::ContainsRegex("\nresult     PASS\n$"));
   s.r.found.certain_violations = 1;
   s.r.found.violations.assign(1, run::sample_violation(s.r));
   const std::string text = summary(s.r, 1000);
-  EXPECT_THAT(text, testing::ContainsRegex("\nverdict    NOT HELD: 1 violation\n$"));
+  EXPECT_THAT(text, testing::ContainsRegex("\nresult     NOT HELD: 1 violation\n$"));
   EXPECT_THAT(text, HasSubstr("(times are relative to the start of the measurement)"));
 }
 
@@ -169,9 +169,8 @@ TEST(run_text, keeps_the_released_line_labels) {
 TEST(run_text, killed_run) {
   const std::string text =
       run_summary_terminal({"first", run::to_json_while_running(run::sample_run{}.known())});
-  EXPECT_THAT(text,
-              AllOf(HasSubstr("unknown: incomplete: the run has not ended yet, or was killed"),
-                    HasSubstr("INCOMPLETE"), HasSubstr("no attempts")));
+  EXPECT_THAT(text, AllOf(HasSubstr("unknown: the run has not ended yet, or was killed"),
+                          HasSubstr("INCOMPLETE"), HasSubstr("no attempts")));
 }
 
 // An optimistic lock: lost updates, commits, no hand-off.
@@ -201,7 +200,7 @@ TEST(run_text, unknown_without_a_reason) {
   nlohmann::ordered_json content = run::to_json(run::sample_run{}.r);
   content["verdict"]["held"] = nullptr;
   content["verdict"]["reasons"] = nlohmann::ordered_json::array();
-  EXPECT_EQ(verdict_sentence({"first", content}), "unknown");
+  EXPECT_EQ(verdict_sentence({"first", content}).substr(0, 9), "unknown: ");
 }
 
 // A missing key is a usage error that names the run.

@@ -47,7 +47,7 @@ TEST(style, of_the_verdict) {
   EXPECT_THAT(summary(s.r, marks), HasSubstr("verdict    <bad>NOT HELD"));
   EXPECT_THAT(summary(s.r, marks), HasSubstr("violation  <bad>key 0"));
   s.r.verdict.valid = false;
-  EXPECT_THAT(summary(s.r, marks), HasSubstr("figures    <doubtful>INVALID"));
+  EXPECT_THAT(summary(s.r, marks), HasSubstr("figures    <bad>INVALID"));
   const auto running = run::to_json_while_running(run::sample_run{}.known());
   EXPECT_THAT(run_summary_terminal({"first", running}, 100, marks),
               HasSubstr("verdict    <doubtful>unknown"));

@@ -76,7 +76,7 @@ TEST_F(busy_clients, do_not_blame_the_server_or_the_keys_on_a_starved_machine) {
 
 TEST_F(busy_clients, with_a_backlog_on_a_starved_machine_stay_valid) {
   r.job.loop = config::loop_kind::open;
-  r.verdict.saturated = true;
+  r.verdict.valid = r.verdict.saturated = true;
   r.verdict.reasons.push_back({"starved", {"1.9", "2", "9.00"}});
   r.self.unserved_share = 0.5;
   r.bottleneck = find_bottleneck(r);

@@ -254,8 +254,8 @@ ledger under_faults(const ledger& of_run) {
 }
 
 message saved_message(const nlohmann::ordered_json& saved) {
-  if (saved.at("id").is_null()) return saved.at("values").at(0).get<std::string>();
-  return {saved.at("id").get<std::string>(), saved.at("values")};
+  const std::string id = saved.at("id").is_null() ? "" : saved.at("id");
+  return {id, saved.at("values")};
 }
 
 }  // namespace lockmark::verdicts

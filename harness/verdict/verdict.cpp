@@ -93,8 +93,10 @@ std::string sentence_of(const obligation& o, language in) {
   std::string text = text_of(o.why, in);
   if (has_no_reason(o)) text = text_of({"verdict_not_shown", {std::string(name_of(o.of))}}, in);
   if (is_untested(o)) text = text_of({"verdict_exclusion_was", {text}}, in);
-  // The text about a limit quotes it.
-  const bool needs_subject = !o.subject.empty() && text.find(o.subject) == std::string::npos;
+  // The text about a limit may quote it, with or without its option.
+  const bool is_limit = o.subject.starts_with("--");
+  const std::string quoted = is_limit ? o.subject.substr(o.subject.find(' ') + 1) : o.subject;
+  const bool needs_subject = text.find(quoted) == std::string::npos;
   return needs_subject ? text_of({"closing_in", {o.subject, text}}, in) : text;
 }
 

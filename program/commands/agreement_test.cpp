@@ -67,7 +67,8 @@ table_record table_of(const report::recorded_run& run) {
 report::output passing_gate() {
   gate::outcome o;
   o.job = "contended";
-  o.found = {.how = gate::decision::pass, .pairs = 10};
+  o.found.how = gate::decision::pass;
+  o.found.pairs = 10;
   return gate::output_of(o);
 }
 

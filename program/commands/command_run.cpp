@@ -59,8 +59,10 @@ void print_run(const context& c, const run_options& g, const executed& done) {
   };
   const report::row summary = report::row_of(done.written);
   const auto limits = done.written.content.value("limits", nlohmann::ordered_json());
-  const bool ends_with_limits = !limits.is_null() && summary.complete &&
-                                (!summary.failed() || limits.at("verdict") == "FAILED");
+  const bool is_complete = summary.complete && !summary.obligations.has(verdicts::kind::completed,
+                                                                        verdicts::state::refuted);
+  const bool ends_with_limits =
+      !limits.is_null() && is_complete && (!summary.failed() || limits.at("verdict") == "FAILED");
   report::recorded_run shown = done.written;
   if (ends_with_limits && format == "text") shown.content.erase("limits");
   if (format != "junit") print_result(run_report(c, shown, done.folder, format, g.verbose));

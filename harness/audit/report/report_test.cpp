@@ -22,7 +22,7 @@ audit_result sample_audit() {
       {std::chrono::milliseconds{402}, "A", event_kind::intervention, "paused"}};
   audit_result r{
       .lock = "some/lock", .target = "memory:", .rerun = "lockmark audit", .is_complete = true};
-  r.cases.push_back({"exclusion.stress", "passes"});
+  r.cases.push_back({"exclusion.stress", "passes", {verdict::pass}, 1});
   r.cases.push_back({"holder.paused", "pauses", {verdict::limit, "two holders"}});
   for (const char* id : {"release.reset.1", "release.reset.2", "release.reset.3"}) {
     r.cases.push_back({id, "resets", {verdict::fail, "deletes a lock", events}, 3, 3});

@@ -65,9 +65,8 @@ TEST(overview, has_one_row_per_lock_with_the_fastest_first) {
                           "held, best-effort"));
   EXPECT_THAT(texts_in(s.sections.at(0)),
               ElementsAre(HasSubstr("reimplementation, not the original code (Redisson)")));
-  EXPECT_THAT(texts_in(s.conclusion),
-              Contains("Highest throughput on many keys among locks with a safety "
-                       "guarantee: redis/redisson with 123456 TPS."));
+  EXPECT_THAT(texts_in(s.conclusion), Contains("Highest throughput on many keys, by safety class: "
+                                               "redis/redisson with 123456 TPS (best-effort)."));
   EXPECT_EQ(texts_in(s.conclusion).back(), "No safety violation was observed.");
 }
 
@@ -94,10 +93,11 @@ TEST(overview, says_nothing_about_a_caveat_that_no_column_has) {
 TEST(overview, never_praises_a_lock_that_failed) {
   comparison c = two_locks();
   c.rows.back()["violations"] = {2};
+  c.rows.back().obligations.refute(verdicts::kind::exclusion, "2 violations");
   const sheet s = sheet_of(c, language::english);
   EXPECT_EQ(s.verdict.is(), verdicts::grade::fail);
-  EXPECT_EQ(texts_in(s.conclusion).front(), "DID NOT HOLD: redis/redisson.");
-  EXPECT_THAT(texts_in(table_in(s).rows.at(0)), Contains("NOT HELD, best-effort"));
+  EXPECT_THAT(texts_in(s.conclusion).front(), testing::StartsWith("NOT HELD: redis/redisson"));
+  EXPECT_THAT(texts_in(table_in(s).rows.back()), Contains("NOT HELD, best-effort"));
   EXPECT_THAT(texts_in(s.conclusion), AllOf(Not(Contains(HasSubstr("No safety violation"))),
                                             Not(Contains(HasSubstr("redisson with")))));
 }
@@ -136,23 +136,59 @@ comparison with_unguaranteed_locks(layout shape) {
   return c;
 }
 
-TEST(conclusion, names_the_fastest_lock_with_a_guarantee_in_every_layout) {
+TEST(conclusion, names_the_fastest_lock_with_a_class_in_every_layout) {
   for (const layout shape :
        {layout::overview, layout::topologies, layout::sweep, layout::by_scenario}) {
     const auto sentences =
         texts_in(sheet_of(with_unguaranteed_locks(shape), language::english).conclusion);
     ASSERT_GE(sentences.size(), 3U);
     EXPECT_THAT(sentences[0],
-                HasSubstr("with a safety guarantee: redis/redisson with 123456 TPS."));
+                HasSubstr("by safety class: redis/redisson with 123456 TPS (best-effort)."));
     EXPECT_EQ(sentences[1], "redis/setnx reached 200000 TPS, but it has no safety guarantee.");
     EXPECT_EQ(sentences[2], "mine.py reached 150000 TPS, but it declares no safety class.");
   }
 }
 
+TEST(conclusion, names_the_fastest_lock_of_each_class_and_what_breaks_it) {
+  comparison c = two_locks();
+  for (row& r : c.rows) {
+    if (r.lock.starts_with("mysql")) r.safety_class = "transaction";
+  }
+  EXPECT_THAT(texts_in(sheet_of(c, language::english).conclusion),
+              AllOf(Contains(HasSubstr("redis/redisson with 123456 TPS (best-effort); "
+                                       "mysql/optimistic_version with 900 TPS (transaction)")),
+                    Contains(HasSubstr("a paused holder or a failover (best-effort)"))));
+}
+
+TEST(cross_check, makes_a_peak_below_the_rate_of_one_client_a_bound) {
+  comparison c = two_locks();
+  c.rows[3]["tps"] = {500};
+  cross_check(c.rows);
+  EXPECT_EQ(c.rows[0].cell("tps"), "900");
+  EXPECT_EQ(c.rows[3].cell("tps"), ">= 500");
+  EXPECT_EQ(c.rows[3].verdict().is(), verdicts::grade::qualified);
+  const sheet s = sheet_of(c, language::english);
+  EXPECT_THAT(table_in(s).rows.at(0).at(0).text, HasSubstr("redis/redisson"));
+  EXPECT_THAT(texts_in(s.conclusion), Contains(HasSubstr("but redis/redisson may be faster")));
+}
+
+TEST(cross_check, puts_every_row_of_a_broken_lock_last) {
+  comparison c = two_locks();
+  c.rows.back()["violations"] = {2};
+  cross_check(c.rows);
+  const std::vector<row> sorted = ranked(c.rows);
+  for (std::size_t top = 0; top < sorted.size(); top += 2) {
+    EXPECT_EQ(sorted[top].lock, "mysql/optimistic_version");
+  }
+}
+
 TEST(conclusion, gives_no_guarantee_for_locks_that_were_not_tested) {
   comparison c = two_locks();
-  for (row& r : c.rows) r.untested = message{"untested_one_client", {}};
-  EXPECT_EQ(texts_in(sheet_of(c, language::english).conclusion).at(0),
+  for (row& r : c.rows) {
+    r.obligations = r.obligations.only({verdicts::kind::completed});
+    r.obligations.leave_open(verdicts::kind::exclusion, {"untested_one_client", {}});
+  }
+  EXPECT_EQ(texts_in(sheet_of(c, language::english).conclusion).at(1),
             "Highest throughput on many keys: redis/redisson with 123456 TPS, but its mutual "
             "exclusion was not tested.");
 }

@@ -33,7 +33,7 @@ const char* semicolon(language in) {
 
 // The other reasons describe a run without casting doubt on it. They are in the details.
 bool needs_numbered_note(const row& r, const message& m) {
-  if (r.valid && is_generator_limit(m.id)) return false;
+  if (r.valid && (is_generator_limit(m.id) || m.id == "peak_below_one_client")) return false;
   return !m.id.starts_with("untested_") && !m.id.starts_with("held_less_") &&
          !m.id.starts_with("p50_") && !m.id.starts_with("pipe") && m.id != "drifting";
 }

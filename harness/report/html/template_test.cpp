@@ -38,7 +38,11 @@ TEST(templates, escape_text) {
 
 // A run's data cannot stand in for a template, nor for a style or script.
 TEST(templates, are_only_our_own) {
-  const json run = {{"verdict", "<b>"}, {"about", "<b>"}, {"report_css", "<b>"}, {"row", "<b>"}};
+  const json run = {{"verdict", "<b>"},
+                    {"banner", {{"class", "<b>"}}},
+                    {"about", "<b>"},
+                    {"report_css", "<b>"},
+                    {"row", "<b>"}};
   EXPECT_THAT(filled("run", run), AllOf(HasSubstr("verdict &lt;b&gt;"), Not(HasSubstr("<b>"))));
 }
 

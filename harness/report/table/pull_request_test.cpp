@@ -23,7 +23,9 @@ using testing::StartsWith;
 // All is well: the verdict, the number of each kind, and the table folded.
 TEST(pull_request, good_runs_are_said_to_be_good) {
   const std::string text = runs_markdown({measured_row(), measured_row(), bound_row()});
-  EXPECT_THAT(text, StartsWith("### lockmark: 3 runs, all held\n"));
+  EXPECT_THAT(text, StartsWith("### lockmark: 3 runs, PASS with reservations\n"));
+  EXPECT_THAT(runs_markdown({measured_row(), measured_row()}),
+              StartsWith("### lockmark: 2 runs, all held\n"));
   EXPECT_THAT(
       text, AllOf(HasSubstr("- **2** valid\n"), HasSubstr("- **1** limited by the load generator"),
                   Not(HasSubstr("Runs that need attention")),
@@ -48,7 +50,7 @@ TEST(pull_request, what_needs_a_look_is_not_folded) {
 // Without a verdict, the text does not claim that all held.
 TEST(pull_request, an_unknown_verdict_is_not_good) {
   EXPECT_THAT(runs_markdown({killed_row(), measured_row()}),
-              StartsWith("### lockmark: 2 runs, none failed\n"));
+              StartsWith("### lockmark: 2 runs, UNDECIDED\n"));
 }
 
 std::vector<row> many(std::size_t n, const row& kind) {
