@@ -326,6 +326,9 @@ constexpr std::array sentences{
              "未注入故障却出现 {} 次错误，主要是：{}"},
     sentence{"verdict_few_granted", "only {} % of the attempts were granted",
              "只有 {} % 的尝试获得了锁"},
+    sentence{"verdict_lost_locks", "{} of {} locks were no longer held at their release",
+             "{}/{} 个锁在释放时已不再持有"},
+    sentence{"verdict_gap", "no attempt was granted for {} s", "有 {} 秒没有任何尝试获得锁"},
     sentence{"verdict_saturated", "the lock could not keep up with the load", "锁跟不上负载"},
     sentence{"peak_below_one_client",
              "the peak of {} ({}/s) is below its rate with one client ({}/s), so the machine was "

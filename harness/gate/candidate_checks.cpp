@@ -18,10 +18,23 @@ bool covers_all_calls(const threshold& limit) {
 }
 
 error_count errors_in(const report::row& summary, const report::recorded_run& run) {
-  const report::json& errors = report::look(run.content, {"verdict", "errors"});
-  return {report::count_of(report::look(errors, {"failed_operations"})),
-          report::count_of(report::look(errors, {"operations"})), summary.top_error,
-          summary.top_error_count};
+  const report::call_counts calls = report::calls_of(run.content);
+  return {calls.failed, calls.all, summary.top_error, summary.top_error_count};
+}
+
+// A release that finds its lock gone is no error of the call, but it is compared in the same way.
+error_count losses_in(const report::recorded_run& run) {
+  const auto count = [&run](const char* name) {
+    return report::count_of(report::look(run.content, {"counts", name}));
+  };
+  return {count("release_not_owner"), count("granted")};
+}
+
+void record_comparison(decision how, const char* subject, const std::string& text,
+                       verdicts::ledger& to) {
+  if (how == decision::pass) return;
+  const auto is = how == decision::regression ? verdicts::state::refuted : verdicts::state::unknown;
+  to.record({.of = verdicts::kind::no_regression, .subject = subject, .is = is, .why = text});
 }
 
 }  // namespace
@@ -35,10 +48,11 @@ void candidate_checks::see_candidate(const report::recorded_run& run) {
   const report::row summary = report::row_of(run);
   if (summary.complete || summary.failed()) {
     of_lock_.add(summary.obligations.only(
-        {kind::exclusion, kind::progress, kind::lock_probe, kind::no_errors}));
+        {kind::exclusion, kind::progress, kind::lock_probe, kind::no_errors, kind::advisory}));
   }
   if (!summary.complete) return;
-  candidate_errors_.add(errors_in(summary, run));
+  errors_.add_to_candidate(errors_in(summary, run));
+  losses_.add_to_candidate(losses_in(run));
   for (tally& t : tallies_) {
     if (!covers_every_block(t.limit)) continue;
     // Whether a discarded block is measured again is not up to this limit.
@@ -49,18 +63,18 @@ void candidate_checks::see_candidate(const report::recorded_run& run) {
 }
 
 void candidate_checks::see_baseline(const report::recorded_run& run) {
-  baseline_errors_.add(errors_in(report::row_of(run), run));
+  errors_.add_to_baseline(errors_in(report::row_of(run), run));
+  losses_.add_to_baseline(losses_in(run));
 }
 
 void candidate_checks::set_baseline_stored() {
-  is_baseline_stored_ = true;
-  errors_.set_stored(baseline_errors_);
+  errors_.set_baseline_stored();
+  losses_.set_baseline_stored();
 }
 
 void candidate_checks::end_pair(const report::recorded_run& candidate) {
-  const error_count own = std::exchange(candidate_errors_, {});
-  is_baseline_stored_ ? errors_.add_run(own)
-                      : errors_.add_pair(std::exchange(baseline_errors_, {}), own);
+  errors_.end_pair();
+  losses_.end_pair();
   const bool is_valid = report::row_of(candidate).valid;
   for (tally& t : tallies_) {
     // For every limit, this finds a metric that the job does not have.
@@ -90,7 +104,7 @@ verdicts::obligation candidate_checks::tally::result(const error_count& errors) 
   using verdicts::state;
   const std::size_t blocks = met + broken + open;
   const auto with = [&](state is, const std::string& text) {
-    return verdicts::obligation{verdicts::kind::limit, limit.name(), is, met,
+    return verdicts::obligation{verdicts::kind::limit, limit.name(), is, blocks,
                                 fmt::format("{}: {}", limit.name(), text)};
   };
   if (has_failed()) {
@@ -98,9 +112,12 @@ verdicts::obligation candidate_checks::tally::result(const error_count& errors) 
                 fmt::format("{} of {} candidate runs failed this check; in the last run, {}",
                             broken, met + broken, last_broken));
   }
-  if (covers_all_calls(limit) && blocks >= first_rounds && limit.is_broken_by(errors.rate())) {
-    return with(state::refuted,
-                fmt::format("{} of the candidate's {} calls failed", errors.failed, errors.calls));
+  if (covers_all_calls(limit)) {
+    const std::string text =
+        fmt::format("{} of the candidate's {} calls failed", errors.failed, errors.calls);
+    if (limit.is_broken_by(errors.rate())) return with(state::refuted, text);
+    if (has_enough_calls(limit, errors.calls)) return with(state::proven, text);
+    return with(state::unknown, text + ", but these are too few calls to show such a rate");
   }
   // One test of mutual exclusion is enough, as it is without a limit.
   const bool needs_all = covers_every_block(limit) && limit.figure != "violations";
@@ -112,8 +129,25 @@ verdicts::obligation candidate_checks::tally::result(const error_count& errors) 
   return with(state::unknown, fmt::format("only {}, and too few {} to fail it", count, lack));
 }
 
+std::string candidate_checks::errors_text() const {
+  const error_count& own = errors_.candidate();
+  return fmt::format(
+      "error_rate: {:.3g} % of the candidate's calls failed ({} of {}), against {:.3g} % of the "
+      "baseline's; most common error: {}",
+      100 * own.rate(), own.failed, own.calls, 100 * errors_.baseline().rate(), own.top_error);
+}
+
+std::string candidate_checks::losses_text() const {
+  const error_count& own = losses_.candidate();
+  return fmt::format(
+      "lost locks: {:.3g} % of the candidate's locks were no longer held at their release ({} of "
+      "{}), against {:.3g} % of the baseline's",
+      100 * own.rate(), own.failed, own.calls, 100 * losses_.baseline().rate());
+}
+
 std::optional<std::string> candidate_checks::failure() const {
-  if (errors_.decide() == decision::regression) return errors_.text();
+  if (errors_.decide() == decision::regression) return errors_text();
+  if (losses_.decide() == decision::regression) return losses_text();
   const auto failed = std::ranges::find_if(tallies_, &tally::has_failed);
   if (failed == tallies_.end()) return std::nullopt;
   return text_of(failed->result(errors_.candidate()).why);
@@ -121,19 +155,13 @@ std::optional<std::string> candidate_checks::failure() const {
 
 verdicts::ledger candidate_checks::obligations() const {
   verdicts::ledger all;
-  const decision of_errors = errors_.decide();
   // The totals say more than the errors of one block, so they are recorded first.
   if (errors_.candidate().failed > 0 &&
       of_lock_.has(verdicts::kind::no_errors, verdicts::state::refuted)) {
-    all.refute(verdicts::kind::no_errors, errors_.text());
+    all.refute(verdicts::kind::no_errors, errors_text());
   }
-  if (of_errors != decision::pass) {
-    const bool is_worse = of_errors == decision::regression;
-    all.record({.of = verdicts::kind::no_regression,
-                .subject = "error_rate",
-                .is = is_worse ? verdicts::state::refuted : verdicts::state::unknown,
-                .why = errors_.text()});
-  }
+  record_comparison(errors_.decide(), "error_rate", errors_text(), all);
+  record_comparison(losses_.decide(), "lost locks", losses_text(), all);
   all.add(of_lock_);
   for (const tally& t : tallies_) all.record(t.result(errors_.candidate()));
   return all;

@@ -1,5 +1,5 @@
 // What a gate requires of its candidate apart from speed: that it is a lock, meets the limits, and
-// has no more errors than the baseline.
+// has no more errors or lost locks than the baseline.
 //
 // A limit on a maximum or a count covers every block, even one that is discarded, and a limit on
 // the error rate covers all of them together. Any other limit is broken if more than half of the
@@ -49,12 +49,13 @@ class candidate_checks {
     verdicts::obligation result(const error_count& errors) const;
   };
 
+  std::string errors_text() const;
+  std::string losses_text() const;
+
   std::vector<tally> tallies_;
   verdicts::ledger of_lock_;
   error_rates errors_;
-  error_count baseline_errors_;  // of the current pair
-  error_count candidate_errors_;
-  bool is_baseline_stored_ = false;
+  error_rates losses_;
 };
 
 }  // namespace lockmark::gate

@@ -64,6 +64,25 @@ TEST(check_limit, counts_errors) {
   }
 }
 
+TEST(check_limit, counts_retried_errors_and_needs_enough_calls) {
+  run::result retried = block_without_failures();
+  retried.totals.errors.add("connection refused", 300);
+  EXPECT_EQ(on_noisy_host("error_rate<10%", retried), state::refuted);
+  EXPECT_EQ(on_noisy_host("error_rate<0.001%", block_without_failures()), state::unknown);
+}
+
+TEST(candidate_checks, fail_a_candidate_that_loses_locks) {
+  candidate_checks checks({});
+  run::result losing = block_without_failures();
+  losing.totals.counts[run::counter::release_not_owner] = 300;
+  for (int pair = 0; pair < 3; ++pair) {
+    checks.see_baseline(as_saved(block_without_failures()));
+    checks.see_candidate(as_saved(losing));
+    checks.end_pair(as_saved(losing));
+  }
+  EXPECT_THAT(checks.failure().value_or(""), testing::HasSubstr("no longer held"));
+}
+
 TEST(candidate_checks, one_block_breaks_a_maximum_unless_the_host_stalled_as_long) {
   for (const std::int64_t stall_ns : {1'000'000, 190'000'000}) {
     candidate_checks checks({*parse_threshold("max<150ms", true)});
@@ -83,8 +102,11 @@ TEST(candidate_checks, one_block_breaks_a_maximum_unless_the_host_stalled_as_lon
 
 decision of_errors(const std::vector<std::pair<std::uint64_t, std::uint64_t>>& pairs) {
   error_rates rates;
-  for (const auto& [baseline, candidate] : pairs)
-    rates.add_pair({baseline, 1000}, {candidate, 1000});
+  for (const auto& [baseline, candidate] : pairs) {
+    rates.add_to_baseline({baseline, 1000});
+    rates.add_to_candidate({candidate, 1000});
+    rates.end_pair();
+  }
   return rates.decide();
 }
 

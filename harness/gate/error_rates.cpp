@@ -1,7 +1,5 @@
 #include "harness/gate/error_rates.hpp"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cmath>
 
@@ -38,20 +36,22 @@ double error_count::rate() const {
   return calls == 0 ? 0 : static_cast<double>(failed) / static_cast<double>(calls);
 }
 
-void error_rates::add_pair(const error_count& baseline, const error_count& candidate) {
-  baseline_.add(baseline);
-  compare(baseline, candidate);
+void error_rates::add_to_baseline(const error_count& of_run) {
+  baseline_.add(of_run);
+  baseline_of_pair_.add(of_run);
 }
 
-void error_rates::add_run(const error_count& candidate) {
-  compare(baseline_, candidate);
+void error_rates::add_to_candidate(const error_count& of_run) {
+  candidate_.add(of_run);
+  candidate_of_pair_.add(of_run);
 }
 
-void error_rates::compare(const error_count& baseline, const error_count& candidate) {
-  candidate_.add(candidate);
+void error_rates::end_pair() {
   ++pairs_;
-  if (candidate.rate() > baseline.rate()) ++worse_pairs_;
-  if (candidate.rate() < baseline.rate()) ++better_pairs_;
+  if (candidate_of_pair_.rate() > baseline_of_pair_.rate()) ++worse_pairs_;
+  if (candidate_of_pair_.rate() < baseline_of_pair_.rate()) ++better_pairs_;
+  candidate_of_pair_ = {};
+  if (!is_baseline_stored_) baseline_of_pair_ = {};
 }
 
 decision error_rates::decide() const {
@@ -62,14 +62,6 @@ decision error_rates::decide() const {
       worse_pairs_ - better_pairs_ > sigmas_beyond_chance * std::sqrt(worse_pairs_ + better_pairs_);
   if (is_plain || passes_sign_test) return decision::regression;
   return worse_pairs_ > better_pairs_ + 1 ? decision::inconclusive : decision::pass;
-}
-
-std::string error_rates::text() const {
-  return fmt::format(
-      "error_rate: {:.3g} % of the candidate's calls failed ({} of {}), against {:.3g} % of the "
-      "baseline's; most common error: {}",
-      100 * candidate_.rate(), candidate_.failed, candidate_.calls, 100 * baseline_.rate(),
-      candidate_.top_error);
 }
 
 }  // namespace lockmark::gate

@@ -24,24 +24,25 @@ struct error_count {
 
 class error_rates {
  public:
-  void add_pair(const error_count& baseline, const error_count& candidate);
-  // A stored baseline is the same for every run of the candidate.
-  void set_stored(const error_count& baseline) { baseline_ = baseline; }
-  void add_run(const error_count& candidate);
+  // A side may have several runs in one pair.
+  void add_to_baseline(const error_count& of_run);
+  void add_to_candidate(const error_count& of_run);
+  // From now on, each pair is compared with all runs that the baseline has so far.
+  void set_baseline_stored() { is_baseline_stored_ = true; }
+  void end_pair();
 
   const error_count& baseline() const { return baseline_; }
   const error_count& candidate() const { return candidate_; }
 
   // Inconclusive if the candidate has clearly more errors, but in too few pairs.
   decision decide() const;
-  // Both rates, and the candidate's most common error.
-  std::string text() const;
 
  private:
-  void compare(const error_count& baseline, const error_count& candidate);
-
   error_count baseline_;
   error_count candidate_;
+  error_count baseline_of_pair_;
+  error_count candidate_of_pair_;
+  bool is_baseline_stored_ = false;
   double pairs_ = 0;
   double worse_pairs_ = 0;
   double better_pairs_ = 0;

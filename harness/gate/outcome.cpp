@@ -108,7 +108,8 @@ verdicts::verdict verdict_of_metric(const finding& f, bool only_warns) {
 
 std::vector<report::sheet_cell> error_row(const outcome& o) {
   using verdicts::state;
-  const verdicts::ledger of_rate = o.checks.only({verdicts::kind::no_regression});
+  const verdicts::ledger of_rate =
+      o.checks.where([](const auto& one) { return one.subject == "error_rate"; });
   const decision how = of_rate.has(verdicts::kind::no_regression, state::refuted)
                            ? decision::regression
                        : of_rate.all().empty() ? decision::pass
@@ -173,6 +174,7 @@ void add_headline_and_reasons(const outcome& o, report::sheet& to) {
   const verdicts::verdict& v = to.verdict;
   std::string word = verdict_of(o, v);
   if (word == "PASS") word = v.word();
+  if (word == "REGRESSION" && v.word() != word) word += fmt::format(" ({})", v.word());
   if (word == "INCONCLUSIVE" && o.is_invalid) word = "INVALID";
   const std::string headline = fmt::format("gate {}: {}", o.job, word);
   const tone shade = report::tone_of(v);

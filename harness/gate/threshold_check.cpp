@@ -72,6 +72,10 @@ bool is_met_despite_noise(const threshold& limit, const report::figure& f, doubl
 
 }  // namespace
 
+bool has_enough_calls(const threshold& limit, std::uint64_t calls) {
+  return limit.limit <= 0 || limit.limit * static_cast<double>(calls) >= 1;
+}
+
 verdicts::obligation check_limit(const threshold& limit, const report::recorded_run& run,
                                  bool trusts_timings) {
   using verdicts::state;
@@ -106,6 +110,11 @@ verdicts::obligation check_limit(const threshold& limit, const report::recorded_
   if (f.name == "violations" && summary.untested) {
     return result(state::unknown,
                   "the limit on violations cannot pass: " + text_of(*summary.untested));
+  }
+  if (const std::uint64_t calls = report::calls_of(run.content).all;
+      f.name == "error_rate" && !has_enough_calls(limit, calls)) {
+    return result(state::unknown, fmt::format("{} needs {:.0f} calls, but the run had {}",
+                                              limit.name(), std::ceil(1 / limit.limit), calls));
   }
   return result(state::proven, fmt::format("{} was met ({})", limit.name(), was));
 }

@@ -14,4 +14,7 @@ namespace lockmark::gate {
 verdicts::obligation check_limit(const threshold& limit, const report::recorded_run& run,
                                  bool trusts_timings);
 
+// Whether a single error in this many calls would meet a limit on the error rate.
+bool has_enough_calls(const threshold& limit, std::uint64_t calls);
+
 }  // namespace lockmark::gate

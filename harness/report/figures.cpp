@@ -60,9 +60,9 @@ reading commands_per_second(const json& content) {
 }
 
 reading error_rate(const json& content) {
-  const json& errors = look_up(content, "/verdict/errors", true);
-  if (errors.is_null() || errors.at("operations") == 0) return {};
-  return {errors.at("failed_operations").get<double>() / errors.at("operations").get<double>()};
+  const call_counts calls = calls_of(content);
+  if (calls.all == 0) return {};
+  return {static_cast<double>(calls.failed) / static_cast<double>(calls.all)};
 }
 
 // After the first fault of the run; without a further grant, longer than the run saw.
@@ -342,6 +342,14 @@ reading read_figure(const figure& f, const json& content) {
   if (f.in != unit::time) return {value.get<double>()};
   const auto time = time_of(value);
   return {static_cast<double>(time->ns), time->censored};
+}
+
+call_counts calls_of(const json& content) {
+  const json& errors = look_up(content, "/verdict/errors", true);
+  if (errors.is_null()) return {};
+  const std::uint64_t not_retried = whole_count(errors.at("failed_operations"));
+  const std::uint64_t failed = std::max(not_retried, whole_count(errors.at("total")));
+  return {failed, whole_count(errors.at("operations")) + failed - not_retried};
 }
 
 std::string cell_text(const figure& f, const reading& r, bool bound) {

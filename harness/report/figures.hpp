@@ -82,6 +82,14 @@ std::string figure_names();
 // Throws nlohmann::json::exception if run.json is not as lockmark writes it.
 reading read_figure(const figure& f, const nlohmann::ordered_json& content);
 
+// The calls of a run that ended with an error, and all its calls. Both include those that were
+// retried within their attempt. Zero for a run that has no record of errors.
+struct call_counts {
+  std::uint64_t failed = 0;
+  std::uint64_t all = 0;
+};
+call_counts calls_of(const nlohmann::ordered_json& content);
+
 // In a table: "1.2 ms", "> 1.0 s", "-". As a bound, ">= 1234" and "<= 1.2 ms".
 std::string cell_text(const figure& f, const reading& r, bool bound = false);
 // On its own: "1.2 ms", "8200/s", "52 %", "2.00".

@@ -39,6 +39,40 @@ TEST(verdict_outputs, a_run_with_a_few_errors_is_not_plainly_valid) {
   EXPECT_THAT(table_csv({row_of(one)}), HasSubstr(",ok,2,session expired,2"));
 }
 
+TEST(verdict_outputs, lost_locks_and_a_long_gap_are_reservations) {
+  const auto verdict_on = [](const run::result& r) {
+    return row_of({"one", run::to_json(r)}).verdict();
+  };
+  run::sample_run losing, pausing;
+  EXPECT_TRUE(verdict_on(losing.r).is_green());
+  losing.r.totals.counts[run::counter::release_not_owner] = 3;
+  EXPECT_THAT(verdict_on(losing.r).headline(), HasSubstr("reservations: 3 of"));
+  pausing.r.found.longest_gap_ns = 2'900'000'000;
+  EXPECT_THAT(verdict_on(pausing.r).headline(), HasSubstr("no attempt was granted for 2.9 s"));
+}
+
+TEST(verdict_outputs, a_crashed_run_is_neither_held_nor_valid) {
+  run::sample_run s;
+  s.r.end_as(run::ending::failed, "the driver threw");
+  const auto content = run::to_json(s.r);
+  EXPECT_TRUE(content["verdict"]["held"].is_null());
+  EXPECT_EQ(content["verdict"]["valid"], false);
+  EXPECT_EQ(content["conclusion"]["headline"], "ERROR: the driver threw");
+  EXPECT_THAT(runs_markdown({row_of({"one", content})}), HasSubstr("1 run, ERROR"));
+}
+
+TEST(verdict_outputs, a_split_target_is_not_held_even_in_a_released_run) {
+  run::sample_run s;
+  auto released = run::to_json(s.r);
+  released.erase("conclusion");
+  released["verdict"].update({{"valid", false}, {"incomplete", true}});
+  released["verdict"]["messages"].push_back(
+      {{"id", "split_results"}, {"values", nlohmann::json::array()}});
+  const row r = row_of({"one", released});
+  EXPECT_EQ(r.lock_state(), verdicts::lock_state::unknown);
+  EXPECT_THAT(r.verdict().headline(), HasSubstr("INVALID: the target was not one cluster"));
+}
+
 TEST(verdict_outputs, state_the_share_that_was_checked) {
   run::sample_run s;
   EXPECT_THAT(run_summary_terminal({"all", run::to_json(s.r)}), Not(HasSubstr("checked")));

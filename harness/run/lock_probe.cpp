@@ -112,9 +112,10 @@ task<probe_finding> lock_probe::run() {
     co_await connect();
     found = co_await decide();
   } catch (const stays_locked&) {
-    found = {probe_state::never_freed,
-             "the lock probe found that a release does not free the lock: B was still refused "
-             "after A released it (set probe=false if the lock has a minimum hold time)"};
+    found = {
+        probe_state::never_freed,
+        "the lock probe found that a release does not free the lock: the key was refused for "
+        "1.5 s after its release, twice (set probe=false if the lock has a minimum hold time)"};
   } catch (const std::exception& e) {
     found = inconclusive(e.what());
   }

@@ -32,10 +32,10 @@ enum class kind : std::uint8_t {
   valid_timings,
   no_errors,
   lock_probe,
+  advisory,    // anything that a reader must know, but that fails nothing
   full_speed,  // neither the load generator nor its machine held the lock back
-  advisory,    // anything else that a reader must know, but that fails nothing
 };
-inline constexpr std::size_t kind_count = static_cast<std::size_t>(kind::advisory) + 1;
+inline constexpr std::size_t kind_count = static_cast<std::size_t>(kind::full_speed) + 1;
 
 enum class state : std::uint8_t { unknown, proven, refuted };
 

@@ -93,8 +93,21 @@ class run_evidence {
     const std::string result = at("/verdict/probe/state");
     const std::string text = at("/verdict/probe/text");
     if (result == "passed") return found_.prove(kind::lock_probe, 1);
-    if (result == "granted_twice") return found_.refute(kind::exclusion, text);
-    if (result != "never_freed") found_.leave_open(kind::lock_probe, text);
+    if (result == "off" || result == "inconclusive")
+      return found_.leave_open(kind::lock_probe, text);
+    found_.refute(kind::lock_probe, text);
+    if (result == "granted_twice") found_.refute(kind::exclusion, text);
+  }
+
+  // A long time without any grant, in which attempts failed and which no fault or hold explains.
+  std::optional<double> unexplained_gap_s() const {
+    const std::uint64_t gap_ns = count("/longest_gap/length_ns");
+    const double gap_s = static_cast<double>(gap_ns) / 1e9;
+    const bool has_failures = count("/counts/attempts") > count("/counts/granted");
+    const bool is_explained =
+        !at("/faults").empty() || 2 * count("/durations/hold/max_ns") > gap_ns;
+    if (!is_complete() || !has_failures || is_explained || gap_s < 1) return std::nullopt;
+    return gap_s;
   }
 
   void read_progress() {
@@ -108,6 +121,8 @@ class run_evidence {
       found_.refute(kind::progress, "a key could not be acquired although no client held it");
     } else if (is_complete() && count("/counts/granted") == 0) {
       found_.leave_open(kind::progress, "no attempt was granted");
+    } else if (const std::optional<double> gap_s = unexplained_gap_s()) {
+      found_.leave_open(kind::progress, {"verdict_gap", {fmt::format("{:.1f}", *gap_s)}});
     } else if (is_complete()) {
       found_.prove(kind::progress, count("/counts/granted"));
     }
@@ -160,8 +175,12 @@ class run_evidence {
       found_.leave_open(kind::advisory, saved_message(at("/verdict/checked/message")));
     }
     if (!at("/faults").empty()) return;
-    if (const auto& success = at("/success_rate");
-        success.is_number() && success < least_usual_success) {
+    if (const std::uint64_t lost = count("/counts/release_not_owner"); lost > 0) {
+      found_.refute(
+          kind::advisory,
+          {"verdict_lost_locks", {std::to_string(lost), std::to_string(count("/counts/granted"))}});
+    } else if (const auto& success = at("/success_rate");
+               success.is_number() && success < least_usual_success) {
       const double percent = std::floor(100 * success.get<double>());
       found_.refute(kind::advisory, {"verdict_few_granted", {fmt::format("{:.0f}", percent)}});
     } else if (at("/verdict/saturated") == true) {

@@ -46,8 +46,8 @@ constexpr std::array<kind_rule, kind_count> kind_rules{{
     {"valid_timings", unfinished, invalid_run},
     {"no_errors", reservation, reservation},
     {"lock_probe", reservation, reservation},
-    {"full_speed", reservation, reservation},
     {"advisory", reservation, reservation},
+    {"full_speed", reservation, reservation},
 }};
 
 // REQUIRES: `o` is not proven.
@@ -127,7 +127,8 @@ std::string verdict::explanation(language in) const {
 std::string verdict::headline(language in) const {
   if (findings_.empty()) return word(in);
   const std::string text = explanation(in);
-  return text.starts_with(word(in)) ? text : text_of({"closing_in", {word(in), text}}, in);
+  const bool has_word = text.find(text_of({"closing_in", {word(in), ""}}, in)) != std::string::npos;
+  return has_word ? text : text_of({"closing_in", {word(in), text}}, in);
 }
 
 verdict conclude(ledger obligations) {
@@ -139,7 +140,9 @@ verdict conclude(ledger obligations) {
   v.findings_ = obligations.all();
   std::erase_if(v.findings_, [](const obligation& o) { return o.is == state::proven; });
   std::ranges::stable_sort(v.findings_, {}, [](const obligation& o) {
-    return std::tuple(grade_of(o), has_no_reason(o), o.is != state::refuted);
+    // "INVALID" says more than "UNDECIDED".
+    const bool is_open = grade_of(o) == grade::undecided && o.is == state::unknown;
+    return std::tuple(grade_of(o), has_no_reason(o), is_open);
   });
   if (!v.findings_.empty()) {
     // Obligations that were never reached follow from the deciding one, and add nothing to it.

@@ -237,7 +237,7 @@ std::string state_text(const row& r) {
   const verdicts::obligation* const error =
       r.obligations.find(verdicts::kind::completed, state::refuted);
   if (error != nullptr && error->cause == "server_lost") return "server lost";
-  if (!r.complete) return "incomplete";
+  if (!r.complete) return r.failed() ? "NOT HELD" : "incomplete";
   if (!r.valid) return "INVALID";
   if (std::ranges::count(r.reasons, "runs_left_out", &message::id) > 0) return "some INVALID";
   return r.unexpected_errors ? "errors" : "yes";

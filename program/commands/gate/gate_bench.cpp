@@ -59,6 +59,7 @@ gate_bench::gate_bench(gate_plan plan, runner& runs)
     check_stored_baseline(plan_.stored, candidate_.job.job);
     for (const stored_run& one : plan_.stored) checks_.see_baseline(one.run);
     checks_.set_baseline_stored();
+    outcome_.baseline = "stored runs";
   }
   for (const gate::threshold& limit : plan_.limits) runner_.ledger().plan_limit(limit.name());
   outcome_.job = candidate_.job.name;
@@ -374,7 +375,7 @@ gate::outcome gate_bench::conclude(double took_s) const {
         "the stored baseline is from another machine, so a regression only produces a warning");
   }
   add_checks(checks_, o);
-  if (!plan_.stored.empty() && plan_.stored.size() < gate::least_stored) {
+  if (o.found.stored > 0 && o.found.stored < gate::least_stored) {
     o.found.notes.push_back(
         fmt::format("with fewer than {} stored runs, slower timings only produce a warning; give "
                     "--against the folder of a gate session, which has enough runs",
