@@ -73,15 +73,16 @@ void print_run(const context& c, const run_options& g, const executed& done) {
   }
 }
 
-void save_page(runner& runs, const std::filesystem::path& run_folder) {
+void save_page(runner& runs, const std::filesystem::path& run_folder, report::output result) {
   if (!runs.has_live_report()) return;
-  runs.save_report({.html = [&run_folder](const verdicts::verdict&) {
+  result.html = [&run_folder](const verdicts::verdict&) {
     try {
       return report::html::page({run_folder});
     } catch (const usage_error& e) {
       return report::html::live_page({.command = "run", .error = e.what()}, {}, {});
     }
-  }});
+  };
+  runs.save_report(result);
 }
 
 int measure_run(const context& c, const run_options& g, runner& runs, const planned_run& plan) {
@@ -109,9 +110,9 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
   if (done.sent_to_gate) return 0;
 
   print_run(c, g, done);
-  save_page(runs, done.folder);
   const report::output result{.cases = {report::test_case_of(done.written)},
                               .obligations = report::row_of(done.written).obligations};
+  save_page(runs, done.folder, result);
   const verdicts::verdict v = verdicts::conclude(result.obligations);
   if (!done.result.why.empty() && !report::has_failed_probe(done.written)) {
     print_message("lockmark: " + done.result.why);

@@ -175,6 +175,8 @@ void runner::save_report(const report::output& result) {
   } catch (const file_error& e) {
     std::error_code ignored;
     std::filesystem::remove(live_.file(), ignored);  // it would claim that the run continues
+    // A run that failed has probably met the same problem, and reports it.
+    if (verdicts::conclude(result.obligations).is() == verdicts::grade::error) return;
     print_message(fmt::format("lockmark: warning: {}", e.what()));
   }
 }

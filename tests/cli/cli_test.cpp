@@ -143,7 +143,10 @@ TEST_F(runs, make_a_table_as_json) {
                                           "cpu",
                                           "server_version",
                                           "client_version",
-                                          "lockmark_version"};
+                                          "lockmark_version",
+                                          "grade",
+                                          "headline",
+                                          "command_grade"};
   for (const auto& row : rows) {
     std::set<std::string> keys;
     for (const auto& [key, value] : row.items()) keys.insert(key);

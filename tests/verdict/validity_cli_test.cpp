@@ -152,7 +152,7 @@ TEST_F(validity_cli, a_stopped_server_gets_one_short_explanation) {
   output_of({"redis-cli", "-p", port, "shutdown", "nosave"}, dir_.path());
   const ended e = p.wait(run_limit);
   EXPECT_EQ(e.status, 2) << e.out << e.err;
-  EXPECT_THAT(e.out, HasSubstr("INCOMPLETE: no server at"));
+  EXPECT_THAT(e.out, HasSubstr("ERROR: no server at"));
   EXPECT_LE(std::ranges::count(e.out, '\n'), 12) << e.out;
   EXPECT_EQ(result()["verdict"]["bottleneck"]["kind"], "outage");
 }

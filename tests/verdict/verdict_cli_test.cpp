@@ -122,7 +122,7 @@ TEST_F(verdict_cli, setnx_after_a_crash_is_expected) {
 
 TEST_F(verdict_cli, faults_exits_3_with_the_reason_if_a_run_cannot_finish) {
   const ended e = run(dir_.path(), with(faults("work_outlives_lease", "exec/lock"),
-                                        {client("crash"), "hold=500ms"}));
+                                        {client("crash"), "hold=500ms", "probe=false"}));
   EXPECT_EQ(e.status, 3) << e.err;
   EXPECT_THAT(e.out, HasSubstr("could not finish: "));
   EXPECT_THAT(read_text(dir_ / "runs" / "faults.md"), HasSubstr("could not finish: "));
