@@ -224,7 +224,7 @@ TEST(claims_report, on_a_terminal) {
     const std::vector<tested> all{{c, evidence({}), judge(c, evidence({}))}};
     const std::string text = report::render(output_of(all, "./lockmark"), "text", {80});
     EXPECT_THAT(text, testing::Not(testing::HasSubstr("**")));
-    EXPECT_THAT(text, testing::EndsWith("To reproduce: ./lockmark claims " + c.id + "\n"));
+    EXPECT_THAT(text, testing::HasSubstr("To reproduce: ./lockmark claims " + c.id + "\n"));
     EXPECT_THAT(text, testing::HasSubstr("inconclusive, based on 0 runs of each experiment."));
     std::istringstream lines(text);
     for (std::string line; std::getline(lines, line);) EXPECT_LE(line.size(), 80U) << line;

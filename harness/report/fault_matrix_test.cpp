@@ -85,7 +85,8 @@ TEST(fault_matrix, on_a_terminal) {
             "    the lease of 2 s\n"
             "  redis/setnx on redis: safe in 1 of 1 run; no grant after the fault\n"
             "    predicted recovery time: 1.5 s (0 of 1 run matches, 1 ended too early to\n"
-            "    check). Reason: the rest of the lease of 2 s\n");
+            "    check). Reason: the rest of the lease of 2 s\n"
+            "\nNOT HELD: redis/lua holder_paused on redis: 3 violations\n");
   std::istringstream lines(faults_as("text", runs, 40));
   for (std::string line; std::getline(lines, line);) EXPECT_LE(line.size(), 40U) << line;
 }

@@ -47,7 +47,7 @@ TEST(style, of_the_verdict) {
   EXPECT_THAT(summary(s.r, marks), HasSubstr("verdict    <bad>NOT HELD"));
   EXPECT_THAT(summary(s.r, marks), HasSubstr("violation  <bad>key 0"));
   s.r.verdict.valid = false;
-  EXPECT_THAT(summary(s.r, marks), HasSubstr("figures    <bad>INVALID"));
+  EXPECT_THAT(summary(s.r, marks), HasSubstr("figures    <doubtful>INVALID"));
   const auto running = run::to_json_while_running(run::sample_run{}.known());
   EXPECT_THAT(run_summary_terminal({"first", running}, 100, marks),
               HasSubstr("verdict    <doubtful>unknown"));
@@ -56,7 +56,7 @@ TEST(style, of_the_verdict) {
 // The table: violations and invalid rows. The columns do not move.
 TEST(style, of_the_table) {
   const std::string painted = table_terminal(all_kinds(), 200, language::english, marks);
-  EXPECT_THAT(painted, HasSubstr("    <bad>3<end>  <doubtful>INVALID"));
+  EXPECT_THAT(painted, HasSubstr("    <bad>3<end>  <bad>INVALID"));
   EXPECT_THAT(painted, Not(HasSubstr("0<end>")));
   std::string plain = table_terminal(all_kinds(), 200);
   std::string stripped = without_marks(painted);

@@ -169,8 +169,9 @@ TEST_F(watched, agrees_with_what_it_writes) {
 
 TEST_F(watched, counts_the_lost_updates_of_the_guard) {
   const std::vector<std::string> broken = {
-      "--lock", "faulty/lock",    "--set",     "options.two_holders=1",
-      "--set",  "guard=register", "--metrics", "127.0.0.1:0"};
+      "--lock",    "faulty/lock",    "--set", "options.two_holders=1",
+      "--set",     "guard=register", "--set", "probe=false",
+      "--metrics", "127.0.0.1:0"};
   program p(lockmark(on("memory:", broken, "500ms")), dir_.path());
   int pages = 0;
   const scrape page(scrape_to_the_end(port_of(p), pages));
