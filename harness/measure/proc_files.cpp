@@ -31,9 +31,8 @@ std::optional<double> seconds_in_fields(const std::vector<std::string_view>& fie
 
 std::optional<std::int64_t> parse_proc_number(std::string_view text, int base) {
   std::int64_t value = 0;
-  const char* const last = text.data() + text.size();
-  const auto [end, error] = std::from_chars(text.data(), last, value, base);
-  if (error != std::errc{} || end != last || value < 0) return std::nullopt;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value, base);
+  if (error != std::errc{} || end != text.data() + text.size() || value < 0) return std::nullopt;
   return value;
 }
 

@@ -81,7 +81,7 @@ task<void> run_controller::probe(result& r) {
     record.add(std::move(found));
   }
   r.probe = record.finding;
-  if (r.probe->has_failed()) {
+  if (r.probe && r.probe->has_failed()) {
     probe_failed_ = true;
     fail_for_probe(r);
     r.started_wall_ns = wall_time_ns();

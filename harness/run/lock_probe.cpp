@@ -358,6 +358,7 @@ task<probe_finding> probe_lock(loop& l, const setup& s, description server) {
 }
 
 void fail_for_probe(result& r) {
+  if (!r.probe) return;
   r.how = ending::failed;
   r.why = r.probe->text;
   if (r.probe->state == probe_state::granted_twice) {

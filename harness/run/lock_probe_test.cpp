@@ -122,7 +122,11 @@ class lock_probe_test : public testing::Test {
     return r;
   }
 
-  static std::string_view state_of(const result& r) { return name_of(r.probe.value().state); }
+  static const probe_finding& finding_of(const result& r) {
+    if (!r.probe) throw std::logic_error("the run has no probe result");
+    return *r.probe;
+  }
+  static std::string_view state_of(const result& r) { return name_of(finding_of(r).state); }
 
   config::job job_ = config::parse_job(one_client_job, "test.yaml");
   probe_record record_;
@@ -137,7 +141,7 @@ TEST_F(lock_probe_test, passes_correct_locks_quickly_and_leaves_the_load_alone) 
                            "memory/write", "memory/optimistic"}) {
     SCOPED_TRACE(name);
     const result r = run(name);
-    EXPECT_EQ(state_of(r), "passed") << r.probe->text;
+    EXPECT_EQ(state_of(r), "passed") << finding_of(r).text;
     EXPECT_EQ(r.how, ending::complete) << r.why;
     EXPECT_EQ(r.violations(), 0U);
     EXPECT_EQ(r.success_rate(), 1);
@@ -151,7 +155,7 @@ TEST_F(lock_probe_test, fails_a_lock_that_always_grants_before_any_load) {
     const result r = run(name, {}, {{"delay", "20ms"}, {"two_holders", "1"}});
     EXPECT_EQ(state_of(r), "granted_twice");
     EXPECT_EQ(r.how, ending::failed);
-    EXPECT_EQ(r.why, r.probe->text);
+    EXPECT_EQ(r.why, finding_of(r).text);
     EXPECT_EQ(r.violations(), 1U);
     EXPECT_EQ(r.attempts(), 0U);
     EXPECT_GT(r.started_wall_ns, 0);
@@ -197,14 +201,14 @@ TEST_F(lock_probe_test, never_fails_a_lock_for_lost_replies_or_a_stall) {
     const result r =
         run("memory/lock", {},
             {{"lost_replies", is_rare ? "0.03" : "0.4"}, {"seed", std::to_string(seed)}});
-    EXPECT_FALSE(r.probe->has_failed()) << seed;
-    EXPECT_TRUE(!is_rare || state_of(r) == "passed") << seed << r.probe->text;
+    EXPECT_FALSE(finding_of(r).has_failed()) << seed;
+    EXPECT_TRUE(!is_rare || state_of(r) == "passed") << seed << finding_of(r).text;
   }
   for (int at_ms = 0; at_ms < 200; at_ms += 5) {
     const result r = run(
         "memory/lock", {},
         {{"delay", "10ms"}, {"stall_at", std::to_string(at_ms) + "ms"}, {"stall_for", "2500ms"}});
-    EXPECT_FALSE(r.probe->has_failed()) << at_ms;
+    EXPECT_FALSE(finding_of(r).has_failed()) << at_ms;
   }
 }
 
@@ -216,7 +220,7 @@ TEST_F(lock_probe_test, is_inconclusive_without_a_second_connection_and_tries_tw
   keeps_record_ = true;
   for (const int sessions : {2, 2, 1}) {
     const result r = run("memory/lock", {.most_sessions = 1});
-    EXPECT_EQ(r.probe->text, "the lock probe was inconclusive: too many connections");
+    EXPECT_EQ(finding_of(r).text, "the lock probe was inconclusive: too many connections");
     EXPECT_EQ(r.how, ending::complete);
     EXPECT_EQ(r.totals.errors.total(), 0U);
     EXPECT_EQ(sessions_.opened, sessions);

@@ -33,7 +33,7 @@ TEST_P(probe_on, passes_every_built_in_lock) {
     request.job.lock = lock.name;
     request.runs = dir.path();
     const run::result r = execute(known, where, std::move(request)).result;
-    ASSERT_TRUE(r.probe);
+    if (!r.probe) FAIL() << "the probe did not run";
     EXPECT_EQ(r.violations(), 0U);
     // This lock loses updates by design.
     if (lock.name == "mysql/optimistic_update_time") continue;
