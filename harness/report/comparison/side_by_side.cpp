@@ -201,12 +201,20 @@ class two_tables {
       found.refute(kind::advisory, "only in " + sides_[p.a != nullptr ? 0 : 1].name);
     } else if (!worse.empty()) {
       found.refute(kind::no_regression, fmt::format("worse {} in {}", worse, sides_[1].name));
+    } else if (has_bounds(p)) {
+      found.leave_open(kind::no_regression, {"sides_bounds", {}});
     } else if (p.a->valid && p.a->runs.size() > 1 && p.b->runs.size() > 1) {
       found.prove(kind::no_regression, p.b->runs.size());
     } else {
       found.leave_open(kind::advisory, "too few valid runs to tell a change from chance");
     }
     return found;
+  }
+
+  static bool has_bounds(const row_pair& p) {
+    return std::ranges::any_of(compared_metrics, [&p](const compared_metric& m) {
+      return change_of(p, known_figure(m.name)).kind == change_kind::bound;
+    });
   }
 
   static std::string lock_of(const row_pair& p) {
@@ -371,7 +379,7 @@ class two_tables {
       const char* const id = kind == change_kind::worse ? "sides_worse" : "sides_better";
       sentences.push_back(sentence_of({id, {joined(changed, {}, "; ")}}, in_));
     }
-    if (!has_changes) {
+    if (!has_changes && std::ranges::none_of(pairs_, has_bounds)) {
       const bool has_matches = std::ranges::any_of(pairs_, &row_pair::is_matched);
       sentences.push_back(
           sentence_of({has_matches ? "sides_no_change" : "sides_no_match", {}}, in_));
