@@ -219,6 +219,16 @@ bool gate_bench::ends_session(const report::recorded_run& run, used_side& side) 
   return outcome_.is_invalid;
 }
 
+// Errors that spoil the candidate's runs are its own only if the baseline has less than half as
+// many. Runs the baseline if it has not run yet.
+bool gate_bench::has_errors_of_its_own() {
+  if (baseline_failed_) return true;
+  const gate::error_rates& errors = checks_.errors();
+  if (errors.baseline().calls == 0 && plan_.stored.empty()) checks_.see_baseline(run(baseline_, 0));
+  if (errors.baseline().failed == 0) return errors.baseline().calls > 0;
+  return 2 * errors.baseline().rate() < errors.candidate().rate();
+}
+
 // A run that is unusable is repeated up to twice, and so is a bound that is compared with stored
 // runs. Nothing if that fails too, or after an interrupt. In the first pair, too few attempts are
 // no accident: throws usage_error.
@@ -250,7 +260,7 @@ std::optional<report::recorded_run> gate_bench::valid_run(used_side& side) {
     return usable;
   }
   if (!session_ && !flaw.starts_with("INVALID")) throw usage_error(flaw);
-  candidate_failed_ = is_candidate && with_many_errors == most_attempts;
+  candidate_failed_ = is_candidate && with_many_errors == most_attempts && has_errors_of_its_own();
   outcome_.is_invalid = !candidate_failed_ && flaw.starts_with("INVALID");
   spoiled_ =
       fmt::format("three consecutive runs of the {} were unusable: {}", side.what.name, flaw);

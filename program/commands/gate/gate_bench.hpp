@@ -62,6 +62,7 @@ class gate_bench {
   bool can_replay(std::size_t pair);
   void restart_if_round_ended();
   void take_pair();
+  bool has_errors_of_its_own();
   void check_candidate_alone();
   void take_run();
   std::string place_text(std::size_t pair) const;
