@@ -1,5 +1,6 @@
 // A new or saved capacity study in every format.
 #include <algorithm>
+#include <functional>
 #include <memory>
 
 #include "harness/base/lists.hpp"
@@ -34,6 +35,12 @@ std::string name_in_job(const json& study) {
   return report::name_of_lock(lock);
 }
 
+// A search overloads the lock on purpose.
+bool is_sign_of_overload(const verdicts::obligation& o) {
+  return o.why.id == "verdict_few_granted" || o.why.id == "verdict_saturated" ||
+         o.why.id == "verdict_shut_out";
+}
+
 // What the runs show about the lock itself. Their timings are judged step by step instead.
 json lock_checks_of(const std::vector<report::recorded_run>& runs) {
   using verdicts::kind;
@@ -41,7 +48,9 @@ json lock_checks_of(const std::vector<report::recorded_run>& runs) {
   for (const report::recorded_run& run : runs) {
     if (look(run.content, {"run", "complete"}) != true) continue;
     all.add(report::from_content(run, verdicts::ledger_of_run)
-                .only({kind::exclusion, kind::progress, kind::lock_probe, kind::no_errors}));
+                .only({kind::exclusion, kind::progress, kind::lock_probe, kind::no_errors,
+                       kind::advisory})
+                .where(std::not_fn(is_sign_of_overload)));
   }
   return {{"obligations", verdicts::obligations_json(all)}};
 }

@@ -22,12 +22,18 @@ error_count errors_in(const report::row& summary, const report::recorded_run& ru
   return {calls.failed, calls.all, summary.top_error, summary.top_error_count};
 }
 
-// A release that finds its lock gone is no error of the call, but it is compared in the same way.
+// A release or renewal that finds its lock gone is no error, but it is compared in the same way.
 error_count losses_in(const report::recorded_run& run) {
   const auto count = [&run](const char* name) {
     return report::count_of(report::look(run.content, {"counts", name}));
   };
-  return {count("release_not_owner"), count("granted")};
+  return {count("release_not_owner") + count("renewals_lost"),
+          count("granted") + count("renewals") + count("renewals_lost")};
+}
+
+std::string against(const error_count& baseline) {
+  if (baseline.calls == 0) return "";
+  return fmt::format(", against {:.3g} % of the baseline's", 100 * baseline.rate());
 }
 
 void record_comparison(decision how, const char* subject, const std::string& text,
@@ -132,17 +138,16 @@ verdicts::obligation candidate_checks::tally::result(const error_count& errors) 
 std::string candidate_checks::errors_text() const {
   const error_count& own = errors_.candidate();
   return fmt::format(
-      "error_rate: {:.3g} % of the candidate's calls failed ({} of {}), against {:.3g} % of the "
-      "baseline's; most common error: {}",
-      100 * own.rate(), own.failed, own.calls, 100 * errors_.baseline().rate(), own.top_error);
+      "error_rate: {:.3g} % of the candidate's calls failed ({} of {}){}; most common error: {}",
+      100 * own.rate(), own.failed, own.calls, against(errors_.baseline()), own.top_error);
 }
 
 std::string candidate_checks::losses_text() const {
   const error_count& own = losses_.candidate();
   return fmt::format(
-      "lost locks: {:.3g} % of the candidate's locks were no longer held at their release ({} of "
-      "{}), against {:.3g} % of the baseline's",
-      100 * own.rate(), own.failed, own.calls, 100 * losses_.baseline().rate());
+      "lost locks: {:.3g} % of the candidate's releases and renewals found the lock no longer held "
+      "({} of {}){}",
+      100 * own.rate(), own.failed, own.calls, against(losses_.baseline()));
 }
 
 std::optional<std::string> candidate_checks::failure() const {

@@ -83,6 +83,29 @@ TEST(candidate_checks, fail_a_candidate_that_loses_locks) {
   EXPECT_THAT(checks.failure().value_or(""), testing::HasSubstr("no longer held"));
 }
 
+TEST(candidate_checks, fail_a_candidate_whose_renewals_lose_the_lock) {
+  candidate_checks checks({});
+  run::result losing = block_without_failures();
+  losing.totals.counts[run::counter::renewals_lost] = 300;
+  for (int pair = 0; pair < 3; ++pair) {
+    checks.see_baseline(as_saved(block_without_failures()));
+    checks.see_candidate(as_saved(losing));
+    checks.end_pair(as_saved(losing));
+  }
+  EXPECT_THAT(checks.failure().value_or(""), testing::HasSubstr("no longer held"));
+}
+
+TEST(candidate_checks, have_a_reservation_about_a_client_that_gets_no_grant) {
+  for (const int granted : {0, 1}) {
+    candidate_checks checks({});
+    report::recorded_run run = as_saved(block_without_failures());
+    run.content["fairness"]["worst_success"] = {
+        {"client", 1}, {"attempts", 6}, {"granted", granted}, {"rate", granted / 6.0}};
+    checks.see_candidate(run);
+    EXPECT_EQ(checks.obligations().has(verdicts::kind::advisory, state::refuted), granted == 0);
+  }
+}
+
 TEST(candidate_checks, one_block_breaks_a_maximum_unless_the_host_stalled_as_long) {
   for (const std::int64_t stall_ns : {1'000'000, 190'000'000}) {
     candidate_checks checks({*parse_threshold("max<150ms", true)});

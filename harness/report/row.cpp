@@ -171,6 +171,10 @@ row read_row(const json& content) {
   r.only_stale_tokens = tokens > 0 && verdict.at("violations") == tokens;
   r.untested = why_untested(verdict);
   r.obligations = verdicts::ledger_of_run(content);
+  // No column shows lost locks, so they become a footnote.
+  for (const verdicts::obligation& o : r.obligations.all()) {
+    if (o.why.id.starts_with("verdict_lost_")) r.reasons.push_back(o.why);
+  }
   // Runs before version 1.14 always checked every key.
   if (const json checked = verdict.value("checked", json());
       !checked.is_null() && checked.at("all") == false) {

@@ -13,6 +13,8 @@ namespace {
 
 // A lock that grants less than this without a fault is not doing its job.
 constexpr double least_usual_success = 0.9;
+// A client is shut out if it made this many attempts without a grant.
+constexpr std::uint64_t attempts_of_shut_out_client = 3;
 
 // Reads the evidence in a run.json. A field that an older format lacks is null, and the checks that
 // did not exist then are no obligations of such a run.
@@ -53,12 +55,18 @@ class run_evidence {
 
   bool is_complete() const { return at("/run/complete") == true; }
 
-  // The run's own reason with this id, or its first reason. Older runs have only the sentences.
-  std::optional<message> reason(std::string_view id = "") const {
+  // The run's own reason with this id.
+  std::optional<message> reason(std::string_view id) const {
     for (const auto& saved : at("/verdict/messages")) {
-      if (id.empty() || saved.at("id") == id) return saved_message(saved);
+      if (saved.at("id") == id) return saved_message(saved);
     }
-    if (!id.empty()) return std::nullopt;
+    return std::nullopt;
+  }
+
+  // Older runs have only the sentences.
+  message first_reason() const {
+    if (const auto& saved = at("/verdict/messages/0"); !saved.is_null())
+      return saved_message(saved);
     const auto& sentence = at("/verdict/reasons/0");
     return sentence.is_string() ? sentence.get<std::string>() : "no reason was recorded";
   }
@@ -156,9 +164,9 @@ class run_evidence {
   }
 
   message why_spoiled(kind of) const {
-    if (of == kind::load_delivered || of == kind::calls_answered) return *reason();
+    if (of == kind::load_delivered || of == kind::calls_answered) return first_reason();
     if (const auto starved = reason("starved")) return *starved;
-    if (of == kind::valid_timings) return *reason();
+    if (of == kind::valid_timings) return first_reason();
     return {at("/verdict/valid") == true ? "verdict_bound" : "verdict_noisy", {}};
   }
 
@@ -175,17 +183,36 @@ class run_evidence {
       found_.leave_open(kind::advisory, saved_message(at("/verdict/checked/message")));
     }
     if (!at("/faults").empty()) return;
+    if (const auto lost = lost_locks()) found_.refute(kind::advisory, *lost);
+    if (const auto unserved = unserved_clients()) found_.refute(kind::advisory, *unserved);
+  }
+
+  std::optional<message> lost_locks() const {
+    const auto share = [](const char* id, std::uint64_t part, std::uint64_t all) {
+      return message{id, {std::to_string(part), std::to_string(all)}};
+    };
     if (const std::uint64_t lost = count("/counts/release_not_owner"); lost > 0) {
-      found_.refute(
-          kind::advisory,
-          {"verdict_lost_locks", {std::to_string(lost), std::to_string(count("/counts/granted"))}});
-    } else if (const auto& success = at("/success_rate");
-               success.is_number() && success < least_usual_success) {
-      const double percent = std::floor(100 * success.get<double>());
-      found_.refute(kind::advisory, {"verdict_few_granted", {fmt::format("{:.0f}", percent)}});
-    } else if (at("/verdict/saturated") == true) {
-      found_.refute(kind::advisory, {"verdict_saturated", {}});
+      return share("verdict_lost_locks", lost, count("/counts/granted"));
     }
+    if (const std::uint64_t lost = count("/counts/renewals_lost"); lost > 0) {
+      return share("verdict_lost_renewals", lost, lost + count("/counts/renewals"));
+    }
+    return std::nullopt;
+  }
+
+  std::optional<message> unserved_clients() const {
+    if (const auto& success = at("/success_rate");
+        success.is_number() && success < least_usual_success) {
+      const double percent = std::floor(100 * success.get<double>());
+      return message{"verdict_few_granted", {fmt::format("{:.0f}", percent)}};
+    }
+    if (at("/verdict/saturated") == true) return message{"verdict_saturated", {}};
+    // A client that always times out makes few attempts, so it barely lowers the success rate.
+    const std::uint64_t attempts = count("/fairness/worst_success/attempts");
+    if (attempts >= attempts_of_shut_out_client && count("/fairness/worst_success/granted") == 0) {
+      return message{"verdict_shut_out", {std::to_string(attempts)}};
+    }
+    return std::nullopt;
   }
 
   // A violation counts in any run. Its absence counts only if the experiment took place.

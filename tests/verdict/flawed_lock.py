@@ -41,6 +41,8 @@ class FlawedLock(lockmark.Adapter):
             return None
         if self.flaw == "acquire_errors" and number % 30 == 0:
             raise RuntimeError("pool exhausted")
+        if self.flaw == "many_errors" and number % 5 == 4:
+            raise RuntimeError("pool exhausted")
         if self.flaw == "rare_hang" and number % 100 == 0:
             self.hang_in_one_process()
         owner, deadline = uuid.uuid4().hex, time.monotonic() + call.wait
@@ -52,12 +54,17 @@ class FlawedLock(lockmark.Adapter):
             time.sleep(0.005)
         return owner
 
+    def renew(self, owner, call):
+        return self.flaw != "loses_renewals"
+
     def release(self, owner, call):
         if self.flaw == "never_releases":
             return True
         released = self.redis("EVAL", RELEASE, "1", call.name, owner) == b":1\r\n"
         if self.flaw == "release_errors" and next(self.releases) % 50 == 0:
             raise RuntimeError("release failed")
+        if self.flaw == "loses_locks" and next(self.releases) % 10 == 9:
+            return False
         return released
 
 

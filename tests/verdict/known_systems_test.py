@@ -55,6 +55,26 @@ class Quick(Case):
     def test_the_gate_fails_a_candidate_with_errors_and_quotes_them(self):
         self.gate("release_errors", ["RuntimeError: release failed"], "--metrics", "success_rate")
 
+    def test_the_gate_does_not_blame_the_candidate_for_errors_of_both_sides(self):
+        for seed in ("1", "2"):
+            done = self.expect(3, ["INVALID"], "gate", "one_client", "--quick", *flaw("many_errors"),
+                               "--candidate", "options.unused=1", "--seed", seed)
+            self.assertNotIn("against 0 %", done.text)
+            self.expect(1, ["pool exhausted"], "gate", "one_client", "--quick", *CLIENT,
+                        "--candidate", "options.flaw=many_errors", "--seed", seed)
+
+    def test_lost_locks_are_a_reservation_in_every_command(self):
+        renewing = ["--hold", "200ms", "--lease", "300ms", "--set", "renew=true", "--clients", "2"]
+        self.call("run", "many_keys", *BRIEF, *renewing, *flaw("loses_renewals"))
+        [run] = self.runs("runs")
+        self.assertIn("no longer held", json.dumps(run["conclusion"]))
+        self.call("table", "--scenarios", "one_client", "--repeats", "1", *BRIEF,
+                  *flaw("loses_locks"), "--out", "table")
+        self.assertRegex(self.report("table", form="text"), r"\[\d\] .* no longer held")
+        self.call("capacity", "many_keys", "--slo", "p99<500ms", "--want", "50/s", "--budget", "20s",
+                  "--cell", "4s", *flaw("loses_locks"), "--out", "capacity")
+        self.assertIn("no longer held", self.report("capacity", form="json"))
+
     def test_a_maximum_covers_every_block_of_a_gate(self):
         self.gate("rare_hang", ["max<150ms"], "--require", "max<150ms")
 
@@ -131,6 +151,14 @@ class Quick(Case):
         self.assertEqual(banner(self.report("a", "b", form="html")), "doubtful")
         self.assertEqual(json.loads(self.report("a", "b", form="json"))["conclusion"]["grade"],
                          "undecided")
+
+    def test_two_tables_of_bounds_decide_nothing(self):
+        for out in ("a", "b"):
+            self.call("table", "--on", "memory:", "--locks", "memory/lock", "--scenarios", "peak",
+                      "--repeats", "2", *BRIEF, "--out", out)
+        self.assertEqual(json.loads(self.report("a", "b", form="json"))["conclusion"]["grade"],
+                         "undecided")
+        self.assertNotIn("No difference", self.report("a", "b", form="text"))
 
     def test_a_killed_command_leaves_no_earlier_pass(self):
         table = ["table", "--on", "memory:", "--locks", "memory/lock", "--scenarios", "contended",
