@@ -65,7 +65,7 @@ class Quick(Case):
 
     def test_lost_locks_are_a_reservation_in_every_command(self):
         renewing = ["--hold", "200ms", "--lease", "300ms", "--set", "renew=true", "--clients", "2"]
-        self.call("run", "many_keys", *BRIEF, *renewing, *flaw("loses_renewals"))
+        self.call("run", "contended", *BRIEF, *renewing, *flaw("loses_renewals"))
         [run] = self.runs("runs")
         self.assertIn("no longer held", json.dumps(run["conclusion"]))
         self.call("table", "--scenarios", "one_client", "--repeats", "1", *BRIEF,
