@@ -13,8 +13,10 @@ namespace {
 
 // A lock that grants less than this without a fault is not doing its job.
 constexpr double least_usual_success = 0.9;
-// A client is shut out if it made this many attempts without a grant.
+// A client without a grant is shut out if it made this many attempts, or, in a closed loop, if
+// another client got this many grants.
 constexpr std::uint64_t attempts_of_shut_out_client = 3;
+constexpr std::uint64_t grants_beside_shut_out_client = 50;
 
 // Reads the evidence in a run.json. A field that an older format lacks is null, and the checks that
 // did not exist then are no obligations of such a run.
@@ -182,8 +184,12 @@ class run_evidence {
     if (at("/verdict/checked/all") == false) {
       found_.leave_open(kind::advisory, saved_message(at("/verdict/checked/message")));
     }
+    // Killing a holder takes no lock from the others.
+    const bool may_lose_locks = std::ranges::any_of(
+        at("/faults"), [](const auto& fault) { return fault.value("kind", "") != "kill_holder"; });
+    if (const auto lost = lost_locks(); lost && !may_lose_locks)
+      found_.refute(kind::advisory, *lost);
     if (!at("/faults").empty()) return;
-    if (const auto lost = lost_locks()) found_.refute(kind::advisory, *lost);
     if (const auto unserved = unserved_clients()) found_.refute(kind::advisory, *unserved);
   }
 
@@ -207,12 +213,19 @@ class run_evidence {
       return message{"verdict_few_granted", {fmt::format("{:.0f}", percent)}};
     }
     if (at("/verdict/saturated") == true) return message{"verdict_saturated", {}};
-    // A client that always times out makes few attempts, so it barely lowers the success rate.
-    const std::uint64_t attempts = count("/fairness/worst_success/attempts");
-    if (attempts >= attempts_of_shut_out_client && count("/fairness/worst_success/granted") == 0) {
-      return message{"verdict_shut_out", {std::to_string(attempts)}};
-    }
+    if (has_shut_out_client()) return message{"verdict_shut_out", {}};
     return std::nullopt;
+  }
+
+  // Such a client finishes few attempts or none, so it barely lowers the success rate.
+  bool has_shut_out_client() const {
+    const bool always_failed =
+        at("/fairness/worst_success/granted") == 0 &&
+        count("/fairness/worst_success/attempts") >= attempts_of_shut_out_client;
+    const bool was_passed_over =
+        at("/run/loop") == "closed" && at("/fairness/grants_per_client_min") == 0 &&
+        count("/fairness/grants_per_client_max") >= grants_beside_shut_out_client;
+    return always_failed || was_passed_over;
   }
 
   // A violation counts in any run. Its absence counts only if the experiment took place.

@@ -93,7 +93,9 @@ report::output passing_claims() {
 }
 
 std::map<std::string, report::output> passing_outputs() {
-  const report::comparison table = table_of(passing_run()).comparison();
+  report::comparison table = table_of(passing_run()).comparison();
+  // The sample's p99 is only a bound, which would leave a comparison inconclusive.
+  table.rows.at(0)["p99"] = {};
   return {{"table", table_of(passing_run()).output(language::english, false)},
           {"two tables", report::side_by_side(table, "a", table, "b", language::english)},
           {"faults", report::faults_output({passing_run()}, {})},

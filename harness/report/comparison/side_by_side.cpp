@@ -201,7 +201,7 @@ class two_tables {
       found.refute(kind::advisory, "only in " + sides_[p.a != nullptr ? 0 : 1].name);
     } else if (!worse.empty()) {
       found.refute(kind::no_regression, fmt::format("worse {} in {}", worse, sides_[1].name));
-    } else if (has_bounds(p)) {
+    } else if (has_incomparable_values(p)) {
       found.leave_open(kind::no_regression, {"sides_bounds", {}});
     } else if (p.a->valid && p.a->runs.size() > 1 && p.b->runs.size() > 1) {
       found.prove(kind::no_regression, p.b->runs.size());
@@ -211,9 +211,10 @@ class two_tables {
     return found;
   }
 
-  static bool has_bounds(const row_pair& p) {
+  static bool has_incomparable_values(const row_pair& p) {
     return std::ranges::any_of(compared_metrics, [&p](const compared_metric& m) {
-      return change_of(p, known_figure(m.name)).kind == change_kind::bound;
+      const change_kind kind = change_of(p, known_figure(m.name)).kind;
+      return kind == change_kind::bound || kind == change_kind::invalid;
     });
   }
 
@@ -379,7 +380,7 @@ class two_tables {
       const char* const id = kind == change_kind::worse ? "sides_worse" : "sides_better";
       sentences.push_back(sentence_of({id, {joined(changed, {}, "; ")}}, in_));
     }
-    if (!has_changes && std::ranges::none_of(pairs_, has_bounds)) {
+    if (!has_changes && std::ranges::none_of(pairs_, has_incomparable_values)) {
       const bool has_matches = std::ranges::any_of(pairs_, &row_pair::is_matched);
       sentences.push_back(
           sentence_of({has_matches ? "sides_no_change" : "sides_no_match", {}}, in_));
