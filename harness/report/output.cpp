@@ -17,12 +17,16 @@ sheet filled_sheet(const output& result, medium made_for) {
 std::vector<test_case> junit_cases(const output& result) {
   const verdicts::verdict v = verdicts::conclude(result.obligations);
   std::vector<test_case> cases = result.cases;
-  const auto shows_it = [&v](const test_case& c) { return c.grade <= v.is(); };
-  if (v.is_green() || std::ranges::any_of(cases, shows_it)) return cases;
-  test_case& whole = cases.emplace_back();
+  if (v.is_green()) return cases;
+  test_case whole;
   whole.scenario = result.command;
   whole.name = result.command.empty() ? "lockmark" : "lockmark " + result.command;
   set_result(whole, v);
+  // An undecided case may be skipped, which does not show an error of the command.
+  const auto shows_it = [&whole](const test_case& c) {
+    return c.grade <= whole.grade && (c.how == whole.how || c.how != test_case::outcome::skipped);
+  };
+  if (std::ranges::none_of(cases, shows_it)) cases.push_back(std::move(whole));
   return cases;
 }
 
