@@ -14,22 +14,6 @@ sheet filled_sheet(const output& result, medium made_for) {
   return s;
 }
 
-std::vector<test_case> junit_cases(const output& result) {
-  const verdicts::verdict v = verdicts::conclude(result.obligations);
-  std::vector<test_case> cases = result.cases;
-  if (v.is_green()) return cases;
-  test_case whole;
-  whole.scenario = result.command;
-  whole.name = result.command.empty() ? "lockmark" : "lockmark " + result.command;
-  set_result(whole, v);
-  // An undecided case may be skipped, which does not show an error of the command.
-  const auto shows_it = [&whole](const test_case& c) {
-    return c.grade <= whole.grade && (c.how == whole.how || c.how != test_case::outcome::skipped);
-  };
-  if (std::ranges::none_of(cases, shows_it)) cases.push_back(std::move(whole));
-  return cases;
-}
-
 std::string render(const output& result, std::string_view format, const terminal& on) {
   const auto v = [&result] { return verdicts::conclude(result.obligations); };
   if (format == "json") return result.json(v());

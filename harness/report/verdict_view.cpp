@@ -1,6 +1,7 @@
 #include "harness/report/verdict_view.hpp"
 
 #include "harness/base/lists.hpp"
+#include "harness/report/output.hpp"
 #include "harness/report/sheet/sheet.hpp"
 #include "harness/verdict/saved.hpp"
 
@@ -79,6 +80,22 @@ void set_not_applicable(test_case& c, std::string type, std::string message) {
   c.grade = verdicts::grade::pass;
   c.type = std::move(type);
   c.message = std::move(message);
+}
+
+std::vector<test_case> junit_cases(const output& result) {
+  const verdicts::verdict v = verdicts::conclude(result.obligations);
+  std::vector<test_case> cases = result.cases;
+  if (v.is_green()) return cases;
+  test_case whole;
+  whole.scenario = result.command;
+  whole.name = result.command.empty() ? "lockmark" : "lockmark " + result.command;
+  set_result(whole, v);
+  // An undecided case may be skipped, which does not show an error of the command.
+  const auto shows_it = [&whole](const test_case& c) {
+    return c.grade <= whole.grade && (c.how == whole.how || c.how != test_case::outcome::skipped);
+  };
+  if (std::ranges::none_of(cases, shows_it)) cases.push_back(std::move(whole));
+  return cases;
 }
 
 void add_verdict(sheet& to) {
