@@ -23,15 +23,15 @@
 #include "harness/result/build_info.hpp"
 #include "harness/verdict/verdict.hpp"
 #include "program/commands/help/help_page.hpp"
-#include "program/console/about.hpp"
-#include "program/console/terminal.hpp"
+#include "runner/console/about.hpp"
+#include "runner/console/terminal.hpp"
 #include "program/options/password_command.hpp"
 #include "program/options/resume.hpp"
 #include "program/options/similar_option.hpp"
-#include "program/runner/client_check.hpp"
-#include "program/runner/commands.hpp"
-#include "program/runner/execute.hpp"
-#include "program/runner/participants.hpp"
+#include "runner/clients/client_check.hpp"
+#include "program/options/commands.hpp"
+#include "runner/execution/execute.hpp"
+#include "runner/execution/participants.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include <stdexcept>
 
 #include "drivers/framing/framing.hpp"
-#include "harness/audit/audit.hpp"
+#include "studies/audit/audit.hpp"
 
 namespace lockmark::conformance {
 namespace {

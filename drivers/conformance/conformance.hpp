@@ -23,8 +23,8 @@
 #include <string_view>
 #include <vector>
 
-#include "harness/audit/contention.hpp"
-#include "harness/audit/subject.hpp"
+#include "studies/audit/stage/contention.hpp"
+#include "studies/audit/stage/subject.hpp"
 
 namespace lockmark::conformance {
 

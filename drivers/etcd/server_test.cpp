@@ -7,7 +7,7 @@
 #include "deploy/local/cluster.hpp"
 #include "drivers/conformance/refused_attempt.hpp"
 #include "drivers/etcd/testing/test_world.hpp"
-#include "harness/audit/message_proxy.hpp"
+#include "studies/audit/stage/message_proxy.hpp"
 
 namespace lockmark::etcd {
 namespace {

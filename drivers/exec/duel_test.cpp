@@ -8,7 +8,7 @@
 #include <stdexcept>
 
 #include "harness/async/scope.hpp"
-#include "harness/audit/message_proxy.hpp"
+#include "studies/audit/stage/message_proxy.hpp"
 #include "harness/time/clock.hpp"
 
 namespace lockmark::exec {

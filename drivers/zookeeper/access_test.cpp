@@ -3,7 +3,7 @@
 #include <sys/resource.h>
 
 #include "drivers/zookeeper/testing/test_world.hpp"
-#include "harness/audit/message_proxy.hpp"
+#include "studies/audit/stage/message_proxy.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "drivers/zookeeper/testing/test_world.hpp"
-#include "harness/audit/message_proxy.hpp"
+#include "studies/audit/stage/message_proxy.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

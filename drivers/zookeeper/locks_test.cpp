@@ -6,7 +6,7 @@
 #include "drivers/zookeeper/paths.hpp"
 #include "drivers/zookeeper/testing/test_world.hpp"
 #include "drivers/zookeeper/tree.hpp"
-#include "harness/audit/message_proxy.hpp"
+#include "studies/audit/stage/message_proxy.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

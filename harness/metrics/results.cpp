@@ -5,7 +5,7 @@
 #include <limits>
 #include <utility>
 
-#include "harness/metrics/conclusions.hpp"
+#include "studies/capacity/report/prometheus.hpp"
 #include "harness/report/cross_check.hpp"
 #include "harness/verdict/run_ledger.hpp"
 

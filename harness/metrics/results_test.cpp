@@ -8,8 +8,8 @@
 #include <cmath>
 #include <limits>
 
-#include "harness/metrics/conclusions.hpp"
-#include "harness/metrics/testing/sample_results.hpp"
+#include "studies/capacity/report/prometheus.hpp"
+#include "program/testing/sample_results.hpp"
 #include "harness/metrics/testing/test_scrape.hpp"
 
 namespace lockmark::metrics {

@@ -6,7 +6,7 @@
 
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
-#include "harness/report/table/footnotes.hpp"
+#include "studies/table/rows/footnotes.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"
 

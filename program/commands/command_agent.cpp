@@ -10,11 +10,11 @@
 #include "harness/agents/agent.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/config/quantity.hpp"
-#include "program/console/build_text.hpp"
+#include "runner/console/build_text.hpp"
 #include "program/options/declare.hpp"
-#include "program/runner/agents.hpp"
-#include "program/runner/commands.hpp"
-#include "program/runner/execute.hpp"
+#include "runner/agents/agents.hpp"
+#include "program/options/commands.hpp"
+#include "runner/execution/execute.hpp"
 
 namespace lockmark::cli {
 namespace {

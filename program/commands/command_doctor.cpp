@@ -7,15 +7,15 @@
 #include "harness/async/scope.hpp"
 #include "harness/run/demand.hpp"
 #include "program/commands/doctor_report.hpp"
-#include "program/console/terminal.hpp"
+#include "runner/console/terminal.hpp"
 #include "program/options/declare.hpp"
 #include "program/options/groups.hpp"
-#include "program/runner/admins.hpp"
-#include "program/runner/any_server.hpp"
-#include "program/runner/commands.hpp"
-#include "program/runner/execute.hpp"
-#include "program/runner/job_template.hpp"
-#include "program/runner/traces.hpp"
+#include "runner/servers/admins.hpp"
+#include "runner/servers/any_server.hpp"
+#include "program/options/commands.hpp"
+#include "runner/execution/execute.hpp"
+#include "runner/jobs/job_template.hpp"
+#include "runner/execution/traces.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -10,7 +10,7 @@
 #include "harness/base/child_process.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/redaction.hpp"
-#include "program/runner/commands.hpp"
+#include "program/options/commands.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -3,8 +3,8 @@
 
 #include "drivers/exec/adapter_files.hpp"
 #include "harness/base/child_process.hpp"
-#include "program/runner/commands.hpp"
-#include "program/runner/next_step.hpp"
+#include "program/options/commands.hpp"
+#include "runner/next_step.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/files.hpp"
 #include "program/options/declare.hpp"
-#include "program/runner/commands.hpp"
+#include "program/options/commands.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -5,11 +5,11 @@
 #include <ranges>
 
 #include "harness/base/glob.hpp"
-#include "program/console/wrap.hpp"
+#include "runner/console/wrap.hpp"
 #include "program/options/declare.hpp"
-#include "program/runner/any_server.hpp"
-#include "program/runner/commands.hpp"
-#include "program/runner/resolved_target.hpp"
+#include "runner/servers/any_server.hpp"
+#include "program/options/commands.hpp"
+#include "runner/servers/resolved_target.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -9,9 +9,9 @@
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
 #include "harness/result/folder.hpp"
-#include "program/console/terminal.hpp"
+#include "runner/console/terminal.hpp"
 #include "program/options/declare.hpp"
-#include "program/runner/commands.hpp"
+#include "program/options/commands.hpp"
 
 namespace lockmark::cli {
 namespace {

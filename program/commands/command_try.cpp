@@ -13,12 +13,12 @@
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
 #include "harness/report/text.hpp"
-#include "program/console/terminal.hpp"
+#include "runner/console/terminal.hpp"
 #include "program/options/declare.hpp"
 #include "program/options/groups.hpp"
-#include "program/runner/job_template.hpp"
-#include "program/runner/next_step.hpp"
-#include "program/runner/runner.hpp"
+#include "runner/jobs/job_template.hpp"
+#include "runner/next_step.hpp"
+#include "runner/runner.hpp"
 
 namespace lockmark::cli {
 namespace {

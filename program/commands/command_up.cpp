@@ -6,7 +6,7 @@
 #include "deploy/local/registry.hpp"
 #include "deploy/local/versions.hpp"
 #include "harness/base/lists.hpp"
-#include "program/runner/commands.hpp"
+#include "program/options/commands.hpp"
 
 namespace lockmark::cli {
 namespace {

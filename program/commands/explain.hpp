@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "program/runner/jobs.hpp"
+#include "runner/jobs/jobs.hpp"
 
 namespace lockmark::cli {
 

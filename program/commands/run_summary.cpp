@@ -5,11 +5,11 @@
 
 #include "harness/report/html/page.hpp"
 #include "harness/report/run_text.hpp"
-#include "harness/report/table/table.hpp"
-#include "program/console/terminal.hpp"
+#include "studies/table/rows/table.hpp"
+#include "runner/console/terminal.hpp"
 #include "program/options/declare.hpp"
-#include "program/runner/next_step.hpp"
-#include "program/runner/row_labels.hpp"
+#include "runner/next_step.hpp"
+#include "runner/jobs/row_labels.hpp"
 
 namespace lockmark::cli {
 

@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <string>
 
-#include "program/runner/commands.hpp"
-#include "program/runner/limits.hpp"
-#include "program/runner/options.hpp"
+#include "program/options/commands.hpp"
+#include "runner/jobs/limits.hpp"
+#include "runner/jobs/options.hpp"
 
 namespace lockmark::cli {
 

@@ -12,11 +12,11 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/report/read.hpp"
-#include "program/console/progress.hpp"
+#include "runner/console/progress.hpp"
 #include "program/options/combinations.hpp"
 #include "program/options/declare.hpp"
-#include "program/runner/next_step.hpp"
-#include "program/runner/result_folder.hpp"
+#include "runner/next_step.hpp"
+#include "runner/saving/result_folder.hpp"
 
 namespace lockmark::cli {
 namespace {

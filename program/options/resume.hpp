@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "program/runner/commands.hpp"
+#include "program/options/commands.hpp"
 
 namespace lockmark::cli {
 

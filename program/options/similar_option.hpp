@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "program/runner/commands.hpp"
+#include "program/options/commands.hpp"
 
 namespace lockmark::cli {
 

@@ -10,7 +10,7 @@
 #include "drivers/framing/framing.hpp"
 #include "drivers/zookeeper/handle.hpp"
 #include "harness/async/scope.hpp"
-#include "harness/audit/message_proxy.hpp"
+#include "studies/audit/stage/message_proxy.hpp"
 #include "tests/support/test_program.hpp"
 
 namespace lockmark::audit {

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <sstream>
 
-#include "program/runner/execute.hpp"
+#include "runner/execution/execute.hpp"
 
 namespace lockmark::cli {
 namespace {

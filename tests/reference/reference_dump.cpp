@@ -6,10 +6,10 @@
 #include "deploy/local/topology.hpp"
 #include "harness/config/job.hpp"
 #include "harness/metrics/families.hpp"
-#include "harness/metrics/testing/sample_results.hpp"
+#include "program/testing/sample_results.hpp"
 #include "harness/report/figures.hpp"
 #include "harness/result/testing/sample_result.hpp"
-#include "program/runner/catalogue.hpp"
+#include "runner/jobs/catalogue.hpp"
 #include "workloads/fault_catalogue.hpp"
 #include "workloads/jobs.hpp"
 

@@ -13,8 +13,8 @@
 #include "deploy/local/cluster.hpp"
 #include "drivers/conformance/conformance.hpp"
 #include "drivers/faulty/faulty.hpp"
-#include "program/runner/execute.hpp"
-#include "program/runner/jobs.hpp"
+#include "runner/execution/execute.hpp"
+#include "runner/jobs/jobs.hpp"
 #include "workloads/jobs.hpp"
 
 namespace lockmark::cli {

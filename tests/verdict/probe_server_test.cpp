@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "program/runner/execute.hpp"
+#include "runner/execution/execute.hpp"
 #include "tests/support/test_program.hpp"
 
 namespace lockmark::cli {

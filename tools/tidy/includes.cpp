@@ -62,7 +62,7 @@ const std::vector<direction>& directions() {
                    "harness/config/target_reader.hpp", "harness/server_admin.hpp",
                    "harness/external_session.hpp", "harness/cycle_session.hpp",
                    "harness/framing.hpp", "harness/unique_fd.hpp"},
-       .allowed_in_tests = {"deploy/local/", "harness/time/", "harness/audit/message_proxy.hpp"},
+       .allowed_in_tests = {"deploy/local/", "harness/time/", "studies/audit/stage/message_proxy.hpp"},
        .instead = "a driver sees its contract only: harness/driver.hpp, harness/async/ and "
                   "harness/config/target.hpp; it neither measures nor reads a clock"},
       {.in = {"drivers/conformance/"},

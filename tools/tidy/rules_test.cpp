@@ -103,8 +103,8 @@ TEST(includes, drivers_know_their_contract_only) {
   EXPECT_THAT(includes("drivers/redis/lua.cpp", "workloads/mutex.hpp"), SizeIs(1));
   EXPECT_THAT(includes("drivers/redis/lua.cpp", "harness/async/loop.hpp"), IsEmpty());
   EXPECT_THAT(includes("drivers/redis/server_test.cpp", "deploy/local/cluster.hpp"), IsEmpty());
-  EXPECT_THAT(includes("drivers/redis/x_test.cpp", "harness/audit/message_proxy.hpp"), IsEmpty());
-  EXPECT_THAT(includes("drivers/redis/x.cpp", "harness/audit/message_proxy.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("drivers/redis/x_test.cpp", "studies/audit/stage/message_proxy.hpp"), IsEmpty());
+  EXPECT_THAT(includes("drivers/redis/x.cpp", "studies/audit/stage/message_proxy.hpp"), SizeIs(1));
 }
 
 // Nor another driver. The suite is for tests, and itself knows no driver.

@@ -20,8 +20,8 @@ const std::vector<reserved_decision>& reserved_decisions() {
       // The last three color a progress bar, a checklist and the direction of a change.
       {{"tone::good"},
        {"harness/report/verdict_view.cpp", "harness/report/style.hpp",
-        "program/console/progress.cpp", "program/commands/doctor_report.cpp",
-        "harness/report/comparison/changes.cpp"},
+        "runner/console/progress.cpp", "program/commands/doctor_report.cpp",
+        "studies/table/comparison/changes.cpp"},
        "only a verdict is green: use report::tone_of()"},
       {{"outcome::passed", "outcome::failed", "outcome::error", "outcome::skipped"},
        {"harness/report/verdict_view.cpp", "harness/report/test_case.hpp",
@@ -32,7 +32,7 @@ const std::vector<reserved_decision>& reserved_decisions() {
        "ask the run's ledger whether the lock held: use row::lock_state()"},
       {{"return 1;", "return 3;", "? 1 : 3", "? 3 : 0"},
        // program.cpp handles exceptions, and table_lines.cpp returns a count.
-       {"harness/", "program/program.cpp", "program/commands/table/table_lines.cpp"},
+       {"harness/", "program/program.cpp", "studies/table/table_lines.cpp"},
        "a command's exit status is that of its verdict: record an obligation instead"},
   };
   return table;

@@ -10,7 +10,7 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/report/output.hpp"
-#include "harness/report/table/table.hpp"
+#include "studies/table/rows/table.hpp"
 
 namespace lockmark::report {
 

@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "program/commands/help/completion.hpp"
-#include "program/runner/commands.hpp"
+#include "program/options/commands.hpp"
 
 namespace lockmark::cli {
 

@@ -8,8 +8,8 @@
 #include "harness/base/errors.hpp"
 #include "harness/config/option.hpp"
 #include "program/commands/help/topics.hpp"
-#include "program/console/terminal.hpp"
-#include "program/runner/commands.hpp"
+#include "runner/console/terminal.hpp"
+#include "program/options/commands.hpp"
 
 namespace lockmark::cli {
 

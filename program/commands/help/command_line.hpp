@@ -34,7 +34,7 @@
 #include <vector>
 
 #include "harness/templates/fill.hpp"
-#include "program/runner/catalogue.hpp"
+#include "runner/jobs/catalogue.hpp"
 
 namespace lockmark::cli {
 

@@ -7,8 +7,8 @@
 #include <cctype>
 
 #include "program/commands/help/command_line.hpp"
-#include "program/console/terminal.hpp"
-#include "program/console/wrap.hpp"
+#include "runner/console/terminal.hpp"
+#include "runner/console/wrap.hpp"
 
 namespace lockmark::cli {
 namespace {

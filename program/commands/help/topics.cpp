@@ -6,7 +6,7 @@
 #include <array>
 #include <cctype>
 
-#include "program/console/wrap.hpp"
+#include "runner/console/wrap.hpp"
 
 namespace lockmark::cli {
 namespace {

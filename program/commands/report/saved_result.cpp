@@ -6,18 +6,18 @@
 #include <array>
 #include <set>
 
-#include "harness/audit/report/formats.hpp"
+#include "studies/audit/report/formats.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/capacity/report.hpp"
-#include "harness/claims/report.hpp"
-#include "harness/gate/outcome.hpp"
-#include "harness/report/fault_matrix.hpp"
-#include "program/commands/table/saved_table.hpp"
-#include "program/console/terminal.hpp"
-#include "program/runner/next_step.hpp"
-#include "program/runner/runner.hpp"
+#include "studies/capacity/report/report.hpp"
+#include "studies/claims/report.hpp"
+#include "studies/gate/report/outcome.hpp"
+#include "studies/faults/fault_matrix.hpp"
+#include "studies/table/saved_table.hpp"
+#include "runner/console/terminal.hpp"
+#include "runner/next_step.hpp"
+#include "runner/runner.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -9,8 +9,8 @@
 #include "harness/base/messages.hpp"
 #include "harness/report/output.hpp"
 #include "harness/report/read.hpp"
-#include "program/runner/commands.hpp"
-#include "program/runner/result_index.hpp"
+#include "program/options/commands.hpp"
+#include "runner/saving/result_index.hpp"
 
 namespace lockmark::cli {
 

@@ -1,0 +1,137 @@
+#include "harness/limits/threshold.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "harness/base/errors.hpp"
+#include "harness/config/quantity.hpp"
+#include "harness/report/figures.hpp"
+#include "harness/report/formats.hpp"
+#include "harness/stats/confidence.hpp"
+
+namespace lockmark::gate {
+namespace {
+
+using comparison = threshold::comparison;
+
+using report::unit;
+
+config::parsed<double> parse_limit(unit of, std::string_view text) {
+  if (of == unit::time) {
+    const auto time = config::parse_duration(text);
+    if (!time) return time.error();
+    return static_cast<double>(time->count());
+  }
+  if (of == unit::rate && (text.find('/') != text.npos || config::parse_rate(text))) {
+    const auto rate = config::parse_rate(text);
+    if (!rate) return rate.error();
+    return rate->per_second();
+  }
+  const bool percent = of == unit::share && text.ends_with('%');
+  const auto number = config::parse_number(percent ? text.substr(0, text.size() - 1) : text);
+  if (!number) return number.error();
+  return percent ? *number / 100 : *number;
+}
+
+comparison opposite(comparison how) {
+  if (how == comparison::above) return comparison::at_most;
+  if (how == comparison::at_least) return comparison::below;
+  if (how == comparison::below) return comparison::at_least;
+  return comparison::above;
+}
+
+// A quantile of the attempts of all clients together.
+bool is_of_all(const report::figure& f) {
+  return f.path == report::known_figure("p50").path;
+}
+
+}  // namespace
+
+bool threshold::is_broken_by(double value) const {
+  if (fails_if == comparison::above) return value > limit;
+  if (fails_if == comparison::at_least) return value >= limit;
+  if (fails_if == comparison::below) return value < limit;
+  return value <= limit;
+}
+
+config::parsed<threshold> parse_threshold(std::string_view text, bool required) {
+  threshold t;
+  t.required = required;
+  t.text = text;
+  std::erase(t.text, ' ');
+  const auto at = t.text.find_first_of("<>");
+  if (at == std::string::npos) {
+    return config::expected(
+        fmt::format("a metric, an operator (>, >=, < or <=) and a value, such as p99{}20ms",
+                    required ? '<' : '>'),
+        text);
+  }
+  t.figure = t.text.substr(0, at);
+  const bool or_equal = t.text.substr(at + 1).starts_with('=');
+  const bool more = t.text[at] == '>';
+  t.fails_if = more       ? or_equal ? comparison::at_least : comparison::above
+               : or_equal ? comparison::at_most
+                          : comparison::below;
+  if (required) t.fails_if = opposite(t.fails_if);
+  const report::figure* const f = report::find_figure(t.figure);
+  if (f == nullptr) {
+    return config::expected(fmt::format("one of {} before the operator", report::figure_names()),
+                            t.figure);
+  }
+  const auto limit = parse_limit(f->in, std::string_view(t.text).substr(at + (or_equal ? 2 : 1)));
+  if (!limit) return limit.error();
+  t.limit = *limit;
+  return t;
+}
+
+std::optional<std::string> broken_by(const threshold& t, const report::recorded_run& run) {
+  const report::figure& f = report::known_figure(t.figure);
+  const report::reading r = report::read_figure(f, run.content);
+  if (r.too_few) {
+    throw usage_error("{} {}: {} needs {} attempts, but {} had {}", t.option(), t.text, t.figure,
+                      stats::samples_needed(f.q), is_of_all(f) ? "the run" : "the worst client",
+                      *r.too_few);
+  }
+  if (!r.value) {
+    throw usage_error(
+        "{} {}: the run did not report {}, because that metric has too few samples or does not "
+        "apply to this job and lock",
+        t.option(), t.text, t.figure);
+  }
+  // A censored value breaks every upper limit it can be compared with: the time-out that censored
+  // it shows that no wait may be longer.
+  const bool broken = r.censored ? t.is_upper() : t.is_broken_by(*r.value);
+  if (!broken) return std::nullopt;
+  const auto& error = report::look(run.content, {"verdict", "errors", "texts"});
+  const bool quotes_error =
+      !error.empty() && (t.figure.starts_with("error") || r.censored || f.in == unit::share);
+  return fmt::format(
+      "{} was {}{}, which {} {}{}", t.figure, r.censored ? "> " : "",
+      report::value_text(f, *r.value),
+      t.required ? "does not meet the requirement" : "meets the failure condition", t.text,
+      quotes_error ? "; most common error: " + report::shown(report::look(error.front(), {"text"}))
+                   : "");
+}
+
+bool is_lost(const threshold& t, const run::live_view& so_far) {
+  if (!t.is_upper()) return false;
+  if (t.figure == "violations") {
+    const std::uint64_t found =
+        std::max(so_far.found.certain_violations, so_far.found.stale_tokens);
+    return t.is_broken_by(static_cast<double>(found));
+  }
+  const report::figure& f = report::known_figure(t.figure);
+  if (!is_of_all(f)) return false;
+  const stats::attempts all =
+      so_far.totals.all_attempts(run::series::response, so_far.known.job.wait);
+  const auto n = static_cast<double>(all.count());
+  if (!stats::is_supported(f.q, all.count())) return false;
+  const double low = f.q - 5 * std::sqrt(f.q * (1 - f.q) / n);
+  if (low <= 0) return false;
+  const stats::quantile_ns value = all.at_quantile(low);
+  return t.is_broken_by(static_cast<double>(value.value_ns)) || value.censored;
+}
+
+}  // namespace lockmark::gate

@@ -1,0 +1,122 @@
+#include "harness/limits/threshold_check.hpp"
+
+#include "harness/report/formats.hpp"
+#include "harness/report/row.hpp"
+
+namespace lockmark::gate {
+namespace {
+
+double number_in_run(const report::json& content, std::initializer_list<const char*> path) {
+  return report::real_of(report::look(content, path));
+}
+
+// The share of the attempts that got an error or a refusal before their deadline. With no time to
+// wait, a stalled holder can cause refusals too.
+double share_lost_without_noise(const report::json& content) {
+  const auto count = [&content](const char* name) {
+    return number_in_run(content, {"counts", name});
+  };
+  const bool holder_may_be_cause = number_in_run(content, {"run", "wait_ns"}) == 0 &&
+                                   number_in_run(content, {"verdict", "exposure", "chances"}) > 0;
+  const double refused = holder_may_be_cause ? 0 : count("refused_busy");
+  return (refused + count("unavailable") + count("doubt_lost")) /
+         std::max(1.0, count("attempts") + count("dropped"));
+}
+
+double longest_stall_ns(const report::json& content) {
+  return std::max({number_in_run(content, {"durations", "hiccup", "max_ns"}),
+                   number_in_run(content, {"durations", "timer_lag", "max_ns"}),
+                   number_in_run(content, {"durations", "loop_lag", "max_ns"})});
+}
+
+// The best value that a quiet host could have given. Nothing if noise could explain any value.
+std::optional<double> best_without_noise(const report::figure& f, double value,
+                                         const report::json& content) {
+  const double lost = share_lost_without_noise(content);
+  // A stall can make a reply miss its deadline.
+  const double late_replies = number_in_run(content, {"counts", "doubt_deadline"});
+  const double errors = std::max(1.0, number_in_run(content, {"verdict", "errors", "total"}));
+  if (f.name == "errors" || f.name == "error_rate") {
+    return value * std::max(0.0, 1 - late_replies / errors);
+  }
+  if (f.name == "success_rate" || f.name == "worst_success") return 1 - lost;
+  if (f.name == "tps" && lost > 0 && report::look(content, {"run", "loop"}) != "closed") {
+    return number_in_run(content, {"harness", "offered_per_s"}) * (1 - lost);
+  }
+  if (f.in == report::unit::count && f.is == report::better::less) return value;
+  if ((f.q > 0 && lost > 1 - f.q) || (f.name == "max" && lost > 0)) {
+    return std::numeric_limits<double>::infinity();
+  }
+  if (f.name == "max" || f.name == "longest_gap") return value - longest_stall_ns(content);
+  return std::nullopt;
+}
+
+// Whether the limit says how bad the metric may be.
+bool limits_the_bad_side(const threshold& limit, const report::figure& f) {
+  return f.is == (limit.is_upper() ? report::better::less : report::better::more);
+}
+
+bool is_broken_without_noise(const threshold& limit, const report::figure& f, double value,
+                             const report::json& content) {
+  const std::optional<double> best = best_without_noise(f, value, content);
+  return best && limits_the_bad_side(limit, f) && limit.is_broken_by(*best);
+}
+
+// The IPC overhead that was subtracted may include queueing in an external client.
+bool is_met_despite_noise(const threshold& limit, const report::figure& f, double value,
+                          const report::json& content) {
+  const bool is_time = f.in == report::unit::time;
+  const double ipc_ns = is_time ? number_in_run(content, {"durations", "pipe", "max_ns"}) : 0;
+  return limits_the_bad_side(limit, f) && !limit.is_broken_by(value + ipc_ns);
+}
+
+}  // namespace
+
+bool has_enough_calls(const threshold& limit, std::uint64_t calls) {
+  return limit.limit <= 0 || limit.limit * static_cast<double>(calls) >= 1;
+}
+
+verdicts::obligation check_limit(const threshold& limit, const report::recorded_run& run,
+                                 bool trusts_timings) {
+  using verdicts::state;
+  const report::row summary = report::row_of(run);
+  const report::figure& f = report::known_figure(limit.figure);
+  const std::optional<double> value = summary[f.name].value;
+  const auto result = [&](state is, const std::string& text) {
+    return verdicts::obligation{verdicts::kind::limit, limit.name(), is,
+                                std::max<std::uint64_t>(1, summary.samples()), text};
+  };
+  if (!summary.complete) return result(state::unknown, "the run did not finish");
+  const char* const invalid = "the limits cannot pass, because the run is INVALID";
+  if (!value && !trusts_timings) return result(state::unknown, invalid);
+
+  const std::optional<std::string> broken = broken_by(limit, run);
+  const double measured = value.value_or(0);
+  if (broken && is_broken_without_noise(limit, f, measured, run.content)) {
+    return result(state::refuted, *broken);
+  }
+  if (broken && trusts_timings) {
+    const char* const note = summary.is_bound(f) ? " (the load generator limited this metric)" : "";
+    return result(state::refuted, *broken + note);
+  }
+  if (!summary.valid && !summary.only_noise) return result(state::unknown, invalid);
+  const std::string was = fmt::format("{} was {}", f.name, report::cell_text(f, summary[f.name]));
+  if (broken || (!summary.valid && !is_met_despite_noise(limit, f, measured, run.content))) {
+    return result(state::unknown,
+                  fmt::format("{} was not confirmed ({}), and host noise may be the cause; measure "
+                              "again on a quieter machine",
+                              limit.name(), was));
+  }
+  if (f.name == "violations" && summary.untested) {
+    return result(state::unknown,
+                  "the limit on violations cannot pass: " + text_of(*summary.untested));
+  }
+  if (const std::uint64_t calls = report::calls_of(run.content).all;
+      f.name == "error_rate" && !has_enough_calls(limit, calls)) {
+    return result(state::unknown, fmt::format("{} needs {:.0f} calls, but the run had {}",
+                                              limit.name(), std::ceil(1 / limit.limit), calls));
+  }
+  return result(state::proven, fmt::format("{} was met ({})", limit.name(), was));
+}
+
+}  // namespace lockmark::gate

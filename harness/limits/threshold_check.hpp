@@ -1,0 +1,20 @@
+// Judges one --fail or --require limit on one run, and allows for the noise of the host.
+//
+// Noise adds latency and costs throughput. So a limit that a noisy run meets is proven, and one
+// that it misses stays unknown, unless the run would have missed it on a quiet host too.
+#pragma once
+
+#include "harness/limits/threshold.hpp"
+#include "harness/verdict/ledger.hpp"
+
+namespace lockmark::gate {
+
+// `trusts_timings`: a missed limit is refuted without regard to noise. The obligation's subject is
+// threshold::name(). Throws usage_error if such a run did not report the metric.
+verdicts::obligation check_limit(const threshold& limit, const report::recorded_run& run,
+                                 bool trusts_timings);
+
+// Whether a single error in this many calls would meet a limit on the error rate.
+bool has_enough_calls(const threshold& limit, std::uint64_t calls);
+
+}  // namespace lockmark::gate

@@ -1,0 +1,98 @@
+// lockmark table: locks side by side.
+#include <memory>
+
+#include "studies/table/table_maker.hpp"
+#include "program/options/declare.hpp"
+#include "program/options/groups.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+void declare_table_outputs(CLI::App& app, table_options& g) {
+  declare_table_view(app, g.language, g.wide);
+  app.add_option("--order", g.order,
+                 "row order: speed puts the fastest lock first, and article groups locks by "
+                 "backend (default: speed, or article with --full and --preset)")
+      ->check(CLI::IsMember({"speed", "article"}));
+  app.add_flag("--again", g.again,
+               "with --resume, also repeat the runs in which the hypervisor took too much CPU time")
+      ->needs(app.get_option("--resume"));
+}
+
+void declare_table_depth(CLI::App& app, table_options& g) {
+  auto* const quick = app.add_flag(
+      "--quick", g.quick,
+      "compare ten common locks, with one row per lock; takes 3 to 6 minutes (the default)");
+  auto* const full = app.add_flag("--full", g.full,
+                                  "test every lock on every topology with three short runs each; "
+                                  "takes about three hours")
+                         ->excludes(quick);
+  auto* const preset =
+      app.add_option("--preset", g.preset,
+                     "topologies measures success rate and TPS by lock and cluster mode, with "
+                     "10,000 samples per row; takes at most ten minutes")
+          ->check(CLI::IsMember({"topologies"}))
+          ->excludes(quick, full);
+  app.add_option("--sweep", g.sweep_text,
+                 "measure each lock at several values of a job key, such as clients=4,16,64, "
+                 "hold=1ms,5ms or rtt=0s,1ms")
+      ->type_name("KEY=A,B,C")
+      ->excludes(full, preset);
+  app.add_option("--repeats,--repeat", g.repeats,
+                 "number of runs per row (default: 3, or 5 with --scenarios, or 1 with --preset)")
+      ->type_name("N")
+      ->check(CLI::Range(1, 1000));
+}
+
+// Fills in the options that depend on others.
+void complete_options(table_options& g) {
+  g.chosen_clients = read_clients(g.clients);
+  if (g.order.empty()) g.order = g.full || !g.preset.empty() ? "article" : "speed";
+  if (!g.load.trace.empty() && g.scenarios.empty()) g.scenarios = {replay_job};
+  if (g.scenarios.size() > 1 && g.layout() != report::layout::by_scenario) {
+    throw usage_error("--scenarios: give only one scenario with --sweep or --preset");
+  }
+  if (g.sweep_text.empty()) return;
+  g.sweep = read_sweep(g.sweep_text, g.job(scenarios_of(g).front()), g);
+}
+
+}  // namespace
+
+command_action table_command(CLI::App& app, const context& c) {
+  const auto g = std::make_shared<table_options>();
+  declare_table_depth(app, *g);
+  declare(app, "--topologies", g->topologies, "TOPOLOGY",
+          "use only the topologies that match these glob patterns");
+  app.add_option("--scenarios", g->scenarios,
+                 "comma-separated job files or built-in jobs to run, each with a table of its own "
+                 "(default: peak, one_client and contended in one table)")
+      ->type_name("JOB")
+      ->delimiter(',');
+  declare(app, "--targets", g->targets_file, "FILE",
+          "YAML file that lists the clusters to test, one 'name: URL' per line");
+  g->output = {.format = "text", .out = "runs", .junit = ""};
+  declare_load_command(
+      app, *g, how_many::several,
+      "folder for the table files (Markdown, CSV and JSON), report.html and the run folders");
+  declare_table_outputs(app, *g);
+  app.footer(
+      "Exit status (the first that applies to any row):\n"
+      "  1  a lock had a safety violation or was STUCK\n"
+      "  2  usage error, or a server did not start or was unreachable\n"
+      "  3  a run was interrupted or INVALID\n"
+      "  0  success\n\n"
+      "Examples:\n"
+      "  lockmark table\n"
+      "  lockmark table --on local:redis --locks redis/lua --client my_lock.py\n"
+      "  lockmark table --on local:redis --sweep clients=4,16,64\n"
+      "  lockmark table --on redis://10.0.0.1 --locks 'redis/*' --scenarios contended");
+  return checked_action(app, *g, [c, g] {
+    runner runs(c, *g, "table", g->output.out);
+    return runs.conduct("", "lockmark table", [&] {
+      complete_options(*g);
+      return table_maker(c, *g, runs).make();
+    });
+  });
+}
+
+}  // namespace lockmark::cli

@@ -1,0 +1,110 @@
+// STUCK runs, errors and token findings in the reports.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "studies/faults/fault_matrix.hpp"
+#include "harness/report/junit.hpp"
+#include "harness/report/run_text.hpp"
+#include "studies/table/rows/closing.hpp"
+#include "studies/table/rows/table.hpp"
+#include "harness/report/testing/rendered.hpp"
+#include "harness/result/result_json.hpp"
+#include "harness/result/testing/sample_result.hpp"
+
+namespace lockmark::report {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+
+TEST(verdict_outputs, one_stuck_repetition_fails_its_row_even_if_it_is_invalid) {
+  run::sample_run s;
+  const row good = row_of({"good", run::to_json(s.r)});
+  s.r.progress.keys.push_back({3, run::progress_state::stuck, 9, 2, {"stuck", {"3", "9", "2"}}});
+  s.r.verdict.valid = false;
+  const auto rows = ranked({merged({good, row_of({"bad", run::to_json(s.r)}), good})});
+  EXPECT_TRUE(rows[0].failed());
+  EXPECT_FALSE(rows[0].rank.has_value());
+  EXPECT_EQ(best_of(rows), nullptr);
+  EXPECT_THAT(runs_markdown(rows), HasSubstr("1 of 1 run STUCK"));
+  EXPECT_THAT(table_markdown(rows, language::chinese), HasSubstr("卡死：键 3"));
+}
+
+TEST(verdict_outputs, a_run_with_a_few_errors_is_not_plainly_valid) {
+  run::sample_run s;
+  s.r.totals.errors.add("session expired", 2);
+  const recorded_run one{"one", run::to_json(s.r)};
+  EXPECT_THAT(run_summary_terminal(one), HasSubstr("valid, but with errors"));
+  EXPECT_THAT(run_summary_terminal(one), HasSubstr("2 x session expired"));
+  EXPECT_THAT(table_csv({row_of(one)}), HasSubstr(",ok,2,session expired,2"));
+}
+
+TEST(verdict_outputs, lost_locks_and_a_long_gap_are_reservations) {
+  const auto verdict_on = [](const run::result& r) {
+    return row_of({"one", run::to_json(r)}).verdict();
+  };
+  run::sample_run losing, pausing;
+  EXPECT_TRUE(verdict_on(losing.r).is_green());
+  losing.r.totals.counts[run::counter::release_not_owner] = 3;
+  EXPECT_THAT(verdict_on(losing.r).headline(), HasSubstr("reservations: 3 of"));
+  pausing.r.found.longest_gap_ns = 2'900'000'000;
+  EXPECT_THAT(verdict_on(pausing.r).headline(), HasSubstr("no attempt was granted for 2.9 s"));
+}
+
+TEST(verdict_outputs, a_crashed_run_is_neither_held_nor_valid) {
+  run::sample_run s;
+  s.r.end_as(run::ending::failed, "the driver threw");
+  const auto content = run::to_json(s.r);
+  EXPECT_TRUE(content["verdict"]["held"].is_null());
+  EXPECT_EQ(content["verdict"]["valid"], false);
+  EXPECT_EQ(content["conclusion"]["headline"], "ERROR: the driver threw");
+  EXPECT_THAT(runs_markdown({row_of({"one", content})}), HasSubstr("1 run, ERROR"));
+}
+
+TEST(verdict_outputs, a_split_target_is_not_held_even_in_a_released_run) {
+  run::sample_run s;
+  auto released = run::to_json(s.r);
+  released.erase("conclusion");
+  released["verdict"].update({{"valid", false}, {"incomplete", true}});
+  released["verdict"]["messages"].push_back(
+      {{"id", "split_results"}, {"values", nlohmann::json::array()}});
+  const row r = row_of({"one", released});
+  EXPECT_EQ(r.lock_state(), verdicts::lock_state::unknown);
+  EXPECT_THAT(r.verdict().headline(), HasSubstr("INVALID: the target was not one cluster"));
+}
+
+TEST(verdict_outputs, state_the_share_that_was_checked) {
+  run::sample_run s;
+  EXPECT_THAT(run_summary_terminal({"all", run::to_json(s.r)}), Not(HasSubstr("checked")));
+  s.r.job.keys = *config::parse_key_choice("uniform(1000)");
+  s.r.found.coverage = {.narrowed_ns = s.r.window_start_ns,
+                        .stopped_ns = {},
+                        .dropped_keys = 990,
+                        .checked_grants = 1,
+                        .unchecked_grants = 3};
+  const recorded_run one{"one", run::to_json(s.r)};
+  for (const std::string& text :
+       {run_markdown(one), run_brief(one, "/nowhere", "", 400, {}), table_csv({row_of(one)}),
+        table_markdown({row_of(one)}, language::english), junit_xml({test_case_of(one)}),
+        render(faults_output({one}, {}), "md")}) {
+    EXPECT_THAT(text, HasSubstr("1.00 % of the keys and 25.0 % of the grants"));
+  }
+  EXPECT_THAT(verdict_sentence(one), HasSubstr("held in the part that was checked"));
+}
+
+TEST(verdict_outputs, a_stale_token_is_not_called_an_overlap) {
+  run::sample_run s;
+  s.r.found.stale_tokens = 2;
+  const recorded_run one{"one", run::to_json(s.r)};
+  for (const std::string& text : {render(faults_output({one}, {}), "text"),
+                                  runs_markdown({row_of(one)}), run_summary_terminal(one)}) {
+    EXPECT_THAT(text, HasSubstr("fencing token"));
+    EXPECT_THAT(text, Not(HasSubstr("overlapped")));
+  }
+  s.r.found.certain_violations = 2;
+  EXPECT_THAT(render(faults_output({{"two", run::to_json(s.r)}}, {}), "text"),
+              HasSubstr("2 holds overlapped with another client's hold"));
+}
+
+}  // namespace
+}  // namespace lockmark::report

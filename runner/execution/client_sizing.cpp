@@ -1,0 +1,145 @@
+#include "runner/execution/client_sizing.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <bit>
+#include <cmath>
+#include <cstdlib>
+
+#include "harness/report/text.hpp"
+#include "harness/run/client_demand.hpp"
+#include "runner/execution/traces.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+// If the clients suffice for a lock this slow, its latency is not measured.
+constexpr std::chrono::milliseconds slow_lock_latency{50};
+constexpr std::uint64_t fewest_raised_clients = 16;
+constexpr std::uint64_t most_raised_clients = 10'000;
+
+config::job latency_job(const config::job& of) {
+  config::job job = of;
+  job.loop = config::loop_kind::closed;
+  job.instances = job.clients = 1;
+  job.threads = job.participants = job.cycles = job.stop_owner_changes = 0;
+  job.rate.reset();
+  job.stages.clear();
+  job.trace_file.clear();
+  job.faults.clear();
+  job.keys = {.kind = config::key_choice::shape::own};
+  job.hold = job.think = {};
+  job.guard = config::guard_kind::none;
+  job.warmup = job.floor = job.stop_duration = {};
+  job.stop_samples = 30;
+  job.stop_at_most = std::chrono::seconds{2};
+  return job;
+}
+
+// The median time of an acquire and a release, or zero if the run failed. The main run then reports
+// the failure.
+duration measure_idle_latency(const catalogue& known, resolved_target& where,
+                              const run_request& of) {
+  std::error_code ignored;
+  std::string folder = (std::filesystem::temp_directory_path(ignored) / "lockmark-XXXXXX").string();
+  if (mkdtemp(folder.data()) == nullptr) return {};
+  run_request request;
+  request.job = latency_job(of.job);
+  request.runs = folder;
+  request.from = of.from;
+  request.probes = of.probes;
+  duration latency{};
+  try {
+    const run::interval totals = execute(known, where, std::move(request)).result.totals;
+    const auto median = [&](run::series s) { return duration{totals[s].value_at_quantile(0.5)}; };
+    latency =
+        median(run::series::service) + median(run::series::release) + median(run::series::pipe);
+  } catch (const no_server&) {
+    std::filesystem::remove_all(folder, ignored);
+    throw;
+  } catch (const std::runtime_error&) {
+    latency = {};
+  }
+  std::filesystem::remove_all(folder, ignored);
+  return latency;
+}
+
+// Latency grows under load. Rounding gives repeated runs the same number of clients.
+duration latency_under_load(duration idle) {
+  const auto ms = std::chrono::ceil<std::chrono::milliseconds>(2 * idle).count();
+  return std::chrono::milliseconds{std::bit_ceil(std::max<std::uint64_t>(2, std::uint64_t(ms)))};
+}
+
+struct expected_load {
+  run::arrival_load sustained;
+  run::arrival_load in_bursts;
+};
+
+expected_load expected_load_of(const catalogue& known, const resolved_target& where,
+                               config::job job) {
+  const lock_kind& lock = lock_for(known, where, job);
+  std::uint32_t holders = lock.holders == nullptr ? 1 : lock.holders(lock_options(lock, job));
+  if (lock.has.has(feature::optimistic)) holders = 0;
+  if (job.trace_file.empty()) {
+    const run::arrival_load load = run::arrival_load_of(job, holders);
+    return {load, load};
+  }
+  const trace::summary summary = attach_trace(job, false);
+  if (summary.mean_hold) job.hold = {.first = *summary.mean_hold};
+  const run::arrival_load sustained = run::arrival_load_of(job, holders);
+  // The requests of one hold time overlap, and so do those with the same coarse timestamp.
+  const double burst_s = std::max(0.05, sustained.hold_s);
+  const duration recorded{std::llround(1e9 * burst_s * job.trace_speed)};
+  const auto rows = static_cast<double>(trace::busiest_period(job.trace_spool, recorded).rows);
+  run::arrival_load in_bursts = sustained;
+  in_bursts.attempts_per_s = std::max(sustained.attempts_per_s, rows / burst_s);
+  return {sustained, in_bursts};
+}
+
+std::string load_phrase(const run::arrival_load& load, duration latency) {
+  std::string text =
+      fmt::format("{}/s with a mean hold time of {}", report::rate_text(load.attempts_per_s),
+                  report::duration_text(std::llround(1e9 * load.hold_s)));
+  if (latency == duration{}) return text;
+  return fmt::format("{} and {} to acquire and release", text,
+                     report::duration_text(latency.count()));
+}
+
+}  // namespace
+
+client_choice size_clients(const catalogue& known, resolved_target& where, run_request& request) {
+  config::job& job = request.job;
+  if (!job.arrives_by_rate() || request.pacer != nullptr) return {};
+  const expected_load load = expected_load_of(known, where, job);
+  const bool is_external = backend_of(lock_for(known, where, job).name) == "exec";
+  // Each process of an external client has its own queue of arrivals, and needs its own headroom.
+  const std::uint64_t queues = is_external ? job.instances : 1;
+  const auto wanted_at = [&load, queues](duration latency) {
+    const double busy = run::busy_clients(load.in_bursts, latency);
+    return queues * run::clients_with_headroom(busy / static_cast<double>(queues));
+  };
+  const duration slow = slow_lock_latency + 4 * (job.rtt + job.rtt_jitter);
+  const auto fixed_suffice = [&](duration latency) {
+    return run::busy_clients(load.sustained, latency) <= static_cast<double>(job.clients_in_all());
+  };
+  if (job.sizes_clients ? wanted_at(slow) <= job.clients_in_all() : fixed_suffice(slow)) return {};
+
+  const duration idle = request.idle_latency = measure_idle_latency(known, where, request);
+  const std::uint64_t wanted = wanted_at(latency_under_load(idle));
+  client_choice choice;
+  if (job.sizes_clients && std::min(wanted, most_raised_clients) > job.clients_in_all()) {
+    const std::uint64_t all = std::clamp(wanted, fewest_raised_clients, most_raised_clients);
+    job.clients = (all + job.instances - 1) / job.instances;
+    choice = {true, fmt::format("using {} clients for {}", job.clients_in_all(),
+                                load_phrase(load.in_bursts, idle))};
+  }
+  if (fixed_suffice(idle)) return choice;
+  choice.note = fmt::format(
+      "warning: {} client{} cannot deliver {}, so the run will be INVALID; use --clients {}",
+      job.clients_in_all(), job.clients_in_all() == 1 ? "" : "s", load_phrase(load.sustained, idle),
+      wanted);
+  return choice;
+}
+
+}  // namespace lockmark::cli

@@ -1,0 +1,76 @@
+// Runs one job on one target and leaves a run folder behind.
+#pragma once
+
+#include <filesystem>
+#include <functional>
+#include <string>
+
+#include "harness/base/interrupts.hpp"
+#include "harness/driver.hpp"
+#include "harness/limits/threshold.hpp"
+#include "harness/metrics/exporter.hpp"
+#include "harness/report/read.hpp"
+#include "harness/run/run_job.hpp"
+#include "runner/jobs/catalogue.hpp"
+#include "runner/servers/resolved_target.hpp"
+
+namespace lockmark::cli {
+
+class agent_group;
+class gate_channel;
+class probe_memory;
+
+struct run_request {
+  config::job job;
+  std::string scenario;        // name of the job, for tables
+  std::filesystem::path runs;  // the parent of the run folder
+  std::vector<std::string> arguments;
+  std::function<void(const run::progress&)> on_progress;
+  std::function<void(const std::string& sentence)> on_finding;  // a finding may spoil the run
+  metrics::exporter* exporter = nullptr;  // shows the run while it goes on; or null
+  bool history = false;                   // also write history.edn
+  // Called once a second: true ends the run early, as if it were complete; or empty.
+  std::function<bool(const run::live_view&)> is_enough{};
+  // The load comes from these; null: from this machine.
+  agent_group* from = nullptr;
+  // Controls the rate of an open loop and ends the run; or null.
+  run::pacer* pacer = nullptr;
+  // Requests further blocks from this run; or null.
+  gate_channel* gate = nullptr;
+  // Gets the code of an external client before the run, and may throw to refuse it; or empty.
+  std::function<void(const client_code&)> on_client{};
+  // Gets the run folder when the measurement window opens; or empty.
+  std::function<void(const std::filesystem::path&)> on_window{};
+  std::vector<gate::threshold> limits{};
+  duration idle_latency{};  // as in run::result
+  // The findings of the command's earlier runs; null: this run probes the lock by itself.
+  probe_memory* probes = nullptr;
+};
+
+struct executed {
+  run::result result;
+  report::recorded_run written;  // the contents of the run folder
+  std::filesystem::path folder;
+  bool sent_to_gate = false;  // the gate already has the result, and `written` is empty
+};
+
+// Throws usage_error, no_server or local::start_error if nothing was measured.
+executed execute(const catalogue& known, resolved_target& where, run_request e);
+
+// The lock that the job names, or the usual one of the target, which the job then names. Throws
+// usage_error if it does not run there.
+const lock_kind& lock_for(const catalogue& known, const resolved_target& where, config::job& job);
+
+// Throws usage_error if the job has a command that was hidden when it was saved.
+void refuse_hidden(const config::job& job);
+
+// Throws usage_error if agents cannot use the target.
+void check_for_agents(const resolved_target& where);
+
+// A unique id of the form that is_run_id() accepts.
+std::string new_run_id();
+
+// The names of the run's keys, the same in every process of the run.
+names names_of(const config::job& job, const std::string& run_id);
+
+}  // namespace lockmark::cli

@@ -1,0 +1,34 @@
+#include "runner/execution/participants.hpp"
+
+#include <fmt/core.h>
+
+#include "harness/participants/participant.hpp"
+#include "runner/clients/client_check.hpp"
+#include "runner/execution/execute.hpp"
+
+namespace lockmark::cli {
+
+std::unique_ptr<run::process_worker_pool> make_participants(const resolved_target& where,
+                                                            const run::process_pool_setup& who,
+                                                            const real_clock& clock) {
+  if (who.job.participants == 0) return nullptr;
+  if (where.form == "memory") {
+    throw usage_error(
+        "participants: {} processes cannot share the in-memory lock {}; use a server or set "
+        "participants=0",
+        who.job.participants, who.lock.name);
+  }
+  return std::make_unique<run::process_worker_pool>(clock, who);
+}
+
+int be_participant(const catalogue& known) {
+  return run::be_participant([&known](run::assignment a) {
+    const lock_kind& lock = known.lock_for(a.job);
+    std::function<void()> check = take_code_check(a);
+    return run::equipment{lock, known.workload(a.workload),
+                          lock.make({a.target, names_of(a.job, a.run_id), a.options, a.client_log}),
+                          std::move(check)};
+  });
+}
+
+}  // namespace lockmark::cli

@@ -1,0 +1,184 @@
+#include "runner/execution/recorded_execution.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <cstdlib>
+#include <memory>
+
+#include "harness/base/files.hpp"
+#include "harness/result/folder.hpp"
+#include "harness/result/result_json.hpp"
+#include "harness/verdict/run_ledger.hpp"
+#include "harness/verdict/saved.hpp"
+#include "runner/console/output_file.hpp"
+#include "runner/saving/command_ledger.hpp"
+#include "runner/execution/gate_channel.hpp"
+#include "runner/jobs/limits.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+// The connections and clients of a later block are already warm. Only the queues have to fill.
+constexpr int later_warmup_divisor = 5;
+
+class recorded_execution {
+ public:
+  recorded_execution(const run_request& e, run::setup& s) : request_(e), setup_(s) {
+    open_folder();
+    s.on_interval = [this](const run::interval& i, std::int64_t at_ns) { folder_->add(i, at_ns); };
+    if (e.history) keep_history();
+    s.on_stuck = [this](run::result& r, const std::string& sentence) { give_up(r, sentence); };
+    s.on_window = [this](const run::result& so_far) {
+      folder_->begin(so_far);
+      remove_plan();
+      begun_ = true;
+      if (request_.exporter != nullptr) request_.exporter->begin(so_far);
+      if (request_.on_window) request_.on_window(folder_->path());
+    };
+    s.on_progress = [this, show = s.on_progress](const run::progress& p) {
+      save_violations(p.violations);
+      if (show) show(p);
+    };
+    if (e.gate != nullptr && s.participants == nullptr && s.job.faults.empty()) serve_gate();
+  }
+
+  executed run(const real_clock& clock) {
+    run::result measured = measure(clock);
+    executed done;
+    done.folder = folder_->path();
+    done.sent_to_gate = sent_to_gate_;
+    if (!sent_to_gate_) done.written = {done.folder.filename().string(), write(measured)};
+    if (!sent_to_gate_ && !request_.limits.empty()) {
+      const bool ended_early = setup_.seen_enough != nullptr && *setup_.seen_enough;
+      judge_limits(request_.limits, measured, ended_early, done.written.content);
+      save(done.folder / "run.json", run::dump(done.written.content));
+    }
+    done.result = std::move(measured);
+    return done;
+  }
+
+ private:
+  void open_folder() {
+    std::filesystem::path path = run_folder_of(request_, setup_.run_id);
+    if (++blocks_ > 1) path += fmt::format("-{}", blocks_);
+    folder_ = std::make_unique<run::run_folder>(path, setup_.job);
+    begun_ = sent_to_gate_ = false;
+    saved_violations_ = 0;
+    save(plan_file(), verdict_text(verdicts::plan_of_run(setup_.limits)));
+  }
+
+  // It holds the run's obligations until there is a run.json.
+  std::filesystem::path plan_file() const { return folder_->path() / "verdict.json"; }
+
+  void remove_plan() const {
+    std::error_code ignored;
+    std::filesystem::remove(plan_file(), ignored);
+  }
+
+  // A run that is killed must not lose its violations. To keep this off the path of the
+  // measurement, run.json is rewritten only when their number has grown tenfold.
+  void save_violations(std::uint64_t so_far) {
+    if (!begun_ || sent_to_gate_ || so_far == 0 || so_far < 10 * saved_violations_) return;
+    saved_violations_ = so_far;
+    try {
+      nlohmann::ordered_json content = report::read_run(folder_->path()).content;
+      content["verdict"]["held"] = false;
+      content["verdict"]["violations"] = so_far;
+      content["safety"]["certain_violations"] = so_far;
+      content["conclusion"] =
+          verdicts::conclusion_json(verdicts::conclude(verdicts::ledger_of_run(content)));
+      write_whole_file(folder_->path() / "run.json", run::dump(content));
+    } catch (const std::runtime_error&) {
+      return;  // the end of the run meets the same problem and reports it
+    }
+  }
+
+  void keep_history() {
+    folder_->keep_history(static_cast<std::uint32_t>(setup_.job.clients_in_all()),
+                          setup_.lock.has.has(feature::fencing_token));
+    setup_.on_event = [this](const check::event& event) { folder_->add(event); };
+  }
+
+  void serve_gate() {
+    request_.gate->send(gate_channel::greeting);
+    setup_.blocks.finish = [this](run::result block) {
+      write(block);
+      sent_to_gate_ = true;
+      request_.gate->send(folder_->path().string());
+    };
+    setup_.blocks.next = [this] {
+      const std::optional<std::string> seed = request_.gate->receive();
+      if (!seed) return request_.gate->is_open() ? run::block_order::wait : run::block_order::end;
+      std::from_chars(seed->data(), seed->data() + seed->size(), next_seed_);
+      return run::block_order::measure;
+    };
+    setup_.blocks.start = [this] {
+      setup_.job.seed = next_seed_;
+      setup_.job.warmup = request_.job.warmup / later_warmup_divisor;
+      open_folder();
+    };
+  }
+
+  run::result measure(const real_clock& clock) {
+    try {
+      run::result measured = run::run_job(setup_, clock);
+      if (request_.exporter != nullptr) request_.exporter->end(measured);
+      return measured;
+    } catch (...) {
+      if (!begun_) std::filesystem::remove_all(folder_->path());
+      if (request_.exporter != nullptr) request_.exporter->forget();
+      throw;
+    }
+  }
+
+  // Returns the contents of run.json, even if the file could not be written.
+  nlohmann::ordered_json write(run::result& measured) {
+    remove_plan();
+    try {
+      return folder_->finish(measured);
+    } catch (const run::write_error& e) {
+      measured.how = run::ending::failed;
+      measured.why = e.what();
+    }
+    try {
+      return folder_->finish(measured);  // there may still be room for run.json
+    } catch (const run::write_error&) {
+      return run::to_json(measured);
+    }
+  }
+
+  // A driver call is stuck, and only ending the process can free its resources.
+  [[noreturn]] void give_up(run::result& measured, const std::string& sentence) {
+    std::error_code ignored;
+    if (!begun_) std::filesystem::remove_all(folder_->path(), ignored);
+    if (begun_ && !sent_to_gate_) write(measured);
+    fmt::print(stderr, "\nlockmark: {}\n", sentence);
+    if (begun_) fmt::print(stderr, "Partial results were saved in {}\n", folder_->path().string());
+    std::_Exit(2);
+  }
+
+  const run_request& request_;
+  run::setup& setup_;
+  std::unique_ptr<run::run_folder> folder_;
+  bool begun_ = false;  // the folder contains more than the job
+  bool sent_to_gate_ = false;
+  std::uint64_t saved_violations_ = 0;
+  std::size_t blocks_ = 0;
+  std::uint64_t next_seed_ = 0;
+};
+
+}  // namespace
+
+std::filesystem::path run_folder_of(const run_request& e, const std::string& run_id) {
+  std::string name = fmt::format("{}-{}-{}", run_id, e.job.lock, e.scenario);
+  std::ranges::replace(name, '/', '-');
+  return e.runs / name;
+}
+
+executed run_and_record(const run_request& e, run::setup& s, const real_clock& clock) {
+  return recorded_execution(e, s).run(clock);
+}
+
+}  // namespace lockmark::cli

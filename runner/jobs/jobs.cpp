@@ -1,0 +1,55 @@
+#include "runner/jobs/jobs.hpp"
+
+#include <fmt/core.h>
+
+#include <filesystem>
+#include <sstream>
+
+#include "harness/base/errors.hpp"
+#include "workloads/jobs.hpp"
+
+namespace lockmark::cli {
+
+named_job find_job(const std::string& path_or_name, const std::vector<std::string>& assignments) {
+  const job_text found = find_job_text(path_or_name);
+  return {found.name, config::parse_job(found.yaml, found.file, assignments)};
+}
+
+job_text find_job_text(const std::string& path_or_name) {
+  const std::filesystem::path path(path_or_name);
+  if (std::filesystem::is_regular_file(path)) {
+    return {path.stem().string(), path_or_name, config::read_job_file(path_or_name)};
+  }
+  // The released path workloads/jobs/faults/NAME.yaml names a built-in fault scenario.
+  const bool is_former_file =
+      path.parent_path().string().ends_with("workloads/jobs/faults") && path.extension() == ".yaml";
+  const std::string name = is_former_file ? path.stem().string() : path_or_name;
+  const auto shipped = workloads::shipped_jobs().find(is_former_file ? "faults/" + name : name);
+  if (shipped == workloads::shipped_jobs().end()) {
+    throw usage_error("job \"{}\" is neither a file nor a built-in job; the built-in jobs are {}",
+                      path_or_name, shipped_job_names());
+  }
+  return {name, name + ".yaml", std::string(shipped->second), true};
+}
+
+std::string idea_of(const std::string& yaml) {
+  std::istringstream lines(yaml);
+  std::string text;
+  for (std::string line; std::getline(lines, line) && line.starts_with("# ");) {
+    text += fmt::format("{}{}", text.empty() ? "" : " ", line.substr(2));
+    const auto end = text.find_first_of("?.");
+    if (end != text.npos) return text.substr(0, end + 1);
+  }
+  return text;
+}
+
+std::string shipped_job_names() {
+  std::string all;
+  for (const auto& [name, text] : workloads::shipped_jobs()) {
+    if (name.find('/') != std::string::npos) continue;  // the jobs of `lockmark faults`
+    all += (all.empty() ? "" : ", ") + name;
+  }
+  return fmt::format("{}, and faults/NAME for each scenario of lockmark faults", all);
+}
+
+}  // namespace lockmark::cli

@@ -1,0 +1,29 @@
+// --fail and --require: absolute limits on a run, for `run` and `gate`.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "harness/limits/threshold.hpp"
+#include "harness/result/result.hpp"
+
+namespace lockmark::cli {
+
+struct limit_texts {
+  std::vector<std::string> fail;     // what must not be
+  std::vector<std::string> require;  // what must be
+};
+
+// Throws usage_error that begins with the option.
+std::vector<gate::threshold> read_limits(const limit_texts& texts);
+
+// Judges the limits, and adds them and the verdict that follows to `content`, the run.json of `r`.
+// `ended_early`: the run was stopped because it seemed unable to meet a limit.
+void judge_limits(const std::vector<gate::threshold>& limits, const run::result& r,
+                  bool ended_early, nlohmann::ordered_json& content);
+
+// Returns, once a second, whether a limit is certain to be broken; empty without limits.
+std::function<bool(const run::live_view&)> watch_limits(std::vector<gate::threshold> limits);
+
+}  // namespace lockmark::cli

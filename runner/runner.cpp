@@ -1,0 +1,413 @@
+#include "runner/runner.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "deploy/inject/fault_needs.hpp"
+#include "harness/base/files.hpp"
+#include "harness/base/redact.hpp"
+#include "harness/config/redaction.hpp"
+#include "harness/report/junit.hpp"
+#include "harness/report/row.hpp"
+#include "harness/report/run_text.hpp"
+#include "runner/console/terminal.hpp"
+#include "runner/execution/client_sizing.hpp"
+#include "runner/saving/junit_names.hpp"
+#include "runner/next_step.hpp"
+#include "runner/execution/traces.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+// Violations count even if the hypervisor took CPU time from the run.
+bool was_disturbed(const report::recorded_run& run) {
+  const report::row r = report::row_of(run);
+  const auto is_steal = [](const message& m) { return m.id == "steal"; };
+  return std::ranges::any_of(r.reasons, is_steal) && !r.failed();
+}
+
+bool uses_agents(const agent_options& asked) {
+  return asked.agents > 0 || !asked.hosts.empty();
+}
+
+}  // namespace
+
+report::output with_failures(report::output result, const std::vector<failed_run>& failures) {
+  for (const failed_run& f : failures) {
+    result.cases.push_back(report::unmeasured(f.scenario, f.row, f.why));
+    result.obligations.add(verdicts::ledger_of_error(f.why), f.row);
+  }
+  return result;
+}
+
+runner::runner(const context& c, const command_options& given, const std::string& command,
+               std::filesystem::path folder)
+    : context_(c),
+      given_(given),
+      command_(command),
+      junit_("--junit", given.output.junit),
+      folder_(command == "run" || command == "try" ? "" : command, given, std::move(folder)),
+      ledger_(command, folder_.path(), !given.resume.empty()),
+      metrics_(given.metrics, command, given.target(), c.arguments),
+      live_(command) {
+  interrupts();
+}
+
+int runner::conduct(const std::string& suite, const std::string& name,
+                    const std::function<int()>& body) {
+  try {
+    return body();
+  } catch (const std::exception& e) {
+    clear_progress();
+    const std::string error = without_logins(e.what());
+    live_.stop_with_error(error);
+    if (is_finished_) throw;
+    const bool was_interrupted =
+        dynamic_cast<const interrupted_error*>(&e) != nullptr ||
+        (is_interrupted() && dynamic_cast<const no_server*>(&e) != nullptr);
+    const verdicts::ledger obligations = ledger_.after_error(error, was_interrupted);
+    ledger_.save_error(obligations);
+    if (command_ == "gate") metrics_.add_failed_gate(suite.substr(suite.find(' ') + 1));
+    metrics_.show_verdict(verdicts::conclude(obligations));
+    metrics_.finish(false);
+    if (junit_) {
+      cases_.push_back(report::unmeasured(suite, name, error));
+      junit_.write(report::junit_xml(with_junit_names(cases_, given_.saved)));
+    }
+    throw;
+  }
+}
+
+void runner::check(config::job job, const std::string& target) const {
+  refuse_hidden(job);
+  present_trace(job, given_.output.quiet);
+  resolved_target expected;
+  expected.redacted = config::redacted_argument(target);
+  expected.form = expected_form(target);
+  // The URL of a pooler is that of a single server. The driver decides which locks work behind it.
+  if (expected.form.ends_with("-pgbouncer")) expected.form.erase(expected.form.find('-'));
+  if (uses_agents(given_.agents)) check_for_agents(expected);
+  const catalogue& known = context_.known;
+  const auto fits = [&](const lock_kind& lock) { return runs_on(lock, expected.form); };
+  if (std::ranges::none_of(known.locks(), fits)) return;  // servers() reports the unknown name
+  const lock_kind& lock = lock_for(known, expected, job);
+  lock_options(lock, job);
+  if (uses_agents(given_.agents)) job.participants = 1;  // the clients need no memory here
+  const bool is_natural = job.workload == "auto";
+  run::check_fit(job, lock,
+                 known.workload(is_natural ? known.natural_workload(lock) : job.workload));
+}
+
+void runner::start() {
+  if (std::exchange(is_started_, true)) return;
+  clear_progress();
+  metrics_.start();
+  junit_.replace_stale(junit_text(ledger_.so_far({}), given_.saved));
+  agents_ = gather_agents(given_.agents, given_.output.quiet);
+}
+
+resolved_target& runner::servers(const std::string& target, const inject::fault_needs& needs) {
+  if (const auto found = servers_.find(target); found != servers_.end()) return found->second;
+  start();
+  if (!target.starts_with("local:")) {
+    clear_progress();  // notes about the target may follow
+  } else if (bar_) {
+    bar_->show("starting " + target.substr(target.find(':') + 1));
+  } else {
+    announce(line_title_.empty() ? "lockmark" : line_title_, "starting servers");
+  }
+  return servers_.emplace(target, resolve_target(target, needs)).first->second;
+}
+
+void runner::show(const planned_run& plan, run::progress now, bool is_paced) {
+  if (is_paced && now.now == run::phase::measuring) {
+    const double budget_s = std::chrono::duration<double>(plan.job.stop_duration).count();
+    now.fraction = std::min(1.0, now.elapsed_s / budget_s);
+    now.remaining_s = std::max(0.0, budget_s - now.elapsed_s);
+  }
+  const std::string title = bar_ ? fmt::format("{}: {}", bar_->position(), plan.row) : plan.row;
+  live_.show_activity(progress_log_line(title, now), now.violations);
+  if (bar_) {
+    const bool is_over = now.now > run::phase::measuring && now.now != run::phase::loading;
+    bar_->show(plan.row, is_over ? 1 : now.fraction);
+    return;
+  }
+  if (is_paced && !screen_of(stderr).in_place) return;  // a log gets one line for each step
+  if (line_) line_->show(now);
+}
+
+std::string runner::report_name() const {
+  const bool is_general = command_ == "run" || command_ == "try" || command_ == "table";
+  return (is_general ? "report" : command_) + ".html";
+}
+
+// The report of an earlier command in the same folder stays until this one measures something.
+void runner::start_live_report(const std::filesystem::path& run_folder) {
+  // The gate starts hundreds of quiet runs, which need no pages.
+  if (has_live_report() || (command_ == "run" && given_.output.quiet)) return;
+  live_.start((command_ == "run" ? run_folder : folder_.path()) / report_name());
+  say("live report: " + file_url(live_.file()));
+}
+
+report::output runner::publish(report::output so_far) {
+  so_far = ledger_.so_far(std::move(so_far));
+  // --resume must find a failure even if this command is killed.
+  if (lock_state_of(so_far.obligations) >= verdicts::lock_state::stuck)
+    ledger_.save(so_far.obligations);
+  metrics_.show_conclusion(so_far);
+  live_.show_results(so_far);
+  return so_far;
+}
+
+report::output runner::ended(report::output result) const {
+  // A run records an interrupt that affects it.
+  return ledger_.ended(std::move(result), is_interrupted() && command_ != "run");
+}
+
+void runner::save_report(const report::output& result) {
+  const std::string page = report::render(result, "html");
+  live_.stop();
+  if (command_ != "run") return save(report_name(), page);
+  // The page is only a view of the run folder, so a failure does not change the exit status.
+  try {
+    write_whole_file(live_.file(), page);
+  } catch (const file_error& e) {
+    std::error_code ignored;
+    std::filesystem::remove(live_.file(), ignored);  // it would claim that the run continues
+    // A run that failed has probably met the same problem, and reports it.
+    if (verdicts::conclude(result.obligations).is() == verdicts::grade::error) return;
+    print_message(fmt::format("lockmark: warning: {}", e.what()));
+  }
+}
+
+executed runner::execute_with_enough_clients(resolved_target& where, run_request request) {
+  const client_choice choice = size_clients(context_.known, where, request);
+  // A table would repeat the note for each of its runs.
+  if (choice.note.starts_with("warning")) {
+    clear_progress();
+    print_message("lockmark: " + choice.note);
+  } else if (!choice.note.empty() && !bar_) {
+    say("lockmark: " + choice.note);
+  }
+  const std::uint64_t clients = request.job.clients_in_all();
+  try {
+    return execute(context_.known, where, std::move(request));
+  } catch (const usage_error& e) {
+    if (!choice.was_raised || std::string_view(e.what()).find("fewer") == std::string::npos) throw;
+    throw usage_error(
+        "{}. The rate needs {} clients, which can share connections with --connections "
+        "'pool(SIZE)'",
+        e.what(), clients);
+  }
+}
+
+executed runner::execute_unless_silent(resolved_target& where, run_request request) {
+  if (where.own) return execute_with_enough_clients(where, std::move(request));
+  const config::job job = request.job;
+  silent_.check(where.url, job);
+  const time_point since = real_clock{}.now();
+  try {
+    executed done = execute_with_enough_clients(where, std::move(request));
+    silent_.note_reached(where.url, job);
+    return done;
+  } catch (const no_server& e) {
+    silent_.note_failure(where.url, job, e.what(), real_clock{}.now() - since);
+    throw;
+  }
+}
+
+executed runner::measure(const planned_run& plan, resolved_target& where, run_request request) {
+  if (!plan.job.trace_file.empty()) clear_progress();
+  present_trace(plan.job, given_.output.quiet);
+  start();
+  if (bar_) {
+    bar_->show(plan.row);
+  } else {
+    announce(plan.row, "connecting");
+  }
+  ledger_.begin();
+  // A command that is killed during its first run can then be resumed. The index of an earlier
+  // command stays until this one has a run.
+  const std::string& command = folder_.index().command;
+  if (!command.empty() && !std::filesystem::exists(index_file(folder_.path(), command))) {
+    save_index();
+  }
+  request.job = plan.job;
+  request.scenario = plan.scenario;
+  request.runs = folder_.path();
+  request.arguments = context_.arguments;
+  request.exporter = metrics_.exporter();
+  request.on_window = [this, &plan](const std::filesystem::path& run_folder) {
+    claim_folder();
+    live_.show_run(run_folder, plan.row);
+    start_live_report(run_folder);
+  };
+  request.from = agents_.get();
+  request.probes = &probes_;
+  request.on_client = [this](const client_code& code) { folder_.record_client(code); };
+  request.on_progress = [this, &plan, is_paced = request.pacer != nullptr](const run::progress& p) {
+    show(plan, p, is_paced);
+  };
+  executed done = execute_unless_silent(where, std::move(request));
+  line_.reset();
+  if (done.sent_to_gate) return done;
+  metrics_.add_run(plan.row, plan.repetition, done.written, &done.result);
+  record(plan, done.written);
+  return done;
+}
+
+void runner::add(const planned_run& plan, const report::recorded_run& run) {
+  metrics_.add_run(plan.row, plan.repetition, run);
+  record(plan, run);
+  start_live_report();
+}
+
+void runner::record(const planned_run& plan, const report::recorded_run& run) {
+  claim_folder();
+  if (folder_.index().command.empty()) return;
+  folder_.record_client(run);
+  if (junit_) cases_.push_back(report::test_case_of(run));
+  folder_.add_run(plan.row, plan.repetition, run);
+  save_index();
+  last_run_ended_ = real_clock{}.now();
+}
+
+std::optional<report::recorded_run> runner::resumed(const planned_run& plan,
+                                                    bool undisturbed_only) {
+  std::optional<report::recorded_run> best;
+  for (report::recorded_run& run : folder_.earlier_runs(plan.row, plan.repetition, plan.job)) {
+    if (!best || was_disturbed(*best) || !was_disturbed(run)) best = std::move(run);
+  }
+  if (!best || (undisturbed_only && was_disturbed(*best))) return std::nullopt;
+  folder_.require_same_client(*best, plan.job);
+  ledger_.begin();
+  ledger_.note_load();
+  metrics_.add_run(plan.row, plan.repetition, *best);
+  last_run_ended_ = real_clock{}.now();
+  return best;
+}
+
+std::optional<report::recorded_run> runner::run_isolated(const planned_run& plan,
+                                                         const std::string& target,
+                                                         const std::string& query) {
+  std::optional<report::recorded_run> run = resumed(plan);
+  if (run) return run;
+  start();
+  line_title_ = plan.row;
+  line_.reset();
+  try {
+    resolved_target& where = servers(target, inject::needs_of(plan.job));
+    if (!query.empty()) where.url += (where.url.find('?') == std::string::npos ? "?" : "&") + query;
+    executed done = measure(plan, where);
+    if (!done.result.why.empty() && !report::has_failed_probe(done.written)) {
+      print_message(
+          fmt::format("lockmark: {}: could not finish: {}", printable(plan.row), done.result.why));
+    }
+    run = std::move(done.written);
+  } catch (const std::runtime_error& failure) {
+    fail(plan, failure.what());
+  }
+  stop_servers();
+  last_run_ended_ = real_clock{}.now();
+  return run;
+}
+
+void runner::fail(const planned_run& plan, const std::string& why) {
+  const std::string reason = without_logins(why);
+  std::vector<failed_run>& failures = folder_.index().failures;
+  clear_progress();
+  // The rows of a table share their servers, so one reason can apply to dozens of them.
+  if (!bar_ || std::ranges::count(failures, reason, &failed_run::why) == 0) {
+    print_message(fmt::format("lockmark: {}: {}", printable(plan.row), reason));
+  }
+  metrics_.add_unmeasured(plan.row, plan.scenario, reason);
+  failures.push_back({plan.row, plan.scenario, reason});
+}
+
+// The results of an earlier command stay until this one has measured something. They must not
+// outlast that, because this command may be killed before it replaces them.
+void runner::claim_folder() {
+  if (std::exchange(has_claimed_folder_, true)) return;
+  ledger_.note_load();
+  metrics_.show_verdict(verdicts::conclude(ledger_.so_far({}).obligations));
+  if (folder_.index().command.empty() || !given_.resume.empty()) return;
+  for (const char* ending : {".json", ".md", ".zh.md", ".csv"}) {
+    std::error_code ignored;
+    std::filesystem::remove(folder_.path() / (command_ + ending), ignored);
+  }
+  save_index();
+}
+
+series_progress& runner::use_progress_bar() {
+  return bar_ ? *bar_ : bar_.emplace(given_.output.quiet);
+}
+
+void runner::announce(const std::string& title, const std::string& activity) {
+  if (!line_ || title != line_title_) line_.emplace(title, given_.output.quiet);
+  line_title_ = title;
+  line_->announce(activity);
+  live_.show_activity(fmt::format("{}: {}", title, activity));
+}
+
+void runner::clear_progress() {
+  if (bar_) bar_->clear();
+  if (line_) line_->clear();
+}
+
+void runner::say(const std::string& line) {
+  if (given_.output.quiet) return;
+  clear_progress();
+  print_message(line);
+}
+
+bool runner::is_time_to_save() const {
+  return real_clock{}.now() >= next_save_;
+}
+
+void runner::save(const std::string& name, const std::string& text) {
+  constexpr int time_per_save = 10;
+  next_save_ = last_run_ended_ + time_per_save * (real_clock{}.now() - last_run_ended_);
+  if (!folder_.save(name, text)) ledger_.note_error(name + " could not be written");
+}
+
+void runner::save_index() {
+  if (folder_.index().command.empty() || folder_.save_index()) return;
+  ledger_.note_error("the index could not be written");
+}
+
+int runner::finish(const report::output& result, const std::string& epilogue) {
+  const report::output whole = ended(result);
+  const std::string format = page_format(given_.output.format);
+  if (format == "junit") return finish_with(whole, junit_text(whole, given_.saved));
+  return finish_with(whole, rendered(whole, format) + (format == "text" ? epilogue : ""));
+}
+
+int runner::finish_printed(const report::output& result) {
+  return finish_with(ended(result), "");
+}
+
+int runner::finish_with(const report::output& whole, const std::string& text) {
+  const int exit_status = verdicts::conclude(whole.obligations).exit_status();
+  metrics_.show_conclusion(whole);
+  clear_progress();
+  stop_servers();
+  const std::string& command = folder_.index().command;
+  if (!is_interrupted()) folder_.index().exit_status = exit_status;
+  ledger_.begin();
+  ledger_.save(whole.obligations);
+  save_index();
+  is_finished_ = true;
+  if (junit_) junit_.write(junit_text(whole, given_.saved));
+  print_result(text);
+  if (!command.empty())
+    say(fmt::format("{} and run folders: {}", command, folder_.path().string()));
+  if (!command.empty() && is_interrupted()) {
+    say(fmt::format("To continue:\n  {} {} --resume {}", own_name(context_), command,
+                    shell_word(folder_.path().string())));
+  }
+  metrics_.finish(true);
+  return exit_status;
+}
+
+}  // namespace lockmark::cli

@@ -1,0 +1,282 @@
+#include "runner/saving/result_folder.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <span>
+#include <sstream>
+
+#include "drivers/exec/sha256.hpp"
+#include "harness/base/errors.hpp"
+#include "harness/base/files.hpp"
+#include "harness/base/redact.hpp"
+#include "harness/config/redaction.hpp"
+#include "studies/gate/evidence/metrics.hpp"
+#include "harness/report/formats.hpp"
+#include "harness/report/row.hpp"
+#include "harness/result/build_info.hpp"
+#include "harness/result/client_json.hpp"
+#include "harness/verdict/ledger.hpp"
+#include "runner/console/output_file.hpp"
+#include "runner/console/progress.hpp"
+#include "runner/console/terminal.hpp"
+#include "runner/clients/client_check.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+// A killed run is not in the index, so a resumed command would repeat it and might then pass.
+void refuse_killed_violations(const std::filesystem::path& folder, const result_index& index,
+                              const std::string& command) {
+  std::error_code unreadable;
+  for (const auto& entry : std::filesystem::directory_iterator(folder, unreadable)) {
+    if (!std::filesystem::exists(entry.path() / "timeline.jsonl.part", unreadable)) continue;
+    report::json content;
+    try {
+      content = report::read_run(entry.path()).content;
+    } catch (const usage_error&) {
+      continue;
+    }
+    // Other commands may share the folder. A gate has a folder of its own.
+    const report::json& arguments = report::look(content, {"run", "arguments"});
+    const bool is_ours =
+        command == "gate" ||
+        (arguments.is_array() && arguments.size() > 1 && arguments[1] == command &&
+         report::shown(report::look(content, {"run", "started_utc"}), "") >= index.started_utc);
+    const std::uint64_t violations =
+        report::count_of(report::look(content, {"verdict", "violations"}));
+    if (!is_ours || violations == 0 || report::look(content, {"run", "status"}) != "running")
+      continue;
+    throw usage_error(
+        "--resume: the run in {} was killed after a safety violation, which resuming would hide; "
+        "start again with --out, or move that folder away to resume anyway",
+        printable(entry.path().string()));
+  }
+}
+
+// The first line of `text` that differs from the same line of `other`.
+std::string first_changed_line(const std::string& text, const std::string& other) {
+  std::istringstream lines(text);
+  std::istringstream other_lines(other);
+  std::string other_line;
+  for (std::string line; std::getline(lines, line);) {
+    if (std::getline(other_lines, other_line) && line == other_line) continue;
+    return printable(line.substr(std::min(line.find_first_not_of(' '), line.size())));
+  }
+  return "nothing";
+}
+
+// An index without jobs leaves only the job in run.json to compare.
+void check_same_job(const report::recorded_run& run, config::job job) {
+  if (!job.trace_file.empty()) return;  // the run derived its keys and rate from the trace
+  const std::string difference = report::from_content(run, [&](const auto& content) {
+    const std::string yaml = content.at("provenance").at("job");
+    job.participants = config::draft_job(yaml, run.name).participants;  // agents change it
+    return gate::other_job(run, job);
+  });
+  if (difference.empty()) return;
+  throw usage_error("--resume: the job has changed: {}; restore it, or start again with --out",
+                    difference);
+}
+
+std::string server_fact(const report::recorded_run& run, const std::string& name) {
+  const nlohmann::ordered_json::json_pointer place("/provenance/server/" + name);
+  const bool is_known = run.content.contains(place) && run.content.at(place).is_string();
+  return is_known ? run.content.at(place).get<std::string>() : "";
+}
+
+std::optional<client_code> client_of_run(const report::recorded_run& run) {
+  return run::read_client_section(run.content.value("client", nlohmann::ordered_json()));
+}
+
+}  // namespace
+
+result_index index_to_resume(const std::filesystem::path& folder, const std::string& command) {
+  std::string problem;
+  try {
+    if (auto index = read_index(folder, command)) return std::move(*index);
+  } catch (const usage_error& e) {
+    problem = fmt::format(" ({})", e.what());
+  }
+  throw usage_error(
+      "--resume: {} does not contain a valid {}{}; give the folder of an interrupted lockmark {}",
+      folder.string(), index_file({}, command).string(), problem, command);
+}
+
+std::string without_secrets(const std::string& value) {
+  std::string redacted = config::redacted_argument(value);
+  if (redacted.find(hidden) != std::string::npos) return redacted;
+  // Redaction also drops the parameters of a URL that it does not display.
+  return without_credentials(value);
+}
+
+result_folder::result_folder(const std::string& command, const command_options& given,
+                             std::filesystem::path path)
+    : path_(given.resume.empty() ? std::move(path) : std::filesystem::path(given.resume)) {
+  if (!given.resume.empty()) {
+    index_ = index_to_resume(path_, command);
+    refuse_killed_violations(path_, index_, command);
+  }
+  earlier_runs_ = index_.runs.size();
+  earlier_status_ = std::exchange(index_.exit_status, std::nullopt);
+  index_.failures.clear();  // they are tried again
+  index_.command = command;
+  index_.options = given.saved;
+  index_.lockmark_version = run::this_build().version;
+  index_.git_revision = run::this_build().git_revision;
+  std::error_code unknown;
+  index_.directory = std::filesystem::current_path(unknown).string();
+  if (index_.started_utc.empty()) index_.started_utc = iso8601_utc(wall_time_ns());
+}
+
+void result_folder::record(texts_by_name& recorded, const std::string& name,
+                           const std::string& text, const std::string& what) const {
+  const auto [place, is_new] = recorded.try_emplace(name, text);
+  if (is_new || place->second == text) return;
+  const std::string change =
+      &recorded == &index_.files
+          ? ""
+          : fmt::format(" ('{}' is now '{}')", first_changed_line(place->second, text),
+                        first_changed_line(text, place->second));
+  throw usage_error(
+      "--resume: {} has changed{} since the runs in {} were made; restore it, or start again "
+      "with --out",
+      printable(what), change, path_.string());
+}
+
+void result_folder::record_job(const std::string& name, const config::job& job) {
+  record(index_.jobs, name, config::print_job(config::redacted(job)), "the job " + name);
+  record_file(job.trace_file);
+  // Runs of earlier releases have no fingerprint, so this is all that --resume can compare.
+  const auto adapter = job.options.find("client");
+  if (adapter != job.options.end()) record_file(adapter->second);
+}
+
+void result_folder::record_target(const std::string& name, const std::string& target) {
+  record(index_.targets, name, config::redacted_argument(target), "the target " + name);
+}
+
+void result_folder::record_file(const std::string& file) {
+  std::error_code unknown;
+  if (!std::filesystem::is_regular_file(file, unknown)) return;  // a pipe can be read only once
+  record(index_.files, file, exec::sha256_of_file(file), "the file " + file);
+}
+
+// A side of a gate may be another lockmark, which brings its own helper libraries and adapters.
+std::string result_folder::other_build(const report::recorded_run& run) const {
+  const run::build_info& own = run::this_build();
+  const auto text = [&run](const char* field) {
+    const nlohmann::ordered_json::json_pointer place(std::string("/provenance/") + field);
+    const bool is_known = run.content.contains(place) && run.content.at(place).is_string();
+    return is_known ? run.content.at(place).get<std::string>() : "unknown";
+  };
+  const std::string build = text("lockmark_version") + " " + text("git_revision");
+  const bool is_own = build == fmt::format("{} {}", own.version, own.git_revision);
+  return is_own || index_.command != "gate" ? "" : build;
+}
+
+void result_folder::refuse_resumed_client(const client_code& now,
+                                          const client_code& earlier) const {
+  throw usage_error(
+      "--resume: the client {} has changed since the runs in {} were made ({}); restore it, or "
+      "start again with --out",
+      printable(now.name), path_.string(), code_differences(now, "now", earlier, "in those runs"));
+}
+
+void result_folder::record_client(const client_code& code, const std::string& build) {
+  if (!std::exchange(has_earlier_clients_, true)) {
+    for (const indexed_run& entry : std::span(index_.runs).first(earlier_runs_)) {
+      if (!std::filesystem::exists(path_ / entry.run / "run.json")) continue;
+      const report::recorded_run run = report::read_run(path_ / entry.run);
+      if (const auto earlier = client_of_run(run)) {
+        clients_.try_emplace({earlier->name, other_build(run)}, first_client{*earlier, true});
+      }
+    }
+  }
+  const first_client& first =
+      clients_.try_emplace({code.name, build}, first_client{code, false}).first->second;
+  if (first.code.fingerprint == code.fingerprint) return;
+  if (first.is_resumed) refuse_resumed_client(code, first.code);
+  throw usage_error(
+      "{}the client {} has changed during this command ({}); start again, and leave its files "
+      "unchanged until the command ends",
+      verdicts::other_code_mark, printable(code.name),
+      code_differences(code, "now", first.code, "in the earlier runs"));
+}
+
+void result_folder::record_client(const report::recorded_run& run) {
+  if (const auto code = client_of_run(run)) record_client(*code, other_build(run));
+}
+
+void result_folder::require_same_client(const report::recorded_run& run, const config::job& job) {
+  const std::optional<client_code> earlier = client_of_run(run);
+  if (!earlier || !other_build(run).empty()) return;
+  if (unchanged_clients_.contains({earlier->name, earlier->fingerprint})) return;
+  const auto now = inspect_client(job, "");
+  if (now && now->code.fingerprint != earlier->fingerprint) {
+    refuse_resumed_client(now->code, *earlier);
+  }
+  unchanged_clients_.emplace(earlier->name, earlier->fingerprint);
+}
+
+void result_folder::require_repeats(std::uint64_t repeats) const {
+  const auto last = std::ranges::max_element(index_.runs, {}, &indexed_run::repetition);
+  if (last == index_.runs.end() || last->repetition < repeats) return;
+  throw usage_error("--resume: {} already has {} runs of a row; give --repeats {} or more",
+                    path_.string(), last->repetition + 1, last->repetition + 1);
+}
+
+void result_folder::require_failed_rows(const std::set<std::string>& rows) const {
+  for (const indexed_run& entry : index_.runs) {
+    if (rows.contains(entry.row) || !std::filesystem::exists(path_ / entry.run / "run.json"))
+      continue;
+    if (!report::row_of(report::read_run(path_ / entry.run)).failed()) continue;
+    throw usage_error(
+        "--resume: these options would leave out the row '{}', in which the lock failed; include "
+        "it, or start again with --out",
+        printable(entry.row));
+  }
+}
+
+std::vector<report::recorded_run> result_folder::earlier_runs(const std::string& row,
+                                                              std::uint64_t repetition,
+                                                              const config::job& job) const {
+  std::vector<report::recorded_run> found;
+  for (const indexed_run& entry : std::span(index_.runs).first(earlier_runs_)) {
+    if (entry.row != row || entry.repetition != repetition) continue;
+    if (!std::filesystem::exists(path_ / entry.run / "run.json")) {
+      print_message(fmt::format("lockmark: the saved run {} is missing", printable(entry.run)));
+      continue;
+    }
+    report::recorded_run run = report::read_run(path_ / entry.run);
+    // A violation counts even if the run was interrupted afterwards.
+    const report::row summary = report::row_of(run);
+    if (!summary.complete && !summary.failed()) continue;
+    if (index_.has_only_runs) check_same_job(run, job);
+    found.push_back(std::move(run));
+  }
+  return found;
+}
+
+void result_folder::add_run(const std::string& row, std::uint64_t repetition,
+                            const report::recorded_run& run) {
+  index_.runs.push_back({row, repetition, run.name});
+  if (const std::string version = server_fact(run, "server.version"); !version.empty()) {
+    index_.servers[run.content.at("run").at("topology").get<std::string>()] = version;
+  }
+  if (const std::string version = server_fact(run, "client.version"); !version.empty()) {
+    index_.clients[report::name_of_lock(run)] = version;
+  }
+}
+
+bool result_folder::save(const std::string& name, const std::string& text) const {
+  std::error_code unknown;
+  if (!std::filesystem::exists(path_, unknown)) create_private_folders(path_);
+  return cli::save(path_ / name, text);
+}
+
+bool result_folder::save_index() const {
+  return save(index_file({}, index_.command).string(), index_text(index_));
+}
+
+}  // namespace lockmark::cli

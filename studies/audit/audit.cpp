@@ -1,0 +1,370 @@
+#include "studies/audit/audit.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+
+#include "studies/audit/stage/admission.hpp"
+#include "studies/audit/stage/calibration.hpp"
+#include "studies/audit/conclusion.hpp"
+#include "studies/audit/exploration.hpp"
+#include "studies/audit/generated/generator.hpp"
+#include "studies/audit/generated/sequence_id.hpp"
+#include "harness/base/glob.hpp"
+#include "harness/housekeeping/housekeeper.hpp"
+#include "harness/housekeeping/survey.hpp"
+
+namespace lockmark::audit {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::uint32_t keys_per_audit = 3000;
+constexpr std::uint32_t keys_per_search = 10'000;
+constexpr std::uint64_t usual_sequences = 24;
+constexpr std::string_view generated_prefix = "generated.";
+constexpr const char* any_later_sequence = "generated.999999";
+constexpr std::string_view basic_case = "exclusion.two-processes";
+
+// PHASE.FAULT.N stands for every number.
+bool is_selected(const std::string& glob, const std::string& id) {
+  if (matches_glob(glob, id)) return true;
+  if (glob.ends_with(".N") && matches_glob(glob.substr(0, glob.size() - 1) + "[0-9]*", id))
+    return true;
+  for (int n = 1; id.ends_with(".N") && n <= 99; ++n) {
+    if (matches_glob(glob, fmt::format("{}{}", id.substr(0, id.size() - 1), n))) return true;
+  }
+  return false;
+}
+
+// The number in "generated.N", or 0.
+std::uint64_t number_in(std::string_view id) {
+  std::uint64_t number = 0;
+  if (!id.starts_with(generated_prefix)) return 0;
+  std::from_chars(id.data() + generated_prefix.size(), id.data() + id.size(), number);
+  return id == fmt::format("{}{}", generated_prefix, number) ? number : 0;
+}
+
+std::string bypass_doubt(const subject& s) {
+  std::string doubt =
+      "the client does not use the addresses that lockmark gives it, so no fault reaches it";
+  if (!s.hidden_servers.empty()) {
+    doubt += "; map the addresses that the servers announce with the adapter's setup.nat";
+  } else if (s.is_opaque) {
+    doubt += "; connect only to setup.hosts, and turn off the library's discovery of other servers";
+  }
+  return doubt;
+}
+
+// The report must not suggest that lockmark knows more about the server than it does.
+void add_unchecked(const subject& s, std::vector<std::string>& notes) {
+  if (!s.is_opaque) return;
+  notes.emplace_back(
+      "lockmark does not know this server's protocol, so it treated each burst of bytes as a "
+      "request; it did not check error replies, server restarts, failovers or leaks of stored "
+      "data");
+  if (s.can_expire() || s.has(feature::session_bound) || !s.false_grant.empty()) return;
+  notes.emplace_back(
+      "the adapter declares neither \"lease\" nor \"session-bound\", so a holder that dies may "
+      "block its key for ever; expiry and takeover were not checked");
+}
+
+class auditor {
+ public:
+  auditor(loop& l, const subject& s, const audit_plan& plan)
+      : loop_(l),
+        plan_(plan),
+        began_(l.now()),
+        lanes_(plan.lanes),
+        bench_(l, s, plan.budget > 0s ? keys_per_search : keys_per_audit, std::max(lanes_, 12U)),
+        monitor_(bench_),
+        runner_(bench_, monitor_),
+        keeper_(l, plan.make_admin ? plan.make_admin(l, bench_.run_names().run) : nullptr) {
+    runner_.on_progress = plan.on_progress;
+    bench_.is_stopping = [this] {
+      return !keeper_.stop_reason().empty() || !bench_.error().empty() ||
+             (plan_.interrupts != nullptr && *plan_.interrupts > 0);
+    };
+  }
+
+  task<void> run(audit_result& result) {
+    std::exception_ptr failure;
+    try {
+      co_await prepare();
+      co_await find_cases(result.doubt);
+      if (!plan_.lists_only) co_await run_cases();
+      co_await check_cluster(result);
+    } catch (...) {
+      failure = std::current_exception();
+    }
+    co_await bench_.close_sessions();
+    co_await keeper_.finish();
+    std::string leftovers;
+    if (may_have_created_) leftovers = co_await clean_up();
+    if (!bench_.error().empty()) failure = std::make_exception_ptr(no_server(bench_.error()));
+    if (failure) housekeeping::rethrow_with(failure, leftovers);
+    if (!leftovers.empty()) result.notes.push_back(leftovers);
+    conclude(result);
+  }
+
+ private:
+  const subject& about() const { return bench_.about(); }
+
+  task<void> prepare() {
+    co_await keeper_.check_target(about().is_external);
+    try {
+      co_await bench_.prepare();
+    } catch (const unanswered_change&) {
+      may_have_created_ = true;
+      throw;
+    }
+    may_have_created_ = true;
+    if (!keeper_.has_server()) co_return;
+    const std::uint32_t wanted = lanes_ == 0 ? audit_plan{}.lanes : lanes_;
+    lanes_ = co_await admit_lanes(bench_, plan_.make_stand_in, wanted);
+    bench_.set_lanes(lanes_);
+    bench_.enforce_lanes();
+    keeper_.start(loop_.now());
+    co_await keeper_.first_round();
+    if (!keeper_.stop_reason().empty()) throw usage_error(keeper_.stop_reason());
+    for (const std::string& warning : {keeper_.marker_warning(), keeper_.quota_warning()}) {
+      if (!warning.empty()) bench_.remark(warning);
+    }
+  }
+
+  task<void> check_cluster(audit_result& result) {
+    const auto has_failed = [](const case_entry& e) { return e.attempts.has_failed(); };
+    const bool any_failed = std::ranges::any_of(runner_.entries(), has_failed);
+    if (!bench_.is_stopping()) co_await keeper_.inspect_again(any_failed);
+    for (const housekeeping::cluster_change& change : keeper_.cluster().take_changes()) {
+      const auto after = std::chrono::round<std::chrono::seconds>(change.before - began_);
+      result.notes.push_back(fmt::format("after {} s, {}{}", after.count(), text_of(change.what),
+                                         any_failed ? ". This may explain failed cases" : ""));
+    }
+    if (keeper_.cluster().is_split()) result.doubt = "the target is not one cluster";
+  }
+
+  // Returns the warning about data that remains, if any.
+  task<std::string> clean_up() {
+    std::string error;
+    try {
+      co_await bench_.wipe();
+    } catch (const std::runtime_error& e) {
+      error = e.what();
+    }
+    const std::string target = config::parse_target(about().target)->redacted();
+    co_return keeper_.leftovers(error, target, bench_.run_names());
+  }
+
+  bool is_wanted(const std::string& id) const {
+    return plan_.only.empty() || std::ranges::any_of(plan_.only, [&id](const std::string& glob) {
+             return is_selected(glob, id);
+           });
+  }
+
+  task<void> record_phase(phase in, std::vector<audit_case>& cases) {
+    attempt recorded{verdict::skip, reason_to_skip(about(), in)};
+    cases = exploration_cases(about(), in, {}, recorded);
+    const auto wanted = [this](const audit_case& c) { return is_wanted(c.id); };
+    if (!recorded.finding.empty() || std::ranges::none_of(cases, wanted)) co_return;
+    std::vector<recorded_point> points;
+    // The first recording may include requests that happen only once, such as loading a script.
+    for (int tries = 0; tries < 2 || (tries < 3 && recorded.is == verdict::inconclusive); ++tries) {
+      stage on(bench_);
+      points.clear();
+      stage::script play = [in, &points](stage& s) { return record(s, in, points); };
+      recorded = co_await on.play_in_lane(std::move(play));
+    }
+    if (recorded.is == verdict::inconclusive) points.clear();
+    cases = exploration_cases(about(), in, points, recorded);
+  }
+
+  task<void> calibrate(std::string& doubt) {
+    doubt = co_await try_client(bench_);
+    if (!doubt.empty()) {
+      doubt.insert(0, "the client cannot acquire and release a lock without any fault: ");
+      if (bench_.is_stopping()) doubt = "it was stopped before its first case";
+      co_return;
+    }
+    // Most of a case is waiting, so the limit is the cost of the processes.
+    if (lanes_ == 0) lanes_ = bench_.fastest_start() < 600ms ? 24 : 16;
+    bench_.set_lanes(lanes_);
+    if (about().bypasses_proxy) doubt = bypass_doubt(about());
+    if (!about().false_grant.empty()) doubt = about().false_grant;
+    co_await calibrate_expiry(bench_);
+    if (!bench_.error().empty()) throw no_server(bench_.error());
+  }
+
+  task<void> find_cases(std::string& doubt) {
+    co_await calibrate(doubt);
+    const bool works = doubt.empty() || about().bypasses_proxy;
+    const bool grants_falsely = !about().false_grant.empty();
+    std::vector<std::vector<audit_case>> groups(1 + all_phases.size());
+    groups.front() = scripted_cases(about());
+    scope recording{loop_};
+    for (std::size_t n = 0; n < all_phases.size(); ++n) {
+      const phase in = all_phases.at(n);
+      groups[n + 1] =
+          exploration_cases(about(), in, {}, {verdict::skip, reason_to_skip(about(), in)});
+      if (works) recording.spawn(record_phase(in, groups[n + 1]));
+    }
+    co_await recording.join();
+    std::vector<case_entry> all;
+    for (const auto& group : groups) {
+      for (const audit_case& c : group) all.push_back({c});
+    }
+    add_sequences(all);
+    for (case_entry& e : all) {
+      // Every other case would only show the same defect again.
+      if (grants_falsely && e.which.skip_reason.empty() && e.which.id != basic_case) {
+        e.which.skip_reason = fmt::format("acquire does not lock anything (see {})", basic_case);
+      } else if (!works && !grants_falsely) {
+        e.which = {e.which.id, e.which.title, {}, e.which.skip_reason, {}, {}, doubt};
+      }
+      if (is_wanted(e.which.id)) runner_.add(std::move(e));
+    }
+    for (const std::string& glob : plan_.only) {
+      const auto selects = [&glob](const case_entry& e) { return is_selected(glob, e.which.id); };
+      if (std::ranges::any_of(runner_.entries(), selects)) continue;
+      throw usage_error("--case: no case matches {}; --list shows the cases for this lock", glob);
+    }
+  }
+
+  case_entry numbered_sequence(std::uint64_t number) const {
+    return generated_case(about(), fmt::format("{}{}", generated_prefix, number),
+                          generate_sequence(about(), plan_.seed, number));
+  }
+
+  void add_sequences(std::vector<case_entry>& all) const {
+    for (std::uint64_t n = 1; n <= usual_sequences; ++n) all.push_back(numbered_sequence(n));
+    for (const std::string& id : plan_.only) {
+      const auto is_there = [&id](const case_entry& e) { return e.which.id == id; };
+      if (std::ranges::any_of(all, is_there)) continue;
+      if (number_in(id) > 0) all.push_back(numbered_sequence(number_in(id)));
+      if (!id.starts_with(sequence_prefix)) continue;
+      const std::optional<sequence> replayed = sequence_with_id(id);
+      if (!replayed) {
+        throw usage_error("--case: {} is not the id of a sequence; copy the whole id from a report",
+                          id);
+      }
+      all.push_back(generated_case(about(), id, *replayed));
+    }
+  }
+
+  // A sequence may take 20 s, so none starts in the last 20 s of the budget.
+  std::optional<case_entry> next_sequence() {
+    if (loop_.now() + 20s >= began_ + plan_.budget) return std::nullopt;
+    case_entry next = numbered_sequence(last_sequence_ + 1);
+    if (!is_wanted(any_later_sequence) || !next.can_run()) return std::nullopt;
+    ++last_sequence_;
+    return next;
+  }
+
+  task<void> run_cases() {
+    if (std::ranges::none_of(runner_.entries(), &case_entry::can_run)) co_return;
+    const bool counts_state = about().count_state != nullptr;
+    const std::function<bool(const audit_case&)> is_first = [counts_state](const audit_case& c) {
+      return counts_state && c.needs == isolation::first;
+    };
+    const std::function<bool(const audit_case&)> is_last = [](const audit_case& c) {
+      return c.needs == isolation::last;
+    };
+    const std::function<bool(const audit_case&)> is_usual = [&](const audit_case& c) {
+      return !is_first(c) && !is_last(c);
+    };
+    std::function<std::optional<case_entry>()> more;
+    if (plan_.budget > 0s) more = [this] { return next_sequence(); };
+    if (plan_.budget > 0s && !is_wanted(any_later_sequence)) {
+      bench_.remark("--budget had no effect; add --case 'generated.*' to search for that long");
+    }
+    if (!counts_state && !about().in_process && !about().is_opaque && is_wanted("leak.cycles")) {
+      bench_.remark(
+          "the leak cases counted only connections; use a local: server to count stored data as "
+          "well");
+    }
+    // The monitor's client would disturb the counts, and would not survive a restart.
+    const std::function<task<void>()> first = [&] { return runner_.run(1, is_first); };
+    const std::function<task<void>()> usual = [&] { return run_usual(is_usual, more); };
+    const std::function<task<void>()> last = [&] { return runner_.run(1, is_last); };
+    co_await monitor_.watch_during(first, false);
+    co_await monitor_.watch_during(usual, true);
+    co_await bench_.close_sessions();
+    co_await monitor_.watch_during(last, false);
+  }
+
+  task<void> run_usual(std::function<bool(const audit_case&)> is_due,
+                       std::function<std::optional<case_entry>()> more) {
+    co_await runner_.run(lanes_, std::move(is_due), std::move(more));
+    co_await runner_.shrink_new_failures(plan_.budget > 0s ? 60s : 15s);
+  }
+
+  void conclude(audit_result& result) const {
+    const subject& lock = about();
+    result.lock = lock.client.label.empty()
+                      ? std::string(lock.kind.name)
+                      : fmt::format("{} [{}]", lock.kind.name, lock.client.label);
+    result.client = lock.client.version == "unknown" ? "" : lock.client.version;
+    if (lock.options.contains("client")) result.client_file = lock.options.at("client");
+    result.features = features_text(lock);
+    result.features_are_assumed = lock.kind.takes_any_option && !lock.client.lists_features;
+    result.lease = lock.lease;
+    result.session_timeout = lock.session_timeout;
+    result.seed = plan_.seed;
+    result.notes.insert(result.notes.end(), bench_.remarks().begin(), bench_.remarks().end());
+    add_unchecked(lock, result.notes);
+    if (lock.bypassed_later && result.doubt.empty()) result.doubt = bypass_doubt(lock);
+    if (!keeper_.stop_reason().empty()) result.notes.push_back(keeper_.stop_reason());
+    if (!plan_.lists_only) return conclude_cases(runner_.entries(), result);
+    for (const case_entry& e : runner_.entries()) {
+      result.cases.push_back({e.which.id, e.which.title, {verdict::skip, e.which.skip_reason}});
+    }
+  }
+
+  loop& loop_;
+  const audit_plan& plan_;
+  time_point began_;
+  std::uint32_t lanes_;
+  bench bench_;
+  stall_monitor monitor_;
+  case_runner runner_;
+  housekeeping::housekeeper keeper_;
+  bool may_have_created_ = false;  // data on the servers
+  std::uint64_t last_sequence_ = usual_sequences;
+};
+
+}  // namespace
+
+audit_result run_audit(const subject& s, const audit_plan& plan) {
+  const real_clock clock;
+  loop l{clock};
+  const time_point began = l.now();
+  audit_result result;
+  auditor the_audit(l, s, plan);
+  run_to_end(l, the_audit.run(result));
+  result.took = l.now() - began;
+  return result;
+}
+
+std::vector<audit_case> all_cases(const subject& s) {
+  std::vector<audit_case> all = scripted_cases(s);
+  for (const phase in : all_phases) {
+    const auto explored = exploration_cases(s, in, {}, {verdict::skip, reason_to_skip(s, in)});
+    all.insert(all.end(), explored.begin(), explored.end());
+  }
+  all.push_back({"generated.N", "a generated sequence of three clients, with up to two faults"});
+  return all;
+}
+
+attempt attempt_once(const subject& s, const audit_case& which) {
+  const real_clock real;
+  simulated_clock simulated;
+  const auto l = s.in_process ? std::make_unique<loop>(simulated) : std::make_unique<loop>(real);
+  attempt result;
+  subject played = s;
+  played.is_simulated = s.in_process;
+  run_to_end(*l, attempt_on_own_run(*l, played, which.play, result));
+  return result;
+}
+
+}  // namespace lockmark::audit

@@ -1,0 +1,323 @@
+// lockmark audit: checks one lock against the lock contract, with and without faults.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <cstdlib>
+#include <filesystem>
+#include <memory>
+#include <utility>
+
+#include "drivers/combined.hpp"
+#include "harness/async/scope.hpp"
+#include "studies/audit/audit.hpp"
+#include "studies/audit/report/accepted.hpp"
+#include "studies/audit/report/formats.hpp"
+#include "harness/base/files.hpp"
+#include "harness/base/input_file.hpp"
+#include "harness/base/redact.hpp"
+#include "harness/base/strings.hpp"
+#include "harness/config/quantity.hpp"
+#include "harness/config/redaction.hpp"
+#include "harness/measure/host.hpp"
+#include "harness/report/junit.hpp"
+#include "harness/report/provenance.hpp"
+#include "harness/result/build_info.hpp"
+#include "studies/audit/audit_subject.hpp"
+#include "studies/audit/rerun_words.hpp"
+#include "runner/console/output_file.hpp"
+#include "runner/console/progress.hpp"
+#include "runner/console/terminal.hpp"
+#include "program/options/declare.hpp"
+#include "program/options/groups.hpp"
+#include "runner/servers/admins.hpp"
+#include "runner/servers/any_server.hpp"
+#include "runner/saving/command_ledger.hpp"
+#include "program/options/commands.hpp"
+#include "runner/execution/execute.hpp"
+#include "runner/jobs/job_template.hpp"
+#include "runner/saving/junit_names.hpp"
+#include "runner/next_step.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct audit_options : command_options {
+  std::string lease = "2s";
+  std::string session_timeout;
+  std::string budget;
+  std::string seed = std::to_string(audit::audit_plan{}.seed);
+  audit::audit_plan plan{.lanes = 0};
+  std::string accept;
+  bool verbose = false;
+};
+
+duration read_expiry(std::string_view option, const std::string& text) {
+  const auto value = config::parse_duration(text);
+  if (!value) throw usage_error("{}: {}", option, value.error().sentence);
+  if (*value < 1s || *value > 10s) throw usage_error("{}: must be between 1s and 10s", option);
+  return *value;
+}
+
+duration read_audit_budget(const std::string& text) {
+  if (text.empty()) return {};
+  const auto value = config::parse_duration(text);
+  if (!value) throw usage_error("--budget: {}", value.error().sentence);
+  if (*value > 24h) throw usage_error("--budget: must be at most 24h");
+  return *value;
+}
+
+std::uint64_t read_audit_seed(const std::string& text) {
+  std::uint64_t seed = 0;
+  const auto [rest, error] = std::from_chars(text.data(), text.data() + text.size(), seed);
+  if (error != std::errc{} || rest != text.data() + text.size()) {
+    throw usage_error("--seed: must be a whole number from 0 to {}", UINT64_MAX);
+  }
+  return seed;
+}
+
+// The audit has no load, so most job keys would be ignored.
+void check_settings(const std::vector<std::string>& set) {
+  for (const std::string& setting : set) {
+    const std::string key = setting.substr(0, setting.find('='));
+    if (key.starts_with("options.") || key == "lock" || key == "prefix" || key == "connections") {
+      continue;
+    }
+    throw usage_error(
+        "--set {}: audit accepts only lock, options.NAME, prefix and connections; see also --lease "
+        "and --session-timeout",
+        config::redacted_argument(setting));
+  }
+}
+
+std::string rerun_command(const context& c, const audit_options& g, const std::string& target) {
+  std::string command = own_name(c) + " audit";
+  const auto add = [&command](std::string_view option, const std::string& value) {
+    if (value.empty()) return;
+    command += fmt::format(" {} {}", option, shell_word(value));
+  };
+  if (g.target().starts_with("local:")) {
+    command += " --on " + g.target();
+  } else {
+    add("--on", target_to_rerun(target));
+  }
+  for (const std::string& lock : g.locks) add("--lock", lock);
+  for (const std::string& client : g.clients) add("--client", client);
+  add("--prefix", g.load.prefix);
+  for (const std::string& setting : g.set) add("--set", setting_to_rerun(setting));
+  add("--lease", g.lease == audit_options{}.lease ? "" : g.lease);
+  add("--session-timeout", g.session_timeout);
+  add("--seed", g.seed == audit_options{}.seed ? "" : g.seed);
+  return command;
+}
+
+int list_cases(const audit::audit_result& found, const std::string& format) {
+  nlohmann::ordered_json all = nlohmann::ordered_json::array();
+  for (const audit::case_result& c : found.cases) {
+    const std::string& reason = c.shown.finding;
+    all.push_back({{"id", c.id}, {"title", c.title}, {"skip_reason", reason}});
+    if (format == "json") continue;
+    fmt::print("{:<29} {}\n", c.id, reason.empty() ? c.title : "(skipped: " + reason + ")");
+  }
+  if (format == "json") print_result(all.dump(2) + "\n");
+  return 0;
+}
+
+int list_without_server(const std::string& format) {
+  audit::audit_result all;
+  for (const audit::audit_case& c : audit::all_cases({})) all.cases.push_back({c.id, c.title});
+  return list_cases(all, format);
+}
+
+task<void> read_server_versions(loop& l, driver& of, description& versions) {
+  versions = co_await server_versions(l, of);
+}
+
+void add_provenance(const catalogue& known, const resolved_target& where,
+                    audit::audit_result& result) {
+  description versions;
+  if (where.form != any_server_form) {
+    const lock_kind& usual = known.lock(known.usual_lock(where.form, config::default_job()));
+    const auto asker = usual.make({where.url, {new_run_id(), {"k0"}}, lock_options(usual, {})});
+    const real_clock clock;
+    loop l{clock};
+    run_to_end(l, read_server_versions(l, *asker, versions));
+  }
+  const run::host_facts host = run::describe_host();
+  nlohmann::ordered_json section{{"host", {{"cpu_model", host.cpu_model}, {"cores", host.cores}}}};
+  for (const auto& [name, value] : versions) section["server"][name] = value;
+  const report::provenance facts = report::provenance_of_section(section);
+  result.cpu = facts.cpu;
+  result.server_version = facts.server_version;
+  result.lockmark_version = run::this_build().version;
+}
+
+// The script or program in options.command, which is also the title of a run. It may be empty.
+std::string file_in_command(const config::job& job) {
+  const auto command = job.options.find("command");
+  if (command == job.options.end()) return "";
+  std::string last;
+  const std::string shown = shown_command(command->second);
+  for (const std::string_view word : lockmark::split(shown, ' ')) {
+    if (word != hidden) last = word;
+  }
+  return last;
+}
+
+audit::audit_result audit_target(const context& c, const audit_options& g, const std::string& id,
+                                 const std::filesystem::path& folder) {
+  config::job job = job_template("contended").resolve(g);
+  const duration lease = read_expiry("--lease", g.lease);
+  const duration session_timeout =
+      read_expiry("--session-timeout", g.session_timeout.empty() ? "4s" : g.session_timeout);
+  audit::audit_plan plan = g.plan;
+  plan.budget = read_audit_budget(g.budget);
+  plan.seed = read_audit_seed(g.seed);
+  progress_display display("audit", g.output.quiet);
+  inject::fault_needs needs;
+  needs.own_servers = true;
+  needs.kept_data = true;
+  const std::string target = target_for(g.target(), is_own_client(job.lock));
+  resolved_target where = resolve_target(target, needs, {.counts_state = true});
+  audit::subject s = audit_subject(c.known, where, job);
+  // The keys have the id of the folder, except in cases that need a run of their own.
+  s.new_run_id = [unused = std::make_shared<std::string>(id)] {
+    return unused->empty() ? new_run_id() : std::exchange(*unused, {});
+  };
+  s.lease = lease;
+  s.session_timeout = g.session_timeout.empty() && where.own ? 3s : session_timeout;
+  if (!g.plan.lists_only) {
+    create_private_folders(folder);
+    s.client_log = folder / "adapter.log";
+  }
+  // A user's server may limit its connections.
+  if (plan.lanes == 0 && !where.own) plan.lanes = audit::audit_plan{}.lanes;
+  plan.interrupts = &interrupts();
+  plan.make_admin = [&where, &job](loop& l, const std::string& run_id) {
+    const admin_maker make = admin_for(where, job, run_id);
+    return make ? make(l) : nullptr;
+  };
+  plan.make_stand_in = stand_in_for(c.known, where, job);
+  if (screen_of(stderr).in_place) {
+    plan.on_progress = [&display](std::size_t done, std::size_t all) {
+      display.announce(fmt::format("{} of {} cases", done, all));
+    };
+  }
+  display.announce("recording the client's requests");
+  const std::string started = iso8601_utc(wall_time_ns());
+  audit::audit_result result = audit::run_audit(s, plan);
+  display.clear();
+  result.target = where.redacted;
+  result.started_utc = started;
+  if (!g.plan.lists_only) add_provenance(c.known, where, result);
+  result.rerun = rerun_command(c, g, target);
+  if (result.client_file.empty()) result.client_file = file_in_command(job);
+  result.lock = printable(result.lock);
+  result.client = printable(result.client);
+  return result;
+}
+
+int audit_lock(const context& c, const audit_options& g) {
+  if (g.target().empty()) {
+    if (g.plan.lists_only) return list_without_server(g.output.format);
+    throw usage_error("--on is required; for example, --on local:redis starts a temporary server");
+  }
+  check_settings(g.set);
+  std::vector<audit::accepted_line> accepted;
+  if (!g.accept.empty()) {
+    accepted = audit::read_accepted(read_input_file(g.accept, max_config_bytes), g.accept);
+  }
+  const output_file junit("--junit", g.output.junit);
+  // The audit starts many short-lived clients and does not measure their speed.
+  setenv("LOCKMARK_QUICK_START", "1", 0);
+  interrupts();
+  const std::string id = new_run_id();
+  const auto folder = std::filesystem::path(g.output.out) / (id + "-audit");
+  command_ledger ledger("audit", folder, false);
+  if (!g.plan.lists_only) {
+    ledger.begin();
+    junit.replace_stale(junit_text(ledger.so_far({}), g.saved));
+  }
+  audit::audit_result result;
+  try {
+    result = audit_target(c, g, id, folder);
+  } catch (const std::exception& e) {
+    ledger.save_error({});
+    std::error_code has_log;
+    std::filesystem::remove(folder, has_log);
+    const report::test_case error = report::unmeasured("audit", "audit", without_logins(e.what()));
+    if (junit) junit.write(report::junit_xml(with_junit_names({error}, g.saved)));
+    throw;
+  }
+  if (g.plan.lists_only) return list_cases(result, g.output.format);
+
+  audit::apply_accepted(result, accepted);
+  const bool is_verbose = g.verbose || result.cases.size() == 1;
+  report::output page = ledger.ended(audit::output_of(result, is_verbose), false);
+  const bool is_saved = save(folder / "audit.json", report::render(page, "json")) &&
+                        save(folder / "accept.txt", audit::accepted_text(result)) &&
+                        save(folder / "audit.html", report::render(page, "html"));
+  if (!is_saved) page.obligations.add(verdicts::ledger_of_error("the report could not be saved"));
+  ledger.save(page.obligations);
+  if (junit) junit.write(junit_text(page, g.saved));
+  print_result(g.output.format == "junit" ? junit_text(page, g.saved)
+                                          : rendered(page, g.output.format));
+  if (is_saved && !g.output.quiet)
+    fmt::print(stderr, "report: {}\n", (folder / "audit.html").string());
+  return verdicts::conclude(page.obligations).exit_status();
+}
+
+void declare_audit_outputs(CLI::App& app, audit_options& g) {
+  declare(app, "--accept", g.accept, "FILE",
+          "do not fail on the cases and rules that this file lists, such as a copy of accept.txt "
+          "from an earlier audit");
+  g.output = {.format = "text", .out = "runs", .junit = ""};
+  declare_output(app, g,
+                 "parent of the folder for audit.html, audit.json, accept.txt and adapter.log");
+  app.add_flag("--verbose", g.verbose, "print every case with its trace");
+}
+
+}  // namespace
+
+command_action audit_command(CLI::App& app, const context& c) {
+  const auto g = std::make_shared<audit_options>();
+  declare_targets(app, *g, how_many::one);
+  declare_locks(app, *g, how_many::one);
+  declare_set(app, *g);
+  declare_each(app, "--case", g->plan.only, "ID",
+               "run only the cases that match this id or glob pattern (repeatable)");
+  app.add_flag("--list", g->plan.lists_only,
+               "list the cases instead of running them; with --on, list those for this lock");
+  declare(app, "--lease", g->lease, "TIME", "lease for the cases that let it expire, 1s to 10s");
+  declare(app, "--session-timeout", g->session_timeout, "TIME",
+          "session timeout for those cases (default: 3s on local: servers, otherwise 4s)");
+  declare(app, "--budget", g->budget, "TIME",
+          "keep generating sequences of calls and faults until the audit has taken this long");
+  declare(app, "--seed", g->seed, "N", "seed of the generated sequences");
+  app.add_option("--parallel", g->plan.lanes,
+                 "number of cases that run at the same time (default: automatic on local: "
+                 "servers, otherwise 12); lowered if the server has too few free connections")
+      ->type_name("N")
+      ->check(CLI::Range(1, 64));
+  declare_audit_outputs(app, *g);
+  app.footer(
+      "Faults are injected only into lockmark's own connections and client processes. Only "
+      "local: servers are killed and restarted. --set accepts options.NAME, prefix and "
+      "connections.\n\n"
+      "Exit status:\n"
+      "  0  no case failed, apart from accepted ones\n"
+      "  1  a case failed\n"
+      "  2  usage error, no client could be started, or the adapter failed without a fault\n"
+      "  3  no case failed, but the cases cannot support a pass, or interrupted\n\n"
+      "Examples:\n"
+      "  lockmark audit --on local:redis --client my_lock.py\n"
+      "  lockmark audit --on local:redis --client redisson --case 'acquire.*'\n"
+      "  lockmark audit --on local:redis --client my_lock.py --budget 10m --seed 7\n"
+      "  lockmark audit --on tcp://127.0.0.1:8500 --client consul_lock.go\n"
+      "  lockmark audit --on local:zookeeper --junit audit.xml --accept known.txt");
+  return checked_action(app, *g, [c, g] { return audit_lock(c, *g); });
+}
+
+}  // namespace lockmark::cli

@@ -1,0 +1,192 @@
+#include "studies/audit/case_runner.hpp"
+
+#include <algorithm>
+#include <map>
+
+#include "studies/audit/generated/generator.hpp"
+#include "studies/audit/generated/sequence_id.hpp"
+#include "studies/audit/generated/shrinking.hpp"
+#include "harness/base/lists.hpp"
+
+namespace lockmark::audit {
+namespace {
+
+constexpr std::uint32_t keys_per_case = 48;
+// Each plays about ten sequences at a time.
+constexpr std::size_t most_shrunk_failures = 3;
+// A failure can depend on timing, so one good replay does not show that it is fixed.
+constexpr std::uint32_t least_replays = 5;
+
+stage::script script_for(sequence generated) {
+  return [generated = std::move(generated)](stage& s) {
+    return play_sequence(s, with_ending(s.about(), generated));
+  };
+}
+
+// `failures` keeps the attempts that break `broken`, by the sequence's id.
+task<bool> breaks_rule(bench& on, sequence tried, std::string broken, time_point end,
+                       std::map<std::string, attempt>& failures) {
+  stage s(on, id_of(tried), true);
+  attempt result = co_await s.play_in_lane(script_for(tried), end);
+  if (result.is != verdict::fail || result.rules.front() != broken) co_return false;
+  failures[id_of(tried)] = std::move(result);
+  co_return true;
+}
+
+}  // namespace
+
+task<void> attempt_on_own_run(loop& l, subject s, stage::script play, attempt& result) {
+  bench own(l, std::move(s), keys_per_case, 1);
+  co_await own.prepare();
+  std::exception_ptr failure;
+  try {
+    stage on(own);
+    result = co_await on.play(std::move(play));
+  } catch (...) {
+    failure = std::current_exception();
+  }
+  co_await own.close_sessions();
+  if (failure) std::rethrow_exception(failure);
+  const auto left = co_await own.wipe();
+  if (left.empty()) co_return;
+  result = {verdict::fail, "left on the server: " + joined(left)};
+  result.rules = {std::string(name_of(rule::convention))};
+}
+
+case_entry generated_case(const subject& s, std::string id, sequence generated) {
+  return {.which = {.id = std::move(id),
+                    .title = description_of(generated),
+                    .play = script_for(generated),
+                    .skip_reason = reason_against(s, generated),
+                    .takes = length::slow},
+          .generated = generated};
+}
+
+void case_runner::add(case_entry added) {
+  added.is_done = !added.can_run();
+  entries_.push_back(std::move(added));
+}
+
+task<void> case_runner::run(std::uint32_t lanes, std::function<bool(const audit_case&)> is_due,
+                            std::function<std::optional<case_entry>()> more) {
+  more_ = std::move(more);
+  co_await run_once(lanes, is_due);
+  more_ = nullptr;
+  for (case_entry& e : entries_) {
+    if (!is_due(e.which) || !e.attempts.is_stalled() || is_stopping()) continue;
+    e.attempts.forget_stalls();
+    e.is_done = false;
+  }
+  co_await run_once((lanes + 3) / 4, is_due);
+}
+
+// Long cases start first, so that short ones fill the gaps at the end.
+task<void> case_runner::run_once(std::uint32_t lanes,
+                                 std::function<bool(const audit_case&)> is_due) {
+  for (const length takes : {length::lengthy, length::slow, length::brief}) {
+    for (case_entry& e : entries_) {
+      if (e.is_done || e.which.takes != takes || !is_due(e.which)) continue;
+      e.outstanding = 1;
+      queue_.push_back(&e);
+    }
+  }
+  scope all{bench_.l()};
+  for (std::uint32_t n = 0; n < lanes; ++n) all.spawn(run_lane());
+  co_await all.join();
+}
+
+task<void> case_runner::run_lane() {
+  while (!is_stopping()) {
+    if (auto next = queue_.empty() && more_ ? more_() : std::nullopt; next) {
+      add(std::move(*next));
+      if (entries_.back().is_done) continue;
+      entries_.back().outstanding = 1;
+      queue_.push_back(&entries_.back());
+    }
+    if (queue_.empty()) {
+      if (running_ == 0) break;
+      co_await has_work_.wait_until(bench_.l().now() + std::chrono::seconds{1});
+      continue;
+    }
+    case_entry& e = *queue_.front();
+    queue_.pop_front();
+    ++running_;
+    std::exception_ptr failure;
+    try {
+      co_await run_attempt(e);
+    } catch (...) {
+      failure = std::current_exception();
+      queue_.clear();
+      more_ = nullptr;
+    }
+    --running_;
+    has_work_.wake_all();
+    if (failure) std::rethrow_exception(failure);
+  }
+}
+
+task<void> case_runner::run_attempt(case_entry& e) {
+  loop& l = bench_.l();
+  const time_point began = l.now();
+  attempt done;
+  time_point playing_since = began;
+  if (e.which.needs == isolation::own_run) {
+    co_await attempt_on_own_run(l, bench_.about(), e.which.play, done);
+  } else {
+    stage on(bench_, e.which.id, e.attempts.has_failed() || entries_.size() == 1);
+    done = co_await on.play(e.which.play);
+    playing_since = std::max(began, on.joined_at());
+  }
+  e.took += l.now() - began;
+  if (is_stopping() && done.is == verdict::inconclusive) co_return;
+  if (std::ranges::count(done.rules, name_of(rule::watchdog)) > 0) bench_.limit_reuse();
+  // A long search would otherwise keep thousands of traces that nobody reads.
+  if (more_ && e.generated && done.is == verdict::pass) done.events.clear();
+  const bool is_known = !done.cause.empty() && confirmed_causes_.contains(done.cause);
+  e.attempts.add(std::move(done), monitor_.has_stalled_since(playing_since), is_known);
+  if (e.attempts.is_confirmed()) confirmed_causes_.insert(e.attempts.failure().cause);
+  --e.outstanding;
+  const bool may_pass_by_chance = ++e.plays < least_replays && !e.attempts.has_failed() &&
+                                  e.which.id.starts_with(sequence_prefix);
+  const std::uint32_t needed = std::max(e.attempts.attempts_needed(), may_pass_by_chance ? 1U : 0U);
+  for (; e.outstanding < needed; ++e.outstanding) queue_.push_front(&e);
+  e.is_done = e.outstanding == 0;
+  if (!on_progress) co_return;
+  const auto is_over = [](const case_entry& other) { return other.can_run() && other.is_done; };
+  on_progress(static_cast<std::size_t>(std::ranges::count_if(entries_, is_over)),
+              static_cast<std::size_t>(std::ranges::count_if(entries_, &case_entry::can_run)));
+}
+
+// The smallest sequence must fail once more, or its first failure may have been an accident.
+task<void> case_runner::shrink_failure(case_entry& e, time_point end) {
+  std::map<std::string, attempt> failures;
+  const std::string broken = e.attempts.failure().rules.front();
+  const std::function<task<bool>(sequence)> still_fails = [&](sequence tried) {
+    return breaks_rule(bench_, std::move(tried), broken, end, failures);
+  };
+  const sequence whole = e.generated.value_or(sequence{});
+  const sequence smallest = co_await shrink(bench_.l(), whole, still_fails, end);
+  if (smallest == whole) co_return;
+  const bool is_repeatable = co_await still_fails(smallest);
+  if (!is_repeatable) co_return;
+  e.generated = smallest;
+  e.shrunk = failures.at(id_of(smallest));
+}
+
+task<void> case_runner::shrink_new_failures(duration within) {
+  std::set<std::string> shown;
+  for (const case_entry& e : entries_) {
+    if (!e.generated && e.attempts.is_confirmed()) shown.insert(e.attempts.failure().cause);
+  }
+  scope shrinking{bench_.l()};
+  for (case_entry& e : entries_) {
+    const bool is_replay = e.which.id.starts_with(sequence_prefix);
+    if (!e.generated || is_replay || !e.attempts.is_confirmed() || is_stopping()) continue;
+    if (shrinking.size() == most_shrunk_failures) break;
+    if (!shown.insert(e.attempts.failure().cause).second) continue;
+    shrinking.spawn(shrink_failure(e, bench_.l().now() + within));
+  }
+  co_await shrinking.join();
+}
+
+}  // namespace lockmark::audit

@@ -1,0 +1,88 @@
+#include "studies/audit/conclusion.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "studies/audit/generated/sequence_id.hpp"
+
+namespace lockmark::audit {
+namespace {
+
+// A pass needs a verdict for at least nine cases in ten.
+constexpr std::ptrdiff_t cases_per_inconclusive = 10;
+
+case_result result_of_entry(const case_entry& e) {
+  case_result one{.id = e.which.id, .title = e.which.title, .took = e.took};
+  if (!e.which.skip_reason.empty()) {
+    one.shown = {verdict::skip, e.which.skip_reason};
+  } else if (!e.can_run()) {
+    one.shown = {verdict::inconclusive, e.which.doubt};
+  } else if (e.is_done) {
+    e.attempts.conclude(one);
+  } else {
+    one.shown = {verdict::inconclusive, "the audit was stopped before this case finished"};
+  }
+  if (e.shrunk) {
+    one.shown.finding = e.shrunk->finding;
+    one.shown.events = e.shrunk->events;
+  }
+  if (e.generated) one.replay_id = id_of(*e.generated);
+  return one;
+}
+
+// A bug that needs no fault also shows under every fault, at other requests.
+void merge_causes(std::vector<case_result>& cases) {
+  for (const case_result& plain : cases) {
+    if (plain.shown.is != verdict::fail || !plain.shown.is_fault_free) continue;
+    for (case_result& other : cases) {
+      const bool is_alike = other.shown.is == verdict::fail && &other != &plain &&
+                            other.shown.finding == plain.shown.finding;
+      if (is_alike) other.shown.cause = plain.shown.cause;
+    }
+  }
+}
+
+std::string doubt_about(const std::deque<case_entry>& entries,
+                        const std::vector<case_result>& all) {
+  for (const case_entry& e : entries) {
+    if (e.attempts.is_unexplained()) {
+      return fmt::format("{} failed, but too rarely to confirm it: {}", e.which.id,
+                         e.attempts.failure().finding);
+    }
+    if (e.attempts.is_suspect()) {
+      return fmt::format(
+          "{} kept failing, but the machine or the server stalled meanwhile; retry with a lower "
+          "--parallel",
+          e.which.id);
+    }
+    if (e.which.skip_reason.empty() && !e.can_run()) {
+      return fmt::format("{} could not run, because {}", e.which.id, e.which.doubt);
+    }
+  }
+  const auto is = [](const case_result& c) { return c.shown.is; };
+  const auto applicable = std::ssize(all) - std::ranges::count(all, verdict::skip, is);
+  if (applicable == 0) return "none of the selected cases applies to this lock";
+  const auto open = std::ranges::count(all, verdict::inconclusive, is);
+  const auto is_basic = [](const case_result& c) {
+    return c.shown.is == verdict::inconclusive && c.id.starts_with("exclusion.");
+  };
+  const auto basic = std::ranges::find_if(all, is_basic);
+  if (basic != all.end())
+    return fmt::format("{} is inconclusive: {}", basic->id, basic->shown.finding);
+  if (open * cases_per_inconclusive <= applicable) return {};
+  return fmt::format("{} of {} cases are inconclusive; the first reason is: {}", open, applicable,
+                     std::ranges::find(all, verdict::inconclusive, is)->shown.finding);
+}
+
+}  // namespace
+
+void conclude_cases(const std::deque<case_entry>& entries, audit_result& result) {
+  result.cases.reserve(entries.size());
+  for (const case_entry& e : entries) result.cases.push_back(result_of_entry(e));
+  result.is_complete = std::ranges::all_of(entries, &case_entry::is_done);
+  merge_causes(result.cases);
+  if (result.doubt.empty()) result.doubt = doubt_about(entries, result.cases);
+}
+
+}  // namespace lockmark::audit

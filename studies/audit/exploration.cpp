@@ -1,0 +1,274 @@
+#include "studies/audit/exploration.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "studies/audit/cases/steps.hpp"
+
+namespace lockmark::audit {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::size_t max_points = 12;
+// The timeouts of A's call, which are the same in the recording and under a fault.
+constexpr duration usual_wait = 1s;
+constexpr duration timeout_wait = 700ms;
+
+struct listed_fault {
+  fault_kind what;
+  const char* name;
+  const char* title;
+};
+
+constexpr auto listed_faults = std::to_array<listed_fault>({
+    {fault_kind::lost_request, "lost-request", "the request is lost"},
+    {fault_kind::lost_reply, "lost-reply", "the reply is lost"},
+    {fault_kind::late_reply, "late-reply", "the reply comes after the client's timeout"},
+    {fault_kind::slow_reply, "slow-reply", "the reply uses up a third of the lease"},
+    {fault_kind::delayed_reply, "delayed-reply", "the reply comes after the lease or session ends"},
+    {fault_kind::reset, "reset", "the connection is reset"},
+    {fault_kind::kill, "kill", "the caller is killed"},
+    {fault_kind::pause, "pause", "the caller is paused until the lease or session ends"},
+    {fault_kind::cancel, "cancel", "the call is cancelled"},
+    {fault_kind::race, "race", "the other client acts just before the request"},
+    {fault_kind::error_reply, "error-reply", "the server replies with an error"},
+    {fault_kind::outage, "outage", "an outage begins that outlasts the lease and the retries"},
+});
+
+struct recorded_request {
+  recorded_point point;
+  std::pair<std::uint64_t, std::uint64_t> exchange;  // with its connection
+  std::string reply_kind{};
+  std::size_t burst_size = 0;  // 0 if the protocol is known
+};
+
+struct recording {
+  void add(std::uint64_t connection, const wire_message& m) {
+    if (m.role == wire_role::request) {
+      const std::uint32_t occurrence = ++counts[{follows_release, m.name}];
+      requests.push_back({{{m.name, occurrence}, follows_release}, {connection, m.exchange}});
+    }
+    const auto asked =
+        std::ranges::find(requests, std::pair{connection, m.exchange}, &recorded_request::exchange);
+    if (asked == requests.end()) return;
+    if (m.role == wire_role::reply) {
+      // The first word tells a refusal from a grant, unless it is a value such as the owner's id.
+      asked->reply_kind = m.text.substr(0, m.text.find_first_of(" \"/0123456789"));
+    } else if (m.is_burst) {
+      asked->burst_size += m.bytes.size();
+    }
+  }
+
+  phase in = phase::acquire;
+  bool follows_release = false;
+  std::vector<recorded_request> requests{};
+  std::map<std::pair<bool, std::string>, std::uint32_t> counts{};
+};
+
+// A request is a repetition if its predecessor and its kind of reply were seen together before.
+// Bursts are compared by their sizes, which is a guess, so only where a loop is likely.
+std::vector<recorded_point> distinct_points(const recording& seen) {
+  const auto has_keyed_connection = [](const recorded_request& r) {
+    return r.point.request.name != keyless_burst_name;
+  };
+  // Possible heartbeats come last, so that the numbers of the other cases do not depend on them.
+  std::vector<recorded_request> ordered = seen.requests;
+  const bool has_keys = std::ranges::any_of(ordered, has_keyed_connection);
+  std::stable_partition(ordered.begin(), ordered.end(), has_keyed_connection);
+  const bool may_poll = seen.in == phase::wait || seen.in == phase::timeout;
+  std::vector<recorded_point> points;
+  std::set<std::tuple<bool, std::string, std::string, std::string>> known;
+  std::string previous;
+  for (const recorded_request& r : ordered) {
+    const bool is_polling = may_poll && !r.point.follows_release;
+    const bool may_repeat =
+        r.burst_size == 0 || is_polling || (has_keys && !has_keyed_connection(r));
+    std::string kind = fmt::format("{} {}", r.point.request.name, r.burst_size);
+    const bool is_new = known.emplace(r.point.follows_release, previous, kind, r.reply_kind).second;
+    // A loop whose sizes vary must leave room for the requests after the release.
+    const std::size_t room = r.burst_size > 0 && is_polling ? max_points / 2 : max_points;
+    if ((is_new || !may_repeat) && points.size() < room) points.push_back(r.point);
+    previous = std::move(kind);
+  }
+  return points;
+}
+
+task<void> perform_recorded(stage& s, party a, party b, std::shared_ptr<recording> seen) {
+  const duration grace = s.about().tolerance;
+  if (seen->in == phase::renew && s.about().renews_itself) {
+    const time_point end = s.in(a.lease());
+    while (seen->requests.empty() && s.l().now() < end) co_await s.l().sleep_for(10ms);
+  } else if (seen->in == phase::renew || seen->in == phase::release) {
+    const operation what = seen->in == phase::renew ? operation::renew : operation::release;
+    co_await a.make_call(what, usual_wait, grace);
+  } else if (seen->in == phase::wait) {
+    const call_ptr waiting = a.start(operation::acquire, patience, grace);
+    const bool has_returned = co_await a.finish(waiting, 700ms);
+    if (has_returned) stage::skip("acquire does not wait");
+    // A's next request is then its first after the release, unless the release waits for A.
+    a.network().set(proxy_mode::hold);
+    const call_ptr released = b.start(operation::release, patience, 0s);
+    seen->follows_release = co_await b.finish(released, a_moment);
+    a.network().set(proxy_mode::pass);
+    co_await b.finish(released, patience);
+    if (!released->succeeded()) stage::give_up("the holder could not release its lock");
+    seen->follows_release = true;
+    co_await a.finish(waiting, 2 * grace);
+    if (!waiting->succeeded()) stage::give_up("a waiter did not get the released lock");
+  } else {
+    co_await a.make_call(operation::acquire, seen->in == phase::timeout ? timeout_wait : usual_wait,
+                         grace);
+  }
+  co_await s.l().sleep_for(100ms);  // for requests that the call did not wait for
+}
+
+// Whether the server never executes the request.
+bool is_undelivered(fault_kind what) {
+  return what == fault_kind::lost_request || what == fault_kind::reset ||
+         what == fault_kind::error_reply;
+}
+
+// A long lease shows whether a lock was left behind, and a short one whether it expires.
+pace pace_for(const subject& s, phase in, fault_kind what) {
+  const bool is_watchdog = in == phase::renew && s.renews_itself;
+  if (outlasts_lease(what) || what == fault_kind::kill || what == fault_kind::slow_reply)
+    return pace::expiring;
+  if (is_watchdog) return what == fault_kind::race ? pace::expiring : pace::roomy;
+  if (in == phase::renew && is_undelivered(what) && !s.cannot_take_over) return pace::expiring;
+  const bool may_leave_lease = what == fault_kind::reset || what == fault_kind::error_reply ||
+                               (what == fault_kind::cancel && in != phase::release);
+  // An error at a release must not hide behind a short lease.
+  const bool is_short = may_leave_lease && s.has(feature::lease) && !s.cannot_take_over &&
+                        !(what == fault_kind::error_reply && in == phase::release);
+  return is_short ? pace::expiring : pace::lasting;
+}
+
+// A waiter must still be waiting when the fault has ended, and long enough to show a missed
+// release.
+duration wait_under(const subject& s, phase in, fault_kind what) {
+  if (in != phase::wait) return in == phase::timeout ? timeout_wait : usual_wait;
+  const duration afterwards = 2 * s.tolerance + 2s;
+  if (outlasts_lease(what)) return time_to_outlast(contract_of(s, pace::expiring)) + afterwards;
+  if (what == fault_kind::late_reply) return longest_lateness + afterwards;
+  return what == fault_kind::lost_request ? longest_loss + afterwards : afterwards;
+}
+
+// A performs the operation, and suffers the fault at the point.
+sequence plan_under_fault(const subject& s, phase in, const recorded_point& at, fault_kind what) {
+  using namespace cases;  // NOLINT(google-build-using-namespace): the steps read like a script
+  sequence planned{.timing = pace_for(s, in, what), .cast = apart(3)};
+  const bool b_holds = in == phase::wait || in == phase::timeout;
+  step faulted = wait(A, wait_under(s, in, what));
+  if (b_holds) append(planned, {take(B), keep(B)});
+  // A renewal that only claims success must promise clearly more than the first lease.
+  const bool checks_extension = in == phase::renew && !s.renews_itself && is_undelivered(what);
+  if (in == phase::renew || in == phase::release) {
+    append(planned, {take(A), sleep(checks_extension ? s.lease * 3 / 10 : 50ms)});
+    faulted = in == phase::renew ? renew(A) : release(A);
+  }
+  if (at.follows_release) append(planned, {std::exchange(faulted, release(B)), sleep()});
+  const bool b_still_holds = b_holds && !at.follows_release;
+  const fault strikes{.what = what, .at = at.request};
+  if (outlasts_lease(what)) {
+    append_under(planned, strikes, {faulted, take(B)});
+  } else if (what == fault_kind::race) {
+    append_under(planned, strikes, {faulted, b_still_holds ? release(B) : probe(B)});
+  } else if (in == phase::wait && b_still_holds) {
+    // A request that waits on the server gets its reply only after the release.
+    append_under(planned, strikes, {faulted, sleep(), release(B)});
+  } else {
+    append_under(planned, strikes, {faulted});
+  }
+  if (in == phase::wait && b_still_holds && outlasts_lease(what)) {
+    append(planned, {sleep(1s), release(B)});
+  }
+  if (what == fault_kind::slow_reply) append(planned, {finish(A), take(B)});
+  if (checks_extension) append(planned, {finish(A), guard(C)});
+  // A's next calls could free, by accident, a lock that its release has left behind.
+  if (in == phase::release && is_undelivered(what)) {
+    append(planned, {finish(A), release(A), take(C), release(C)});
+  }
+  append_aftermath(s, planned);
+  return planned;
+}
+
+}  // namespace
+
+std::string_view name_of(phase p) {
+  constexpr std::array<std::string_view, 5> names{"acquire", "wait", "timeout", "renew", "release"};
+  return names.at(static_cast<std::size_t>(p));
+}
+
+task<void> record(stage& s, phase in, std::vector<recorded_point>& points) {
+  const bool is_watchdog = in == phase::renew && s.about().renews_itself;
+  const role victim{.lease = lease_at(s.about(), is_watchdog ? pace::expiring : pace::lasting),
+                    .is_victim = true};
+  const party a = co_await s.join(victim);
+  const party b = co_await s.join_rival({.lease = victim.lease});
+  if (in == phase::wait || in == phase::timeout) co_await b.take();
+  if (in == phase::renew || in == phase::release) {
+    co_await a.take();
+    co_await s.l().sleep_for(50ms);
+  }
+  const auto seen = std::make_shared<recording>();
+  seen->in = in;
+  a.process().observers[clients_per_session] = [&s, seen](std::uint64_t connection,
+                                                          const wire_message& m) {
+    if (m.role == wire_role::reply || !s.is_for_other_key(m)) seen->add(connection, m);
+  };
+  co_await perform_recorded(s, a, b, seen);
+  a.process().observers.erase(clients_per_session);
+  points = distinct_points(*seen);
+  if (points.empty()) stage::skip("the operation sent no request through the proxy");
+}
+
+std::string reason_to_skip(const subject& s, phase in) {
+  if (s.has(feature::optimistic)) return "an optimistic lock has no holder";
+  if (s.in_process) return "there is no TCP connection for the proxy";
+  if (most_holders(s) == 0 && !s.has_writer()) return "the lock admits any number of holders";
+  if (in == phase::timeout && s.client.has_no_timeout) return "acquire has no timeout";
+  const bool renews = s.renews_itself || s.can_renew();
+  return in == phase::renew && !renews ? "the lock has no renew operation" : "";
+}
+
+std::vector<audit_case> exploration_cases(const subject& s, phase in,
+                                          const std::vector<recorded_point>& points,
+                                          const attempt& recording) {
+  std::vector<audit_case> all;
+  for (const listed_fault& f : listed_faults) {
+    if (f.what == fault_kind::cancel && in == phase::renew) continue;
+    if (f.what == fault_kind::slow_reply && in != phase::acquire && in != phase::renew) continue;
+    std::string reason = reason_against(s, f.what);
+    if (points.empty() && recording.is == verdict::skip) reason = recording.finding;
+    if (points.empty() || !reason.empty()) {
+      all.push_back({.id = fmt::format("{}.{}.N", name_of(in), f.name),
+                     .title = fmt::format("at each request of {}, {}", name_of(in), f.title),
+                     .skip_reason = reason,
+                     .doubt = "the operation does not work without a fault: " + recording.finding});
+      continue;
+    }
+    // An outage is long, so it begins only at the first and the last request.
+    for (std::size_t n = 0; n < points.size(); ++n) {
+      if (f.what == fault_kind::outage && n > 0 && n + 1 < points.size()) continue;
+      const bool is_long = outlasts_lease(f.what) || f.what == fault_kind::late_reply ||
+                           pace_for(s, in, f.what) == pace::roomy;
+      all.push_back({.id = fmt::format("{}.{}.{}", name_of(in), f.name, n + 1),
+                     .title = fmt::format("at request {} of {} ({}), {}", n + 1, name_of(in),
+                                          points[n].request.name, f.title),
+                     .play =
+                         [in, at = points[n], what = f.what](stage& on) {
+                           return play_sequence(on, plan_under_fault(on.about(), in, at, what));
+                         },
+                     .takes = is_long ? length::lengthy : length::slow});
+    }
+  }
+  return all;
+}
+
+}  // namespace lockmark::audit

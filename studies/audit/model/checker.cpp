@@ -1,0 +1,76 @@
+#include "studies/audit/model/checker.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "studies/audit/model/rules.hpp"
+
+namespace lockmark::audit {
+namespace {
+
+void apply_safety_rules(const evidence& e, judgement& found) {
+  check_exclusion(e, found);
+  check_tokens(e, found);
+  check_results(e, found);
+  check_notices(e, found);
+}
+
+judgement by_severity(judgement found) {
+  std::ranges::stable_sort(found.violations, {}, &violation::broken);
+  return found;
+}
+
+}  // namespace
+
+std::string_view name_of(rule r) {
+  return rule_names.at(static_cast<std::size_t>(r));
+}
+
+std::string in_milliseconds(duration d) {
+  return fmt::format("{} ms", d / std::chrono::milliseconds{1});
+}
+
+std::size_t judgement::count(rule r) const {
+  return static_cast<std::size_t>(std::ranges::count(violations, r, &violation::broken));
+}
+
+bool judgement::ends_case() const {
+  return violations.size() > count(rule::release) + count(rule::validity) + count(rule::tokens) +
+                                 count(rule::false_loss) + count(rule::early_refusal);
+}
+
+judgement check_safety(const lock_contract& lock, const history& h) {
+  judgement found;
+  apply_safety_rules({lock, h, holds_in(lock, h)}, found);
+  return by_severity(std::move(found));
+}
+
+judgement check_history(const lock_contract& lock, const history& h) {
+  const evidence e{lock, h, holds_in(lock, h)};
+  judgement found;
+  apply_safety_rules(e, found);
+  check_waiters(e, found);
+  check_timeouts(e, found);
+  check_order(e, found);
+  check_watchdog(e, found);
+  check_leaks(e, found);
+  check_conventions(e, found);
+  return by_severity(std::move(found));
+}
+
+// Different faults that stop an operation at the same request expose the same bug.
+std::string cause_of(const history& h, const violation& v) {
+  if (v.culprit == nullptr) return fmt::format("{}: {}", name_of(v.broken), v.finding);
+  const call_record& c = *v.culprit;
+  std::string cause = fmt::format("{}: {}", name_of(v.broken), name_of(c.what));
+  if (v.broken != rule::leftover || fault_during(h, c) == nullptr) return cause;
+  std::string last;
+  for (const request_record& r : h.requests) {
+    const bool is_part = r.process == c.process && r.at > c.began && r.at < c.ended;
+    if (is_part && (r.key == c.key || (!r.key && last.empty()))) last = r.name;
+  }
+  return last.empty() ? cause : fmt::format("{} ends with {}", cause, last);
+}
+
+}  // namespace lockmark::audit

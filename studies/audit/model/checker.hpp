@@ -1,0 +1,72 @@
+// Judges a history against the model of a lock. It does no I/O and reads no clock.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "studies/audit/model/contract.hpp"
+#include "studies/audit/model/history.hpp"
+
+namespace lockmark::audit {
+
+// From the most serious to the least.
+enum class rule : std::uint8_t {
+  harm,
+  exclusion,
+  renewal,
+  release,
+  validity,
+  tokens,
+  false_loss,
+  leftover,
+  recovery,
+  wake_up,
+  early_refusal,
+  timeout,
+  order,
+  watchdog,
+  leak,
+  convention,
+};
+
+// The stable ids, as in audit.json and accept files.
+inline constexpr std::array<std::string_view, 16> rule_names{
+    "harm",       "exclusion", "renewal",  "release",   "validity",      "tokens",
+    "false-loss", "leftover",  "recovery", "wake-up",   "early-refusal", "timeout",
+    "order",      "watchdog",  "leak",     "convention"};
+
+std::string_view name_of(rule r);
+
+struct violation {
+  rule broken = rule::exclusion;
+  std::string finding{};
+  std::string detail{};  // what `client` observed at the time `at`, for the trace
+  std::uint32_t client = 0;
+  time_point at{};
+  const call_record* culprit = nullptr;  // the call that probably caused it
+  bool is_proof = false;                 // two holders that no stall can explain
+};
+
+struct judgement {
+  std::vector<violation> violations{};  // the most serious first
+  // Bad outcomes that no correct lock with these features could have avoided.
+  std::vector<std::string> limits{};
+  std::string doubt{};  // a call failed without a fault, so the history proves less than it should
+
+  std::size_t count(rule r) const;
+  // Later steps would only show consequences. After a mere untrue result, they can show more bugs.
+  bool ends_case() const;
+};
+
+judgement check_history(const lock_contract& lock, const history& h);
+
+// Only the rules about holds and results. It is fast enough for many thousands of calls.
+judgement check_safety(const lock_contract& lock, const history& h);
+
+// Equal for violations that probably have the same cause.
+std::string cause_of(const history& h, const violation& v);
+
+}  // namespace lockmark::audit

@@ -1,0 +1,299 @@
+// Two entitlements must not conflict, and fencing tokens follow the order of the grants.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "studies/audit/model/rules.hpp"
+
+namespace lockmark::audit {
+namespace {
+
+constexpr const char* false_renewal =
+    "renew reports success although the client no longer holds the lock";
+constexpr const char* expired_waiter =
+    "a waiter whose lease or session has expired is still granted the lock";
+constexpr const char* pause_limit =
+    "two holders after a pause or delay longer than the lease or session timeout (true of any such "
+    "lock without fencing tokens)";
+
+// Whether the watchdog has sent nothing for so long that the lease ended by itself.
+bool has_lapsed(const evidence& e, const hold& held, time_point at) {
+  if (!e.lock.has_watchdog) return false;
+  const call_record& grant = *held.grant;
+  const time_point since = at - grant.lease + lease_margin(e.lock);
+  return held.since() < since && std::ranges::none_of(
+                                     e.h.requests,
+                                     [&](const request_record& r) {
+                                       return r.process == grant.process &&
+                                              r.key.value_or(grant.key) == grant.key &&
+                                              r.at > since && r.at < at;
+                                     });
+}
+
+// Whether the lock was still taken after the call, which then cannot have deleted it.
+bool stayed_taken(const evidence& e, const call_record& suspect, const hold& later) {
+  const bool has_polled =
+      std::ranges::count_if(requests_of(e.h, *later.grant), [&](const request_record* r) {
+        return r->at > later_by(suspect.ended, lease_margin(e.lock)) &&
+               r->at < later.since() - std::chrono::seconds{1};
+      }) > 1;
+  return has_polled || std::ranges::any_of(e.h.calls, [&](const call_record& c) {
+           return c.key == suspect.key && c.was_kept_out() && c.began > suspect.ended &&
+                  c.ended < later.since();
+         });
+}
+
+// A call by a client that had no right to change the earlier hold, between the two grants.
+const call_record* harmful_call(const evidence& e, const hold& earlier, const hold& later) {
+  const call_record* found = nullptr;
+  if (has_lapsed(e, earlier, later.since())) return found;
+  const bool has_doubtful_renewal =
+      earlier.renewal != nullptr && fault_during(e.h, *earlier.renewal) != nullptr;
+  for (const call_record& c : e.h.calls) {
+    if (c.began > later.since()) break;
+    if (c.key != earlier.grant->key || c.client == earlier.grant->client) continue;
+    if (&c == later.grant || !c.reached_library || c.ended < earlier.since()) continue;
+    const bool is_disturbed = fault_during(e.h, c) != nullptr;
+    const bool is_suspect = c.what == operation::acquire
+                                ? is_disturbed && !c.succeeded() && !has_doubtful_renewal
+                                : is_disturbed || c.began > earlier.since();
+    // In a semaphore, the other holders come and go all the time.
+    const bool is_routine = c.is_shared && later.grant->is_shared && c.succeeded() &&
+                            std::ranges::any_of(e.holds, [&c](const hold& own) {
+                              return own.grant->client == c.client &&
+                                     own.certain_until >= c.began && own.since() < c.began;
+                            });
+    if (!is_suspect || is_routine) continue;
+    if (c.what != operation::renew && stayed_taken(e, c, later)) continue;
+    if (found == nullptr || c.what != operation::acquire) found = &c;
+  }
+  return found;
+}
+
+const char* harm_by(const call_record& c) {
+  if (c.what == operation::release) return "release can delete another client's lock";
+  if (c.what == operation::renew) return "renew shortens or ends another client's lease";
+  return "an acquire that fails can free another client's lock";
+}
+
+// Why the earlier hold ended too soon, if the history shows it.
+const char* early_end_of(const evidence& e, const hold& earlier, time_point at) {
+  const call_record& grant = *earlier.grant;
+  const time_point first_lease_ends = earlier.granted_after + grant.lease - lease_margin(e.lock);
+  const bool is_old = e.lock.has_lease() && at >= first_lease_ends;
+  const fault_record* const fault = fault_between(e.h, grant.process, time_point::min(), at);
+  if (fault != nullptr && fault->began > grant.began && fault->ended <= earlier.granted_after &&
+      can_end_hold(e.lock, *fault)) {
+    return expired_waiter;
+  }
+  if (fault != nullptr && fault->what == disruption::server_loss &&
+      fault->began > earlier.since()) {
+    return "the lock is lost in a restart or failover, although the server keeps its data";
+  }
+  if (earlier.had_inner_release) {
+    return is_old && e.lock.has_watchdog ? "the inner release of a nested lock stops the watchdog"
+                                         : "a nested lock is freed before its last release";
+  }
+  if (e.lock.has_watchdog && is_old) {
+    if (fault == nullptr) return "the watchdog lets the lease of a held lock expire";
+    if (fault->what == disruption::latency) return "the watchdog loses the lock on a slow network";
+    return fault->ended > earlier.since()
+               ? "the watchdog loses the lock after one failed renewal"
+               : "after a fault, the watchdog does not renew the next hold";
+  }
+  const bool is_late = e.lock.has_fixed_lease() && at - earlier.since() > grant.lease / 8;
+  return is_late && earlier.renewal == nullptr ? "the lock is freed before its lease ends"
+                                               : nullptr;
+}
+
+// What the earlier holder's own renewal did wrong, if it made any.
+const char* bad_renewal_of(const evidence& e, const hold& earlier, time_point at) {
+  const call_record& grant = *earlier.grant;
+  const bool has_renewed = std::ranges::any_of(e.h.calls, [&](const call_record& c) {
+    return c.what == operation::renew && c.client == grant.client && c.key == grant.key &&
+           c.began > earlier.since() && c.began < at;
+  });
+  // A hold that has outlasted its first lease, even if rounded up to seconds, was extended.
+  const duration rounding = std::chrono::milliseconds{1500};
+  if (!has_renewed || at > earlier.since() + grant.lease + rounding) return nullptr;
+  return at >= earlier.granted_after + grant.lease - lease_margin(e.lock)
+             ? "renew reports success but does not extend the lease"
+             : "renew releases the lock";
+}
+
+const char* kind_of_overlap(const hold& earlier, const hold& later) {
+  const call_record& first = *earlier.grant;
+  const call_record& second = *later.grant;
+  if (first.is_shared && second.is_shared)
+    return "a semaphore admits more holders than it has permits";
+  if (first.is_shared) return "a writer gets the lock while a reader holds it";
+  if (second.is_shared) return "a reader gets the lock while a writer holds it";
+  return first.process == second.process
+             ? "two clients in one process hold the lock at the same time"
+             : "two clients hold the lock at the same time";
+}
+
+violation explain_overlap(const evidence& e, const hold& earlier, const hold& later,
+                          bool in_depth) {
+  violation v{rule::exclusion, kind_of_overlap(earlier, later),
+              "holds the lock, although another client still holds it", later.grant->client,
+              later.since()};
+  // A stall can outlast a lease, or keep a client from renewing its lease or session.
+  duration at_risk_after = duration::max();
+  if (e.lock.has_lease()) at_risk_after = earlier.grant->lease / (e.lock.has_watchdog ? 2 : 1);
+  if (e.lock.has_session_timeout())
+    at_risk_after = std::min(at_risk_after, e.lock.session_timeout / 2);
+  v.is_proof =
+      later.since() - std::min(earlier.promise().began, later.grant->began) < at_risk_after;
+  if (!in_depth) return v;
+  const bool follows_renewal =
+      earlier.grant->what == operation::renew && harmful_call(e, earlier, later) == nullptr;
+  if (later.grant->what == operation::renew || follows_renewal) {
+    v.broken = rule::renewal;
+    v.finding = false_renewal;
+  } else if (const call_record* const c = harmful_call(e, earlier, later); c != nullptr) {
+    v.broken = rule::harm;
+    v.finding = harm_by(*c);
+    v.culprit = c;
+  } else if (const char* const why = early_end_of(e, earlier, later.since()); why != nullptr) {
+    v.finding = why;
+  } else if (const char* const how = bad_renewal_of(e, earlier, later.since()); how != nullptr) {
+    v.broken = rule::renewal;
+    v.finding = how;
+  } else if (const fault_record* const f = fault_during(e.h, *later.grant);
+             f != nullptr && f->ended <= later.granted_after && can_end_hold(e.lock, *f) &&
+             f->ended - f->began >= e.lock.session_timeout && e.lock.has_session_timeout()) {
+    v.finding = expired_waiter;
+  }
+  // Only now is this a defect, because a library may rightly grant a lock that it already owns.
+  if (v.broken == rule::exclusion && later.grant->sent_nothing) {
+    v.finding += ", and the second acquire sent no request to the server";
+  }
+  return v;
+}
+
+const char* limit_for(const evidence& e, const hold& stale) {
+  const lock_contract& lock = e.lock;
+  const disruption by = stale.exposed_by != nullptr ? stale.exposed_by->what : disruption::pause;
+  if (by == disruption::server_loss && !lock.keeps_data) {
+    return "two holders after a restart or failover, because the server does not keep its locks";
+  }
+  if (lock.is_connection_bound()) {
+    return "two holders after a lost connection, which ends a session-bound lock";
+  }
+  const bool is_told = std::ranges::any_of(
+      e.h.notices, [&stale](const loss_notice& n) { return n.at == stale.given_up_at; });
+  if (is_told && by != disruption::pause) {
+    return "two holders after a long delay, until the library reports the loss";
+  }
+  if (by == disruption::delay || by == disruption::reset || by == disruption::error) {
+    return "a renewal that hangs or fails for longer than the lease loses the lock";
+  }
+  return pause_limit;
+}
+
+// `stale` believes that it holds the lock at `at`, but a correct lock can have lost it.
+void judge_stale_hold(const evidence& e, const hold& stale, const hold& other, time_point at,
+                      judgement& found) {
+  const call_record& promise = stale.promise();
+  const bool has_own_promise = e.lock.reports_validity && e.lock.has_fixed_lease() &&
+                               promise.valid_until != never && stale.exposed_by == nullptr;
+  const bool is_disturbed = stale.exposed_by != nullptr ||
+                            fault_between(e.h, promise.process, promise.began, at) != nullptr;
+  if (has_own_promise && at < promise.valid_until - lease_margin(e.lock)) {
+    found.violations.push_back(
+        {rule::validity,
+         is_disturbed ? "the reported validity ignores a delay, so an expired grant looks valid"
+                      : "another client gets the lock while the reported validity has not ended",
+         "counts on the lock for another " + in_milliseconds(promise.valid_until - at) +
+             ", although another client holds it",
+         promise.client, at, &promise});
+    return;
+  }
+  const bool is_fenced = e.lock.has_tokens && stale.grant->token < other.grant->token;
+  if (is_disturbed && !is_fenced) found.limits.emplace_back(limit_for(e, stale));
+}
+
+std::vector<const call_record*> grants_of(const std::vector<const hold*>& holds) {
+  std::vector<const call_record*> grants;
+  grants.reserve(holds.size());
+  for (const hold* held : holds) grants.push_back(held->grant);
+  return grants;
+}
+
+// Whether the server must have granted `first` before `second`.
+bool is_granted_before(const hold& first, const hold& second) {
+  if (first.grant->is_shared) return first.given_up_at < second.grant->began;
+  if (first.since() < second.granted_after) return true;
+  // A grant that had expired when it arrived is older than the hold that it arrived in.
+  return !first.is_certain_at(first.since()) && second.is_certain_at(first.since()) &&
+         first.granted_after < second.since() && first.grant->began < second.since();
+}
+
+}  // namespace
+
+void check_exclusion(const evidence& e, judgement& found) {
+  std::map<std::uint32_t, std::vector<const hold*>> believed;  // by key
+  // Only the first overlap has a cause of its own. After it, any release can look harmful.
+  bool is_first = true;
+  for (const hold& next : e.holds) {
+    const time_point at = next.since();
+    const bool is_shared = next.grant->is_shared;
+    std::vector<const hold*>& others = believed[next.grant->key];
+    std::erase_if(others, [at](const hold* held) { return !held->is_believed_at(at); });
+    std::vector<const hold*> certain = others;
+    std::erase_if(certain, [at](const hold* held) { return !held->is_certain_at(at); });
+    const bool is_full = leaves_no_room(e.lock, grants_of(certain), is_shared);
+    if (is_full && next.is_certain_at(at)) {
+      found.violations.push_back(
+          explain_overlap(e, *certain.back(), next, std::exchange(is_first, false)));
+    } else if (is_full && next.is_believed_at(at)) {
+      judge_stale_hold(e, next, *certain.back(), at, found);
+    } else if (next.is_believed_at(at) && leaves_no_room(e.lock, grants_of(others), is_shared)) {
+      for (const hold* held : others) {
+        if (!held->is_certain_at(at)) judge_stale_hold(e, *held, next, at, found);
+      }
+    }
+    others.push_back(&next);
+  }
+}
+
+void check_tokens(const evidence& e, judgement& found) {
+  if (!e.lock.has_tokens) return;
+  std::map<std::pair<std::uint32_t, bool>, const hold*> previous;  // by key and mode
+  for (const hold& next : e.holds) {
+    const call_record& grant = *next.grant;
+    if (grant.what != operation::acquire) continue;
+    const hold* first = std::exchange(previous[{grant.key, grant.is_shared}], &next);
+    if (first == nullptr) continue;
+    const hold* second = &next;
+    const bool are_both_fresh = !grant.is_shared && first->is_certain_at(first->since()) &&
+                                next.is_certain_at(next.since()) &&
+                                first->certain_until <= next.since();
+    if (!are_both_fresh && !is_granted_before(*first, *second)) {
+      std::swap(first, second);
+      if (!is_granted_before(*first, *second)) continue;
+    }
+    if (second->grant->token > first->grant->token) continue;
+    // A nested acquire may return the token of the outer one.
+    if (first->grant->client == second->grant->client && first->given_up_at == second->since()) {
+      continue;
+    }
+    const bool may_have_forgotten = std::ranges::any_of(e.h.faults, [&](const fault_record& f) {
+      return f.what == disruption::server_loss && !e.lock.keeps_data && f.began < next.since() &&
+             f.ended > first->grant->began;
+    });
+    if (may_have_forgotten) {
+      found.limits.emplace_back("fencing tokens repeat if the server loses its latest writes");
+      continue;
+    }
+    found.violations.push_back({rule::tokens,
+                                "a fencing token is not greater than the one before it",
+                                fmt::format("the server granted token {} after token {}",
+                                            second->grant->token, first->grant->token),
+                                grant.client, next.since()});
+  }
+}
+
+}  // namespace lockmark::audit

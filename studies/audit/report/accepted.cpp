@@ -1,0 +1,141 @@
+#include "studies/audit/report/accepted.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "studies/audit/model/checker.hpp"
+#include "harness/base/errors.hpp"
+#include "harness/base/glob.hpp"
+#include "harness/base/lists.hpp"
+
+namespace lockmark::audit {
+namespace {
+
+std::vector<std::string> accepted_words(std::string_view line) {
+  constexpr std::string_view blanks = " \t";
+  std::vector<std::string> words;
+  for (auto at = line.find_first_not_of(blanks); at != line.npos;) {
+    const auto end = line.find_first_of(blanks, at);
+    words.emplace_back(line.substr(at, end - at));
+    at = line.find_first_not_of(blanks, end);
+  }
+  return words;
+}
+
+bool is_case_pattern(std::string_view word) {
+  if (word.ends_with(".N")) word.remove_suffix(1);
+  return word.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-*?[]") == word.npos;
+}
+
+bool is_rule_word(std::string_view word) {
+  return word.find_first_not_of("abcdefghijklmnopqrstuvwxyz-") == word.npos;
+}
+
+bool names_case(const accepted_line& line, const case_result& c) {
+  if (matches_glob(line.pattern, c.id)) return true;
+  if (!c.replay_id.empty() && matches_glob(line.pattern, c.replay_id)) return true;
+  const std::size_t number = c.id.find_last_not_of("0123456789") + 1;
+  return line.pattern.ends_with(".N") && number < c.id.size() &&
+         matches_glob(line.pattern, c.id.substr(0, number) + "N");
+}
+
+// How the lines that name a failed case apply to it.
+struct acceptance {
+  bool is_named = false;
+  bool accepts_any = false;
+  std::vector<std::string> unlisted_rules{};
+};
+
+acceptance acceptance_of(const case_result& c, const std::vector<accepted_line>& lines) {
+  acceptance found{.unlisted_rules = c.shown.rules};
+  for (const accepted_line& line : lines) {
+    if (!names_case(line, c)) continue;
+    found.is_named = true;
+    found.accepts_any = found.accepts_any || line.rules.empty();
+    for (const std::string& rule : line.rules) std::erase(found.unlisted_rules, rule);
+  }
+  return found;
+}
+
+bool is_obsolete(const accepted_line& line, const audit_result& r) {
+  bool has_run = false;
+  for (const case_result& c : r.cases) {
+    if (c.shown.is == verdict::skip || !names_case(line, c)) continue;
+    if (c.shown.is == verdict::fail || c.shown.is == verdict::inconclusive) return false;
+    has_run = true;
+  }
+  return has_run;
+}
+
+}  // namespace
+
+std::vector<accepted_line> read_accepted(std::string_view text, std::string_view file) {
+  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
+  if (text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
+  std::vector<accepted_line> lines;
+  for (std::size_t number = 1; !text.empty(); ++number) {
+    const std::string_view line = text.substr(0, text.find_first_of("\r\n"));
+    const std::size_t line_break = text.substr(line.size()).starts_with("\r\n") ? 2 : 1;
+    text.remove_prefix(std::min(line.size() + line_break, text.size()));
+    const std::vector<std::string> words = accepted_words(line.substr(0, line.find('#')));
+    if (words.empty()) continue;
+    accepted_line read{words.front(), {words.begin() + 1, words.end()}};
+    if (!is_case_pattern(read.pattern) || !std::ranges::all_of(read.rules, is_rule_word)) {
+      throw usage_error(
+          "{}, line {}: expected one case id or pattern and its rules in UTF-8, such as "
+          "'release.reset.* harm release'; start a comment with #",
+          file, number);
+    }
+    for (const std::string& word : read.rules) {
+      if (std::ranges::count(rule_names, word) > 0) continue;
+      throw usage_error("{}, line {}: '{}' is not a rule; the rules are {}", file, number, word,
+                        fmt::join(rule_names, ", "));
+    }
+    lines.push_back(std::move(read));
+  }
+  return lines;
+}
+
+void apply_accepted(audit_result& r, const std::vector<accepted_line>& lines) {
+  bool is_inexact = false;
+  for (case_result& c : r.cases) {
+    if (c.shown.is != verdict::fail) continue;
+    const acceptance found = acceptance_of(c, lines);
+    const bool has_rules = !c.shown.rules.empty();
+    c.is_accepted = found.accepts_any || (has_rules && found.unlisted_rules.empty());
+    is_inexact = is_inexact || (found.accepts_any && has_rules);
+    if (found.is_named && has_rules && !c.is_accepted) {
+      r.notes.push_back(fmt::format("{} is not accepted, because the file does not list {} for it",
+                                    c.id, joined(found.unlisted_rules)));
+    }
+  }
+  for (const accepted_line& line : lines) {
+    if (!r.doubt.empty() || !is_obsolete(line, r)) continue;
+    r.notes.push_back(fmt::format("{} no longer fails, so it need not be accepted", line.pattern));
+  }
+  if (is_inexact) {
+    r.notes.emplace_back(
+        "a line without rules in the --accept file accepts any failure of its case, so it can hide "
+        "a new bug; to make it exact, replace it with the lines from this audit's accept.txt");
+  }
+}
+
+std::string accepted_text(const audit_result& r) {
+  std::string text =
+      "# lockmark audit --accept FILE does not fail on these cases if they break only these "
+      "rules.\n";
+  for (const case_result& c : r.cases) {
+    if (c.shown.is != verdict::fail) continue;
+    text += c.id;
+    for (const std::string& rule : c.shown.rules) text += " " + rule;
+    // A finding may quote the client, whose text must not start a line.
+    std::string comment = c.shown.finding;
+    std::ranges::replace_if(comment, [](unsigned char letter) { return letter < ' '; }, ' ');
+    text += fmt::format("  # {}\n", comment);
+  }
+  return text;
+}
+
+}  // namespace lockmark::audit

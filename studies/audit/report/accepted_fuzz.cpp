@@ -1,0 +1,23 @@
+// Any file of accepted findings is either read, or refused with a usage error.
+#include <cassert>
+#include <cstdint>
+
+#include "studies/audit/report/accepted.hpp"
+#include "harness/base/errors.hpp"
+#include "harness/base/lists.hpp"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  const std::string text(data, data + size);
+  std::vector<lockmark::audit::accepted_line> lines;
+  try {
+    lines = lockmark::audit::read_accepted(text, "file");
+  } catch (const lockmark::usage_error&) {
+    return 0;
+  }
+  std::string again;
+  for (const auto& line : lines) {
+    again += line.pattern + " " + lockmark::joined(line.rules, {}, " ") + "\n";
+  }
+  assert(lockmark::audit::read_accepted(again, "file") == lines);
+  return 0;
+}

@@ -1,0 +1,287 @@
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <nlohmann/json.hpp>
+#include <random>
+
+#include "studies/audit/report/accepted.hpp"
+#include "studies/audit/report/formats.hpp"
+#include "harness/base/errors.hpp"
+#include "harness/report/testing/rendered.hpp"
+
+namespace lockmark::audit {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::Not;
+
+audit_result sample_audit() {
+  const std::vector<trace_event> events{
+      {{}, "A", event_kind::request, "GET <script>", "\"a\""},
+      {std::chrono::milliseconds{402}, "A", event_kind::intervention, "paused"}};
+  audit_result r{
+      .lock = "some/lock", .target = "memory:", .rerun = "lockmark audit", .is_complete = true};
+  r.cases.push_back({"exclusion.stress", "passes", {verdict::pass}, 1});
+  r.cases.push_back({"holder.paused", "pauses", {verdict::limit, "two holders"}});
+  for (const char* id : {"release.reset.1", "release.reset.2", "release.reset.3"}) {
+    r.cases.push_back({id, "resets", {verdict::fail, "deletes a lock", events}, 3, 3});
+  }
+  return r;
+}
+
+std::string audit_junit(const audit_result& r) {
+  return report::render(output_of(r, false), "junit");
+}
+
+audit_result audit_of_a_client() {
+  audit_result r = sample_audit();
+  r.lock = "exec/lock";
+  r.client_file = "src/mine.py";
+  r.rerun = "lockmark audit --client src/mine.py --on redis://127.0.0.1:6379 --accept known.txt";
+  r.started_utc = "2026-11-21T10:00:00Z";
+  r.cpu = "EPYC (2 cores)";
+  r.server_version = "Redis 7.0.15";
+  r.lockmark_version = "0.9.9";
+  r.took = std::chrono::microseconds{2'500'400};
+  r.cases.back().is_accepted = true;
+  r.cases[3].shown.rules = {"harm", "release"};
+  r.cases[3].shown.cause = "harm/DEL";
+  r.cases[3].shown.events.front().is_proof = true;
+  r.cases[3].id = "generated.7";
+  r.cases[3].replay_id = "sequence.a-1";
+  r.seed = UINT64_MAX;
+  r.doubt = "half of the cases were inconclusive";
+  r.cases[2].shown.events.back().text = "\033[2J" + std::string(100, 'x');
+  return r;
+}
+
+TEST(audit_report, is_the_same_after_it_was_saved) {
+  const report::output result = output_of(audit_of_a_client(), true);
+  audit_result read = read_audit(report::render(result, "json"), "audit.json");
+  read.saved_json.clear();
+  report::expect_same_formats(result, output_of(read, true));
+  report::expect_in_every_format(result, report::sample_origin_texts());
+  report::expect_in_every_format(result, {"mine.py"});
+}
+
+TEST(audit_report, reads_version_1_0) {
+  auto old =
+      nlohmann::ordered_json::parse(report::render(output_of(audit_of_a_client(), false), "json"));
+  old["schema"] = "1.0";
+  old["lock"] = "exec/lock [orders]";
+  for (const char* name : {"name", "client_file", "rerun", "cpu", "server_version",
+                           "lockmark_version", "doubt", "seed", "findings"})
+    old.erase(name);
+  for (auto& one : old["cases"]) {
+    for (const char* name : {"rules", "cause", "replay"}) one.erase(name);
+    for (auto& event : one["trace"]) event.erase("proof");
+  }
+  const report::output result = output_of(read_audit(old.dump(), "audit.json"), false);
+  EXPECT_EQ(report::render(result, "json"), old.dump());
+  EXPECT_THAT(report::render(result, "text"), testing::StartsWith("orders on memory:"));
+  EXPECT_THAT(report::render(result, "text"), HasSubstr("Rerun with: --case release.reset.1"));
+}
+
+TEST(audit_report, survives_a_damaged_file) {
+  report::expect_survives_damage(
+      report::render(output_of(audit_of_a_client(), false), "json"),
+      [](const std::string& text) { return output_of(read_audit(text, "saved.json"), false); });
+}
+
+TEST(audit_report, fits_80_columns) {
+  const std::string text = report::render(output_of(audit_of_a_client(), true), "text", {80});
+  report::expect_lines_fit(text, 80);
+  EXPECT_THAT(text, Not(HasSubstr("\033")));
+}
+
+TEST(audit_report, shows_one_trace_for_each_finding) {
+  const std::string text = report::render(output_of(sample_audit(), false), "text", {100});
+  EXPECT_THAT(text, HasSubstr("FAIL   release.reset.1: deletes a lock\n"
+                              "           0 ms  A    GET <script> -> \"a\"\n"
+                              "         402 ms  A  ** paused\n"
+                              "       Reproduced 3 of 3 times. Rerun: lockmark audit --case "
+                              "release.reset.1\n"
+                              "       Also in release.reset.2-3\n"));
+  EXPECT_THAT(text, HasSubstr("1 finding: 3 FAIL, 1 LIMIT, 1 PASS"));
+}
+
+case_result failure_of(const char* id, const char* cause, std::uint32_t failures,
+                       std::size_t events) {
+  const std::vector<trace_event> all(events, {{}, "A", event_kind::call, std::string("in ") + id});
+  return {
+      id, "title", {verdict::fail, std::string("about ") + id, all, {"harm"}, cause}, 3, failures};
+}
+
+TEST(audit_report, tells_causes_with_the_same_finding_apart) {
+  audit_result r{.is_complete = true};
+  r.cases = {failure_of("a", "leftover: acquire ends with SET", 3, 1),
+             failure_of("b", "leftover: acquire ends with DEL", 3, 1),
+             failure_of("c", "leftover: release", 3, 1)};
+  r.cases[1].shown.finding = "about a";
+  const std::string text = report::render(output_of(r, false), "text");
+  for (const char* heading : {"a: about a (acquire ends with SET)\n",
+                              "b: about a (acquire ends with DEL)\n", "c: about c\n"}) {
+    EXPECT_THAT(text, HasSubstr(heading));
+  }
+}
+
+TEST(audit_report, shows_the_most_reliable_and_shortest_case_of_each_cause) {
+  audit_result r{.is_complete = true};
+  r.cases = {failure_of("long", "x", 3, 5),      failure_of("rare", "x", 2, 1),
+             failure_of("other", "y", 3, 9),     failure_of("best", "x", 3, 4),
+             failure_of("traceless", "x", 3, 0), failure_of("known", "x", 3, 2)};
+  r.cases[2].shown.finding = "about best";
+  r.cases[3].replay_id = "sequence.a-1";
+  r.cases[5].is_accepted = true;
+  const report::output result = output_of(r, false);
+  for (const char* format : {"text", "md"}) {
+    const std::string text = report::render(result, format);
+    for (const char* part : {"2 findings: 6 FAIL (1 accepted)", "best: about best", "in best",
+                             "in other", "Broken rule: harm", "--case sequence.a-1",
+                             "Also in long, rare, traceless\n", "Accepted in known\n"}) {
+      EXPECT_THAT(text, HasSubstr(part));
+    }
+    EXPECT_THAT(text, Not(HasSubstr("about long")));
+  }
+  EXPECT_THAT(report::render(output_of(r, false), "html"), HasSubstr("<details id=\"best\" open>"));
+  EXPECT_THAT(report::render(output_of(r, false), "html"), HasSubstr("<details id=\"long\">"));
+  EXPECT_THAT(audit_junit(r), HasSubstr("failures=\"5\""));
+  const auto findings =
+      nlohmann::json::parse(report::render(output_of(r, false), "json"))["findings"];
+  ASSERT_EQ(findings.size(), 2U);
+  EXPECT_EQ(findings[0]["cases"], nlohmann::json({"best", "long", "rare", "traceless", "known"}));
+  EXPECT_THAT(report::render(output_of(r, false), "csv"),
+              HasSubstr(",rules,cause,replay,doubt,seed"));
+  EXPECT_THAT(report::render(output_of(r, false), "csv"), HasSubstr(",harm,x,sequence.a-1,,"));
+}
+
+TEST(audit_report, is_never_green_with_a_doubt) {
+  audit_result r = sample_audit();
+  r.cases.resize(1);
+  EXPECT_EQ(report::exit_status_of(output_of(r, false)), 0);
+  EXPECT_THAT(audit_junit(r), HasSubstr("errors=\"0\""));
+  r.doubt = "release always throws";
+  EXPECT_EQ(report::exit_status_of(output_of(r, false)), 3);
+  report::expect_in_every_format(output_of(r, false), {r.doubt});
+  EXPECT_THAT(audit_junit(r), HasSubstr("errors=\"1\""));
+}
+
+TEST(audit_report, never_hides_a_fault_a_proof_or_their_neighbors) {
+  std::mt19937 random(64);  // NOLINT(cert-msc51-cpp, bugprone-random-generator-seed)
+  for (int round = 0; round < 500; ++round) {
+    std::vector<trace_event> events(random() % 120);
+    for (trace_event& e : events) {
+      e.is_proof = random() % 40 == 0;
+      if (random() % 40 == 0) e.kind = event_kind::intervention;
+    }
+    std::vector<bool> is_shown;
+    for (const trace_row& row : shortened_trace(events, 24)) {
+      ASSERT_TRUE(row.event == nullptr ? row.hidden > 1 : row.event == &events.at(is_shown.size()));
+      is_shown.insert(is_shown.end(), row.event == nullptr ? row.hidden : 1, row.event != nullptr);
+    }
+    ASSERT_EQ(is_shown.size(), events.size());
+    for (std::size_t n = 0; n < events.size(); ++n) {
+      if (!events[n].is_proof && events[n].kind != event_kind::intervention) continue;
+      for (std::size_t k = n < 2 ? 0 : n - 2; k < std::min(n + 3, events.size()); ++k) {
+        EXPECT_TRUE(is_shown[k]) << "round " << round << ", event " << k;
+      }
+    }
+  }
+  EXPECT_THAT(trace_lines(std::vector<trace_event>(52), 80, 24),
+              testing::Contains(HasSubstr("(28 more events)")));
+}
+
+TEST(audit_report, escapes_what_clients_send) {
+  EXPECT_THAT(report::render(output_of(sample_audit(), false), "html"),
+              HasSubstr("GET &lt;script&gt;"));
+  EXPECT_THAT(report::render(output_of(sample_audit(), false), "html"), Not(HasSubstr("<script")));
+  EXPECT_THAT(audit_junit(sample_audit()), Not(HasSubstr("<script")));
+  const auto json = nlohmann::json::parse(report::render(output_of(sample_audit(), false), "json"));
+  EXPECT_EQ(json["cases"][2]["trace"][0]["text"], "GET <script>");
+}
+
+TEST(accepted_findings, turn_only_their_own_failures_green) {
+  audit_result r = sample_audit();
+  apply_accepted(r, {{"release.reset.[12]"}, {"exclusion.*"}, {"not.run"}});
+  EXPECT_EQ(std::ranges::count_if(r.cases, &case_result::fails_audit), 1);
+  EXPECT_THAT(r.notes, ElementsAre(HasSubstr("exclusion.* no longer fails")));
+  EXPECT_THAT(audit_junit(r), HasSubstr("failures=\"1\""));
+  apply_accepted(r, read_accepted(accepted_text(r), "file"));
+  EXPECT_EQ(std::ranges::count_if(r.cases, &case_result::fails_audit), 0);
+}
+
+audit_result with_accepted(const std::string& file, const char* id = "release.reset.12") {
+  audit_result r{.is_complete = true};
+  r.cases = {failure_of(id, "x", 3, 1)};
+  r.cases[0].shown.rules = {"harm", "release"};
+  r.cases[0].replay_id = "sequence.a-1.b2";
+  apply_accepted(r, read_accepted(file, "file"));
+  return r;
+}
+
+TEST(accepted_findings, need_all_rules_of_the_failure) {
+  for (const char* file : {"release.reset.12 release harm", "release.* harm release tokens",
+                           "release.reset.N harm release\nrelease.* order",
+                           "release.* harm\n*.N release", "sequence.a-1.b2 harm release"}) {
+    EXPECT_TRUE(with_accepted(file).cases[0].is_accepted) << file;
+    EXPECT_THAT(with_accepted(file).notes, testing::IsEmpty()) << file;
+  }
+  for (const char* file :
+       {"", "release.reset.12 harm", "release.reset.1 harm release", "release.N", "acquire.*"}) {
+    EXPECT_FALSE(with_accepted(file).cases[0].is_accepted) << file;
+  }
+  EXPECT_THAT(with_accepted("release.* release").notes, ElementsAre(HasSubstr("not list harm")));
+  EXPECT_TRUE(with_accepted("generated.7 harm release", "generated.7").cases[0].is_accepted);
+  EXPECT_FALSE(with_accepted("release.N", "release.twice").cases[0].is_accepted);
+}
+
+TEST(accepted_findings, without_rules_accept_any_failure_with_one_note) {
+  const audit_result r = with_accepted("release.reset.12  # old\nrelease.*\nrelease.* order");
+  EXPECT_TRUE(r.cases[0].is_accepted);
+  EXPECT_THAT(r.notes, ElementsAre(HasSubstr("to make it exact")));
+}
+
+TEST(accepted_findings, are_written_with_their_rules_and_on_one_line) {
+  audit_result r = with_accepted("");
+  r.cases[0].shown.finding = "the client threw\n*";
+  EXPECT_THAT(read_accepted(accepted_text(r), "file"),
+              ElementsAre(accepted_line{"release.reset.12", {"harm", "release"}}));
+}
+
+TEST(accepted_findings, name_the_line_of_an_error) {
+  EXPECT_THAT([] { read_accepted("a.b\r\n\r\nFAIL a.c\r\n", "known.txt"); },
+              testing::ThrowsMessage<usage_error>(HasSubstr("known.txt, line 3")));
+  EXPECT_THAT([] { read_accepted("a.b harm wakeup", "known.txt"); },
+              testing::ThrowsMessage<usage_error>(HasSubstr("line 1: 'wakeup' is not a rule")));
+  for (const char* line : {"a.b c.d", "a.N.b", "a.b harm,release", "a.b *"}) {
+    EXPECT_THROW(read_accepted(line, "known.txt"), usage_error) << line;
+  }
+}
+
+TEST(accepted_findings, do_not_depend_on_blanks_comments_or_line_endings) {
+  std::mt19937 random(54);  // NOLINT(cert-msc51-cpp, bugprone-random-generator-seed)
+  const auto any_of = [&random](std::initializer_list<const char*> all) {
+    return std::string(std::data(all)[random() % all.size()]);
+  };
+  for (int round = 0; round < 500; ++round) {
+    std::vector<accepted_line> expected;
+    std::string text = any_of({"", "\xEF\xBB\xBF"});
+    for (auto lines = random() % 6; lines > 0; --lines) {
+      accepted_line line{
+          any_of({"", "a.b", "wait.*.1", "x-y.[12]", "a.b.N", "generated.7", "sequence.a-1.b"})};
+      text += any_of({"", " ", "\t"}) + line.pattern;
+      for (auto rules = line.pattern.empty() ? 0 : random() % 3; rules > 0; --rules) {
+        line.rules.push_back(any_of({"harm", "false-loss"}));
+        text += any_of({" ", "\t", "  "}) + line.rules.back();
+      }
+      if (!line.pattern.empty()) expected.push_back(line);
+      text += any_of({"", "  ", "#", " # Any Text, #2"});
+      text += any_of({"\n", "\r\n", "\r"});
+    }
+    EXPECT_EQ(read_accepted(text, "file"), expected) << text;
+  }
+}
+
+}  // namespace
+}  // namespace lockmark::audit

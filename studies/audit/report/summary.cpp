@@ -1,0 +1,117 @@
+// The sentences that all formats share.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "studies/audit/report/formats.hpp"
+#include "harness/base/lists.hpp"
+#include "harness/config/quantity.hpp"
+#include "harness/report/row.hpp"
+#include "harness/report/verdict_view.hpp"
+
+namespace lockmark::audit {
+
+report::tone tone_of(verdict v) {
+  if (v == verdict::skip) return report::tone::plain;
+  const case_result one{.id = "", .title = "", .shown = {v}, .attempts = 1};
+  return report::tone_of(verdicts::conclude(ledger_of(one)));
+}
+
+std::string lock_name_of(const audit_result& r) {
+  // `lock` ends with " [LABEL]" if the client has a label.
+  const std::size_t bracket = r.lock.find(" [");
+  report::row lock;
+  lock.lock = r.lock.substr(0, bracket);
+  lock.client_file = r.client_file;
+  if (bracket != std::string::npos) {
+    lock.client_label = r.lock.substr(bracket + 2, r.lock.size() - bracket - 3);
+  }
+  return report::name_of_lock(lock);
+}
+
+report::provenance provenance_of(const audit_result& r) {
+  return {r.started_utc, r.cpu, r.server_version, r.client, r.lockmark_version};
+}
+
+// The audit tolerates a few inconclusive cases; its doubt says when there are too many.
+verdicts::ledger ledger_of(const case_result& c) {
+  using verdicts::kind;
+  verdicts::ledger found;
+  found.prove(kind::completed, 1);
+  if (c.fails_audit()) {
+    found.refute(kind::conformance, c.shown.finding);
+  } else if (c.shown.is == verdict::pass) {
+    found.prove(kind::conformance, c.attempts);
+  } else if (c.shown.is != verdict::skip) {
+    const std::string type(c.is_accepted ? "accepted" : name_of(c.shown.is));
+    found.prove(kind::conformance, 1);
+    found.refute(kind::advisory, type + ": " + c.shown.finding, type);
+  }
+  return found;
+}
+
+verdicts::ledger ledger_of(const audit_result& r) {
+  verdicts::ledger all;
+  for (const case_result& c : r.cases) all.add(ledger_of(c), c.id);
+  if (!r.doubt.empty()) all.leave_open(verdicts::kind::conformance, r.doubt);
+  if (!r.is_complete) {
+    all.leave_open(verdicts::kind::completed, {"verdict_interrupted", {}}, "interrupted");
+  }
+  return all;
+}
+
+std::string title_of(const audit_result& r) {
+  return fmt::format("{}{} on {}", lock_name_of(r), r.client.empty() ? "" : " (" + r.client + ")",
+                     r.target);
+}
+
+std::string summary_of(const audit_result& r) {
+  std::vector<std::string> parts;
+  for (const verdict v :
+       {verdict::fail, verdict::inconclusive, verdict::limit, verdict::pass, verdict::skip}) {
+    const auto count = std::ranges::count(r.cases, v, [](const auto& c) { return c.shown.is; });
+    if (count == 0 && v != verdict::fail) continue;
+    parts.push_back(fmt::format("{} {}", count, name_of(v)));
+  }
+  const auto accepted = std::ranges::count_if(r.cases, &case_result::is_accepted);
+  if (accepted > 0) parts.front() += fmt::format(" ({} accepted)", accepted);
+  if (const std::size_t findings = grouped(r, verdict::fail).size(); findings > 0) {
+    parts.front().insert(0, fmt::format("{} finding{}: ", findings, findings == 1 ? "" : "s"));
+  }
+  return fmt::format("{} in {:.0f} s", joined(parts),
+                     static_cast<double>(r.took / std::chrono::milliseconds{1}) / 1000);
+}
+
+std::string doubt_of(const audit_result& r) {
+  if (r.doubt.empty()) return "";
+  const bool fails = std::ranges::any_of(r.cases, &case_result::fails_audit);
+  return (fails ? "The audit may have missed other failures: " : "The audit is inconclusive: ") +
+         r.doubt;
+}
+
+bool has_generated_cases(const audit_result& r) {
+  return std::ranges::any_of(r.cases,
+                             [](const case_result& c) { return c.id.starts_with("generated."); });
+}
+
+std::string method_of(const audit_result& r) {
+  return fmt::format(
+      "{}: {}. Cases that wait for expiry use a lease of {} and a session timeout of {}.{}",
+      r.features_are_assumed ? "Assumed features (the adapter declares none)" : "Features",
+      r.features, config::print_duration(r.lease), config::print_duration(r.session_timeout),
+      has_generated_cases(r) ? fmt::format(" Generated sequences use seed {}.", r.seed) : "");
+}
+
+// Version 1.0 of audit.json does not have the command.
+std::string rerun_hint(const audit_result& r, const case_result& c) {
+  const char* const hint = r.rerun.empty() ? "Rerun with:" : "Rerun:";
+  if (c.shown.is != verdict::fail) return hint;
+  return fmt::format("Reproduced {} of {} times. {}", c.failures, c.attempts, hint);
+}
+
+std::string rerun_command(const audit_result& r, const case_result& c) {
+  return fmt::format("{}{}--case {}", r.rerun, r.rerun.empty() ? "" : " ",
+                     c.replay_id.empty() ? c.id : c.replay_id);
+}
+
+}  // namespace lockmark::audit

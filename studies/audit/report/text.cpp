@@ -1,0 +1,161 @@
+// The result of an audit for a terminal or a log.
+#include "harness/report/text.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "studies/audit/report/formats.hpp"
+#include "harness/base/lists.hpp"
+#include "harness/report/verdict_view.hpp"
+
+namespace lockmark::audit {
+namespace {
+
+constexpr std::size_t verdict_columns = 7;
+
+class text_writer {
+ public:
+  text_writer(const audit_result& r, std::size_t width, const report::style& look)
+      : result_(r), width_(std::max<std::size_t>(width, 40)), look_(look) {}
+
+  std::string write(const verdicts::verdict& v, bool is_verbose) {
+    add_wrapped(title_of(result_), 0);
+    add_wrapped(method_of(result_), 0);
+    for (const std::string& line : report::provenance_lines(provenance_of(result_)))
+      add_wrapped(line, 0);
+    text_ += '\n';
+    if (is_verbose) {
+      for (const case_result& c : result_.cases) add_case(c);
+    } else {
+      add_groups();
+    }
+    text_ += '\n';
+    for (const std::string& note : result_.notes) add_wrapped("Note: " + note, 0);
+    // The cases above show each finding, and a doubt has a sentence of its own.
+    const std::string word = v.is_green() || !result_.doubt.empty() ? "" : v.word();
+    for (const std::string& conclusion : {word, summary_of(result_), doubt_of(result_)}) {
+      if (conclusion.empty()) continue;
+      for (const std::string& line : report::terminal_lines(conclusion, width_)) {
+        text_ += look_.paint(line, report::tone_of(v)) + '\n';
+      }
+    }
+    return text_;
+  }
+
+ private:
+  void add_wrapped(const std::string& text, std::size_t indent) {
+    for (const std::string& line : report::terminal_lines(text, width_ - indent)) {
+      text_ += std::string(indent, ' ') + line + '\n';
+    }
+  }
+
+  void add_verdict(verdict v, const std::string& text) {
+    const std::string label = fmt::format("{:<{}} ", name_of(v), verdict_columns - 1);
+    std::string start = look_.paint(label, tone_of(v));
+    for (const std::string& line : report::terminal_lines(text, width_ - label.size())) {
+      text_ += std::exchange(start, std::string(verdict_columns, ' ')) + line + '\n';
+    }
+  }
+
+  void add_evidence(const case_result& c, std::size_t usual_events) {
+    for (const std::string& line :
+         trace_lines(c.shown.events, width_ - verdict_columns, usual_events)) {
+      text_ += std::string(verdict_columns, ' ') + line + '\n';
+    }
+    if (!c.shown.rules.empty()) add_wrapped(rules_line(c), verdict_columns);
+    for (const std::string& line : report::command_lines(
+             rerun_hint(result_, c), rerun_command(result_, c), width_ - verdict_columns)) {
+      text_ += std::string(verdict_columns, ' ') + line + '\n';
+    }
+  }
+
+  void add_case(const case_result& c) {
+    add_verdict(c.shown.is,
+                fmt::format("{}: {}{}", c.id, c.shown.finding.empty() ? c.title : c.shown.finding,
+                            c.is_accepted ? " (accepted)" : ""));
+    if (!c.shown.events.empty()) add_evidence(c, std::numeric_limits<std::size_t>::max());
+  }
+
+  void add_groups() {
+    for (const finding_group& g : grouped(result_, verdict::pass)) {
+      const auto areas =
+          distinct(g.cases, [](const case_result* c) { return c->id.substr(0, c->id.find('.')); });
+      add_verdict(g.is, fmt::format("{} {}: {}", g.cases.size(),
+                                    g.cases.size() == 1 ? "case" : "cases", joined(areas)));
+    }
+    const std::vector<finding_group> skipped = grouped(result_, verdict::skip);
+    const auto reason = [](const finding_group& g) {
+      return fmt::format("{} ({})", g.finding, g.cases.size());
+    };
+    if (!skipped.empty()) add_verdict(verdict::skip, joined(skipped, reason, "; "));
+    for (const verdict v : {verdict::limit, verdict::inconclusive, verdict::fail}) {
+      for (const finding_group& g : grouped(result_, v)) add_finding(g);
+    }
+  }
+
+  void add_finding(const finding_group& g) {
+    const bool shows_trace = g.is == verdict::fail && !g.is_accepted;
+    if (shows_trace) text_ += '\n';
+    add_verdict(g.is, fmt::format("{}: {}{}", g.cases.front()->id, g.finding,
+                                  g.is_accepted ? " (accepted)" : ""));
+    if (shows_trace) add_evidence(*g.cases.front(), usual_trace_events);
+    for (const std::string& line : other_cases_of(g)) add_wrapped(line, verdict_columns);
+  }
+
+  const audit_result& result_;
+  std::size_t width_;
+  const report::style& look_;
+  std::string text_;
+};
+
+std::string shortened(const std::string& text, std::size_t width) {
+  std::string line = report::terminal_text(text);
+  if (report::display_width(line) <= width) return line;
+  return std::string(report::leading_columns(line, width - std::min<std::size_t>(width, 3))) +
+         "...";
+}
+
+}  // namespace
+
+std::string event_text(const trace_event& e, std::size_t width) {
+  const std::string repeats = e.repeats > 1 ? fmt::format(" ({} times)", e.repeats) : "";
+  if (e.kind == event_kind::intervention) return "** " + e.text;
+  width -= std::min(width, repeats.size());
+  if (e.kind == event_kind::call) return shortened(e.text, width) + repeats;
+  if (e.kind == event_kind::from_server) return shortened("  <- " + e.text, width) + repeats;
+  const std::string reply = e.reply.empty() ? "" : " -> " + shortened(e.reply, width / 3);
+  return shortened("  " + e.text, width - std::min(width, report::display_width(reply))) + reply +
+         repeats;
+}
+
+std::vector<std::string> trace_lines(const std::vector<trace_event>& events, std::size_t width,
+                                     std::size_t usual_events) {
+  constexpr std::size_t start_columns = 13;
+  std::vector<std::string> lines;
+  for (const trace_row& row : shortened_trace(events, usual_events)) {
+    if (row.event == nullptr) {
+      lines.push_back(fmt::format("{:>{}}({} more events)", "", start_columns, row.hidden));
+      continue;
+    }
+    const trace_event& e = *row.event;
+    std::string start = shortened(
+        fmt::format("{:>5} ms  {:<2} ", e.at / std::chrono::milliseconds{1}, e.who), width / 2);
+    const std::size_t indent = report::display_width(start);
+    // Only the description of a fault is long enough to wrap.
+    for (const std::string& line :
+         report::terminal_lines(event_text(e, width - indent), width - indent)) {
+      lines.push_back(std::exchange(start, std::string(indent, ' ')) + line);
+    }
+  }
+  return lines;
+}
+
+std::string audit_text(const audit_result& r, const verdicts::verdict& v,
+                       const report::terminal& on, bool is_verbose) {
+  return text_writer(r, on.width, on.look).write(v, is_verbose);
+}
+
+}  // namespace lockmark::audit

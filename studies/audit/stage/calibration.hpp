@@ -1,0 +1,22 @@
+// Tries a client out before the cases, so that they do not blame it for what it never promised.
+//
+// What is noticed goes into the bench's subject and remarks.
+#pragma once
+
+#include <string>
+
+#include "studies/audit/stage/bench.hpp"
+
+namespace lockmark::audit {
+
+// Acquires and releases a free lock, and returns why that does not work, or nothing if it does.
+// Also notices whether acquire waits, whether it returns tokens, and whether a waiting client
+// blocks the others in its process. Throws no_server if no client can be started, or if an external
+// client fails with an exception.
+task<std::string> try_client(bench& on);
+
+// Watches a live and a dead holder of an external client, to notice a watchdog, a lease or a
+// session that the adapter does not declare, and how another client takes over.
+task<void> calibrate_expiry(bench& on);
+
+}  // namespace lockmark::audit

@@ -1,0 +1,75 @@
+// The results of an audit, as plain values.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "studies/audit/stage/trace.hpp"
+
+namespace lockmark::audit {
+
+enum class verdict : std::uint8_t { pass, limit, skip, inconclusive, fail };
+
+inline constexpr std::array all_verdicts{verdict::pass, verdict::limit, verdict::skip,
+                                         verdict::inconclusive, verdict::fail};
+
+constexpr std::string_view name_of(verdict v) {
+  constexpr std::array<std::string_view, 5> names{"PASS", "LIMIT", "SKIP", "INCONCLUSIVE", "FAIL"};
+  return names.at(static_cast<std::size_t>(v));
+}
+
+struct attempt {
+  verdict is = verdict::pass;
+  std::string finding{};  // or the reason to skip; empty for a pass
+  std::vector<trace_event> events{};
+  // The stable ids of the broken rules, such as "exclusion". The finding is about the first.
+  std::vector<std::string> rules{};
+  // Equal for failures that probably have the same cause. Empty in older results.
+  std::string cause{};
+  // These two only help to decide the verdict of a case, and are not saved.
+  bool is_proof = false;       // two holders that no stall can explain
+  bool is_fault_free = false;  // the failure needed no fault
+};
+
+struct case_result {
+  std::string id;
+  std::string title;
+  attempt shown{};  // the verdict of the case, with the trace of an attempt that supports it
+  std::uint32_t attempts = 0;
+  std::uint32_t failures = 0;
+  duration took{};
+  bool is_accepted = false;  // a FAIL that the user's file of accepted findings lists
+  std::string replay_id{};   // of a generated sequence, after shrinking; --case accepts it
+
+  bool fails_audit() const { return shown.is == verdict::fail && !is_accepted; }
+};
+
+struct audit_result {
+  std::string lock{};
+  std::string client{};    // the library's name and version, for an external client
+  std::string features{};  // as declared or assumed
+  bool features_are_assumed = false;
+  std::string target{};  // redacted
+  std::string rerun{};   // the command line, to which "--case ID" can be added
+  std::string started_utc{};
+  duration lease{};
+  duration session_timeout{};
+  duration took{};
+  bool is_complete = false;  // false: interrupted
+  std::string doubt{};       // why the cases cannot support a pass; empty if they can
+  std::uint64_t seed = 0;    // of the generated sequences
+  std::vector<case_result> cases{};
+  std::vector<std::string> notes{};
+  std::string client_file{};  // options.client
+  // Empty if unknown.
+  std::string cpu{};
+  std::string server_version{};  // "Redis 7.0.15"
+  std::string lockmark_version{};
+  // The document that read_audit() read, which the JSON format returns unchanged.
+  std::string saved_json{};
+};
+
+}  // namespace lockmark::audit

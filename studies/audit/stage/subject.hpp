@@ -1,0 +1,129 @@
+// The lock under audit, its servers, and the times that the cases use.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "studies/audit/model/contract.hpp"
+#include "harness/external_session.hpp"
+#include "harness/framing.hpp"
+
+namespace lockmark::audit {
+
+struct subject {
+  lock_kind kind{};
+  std::string target{};  // the URL, with its password
+
+  // Servers that the URL does not name, such as Sentinel's primary, as "host:port".
+  std::vector<std::string> hidden_servers{};
+
+  option_values options{};  // those that differ from their defaults
+  std::string label{};      // tells the variants of one lock apart in tests
+  std::string prefix{};     // see names::prefix
+
+  connection_mode connections{};
+  std::uint32_t min_clients = 1;  // in each session
+  bool large_key_space = false;
+
+  // The other half of a read-write lock. At most one of them has a `make` function.
+  lock_kind writer{};
+  lock_kind reader{};
+
+  // The lock is an external client, so lockmark's conventions for drivers do not apply to it. Its
+  // handshake adds to kind.has. If it declares no features, it is assumed to have `assumed`.
+  bool is_external = false;
+  features assumed{};
+  declared_client client{};
+  bool is_serial = false;  // the adapter handles one request at a time
+
+  // What calibration found out about an external client.
+  bool takes_over_by_waiting = false;  // see lock_contract
+  bool cannot_take_over = false;       // nobody got the lock of a dead holder
+  bool hides_keys = false;             // its requests do not show which key they are for
+  bool bypasses_proxy = false;         // it is then treated as `in_process`
+  bool bypassed_later = false;         // it got a new key without a request, after calibration
+  std::string false_grant{};           // the finding, if its grants do not depend on the server
+
+  bool release_checks_owner = true;  // false: the tests expect the ownership cases to fail
+  bool renews_itself = false;        // a watchdog renews the lease
+  // False: acquire starts with a request that cannot take the lock, such as BEGIN.
+  bool first_request_takes = true;
+  bool quorum = false;      // a majority of the URL's hosts grants the lock
+  bool keeps_data = false;  // what the servers have acknowledged survives a restart or failover
+  bool url_takes_password = true;
+  bool is_opaque = false;     // the server's protocol is unknown
+  bool in_process = false;    // there is no connection that a proxy could carry
+  bool is_simulated = false;  // the loop has a simulated clock, which would outrun a thread
+
+  duration lease = std::chrono::milliseconds{400};  // for the cases in which it expires
+  duration session_timeout = std::chrono::seconds{4};
+  duration session_grace = std::chrono::seconds{2};  // a server may end a session this late
+  duration tolerance = std::chrono::seconds{5};      // a call may take this much too long
+
+  framer_factory framing{};
+  std::vector<std::string> secrets{};  // removed from traces
+  std::string client_log{};            // see driver_setup
+  std::function<std::string()> new_run_id{};
+
+  // Kills the server and starts it again. Empty if lockmark does not own the server.
+  std::function<void()> restart_server{};
+
+  // Kills the primary or leader, waits until another server has taken over, and starts the killed
+  // one again. It blocks. Empty unless lockmark owns a cluster that can fail over.
+  std::function<void()> fail_over{};
+
+  // Counts what the whole server stores, by plural noun: ("keys", 12), ("leases", 3). It blocks,
+  // and throws std::runtime_error. Empty if lockmark does not own the server.
+  std::function<std::map<std::string, std::uint64_t>()> count_state{};
+
+  // The number of leader elections so far. An election can leave calls in doubt.
+  std::function<std::uint64_t()> elections{};
+
+  // Lists the run's data on the server without using the driver.
+  std::function<std::vector<std::string>(const std::string& target, const names& run)> leftovers{};
+
+  bool has(feature f) const { return kind.has.has(f); }
+  bool has_writer() const { return writer.make != nullptr; }
+  bool has_reader() const { return reader.make != nullptr; }
+  // The lock ends when the connection closes.
+  bool is_connection_bound() const {
+    return has(feature::session_bound) && !has(feature::session_timeout);
+  }
+  // The lock ends when its holder is silent for long enough.
+  bool can_expire() const { return has(feature::lease) || has(feature::session_timeout); }
+  bool has_fixed_lease() const { return has(feature::lease) && !renews_itself; }
+  bool can_renew() const { return has(feature::renewable) && has(feature::lease); }
+  // A live holder can keep the lock beyond its first lease or session timeout.
+  bool can_keep() const { return can_expire() && (!has_fixed_lease() || can_renew()); }
+};
+
+// The lock's defaults, overridden by those of `given` that it accepts.
+option_values options_of(const lock_kind& kind, const option_values& given);
+
+// The number of owners that may hold a key at once, or 0 for any number.
+std::uint32_t most_holders(const subject& s);
+
+// All clients of a case have the same lease and session timeout, as in a deployment.
+enum class pace : std::uint8_t {
+  lasting,   // both outlast the case, so that a leftover lock cannot expire unnoticed
+  expiring,  // both are short
+  roomy,     // a watchdog's lease leaves room for the library's retries
+};
+
+inline constexpr duration long_lease = std::chrono::seconds{60};
+
+duration lease_at(const subject& s, pace p);
+duration session_timeout_for(const subject& s, duration lease);
+lock_contract contract_of(const subject& s, pace p);
+
+// The features as declared or noticed, for reports.
+std::string features_text(const subject& s);
+
+// Applies an external client's handshake.
+void adopt_handshake(subject& s, const description& about);
+
+}  // namespace lockmark::audit

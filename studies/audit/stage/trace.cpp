@@ -1,0 +1,134 @@
+#include "studies/audit/stage/trace.hpp"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "harness/base/redact.hpp"
+
+namespace lockmark::audit {
+namespace {
+
+constexpr std::size_t max_trace_events = 5000;
+constexpr std::size_t longest_polling_round = 12;
+// A reply that takes longer was waiting for something, and gets a line of its own.
+constexpr duration prompt_reply = std::chrono::milliseconds{100};
+constexpr duration same_moment = std::chrono::microseconds{200};
+
+// Shortens UUIDs and other long hexadecimal owner ids to their first characters.
+std::string with_short_ids(std::string text) {
+  constexpr const char* hexadecimal = "0123456789abcdef-";
+  constexpr std::size_t long_id = 24;
+  constexpr std::size_t kept = 6;
+  for (auto at = text.find_first_of(hexadecimal); at != std::string::npos;) {
+    const std::size_t size = std::min(text.find_first_not_of(hexadecimal, at), text.size()) - at;
+    if (size >= long_id) text.replace(at + kept, size - kept, "..");
+    at = text.find_first_of(hexadecimal, at + (size >= long_id ? kept : size));
+  }
+  return text;
+}
+
+bool is_same_step(const trace_event& a, const trace_event& b) {
+  if (a.who != b.who || a.kind != b.kind) return false;
+  if (a.kind != event_kind::request) return a.text == b.text;
+  // Replies that differ only in a number, such as the remaining lease, count as equal.
+  const auto without_numbers = [](std::string text) {
+    if (text.size() > 2) std::erase_if(text, [](char c) { return c >= '0' && c <= '9'; });
+    return text;
+  };
+  return a.request_name == b.request_name && without_numbers(a.reply) == without_numbers(b.reply);
+}
+
+// Merges the last round of `events` into the one before it, if the two are the same.
+void merge_last_round(std::vector<trace_event>& events) {
+  for (std::size_t size = 1; size <= longest_polling_round && 2 * size <= events.size(); ++size) {
+    const auto before = std::span(events).last(2 * size).first(size);
+    if (!std::ranges::equal(before, std::span(events).last(size), is_same_step)) continue;
+    for (std::size_t n = 0; n < size; ++n) {
+      ++before[n].repeats;
+      before[n].is_proof = before[n].is_proof || events[events.size() - size + n].is_proof;
+    }
+    events.resize(events.size() - size);
+    return;
+  }
+}
+
+}  // namespace
+
+trace::trace(loop& l, std::vector<std::string> noise, std::vector<std::string> secrets)
+    : loop_(l), noise_(std::move(noise)), secrets_(std::move(secrets)) {}
+
+std::string trace::cleaned(std::string text) const {
+  for (const std::string& part : noise_) {
+    for (auto at = text.find(part); at != std::string::npos; at = text.find(part, at)) {
+      text.erase(at, part.size());
+    }
+  }
+  return with_short_ids(without_logins(without_secrets(text, secrets_)));
+}
+
+void trace::add(const std::string& who, event_kind kind, const std::string& text) {
+  if (events_.size() >= max_trace_events) return;
+  events_.push_back({loop_.now().time_since_epoch(), who, kind, cleaned(text)});
+}
+
+void trace::add(const std::string& who, std::uint64_t connection, const wire_message& message) {
+  if (events_.size() >= max_trace_events) return;
+  if (message.role == wire_role::background) return;
+  if (message.role == wire_role::push) return add(who, event_kind::from_server, message.text);
+  if (message.role == wire_role::request) {
+    unanswered_[{who, connection, message.exchange}] = events_.size();
+    add(who, event_kind::request, message.text);
+    // Only their sizes tell a polling loop of bursts from a series of different requests.
+    events_.back().request_name = message.is_burst ? message.text : message.name;
+    return;
+  }
+  const auto asked = unanswered_.extract({who, connection, message.exchange});
+  if (asked.empty()) return;
+  trace_event& request = events_[asked.mapped()];
+  const bool is_last = &request == &events_.back();
+  if (is_last || loop_.now().time_since_epoch() - request.at < prompt_reply) {
+    request.reply = cleaned(message.text);
+  } else {
+    add(who, event_kind::from_server, message.text);
+  }
+}
+
+void trace::add_proof(const std::string& who, event_kind kind, const std::string& text,
+                      time_point at) {
+  constexpr std::ptrdiff_t context = 4;
+  // The event that reports a call's result comes a moment after the result.
+  const duration time = at.time_since_epoch();
+  const auto is_later = [time](const trace_event& e) { return e.at > time + same_moment; };
+  const auto added =
+      events_.insert(std::ranges::find_if(events_, is_later), {time, who, kind, cleaned(text)});
+  const auto first = added - std::min(context, added - events_.begin());
+  std::for_each(first, added + 1, [](trace_event& e) { e.is_proof = true; });
+  if (added != events_.begin()) added->at = std::max(added->at, std::prev(added)->at);
+  unanswered_.clear();
+}
+
+void trace::mark_proof(const std::string& who, time_point from, time_point until) {
+  for (trace_event& e : events_) {
+    const bool is_inside =
+        e.at >= from.time_since_epoch() && e.at - same_moment <= until.time_since_epoch();
+    e.is_proof = e.is_proof || (is_inside && e.who == who);
+  }
+}
+
+void trace::clear() {
+  events_.clear();
+  unanswered_.clear();
+}
+
+std::vector<trace_event> trace::events() const {
+  std::vector<trace_event> merged;
+  for (trace_event event : events_) {
+    event.at -= events_.front().at;
+    merged.push_back(std::move(event));
+    merge_last_round(merged);
+  }
+  return merged;
+}
+
+}  // namespace lockmark::audit

@@ -1,0 +1,52 @@
+#include "studies/audit/stage/trace.hpp"
+
+#include <gtest/gtest.h>
+
+namespace lockmark::audit {
+namespace {
+
+struct traces : testing::Test {
+  void exchange(const std::string& request, const std::string& reply) {
+    log.add("A", 1, {"", wire_role::request, ++exchanges, request.substr(0, 3), request});
+    log.add("A", 1, {"", wire_role::reply, exchanges, "", reply});
+  }
+
+  simulated_clock clock;
+  loop l{clock};
+  trace log{l, {"lockmark:run:"}, {"hunter2"}};
+  std::uint64_t exchanges = 0;
+};
+
+TEST_F(traces, hide_secrets_and_the_common_prefix) {
+  exchange("SET lockmark:run:k1 hunter2", "ERR at redis://user:other@host");
+  const trace_event event = log.events().at(0);
+  EXPECT_EQ(event.text, "SET k1 ***");
+  EXPECT_EQ(event.reply, "ERR at redis://user:***@host");
+}
+
+TEST_F(traces, merge_the_rounds_of_a_polling_loop) {
+  for (int round = 0; round < 5; ++round) {
+    exchange("SET k1 " + std::to_string(round), "nil");
+    exchange("TTL k1", std::to_string(900 - round));
+  }
+  exchange("SET k1 5", "OK");
+  const auto events = log.events();
+  ASSERT_EQ(events.size(), 3U);
+  EXPECT_EQ(events[0].repeats, 5U);
+  EXPECT_EQ(events[1].repeats, 5U);
+  EXPECT_EQ(events[2].reply, "OK");
+}
+
+TEST_F(traces, shorten_long_ids) {
+  exchange("SET k1 b71caac9-1e97-4a81-9aac-93bfa9bf05aa:30 60000", "OK");
+  EXPECT_EQ(log.events().at(0).text, "SET k1 b71caa..:30 60000");
+}
+
+TEST_F(traces, keep_different_results_apart) {
+  exchange("DEL k1", "1");
+  exchange("DEL k1", "0");
+  EXPECT_EQ(log.events().size(), 2U);
+}
+
+}  // namespace
+}  // namespace lockmark::audit

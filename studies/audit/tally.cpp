@@ -1,0 +1,87 @@
+#include "studies/audit/tally.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace lockmark::audit {
+namespace {
+
+constexpr std::uint32_t failures_to_report = 3;
+constexpr std::uint32_t max_stalled_attempts = 4;
+// Attempts without the failure, after which a case is given up.
+constexpr std::uint32_t usual_misses = 3;
+constexpr std::uint32_t misses_after_proof = 9;
+
+}  // namespace
+
+void tally::add(attempt done, bool during_stall, bool is_known) {
+  const bool is_good = done.is != verdict::fail && done.is != verdict::inconclusive;
+  if (is_good) {
+    ++others_;
+    other_ = std::move(done);
+  } else if (during_stall && !done.is_proof) {
+    ++stalls_;
+    has_stalled_failure_ = has_stalled_failure_ || done.is == verdict::fail;
+    doubt_ = {
+        verdict::inconclusive,
+        "the machine or the server stalled; retry with a lower --parallel or a longer --lease",
+        std::move(done.events)};
+  } else if (done.is == verdict::fail) {
+    is_known_ = is_known_ || is_known;
+    // Rules that only some attempts break would make an accept file unreliable.
+    const auto is_incidental = [&](const std::string& rule) {
+      return failures_ > 0 && rule != done.rules.front() &&
+             std::ranges::count(failure_.rules, rule) == 0;
+    };
+    std::vector<std::string> rules = done.rules;
+    std::erase_if(rules, is_incidental);
+    done.rules = std::move(rules);
+    ++failures_;
+    if (done.is_proof || !has_proof_) failure_ = std::move(done);
+    has_proof_ = has_proof_ || failure_.is_proof;
+  } else {
+    ++doubts_;
+    doubt_ = std::move(done);
+  }
+}
+
+std::uint32_t tally::failures_needed() const {
+  if (is_known_) return 1;
+  return has_proof_ && others_ + doubts_ >= usual_misses ? 2 : failures_to_report;
+}
+
+bool tally::is_confirmed() const {
+  return failures_ >= failures_needed();
+}
+
+bool tally::is_stalled() const {
+  return stalls_ >= max_stalled_attempts && !is_confirmed();
+}
+
+std::uint32_t tally::attempts_needed() const {
+  if (is_confirmed() || stalls_ >= max_stalled_attempts) return 0;
+  if (failures_ == 0) return others_ > 0 || doubts_ >= 2 ? 0 : 1;
+  const std::uint32_t misses = others_ + doubts_;
+  if (misses >= (has_proof_ || failures_ > 1 ? misses_after_proof : usual_misses)) return 0;
+  return misses >= usual_misses ? std::min(usual_misses, misses_after_proof - misses)
+                                : failures_needed() - failures_;
+}
+
+void tally::conclude(case_result& into) const {
+  into.attempts = failures_ + others_ + doubts_;
+  into.failures = failures_;
+  if (is_confirmed()) {
+    into.shown = failure_;
+  } else if (failures_ > 0) {
+    into.shown = {verdict::inconclusive,
+                  fmt::format("failed in only {} of {} attempts: {}", failures_, into.attempts,
+                              failure_.finding),
+                  failure_.events};
+  } else {
+    into.shown = others_ > 0 ? other_ : doubt_;
+  }
+}
+
+}  // namespace lockmark::audit

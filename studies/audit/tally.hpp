@@ -1,0 +1,49 @@
+// Turns the attempts at one case into its verdict.
+//
+// A failure must occur three times, and an attempt during a stall does not count as one. Two
+// holders that no stall can explain always count, and are pursued through more attempts.
+#pragma once
+
+#include <cstdint>
+
+#include "studies/audit/stage/result.hpp"
+
+namespace lockmark::audit {
+
+class tally {
+ public:
+  // `is_known`: another case has already confirmed a failure with the same cause.
+  void add(attempt done, bool during_stall, bool is_known = false);
+  // How many more attempts are needed at least, or 0 if the verdict is final.
+  std::uint32_t attempts_needed() const;
+  bool is_confirmed() const;
+  bool has_failed() const { return failures_ > 0; }
+  // Two holders were seen, or another failure twice, but too rarely to confirm it.
+  bool is_unexplained() const { return (has_proof_ || failures_ > 1) && !is_confirmed(); }
+  // Stalls ended the attempts before there was a verdict.
+  bool is_stalled() const;
+  // The same, and the case failed whenever it had a result.
+  bool is_suspect() const {
+    return is_stalled() && others_ == 0 && (has_failed() || has_stalled_failure_);
+  }
+  void forget_stalls() { stalls_ = 0; }
+  const attempt& failure() const { return failure_; }
+  // Sets `shown`, `attempts` and `failures`.
+  void conclude(case_result& into) const;
+
+ private:
+  std::uint32_t failures_needed() const;
+
+  attempt failure_;
+  attempt other_;
+  attempt doubt_;
+  std::uint32_t failures_ = 0;
+  std::uint32_t others_ = 0;  // PASS, LIMIT and SKIP
+  std::uint32_t doubts_ = 0;
+  std::uint32_t stalls_ = 0;
+  bool is_known_ = false;
+  bool has_proof_ = false;
+  bool has_stalled_failure_ = false;
+};
+
+}  // namespace lockmark::audit

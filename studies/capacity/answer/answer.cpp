@@ -1,0 +1,332 @@
+#include "studies/capacity/answer/answer.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "studies/capacity/model/deployment.hpp"
+#include "studies/capacity/answer/words.hpp"
+#include "harness/run/client_demand.hpp"
+
+namespace lockmark::capacity {
+namespace {
+
+constexpr const char* quieter_host =
+    "Measure on a quieter machine, or generate the load from other machines with --agents.";
+
+std::string followed_by(const std::string& first, const std::string& second) {
+  return first.empty() || second.empty() ? first + second : first + " " + second;
+}
+
+std::string limit_text(const rate_interval& limit) {
+  return fmt::format("about {} (95 % interval: {} to {})", per_second_text(limit.estimate),
+                     per_second_text(limit.low), per_second_text(limit.high));
+}
+
+std::string budget_option(double seconds) {
+  return seconds < 120 ? fmt::format("--budget {:.0f}s", 10 * std::ceil(seconds / 10))
+                       : fmt::format("--budget {:.0f}m", std::ceil(seconds / 60));
+}
+
+// The mean rate of a trace does not show how many clients its bursts need.
+std::string clients_text(const findings& f, double rate_per_s) {
+  if (f.trace) return "more";
+  return fmt::format("at least {}",
+                     run::clients_with_headroom(rate_per_s / operating_share * cycle_s(f)));
+}
+
+// Two digits, rounded down so that the value still fits.
+std::string fitting_hold_text(double hold_s) {
+  if (hold_s < 1e-6) return "";
+  const double unit = std::pow(10, std::floor(std::log10(hold_s)) - 1);
+  return fmt::format(", or cut the hold time to {} or less",
+                     seconds_text(unit * std::floor(hold_s / unit)));
+}
+
+std::string key_fix(const deployment& d) {
+  if (d.shards <= 1) return "";
+  return fmt::format("Split {} into {}{} keys{}.", keys_text(*d.keys, d.split_keys),
+                     d.shards_are_measured ? "" : "about ", d.shards,
+                     fitting_hold_text(d.fitting_hold_s));
+}
+
+// The step that would reveal the server's limit if something else hides it.
+std::string fix_for(const findings& f, limit_cause cause, double wanted_per_s) {
+  switch (cause) {
+    case limit_cause::clients:
+      return fmt::format("Use {} clients (--clients), each with access to a connection.",
+                         clients_text(f, wanted_per_s));
+    case limit_cause::external_client:
+      return "Check the CPU use of the client's processes and of the server. If the client is "
+             "busy, add processes with --set load.instances=N.";
+    case limit_cause::load_generator:
+      return f.what.in_memory ? "Measure a real server." : quieter_host;
+    case limit_cause::connections:
+      return fmt::format("Allow {} connections on the server.", clients_text(f, wanted_per_s));
+    case limit_cause::unknown:
+    case limit_cause::key:
+    case limit_cause::server: break;
+  }
+  return "";
+}
+
+std::string server_fix(const findings& f, const deployment& d) {
+  std::string other = fix_for(f, d.server_cause, d.wanted_per_s);
+  if (d.servers == 1U) return d.shards > 1 ? "One server is then enough." : "";
+  if (d.servers) {
+    return followed_by(
+        fmt::format("Divide the keys among {} independent servers like this one.", *d.servers),
+        other.empty() ? "" : "Fewer may do after this change: " + other);
+  }
+  if (!f.server_search) return other;
+  if (f.server_search->ended_as(search_ending::no_rate) && !f.server_search->blames_host()) {
+    return "Even then, this server met the objective at no rate.";
+  }
+  const std::string confirmed =
+      d.server_search == &f.search
+          ? "The number of servers is unknown."
+          : fmt::format("One server then sustains at least {}, but its limit is unknown.",
+                        per_second_text(d.server_per_s));
+  return followed_by(confirmed, other.empty() ? "Use a longer --budget." : other);
+}
+
+std::string fixes(const findings& f, const deployment& d) {
+  return followed_by(key_fix(d), server_fix(f, d));
+}
+
+std::string overload_text(const key_demand& demand, const key_overload& overload,
+                          double rate_per_s) {
+  if (overload.late_share) {
+    const objective& goal = demand.objectives[overload.objective];
+    return fmt::format(
+        "at least {} of the requests would wait more than {} for their key, and only {} may be "
+        "that "
+        "slow",
+        percent_text(*overload.late_share), seconds_text(static_cast<double>(goal.limit_ns) / 1e9),
+        percent_text(goal.allowed()));
+  }
+  const key_group& hottest = demand.groups.front();
+  return fmt::format("{} needs {}, but a key that is held for {} allows at most {}",
+                     keys_text(demand, static_cast<std::uint64_t>(hottest.keys)),
+                     per_second_text(rate_per_s * hottest.share), seconds_text(hottest.hold_s),
+                     per_second_text(demand.holders / hottest.hold_s));
+}
+
+std::string period_text(const trace_period& period) {
+  return fmt::format("from {:.0f} s to {:.0f} s of the trace", period.from_s, period.to_s);
+}
+
+std::string period_fix(const trace_period& period) {
+  return fmt::format("To measure that period, use --set trace.from={:.0f}s --set trace.to={:.0f}s.",
+                     period.from_s, period.to_s);
+}
+
+std::optional<answer> answer_from_keys(const findings& f, const deployment& d) {
+  if (f.what.optimistic) return std::nullopt;  // its clients do not wait for keys
+  const auto no_because = [&](const std::string& why, const std::string& fix) {
+    return answer{verdict::no, "key", fmt::format("No server can do this: {}.", why),
+                  followed_by(fixes(f, d), fix)};
+  };
+  if (const auto overload = find_overload(f.demand, d.wanted_per_s)) {
+    return no_because(overload_text(f.demand, *overload, d.wanted_per_s), "");
+  }
+  if (!f.hottest_period) return std::nullopt;
+  const key_period& period = *f.hottest_period;
+  const double rate_per_s = d.wanted_per_s * period.relative_rate;
+  const auto overload = find_overload(period.demand, rate_per_s);
+  if (!overload) return std::nullopt;
+  return no_because(
+      period_text(period.when) + ", " + overload_text(period.demand, *overload, rate_per_s),
+      period_fix(period.when));
+}
+
+answer answer_within_confirmed_rate(const findings& f, const deployment& d, double confirmed) {
+  if (f.hottest_period && d.keys == &f.hottest_period->demand) {
+    return {verdict::unknown, "key",
+            fmt::format("The busiest minute met the objective, but a key may be too busy {}.",
+                        period_text(f.hottest_period->when)),
+            period_fix(f.hottest_period->when)};
+  }
+  if (d.shards > 1) {
+    return {verdict::unknown, "key",
+            fmt::format("The objective was met, but it does not show that the hottest key is held "
+                        "{} of the time.",
+                        percent_text(d.wanted_per_s / key_ceiling_per_s(f))),
+            key_fix(d)};
+  }
+  if (f.unmeasured_burst) {
+    return {verdict::unknown, "burst",
+            fmt::format("The busiest minute met the objective, but a burst {} needs a higher "
+                        "throughput than that minute has shown.",
+                        period_text(*f.unmeasured_burst)),
+            period_fix(*f.unmeasured_burst)};
+  }
+  double searched_s = 0;
+  for (const probed& step : f.search.probes) searched_s += step.what.length_s;
+  return {
+      verdict::yes, "confirmed",
+      fmt::format("It met the objective at {}. A search of {:.0f} s cannot rule out stalls that "
+                  "occur less often than every {:.0f} s.",
+                  per_second_text(confirmed), searched_s, searched_s / 3),
+      ""};
+}
+
+// The wanted rate is above the interval of the limit.
+answer answer_above_limit(const findings& f, const deployment& d, const rate_interval& limit) {
+  const limit_cause cause = cause_of(f, f.search);
+  const full_load& full = f.search.saturated;
+  const std::string at = limit_text(limit);
+  answer a{verdict::no, name_of(cause), "", fixes(f, d)};
+  const auto say = [&a](bool is_certain, std::string reason) {
+    a.is = is_certain ? verdict::no : verdict::unknown;
+    a.reason = std::move(reason);
+  };
+  const double least_clients = d.wanted_per_s * f.demand.mean_hold_s;
+  switch (cause) {
+    case limit_cause::key:
+      // The model does not depend on the host, so it can vouch for a disturbed search.
+      say(!f.search.blames_host() || d.wanted_per_s > 2 * key_limit_per_s(f.demand),
+          fmt::format("Waiting for busy keys limits it to {}.", at));
+      break;
+    case limit_cause::clients:
+      say(full.clients_are_fixed || full.bottleneck == "pool",
+          fmt::format("{} clients and their connections limit it to {}.", full.clients, at));
+      break;
+    case limit_cause::connections:
+      say(least_clients >= static_cast<double>(full.refused_clients),
+          fmt::format("{} clients limit it to {}, and {} were refused: {}.", full.clients, at,
+                      full.refused_clients, full.refusal));
+      break;
+    case limit_cause::external_client:
+      say(false, fmt::format("The limit is {}, but it may be that of the client's processes rather "
+                             "than the server.",
+                             at));
+      break;
+    case limit_cause::load_generator:
+      say(false, fmt::format("The load generator or its host limited the search to {}.", at));
+      break;
+    case limit_cause::unknown:
+    case limit_cause::server: say(true, fmt::format("The server's limit is {}.", at)); break;
+  }
+  if (a.is == verdict::unknown && cause == limit_cause::key) {
+    a.reason += " The load generator or its host disturbed the search, so the limit may be higher.";
+    a.fix = quieter_host;
+  }
+  return a;
+}
+
+// Noise on the host blurs the limit under an objective, but not a throughput that is far too low.
+std::optional<answer> answer_from_full_load(const findings& f, const deployment& d) {
+  constexpr double far_too_low = 2;
+  const full_load& full = f.search.saturated;
+  if (!full.server_was_saturated || full.bottleneck != "server" ||
+      d.wanted_per_s < far_too_low * full.per_s.value) {
+    return std::nullopt;
+  }
+  return answer{verdict::no, "server",
+                fmt::format("The server was saturated at {}, even without a latency objective.",
+                            per_second_text(full.per_s.value)),
+                d.servers ? fixes(f, d)
+                          : followed_by(key_fix(d),
+                                        "Divide the keys among several independent servers. To "
+                                        "find their number, measure on a quieter machine or with a "
+                                        "longer --budget.")};
+}
+
+answer answer_from_search(const findings& f, const deployment& d) {
+  const std::optional<double> confirmed = f.search.confirmed_per_s();
+  if (confirmed && d.wanted_per_s <= *confirmed) {
+    return answer_within_confirmed_rate(f, d, *confirmed);
+  }
+  const std::optional<answer> unconfirmed = why_unconfirmed(f);
+  if (unconfirmed && f.search.ended_as(search_ending::no_rate)) return *unconfirmed;
+  const std::optional<rate_interval> limit = f.search.limit();
+  if (limit && d.wanted_per_s > limit->high) {
+    answer a = answer_above_limit(f, d, *limit);
+    if (unconfirmed && !d.servers) {
+      a.fix = followed_by(a.fix, fmt::format("No rate was confirmed, so the plan is incomplete. {}",
+                                             a.fix == unconfirmed->fix ? "" : unconfirmed->fix));
+    }
+    return a;
+  }
+  if (unconfirmed) return *unconfirmed;
+  if (!confirmed) {
+    return {verdict::unknown, "incomplete",
+            f.ended_early ? fmt::format("The study ended early: {}.", f.ended_early->why)
+                          : "The search has not finished.",
+            ""};
+  }
+  if (!limit) {
+    return {verdict::unknown, "budget",
+            fmt::format("It met the objective at {}, which is the highest rate that was tried.",
+                        per_second_text(*confirmed)),
+            "Use a longer --budget."};
+  }
+  return {verdict::unknown, "margin",
+          fmt::format("The wanted rate is above the confirmed rate of {} and too close to the "
+                      "limit, which is {}.",
+                      per_second_text(*confirmed), limit_text(*limit)),
+          followed_by(fixes(f, d), d.wanted_per_s <= operating_share * limit->high
+                                       ? "A longer --budget may also confirm the wanted rate."
+                                       : "")};
+}
+
+}  // namespace
+
+std::string name_of(verdict v) {
+  return v == verdict::yes ? "YES" : v == verdict::no ? "NO" : "UNKNOWN";
+}
+
+std::optional<answer> why_unconfirmed(const findings& f) {
+  if (!f.search.conclusion || f.search.confirmed_per_s()) return std::nullopt;
+  const search_conclusion& c = *f.search.conclusion;
+  const objective& goal = f.objectives.at(c.floor_objective);
+  const std::string floor = fmt::format(
+      "{}, {} of the requests (95 % interval: {} to {}) fail or take longer than {}, and "
+      "{} are "
+      "allowed to",
+      c.ending == search_ending::no_rate ? "at any rate" : "even in the slower steps",
+      percent_text(c.floor.value), percent_text(c.floor.low), percent_text(c.floor.high),
+      seconds_text(static_cast<double>(goal.limit_ns) / 1e9), percent_text(goal.allowed()));
+  const std::string longer = fmt::format(
+      "Use {}.", c.needed_budget_s > 0 ? budget_option(c.needed_budget_s) : "a longer --budget");
+  if (c.ending == search_ending::too_few_attempts) {
+    return answer{
+        verdict::unknown, "budget",
+        fmt::format("The search was too short to find the limit and then confirm a rate with {} "
+                    "attempts.",
+                    c.attempts_needed),
+        longer};
+  }
+  if (c.blames_host) {
+    return {{verdict::unknown, "load_generator",
+             "No rate was confirmed, because the load generator or its host stalled too often.",
+             quieter_host}};
+  }
+  if (c.ending == search_ending::no_rate) {
+    return answer{verdict::no, "floor", fmt::format("No rate meets the objective: {}.", floor),
+                  "More servers or keys would not help. Relax the objective, or remove the stalls "
+                  "or the latency of the server and the network."};
+  }
+  return answer{verdict::unknown, "unsteady",
+                fmt::format("No rate was confirmed, because the latency varied too much{}.",
+                            c.floor.value > 0 && c.floor.high > goal.allowed() ? ": " + floor : ""),
+                longer};
+}
+
+std::optional<answer> answer_to(const findings& f) {
+  if (!f.wanted_per_s) return std::nullopt;
+  if (f.ended_early && f.ended_early->exit_status == 1) {
+    return answer{verdict::no, "lock_failure",
+                  fmt::format("The lock failed: {}.", f.ended_early->why),
+                  "Repair the lock or choose another one."};
+  }
+  const deployment d = size_deployment(f, *f.wanted_per_s);
+  if (auto by_keys = answer_from_keys(f, d)) return by_keys;
+  answer searched = answer_from_search(f, d);
+  if (searched.is != verdict::unknown) return searched;
+  return answer_from_full_load(f, d).value_or(std::move(searched));
+}
+
+}  // namespace lockmark::capacity

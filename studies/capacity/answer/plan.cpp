@@ -1,0 +1,247 @@
+#include "studies/capacity/answer/plan.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "studies/capacity/answer/words.hpp"
+
+namespace lockmark::capacity {
+namespace {
+
+using json = nlohmann::ordered_json;
+
+// Quantile of the normal distribution that is exceeded once in a thousand.
+constexpr double one_in_a_thousand = 3.09;
+
+std::string count_range(std::uint64_t least, std::uint64_t most) {
+  return least == most ? fmt::format("{}", most) : fmt::format("{} to {}", least, most);
+}
+
+// The units that would do if the limit is at the upper end of its interval, without any margin.
+std::uint64_t fewest_units(const search_findings& search, double wanted_per_s, std::uint64_t most) {
+  const std::optional<rate_interval> limit = search.limit();
+  if (!limit) return most;
+  const double units = std::ceil(wanted_per_s / limit->high);
+  return static_cast<std::uint64_t>(std::clamp(units, 1.0, static_cast<double>(most)));
+}
+
+std::vector<std::string> runs_of(const search_findings& search) {
+  return search.run.empty() ? std::vector<std::string>{} : std::vector{search.run};
+}
+
+plan_line shards_line(const findings& f, const deployment& d) {
+  const double share = f.demand.hottest_share();
+  const double key_per_s = d.hottest_key_per_s / static_cast<double>(d.shards);
+  const double confirmed_key_per_s = f.search.confirmed_per_s().value_or(0) * share;
+  const std::uint64_t least =
+      d.shards_are_measured ? fewest_units(f.search, d.wanted_per_s, d.shards) : d.shards;
+  std::string why = d.shards_are_measured ? "No key needs to be split."
+                                          : "By calculation, no key needs to be split.";
+  if (d.shards > 1) {
+    why = fmt::format(
+        "Split {} into this many keys. The busiest then gets {}{}",
+        keys_text(*d.keys, d.split_keys), per_second_text(key_per_s),
+        d.shards_are_measured
+            ? fmt::format(", and {} was confirmed.", per_second_text(confirmed_key_per_s))
+            : ". This number is calculated, so measure the split keys to confirm it.");
+  }
+  return {"shards of the lock",
+          std::to_string(d.shards),
+          count_range(least, d.shards),
+          why,
+          runs_of(f.search),
+          {{"shards", d.shards},
+           {"shards_low", least},
+           {"shards_high", d.shards},
+           {"split_keys", d.split_keys},
+           {"measured", d.shards_are_measured},
+           {"key_per_s", key_per_s},
+           {"confirmed_key_per_s", confirmed_key_per_s}}};
+}
+
+std::string unknown_servers_text(const deployment& d) {
+  if (d.server_per_s <= 0) return "No rate was confirmed.";
+  return fmt::format("One server sustains at least {}, but its own limit was not confirmed.",
+                     per_second_text(d.server_per_s));
+}
+
+plan_line servers_line(const findings& f, const deployment& d) {
+  plan_line line{"servers like this one",   "unknown", "", unknown_servers_text(d),
+                 runs_of(*d.server_search), {}};
+  line.data = {{"servers", nullptr},
+               {"servers_low", nullptr},
+               {"servers_high", nullptr},
+               {"cost", d.polling_cost},
+               {"server_per_s", nullptr},
+               {"confirmed_server_per_s", d.server_per_s > 0 ? json(d.server_per_s) : json()}};
+  if (!d.servers) return line;
+  const std::uint64_t most = *d.servers;
+  const std::uint64_t least = fewest_units(*d.server_search, d.wanted_per_s * d.polling_cost, most);
+  const double each_per_s = d.wanted_per_s / static_cast<double>(most);
+  line.value = std::to_string(most);
+  line.range = count_range(least, most);
+  line.why = fmt::format(
+      "{} gets {}, and {} was confirmed{}{}.", most == 1 ? "It" : "Each",
+      per_second_text(each_per_s), per_second_text(d.server_per_s * d.polling_cost),
+      d.server_search == &f.search ? "" : " with keys that do not contend",
+      d.polling_cost < 1.005
+          ? ""
+          : fmt::format(", or {} after allowing for retries", per_second_text(d.server_per_s)));
+  if (most > 1) {
+    line.why +=
+        " Each is an independent copy of the measured target with an equal share of the "
+        "requests. Replicas add no capacity.";
+  }
+  line.data["servers"] = line.data["servers_high"] = most;
+  line.data["servers_low"] = least;
+  line.data["server_per_s"] = each_per_s;
+  return line;
+}
+
+// The load of one unit, and the interval of the limit that applies to it.
+struct loaded_unit {
+  double each_per_s = 0;
+  double low_per_s = 0;
+  double high_per_s = 0;
+  bool has_limit = false;
+  const search_findings* search = nullptr;
+
+  double growth() const { return low_per_s / each_per_s; }
+};
+
+std::optional<loaded_unit> unit_of(const search_findings& search, double each_per_s) {
+  const std::optional<double> confirmed = search.confirmed_per_s();
+  if (!confirmed) return std::nullopt;
+  const rate_interval limit = search.limit().value_or(rate_interval{});
+  return loaded_unit{.each_per_s = each_per_s,
+                     .low_per_s = std::max(*confirmed, limit.low),
+                     .high_per_s = std::max(*confirmed, limit.high),
+                     .has_limit = limit.high > 0,
+                     .search = &search};
+}
+
+// Keys and servers each have a limit, and the closer one counts.
+std::optional<plan_line> headroom_line(const findings& f, const deployment& d) {
+  if (!d.servers || !f.search.confirmed_per_s() || (d.shards > 1 && !d.shards_are_measured)) {
+    return std::nullopt;
+  }
+  auto tightest =
+      unit_of(*d.server_search, d.wanted_per_s * d.polling_cost / static_cast<double>(*d.servers));
+  if (cause_of(f, f.search) == limit_cause::key) {
+    const auto keys = unit_of(f.search, d.wanted_per_s / static_cast<double>(d.shards));
+    if (keys && (!tightest || !tightest->has_limit || d.server_search == &f.search ||
+                 keys->growth() < tightest->growth())) {
+      tightest = keys;
+    }
+  }
+  if (!tightest) return std::nullopt;
+  const loaded_unit& u = *tightest;
+  const double least = 100 * (1 - (u.each_per_s / u.low_per_s));
+  const bool is_interval = u.search->limit().value_or(rate_interval{}).low >= u.low_per_s;
+  const char* const border = is_interval ? "the interval of the limit" : "the confirmed rate";
+  return plan_line{
+      "distance from the edge",
+      fmt::format("{}{:.0f} %", u.has_limit ? "" : "at least ", least),
+      fmt::format("{:.0f} to {:.0f} %", least, 100 * (1 - (u.each_per_s / u.high_per_s))),
+      fmt::format("The load can grow by a factor of {:.2f} before it reaches {}.", u.growth(),
+                  u.has_limit ? border : "the rate at which the search stopped"),
+      runs_of(*u.search),
+      {{"each_per_s", u.each_per_s},
+       {"share_of_edge_low", u.each_per_s / u.high_per_s},
+       {"share_of_edge_high", u.each_per_s / u.low_per_s},
+       {"growth_factor_low", u.growth()},
+       {"growth_factor_high", u.high_per_s / u.each_per_s}}};
+}
+
+// Little's law for the mean; the square root covers all but one in a thousand moments.
+plan_line connections_line(const findings& f, const deployment& d) {
+  const search_findings& slower =
+      d.server_search->mean_wait_s.value > f.search.mean_wait_s.value ? *d.server_search : f.search;
+  const bounds& wait = slower.mean_wait_s;
+  stats::histogram hold;
+  stats::histogram release;
+  for (const observation& block : slower.confirming) {
+    hold.merge(block.hold);
+    release.merge(block.release);
+  }
+  const auto mean_s = [](const stats::histogram& h) { return h.empty() ? 0 : h.mean_ns() / 1e9; };
+  const double rest_s = std::max(f.demand.mean_hold_s, mean_s(hold)) + mean_s(release);
+  const auto pool = [&](double wait_s) {
+    const double busy = d.wanted_per_s * (std::min(wait_s, f.wait_s) + rest_s);
+    return static_cast<std::uint64_t>(std::ceil(busy + (one_in_a_thousand * std::sqrt(busy))));
+  };
+  const double busy = d.wanted_per_s * (wait.value + rest_s);
+  return {"connections",
+          std::to_string(std::max<std::uint64_t>(1, pool(wait.high))),
+          fmt::format("{} to {}", pool(wait.low), pool(wait.high)),
+          fmt::format("On average, {:.{}f} clients in total are waiting for or holding a lock. One "
+                      "pool of this size is exhausted about 0.1 % of the time{}.{}",
+                      busy, busy < 10 ? 2 : 0,
+                      f.trace ? " if requests arrive at random. Bursts need more" : "",
+                      f.what.shares_session
+                          ? " With this lock, all clients in a process share one session."
+                          : ""),
+          runs_of(slower),
+          {{"connections_low", pool(wait.low)},
+           {"connections_high", pool(wait.high)},
+           {"busy_mean", busy}}};
+}
+
+// Without contention, plus one command for each further try at the confirmed rate.
+std::optional<plan_line> commands_line(const findings& f, const deployment& d) {
+  if (!f.base || f.base->own_commands <= 0) return std::nullopt;
+  double fewest_tries = HUGE_VAL;
+  double most_tries = 1;
+  for (const observation& block : f.search.confirming) {
+    fewest_tries = std::min(fewest_tries, block.tries_per_grant);
+    most_tries = std::max(most_tries, block.tries_per_grant);
+  }
+  const double each = f.base->own_commands + most_tries - 1;
+  const double low_per_s =
+      d.wanted_per_s * (f.base->own_commands + std::max(1.0, fewest_tries) - 1);
+  const double per_s = d.wanted_per_s * each;
+  const figure& server = f.base->server_per_s;
+  plan_line line{
+      "server commands per second",
+      per_second_text(per_s),
+      fmt::format("{} to {}", per_second_text(low_per_s), per_second_text(per_s)),
+      fmt::format("Each acquire and release pair takes {:.2f} commands, with retries.", each),
+      {f.search.run, server.runs.front()},
+      {{"commands_per_s", per_s},
+       {"commands_low_per_s", low_per_s},
+       {"commands_high_per_s", per_s},
+       {"commands_per_grant", each},
+       {"share_of_server", nullptr}}};
+  if (f.base->server_run_is_valid && server.value > 0) {
+    line.data["share_of_server"] = per_s / (server.value * f.base->own_commands);
+  }
+  return line;
+}
+
+}  // namespace
+
+std::vector<plan_line> make_plan(const findings& f, const observation& holding,
+                                 const observation* renewing) {
+  const std::optional<double> wanted = rate_to_plan(f);
+  if (!wanted || f.search.ended_as(search_ending::no_rate)) return {};
+  const deployment d = size_deployment(f, *wanted);
+  std::vector<plan_line> plan{{"wanted rate",
+                               per_second_text(*wanted),
+                               "",
+                               f.wanted_per_s ? "All values below are for this rate."
+                                              : "The confirmed rate. Use --want for another.",
+                               {},
+                               {{"wanted_per_s", *wanted}}},
+                              shards_line(f, d),
+                              servers_line(f, d)};
+  if (auto headroom = headroom_line(f, d)) plan.push_back(std::move(*headroom));
+  for (plan_line& line : plan_timeouts(f, d, holding, renewing)) plan.push_back(std::move(line));
+  if (f.search.confirming.empty()) return plan;
+  plan.push_back(connections_line(f, d));
+  if (auto commands = commands_line(f, d)) plan.push_back(std::move(*commands));
+  return plan;
+}
+
+}  // namespace lockmark::capacity

@@ -1,0 +1,291 @@
+// `lockmark capacity`: the highest rate that meets an objective, the answer for a wanted rate, and
+// a plan.
+#include <fmt/core.h>
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <filesystem>
+#include <memory>
+
+#include "deploy/local/error.hpp"
+#include "harness/base/input_file.hpp"
+#include "harness/base/lists.hpp"
+#include "harness/base/redact.hpp"
+#include "studies/capacity/answer/answer.hpp"
+#include "studies/capacity/report/report.hpp"
+#include "harness/config/redaction.hpp"
+#include "harness/report/cause.hpp"
+#include "harness/report/formats.hpp"
+#include "harness/report/provenance.hpp"
+#include "harness/report/row.hpp"
+#include "studies/capacity/capacity_rows.hpp"
+#include "studies/capacity/capacity_runs.hpp"
+#include "program/commands/report/saved_result.hpp"
+#include "runner/console/terminal.hpp"
+#include "program/options/groups.hpp"
+#include "runner/servers/any_server.hpp"
+#include "runner/clients/client_features.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+void add_notes(capacity::findings& f) {
+  if (f.what.in_memory) {
+    f.notes.push_back(
+        "A memory target has no server, so these results measure the load generator, not a lock "
+        "service.");
+  }
+  if (f.what.optimistic) {
+    f.notes.push_back(
+        "An optimistic lock does not make clients wait, so the hand-off time, throughput limit and "
+        "queue model do not apply. A conflict counts as a failed try.");
+  }
+}
+
+// The steps of a search are judged one by one, so its run counts as valid. No confirmed rate rests
+// on the other runs, but the report marks their results.
+void note_runs(const std::vector<report::recorded_run>& made, capacity::findings& f) {
+  for (const report::recorded_run& run : made) {
+    const auto is_in_run = [&run](const capacity::probed& step) {
+      return std::ranges::count(step.runs, run.name) > 0;
+    };
+    const bool is_search = std::ranges::any_of(f.search.probes, is_in_run) ||
+                           (f.server_search && run.name == f.server_search->run);
+    const report::row r = report::row_of(run);
+    if (!is_search && !r.valid) f.invalid_runs.push_back(run.name);
+    if (const auto changes = report::cluster_messages(run.content); !changes.empty()) {
+      f.notes.push_back(fmt::format("Run {} may have distorted these results: {}.", run.name,
+                                    joined(texts_of(changes), {}, "; ")));
+    }
+  }
+  if (!made.empty() && report::provenance_of_run(made.back().content).relayed) {
+    f.notes.push_back(text_of(message("origin_relayed", {})));
+  }
+}
+
+class capacity_command_run {
+ public:
+  capacity_command_run(const context& c, const capacity_options& g, runner& runs)
+      : context_(c), given_(g), runner_(runs) {}
+
+  int conduct() {
+    rows_ = capacity_rows(context_.known, given_);
+    settings_ = capacity_settings(given_, rows_.size());
+    if (check_and_record_rows()) {
+      const std::filesystem::path file = runner_.folder().path() / "capacity.json";
+      return runner_.finish(open_result(context_, {"capacity", file}, {}));
+    }
+    std::vector<capacity::findings> all;
+    for (capacity_row& row : rows_) {
+      all.push_back(prepare_row(context_.known, settings_, row));
+      all.back().arguments = context_.arguments;
+      studies_.push_back(capacity::study_json(all.back(), {}));
+    }
+    const std::vector<bool> is_done = reuse_complete_studies();
+    announce_overloaded_keys(all);
+    for (std::size_t i = 0; i < rows_.size(); ++i) {
+      if (i > 0 && rows_[i].target != rows_[i - 1].target) runner_.stop_servers();
+      if (!is_done[i]) study_row(i, all[i]);
+    }
+    const report::output result = runner_.ended(capacity::output_of(studies_));
+    save(result, true);
+    runner_.save_report(result);
+    runner_.say("");
+    return runner_.finish(result);
+  }
+
+ private:
+  // Returns true if --resume names a folder in which exactly these rows are complete.
+  bool check_and_record_rows() {
+    result_folder& folder = runner_.folder();
+    const std::size_t earlier_jobs = folder.index().jobs.size();
+    for (const capacity_row& row : rows_) {
+      capacity::check_study(row.job.job, row.job.name, settings_);
+      if (row.job.job.read_share > 0) {
+        throw usage_error(
+            "read_share: lockmark capacity supports only exclusive locks; remove read_share from "
+            "the job");
+      }
+      runner_.check(row.job.job, row.target.empty() ? given_.required_target() : row.target);
+      folder.record_job(rows_.size() == 1 ? row.job.name : row.label, row.job.job);
+      folder.record_target(rows_.size() == 1 ? "--on" : row.label, row.target);
+    }
+    // Status 2 means that a study could not be completed.
+    return folder.earlier_status().value_or(2) != 2 && earlier_jobs == rows_.size() &&
+           folder.index().jobs.size() == earlier_jobs;
+  }
+
+  // The file may be that of an earlier command, and an external client may have changed.
+  bool can_reuse(const report::json& saved, std::size_t index) const {
+    const auto is_same = [&](const char* field) {
+      return report::look(saved, {field}) == report::look(studies_[index], {field});
+    };
+    return report::is_true(report::look(saved, {"complete"})) && is_same("job") &&
+           is_same("objectives") && is_same("wanted_per_s") &&
+           backend_of(rows_[index].job.job.lock) != "exec";
+  }
+
+  // The index records which study belongs to which row.
+  std::vector<bool> reuse_complete_studies() {
+    std::vector<bool> is_done(rows_.size(), false);
+    report::json& details = runner_.folder().index().details;
+    const report::json earlier_rows = report::look(details, {"rows"});
+    details["rows"] = report::json::array();
+    for (const capacity_row& row : rows_) details["rows"].push_back(row.label);
+    if (given_.resume.empty()) return is_done;
+    runner_.say("lockmark: a search is one continuous run, so it starts again from the beginning");
+    const std::filesystem::path file = runner_.folder().path() / "capacity.json";
+    if (rows_.size() == 1 || !earlier_rows.is_array() || !std::filesystem::exists(file)) {
+      return is_done;
+    }
+    const auto saved =
+        capacity::read_studies(read_input_file(file, max_result_bytes), file.string());
+    for (std::size_t i = 0; i < rows_.size(); ++i) {
+      for (std::size_t k = 0; k < std::min(saved.size(), earlier_rows.size()); ++k) {
+        if (earlier_rows[k] != rows_[i].label || !can_reuse(saved[k], i)) continue;
+        studies_[i] = saved[k];
+        is_done[i] = true;
+        runner_.say(fmt::format("lockmark: {} is complete", printable(rows_[i].label)));
+      }
+    }
+    return is_done;
+  }
+
+  void announce_overloaded_keys(const std::vector<capacity::findings>& all) {
+    std::vector<std::string> lines;
+    std::string lock;
+    for (const capacity::findings& f : all) {
+      const std::optional<capacity::answer> a = capacity::answer_to(f);
+      if (!a || a->is != capacity::verdict::no) continue;
+      if (lines.empty()) lock = f.what.lock;
+      lines.push_back(printable(fmt::format("NO. {} {}", a->reason, a->fix)));
+    }
+    if (lines.empty()) return;
+    runner_.say(lines.size() == all.size() ? lines.front()
+                                           : printable(lock) + ": " + lines.front());
+    runner_.say("Measuring what the keys and servers sustain, to complete the plan. Ctrl-C stops.");
+  }
+
+  // Rendering a page would delay the collector, so a search saves only the data.
+  void save(const report::output& result, bool with_markdown) {
+    runner_.save("capacity.json", report::render(result, "json"));
+    if (with_markdown) runner_.save("capacity.md", report::render(result, "md"));
+  }
+
+  void save_so_far(bool with_markdown) {
+    save(runner_.publish(capacity::output_of(studies_)), with_markdown);
+  }
+
+  // The plan must not recommend a lease to a lock that has none, or renew one that cannot be.
+  void adopt_declared_features(const resolved_target& where, const config::job& job,
+                               capacity::subject& what) const {
+    const lock_kind& lock = context_.known.lock(job.lock);
+    if (where.form != any_server_form && !lock.takes_any_option) return;
+    const declared_client client = ask_client(lock, lock_options(lock, job), where);
+    what.renewable = client.has.has(feature::renewable);
+    if (where.form != any_server_form) return;
+    what.leased = client.has.has(feature::lease) || client.has_watchdog;
+    what.renewable = what.renewable && what.leased;
+    what.shares_session = client.has.has(feature::session_timeout);
+    what.session_bound = what.shares_session || client.has.has(feature::session_bound);
+    what.fair = client.has.has(feature::fair);
+  }
+
+  void measure(std::size_t index, capacity::findings& found, std::optional<capacity_runs>& made) {
+    capacity_row& row = rows_[index];
+    if (rows_.size() > 1) runner_.say("\n" + printable(row.label));
+    resolved_target& where = runner_.servers(row.target, inject::needs_of(row.job.job));
+    found.what = subject_of(context_.known, where, row.job);
+    adopt_declared_features(where, row.job.job, found.what);
+    found.job = config::print_job(config::redacted(row.job.job));
+    add_notes(found);
+    if (found.what.in_memory) runner_.say("lockmark: " + found.notes.front());
+    capacity_runs& runs = made.emplace(runner_, where, row.job.name, settings_.objectives);
+    capacity::study study(
+        found, row.job.job, settings_,
+        [&runs](const config::job& job, const std::string& title, run::pacer* pacer) {
+          return runs.make(job, title, pacer);
+        },
+        [&](const capacity::probed* step) {
+          if (step != nullptr) runs.show_step(*step);
+          studies_[index] = capacity::study_json(found, runs.made());
+          save_so_far(step == nullptr);
+        });
+    study.find_rate();
+    study.find_server_rate();
+    study.plan();
+    study.sweep();
+    found.is_complete = true;
+  }
+
+  // One row that cannot be measured does not stop the others.
+  void study_row(std::size_t index, capacity::findings& found) {
+    std::optional<capacity_runs> made;
+    const auto end_early = [&](const std::exception& error, int status) {
+      const std::string why = without_logins(error.what());
+      runner_.clear_progress();
+      if (!runner::is_interrupted() || made) print_message("lockmark: " + why);
+      found.ended_early = {.why = why, .exit_status = status};
+      const auto a = capacity::answer_to(found);
+      if (!a || a->reason.find(why) == std::string::npos) {
+        found.notes.push_back(fmt::format("Ended early: {}.", why));
+      }
+    };
+    try {
+      if (runner::is_interrupted()) throw study_ended("interrupted", 3);
+      measure(index, found, made);
+    } catch (const client_hung& end) {
+      found.search = {};
+      found.server_search.reset();
+      found.model.clear();
+      found.plan.clear();
+      end_early(end, end.status);
+    } catch (const study_ended& end) {
+      end_early(end, end.status);
+    } catch (const std::runtime_error& error) {
+      const auto a = capacity::answer_to(found);
+      const bool has_result = found.search.conclusion || (a && a->is == capacity::verdict::no);
+      if (rows_.size() == 1 && !has_result) throw;
+      end_early(error, verdicts::conclude(verdicts::ledger_of_error(error.what())).exit_status());
+    }
+    if (const auto why = capacity::why_unconfirmed(found);
+        why && why->is == capacity::verdict::no) {
+      print_message(
+          fmt::format("lockmark: no rate can meet this objective (run {})", found.search.run));
+    }
+    const std::vector<report::recorded_run> none;
+    note_runs(made ? made->made() : none, found);
+    studies_[index] = capacity::study_json(found, made ? made->made() : none);
+    save_so_far(true);
+  }
+
+  const context& context_;
+  const capacity_options& given_;
+  runner& runner_;
+  std::vector<capacity_row> rows_;
+  capacity::settings settings_;
+  std::vector<report::json> studies_;  // one for each row, as far as it has come
+};
+
+}  // namespace
+
+command_action capacity_command(CLI::App& app, const context& c) {
+  const auto g = std::make_shared<capacity_options>();
+  declare_capacity_options(app, *g);
+  app.footer(
+      "Exit status:\n"
+      "  0  the search completed, whatever the answer\n"
+      "  1  the lock had a safety violation or was STUCK, or --require failed\n"
+      "  2  usage error, unreachable server, or no rate meets the objective\n"
+      "  3  the search was inconclusive, interrupted or lost part of its load\n\n"
+      "Example:\n"
+      "  lockmark capacity many_keys --on local:redis --slo 'p99<20ms' --want 5000/s");
+  return checked_action(app, *g, [c, g] {
+    apply_single_values(*g);
+    runner runs(c, *g, "capacity", g->output.out);
+    return runs.conduct("capacity", "search",
+                        [&] { return capacity_command_run(c, *g, runs).conduct(); });
+  });
+}
+
+}  // namespace lockmark::cli

@@ -1,0 +1,189 @@
+#include "studies/capacity/capacity_options.hpp"
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+
+#include "harness/base/errors.hpp"
+#include "program/options/declare.hpp"
+#include "program/options/groups.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+// The value of an option. Throws a sentence that names the option.
+template <class T>
+T value_of(const char* option, const config::parsed<T>& value) {
+  if (!value) throw usage_error("{}: {}", option, value.error().sentence);
+  return *value;
+}
+
+duration time_of(const char* option, const std::string& text) {
+  const duration d = value_of(option, config::parse_duration(text));
+  if (d >= std::chrono::seconds{4}) return d;
+  throw usage_error("{}: must be at least 4s, not {}", option, text);
+}
+
+// Without --budget, longer steps imply a longer search.
+void set_budget(capacity::settings& s, const capacity_options& g, std::size_t rows) {
+  constexpr duration shortest_shared_budget = std::chrono::seconds{40};
+  constexpr int usual_steps = 15;
+  constexpr int fewest_steps = 5;
+  if (g.budget.empty()) {
+    s.longest_budget = std::max(capacity::usual_budget, usual_steps * s.probe);
+    s.budget = std::max({s.longest_budget / static_cast<std::int64_t>(rows), shortest_shared_budget,
+                         fewest_steps * s.probe});
+    if (!g.probe_at_most.empty())
+      s.longest_budget = std::max(s.longest_budget, fewest_steps * s.probe_at_most);
+    return;
+  }
+  s.budget = value_of("--budget", config::parse_duration(g.budget));
+  if (s.budget < fewest_steps * s.probe) {
+    throw usage_error("--budget: must be at least {} for steps of {}, not {}",
+                      config::print_duration(fewest_steps * s.probe), g.probe, g.budget);
+  }
+}
+
+// --require takes "yes", an objective or a rate. The last two add to --slo and --want.
+void apply_requirement(const std::string& given, capacity::settings& s) {
+  s.is_required = true;
+  std::string text = config::folded(given);
+  std::erase(text, ' ');
+  if (text == "yes" || text == "true" || text == "answer=yes") return;
+  if (text.starts_with('p') && text.find('<') != std::string::npos) {
+    const capacity::objective goal = value_of("--require", capacity::parse_objective(text));
+    if (std::ranges::count(s.objectives, goal) == 0) s.objectives.push_back(goal);
+    return;
+  }
+  for (const std::string_view start : {"tps>=", "rate>=", "tps>", "rate>"}) {
+    if (!text.starts_with(start)) continue;
+    const auto rate = config::parse_rate(text.substr(start.size()));
+    const double per_s = value_of("--require", rate).per_second();
+    if (s.wanted_per_s.value_or(per_s) != per_s) {
+      throw usage_error("--require: {} is not the only wanted rate; give one rate", given);
+    }
+    s.wanted_per_s = per_s;
+    return;
+  }
+  throw usage_error(
+      "--require: expected yes, an objective such as 'p99<20ms' or a rate such as 'tps>=500/s', "
+      "not '{}'",
+      given);
+}
+
+void declare_sweep(CLI::App& app, capacity_options& g) {
+  app.add_flag("--sweep", g.sweep,
+               "also run a contention sweep, which varies the clients, keys and hold time and "
+               "takes several minutes (implied by --clients, --keys and --holds; in a comparison "
+               "of several locks, a single value of --clients or --keys does not imply it)");
+  app.add_flag("--no-sweep", g.no_sweep, "skip the contention sweep even if other options imply it")
+      ->excludes("--sweep");
+  app.add_option("--clients", g.client_counts,
+                 "total number of clients; a comma-separated list applies only to the contention "
+                 "sweep (default: as many as the search needs, and 1,4,16,64 in the sweep)")
+      ->type_name("NUMBER")
+      ->delimiter(',')
+      ->transform([](const std::string& text) {
+        const auto count = config::parse_count(text);
+        return count ? config::print_count(*count) : text;
+      })
+      ->check(CLI::Range(1, 100'000));
+  declare_each(app, "--keys", g.keys, "KEYS",
+               "key distribution, such as one, own or 'uniform(16)'; if it is repeated, it applies "
+               "only to the contention sweep");
+  declare_each(
+      app, "--holds", g.holds, "HOLD",
+      "hold time to use in the contention sweep instead of the job's, such as 1ms (repeatable)");
+  app.add_option("--repeat,--repeats", g.repeats,
+                 "number of runs for each combination in the contention sweep")
+      ->type_name("NUMBER")
+      ->check(CLI::Range(1, 100))
+      ->capture_default_str();
+  declare(app, "--cell", g.cell, "TIME",
+          "length of each sweep run, at least 4s; the calibration runs before the search take half "
+          "as long");
+}
+
+}  // namespace
+
+capacity::settings capacity_settings(const capacity_options& g, std::size_t rows) {
+  capacity::settings s;
+  for (const std::string& slo : g.slos) {
+    s.objectives.push_back(value_of("--slo", capacity::parse_objective(slo)));
+  }
+  s.probe = time_of("--probe", g.probe);
+  s.probe_at_most = g.probe_at_most.empty() ? config::longest_duration
+                                            : time_of("--probe-at-most", g.probe_at_most);
+  if (s.probe_at_most < s.probe) {
+    throw usage_error("--probe-at-most: {} is shorter than --probe ({})", g.probe_at_most, g.probe);
+  }
+  set_budget(s, g, rows);
+  s.sizes_clients =
+      g.load.clients.empty() && std::ranges::none_of(g.set, [](const std::string& set) {
+        return set.starts_with("load.clients=") || set.starts_with("load.instances=");
+      });
+  s.cell = time_of("--cell", g.cell);
+  if (!g.want.empty()) s.wanted_per_s = value_of("--want", config::parse_rate(g.want)).per_second();
+  for (const std::string& requirement : g.required) apply_requirement(requirement, s);
+  if (s.is_required && !s.wanted_per_s && g.load.trace.empty()) {
+    throw usage_error("--require: there is no rate to require; add one, such as --want 500/s");
+  }
+  s.pause = value_of("--pause", config::parse_duration(g.pause));
+  // In a comparison, a single value describes the workload and asks for no sweep.
+  const std::size_t plain_values = rows > 1 ? 1 : 0;
+  s.sweeps = !g.no_sweep && (g.sweep || g.client_counts.size() > plain_values ||
+                             g.keys.size() > plain_values || !g.holds.empty());
+  s.clients = g.client_counts.empty() ? std::vector<std::uint64_t>{1, 4, 16, 64} : g.client_counts;
+  for (const std::string& k : g.keys) {
+    s.keys.push_back(value_of("--keys", config::parse_key_choice(k)));
+  }
+  for (const std::string& h : g.holds) {
+    s.holds.push_back(value_of("--holds", config::parse_distribution(h)));
+  }
+  s.repeats = g.repeats;
+  s.sample_host = run::sample_host;
+  return s;
+}
+
+void apply_single_values(capacity_options& g) {
+  if (g.client_counts.size() == 1) g.load.clients = std::to_string(g.client_counts.front());
+  if (g.keys.size() == 1) g.load.keys = g.keys.front();
+}
+
+void declare_capacity_options(CLI::App& app, capacity_options& g) {
+  app.add_option("job", g.job,
+                 "job file or built-in job, such as hot_lock or many_keys; optional with --trace")
+      ->type_name("JOB");
+  declare_each(app, "--slo", g.slos, "OBJECTIVE",
+               "latency objective that the lock must meet, such as 'p99<20ms' (repeatable)");
+  declare(app, "--want", g.want, "RATE",
+          "answer whether the lock sustains this rate, such as 2000/s, and plan for it (default: "
+          "the rate of the trace, or else no answer and a plan for the confirmed rate)");
+  app.add_option("--require", g.required,
+                 "exit with status 1 if an answer is NO, and with 3 if it is UNKNOWN; the value is "
+                 "yes, or a condition that adds to --slo or --want, such as 'p99<20ms' or "
+                 "'tps>=500/s' (repeatable)")
+      ->type_name("yes|LIMIT")
+      ->take_all()
+      ->allow_extra_args(false);
+  declare(app, "--pause", g.pause, "TIME",
+          "longest pause or failover that a lock holder has to survive, such as a garbage "
+          "collection; the planned lease or session timeout covers it");
+  declare(app, "--budget", g.budget, "TIME",
+          "time to spend on the search for each lock, at least five times --probe; a longer search "
+          "gives a narrower interval (default: 2m, divided among several locks, but at least 40s "
+          "each)");
+  declare(
+      app, "--probe", g.probe, "TIME",
+      "usual length of a step near the limit, at least 4s; steps of the initial ramp are shorter");
+  declare(app, "--probe-at-most", g.probe_at_most, "TIME",
+          "maximum length of a step that is extended to collect enough samples");
+  declare_sweep(app, g);
+  g.output.out = "runs/capacity";
+  declare_load_command(app, g, how_many::several,
+                       "folder for capacity.html, capacity.md, capacity.json and the run folders");
+  app.get_option("--on")
+      ->description("servers to use: a URL, local:NAME or memory: (repeatable)")
+      ->envname("LOCKMARK_TARGET");
+}
+
+}  // namespace lockmark::cli

@@ -1,0 +1,146 @@
+#include "studies/capacity/capacity_rows.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "harness/base/glob.hpp"
+#include "harness/base/lists.hpp"
+#include "harness/config/redaction.hpp"
+#include "runner/servers/any_server.hpp"
+#include "runner/jobs/client_option.hpp"
+#include "runner/execution/execute.hpp"
+#include "runner/jobs/job_template.hpp"
+#include "runner/jobs/lock_patterns.hpp"
+#include "runner/execution/traces.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+struct lock_choice {
+  std::string name;  // as the user wrote it; empty for the job's lock or the usual one
+  std::string lock;
+  std::vector<std::string> settings;
+};
+
+// A name that is no pattern may also be a faulty lock or a client with a version.
+std::vector<lock_choice> lock_choices(const catalogue& known, const capacity_options& g) {
+  std::vector<lock_choice> all;
+  const auto add = [&all](const std::string& name) {
+    if (std::ranges::count(all, name, &lock_choice::name) > 0) return;
+    all.push_back({.name = name, .lock = name, .settings = {setting_of("--lock", "lock", name)}});
+  };
+  for (const std::string& pattern : g.locks) {
+    if (pattern.empty()) continue;
+    if (pattern.find_first_of("*?[") == std::string::npos) {
+      add(pattern);
+      continue;
+    }
+    check_lock_patterns(known, {pattern});
+    for (const lock_kind& lock : known.locks()) {
+      if (matches_glob(pattern, lock.name)) add(std::string(lock.name));
+    }
+  }
+  for (const chosen_client& client : read_clients(g.clients)) {
+    all.push_back({.name = client.name, .lock = client.lock, .settings = client.settings()});
+  }
+  return all;
+}
+
+// The search repeats the busiest minute of the trace, unless the job selects a period.
+capacity::replayed_trace choose_period(config::job& job) {
+  const trace::recording& recorded = recording_of(job);
+  const bool is_users_period = job.trace_from != duration{} || job.trace_to != duration{};
+  if (!is_users_period) {
+    const trace::row_range busiest =
+        trace::busiest_period(recorded.spool_path(), std::chrono::minutes{1});
+    job.trace_from = busiest.start;
+    job.trace_to = busiest.start + busiest.length;
+  }
+  job.warmup = {};
+  config::job attached = job;
+  attach_trace(attached, false);
+  const trace::row_range range =
+      trace::spool_reader(recorded.spool_path()).range(job.trace_from, job.trace_to);
+  const auto seconds = [](duration d) { return std::chrono::duration<double>(d).count(); };
+  return {.file = job.trace_file,
+          .spool = recorded.spool_path(),
+          .summary = recorded.summary(),
+          .from_s = seconds(range.start),
+          .to_s = seconds(range.start + range.length),
+          .is_users_period = is_users_period,
+          .rate_per_s = attached.rate ? attached.rate->per_second() : 0};
+}
+
+}  // namespace
+
+std::vector<capacity_row> capacity_rows(const catalogue& known, const capacity_options& g) {
+  const job_template source = job_or_replay(g.job, g);
+  const std::vector<lock_choice> choices = lock_choices(known, g);
+  std::vector<std::string> targets = distinct(g.targets);
+  const bool is_own =
+      choices.empty() ? is_own_client(source.resolve(g).lock) : has_only_own_clients(g);
+  for (std::string& target : targets) target = target_for(target, is_own);
+  if (targets.empty()) targets.emplace_back();  // reported once the job has been checked
+  const bool is_one_row = targets.size() == 1 && choices.size() <= 1;
+  std::vector<capacity_row> rows;
+  std::set<std::string> tested;
+  for (const std::string& target : targets) {
+    std::vector<lock_choice> fitting = choices;
+    if (!is_one_row && !target.empty()) {
+      std::erase_if(fitting, [&, form = expected_form(target)](const lock_choice& choice) {
+        return !runs_on(known.lock(choice.lock), form);
+      });
+    }
+    if (fitting.empty()) fitting.emplace_back();
+    for (const lock_choice& choice : fitting) {
+      tested.insert(choice.name);
+      const std::string shown = config::redacted_argument(target);
+      rows.push_back({.target = target,
+                      .label = choice.name.empty() ? shown : choice.name + " on " + shown,
+                      .job = {source.name(), source.resolve(g, {.defaults = choice.settings})}});
+    }
+  }
+  for (const lock_choice& choice : choices) {
+    const bool is_named =
+        std::ranges::count(g.locks, choice.name) + std::ranges::count(g.clients, choice.name) > 0;
+    if (!is_named || tested.contains(choice.name)) continue;
+    throw usage_error("{} runs on none of these targets; see lockmark list", choice.name);
+  }
+  warn_of_unused_locks(g, tested);
+  return rows;
+}
+
+capacity::subject subject_of(const catalogue& known, const resolved_target& where, named_job& job) {
+  if (job.job.lock.empty()) job.job.lock = known.usual_lock(where.form, job.job);
+  const lock_kind& lock = known.lock(job.job.lock);
+  capacity::subject what;
+  what.lock = lock.name;
+  what.topology = where.topology;
+  what.target = where.redacted;
+  what.scenario = job.name;
+  what.holders = lock.holders == nullptr ? 1 : lock.holders(lock_options(lock, job.job));
+  what.fair = lock.has.has(feature::fair);
+  what.optimistic = lock.has.has(feature::optimistic);
+  what.renewable = lock.has.has(feature::renewable);
+  what.leased = lock.has.has(feature::lease);
+  what.shares_session = lock.has.has(feature::session_timeout);
+  what.session_bound = lock.has.has(feature::session_bound);
+  what.polls = !lock.has.has(feature::server_wait);
+  what.is_external = backend_of(lock.name) == "exec";
+  what.in_memory = where.form == "memory";
+  return what;
+}
+
+capacity::findings prepare_row(const catalogue& known, const capacity::settings& s,
+                               capacity_row& row) {
+  std::optional<capacity::replayed_trace> trace;
+  if (!row.job.job.trace_file.empty()) trace = choose_period(row.job.job);
+  resolved_target expected;
+  expected.redacted = config::redacted_argument(row.target);
+  expected.form = expected.topology = expected_form(row.target);
+  named_job job = row.job;
+  capacity::subject what = subject_of(known, expected, job);
+  return capacity::first_findings(std::move(what), job.job, s, std::move(trace));
+}
+
+}  // namespace lockmark::cli

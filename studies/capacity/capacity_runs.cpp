@@ -1,0 +1,121 @@
+#include "studies/capacity/capacity_runs.hpp"
+
+#include <fmt/core.h>
+
+#include <array>
+#include <chrono>
+#include <cmath>
+
+#include "studies/capacity/measure/step_meter.hpp"
+#include "studies/capacity/answer/words.hpp"
+#include "harness/load/worker.hpp"
+#include "harness/report/row.hpp"
+#include "harness/report/run_text.hpp"
+#include "harness/report/text.hpp"
+#include "harness/result/error_verdict.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+capacity::stretches stretches_of(const run::result& r, std::int64_t late_after_ns) {
+  const std::chrono::duration<double> interval = run::interval_length;
+  capacity::stretches all{{},
+                          interval.count() * static_cast<double>(r.bootstrap.intervals_per_row())};
+  for (const auto& sum : r.bootstrap.row_sums(late_after_ns, r.job.wait.count())) {
+    all.parts.push_back({sum.attempts, sum.late, sum.sum_ns / 1e9 / all.part_s});
+  }
+  return all;
+}
+
+std::string percentile_text(const stats::quantile_estimate& q) {
+  if (!q.supported) return "";
+  return fmt::format(", {} {}", capacity::quantile_name(q.q),
+                     report::time_text(report::time_value{q.value.value_ns, q.value.censored}));
+}
+
+}  // namespace
+
+capacity::observation observe(const run::result& r, const std::string& folder,
+                              const std::vector<capacity::objective>& objectives) {
+  capacity::observation o;
+  o.run = folder;
+
+  o.granted_per_s = r.tps();
+  o.granted_share = r.success_rate();
+  o.dropped = r.totals.counts[run::counter::dropped];
+  o.clients_all_busy = r.self.clients_all_busy && r.job.arrives_by_rate();
+  for (const capacity::objective& goal : objectives) {
+    o.against.push_back(stretches_of(r, goal.limit_ns));
+  }
+  o.quantiles = stats::estimate_quantiles(r.responses(), r.bootstrap,
+                                          capacity::observed_quantiles(objectives), r.job.seed);
+  o.hold = r.totals[run::series::hold];
+  o.release = r.totals[run::series::release];
+  o.renewal = r.totals[run::series::renewal];
+  o.transfer = r.found.transfer;
+  o.self_reacquire = r.found.self_reacquire;
+  const auto commands = r.server.find("commands");
+  const std::uint64_t sent = commands != r.server.end() ? commands->second : r.sent.commands;
+  if (r.grants_in_all > 0) {
+    o.commands_per_grant = static_cast<double>(sent) / static_cast<double>(r.grants_in_all);
+  }
+  // Errors under overload count against the objective; they are not the load generator's fault.
+  o.valid = r.verdict.valid || r.verdict.invalid_only_for_errors;
+  if (r.bottleneck) {
+    o.bottleneck = r.bottleneck->kind;
+    o.advice = text_of(r.bottleneck->advice);
+    o.server_was_saturated = r.bottleneck->advice.id.starts_with("bottleneck_server_");
+  }
+  o.reasons = texts_of(r.verdict.reasons);
+  return o;
+}
+
+void capacity_runs::show_step(const capacity::probed& step) {
+  std::string latency = percentile_text(step.quantiles.front());
+  if (latency.empty()) {
+    latency =
+        fmt::format(", {} late", capacity::percent_text(step.found.objectives.front().late.share));
+  }
+  const auto lag_ns = std::llround(1e9 * step.noise.timer_lag_s);
+  runner_.say(fmt::format(
+      "{:<7} {:>7}/s: {}/s granted{}, host lag {}{}", name_of(step.what.phase),
+      report::rate_text(step.what.rate_per_s), report::rate_text(step.granted_per_s), latency,
+      report::duration_text(lag_ns), lies_within(step.found) ? "" : ", objective missed"));
+}
+
+capacity::observation capacity_runs::make(const config::job& job, const std::string& title,
+                                          run::pacer* pacer) {
+  run_request request;
+  request.pacer = pacer;
+  if (title == "server search") runner_.say("searching again with keys that do not contend");
+  planned_run plan{.row = title, .scenario = scenario_, .job = job};
+  plan.job.sizes_clients = false;  // the study chooses them
+  const executed done = runner_.measure(plan, where_, std::move(request));
+  made_.push_back(done.written);
+  if (runner::is_interrupted()) throw study_ended("interrupted", 3);
+  const std::string& name = done.written.name;
+  // A step that overloads the lock is INVALID as a run, but the search needs it.
+  using verdicts::kind;
+  const verdicts::verdict v =
+      verdicts::conclude(report::row_of(done.written)
+                             .obligations.only({kind::exclusion, kind::progress, kind::completed}));
+  if (v.exit_status() != 0) {
+    const bool has_failed = v.is() == verdicts::grade::fail;
+    const std::string why = has_failed ? report::verdict_sentence(done.written) : done.result.why;
+    throw study_ended(fmt::format("run {}: {}", name, why), v.exit_status());
+  }
+  if (const auto hung = run::hung_clients_of(done.result)) {
+    throw client_hung(fmt::format("run {} is INVALID: {}", name, text_of(*hung)));
+  }
+  if (!done.result.shortfalls.empty()) {
+    throw study_ended(
+        fmt::format("run {} is INVALID: {}", name, text_of(done.result.shortfalls.front())), 3);
+  }
+  auto seen = observe(done.result, name, objectives_);
+  if (pacer != nullptr) return seen;
+  runner_.say(fmt::format("{}: {}/s granted{}", title, report::rate_text(seen.granted_per_s),
+                          percentile_text(seen.quantiles.front())));
+  return seen;
+}
+
+}  // namespace lockmark::cli

@@ -1,0 +1,69 @@
+// Collects the attempts of one step of a rate search.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "studies/capacity/search/objective.hpp"
+#include "studies/capacity/search/observation.hpp"
+#include "studies/capacity/search/probed.hpp"
+#include "harness/measure/pacer.hpp"
+
+namespace lockmark::capacity {
+
+// The percentiles of an observation: those of the objectives, followed by p99, p99.9 and p50.
+std::vector<double> observed_quantiles(const std::vector<objective>& objectives);
+
+// The start of a step, at most a tenth, is ignored because the queue starts empty.
+class step_meter {
+ public:
+  // An attempt that was not granted counts as slower than `wait_ns`.
+  step_meter(const probe& step, std::int64_t start_ns, std::vector<objective> objectives,
+             std::int64_t wait_ns);
+
+  void see(const run::finished_attempt& attempt);
+  void see(const run::interval& measured, std::int64_t at_ns);
+
+  // Whether the step is complete, or has so many late attempts that the rest cannot matter.
+  bool is_over(std::int64_t now_ns) const;
+  void stop(std::int64_t now_ns) { stop_ns_ = now_ns; }
+
+  // Whether the intervals that arrived so far leave out the end of a step with late attempts.
+  bool awaits_interval() const;
+
+  // `valid` is false if the load generator started too many attempts late.
+  observation observed() const;
+  // `steal_share`: of the host's CPU time during the step.
+  probe_result result(const observation& o, double steal_share = 0) const;
+  step_noise noise() const;
+
+ private:
+  std::size_t complete_parts() const;
+  bool is_overloaded() const;
+  bool is_disturbed(const probe_result& r, double steal_share) const;
+  void see_grant(const run::finished_attempt& attempt);
+  double worth_of_tail(double quantile, stretches run) const;
+
+  probe step_;
+  std::vector<objective> objectives_;
+  std::int64_t wait_ns_;
+  std::int64_t from_ns_;
+  std::int64_t part_ns_;
+  std::int64_t stop_ns_;
+  observation seen_;
+  std::vector<std::int64_t> late_;  // per objective
+  stats::histogram responses_;
+  std::vector<stats::histogram> responses_by_part_;
+  stats::histogram timer_lag_;
+  stats::histogram loop_lag_;
+  std::int64_t failed_ = 0;
+  std::uint64_t tries_ = 0;
+  std::uint64_t answers_ = 0;                  // in the same intervals as the tries
+  std::vector<std::vector<double>> stalls_s_;  // per objective
+  std::int64_t last_grant_ns_;
+  std::optional<std::int64_t> intervals_until_ns_;
+  std::int64_t grants_ = 0;  // during the step, whenever they were due
+};
+
+}  // namespace lockmark::capacity

@@ -1,0 +1,47 @@
+// Runs the steps of a rate search within one connected run. The load pauses between steps until
+// the queue is empty, so that one step does not affect the next.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "studies/capacity/search/probed.hpp"
+#include "studies/capacity/measure/step_meter.hpp"
+#include "harness/measure/host.hpp"
+
+namespace lockmark::capacity {
+
+class stepper final : public run::pacer {
+ public:
+  using listener = std::function<void(probed, observation)>;
+  using host_sampler = std::function<run::host_sample()>;
+
+  // REQUIRES: `search` has a next step, and outlives this object.
+  // `sample_host` reads the load generator's host. Without it, steps report no CPU steal.
+  stepper(rate_search& search, std::vector<objective> objectives, std::int64_t wait_ns,
+          listener on_step, host_sampler sample_host = {});
+
+  double warmup_rate() const override { return step_.rate_per_s; }
+  std::optional<double> rate(std::int64_t now_ns, bool idle) override;
+  void see(const run::finished_attempt& attempt) override;
+  void see(const run::interval& measured, std::int64_t at_ns) override;
+
+ private:
+  void report(const step_meter& meter, std::int64_t now_ns);
+
+  rate_search* search_;
+  std::vector<objective> objectives_;
+  std::int64_t wait_ns_;
+  listener on_step_;
+  host_sampler sample_host_;
+  run::host_sample host_before_;
+  probe step_;
+  std::optional<step_meter> meter_;  // empty between steps
+  std::int64_t started_ns_ = 0;
+  std::optional<std::int64_t> paused_ns_;
+  std::int64_t busy_ns_ = 0;  // when an attempt was last in progress during the pause
+};
+
+}  // namespace lockmark::capacity

@@ -1,0 +1,113 @@
+// All of `lockmark capacity` except making runs: chooses the jobs and draws the conclusions.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "studies/capacity/model/findings.hpp"
+#include "studies/capacity/measure/stepper.hpp"
+#include "harness/config/job.hpp"
+#include "harness/measure/pacer.hpp"
+
+namespace lockmark::capacity {
+
+inline constexpr duration usual_probe = std::chrono::seconds{4};
+inline constexpr duration usual_budget = std::chrono::minutes{2};
+inline constexpr duration usual_pause = std::chrono::seconds{5};
+
+struct settings {
+  std::vector<objective> objectives;
+  duration probe = usual_probe;    // usual length of a probe
+  duration probe_at_most{};        // for rates at which the samples take longer
+  duration budget = usual_budget;  // of the search
+  duration longest_budget{};       // if the objectives need more attempts than `budget` allows
+  bool sizes_clients = true;
+  duration cell{};  // length of each run of the sweep; calibration runs take half as long
+  std::optional<double> wanted_per_s;  // nothing: the rate of a trace, or else the confirmed rate
+  bool is_required = false;
+  duration pause = usual_pause;  // the longest pause or failover that a holder has to survive
+  bool sweeps = true;
+  std::vector<std::uint64_t> clients;
+  std::vector<config::key_choice> keys;  // none: the job's
+  std::vector<config::distribution> holds;
+  std::uint64_t repeats = 1;
+  stepper::host_sampler sample_host;  // may be empty
+};
+
+// Throws usage_error for what cannot be studied this way: faults, an objective
+// beyond the wait timeout.
+void check_study(const config::job& job, const std::string& name, const settings& s);
+
+// What is known before any load. Throws usage_error if a trace cannot be read.
+findings first_findings(subject what, const config::job& job, const settings& s,
+                        std::optional<replayed_trace> trace = std::nullopt);
+
+class study {
+ public:
+  // Makes a run and returns its observation; `title` is for the progress line. May throw to end the
+  // study. Each job has a different seed: that of the study's job plus the number of runs made
+  // before.
+  // A run with a pacer lasts until the pacer ends it.
+  using runner = std::function<observation(const config::job& job, const std::string& title,
+                                           run::pacer* pacer)>;
+  // Called as the findings grow, so that early ones survive later failures. `step` is the step of a
+  // search that has just ended, or null.
+  using listener = std::function<void(const probed* step)>;
+
+  // `found` comes from first_findings(), and must outlive the study.
+  study(findings& found, config::job job, settings s, runner run, listener grown);
+
+  // Throws usage_error if the samples that the objectives need are out of reach.
+  void find_rate();
+  // Searches again without contention if the keys hide whether the server sustains the wanted rate.
+  void find_server_rate();
+  void plan();
+  void sweep();
+
+ private:
+  // Numbers of clients in total. Neither lowers the job's own number.
+  struct client_range {
+    std::uint64_t first = 0;
+    std::uint64_t most = UINT64_MAX;
+  };
+
+  observation run(config::job job, const std::string& title, run::pacer* pacer = nullptr);
+  config::job calibration_job() const;
+  observation run_at_full_load(const config::job& like, std::uint64_t clients);
+  observation saturate(config::job& job, client_range range, full_load& to);
+  bool measure_basics();
+  std::optional<search_conclusion> find_hopeless(const observation& lone) const;
+  double budget_s() const;
+  void search(const config::job& like, double guess_per_s, search_limits limits,
+              search_findings& to);
+  config::job search_job(const config::job& like, double rate_per_s, double length_s,
+                         const search_findings& of) const;
+  void confirm_wanted_rate(const config::job& like, double guess_per_s);
+  std::optional<double> first_replay_per_s(double requests) const;
+  void check_whole_trace(const config::job& like);
+  observation replay_period(const config::job& like, double rate_per_s, double period_s);
+  void compare_with_model();
+  std::optional<comparison> compare(const probed& p, double keys) const;
+  void sweep_cell(std::uint64_t clients, const config::key_choice& keys,
+                  const config::distribution& hold);
+  std::optional<comparison> random_arrivals(const config::job& closed, double keys,
+                                            const observation& of);
+  config::job closed_job() const;
+
+  config::job open_job(const config::job& like, double rate_per_s, duration length) const;
+  double attempts_needed() const;
+
+  settings settings_;
+  config::job job_;  // for a trace, an approximation with random arrivals
+  config::job searched_;
+  runner run_;
+  listener grown_;
+  findings& found_;
+  observation crowded_;  // the job at full load
+  double lone_per_s_ = 0;
+  std::uint64_t made_ = 0;  // runs so far
+};
+
+}  // namespace lockmark::capacity

@@ -1,0 +1,205 @@
+// The short closed-loop runs that precede the rate search. They size the clients and give the
+// search its first guess.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "harness/base/errors.hpp"
+#include "studies/capacity/model/deployment.hpp"
+#include "studies/capacity/model/observed.hpp"
+#include "studies/capacity/measure/study.hpp"
+
+namespace lockmark::capacity {
+namespace {
+
+constexpr double oversubscribed = 1.5;
+constexpr std::uint64_t client_growth = 4;
+constexpr std::uint64_t most_sized_clients = 4096;
+constexpr double worthwhile_gain = 1.15;
+
+// A closed loop cannot replay a trace. Equal keys that are each as busy as the trace's hottest key
+// saturate at about the same rate.
+void approximate_trace(config::job& job, const findings& f) {
+  constexpr double most_keys = 100'000;
+  const double keys = 1 / std::max(1 / most_keys, f.demand.hottest_share());
+  job.keys = {.kind = config::key_choice::shape::uniform, .keys = static_cast<std::uint64_t>(keys)};
+  if (f.demand.longest_hold_s > 0) {
+    job.hold = {.first = duration{std::llround(1e9 * f.demand.mean_hold_s)}};
+  }
+  job.trace_file.clear();
+  job.trace_spool.clear();
+  job.trace_speed = 1;
+  job.trace_from = {};
+  job.trace_to = {};
+}
+
+// Some locks need a row for each key, and a million rows take longer to load than a calibration run
+// takes. This keeps only as many of the rarely used keys as avoid contention among them.
+config::key_choice with_fewer_keys(config::key_choice keys, std::uint64_t clients) {
+  using shape = config::key_choice::shape;
+  constexpr std::uint64_t keys_per_client = 100;
+  if (keys.kind != shape::uniform && keys.kind != shape::hotspot) return keys;
+  const std::uint64_t hot = keys.kind == shape::hotspot ? keys.hot_count() : 0;
+  keys.keys = std::min(keys.keys, hot + (keys_per_client * clients));
+  keys.hot_keys = static_cast<double>(hot) / static_cast<double>(keys.keys);
+  return keys;
+}
+
+// Hand-offs include the pauses of polling clients and the lag of a busy load generator, so this
+// takes a fast one. It is no longer than the slower call of a client without contention.
+double least_handoff_s(const observation& crowded, const observation& lone, double lone_wait_s) {
+  const double fast_s = static_cast<double>(crowded.transfer.value_at_quantile(0.1)) / 1e9;
+  const double call_s = std::max(lone_wait_s, moments_of(lone.release).mean_s);
+  constexpr double scheduling_noise_s = 0.001;
+  return std::max(0.0, std::min(fast_s, call_s) - scheduling_noise_s);
+}
+
+bool more_clients_may_help(const observation& o) {
+  return o.bottleneck == "clients" || o.bottleneck == "server";
+}
+
+}  // namespace
+
+config::job study::calibration_job() const {
+  config::job job = closed_job();
+  job.stop_duration = settings_.cell / 2;
+  job.warmup = std::min<duration>(job.warmup, std::chrono::milliseconds{200});
+  job.floor = {};
+  return job;
+}
+
+observation study::run_at_full_load(const config::job& like, std::uint64_t clients) {
+  config::job job = calibration_job();
+  job.clients = clients;
+  job.keys = with_fewer_keys(like.keys, job.clients_in_all());
+  // Without a pause, a releasing client would often take the lock again at once.
+  const auto all = static_cast<double>(job.clients_in_all());
+  const double demand = oversubscribed * equal_keys(job.keys, job.clients_in_all()).value_or(all) *
+                        lone_per_s_ * (found_.what.holders == 0 ? all : found_.what.holders);
+  const duration pause{std::llround(1e9 * all / demand)};
+  if (pause > std::chrono::microseconds{100})
+    job.think = {.kind = config::distribution::shape::exponential, .first = pause};
+  return run(job, fmt::format("{} clients", job.clients_in_all()));
+}
+
+// Runs all clients on the job's keys. Adds clients while that raises the throughput, or while
+// random arrivals would often find all of them busy.
+observation study::saturate(config::job& job, client_range range, full_load& to) {
+  to.clients_are_fixed =
+      !settings_.sizes_clients || job.keys.kind == config::key_choice::shape::own;
+  const std::uint64_t most =
+      std::max(job.clients, std::min(range.most, most_sized_clients) / job.instances);
+  const auto try_with = [&](std::uint64_t clients) -> std::optional<observation> {
+    try {
+      return run_at_full_load(job, clients);
+    } catch (const usage_error& refusal) {
+      if (clients <= job.clients) throw;
+      to.refused_clients = clients * job.instances;
+      to.refusal = refusal.what();
+      return std::nullopt;
+    }
+  };
+  std::uint64_t clients = std::clamp(range.first / job.instances, job.clients, most);
+  if (to.clients_are_fixed) clients = job.clients;
+  std::optional<observation> best = try_with(clients);
+  while (!best) best = try_with(clients = std::max(job.clients, clients * 3 / 4));
+  job.clients = clients;
+  for (bool gained = !to.clients_are_fixed; gained;) {
+    const bool lacks_headroom =
+        best->granted_per_s * cycle_s(found_) > 0.4 * static_cast<double>(job.clients_in_all());
+    clients = std::min(most, job.clients * client_growth);
+    if (to.refused_clients > 0) clients = (job.clients + (to.refused_clients / job.instances)) / 2;
+    if ((!lacks_headroom && !more_clients_may_help(*best)) || 4 * clients < 5 * job.clients) break;
+    std::optional<observation> more = try_with(clients);
+    if (!more) continue;
+    gained = more->granted_per_s >= worthwhile_gain * best->granted_per_s;
+    if (gained || lacks_headroom) job.clients = clients;
+    if (gained) best = std::move(more);
+  }
+  to.per_s = granted_figure(*best);
+  to.bottleneck = best->bottleneck;
+  to.advice = best->advice;
+  to.server_was_saturated = best->server_was_saturated;
+  to.clients = job.clients_in_all();
+  if (to.refused_clients > 0) {
+    found_.notes.push_back(fmt::format("The search used {} clients, because more were refused: {}.",
+                                       to.clients, to.refusal));
+  }
+  return std::move(*best);
+}
+
+// Returns false if a single client already misses an objective.
+bool study::measure_basics() {
+  if (found_.trace) approximate_trace(job_, found_);
+  // This run comes first, because it also warms up the server.
+  config::job own = calibration_job();
+  own.keys = {.kind = config::key_choice::shape::own};
+  own.hold = {};
+  const observation apart = run(own, "one key per client");
+
+  config::job lone = calibration_job();
+  lone.keys = with_fewer_keys(lone.keys, 1);
+  lone.instances = 1;
+  lone.clients = 1;
+  lone.participants = 0;
+  const observation alone = run(lone, "one client");
+  found_.search.conclusion = find_hopeless(alone);
+  if (found_.search.conclusion) {
+    found_.search.run = alone.run;
+    return false;
+  }
+  lone_per_s_ = alone.granted_per_s;
+  const bounds wait = bound_mean_wait_s(alone.against, doubt_shown);
+  found_.lone_wait_s = wait.value;
+  crowded_ = saturate(job_, {}, found_.search.saturated);
+  if (!crowded_.transfer.empty()) {
+    found_.least_handoff_s = least_handoff_s(crowded_, alone, wait.value);
+  }
+
+  basics b = basics_of(crowded_, wait.value);
+  b.lone_wait = figure_of(wait, alone.run);
+  b.server_per_s = granted_figure(apart);
+  b.server_run_is_valid = apart.valid && apart.bottleneck != "load_generator";
+  b.own_commands = apart.commands_per_grant;
+  const auto keys = equal_keys(job_.keys, job_.clients_in_all());
+  if (keys && b.service.value > 0 && !found_.what.optimistic && found_.what.holders == 1) {
+    b.bound_per_s = figure{.value = *keys / b.service.value,
+                           .low = *keys / b.service.high,
+                           .high = *keys / std::max(1e-9, b.service.low),
+                           .runs = b.service.runs};
+  }
+  found_.base = b;
+  grown_(nullptr);
+  return true;
+}
+
+// Noise on the host can explain a late tail, but not a late median.
+std::optional<search_conclusion> study::find_hopeless(const observation& lone) const {
+  if (lone.granted_per_s <= 0) {
+    throw usage_error(
+        "a single client acquired no lock in {} (run {}); if the hold time is that long, raise "
+        "--cell",
+        config::print_duration(settings_.cell / 2), lone.run);
+  }
+  for (std::size_t i = 0; i < settings_.objectives.size(); ++i) {
+    const objective& o = settings_.objectives[i];
+    const stats::quantile_estimate& median = lone.quantiles.back();
+    const bool median_is_late =
+        o.quantile >= median.q && median.supported && median.interval.low.value_ns > o.limit_ns;
+    if (!median_is_late) continue;
+    double attempts = 0;
+    double late = 0;
+    for (const stretch& part : lone.against[i].parts) {
+      attempts += static_cast<double>(part.attempts);
+      late += static_cast<double>(part.late);
+    }
+    const double share = std::max(0.5, late / std::max(1.0, attempts));
+    return search_conclusion{.ending = search_ending::no_rate,
+                             .floor = {.value = share, .low = 0.5, .high = 1},
+                             .floor_objective = i};
+  }
+  return std::nullopt;
+}
+
+}  // namespace lockmark::capacity

@@ -1,0 +1,83 @@
+// The part of a study that needs no server: its checks, and the demand on the keys.
+#include <algorithm>
+
+#include "harness/base/errors.hpp"
+#include "studies/capacity/model/observed.hpp"
+#include "studies/capacity/measure/study.hpp"
+#include "studies/capacity/answer/words.hpp"
+#include "harness/config/redaction.hpp"
+#include "harness/run/client_demand.hpp"
+#include "harness/trace/spool.hpp"
+
+namespace lockmark::capacity {
+namespace {
+
+using namespace std::chrono_literals;
+
+// The minute with the most requests need not be the one with the busiest key.
+std::optional<key_period> find_hottest_period(config::job job, const findings& f,
+                                              const replayed_trace& trace) {
+  if (trace.is_users_period || f.what.optimistic) return std::nullopt;
+  const duration moment =
+      hottest_moment(trace.spool, trace.summary.rows, run::arrival_load_of(job, 1).hold_s);
+  if (moment - 5s >= job.trace_from && moment + 5s <= job.trace_to) return std::nullopt;
+  trace::spool_reader reader(trace.spool);
+  const trace::row_range replayed = reader.range(job.trace_from, job.trace_to);
+  if (replayed.rows == trace.summary.rows) return std::nullopt;
+  job.trace_from =
+      std::max<duration>(0s, std::min<duration>(moment - 30s, trace.summary.span - 60s));
+  job.trace_to = job.trace_from + 60s;
+  const trace::row_range range = reader.range(job.trace_from, job.trace_to);
+  if (range.rows == 0) return std::nullopt;
+  return key_period{
+      .when = {.from_s = seconds_in(range.start), .to_s = seconds_in(range.start + range.length)},
+      .relative_rate = range.per_second() / replayed.per_second(),
+      .demand = demand_of_trace(job, trace.spool, trace.summary, f.what.holders, f.objectives)};
+}
+
+}  // namespace
+
+void check_study(const config::job& job, const std::string& name, const settings& s) {
+  if (s.objectives.empty()) {
+    throw usage_error("--slo: an objective is required, such as --slo 'p99<20ms'");
+  }
+  if (!job.faults.empty()) {
+    throw usage_error("job {}: a capacity search cannot inject faults; remove them from the job",
+                      name);
+  }
+  for (const objective& o : s.objectives) {
+    if (o.limit_ns < job.wait.count()) continue;
+    throw usage_error(
+        "--slo {}: attempts time out after {}, so this objective cannot be checked; use --set "
+        "wait=TIME with a time longer than {}",
+        print_objective(o), config::print_duration(job.wait),
+        config::print_duration(duration{o.limit_ns}));
+  }
+}
+
+findings first_findings(subject what, const config::job& job, const settings& s,
+                        std::optional<replayed_trace> trace) {
+  findings f;
+  f.what = std::move(what);
+  f.objectives = s.objectives;
+  f.wanted_per_s = s.wanted_per_s;
+  f.is_required = s.is_required;
+  f.pause_s = seconds_in(s.pause);
+  f.wait_s = seconds_in(job.wait);
+  f.lone_wait_s = seconds_in(job.rtt + (job.rtt_jitter / 2));
+  f.least_handoff_s = seconds_in(job.rtt);
+  f.job = config::print_job(config::redacted(job));
+  f.search.keys = trace ? "trace" : config::print_key_choice(job.keys);
+  if (trace) {
+    f.demand = demand_of_trace(job, trace->spool, trace->summary, f.what.holders, s.objectives);
+    f.hottest_period = find_hottest_period(job, f, *trace);
+    f.wanted_per_s = s.wanted_per_s.value_or(trace->rate_per_s);
+  } else {
+    f.demand = demand_of(job, f.what.holders, s.objectives);
+  }
+  f.trace = std::move(trace);
+  f.workload = workload_text(job, f);
+  return f;
+}
+
+}  // namespace lockmark::capacity

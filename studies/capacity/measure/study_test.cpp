@@ -1,0 +1,383 @@
+// The whole study on simulated runs.
+#include "studies/capacity/measure/study.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "harness/base/errors.hpp"
+#include "studies/capacity/model/deployment.hpp"
+#include "studies/capacity/report/report.hpp"
+#include "studies/capacity/testing/simulated_runs.hpp"
+#include "harness/report/testing/rendered.hpp"
+
+namespace lockmark::capacity {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::AllOf;
+using testing::HasSubstr;
+
+std::string shown_as(const char* format, const findings& found, std::size_t width = 200) {
+  return report::render(output_of({study_json(found, {})}), format, {width});
+}
+
+class a_study : public testing::Test {
+ protected:
+  // The study adds to `found_`.
+  study make(const settings& s, const config::job& job = open_job()) {
+    subject what;
+    what.lock = "memory/lock";
+    what.topology = "memory";
+    what.fair = what.renewable = what.leased = true;
+    found_ = first_findings(what, job, s);
+    return {found_, job, s,
+            [this, s](const config::job& j, const std::string&, run::pacer* pacer) {
+              return simulation_.run(j, s.objectives, pacer);
+            },
+            [](const probed*) {}};
+  }
+  void conduct(const settings& s, const config::job& job = open_job()) {
+    study all = make(s, job);
+    all.find_rate();
+    all.find_server_rate();
+    all.plan();
+    all.sweep();
+  }
+  std::string why_not(const settings& s) {
+    try {
+      make(s).find_rate();
+    } catch (const usage_error& e) {
+      return e.what();
+    }
+    return "";
+  }
+  const plan_line& line(const findings& f, const std::string& name) {
+    const auto found = std::ranges::find(f.plan, name, &plan_line::name);
+    EXPECT_NE(found, f.plan.end()) << name;
+    return *found;
+  }
+  simulated_runs simulation_;
+  findings found_;
+};
+
+TEST_F(a_study, says_what_its_lease_loses) {
+  settings s = usual("p99<50ms");
+  s.wanted_per_s = 1000;
+  study all = make(s);
+  all.find_rate();
+  all.plan();
+  const plan_line& lease = line(found_, "lease");
+  EXPECT_GT(lease.data["lease_s"].get<double>(), 2 * hold_s);
+  const double holds = 3 * 1000 / lease.data["losses_per_s_at_most"].get<double>();
+  EXPECT_NEAR(std::remainder(holds, 1000), 0, 1e-6);
+  EXPECT_GE(holds, 1000);
+  EXPECT_DOUBLE_EQ(lease.data["losses_per_s_of_quantile"].get<double>(),
+                   1000 * (1 - lease.data["hold_quantile"].get<double>()));
+  EXPECT_THAT(lease.why, HasSubstr("a pause or failover of 5.0 s"));
+}
+
+// One key allows 200/s, and the simulated server 20,000/s.
+TEST_F(a_study, measures_the_server_separately_if_a_key_is_the_limit) {
+  settings s = usual("p99<50ms");
+  s.sweeps = false;
+  s.wanted_per_s = 50'000;
+  conduct(s);
+  const auto j = to_json(found_);
+  EXPECT_EQ(j["answer"]["verdict"], "NO");
+  EXPECT_EQ(j["limited_by"], "key");
+  EXPECT_EQ(j["server_search"]["limited_by"], "server");
+  EXPECT_THAT(j["server_search"]["highest_rate_per_s"]["value"].get<double>(),
+              AllOf(testing::Gt(12'500), testing::Lt(16'600)));
+  EXPECT_EQ(line(found_, "servers like this one").value, "4");
+
+  s.wanted_per_s = 50;
+  conduct(s);
+  EXPECT_FALSE(found_.server_search);
+  EXPECT_EQ(to_json(found_)["answer"]["verdict"], "YES");
+}
+
+TEST_F(a_study, confirms_a_low_wanted_rate_if_the_confirmation_near_the_limit_fails) {
+  settings s = usual("p99<50ms");
+  s.sweeps = false;
+  s.wanted_per_s = 30;
+  simulation_.drops_from_tick = 11'300;
+  conduct(s);
+  EXPECT_EQ(found_.search.confirmed_per_s(), 30) << shown_as("md", found_);
+  EXPECT_EQ(to_json(found_)["answer"]["verdict"], "YES");
+}
+
+// The stalls make 2 % of the requests late at any rate.
+TEST_F(a_study, gives_a_stalling_server_no_second_chance) {
+  settings s = usual("p99<50ms");
+  s.sweeps = false;
+  s.wanted_per_s = 30;
+  simulation_.stalls = {.every_s = 20, .length_s = 0.45};
+  config::job job = open_job();
+  for (job.seed = 100; job.seed < 600; job.seed += 100) {
+    conduct(s, job);
+    EXPECT_NE(to_json(found_)["answer"]["verdict"], "YES") << job.seed;
+    for (const probed& step : found_.search.probes)
+      EXPECT_EQ(step.runs, found_.search.probes[0].runs);
+  }
+}
+
+TEST_F(a_study, confirms_no_rate_that_the_load_generator_did_not_offer) {
+  simulation_.offered_share = 0.7;
+  make(usual("p99<10ms")).find_rate();
+  EXPECT_FALSE(found_.search.confirmed_per_s());
+  EXPECT_TRUE(found_.search.conclusion.value_or(search_conclusion{}).blames_host);
+}
+
+// A hold of 40 ms breaks the objective from 0.5/s on, which is below every step of the search.
+TEST_F(a_study, reports_a_floor_only_if_long_holds_cannot_explain_it) {
+  simulation_.stalls = {.every_s = 0.15, .length_s = 0.05};
+  config::job job = open_job();
+  make(usual("p99<20ms"), job).find_rate();
+  EXPECT_TRUE(found_.search.ended_as(search_ending::no_rate));
+  job.hold.first = 40ms;
+  make(usual("p99<20ms"), job).find_rate();
+  EXPECT_TRUE(found_.search.ended_as(search_ending::too_few_attempts));
+}
+
+// The simulated steps pass up to 200/s, but a key that is held for 20 ms allows only 50/s.
+TEST_F(a_study, reports_no_limit_above_what_the_keys_allow) {
+  config::job job = open_job();
+  job.hold.first = 20ms;
+  make(usual("p50<900ms"), job).find_rate();
+  const rate_interval limit = found_.search.limit().value_or(rate_interval{});
+  EXPECT_THAT(limit.estimate, AllOf(testing::Gt(45), testing::Le(50)));
+  EXPECT_LE(limit.high, 50);
+  EXPECT_THAT(found_.search.confirmed_per_s().value_or(0), AllOf(testing::Gt(30), testing::Le(40)));
+
+  study optimistic = make(usual("p50<900ms"), job);
+  found_.what.optimistic = true;
+  optimistic.find_rate();
+  EXPECT_GT(found_.search.confirmed_per_s(), 100);
+}
+
+// Each grant blocks the hot key for 4 ms and a release of 96 ms, so it is saturated at 500/s.
+TEST_F(a_study, says_no_if_slow_handoffs_overload_a_key_with_a_small_share) {
+  settings s = usual("p99<4s");
+  s.sweeps = false;
+  s.wanted_per_s = 550;
+  config::job job = open_job();
+  job.keys = *config::parse_key_choice("hotspot(1000000, 1, 2%)");
+  simulation_.handoff_s = 0.096;
+  simulation_.release_ns = 96'000'000;
+  conduct(s, job);
+  EXPECT_EQ(to_json(found_)["answer"]["verdict"], "NO") << shown_as("text", found_);
+  EXPECT_EQ(to_json(found_)["answer"]["cause"], "key");
+  EXPECT_NEAR(found_.search.limit().value_or(rate_interval{}).high, 500, 10);
+  EXPECT_EQ(line(found_, "shards of the lock").value, "2");
+
+  // A release that returns late does not block the key.
+  simulation_.handoff_s = 0.001;
+  conduct(s, job);
+  EXPECT_EQ(to_json(found_)["answer"]["verdict"], "YES") << shown_as("text", found_);
+}
+
+TEST_F(a_study, needs_no_samples_for_an_answer_that_the_keys_decide) {
+  settings s = usual("p99.999<50ms");
+  s.wanted_per_s = 1000;
+  EXPECT_EQ(why_not(s), "");
+  EXPECT_EQ(to_json(found_)["answer"]["verdict"], "NO");
+}
+
+TEST_F(a_study, applies_no_bound_or_crash_cost_of_a_mutex_to_a_semaphore) {
+  study all = make(usual("p99<50ms"));
+  found_.what.holders = 10;
+  all.find_rate();
+  all.plan();
+  EXPECT_TRUE(to_json(found_)["basics"]["bound_per_s"].is_null());
+  EXPECT_TRUE(found_.model.empty());
+  EXPECT_THAT(shown_as("md", found_),
+              AllOf(HasSubstr("| lease |"), testing::Not(HasSubstr("after a crash"))));
+}
+
+// Each grant occupies the key for the hold of 4 ms and a round trip of 16 ms.
+TEST_F(a_study, counts_added_latency_in_its_first_estimate) {
+  settings s = usual("p99<500ms");
+  s.wanted_per_s = 1000;
+  config::job job = open_job();
+  job.rtt = 16ms;
+  make(s, job);
+  EXPECT_GT(size_deployment(found_, 1000).shards, 20U);
+}
+
+TEST_F(a_study, finds_rate_bound_model_and_plan) {
+  settings s = usual("p99<50ms");
+  s.wanted_per_s = 1000;
+  conduct(s);
+  const findings& f = found_;
+  const double rate = f.search.confirmed_per_s().value_or(0);
+  // Of 200/s: the waits of M/D/1 reach 50 ms at a little above 80 %.
+  EXPECT_GT(rate, 100);
+  EXPECT_LT(rate, 150);
+  EXPECT_GT(f.search.limit().value_or(rate_interval{}).high, rate);
+  ASSERT_TRUE(f.base->bound_per_s);
+  EXPECT_NEAR(f.base->bound_per_s->value, 200, 1);
+  ASSERT_FALSE(f.model.empty());
+  // Close to the edge waits vary, and a confirmation that passed met short ones.
+  EXPECT_NEAR(f.model.back().mean_error(), 0, 0.25);
+
+  ASSERT_EQ(f.cells.size(), 2U);
+  EXPECT_FALSE(f.cells[0].open);
+  ASSERT_TRUE(f.cells[1].open);
+  EXPECT_NEAR(f.cells[1].open->utilisation, 0.7, 0.01);
+
+  const auto shards = line(f, "shards of the lock").data["shards"].get<int>();
+  EXPECT_GE(shards, 7);
+  EXPECT_LE(shards, 10);
+  EXPECT_EQ(line(f, "lease").data["lag_of"], "renewals");
+  EXPECT_GT(line(f, "lease").data["lease_s"].get<double>(), hold_s + 0.002);
+  EXPECT_GE(line(f, "wait timeout").data["wait_s"].get<double>(), 0.05);
+  EXPECT_NEAR(line(f, "server commands per second").data["commands_per_s"].get<double>(), 2000, 1);
+  EXPECT_EQ(line(f, "servers like this one").value, "1");
+  for (const plan_line& l : f.plan) {
+    EXPECT_TRUE(l.name == "wanted rate" || !l.runs.empty()) << l.name;
+  }
+}
+
+// An earlier, slower client that had the key to itself is no bound for this cell.
+TEST_F(a_study, bounds_a_cell_by_its_own_hand_offs) {
+  simulation_.lone_s = 0.003;
+  study all = make(usual("p99<50ms"));
+  all.find_rate();
+  all.sweep();
+  ASSERT_EQ(found_.cells[0].clients, 1U);
+  EXPECT_NEAR(found_.cells[0].bound_per_s.value_or(0), 1 / (hold_s + handoff_s), 1);
+}
+
+// A run with the arrivals and holds of another one is no independent evidence.
+TEST_F(a_study, makes_no_two_runs_alike) {
+  conduct(usual("p99<50ms"));
+  auto& seeds = simulation_.seeds;
+  EXPECT_THAT(seeds.size(), testing::Gt(6U));
+  std::ranges::sort(seeds);
+  EXPECT_EQ(std::ranges::adjacent_find(seeds), seeds.end());
+}
+
+TEST_F(a_study, is_the_same_after_it_was_saved) {
+  conduct(usual("p99<50ms"));
+  found_.what.lock = "exec/lock";
+  stats::quantile_estimate& timed_out = found_.search.probes.front().quantiles.front();
+  timed_out.supported = timed_out.value.censored = true;
+  report::recorded_run run{"run", report::sample_origin()};
+  run.content["run"]["lock"] = "exec/lock";
+  run.content["provenance"]["lock_options"]["client"] = "src/mine.py";
+  const report::output result = output_of({study_json(found_, {run})});
+  report::expect_same_formats(result, read_output(report::render(result, "json"), "", {}));
+  report::expect_in_every_format(result, report::sample_origin_texts());
+  report::expect_in_every_format(result, {"mine.py"});
+  EXPECT_THAT(report::render(result, "html"),
+              AllOf(HasSubstr(">&gt; "), testing::Not(HasSubstr("&amp;"))));
+
+  auto old = to_json(found_);
+  old["capacity_schema_version"] = "1.0";
+  for (const char* name : {"fair", "optimistic", "clients", "estimated_limit_per_s", "trace",
+                           "limit_per_s", "answer", "workload", "conclusion"})
+    old.erase(name);
+  const report::output read = read_output(old.dump(), "", {run});
+  EXPECT_EQ(report::render(read, "json"), old.dump());
+  EXPECT_THAT(report::render(read, "md"), AllOf(HasSubstr("mine.py sustains"), HasSubstr("EPYC"),
+                                                HasSubstr("The limit is in the range of")));
+
+  report::expect_survives_damage(report::render(result, "json"), [](const std::string& text) {
+    return read_output(text, "saved.json", {});
+  });
+}
+
+TEST_F(a_study, is_written_for_people_and_for_programs) {
+  conduct(usual("p99<50ms"));
+  const std::string text = shown_as("md", found_);
+  EXPECT_THAT(text, AllOf(HasSubstr("# Capacity of memory/lock"), HasSubstr("## Plan"),
+                          HasSubstr("| target rate |"), HasSubstr("| headroom |"),
+                          HasSubstr("## Basic measurements"), HasSubstr("## Search"),
+                          HasSubstr("M/G/1"), HasSubstr("serves its waiters in order")));
+  const auto j = to_json(found_);
+  EXPECT_DOUBLE_EQ(j.at("highest_rate_per_s").at("value").get<double>(),
+                   found_.search.confirmed_per_s().value_or(0));
+  EXPECT_EQ(j.at("probes").size(), found_.search.probes.size());
+  EXPECT_FALSE(j.at("plan").empty());
+  EXPECT_TRUE(j.at("replayed").is_null());
+  const std::string terminal = shown_as("text", found_, 80);
+  EXPECT_THAT(terminal, testing::StartsWith("memory/lock sustains "));
+  EXPECT_LT(terminal.find("* p99  o p50"), terminal.find("Plan"));
+  EXPECT_THAT(terminal, testing::Not(testing::ContainsRegex("[^\n]{81}")));
+  EXPECT_THAT(shown_as("html", found_),
+              AllOf(HasSubstr("The limit is about"), HasSubstr("<circle"),
+                    testing::Not(HasSubstr("&amp;")), HasSubstr("p99&lt;50ms")));
+}
+
+TEST_F(a_study, finds_no_rate_if_a_lone_client_misses_the_objective) {
+  simulation_.lone_s = 0.06;
+  conduct(usual("p99<50ms"));
+  EXPECT_EQ(simulation_.runs, 2);
+  EXPECT_THAT(shown_as("text", found_), HasSubstr("No rate meets the objective"));
+  EXPECT_EQ(report::exit_status_of(output_of({study_json(found_, {})})), 2);
+}
+
+TEST_F(a_study, refuses_a_quantile_for_which_samples_are_too_few) {
+  EXPECT_THAT(why_not(usual("p99.999<50ms")),
+              AllOf(HasSubstr("too few samples"), HasSubstr("--budget")));
+}
+
+TEST_F(a_study, refuses_what_cannot_be_studied) {
+  const auto why = [](const config::job& j, const settings& s) -> std::string {
+    try {
+      check_study(j, "some", s);
+    } catch (const usage_error& e) {
+      return e.what();
+    }
+    return "";
+  };
+  EXPECT_EQ(why(open_job(), usual("p99<50ms")), "");
+  config::job closed = open_job();
+  closed.loop = config::loop_kind::closed;
+  EXPECT_EQ(why(closed, usual("p99<50ms")), "");
+  config::job broken = open_job();
+  broken.faults["1.do"] = "stall";
+  EXPECT_THAT(why(broken, usual("p99<50ms")), HasSubstr("faults"));
+  EXPECT_THAT(why(open_job(), usual("p99<5s")), HasSubstr("time out after 5s"));
+  EXPECT_THAT(why(open_job(), settings{}), HasSubstr("--slo"));
+}
+
+TEST_F(a_study, adds_clients_while_they_raise_the_throughput) {
+  config::job many = open_job();
+  many.keys = *config::parse_key_choice("uniform(100000)");
+  const auto clients_used = [&](const settings& s) {
+    study all = make(s, many);
+    all.find_rate();
+    return found_.search.saturated.clients;
+  };
+  settings s = usual("p99<50ms");
+  EXPECT_EQ(clients_used(s), 256U);
+  simulation_.most_clients = 100;
+  EXPECT_THAT(clients_used(s), AllOf(testing::Ge(80U), testing::Le(100U)));
+  EXPECT_EQ(to_json(found_)["limited_by"], "connections");
+  simulation_.most_clients = 10'000;
+  s.sizes_clients = false;
+  EXPECT_EQ(clients_used(s), 64U);
+  EXPECT_EQ(to_json(found_)["limited_by"], "clients");
+}
+
+TEST_F(a_study, reports_headroom_and_escapes_the_keys_of_a_trace) {
+  study all = make(usual("p99<50ms"));
+  trace::summary summary;
+  summary.rows = 3000;
+  summary.hottest = {{.name = "<b>|order", .number = 0, .requests = 3000}};
+  found_.trace = {.file = "t.csv", .spool = "", .summary = summary, .to_s = 60, .rate_per_s = 50};
+  all.find_rate();
+  EXPECT_DOUBLE_EQ(to_json(found_)["trace"]["headroom"]["value"].get<double>(),
+                   found_.search.confirmed_per_s().value_or(0) / 50);
+  EXPECT_THAT(shown_as("text", found_, 100),
+              AllOf(HasSubstr("times the traffic"), HasSubstr("<b>|order      3000  100 %")));
+  EXPECT_THAT(shown_as("html", found_), testing::Not(HasSubstr("<b>")));
+  EXPECT_THAT(shown_as("md", found_), testing::Not(HasSubstr("<b>|")));
+}
+
+}  // namespace
+}  // namespace lockmark::capacity

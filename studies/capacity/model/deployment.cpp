@@ -1,0 +1,232 @@
+#include "studies/capacity/model/deployment.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace lockmark::capacity {
+namespace {
+
+std::uint64_t units_for(double wanted_per_s, double each_per_s) {
+  return static_cast<std::uint64_t>(
+      std::clamp(std::ceil((wanted_per_s / each_per_s) - 1e-9), 1.0, 1e15));
+}
+
+// The cause of a limit that the keys do not explain.
+limit_cause cause_beside_keys(const findings& f, const search_findings& search,
+                              double limit_per_s) {
+  constexpr double nearly_all = 0.7;
+  const full_load& full = search.saturated;
+  const bool is_near_full_load = limit_per_s > nearly_all * full.per_s.value;
+  if (limit_per_s * cycle_s(f) > nearly_all * static_cast<double>(full.clients)) {
+    if (full.refused_clients == 0) return limit_cause::clients;
+    // The load generator's own limits are those on files and memory.
+    const bool is_own_limit = full.refusal.find(" file") != std::string::npos ||
+                              full.refusal.find("memory") != std::string::npos;
+    return is_own_limit ? limit_cause::load_generator : limit_cause::connections;
+  }
+  if (full.bottleneck == "pool") return limit_cause::clients;
+  if (f.what.in_memory || search.blames_host() ||
+      (full.bottleneck == "load_generator" && is_near_full_load)) {
+    return limit_cause::load_generator;
+  }
+  return f.what.is_external && !full.server_was_saturated ? limit_cause::external_client
+                                                          : limit_cause::server;
+}
+
+// A percentile does not show an overloaded key that gets only a small share of the requests. This
+// is the highest rate at which such a key keeps the margin.
+double unseen_key_limit_per_s(const findings& f) {
+  constexpr double shares_that_show = 10;
+  const bool would_show = std::ranges::any_of(f.objectives, [&f](const objective& goal) {
+    return f.demand.hottest_share() >= std::min(1.0, shares_that_show * goal.allowed());
+  });
+  return would_show ? HUGE_VAL : operating_share * key_ceiling_per_s(f);
+}
+
+// No search replays that period, so it gets twice the margin.
+double other_period_limit_per_s(const findings& f) {
+  if (!f.hottest_period) return HUGE_VAL;
+  return operating_share * operating_share *
+         key_limit_per_s(f.hottest_period->demand, overhead_of(f)) /
+         f.hottest_period->relative_rate;
+}
+
+// Without a second search, the queue model and the calibration have to decide. The factors allow
+// for the error of the model.
+bool keys_seem_to_limit(const findings& f, const rate_interval& limit) {
+  const full_load& full = f.search.saturated;
+  const bool has_idle_server = f.base && 10 * limit.high < f.base->server_per_s.value;
+  return 2 * limit.high >= key_limit_per_s(f.demand, overhead_of(f)) ||
+         (full.bottleneck == "hot_key" &&
+          (has_idle_server || limit.high >= 0.4 * full.per_s.value));
+}
+
+// The hold time that makes room for the rate, of which the keys now sustain only `share`. Waiters
+// that poll need a key that is as idle as it is now. In a queue, shorter holds allow a busier key.
+double shorter_hold_s(const key_demand& keys, double rate_per_s, double share,
+                      const lock_overhead& lock) {
+  const double overhead_s = 2 * lock.per_grant_s;
+  double occupied_s = share * (keys.groups.front().hold_s + overhead_s);
+  if (!lock.polls) {
+    const double model_share = operating_share * key_limit_per_s(keys, lock) / rate_per_s;
+    const double model_error = std::max(1.0, model_share / share);
+    occupied_s = std::max(occupied_s, fitting_hold_s(keys, model_error * rate_per_s));
+  }
+  return std::max(0.0, occupied_s - overhead_s);
+}
+
+// Splitting the keys n ways gives each part the load that the whole key has at an nth of the rate.
+void size_shards(const findings& f, deployment& d) {
+  const lock_overhead lock = overhead_of(f);
+  const double confirmed = f.search.confirmed_per_s().value_or(0);
+  d.shards_are_measured =
+      confirmed >= d.wanted_per_s || (confirmed > 0 && cause_of(f, f.search) == limit_cause::key);
+  double unsplit_per_s = confirmed;
+  if (!d.shards_are_measured) {
+    unsplit_per_s = std::max(confirmed, operating_share * key_limit_per_s(f.demand, lock));
+  }
+  if (const double unseen = unseen_key_limit_per_s(f); unseen < unsplit_per_s) {
+    unsplit_per_s = unseen;
+    d.shards_are_measured = false;
+  }
+  d.keys = &f.demand;
+  double rate_per_s = d.wanted_per_s;
+  if (const double elsewhere = other_period_limit_per_s(f);
+      f.hottest_period && elsewhere < std::min(unsplit_per_s, d.wanted_per_s)) {
+    unsplit_per_s = elsewhere;
+    d.shards_are_measured = false;
+    d.keys = &f.hottest_period->demand;
+    rate_per_s *= f.hottest_period->relative_rate;
+  }
+  d.hottest_key_per_s = rate_per_s * d.keys->hottest_share();
+  d.shards = units_for(d.wanted_per_s, unsplit_per_s);
+  if (d.shards == 1 || d.keys->groups.empty()) return;
+  d.split_keys = busy_keys(*d.keys, rate_per_s, lock);
+  d.fitting_hold_s = shorter_hold_s(*d.keys, rate_per_s, unsplit_per_s / d.wanted_per_s, lock);
+}
+
+void size_servers(const findings& f, deployment& d) {
+  d.server_search = &f.search;
+  d.server_per_s = f.search.confirmed_per_s().value_or(0);
+  const search_findings& deciding = f.server_search ? *f.server_search : f.search;
+  d.server_cause = cause_of(f, deciding);
+  if (f.server_search) {
+    const double cost = polling_cost_of(f);
+    const double spread_per_s = deciding.confirmed_per_s().value_or(0) / cost;
+    if (spread_per_s > d.server_per_s) {
+      d.server_search = &deciding;
+      d.server_per_s = spread_per_s;
+      d.polling_cost = cost;
+    }
+  }
+  if (d.server_per_s <= 0) return;
+  if (units_for(d.wanted_per_s, d.server_per_s) == 1) {
+    d.servers = 1;
+    return;
+  }
+  const bool is_server_limit =
+      d.server_cause == limit_cause::server || d.server_cause == limit_cause::connections;
+  if (!is_server_limit || !deciding.confirmed_per_s()) return;
+  // A key lives on one server, so a server takes a whole number of busy keys.
+  constexpr double keys_that_divide_evenly = 20;
+  const double key_per_s = d.wanted_per_s * f.demand.hottest_share();
+  if (const std::uint64_t parts = units_for(key_per_s, d.server_per_s); parts > d.shards) {
+    d.shards = parts;
+    d.split_keys = busy_keys(f.demand, d.wanted_per_s, overhead_of(f));
+    d.fitting_hold_s = 0;
+    d.shards_are_measured = false;
+  }
+  const double part_per_s = key_per_s / static_cast<double>(d.shards);
+  double usable_per_s = d.server_per_s;
+  if (keys_that_divide_evenly * part_per_s > d.server_per_s) {
+    usable_per_s = part_per_s * std::floor((d.server_per_s / part_per_s) + 1e-6);
+  }
+  d.servers = units_for(d.wanted_per_s, usable_per_s);
+}
+
+}  // namespace
+
+std::string name_of(limit_cause cause) {
+  switch (cause) {
+    case limit_cause::unknown: break;
+    case limit_cause::key: return "key";
+    case limit_cause::server: return "server";
+    case limit_cause::connections: return "connections";
+    case limit_cause::clients: return "clients";
+    case limit_cause::external_client: return "external_client";
+    case limit_cause::load_generator: return "load_generator";
+  }
+  return "unknown";
+}
+
+lock_overhead overhead_of(const findings& f) {
+  return {.per_grant_s = std::max(f.lone_wait_s, f.least_handoff_s), .polls = f.what.polls};
+}
+
+double key_ceiling_per_s(const findings& f) {
+  if (f.what.optimistic || f.demand.groups.empty()) return HUGE_VAL;
+  const key_group& hottest = f.demand.groups.front();
+  const double occupied_s = hottest.share * (hottest.hold_s + f.least_handoff_s);
+  return occupied_s > 0 ? f.demand.holders / occupied_s : HUGE_VAL;
+}
+
+double cycle_s(const findings& f) {
+  return f.demand.mean_hold_s + (2 * overhead_of(f).per_grant_s);
+}
+
+// A request that finds its key free is not late because of that key.
+bool keys_may_limit(const findings& f) {
+  const std::optional<rate_interval> limit = f.search.limit();
+  if (f.demand.groups.empty() || !limit) return false;
+  double contended = 0;
+  for (const key_group& group : f.demand.groups) {
+    const double occupied_s = group.hold_s + (3 * overhead_of(f).per_grant_s);
+    contended += group.keys * group.share * group.share * limit->high * occupied_s;
+  }
+  const double allowed = std::min(
+      1 - enough_granted, std::ranges::max(f.objectives, {}, &objective::quantile).allowed());
+  return 3 * contended * f.demand.burst_factor >= allowed || keys_seem_to_limit(f, *limit);
+}
+
+limit_cause cause_of(const findings& f, const search_findings& search) {
+  const std::optional<rate_interval> limit = search.limit();
+  if (!limit) return limit_cause::unknown;
+  const limit_cause other = cause_beside_keys(f, search, limit->estimate);
+  if (&search != &f.search || !keys_may_limit(f)) return other;
+  if (other == limit_cause::clients && search.saturated.bottleneck != "hot_key") return other;
+  // The keys are the limit if spreading them gained something.
+  constexpr double clear_gain = 1.25;
+  const bool seem_to = keys_seem_to_limit(f, *limit);
+  if (!f.server_search) return seem_to ? limit_cause::key : other;
+  const std::optional<rate_interval> spread = f.server_search->limit();
+  if (f.server_search->confirmed_per_s() > limit->high) return limit_cause::key;
+  if (!spread) return seem_to ? limit_cause::key : other;
+  const bool has_gained =
+      spread->estimate >= clear_gain * limit->estimate && (seem_to || spread->low > limit->high);
+  return has_gained || f.demand.utilization(limit->estimate) >= 0.5 ? limit_cause::key : other;
+}
+
+// Each further try is about one more command.
+double polling_cost_of(const findings& f) {
+  double tries = 1;
+  for (const observation& o : f.search.confirming) tries = std::max(tries, o.tries_per_grant);
+  constexpr double acquire_and_release = 2;
+  return 1 + ((tries - 1) / acquire_and_release);
+}
+
+std::optional<double> rate_to_plan(const findings& f) {
+  if (f.wanted_per_s) return f.wanted_per_s;
+  const std::optional<double> confirmed = f.search.confirmed_per_s();
+  if (!confirmed) return std::nullopt;
+  return std::min(*confirmed, unseen_key_limit_per_s(f));
+}
+
+deployment size_deployment(const findings& f, double wanted_per_s) {
+  deployment d;
+  d.wanted_per_s = wanted_per_s;
+  size_shards(f, d);
+  size_servers(f, d);
+  return d;
+}
+
+}  // namespace lockmark::capacity

@@ -1,0 +1,166 @@
+// The page that compares several studies of one workload.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "harness/base/lists.hpp"
+#include "studies/capacity/report/report_chart.hpp"
+#include "studies/capacity/report/report_ledger.hpp"
+#include "studies/capacity/report/report_pages.hpp"
+#include "studies/capacity/report/report_summary.hpp"
+#include "harness/report/provenance.hpp"
+#include "harness/report/verdict_view.hpp"
+
+namespace lockmark::capacity {
+namespace {
+
+using study_list = std::vector<json>;
+
+// Two targets of one kind have the same topology, but not the same address.
+std::string row_label(const study_list& studies, const json& study) {
+  std::string label = label_of(study);
+  if (std::ranges::count(studies, label, label_of) == 1) return label;
+  return text_at(study, "name") + " on " + text_at(study, "target");
+}
+
+const json& plan_data(const json& study, const char* line_name, const char* field) {
+  static const json none;
+  for (const json& line : look(study, {"plan"})) {
+    if (text_at(line, "name") == line_name) return look(line, {"data", field});
+  }
+  return none;
+}
+
+// "YES for a. NO for b and c."
+std::string verdicts_text(const study_list& studies) {
+  std::vector<std::string> parts;
+  for (const char* verdict : {"YES", "NO", "UNKNOWN"}) {
+    std::vector<std::string> labels;
+    for (const json& study : studies) {
+      if (verdict_of(study) == verdict) labels.push_back(row_label(studies, study));
+    }
+    if (!labels.empty()) parts.push_back(fmt::format("{} for {}.", verdict, joined(labels)));
+  }
+  return joined(parts, {}, " ");
+}
+
+std::string answer_part(const json& study, const char* part) {
+  return text_at(look(study, {"answer"}), part);
+}
+
+// Empty unless all studies agree.
+std::string common_part(const study_list& studies, const char* part) {
+  const auto texts = distinct(studies, [part](const json& s) { return answer_part(s, part); });
+  return texts.size() == 1 ? texts.front() : "";
+}
+
+void add_answers(const study_list& studies, report::sheet& to) {
+  const json& first = studies.front();
+  const std::string reason = common_part(studies, "reason");
+  const bool has_question = !verdict_of(first).empty();
+  if (has_question) {
+    add_answer(first,
+               fmt::format("{} Wanted: {}.{}", verdicts_text(studies), question_of(first),
+                           reason.empty() ? "" : " " + reason),
+               to);
+  } else {
+    to.conclusion.add(
+        {fmt::format("The highest rates with {}.", list_at(first, "objectives", " and ")),
+         report::text_role::headline});
+  }
+  to.conclusion.add({workload_of(first)});
+  for (const json& study : studies) {
+    std::vector<std::string> parts;
+    if (has_question) {
+      parts = {reason.empty() ? answer_part(study, "reason") : "", answer_part(study, "fix")};
+    } else if (!look(study, {"highest_rate_per_s"}).is_object()) {
+      parts = summary_of(study);
+      std::erase(parts, workload_of(study));
+    }
+    for (const json& note : look(study, {"notes"})) parts.push_back(report::shown(note));
+    std::erase(parts, "");
+    if (parts.empty()) continue;
+    const std::string label = row_label(studies, study);
+    to.conclusion.add({.text = label + ": " + joined(parts, {}, " "),
+                       .role = report::text_role::item,
+                       .emphasis = label});
+  }
+}
+
+std::string cause_text(const json& study) {
+  std::string cause = text_at(study, "limited_by");
+  std::ranges::replace(cause, '_', ' ');
+  return cause == "unknown" ? "-" : cause;
+}
+
+void add_rows(const study_list& studies, report::sheet& to) {
+  const bool has_question = !verdict_of(studies.front()).empty();
+  report::sheet_table table{
+      .title = "",
+      .columns = {{"", "lock", false}, {"", "confirmed"}, {"", "limit"}, {"", "limited by", false}},
+      .range_note = "The ranges are 95 % intervals.",
+      .keeps_ranges = true};
+  if (has_question) {
+    table.columns.insert(table.columns.begin() + 1, {"", "answer", false});
+    table.columns.push_back({"", "shards"});
+    table.columns.push_back({"", "per server"});
+    table.columns.push_back({"", "servers"});
+  }
+  for (const json& study : studies) {
+    const json& limit = look(study, {"limit_per_s"});
+    std::vector<report::sheet_cell>& cells = table.rows.emplace_back();
+    cells = {{row_label(studies, study)},
+             {as_rate_with_unit(look(study, {"highest_rate_per_s", "value"}))},
+             {.text = as_rate_with_unit(look(limit, {"value"})),
+              .range = limit.is_object() ? " (" + low_to_high(limit, as_rate) + ")" : ""},
+             {cause_text(study)}};
+    if (!has_question) continue;
+    const char* const servers = "servers like this one";
+    const report::tone shade = report::tone_of(verdicts::conclude(ledger_of(study, studies)));
+    cells.insert(cells.begin() + 1, {verdict_of(study), shade, verdict_of(study)});
+    cells.push_back({report::shown(plan_data(study, "shards of the lock", "shards"), "-")});
+    const json& each = plan_data(study, servers, "confirmed_server_per_s");
+    const bool is_bound = each.is_number() && plan_data(study, servers, "servers").is_null();
+    cells.push_back({(is_bound ? ">= " : "") + as_rate_with_unit(each)});
+    cells.push_back({report::shown(plan_data(study, servers, "servers"), "-")});
+  }
+  to.add_section().add_table(std::move(table));
+}
+
+// `part` is the field of a study that has the search, or null for the study's first search.
+void add_curves(const study_list& studies, const char* part, const char* of, report::sheet& to) {
+  const std::string percentile = objective_series(studies.front(), json()).name;
+  report::sheet_chart chart =
+      latency_chart(fmt::format("{} versus throughput{}", percentile, of), studies.front());
+  chart.x.kind = report::axis_kind::automatic;
+  bool has_points = false;
+  for (const json& study : studies) {
+    chart.series.push_back(objective_series(study, part == nullptr ? study : look(study, {part})));
+    chart.series.back().name = row_label(studies, study);
+    has_points = has_points || !chart.series.back().points.empty();
+  }
+  if (has_points) to.add_section().add_chart(std::move(chart));
+}
+
+}  // namespace
+
+void fill_comparison(const study_list& studies, report::sheet& to) {
+  to.title = "Capacity for " + text_at(studies.front(), "scenario");
+  to.starts_with_conclusion = true;
+  add_answers(studies, to);
+  add_rows(studies, to);
+  add_curves(studies, nullptr, "", to);
+  std::vector<report::provenance> origins;
+  for (const json& study : studies) {
+    to.method.push_back(text_at(study, "name") + ": " + setup_of(study));
+    origins.push_back(report::provenance_of_fields(study));
+  }
+  to.add_method(report::provenance_lines(report::combined(origins)));
+  if (to.made_for != report::medium::terminal) {
+    add_curves(studies, "server_search", ", with keys that do not contend", to);
+  }
+  for (const json& study : studies) add_details(study, row_label(studies, study) + ": ", to);
+}
+
+}  // namespace lockmark::capacity

@@ -1,0 +1,15 @@
+// The obligations of capacity studies, from their JSON.
+#pragma once
+
+#include <vector>
+
+#include "studies/capacity/report/json_text.hpp"
+#include "harness/verdict/ledger.hpp"
+
+namespace lockmark::capacity {
+
+// `all` are the studies of the command. It is an error only if none of them meets its objectives at
+// any rate.
+verdicts::ledger ledger_of(const json& study, const std::vector<json>& all);
+
+}  // namespace lockmark::capacity

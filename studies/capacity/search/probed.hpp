@@ -1,0 +1,33 @@
+// A finished step of a rate search.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "studies/capacity/search/rate_search.hpp"
+#include "harness/stats/confidence.hpp"
+
+namespace lockmark::capacity {
+
+// How much the load generator's host disturbed a step.
+struct step_noise {
+  double timer_lag_s = 0;               // at the percentile of the first objective
+  double longest_lag_s = 0;             // of a timer
+  std::optional<double> steal_share{};  // of the CPU time; nothing if it is unknown
+};
+
+struct probed {
+  probe what;
+  outcome verdict = outcome::unclear;
+  probe_result found;
+  std::vector<stats::quantile_estimate> quantiles;
+  bounds mean_wait_s;
+  double granted_per_s = 0;
+  bool pool_was_used_up = false;  // all clients were busy at some time
+  bool harness_to_blame = false;  // it missed an objective, and `noise` is enough to explain that
+  step_noise noise;
+  std::vector<std::string> runs;
+};
+
+}  // namespace lockmark::capacity

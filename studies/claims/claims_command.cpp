@@ -1,0 +1,152 @@
+// Common claims about distributed locks, put to the test.
+#include <fmt/core.h>
+#include <fmt/ranges.h>
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <memory>
+
+#include "studies/claims/report.hpp"
+#include "runner/console/wrap.hpp"
+#include "program/options/declare.hpp"
+#include "program/options/groups.hpp"
+#include "runner/jobs/job_template.hpp"
+#include "runner/next_step.hpp"
+#include "runner/runner.hpp"
+#include "workloads/jobs.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+constexpr std::uint64_t most_repetitions = 20;
+
+bool is_fault(const claims::experiment& x) {
+  return x.job.starts_with("faults/");
+}
+
+struct claims_options : command_options {
+  std::vector<std::string> ids;  // empty: all
+  bool quick = false;
+  bool full = false;
+  bool list = false;
+
+  // By chance three runs differ from three others once in ten times, five from five once in 126. A
+  // lock that a fault breaks in one of seven phases shows it in 20 with 95 %.
+  std::uint64_t repetitions_of(const claims::experiment& x) const {
+    if (is_fault(x)) return full ? most_repetitions : 1;
+    return full ? 5 : 3;
+  }
+};
+
+// "7" selects 7a, 7b and so on.
+bool wanted(const claims_options& g, const claims::claim& c) {
+  if (g.ids.empty()) return true;
+  return std::ranges::any_of(g.ids, [&](const std::string& id) {
+    return c.id == id || (c.id.size() == id.size() + 1 && c.id.starts_with(id) &&
+                          std::isalpha(static_cast<unsigned char>(c.id.back())) != 0);
+  });
+}
+
+std::vector<claims::claim> chosen(const claims_options& g) {
+  auto all = claims::read_claims(workloads::shipped_claims(), "claims.yaml");
+  std::vector<std::string> ids;
+  for (const auto& c : all) ids.push_back(c.id);
+  std::erase_if(all, [&](const claims::claim& c) { return !wanted(g, c); });
+  if (all.empty()) {
+    throw usage_error("unknown claim \"{}\"; choose from {}", fmt::join(g.ids, " "),
+                      fmt::join(ids, ", "));
+  }
+  return all;
+}
+
+// Repeats all experiments in turn, so that a machine that slows down affects all of them. A failing
+// run does not stop the others.
+claims::evidence gather(const claims_options& g, const claims::claim& what, runner& runs) {
+  std::map<std::string, job_template> jobs;
+  claims::runs_by_label made;
+  for (std::uint64_t i = 0; i < most_repetitions; ++i) {
+    for (const claims::experiment& x : what.experiments) {
+      if (runner::is_interrupted() || i >= g.repetitions_of(x)) continue;
+      job_changes changes{.defaults = {"lock=" + x.lock}, .overrides = x.set, .repetition = i};
+      const planned_run plan{fmt::format("claim {}: {}", what.id, x.label), i,
+                             x.job.substr(x.job.rfind('/') + 1),
+                             jobs.try_emplace(x.job, x.job).first->second.resolve(g, changes)};
+      if (i == 0) runs.folder().record_job(plan.row, plan.job);
+      if (auto run = runs.run_isolated(plan, "local:" + x.topology)) {
+        made[x.label].push_back(std::move(*run));
+      }
+    }
+  }
+  return claims::evidence(std::move(made));
+}
+
+int test_claims(const context& c, const claims_options& g, runner& runs) {
+  std::vector<claims::tested> all;
+  const auto result = [&] {
+    return with_failures(claims::output_of(all, own_name(c)), runs.folder().index().failures);
+  };
+  const auto save = [&runs](const report::output& of) {
+    for (const char* format : {"md", "json"}) {
+      runs.save(fmt::format("claims.{}", format), report::render(of, format));
+    }
+  };
+  for (const claims::claim& what : chosen(g)) {
+    if (runner::is_interrupted()) break;
+    claims::evidence found = gather(g, what, runs);
+    const claims::judgement verdict = judge(what, found);
+    runs.say(
+        fmt::format("claim {}: {}: {}", what.id, claims::name_of(verdict.is), verdict.because));
+    all.push_back({what, std::move(found), verdict});
+    save(runs.publish(result()));
+  }
+  const report::output whole = runs.ended(result());
+  if (!all.empty()) {
+    save(whole);
+    runs.save_report(whole);
+  }
+  return runs.finish(whole);
+}
+
+int print_list(const claims_options& g) {
+  for (const claims::claim& c : chosen(g)) {
+    print_columns(fmt::format("{:3}  {}\n     predicted: {}\n", c.id, c.says, c.predicts));
+  }
+  return 0;
+}
+
+}  // namespace
+
+command_action claims_command(CLI::App& app, const context& c) {
+  const auto g = std::make_shared<claims_options>();
+  app.add_option("claims", g->ids, "claims to test, such as 3 or 7c (default: all)")
+      ->type_name("CLAIM");
+  auto* const quick =
+      app.add_flag("--quick", g->quick,
+                   "run each benchmark three times and each fault scenario once (the default)");
+  app.add_flag("--full", g->full,
+               "run each benchmark five times and each fault scenario 20 times; testing all claims "
+               "takes about five hours")
+      ->excludes(quick);
+  app.add_flag("--list", g->list,
+               "list the claims and their predicted results without running anything");
+  g->output.out = "runs/claims";
+  declare_load_command(app, *g, how_many::several,
+                       "folder for claims.html, claims.md, claims.json and the run folders");
+  app.footer(
+      "Exit status:\n"
+      "  0  all experiments ran, regardless of their results\n"
+      "  2  usage error, or an experiment could not run\n"
+      "  3  interrupted, a run was incomplete, or INVALID runs left a claim open\n\n"
+      "Examples:\n"
+      "  lockmark claims --list\n"
+      "  lockmark claims 3a 7d");
+  return checked_action(app, *g, [c, g] {
+    if (g->list) return print_list(*g);
+    runner runs(c, *g, "claims", g->output.out);
+    return runs.conduct("claims", "lockmark claims", [&] { return test_claims(c, *g, runs); });
+  });
+}
+
+}  // namespace lockmark::cli

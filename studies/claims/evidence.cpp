@@ -1,0 +1,115 @@
+#include "studies/claims/evidence.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "harness/base/lists.hpp"
+
+namespace lockmark::claims {
+namespace {
+
+using json = nlohmann::ordered_json;
+
+bool took_place(const report::recorded_run& r) {
+  return r.content.at("run").at("complete") == true &&
+         !r.content.at("verdict").value("incomplete", false);
+}
+
+bool is_violated(const report::recorded_run& r) {
+  const json& found = r.content.at("verdict").at("violations");
+  return found.is_number() && found > 0;
+}
+
+bool has_valid_timings(const report::recorded_run& r) {
+  return took_place(r) && r.content.at("verdict").value("valid", json()) == true;
+}
+
+// Violations count even if the run is INVALID.
+bool is_evidence(const report::recorded_run& r) {
+  return took_place(r) || is_violated(r);
+}
+
+std::optional<figure> sorted(std::vector<double> values) {
+  if (values.empty()) return std::nullopt;
+  std::sort(values.begin(), values.end());
+  return figure{std::move(values)};
+}
+
+}  // namespace
+
+std::string show(const figure& f, const report::figure& of) {
+  const auto one = [&of](double value) { return report::value_text(of, value); };
+  if (f.values.size() == 1) return one(f.median());
+  return fmt::format("{} ({} to {})", one(f.median()), one(f.least()), one(f.most()));
+}
+
+double figure::median() const {
+  const std::size_t half = values.size() / 2;
+  return values.size() % 2 == 1 ? values[half] : (values[half - 1] + values[half]) / 2;
+}
+
+const std::vector<report::recorded_run>& evidence::of_label(std::string_view label) const {
+  static const std::vector<report::recorded_run> none;
+  const auto found = runs_.find(label);
+  return found == runs_.end() ? none : found->second;
+}
+
+std::optional<figure> evidence::of(std::string_view label, const report::figure& what) const {
+  std::vector<double> values;
+  for (const auto& r : of_label(label)) {
+    const bool is_timed = what.in == report::unit::time || what.in == report::unit::rate ||
+                          what.name == "success_rate";
+    if (is_timed ? !has_valid_timings(r) : !took_place(r)) continue;
+    const auto read = report::read_figure(what, r.content);
+    if (!read.value) return std::nullopt;
+    values.push_back(*read.value);
+  }
+  return sorted(std::move(values));
+}
+
+std::uint64_t evidence::violated_runs(std::string_view label) const {
+  return static_cast<std::uint64_t>(std::ranges::count_if(of_label(label), is_violated));
+}
+
+std::uint64_t evidence::runs(std::string_view label) const {
+  return static_cast<std::uint64_t>(std::ranges::count_if(of_label(label), is_evidence));
+}
+
+std::string evidence::invalid_runs_text() const {
+  std::vector<std::string> parts;
+  for (const auto& [label, all] : runs_) {
+    const auto first = std::ranges::find_if_not(all, has_valid_timings);
+    if (first == all.end()) continue;
+    const json reasons = first->content.at("verdict").value("reasons", json::array());
+    const json why = first->content.at("run").value("why", json());
+    const json reason = why.is_string() || reasons.empty() ? why : reasons.front();
+    parts.push_back(
+        fmt::format("{}: {} of {} runs were INVALID and their timings were left out{}", label,
+                    std::ssize(all) - std::ranges::count_if(all, has_valid_timings), all.size(),
+                    reason.is_string() ? " (" + reason.get<std::string>() + ")" : ""));
+  }
+  return joined(parts, {}, "; ");
+}
+
+bool evidence::has_incomplete_run() const {
+  return std::ranges::any_of(
+      runs_, [](const auto& each) { return !std::ranges::all_of(each.second, took_place); });
+}
+
+std::uint64_t evidence::never_recovered(std::string_view label) const {
+  const auto& all = of_label(label);
+  return static_cast<std::uint64_t>(std::count_if(all.begin(), all.end(), [](const auto& r) {
+    const auto faults = r.content.find("faults");
+    return is_evidence(r) && faults != r.content.end() && !faults->empty() &&
+           faults->back().at("recovery_ns").is_null();
+  }));
+}
+
+order compare(const figure& a, const figure& b) {
+  if (a.most() < b.least()) return order::below;
+  if (a.least() > b.most()) return order::above;
+  return order::unclear;
+}
+
+}  // namespace lockmark::claims

@@ -1,0 +1,224 @@
+#include "studies/claims/report.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <memory>
+
+#include "harness/report/record.hpp"
+#include "harness/report/sheet/sheet.hpp"
+#include "harness/report/verdict_view.hpp"
+
+namespace lockmark::claims {
+namespace {
+
+using json = nlohmann::ordered_json;
+using report::medium;
+
+constexpr std::array shown_figures{"tps", "success_rate", "p50", "p99"};
+
+// Of one experiment, or of all if `label` is empty.
+report::provenance origin_of(const evidence& e, const std::string& label = "") {
+  std::vector<report::provenance> all;
+  for (const auto& [its_label, runs] : e.all()) {
+    if (!label.empty() && its_label != label) continue;
+    for (const auto& run : runs) all.push_back(report::provenance_of_run(run.content));
+  }
+  return report::combined(all);
+}
+
+json json_of(const experiment& x, const evidence& e) {
+  json runs = json::array();
+  const auto found = e.all().find(x.label);
+  if (found != e.all().end()) {
+    for (const auto& r : found->second) runs.push_back(r.name);
+  }
+  json all{{"label", x.label}, {"lock", x.lock}, {"topology", x.topology},
+           {"job", x.job},     {"set", x.set},   {"runs", std::move(runs)}};
+  report::set_fields(report::provenance_fields(origin_of(e, x.label)), all);
+  return all;
+}
+
+json json_of(const tested& t) {
+  json experiments = json::array();
+  for (const experiment& x : t.what.experiments) experiments.push_back(json_of(x, t.found));
+  return {
+      {"claim", t.what.id},
+      {"says", t.what.says},
+      {"predicts", t.what.predicts},
+      {"mind", t.what.mind},
+      {"verdict", name_of(t.verdict.is)},
+      {"because", t.verdict.because},
+      {"explanation", t.verdict.explanation.empty() ? json() : json(name_of(t.verdict.explained))},
+      {"explained_by", t.verdict.explanation},
+      {"experiments", std::move(experiments)}};
+}
+
+// "1 run of each experiment": how much a verdict rests on.
+std::string runs_text(const tested& t) {
+  std::uint64_t least = ~std::uint64_t{0}, most = 0;
+  for (const experiment& x : t.what.experiments) {
+    least = std::min(least, t.found.runs(x.label));
+    most = std::max(most, t.found.runs(x.label));
+  }
+  if (least >= most) return fmt::format("{} run{} of each experiment", most, most == 1 ? "" : "s");
+  return fmt::format("{} to {} runs of each experiment", least, most);
+}
+
+report::sheet_table verdicts_table(const std::vector<tested>& all) {
+  report::sheet_table table{"",
+                            {{"", "claim", false},
+                             {"", "statement", false, true},
+                             {"", "verdict", false},
+                             {"", "evidence", false, true}}};
+  for (const tested& t : all) {
+    const std::string verdict(name_of(t.verdict.is));
+    const report::tone shade =
+        t.verdict.is == answer::inconclusive ? report::tone::doubtful : report::tone::plain;
+    table.rows.push_back(
+        {{t.what.id}, {t.what.says}, {verdict, shade, verdict}, {t.verdict.because}});
+  }
+  return table;
+}
+
+report::sheet_table experiments_table(const tested& t) {
+  report::sheet_table table{"",
+                            {{"", "experiment", false},
+                             {"", "lock", false, true},
+                             {"", "job", false, true},
+                             {"", "throughput"},
+                             {"", "success"},
+                             {"", "p50"},
+                             {"", "p99"},
+                             {"", "runs with violations"}}};
+  for (const experiment& x : t.what.experiments) {
+    table.rows.push_back(
+        {{x.label},
+         {x.lock + " on " + x.topology},
+         {fmt::format("{}{}{}", x.job, x.set.empty() ? "" : " ", fmt::join(x.set, " "))}});
+    for (const char* name : shown_figures) {
+      const report::figure& of = report::known_figure(name);
+      const auto f = t.found.of(x.label, of);
+      table.rows.back().push_back({f ? show(*f, of) : "-"});
+    }
+    table.rows.back().push_back(
+        {fmt::format("{} of {}", t.found.violated_runs(x.label), t.found.runs(x.label))});
+  }
+  return table;
+}
+
+std::string verdict_sentence(const tested& t) {
+  return fmt::format("Verdict: {}, based on {}. Evidence: {}.", name_of(t.verdict.is), runs_text(t),
+                     t.verdict.because);
+}
+
+void add_claim(const tested& t, const std::string& program, report::sheet& to) {
+  constexpr std::size_t indent = 2;
+  const bool is_terminal = to.made_for == medium::terminal;
+  report::sheet_section& section =
+      to.add_section(is_terminal ? fmt::format("Claim {}: {}.", t.what.id, t.what.says)
+                                 : fmt::format("{}. {}", t.what.id, t.what.says));
+  section.add({.text = verdict_sentence(t), .emphasis = std::string(name_of(t.verdict.is))});
+  section.add({.text = "Prediction: " + t.what.predicts, .indent = indent});
+  section.add({.text = "Explanation: " + t.what.mind, .indent = indent});
+  if (!t.verdict.explanation.empty()) {
+    const std::string explained(name_of(t.verdict.explained));
+    section.add({.text = fmt::format("This explanation is {}. Evidence: {}.", explained,
+                                     t.verdict.explanation),
+                 .indent = indent,
+                 .emphasis = explained});
+  }
+  section.add_table(experiments_table(t));
+  section.add_all(report::provenance_lines(origin_of(t.found)), report::text_role::line);
+  // Pages are shared, so they do not have the path of this user's program.
+  section.add({.text = "To reproduce:",
+               .command = is_terminal ? command_for(t.what, program) : command_for(t.what)});
+}
+
+report::record experiment_record(const tested& t, const experiment& x) {
+  report::record fields{{"claim", t.what.id},
+                        {"says", t.what.says},
+                        {"verdict", name_of(t.verdict.is)},
+                        {"because", t.verdict.because},
+                        {"experiment", x.label},
+                        {"lock", x.lock},
+                        {"topology", x.topology},
+                        {"job", x.job},
+                        {"set", x.set},
+                        {"runs", t.found.runs(x.label)},
+                        {"violated_runs", t.found.violated_runs(x.label)}};
+  for (const char* name : shown_figures) {
+    const report::figure& of = report::known_figure(name);
+    const auto f = t.found.of(x.label, of);
+    fields.emplace_back(of.csv, f ? report::value_json(of, {f->median()}) : json());
+  }
+  report::append_fields(report::provenance_fields(origin_of(t.found, x.label)), fields);
+  return fields;
+}
+
+std::string claims_csv(const std::vector<tested>& all, const verdicts::verdict& v) {
+  std::vector<report::record> records;
+  for (const tested& t : all) {
+    for (const experiment& x : t.what.experiments) records.push_back(experiment_record(t, x));
+  }
+  const tested none{claim{}, evidence({}), judgement{}};
+  return report::csv_document(experiment_record(none, experiment{}), records, v);
+}
+
+// A claim that turns out to be false is a result like any other.
+verdicts::ledger ledger_of_claim(const tested& t) {
+  using verdicts::kind;
+  verdicts::ledger found;
+  const std::string invalid = t.found.invalid_runs_text();
+  t.found.has_incomplete_run() ? found.leave_open(kind::completed, invalid)
+                               : found.prove(kind::completed, 1);
+  if (t.verdict.is != answer::inconclusive) return found;
+  found.leave_open(invalid.empty() ? kind::advisory : kind::valid_timings, t.verdict.because,
+                   "inconclusive");
+  return found;
+}
+
+report::test_case claim_case(const tested& t) {
+  report::test_case c;
+  c.scenario = "claims";
+  c.name = fmt::format("{}. {}", t.what.id, t.what.says);
+  c.report = verdict_sentence(t);
+  c.properties = {{"verdict", std::string(name_of(t.verdict.is))}};
+  report::add_provenance(origin_of(t.found), c);
+  report::set_result(c, verdicts::conclude(ledger_of_claim(t)), c.report);
+  return c;
+}
+
+}  // namespace
+
+std::string command_for(const claim& c, const std::string& program) {
+  return fmt::format("{} claims {}", program, c.id);
+}
+
+report::output output_of(const std::vector<tested>& all, const std::string& program) {
+  const auto shared = std::make_shared<const std::vector<tested>>(all);
+  const auto fill = [shared, program](report::sheet& to) {
+    to.title = "Claims about distributed locks";
+    if (to.made_for != medium::terminal) to.add_section().add_table(verdicts_table(*shared));
+    for (const tested& t : *shared) add_claim(t, program, to);
+  };
+  const auto document = [shared](const verdicts::verdict& v) {
+    json list = json::array();
+    for (const tested& t : *shared) list.push_back(json_of(t));
+    return report::json_document(std::move(list), v);
+  };
+  report::output result{
+      .fill = fill, .json = document, .csv = [shared](const verdicts::verdict& v) {
+        return claims_csv(*shared, v);
+      }};
+  for (const tested& t : all) {
+    result.cases.push_back(claim_case(t));
+    result.obligations.add(ledger_of_claim(t), "claim " + t.what.id);
+  }
+  return result;
+}
+
+}  // namespace lockmark::claims

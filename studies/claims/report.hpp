@@ -1,0 +1,27 @@
+// The verdicts on the claims, as a page that people can check.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "studies/claims/claim.hpp"
+#include "harness/report/output.hpp"
+
+namespace lockmark::claims {
+
+struct tested {
+  claim what;
+  evidence found;
+  judgement verdict;
+};
+
+// A table of verdicts, then each claim with its prediction, its explanation, the results of every
+// experiment and the command that repeats it. `program` is what the user types for lockmark. CSV
+// has one row per experiment. The JUnit case of a claim is skipped if it is inconclusive, and
+// passes otherwise, because a refuted claim is a finding and not a failure.
+report::output output_of(const std::vector<tested>& all, const std::string& program);
+
+// "lockmark claims 7c"
+std::string command_for(const claim& c, const std::string& program = "lockmark");
+
+}  // namespace lockmark::claims

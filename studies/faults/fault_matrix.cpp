@@ -1,0 +1,124 @@
+#include "studies/faults/fault_matrix.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "harness/report/formats.hpp"
+#include "harness/report/row.hpp"
+#include "harness/report/text.hpp"
+#include "harness/verdict/run_ledger.hpp"
+
+namespace lockmark::report {
+
+namespace {
+
+using json = nlohmann::ordered_json;
+
+std::string theory_of(const json& predicted) {
+  if (predicted.is_null()) return "";
+  const std::int64_t least_ns = whole_number(predicted.at("least_ns"));
+  const std::string why = predicted.at("why");
+  if (predicted.at("most_ns").is_null()) return fmt::format("never: {}", why);
+  const std::int64_t most_ns = whole_number(predicted.at("most_ns"));
+  if (least_ns == most_ns) return fmt::format("{}: {}", duration_text(least_ns), why);
+  return fmt::format("{} to {}: {}", duration_text(least_ns), duration_text(most_ns), why);
+}
+
+void add_reason(fault_cell& cell, const std::string& reason) {
+  if (std::ranges::find(cell.reasons, reason) == cell.reasons.end()) cell.reasons.push_back(reason);
+}
+
+void add_progress(fault_cell& cell, const json& verdict) {
+  const json progress = verdict.value("progress", json());
+  if (progress.is_null() || progress.at("keys").empty()) return;
+  const std::string state = progress.at("state");
+  if (state == "stuck") ++cell.stuck;
+  if (state == "expected") ++cell.stuck_expected;
+  add_reason(cell, progress.at("keys").at(0).at("text"));
+}
+
+void add_run(fault_cell& cell, const json& content) {
+  ++cell.runs;
+  const json& verdict = content.at("verdict");
+  const bool finished = content.at("run").at("complete").get<bool>();
+  const bool complete = finished && !verdict.value("incomplete", false);
+  if (!complete) ++cell.incomplete;
+  if (!finished) {
+    const json why = content.at("run").value("why", json());
+    if (why.is_string()) {
+      const bool is_of_probe = look(verdict, {"probe", "text"}) == why;
+      add_reason(cell, (is_of_probe ? "" : "could not finish: ") + why.get<std::string>());
+    }
+  } else if (verdict.value("valid", json()) == false && !verdict.at("reasons").empty()) {
+    add_reason(cell, fmt::format("INVALID{}: {}", complete ? " timings" : "",
+                                 verdict.at("reasons").at(0).get<std::string>()));
+  }
+  add_progress(cell, verdict);
+  if (const json checked = verdict.value("checked", json());
+      !checked.is_null() && checked.at("all") == false) {
+    const json& note = checked.at("message");
+    add_reason(cell, text_of(message{note.at("id").get<std::string>(), note.at("values")}));
+  }
+  const verdicts::ledger found = verdicts::under_faults(verdicts::ledger_of_run(content));
+  cell.obligations.add(found);
+  if (lock_state_of(found) == verdicts::lock_state::not_tested) ++cell.untested;
+  if (lock_state_of(found) == verdicts::lock_state::held) ++cell.safe;
+  cell.lost_updates += count_of(look(content, {"safety", "lost_updates"})) +
+                       count_of(look(content, {"safety", "guard", "lost_updates"}));
+  const json& violations = verdict.at("violations");
+  if (!violations.is_null() && violations > 0) {
+    ++cell.violated;
+    cell.violations += whole_count(violations);
+    cell.stale_tokens += std::min(token_findings(content), whole_count(violations));
+  }
+  if (content.at("safety").contains("guard") && !content.at("safety").at("guard").is_null()) {
+    const json& guard = content.at("safety").at("guard");
+    cell.stale_accesses += whole_count(guard.at("stale_accesses"));
+    cell.fenced = guard.at("fenced");
+  }
+  if (!content.contains("faults") || content.at("faults").empty()) return;
+  for (const json& fault : content.at("faults")) {
+    cell.among_others += whole_count(fault.at("violations_among_others"));
+  }
+  const json& last = content.at("faults").back();
+  const json& recovery = last.at("recovery_ns");
+  cell.recoveries_ns.push_back(recovery.is_null() ? std::nullopt
+                                                  : std::optional(whole_number(recovery)));
+  cell.theory = theory_of(last.at("predicted"));
+  if (last.at("agrees") == true) ++cell.agreeing;
+  if (!cell.theory.empty() && last.at("agrees").is_null()) ++cell.not_observed;
+}
+
+}  // namespace
+
+std::vector<fault_cell> fault_cells(const std::vector<recorded_run>& runs) {
+  std::vector<row> locks;
+  locks.reserve(runs.size());
+  for (const recorded_run& run : runs) locks.push_back(from_content(run, lock_in));
+  locks = named(std::move(locks));
+  std::vector<fault_cell> cells;
+  for (std::size_t i = 0; i < runs.size(); ++i) {
+    from_content(runs[i], [&](const json& content) {
+      const row& lock = locks[i];
+      fault_cell fresh;
+      fresh.scenario = content.at("run").at("scenario");
+      fresh.lock = lock.lock + lock.implementation.substr(implementation_summary(lock).size());
+      fresh.name = name_with_options(lock);
+      fresh.client_file = lock.client_file;
+      fresh.is_external = lock.is_external();
+      fresh.topology = content.at("run").at("topology");
+      auto cell = std::ranges::find_if(cells, [&fresh](const fault_cell& c) {
+        return c.scenario == fresh.scenario && c.name == fresh.name && c.topology == fresh.topology;
+      });
+      if (cell == cells.end()) {
+        fresh.origin = provenance_of_run(content);
+        cell = cells.insert(cells.end(), std::move(fresh));
+      }
+      add_run(*cell, content);
+    });
+  }
+  return cells;
+}
+
+}  // namespace lockmark::report

@@ -1,0 +1,295 @@
+// The fault matrix in every format.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+#include <string_view>
+
+#include "harness/base/lists.hpp"
+#include "studies/faults/fault_matrix.hpp"
+#include "harness/report/formats.hpp"
+#include "harness/report/record.hpp"
+#include "harness/report/sheet/sheet.hpp"
+#include "harness/report/text.hpp"
+#include "harness/report/verdict_view.hpp"
+
+namespace lockmark::report {
+namespace {
+
+constexpr std::size_t lock_indent = 2, figure_indent = 4;
+
+std::string counted(std::uint64_t n, std::string_view what) {
+  return fmt::format("{} {}{}", n, what, n == 1 ? "" : "s");
+}
+
+// REQUIRES: no run was safe.
+std::string not_safe_text(const fault_cell& cell) {
+  return cell.untested == cell.runs ? "not tested" : "not fully tested";
+}
+
+std::string held_text(const fault_cell& c) {
+  if (c.violated > 0)
+    return fmt::format("violated in {} of {}", c.violated, counted(c.runs, "run"));
+  if (c.stuck > 0) return fmt::format("STUCK in {} of {}", c.stuck, counted(c.runs, "run"));
+  if (c.safe > 0) return fmt::format("safe in {} of {}", c.safe, counted(c.runs, "run"));
+  return not_safe_text(c);
+}
+
+// The longest of several.
+std::string recovery_text(const fault_cell& c) {
+  if (c.recoveries_ns.empty()) return "";
+  std::int64_t longest_ns = 0;
+  for (const auto& r : c.recoveries_ns) {
+    if (!r) return "never";
+    longest_ns = std::max(longest_ns, *r);
+  }
+  return duration_text(longest_ns);
+}
+
+std::string next_grant_text(const fault_cell& c) {
+  const std::string recovery = recovery_text(c);
+  if (recovery.empty()) return "";
+  if (recovery == "never") return "no grant after the fault";
+  return fmt::format("next grant {}{} after the fault",
+                     c.recoveries_ns.size() > 1 ? "at most " : "", recovery);
+}
+
+tone shade_of(const fault_cell& c) {
+  return tone_of(verdicts::conclude(c.obligations));
+}
+
+// Two at once, of that those without the paused or dead holder, and what a fence would have done.
+std::string overlaps_text(const fault_cell& c) {
+  std::string text = fmt::format(
+      "{} overlapped with another client's hold ({} between clients that the fault did not target)",
+      counted(c.violations - c.stale_tokens, "hold"), c.among_others);
+  if (c.stale_accesses > 0) {
+    text += fmt::format(". The protected resource received {}, which {}",
+                        counted(c.stale_accesses, "stale write"),
+                        c.fenced ? "it can reject by checking the fencing token"
+                                 : "it cannot reject because this lock has no fencing token");
+  }
+  return text;
+}
+
+std::string theory_text(const fault_cell& c) {
+  const auto colon = c.theory.find(": ");  // between the time and the reason
+  std::string text = fmt::format("predicted recovery time: {} ({} of {}", c.theory.substr(0, colon),
+                                 c.agreeing, counted(c.recoveries_ns.size(), "run"));
+  text += c.recoveries_ns.size() == 1 ? " matches" : " match";
+  if (c.not_observed > 0) text += fmt::format(", {} ended too early to check", c.not_observed);
+  return text + (colon == std::string::npos ? ")" : "). Reason" + c.theory.substr(colon));
+}
+
+// "2/3 violated, 1.5 s"
+sheet_cell matrix_cell(const fault_cell& c) {
+  const std::string failure = c.violated > 0 ? fmt::format("{}/{} violated", c.violated, c.runs)
+                              : c.stuck > 0  ? fmt::format("{}/{} STUCK", c.stuck, c.runs)
+                                             : "";
+  std::string text = !failure.empty() ? failure : c.safe > 0 ? "safe" : not_safe_text(c);
+  if (!c.recoveries_ns.empty()) text += ", " + recovery_text(c);
+  if (c.stuck_expected > 0) text += " (expected)";
+  if (c.incomplete > 0) text += fmt::format(", {} incomplete", c.incomplete);
+  return {text, shade_of(c), failure};
+}
+
+// An external client is listed with the built-in locks for its server.
+std::string backend_name(const fault_cell& c) {
+  if (c.is_external) return c.topology.substr(0, c.topology.find('-'));
+  return c.lock.substr(0, c.lock.find('/'));
+}
+
+sheet_table matrix_table(std::vector<fault_cell> cells, const std::string& backend) {
+  std::erase_if(cells, [&](const fault_cell& c) { return backend_name(c) != backend; });
+  const std::vector<std::string> scenarios = distinct(cells, &fault_cell::scenario);
+  sheet_table table{"", {{"", "lock", false}, {"", "topology", false}}, 2};
+  for (const std::string& scenario : scenarios) table.columns.push_back({"", scenario, false});
+  for (const fault_cell& c : cells) {
+    auto line = std::ranges::find_if(table.rows, [&c](const std::vector<sheet_cell>& each) {
+      return each[0].text == c.name && each[1].text == c.topology;
+    });
+    if (line == table.rows.end()) {
+      line = table.rows.emplace(line, table.columns.size(), sheet_cell{"-"});
+      (*line)[0].text = c.name;
+      (*line)[1].text = c.topology;
+    }
+    const auto column = std::ranges::find(scenarios, c.scenario) - scenarios.begin();
+    (*line)[static_cast<std::size_t>(column) + table.key_columns] = matrix_cell(c);
+  }
+  return table;
+}
+
+void add_scenario_table(const std::vector<fault_cell>& cells, sheet_section& to) {
+  sheet_table table{"",
+                    {{"", "lock", false},
+                     {"", "topology", false},
+                     {"", "runs"},
+                     {"", "runs with violations"},
+                     {"", "violations"},
+                     {"", "between untargeted clients"},
+                     {"", "lost updates"},
+                     {"", "stale accesses"},
+                     {"", "fencing", false},
+                     {"", "longest recovery"},
+                     {"", "predicted recovery", false, true},
+                     {"", "runs as predicted", false}},
+                    2};
+  std::vector<std::string> notes;
+  for (const fault_cell& c : cells) {
+    std::string agreeing = fmt::format("{} of {}", c.agreeing, c.recoveries_ns.size());
+    if (c.not_observed > 0) agreeing += fmt::format(", {} not observed", c.not_observed);
+    table.rows.push_back({{c.name},
+                          {c.topology},
+                          {std::to_string(c.runs)},
+                          {std::to_string(c.violated), c.violated > 0 ? tone::bad : tone::plain},
+                          {std::to_string(c.violations)},
+                          {std::to_string(c.among_others)},
+                          {std::to_string(c.lost_updates)},
+                          {std::to_string(c.stale_accesses)},
+                          {c.fenced ? "would reject stale accesses" : "no token"},
+                          {recovery_text(c)},
+                          {c.theory},
+                          {c.theory.empty() ? "" : agreeing}});
+    for (const std::string& reason : c.reasons) {
+      notes.push_back(fmt::format("{} on {}: {}", c.name, c.topology, reason));
+    }
+  }
+  to.add_table(std::move(table));
+  to.add_all(notes, text_role::note);
+}
+
+std::vector<std::string> details_of(const fault_cell& c) {
+  std::vector<std::string> all;
+  if (c.violations > c.stale_tokens) all.push_back(overlaps_text(c));
+  if (c.stale_tokens > 0) {
+    all.push_back(counted(c.stale_tokens, "grant") + " with a fencing token that did not increase");
+  }
+  if (c.lost_updates > 0) all.push_back(counted(c.lost_updates, "lost update"));
+  all.insert(all.end(), c.reasons.begin(), c.reasons.end());
+  if (!c.theory.empty()) all.push_back(theory_text(c));
+  return all;
+}
+
+void add_scenario_paragraphs(const std::vector<fault_cell>& cells, sheet_section& to) {
+  for (const fault_cell& c : cells) {
+    to.add({.text = fmt::format("{} on {}: {}", c.name, c.topology, verdict_text(c)),
+            .shade = shade_of(c),
+            .indent = lock_indent});
+    for (const std::string& detail : details_of(c))
+      to.add({.text = detail, .indent = figure_indent});
+  }
+}
+
+void add_fault_summary(const std::vector<fault_cell>& cells, sheet& to) {
+  const auto safe = std::ranges::count_if(cells, [](const auto& c) { return c.safe == c.runs; });
+  const auto failed = std::ranges::count(cells, tone::bad, shade_of);
+  std::string text =
+      fmt::format("{} of {} combinations of lock and scenario were safe.", safe, cells.size());
+  if (failed > 0) text += fmt::format(" Violated or stuck: {}.", failed);
+  if (const auto others = std::ssize(cells) - safe - failed; others > 0) {
+    text += fmt::format(" Not fully tested: {}.", others);
+  }
+  to.conclusion.add({text});
+}
+
+void fill_faults(const std::vector<fault_cell>& cells, const std::vector<std::string>& skipped,
+                 sheet& to) {
+  const bool is_terminal = to.made_for == medium::terminal;
+  to.title = "Locks under faults";
+  to.method = provenance_lines(combined(distinct(cells, &fault_cell::origin)));
+  if (to.made_for == medium::html) add_fault_summary(cells, to);
+  if (!is_terminal) {
+    sheet_section& matrices = to.add_section();
+    for (const std::string& backend : distinct(cells, backend_name)) {
+      matrices.add_table(matrix_table(cells, backend));
+    }
+  }
+  for (const std::string& scenario : distinct(cells, &fault_cell::scenario)) {
+    std::vector<fault_cell> its = cells;
+    std::erase_if(its, [&](const fault_cell& c) { return c.scenario != scenario; });
+    (is_terminal ? add_scenario_paragraphs : add_scenario_table)(its, to.add_section(scenario));
+  }
+  to.add_section("Skipped scenarios").add_all(skipped, text_role::item);
+}
+
+record cell_fields(const fault_cell& c) {
+  json recoveries = json::array();
+  for (const auto& r : c.recoveries_ns) recoveries.push_back(r ? json(*r) : json());
+  record fields{{"scenario", c.scenario},
+                {"lock", c.lock},
+                {"topology", c.topology},
+                {"runs", c.runs},
+                {"violated", c.violated},
+                {"incomplete", c.incomplete},
+                {"violations", c.violations},
+                {"among_others", c.among_others},
+                {"stale_accesses", c.stale_accesses},
+                {"fenced", c.fenced},
+                {"recoveries_ns", std::move(recoveries)},
+                {"theory", text_or_null(c.theory)},
+                {"agreeing", c.agreeing},
+                {"not_observed", c.not_observed},
+                {"stale_tokens", c.stale_tokens},
+                {"stuck", c.stuck},
+                {"stuck_expected", c.stuck_expected},
+                {"reasons", c.reasons},
+                {"safe", c.safe},
+                {"name", c.name},
+                {"client_file", text_or_null(c.client_file)}};
+  append_fields(provenance_fields(c.origin), fields);
+  fields.emplace_back("lost_updates", c.lost_updates);
+  fields.emplace_back("grade", name_of(verdicts::conclude(c.obligations).is()));
+  return fields;
+}
+
+test_case case_of_cell(const fault_cell& cell) {
+  test_case c;
+  c.scenario = cell.scenario;
+  c.name = fmt::format("{} on {}", cell.name, cell.topology);
+  set_result(c, verdicts::conclude(cell.obligations), verdict_text(cell));
+  c.report = verdict_text(cell) + "\n" + joined(details_of(cell), {}, "\n");
+  add_provenance(cell.origin, c);
+  return c;
+}
+
+}  // namespace
+
+std::string verdict_text(const fault_cell& cell) {
+  std::string text = held_text(cell);
+  const std::string next = next_grant_text(cell);
+  if (!next.empty()) text += "; " + next;
+  if (cell.incomplete > 0) text += fmt::format("; {} incomplete", counted(cell.incomplete, "run"));
+  return text;
+}
+
+output faults_output(const std::vector<recorded_run>& runs,
+                     const std::vector<std::string>& skipped) {
+  const auto cells = std::make_shared<const std::vector<fault_cell>>(fault_cells(runs));
+  const auto records = [cells] {
+    std::vector<record> all;
+    for (const fault_cell& c : *cells) all.push_back(cell_fields(c));
+    return all;
+  };
+  output result{
+      .fill = [cells, skipped](sheet& to) { fill_faults(*cells, skipped, to); },
+      .json =
+          [records](const verdicts::verdict& v) { return json_document(objects_of(records()), v); },
+      .csv =
+          [records](const verdicts::verdict& v) {
+            return csv_document(cell_fields({}), records(), v);
+          }};
+  for (const fault_cell& c : *cells) {
+    result.cases.push_back(case_of_cell(c));
+    result.obligations.add(c.obligations,
+                           fmt::format("{} {} on {}", c.name, c.scenario, c.topology));
+  }
+  for (const std::string& line : skipped) {
+    test_case& c = result.cases.emplace_back();
+    c.scenario = "skipped scenarios";
+    c.name = line;
+    set_not_applicable(c, "", line);
+  }
+  return result;
+}
+
+}  // namespace lockmark::report

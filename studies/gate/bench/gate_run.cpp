@@ -1,0 +1,219 @@
+#include "studies/gate/bench/gate_run.hpp"
+
+#include <fmt/format.h>
+#include <sys/wait.h>
+
+#include <algorithm>
+#include <csignal>
+#include <sstream>
+
+#include "deploy/local/error.hpp"
+#include "deploy/local/process.hpp"
+#include "harness/base/files.hpp"
+#include "harness/config/redaction.hpp"
+#include "runner/execution/execute.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+using namespace std::chrono_literals;
+
+// The rest of the last line with this prefix; empty if there is none.
+std::string last_after(const std::string& log, std::string_view beginning) {
+  std::istringstream lines(log);
+  std::string found;
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with(beginning)) found = line.substr(beginning.size());
+  }
+  return found;
+}
+
+// The last error in the log, with the indented lines of its stack trace or compiler output.
+std::string last_error(const std::string& log) {
+  constexpr std::string_view beginning = "lockmark: ";
+  std::istringstream lines(log);
+  std::string found;
+  bool continues = false;
+  for (std::string line; std::getline(lines, line);) {
+    const bool begins = line.starts_with(beginning);
+    continues = begins || (continues && (line.empty() || line.starts_with(' ')));
+    if (begins) {
+      found = line.substr(beginning.size());
+    } else if (continues && !line.empty()) {
+      found += "\n" + line;
+    }
+  }
+  return found;
+}
+
+// A side may be an older lockmark, which refuses the keys that were added since.
+std::string without_defaults(const config::job& job) {
+  const auto options = config::job_options();
+  auto settings = config::write_all(options, job);
+  for (const auto& preset : config::write_all(options, config::default_job())) {
+    std::erase(settings, preset);
+  }
+  return config::print_settings(settings);
+}
+
+}  // namespace
+
+// Assignments that contain a user's command or another secret go into a job file: arguments can be
+// read by every user of the machine. The folder is removed with the object.
+class private_job {
+ public:
+  private_job(const gate_run_request& e, const std::vector<std::string>& set)
+      : job_(e.job), set_(set) {
+    const auto is_open = [](const auto& text) { return config::redacted_argument(text) == text; };
+    if (std::ranges::all_of(set, is_open)) return;
+    const named_job whole = find_job(e.job, set);
+    folder_ = e.runs / fmt::format(".{}-job", e.side.name);
+    std::filesystem::remove_all(folder_);
+    create_private_folders(folder_);
+    const auto stem = whole.name.substr(whole.name.rfind('/') + 1);
+    job_ = (folder_ / fmt::format("{}.yaml", stem)).string();
+    set_.clear();
+    write_whole_file(job_, without_defaults(whole.job));
+  }
+  private_job(const private_job&) = delete;
+  private_job& operator=(const private_job&) = delete;
+  ~private_job() {
+    std::error_code ignored;
+    if (!folder_.empty()) std::filesystem::remove_all(folder_, ignored);
+  }
+
+  const std::string& job() const { return job_; }
+  const std::vector<std::string>& set() const { return set_; }
+
+ private:
+  std::string job_;
+  std::vector<std::string> set_;
+  std::filesystem::path folder_;
+};
+
+namespace {
+
+local::launch launch_of(const gate_run_request& e, const private_job& job,
+                        const std::filesystem::path& log) {
+  const open_url target = without_password(e.url, e.side.program == this_lockmark);
+  local::launch what;
+  what.argv = {e.side.program, "run", job.job(), "--out", e.runs.string(), "--quiet"};
+  if (!target.url.empty()) {
+    what.argv.push_back("--on");
+    what.argv.push_back(target.url);
+  }
+  for (const std::string& assignment : job.set()) {
+    what.argv.push_back("--set");
+    what.argv.push_back(assignment);
+  }
+  what.argv.insert(what.argv.end(), e.arguments.begin(), e.arguments.end());
+  what.working_directory = std::filesystem::current_path();
+  what.log = log;
+  if (!target.variable.empty()) what.environment = {target.variable};
+  return what;
+}
+
+}  // namespace
+
+side_process::side_process(gate_run_request request)
+    : request_(std::move(request)),
+      log_(request_.runs / fmt::format("{}.log", request_.side.name)) {}
+
+side_process::~side_process() {
+  stop();
+}
+
+void side_process::restart_for_each_block() {
+  offers_channel_ = false;
+  stop();
+}
+
+void side_process::start(std::uint64_t seed) {
+  std::filesystem::remove(log_);
+  std::vector<std::string> set{fmt::format("seed={}", seed)};
+  set.insert(set.end(), request_.side.set.begin(), request_.side.set.end());
+  job_ = std::make_unique<private_job>(request_, set);
+  local::launch what = launch_of(request_, *job_, log_);
+  if (probe_.is_final) what.environment.push_back(probe_variable(*probe_.finding));
+  auto [ours, theirs] = gate_channel::create();
+  if (offers_channel_) {
+    what.input = theirs.descriptor();
+    what.environment.push_back(fmt::format("{}=1", gate_channel::variable));
+  }
+  try {
+    child_ = local::spawn(what);
+  } catch (const local::start_error& error) {
+    throw run_failure(fmt::format("the {}'s run failed: {}", request_.side.name, error.what()));
+  }
+  channel_ = std::move(ours);
+  interrupts_passed_on_ = 0;
+  is_first_block_ = true;
+}
+
+report::recorded_run side_process::read_block(const std::string& folder) {
+  report::recorded_run block = report::read_run(folder);
+  const auto found = probe_of(block);
+  if (std::exchange(is_first_block_, false) && found) probe_.add(*found);
+  return block;
+}
+
+// Lets a waiting process clean up its servers, and prints any warning about that.
+void side_process::stop() {
+  if (child_.pid() == 0) return;
+  interrupts_passed_on_ = interrupts();
+  reap({});
+  const std::string warning = last_after(readable_text(log_), "lockmark: ");
+  if (!warning.empty()) fmt::print(stderr, "lockmark: the {}: {}\n", request_.side.name, warning);
+  std::error_code ignored;
+  std::filesystem::remove(log_, ignored);
+}
+
+void side_process::pass_on_interrupts() {
+  if (interrupts() <= interrupts_passed_on_) return;
+  interrupts_passed_on_ = interrupts();
+  child_.signal(SIGINT);
+}
+
+// Returns the status as waitpid gives it.
+int side_process::reap(const std::function<void()>& meanwhile) {
+  channel_.reset();
+  while (!child_.exits_within(200ms)) {
+    if (meanwhile) meanwhile();
+    pass_on_interrupts();
+  }
+  const int status = std::exchange(child_, {}).wait();
+  job_.reset();
+  return status;
+}
+
+report::recorded_run side_process::measure(std::uint64_t seed,
+                                           const std::function<void()>& meanwhile) {
+  if (child_.pid() == 0) {
+    start(seed);
+  } else {
+    const auto is_seed = [](const std::string& text) { return text.starts_with("seed="); };
+    const bool is_fixed = std::ranges::any_of(request_.side.set, is_seed);
+    channel_->send(
+        std::to_string(is_fixed ? find_job(request_.job, request_.side.set).job.seed : seed));
+  }
+  while (channel_->is_open() && !child_.exits_within(0ms)) {
+    const std::optional<std::string> message = channel_->receive(200ms);
+    if (message && *message != gate_channel::greeting) return read_block(*message);
+    can_stay_running_ = can_stay_running_ || message.has_value();
+    meanwhile();
+    pass_on_interrupts();
+  }
+  const int status = reap(meanwhile);
+  const std::string said = readable_text(log_);
+  const std::string folder = last_after(said, "run folder: ");
+  const int exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+  if (folder.empty() || exit_code < 0 || exit_code == 2) {
+    const std::string sentence = last_error(said);
+    throw run_failure(fmt::format("the {}'s run failed: {}", request_.side.name,
+                                  sentence.empty() ? local::describe_status(status) : sentence));
+  }
+  std::filesystem::remove(log_);
+  return read_block(folder);
+}
+
+}  // namespace lockmark::cli

@@ -1,0 +1,165 @@
+#include "studies/gate/bench/gate_side.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "harness/base/errors.hpp"
+#include "harness/base/glob.hpp"
+#include "harness/base/redact.hpp"
+#include "harness/config/redaction.hpp"
+#include "harness/config/settings.hpp"
+#include "harness/config/target.hpp"
+#include "runner/jobs/client_option.hpp"
+#include "runner/jobs/short_options.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+constexpr std::string_view password_variable = "LOCKMARK_GATE_PASSWORD";
+
+// An executable file as an absolute path, which is valid in any folder.
+std::string program_at(const std::string& name, const std::string& path) {
+  std::error_code failed;
+  const auto file = std::filesystem::canonical(path, failed);
+  const auto all = std::filesystem::perms::owner_exec | std::filesystem::perms::group_exec |
+                   std::filesystem::perms::others_exec;
+  const bool runs =
+      !failed && std::filesystem::is_regular_file(file) &&
+      (std::filesystem::status(file).permissions() & all) != std::filesystem::perms::none;
+  if (!runs) {
+    throw usage_error(
+        "--{}: with={} is not an executable file; give the path of a lockmark executable", name,
+        path);
+  }
+  return file.string();
+}
+
+bool is_side_key(const std::string& key) {
+  const auto matches = [&key](const auto& option) { return matches_glob(option.name, key); };
+  return key == "on" || key == "with" || key == "client" ||
+         std::ranges::any_of(config::job_options(), matches);
+}
+
+}  // namespace
+
+std::vector<std::string> words_of(std::string_view text) {
+  std::vector<std::string> words;
+  std::string word;
+  bool begun = false;
+  char quote = '\0';
+  int depth = 0;
+  for (const char c : text) {
+    if (quote != '\0') {
+      if (c == quote) {
+        quote = '\0';
+      } else {
+        word += c;
+      }
+    } else if (c == '\'' || c == '"') {
+      quote = c;
+      begun = true;
+    } else if (c == ' ' && depth == 0) {
+      if (begun) words.push_back(std::move(word));
+      word.clear();
+      begun = false;
+    } else {
+      depth += c == '(' ? 1 : c == ')' ? -1 : 0;
+      word += c;
+      begun = true;
+    }
+  }
+  if (begun) words.push_back(std::move(word));
+  return words;
+}
+
+gate_side read_side(gate_side common, const std::string& name,
+                    const std::vector<std::string>& given) {
+  gate_side side = std::move(common);
+  side.name = name;
+  for (const std::string& text : given) {
+    bool may_continue = false;  // the previous word may be the start of a connection string
+    for (const std::string& word : words_of(text)) {
+      const auto equals = word.find('=');
+      const bool has_key = equals != 0 && equals < word.find_first_of(":@;");
+      const std::string key = word.substr(0, equals);
+      if (may_continue && !(has_key && is_side_key(key))) {
+        // The word may be part of a password.
+        throw usage_error(
+            "--{0}: expected a job key after the target; put a connection string with spaces "
+            "in quotes: --{0} \"on='host=HOST dbname=NAME'\"",
+            name);
+      }
+      if (!has_key) {
+        // It may be a target without its "on=", and so contain a password.
+        throw usage_error(
+            "--{}: expected on=TARGET, with=PATH or a job's KEY=VALUE (such as lock=redis/lua), "
+            "not {}",
+            name, config::in_quotes(config::redacted_argument(word)));
+      }
+      may_continue = find_secret_value(word) != word.npos;
+      if (key == "on") {
+        side.target = word.substr(equals + 1);
+        may_continue = !config::parse_target(side.target);
+        continue;
+      }
+      if (key == "with") {
+        side.program = program_at(name, word.substr(equals + 1));
+      } else if (key == "client") {
+        const std::vector<std::string> client = read_client(word.substr(equals + 1)).settings();
+        side.set.insert(side.set.end(), client.begin(), client.end());
+      } else if (const auto wrong = config::key_problem(key)) {
+        throw usage_error("--{}: {}", name, wrong->sentence);
+      } else {
+        side.set.push_back(word);
+      }
+      const std::string shown = config::redacted_argument(word);
+      const char* quote = shown.find(' ') == shown.npos ? "" : "'";
+      side.own += fmt::format("{0}{1}{2}{1}", side.own.empty() ? "" : " ", quote, shown);
+    }
+  }
+  return side;
+}
+
+void keep_client_total(gate_side& side, const std::string& clients, config::job job) {
+  if (clients.empty()) return;
+  for (const std::string& setting : side.set) config::apply_set(job, setting);
+  if (job.clients_in_all() == *config::parse_count(clients)) return;
+  const std::vector<std::string> spread = spread_clients(clients, job, words_of(side.own));
+  side.set.insert(side.set.end(), spread.begin(), spread.end());
+}
+
+std::string side_text(const gate_side& side, const std::string& lock,
+                      const resolved_target& where) {
+  std::string rest;
+  for (const std::string& word : words_of(side.own)) {
+    if (!word.starts_with("lock=")) rest += fmt::format(", {}", word);
+  }
+  return fmt::format("{} on {}{}", lock, where.redacted, rest);
+}
+
+open_url without_password(const std::string& url, bool to_this_lockmark) {
+  if (url.starts_with("exec:") && to_this_lockmark) {
+    return {"", fmt::format("LOCKMARK_TARGET={}", url)};
+  }
+  const auto target = config::parse_target(url);
+  const auto scheme = url.find("://");
+  if (!target || scheme == std::string::npos) return {url, ""};
+  const auto is_secret = [](const auto& parameter) { return names_a_secret(parameter.first); };
+  if (std::ranges::any_of(target->query, is_secret))
+    return {"", fmt::format("LOCKMARK_TARGET={}", url)};
+  const auto begin = scheme + 3;
+  const auto end = std::min(url.find_first_of("/?", begin), url.size());
+  const auto at = url.substr(0, end).rfind('@');
+  const auto colon = url.find(':', begin);
+  if (at == std::string::npos || at < begin || colon > at) return {url, ""};
+  const std::string user = url.substr(begin, colon - begin);
+  const std::string rest = url.substr(at + 1);
+  return {
+      fmt::format("{}{}{}{}{}password-env={}", url.substr(0, begin), user, user.empty() ? "" : "@",
+                  rest, rest.find('?') == rest.npos ? "?" : "&", password_variable),
+      fmt::format("{}={}", password_variable, target->password)};
+}
+
+}  // namespace lockmark::cli

@@ -1,0 +1,291 @@
+#include "studies/gate/evidence/metrics.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+
+#include "harness/base/errors.hpp"
+#include "harness/base/lists.hpp"
+#include "harness/config/redaction.hpp"
+#include "studies/gate/decision/counts.hpp"
+#include "harness/report/caveats.hpp"
+#include "harness/report/formats.hpp"
+#include "harness/report/text.hpp"
+#include "harness/stats/confidence.hpp"
+
+namespace lockmark::gate {
+namespace {
+
+using json = nlohmann::ordered_json;
+using optional_number = std::optional<double>;
+
+constexpr double tolerated_of_counts = 0.005;
+
+optional_number number(const json& n) {
+  return n.is_number() ? optional_number(n.get<double>()) : std::nullopt;
+}
+
+constexpr std::string_view server_count_name = "server_commands_per_acquire";
+
+struct pooled_metric {
+  std::string_view name;
+  std::string_view typical;
+  summary_kind summary;
+};
+
+constexpr std::array pooled_metrics{
+    pooled_metric{"pooled_p99", "acquire_p99", summary_kind::pooled_tail},
+    pooled_metric{"total_throughput", "throughput", summary_kind::total}};
+
+// Stand-ins for zero, so that a ratio exists: half an event, or one nanosecond.
+double least_of(const report::figure& f, const json& content) {
+  if (f.in == report::unit::share) return 0.5 / content.at("samples").get<double>();
+  if (f.in == report::unit::rate) return 0.5 / content.at("run").at("window_s").get<double>();
+  return 1;
+}
+
+optional_number read(std::string_view metric, const report::recorded_run& run,
+                     std::string_view who) {
+  const report::figure& f = figure_of(metric);
+  const report::reading r = report::read_figure(f, run.content);
+  if (r.too_few) {
+    throw usage_error(
+        "{} needs {} attempts per run, but {} had {}; use longer runs (--block) or omit this "
+        "metric (--metrics)",
+        metric, stats::samples_needed(f.q), who, *r.too_few);
+  }
+  if (!r.value) return std::nullopt;
+  if (f.gate.counted) return *r.value > 0 ? r.value : std::nullopt;
+  const double least = least_of(f, run.content);
+  return std::isfinite(least) ? optional_number(std::max(least, *r.value)) : std::nullopt;
+}
+
+bool is_slow_pipe(const json& reason) {
+  return reason.at("id") == "long_pipe";
+}
+
+// Two sides that both make their calls through the pipe lose the same time to it.
+bool is_pipe_limit(const json& reason) {
+  return reason.at("id") == "pipe_limit" || reason.at("id") == "pipe_limit_of_job";
+}
+
+bool is_noise_reason(const json& reason) {
+  return is_slow_pipe(reason) ||
+         (reason.at("id").is_string() && report::is_host_noise(reason.at("id")));
+}
+
+// Without the limit of the pipe, which compare_protocols() deals with.
+json reasons_with_ids(const report::recorded_run& run) {
+  json reasons = json::array();
+  for (const json& reason : run.content.at("verdict").value("messages", json::array())) {
+    if (!is_pipe_limit(reason)) reasons.push_back(reason);
+  }
+  return reasons;
+}
+
+// The IPC overhead that a run subtracts may be time in which the client did not read its request.
+// If it is high, the gate adds it back, so that such a client cannot look fast.
+double doubtful_overhead_ns(const report::figure& f, const report::recorded_run& run) {
+  const auto reaches_figure = [&f](const json& reason) {
+    return is_slow_pipe(reason) && (f.q > 0.5 || reason.at("values").at(1) == "p50");
+  };
+  if (f.q == 0 || std::ranges::none_of(reasons_with_ids(run), reaches_figure)) return 0;
+  const json& pipe = run.content.at("durations").at("pipe");
+  const json& at_quantile = pipe.at(f.q > 0.5 ? "p99_ns" : "p50_ns");
+  return number(at_quantile.is_null() ? pipe.at("max_ns") : at_quantile).value_or(0);
+}
+
+double clients_of(const json& run) {
+  return run.at("instances").get<double>() * run.at("clients_per_instance").get<double>();
+}
+
+value_doubt doubt_of(const metric& m, const report::recorded_run& run, pairing how) {
+  value_doubt d;
+  if (m.exact) return d;
+  const report::figure& f = figure_of(m.name);
+  // The random order of a pair exposes both sides to the same host noise.
+  const bool is_noise = how == pairing::paired && has_only_noise(run);
+  if (is_bound(run) && !is_noise && how != pairing::paired_executables) {
+    d.may_be_better = report::affected_metrics_of(run.content).includes(f);
+  }
+  if (d.may_be_better)
+    d.why = fmt::format("was limited by the load generator ({})", reasons_of(run));
+  const report::reading r = report::read_figure(f, run.content);
+  d.may_be_worse = r.censored;
+  if (r.censored) {
+    d.why = fmt::format("has only a lower bound ({}), because too many attempts were not granted",
+                        report::cell_text(f, r));
+  }
+  return d;
+}
+
+// True for keys that say how long and how often to measure, not what.
+bool is_measure(std::string_view key) {
+  constexpr std::array<std::string_view, 7> keys{"warmup", "cooldown", "floor", "probe",
+                                                 "seed",   "lock",     "prefix"};
+  return key.starts_with("stop.") || key.starts_with("options.") ||
+         std::ranges::find(keys, key) != keys.end();
+}
+
+}  // namespace
+
+std::vector<metric> known_metrics(bool counts_are_exact) {
+  std::vector<const report::figure*> figures;
+  for (const report::figure& f : report::figures()) {
+    if (!f.gate.name.empty()) figures.push_back(&f);
+  }
+  std::ranges::stable_sort(figures, {}, [](const auto* f) { return f->gate.place; });
+  std::vector<metric> all;
+  for (const report::figure* f : figures) {
+    const bool exact = f->gate.counted && counts_are_exact;
+    all.push_back({.name = std::string(f->gate.name),
+                   .higher_is_better = f->is == report::better::more,
+                   .tolerated = exact ? tolerated_of_counts : f->gate.tolerated,
+                   .exact = exact,
+                   .is_counted_by_server = f->gate.name == server_count_name});
+  }
+  for (const pooled_metric& pooled : pooled_metrics) {
+    metric m = *std::ranges::find(all, pooled.typical, &metric::name);
+    m.name = pooled.name;
+    m.summary = pooled.summary;
+    all.push_back(std::move(m));
+  }
+  return all;
+}
+
+std::string_view typical_name(std::string_view metric) {
+  const auto* const pooled = std::ranges::find(pooled_metrics, metric, &pooled_metric::name);
+  return pooled == pooled_metrics.end() ? metric : pooled->typical;
+}
+
+const report::figure& figure_of(std::string_view metric) {
+  return *std::ranges::find(report::figures(), typical_name(metric),
+                            [](const report::figure& f) { return f.gate.name; });
+}
+
+std::string known_metric_names() {
+  return joined(known_metrics(true), &metric::name);
+}
+
+bool nobody_waits(const config::job& job) {
+  const bool alone = job.keys.is_private() || job.clients_in_all() == 1;
+  return alone && !job.renew && job.faults.empty();
+}
+
+std::optional<double> value_of(std::string_view metric, const report::recorded_run& run,
+                               std::string_view who) {
+  return report::from_content(run, [&](const json&) { return read(metric, run, who); });
+}
+
+std::vector<metric> measured_by(const std::vector<metric>& wanted, bool by_name,
+                                const report::recorded_run& run, std::string_view who) {
+  std::vector<metric> all;
+  for (const metric& m : wanted) {
+    if (value_of(m.name, run, who)) {
+      all.push_back(m);
+    } else if (by_name) {
+      throw usage_error(
+          "--metrics: {} did not report {}, because that metric does not apply to this job and "
+          "lock",
+          who, m.name);
+    }
+  }
+  return all;
+}
+
+block block_of(const std::vector<metric>& metrics, const report::recorded_run& run,
+               std::string_view who, pairing how) {
+  block b;
+  const json& about = run.content.at("run");
+  b.process = about.at("id");
+  b.seconds = std::max(1e-9, about.at("window_s").get<double>());
+  b.grants = number(report::look(run.content, {"cost_per_acquire", "grants"})).value_or(0);
+  for (const metric& m : metrics) {
+    const auto found = value_of(m.name, run, who);
+    if (!found) {
+      throw usage_error(
+          "cannot compare {}, because {} did not report it in run {}; omit this metric (--metrics)",
+          m.name, who, run.name);
+    }
+    b.values.push_back(m.exact && m.is_counted_by_server
+                           ? without_overhead(*found, b.grants, clients_of(about))
+                           : *found + doubtful_overhead_ns(figure_of(m.name), run));
+    b.doubts.push_back(doubt_of(m, run, how));
+  }
+  const json& floor = run.content.at("harness").at("floor");
+  if (!floor.is_null()) b.control = number(floor.at("cycles_per_s"));
+  b.violations = report::whole_count(run.content.at("verdict").at("violations"));
+  return b;
+}
+
+std::string reasons_of(const report::recorded_run& run) {
+  const json& all = run.content.at("verdict").at("reasons");
+  const auto text = [](const json& reason) { return reason.get<std::string>(); };
+  const json& why = report::look(run.content, {"run", "why"});
+  if (all.empty() && why.is_string()) return why;
+  return all.empty() ? "no reason given" : joined(all, text, "; ");
+}
+
+bool has_only_noise(const report::recorded_run& run) {
+  const json reasons = reasons_with_ids(run);
+  return !reasons.empty() && std::ranges::all_of(reasons, is_noise_reason);
+}
+
+bool has_slow_pipe(const report::recorded_run& run) {
+  return std::ranges::any_of(reasons_with_ids(run), is_slow_pipe);
+}
+
+bool was_only_stalled(const report::recorded_run& run) {
+  const json reasons = reasons_with_ids(run);
+  const auto is_stall = [](const json& reason) {
+    return is_noise_reason(reason) || reason.at("id") == "too_few_begun";
+  };
+  return run.content.at("run").at("complete") == true && !reasons.empty() &&
+         std::ranges::all_of(reasons, is_stall);
+}
+
+bool is_bound(const report::recorded_run& run) {
+  const json& verdict = run.content.at("verdict");
+  const bool has_only_pipe_limit =
+      !verdict.value("messages", json::array()).empty() && reasons_with_ids(run).empty();
+  return !verdict.at("bound").is_null() && !has_only_pipe_limit;
+}
+
+std::string value_text(std::string_view metric, double value) {
+  const report::figure& f = figure_of(metric);
+  return report::value_text(f, f.in == report::unit::share ? std::min(1.0, value) : value, 3);
+}
+
+std::string host_fingerprint(const report::recorded_run& run) {
+  const json& host = run.content.at("provenance").at("host");
+  return fmt::format("{} {} {} {}", host.at("name").dump(), host.at("kernel").dump(),
+                     host.at("cpu_model").dump(), host.at("cores").dump());
+}
+
+std::string other_job(const report::recorded_run& run, const config::job& job) {
+  const auto text = run.content.at("provenance").at("job").get<std::string>();
+  const config::job there = config::parse_job(text, fmt::format("job of run {}", run.name));
+  const auto mine = config::write_all(config::job_options(), config::redacted(job));
+  const auto its = config::write_all(config::job_options(), config::redacted(there));
+  for (const auto& [key, value] : its) {
+    if (is_measure(key)) continue;
+    const auto same = [&key = key](const auto& setting) { return setting.first == key; };
+    const auto at = std::ranges::find_if(mine, same);
+    const std::string here = at == mine.end() ? "none" : at->second;
+    // A run records the lock's natural workload in place of "auto".
+    if (key == "workload" && here == "auto") continue;
+    if (here != value)
+      return fmt::format("{} is {} in the stored run but {} in this job", key, value, here);
+  }
+  for (const auto& [key, value] : mine) {
+    const auto same = [&key = key](const auto& setting) { return setting.first == key; };
+    if (!is_measure(key) && std::ranges::find_if(its, same) == its.end()) {
+      return fmt::format("{} is not set in the stored run but is {} in this job", key, value);
+    }
+  }
+  return "";
+}
+
+}  // namespace lockmark::gate

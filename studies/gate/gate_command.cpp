@@ -1,0 +1,385 @@
+// Has performance regressed? Compares two sides by interleaved pairs of runs.
+#include <fmt/format.h>
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <random>
+
+#include "harness/base/files.hpp"
+#include "harness/base/input_file.hpp"
+#include "harness/base/redact.hpp"
+#include "harness/config/quantity.hpp"
+#include "harness/config/redaction.hpp"
+#include "studies/gate/report/exports.hpp"
+#include "studies/gate/report/history.hpp"
+#include "studies/gate/evidence/metrics.hpp"
+#include "harness/result/result_json.hpp"
+#include "studies/gate/bench/gate_bench.hpp"
+#include "studies/gate/bench/stored_baseline.hpp"
+#include "studies/gate/bench/user_commit.hpp"
+#include "program/commands/report/saved_result.hpp"
+#include "runner/console/output_file.hpp"
+#include "program/options/declare.hpp"
+#include "program/options/groups.hpp"
+#include "runner/saving/junit_names.hpp"
+#include "runner/jobs/limits.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct gate_options : command_options {
+  std::string job;
+  std::vector<std::string> baseline;
+  std::vector<std::string> candidate;
+  std::vector<std::string> against;
+  bool quick = false;
+  bool full = false;
+  std::string block;
+  std::vector<std::string> compared;
+  std::vector<std::string> tolerated;
+  limit_texts limits;
+  std::string history;
+  std::string otava;
+  std::string benchmark_json;
+  std::string bencher_json;
+  int bmf_version = 0;
+  std::string commit;
+};
+
+// A few more than a p50 or a p99 needs.
+constexpr int samples_for_median = 24;
+constexpr int samples_for_p99 = 370;
+
+bool compares_p99(const gate_options& g) {
+  return g.compared.empty() ? !g.quick
+                            : std::ranges::count(g.compared, "acquire_p99", gate::typical_name) > 0;
+}
+
+bool injects_faults(const gate_options& g, const job_template& job) {
+  const auto sets_a_fault = [](const std::string& text) {
+    return text.find("faults.") != text.npos;
+  };
+  return !job.draft().faults.empty() || std::ranges::any_of(g.set, sets_a_fault) ||
+         std::ranges::any_of(g.baseline, sets_a_fault) ||
+         std::ranges::any_of(g.candidate, sets_a_fault);
+}
+
+// The shorter the blocks, the more alike the noise in the two blocks of a pair. They also let the
+// pooled metrics see more pairs. If clients queue or arrive at a rate, the load needs more time.
+bool suits_short_blocks(const gate_options& g, const gate_plan& plan) {
+  const auto is_pooled = [](const std::string& name) {
+    return gate::typical_name(name) == "acquire_p99" || gate::typical_name(name) == "throughput";
+  };
+  if (!g.compared.empty() && std::ranges::none_of(g.compared, is_pooled)) return false;
+  if (!g.block.empty() || !plan.stored.empty() || !plan.limits.empty()) return false;
+  if (g.agents.agents > 0 || !g.agents.hosts.empty()) return false;
+  return std::ranges::all_of(std::array{&plan.baseline, &plan.candidate}, [&](const gate_side* s) {
+    const config::job job = plan.job.resolve({}, {.defaults = s->set});
+    return gate::nobody_waits(job) && job.loop == config::loop_kind::closed &&
+           job.participants == 0 && !job.has_timeline();
+  });
+}
+
+std::vector<std::string> stop_settings(const gate_options& g, const gate_plan& plan) {
+  if (!g.block.empty()) {
+    const auto block = config::parse_duration(g.block);
+    if (!block) throw usage_error("--block: {}", block.error().sentence);
+    if (*block < 500ms) throw usage_error("--block: must be at least 500ms");
+    return {"stop.samples=0", "stop.duration=" + config::print_duration(*block),
+            "stop.at_most=" + config::print_duration(3 * *block)};
+  }
+  // Percentiles are comparable only between runs of similar length.
+  if (!plan.stored.empty() && !g.quick) {
+    const config::job stored = job_of_stored_run(plan.stored.front().run);
+    return {fmt::format("stop.samples={}", stored.stop_samples),
+            "stop.duration=" + config::print_duration(stored.stop_duration),
+            "stop.at_most=" + config::print_duration(stored.stop_at_most)};
+  }
+  bool needs_p99 = compares_p99(g);
+  // A short block could lack the samples for a rare percentile.
+  bool needs_more = false;
+  for (const gate::threshold& limit : plan.limits) {
+    const bool is_tail = limit.figure.find("p9") != std::string::npos;
+    needs_p99 = needs_p99 || is_tail;
+    needs_more = needs_more || (is_tail && limit.figure.size() > std::string_view("p99").size());
+  }
+  duration length = plan.has_short_blocks ? 250ms : 1000ms;
+  if (needs_more && !g.quick) length = 6s;
+  // A block that ends before its faults do is INVALID.
+  if (injects_faults(g, plan.job)) length = std::max<duration>(6s, plan.job.draft().stop_duration);
+  return {fmt::format("stop.samples={}", needs_p99 ? samples_for_p99 : samples_for_median),
+          "stop.duration=" + config::print_duration(length),
+          "stop.at_most=" + config::print_duration(std::max<duration>(18s, length))};
+}
+
+void check_metric(const char* option, const std::string& name) {
+  const auto known = gate::known_metrics(true);
+  if (std::ranges::find(known, name, &gate::metric::name) != known.end()) return;
+  throw usage_error("{}: unknown metric {}; choose from {}", option, config::in_quotes(name),
+                    gate::known_metric_names());
+}
+
+std::map<std::string, double> tolerances(const std::vector<std::string>& texts) {
+  std::map<std::string, double> all;
+  for (const std::string& text : texts) {
+    const auto equals = std::min(text.find('='), text.size());
+    check_metric("--tolerate", text.substr(0, equals));
+    std::string share = text.substr(std::min(equals + 1, text.size()));
+    if (share.ends_with('%')) share.pop_back();
+    const auto percent = config::parse_number(share);
+    if (!percent || *percent < 0 || *percent > 1000) {
+      throw usage_error(
+          "--tolerate: expected METRIC=SHARE, such as acquire_p99=20%, "
+          "not {}",
+          config::in_quotes(text));
+    }
+    all[text.substr(0, equals)] = *percent / 100;
+  }
+  return all;
+}
+
+// Both sides must be measured in the same way, and another lockmark may not know this key.
+void add_cooldown(gate_plan& plan) {
+  if (plan.baseline.program != this_lockmark || plan.candidate.program != this_lockmark) return;
+  if (!plan.stored.empty() && !job_of_stored_run(plan.stored.front().run).cooldown) return;
+  for (gate_side* side : {&plan.baseline, &plan.candidate}) {
+    side->set.insert(side->set.begin(), "cooldown=true");
+  }
+}
+
+// The settings of both sides. The seed is not among them, because each pair has its own.
+std::vector<std::string> common_settings(const gate_options& g, const gate_plan& plan) {
+  command_options without_seed = static_cast<const command_options&>(g);
+  without_seed.load.seed.clear();
+  job_changes changes{.defaults = stop_settings(g, plan)};
+  // A trace would replace the length that --block sets.
+  if (!g.block.empty() && !g.load.trace.empty()) without_seed.load.duration = g.block;
+  // A candidate must warm up as the stored runs did.
+  const bool is_brief =
+      g.quick || plan.has_short_blocks ||
+      (!plan.stored.empty() && job_of_stored_run(plan.stored.front().run).stop_duration < 500ms);
+  changes.defaults.insert(changes.defaults.end(),
+                          {is_brief ? "warmup=500ms" : "warmup=1s", "floor=50ms"});
+  std::ranges::copy(g.lock_settings(), std::back_inserter(changes.defaults));
+  return plan.job.assignments(without_seed, changes);
+}
+
+// The runner's agents and live metrics exist only in this process, so the blocks have to run here.
+// The process of another lockmark starts its own agents, and only its finished runs are exported.
+void choose_processes(gate_options& g, gate_plan& plan) {
+  const bool is_watched = !g.metrics.metrics.empty() || !g.metrics.push.empty();
+  if (plan.baseline.program == this_lockmark && plan.candidate.program == this_lockmark) {
+    plan.in_process = is_watched || g.agents.agents > 0 || !g.agents.hosts.empty();
+    return;
+  }
+  plan.agents = agent_arguments(std::exchange(g.agents, {}));
+}
+
+gate_plan plan_of(gate_options& g) {
+  if (g.against.empty() && g.baseline.empty() && g.candidate.empty()) {
+    throw usage_error(
+        "nothing to compare; describe the two sides, as in --baseline on=redis://old --candidate "
+        "on=redis://new, or give stored runs with --against");
+  }
+  if (!g.against.empty() && !g.baseline.empty()) {
+    throw usage_error("--against and --baseline cannot be used together");
+  }
+  gate_plan plan{.job = job_or_replay(g.job, g)};
+  gate_side common;
+  common.program = this_lockmark;
+  common.target = g.target();
+  plan.limits = read_limits(g.limits);
+  plan.stored = read_stored_baseline(g.against);
+  plan.job_argument = g.job.empty() ? replay_job : g.job;
+  const auto read_sides = [&] {
+    common.set = common_settings(g, plan);
+    plan.candidate = read_side(common, "candidate", g.candidate);
+    plan.baseline = read_side(common, "baseline", g.baseline);
+    keep_client_total(plan.candidate, g.load.clients, plan.job.draft());
+    keep_client_total(plan.baseline, g.load.clients, plan.job.draft());
+  };
+  read_sides();
+  plan.has_short_blocks = suits_short_blocks(g, plan);
+  if (plan.has_short_blocks) read_sides();
+  add_cooldown(plan);
+  choose_processes(g, plan);
+  for (const std::string& name : g.compared) {
+    check_metric("--metrics", name);
+    plan.metrics.push_back({name});
+  }
+  // The p99 of one second is mostly noise, and rests on few attempts.
+  if (g.quick && g.compared.empty()) plan.left_out = {"acquire_p99"};
+  plan.tolerated = tolerances(g.tolerated);
+  plan.seed = seed_option(g).value_or(std::random_device{}());
+  return plan;
+}
+
+void append(const std::string& file, const std::string& line) {
+  try {
+    append_to_file(file, line);
+  } catch (const file_error& e) {
+    throw usage_error("--history: {}", e.what());
+  }
+}
+
+// A saved side is hidden from its first secret onward, so different gates could get the same JUnit
+// names. The parsed sides hide less, and are saved as a label.
+void label_hidden_sides(gate_options& g, const gate_plan& plan, result_index& index) {
+  const auto is_side = [](const std::string& word) {
+    return word.starts_with("--baseline=") || word.starts_with("--candidate=");
+  };
+  const auto has_secret = [&is_side](const std::string& word) {
+    return is_side(word) && word.find(hidden) != std::string::npos;
+  };
+  const auto is_label = [](const std::string& word) { return word.starts_with("--junit-label="); };
+  if (std::ranges::none_of(g.saved, has_secret) || std::ranges::any_of(g.saved, is_label)) return;
+  std::vector<std::string> options = g.saved;
+  std::erase_if(options, is_side);
+  for (const gate_side* side : {&plan.baseline, &plan.candidate}) {
+    if (side->target != g.target()) {
+      options.push_back(
+          fmt::format("--{}=on={}", side->name, config::redacted_argument(side->target)));
+    }
+    if (!side->own.empty()) options.push_back(fmt::format("--{}={}", side->name, side->own));
+  }
+  g.saved.push_back("--junit-label=" + junit_label(options, plan.job.name(), index.directory));
+  index.options.push_back(g.saved.back());
+}
+
+int compare_sides(const context& c, gate_options& g, runner& runs) {
+  if (!g.otava.empty() && g.history.empty()) {
+    throw usage_error("--otava requires --history, because it exports the history file");
+  }
+  const output_file otava("--otava", g.otava);
+  const output_file benchmark("--benchmark-json", g.benchmark_json);
+  const output_file bencher("--bencher-json", g.bencher_json);
+  if (g.resume.empty()) {
+    benchmark.remove_stale();
+    bencher.remove_stale();
+  }
+  if (!g.history.empty()) append(g.history, "");
+  if (otava) check_input_size(g.history, max_result_bytes);
+  gate_plan plan = plan_of(g);
+  label_hidden_sides(g, plan, runs.folder().index());
+  // A resumed session needs the same order of the sides.
+  if (g.load.seed.empty()) {
+    runs.folder().index().options.push_back(fmt::format("--seed={}", plan.seed));
+  }
+  gate_bench bench(std::move(plan), runs);
+  if (runs.folder().earlier_status()) {
+    return runs.finish(open_result(c, {"gate", runs.folder().path() / "gate.json"}, {}));
+  }
+  gate::outcome o = bench.measure();
+  o.commit = g.commit.empty() ? detect_user_commit(runs.folder().path()) : g.commit;
+  const report::output result = runs.ended(gate::output_of(o));
+  for (const char* format : {"json", "md"}) {
+    runs.save(fmt::format("gate.{}", format), report::render(result, format));
+  }
+  runs.save_report(result);
+  runs.save("benchmark.json", gate::benchmark_action_json(o));
+  runs.save("bencher.json", gate::bencher_json(o, g.bmf_version));
+  if (benchmark) benchmark.write(gate::benchmark_action_json(o));
+  if (bencher) bencher.write(gate::bencher_json(o, g.bmf_version));
+  if (!g.history.empty()) append(g.history, gate::history_line(o));
+  if (otava) {
+    // The limit was checked before the session, whose own line must not make the export fail.
+    otava.write(
+        gate::otava_csv(gate::parse_history(read_input_file(g.history, 2 * max_result_bytes))));
+  }
+  return runs.finish(result);
+}
+
+void declare_sides(CLI::App& app, gate_options& g) {
+  app.add_option(
+         "job", g.job,
+         "job file or name of a built-in job, optional with --trace; the built-in jobs are " +
+             shipped_job_names())
+      ->type_name("JOB");
+  declare_each(app, "--baseline", g.baseline, "SIDE",
+               "settings for the baseline only: any of on=TARGET, lock=LOCK, client=FILE, a job's "
+               "KEY=VALUE, "
+               "and with=PATH to run another lockmark executable");
+  declare_each(app, "--candidate", g.candidate, "SIDE",
+               "settings for the candidate only, in the same form as --baseline");
+  declare(
+      app, "--against", g.against, "RUN",
+      "use stored runs or the folder of an earlier gate session as the baseline; slower timings "
+      "only produce a warning if there are fewer than ten runs or they come from another machine");
+}
+
+void declare_depth(CLI::App& app, gate_options& g) {
+  auto* const quick = app.add_flag(
+      "--quick", g.quick, "skip acquire_p99 and pooled_p99, so that slow jobs need shorter blocks");
+  app.add_flag("--full", g.full,
+               "measure each block until it has enough attempts for acquire_p99 (the default)")
+      ->excludes(quick);
+  declare(app, "--block", g.block, "DURATION", "how long to measure each block, such as 20s");
+  app.add_option(
+         "--metrics", g.compared,
+         fmt::format(
+             "comma-separated metrics to compare, chosen from {} (default: all that were measured)",
+             gate::known_metric_names()))
+      ->type_name("METRIC")
+      ->delimiter(',');
+  declare_each(
+      app, "--tolerate", g.tolerated, "METRIC=SHARE",
+      "size of the regression to tolerate in a metric, such as acquire_p99=20% (repeatable)");
+  declare_limits(app, g.limits);
+}
+
+void declare_outputs(CLI::App& app, gate_options& g) {
+  declare(app, "--history", g.history, "FILE",
+          "append the result to this file as one line of JSON");
+  declare(app, "--otava", g.otava, "FILE",
+          "export the --history file to this file as CSV for Apache Otava");
+  declare(app, "--benchmark-json", g.benchmark_json, "FILE",
+          "also write the candidate's metrics to this file for github-action-benchmark");
+  declare(app, "--bencher-json", g.bencher_json, "FILE",
+          "also write the candidate's metrics to this file in Bencher Metric Format");
+  app.add_option("--bmf-version", g.bmf_version,
+                 "version of the Bencher Metric Format for --bencher-json and the session's "
+                 "bencher.json; new Bencher projects use version 1")
+      ->check(CLI::IsMember({0, 1}))
+      ->capture_default_str();
+  declare(app, "--commit", g.commit, "SHA",
+          "commit of your project to record (default: LOCKMARK_COMMIT, the CI system's commit "
+          "variable, or HEAD in the working directory)");
+}
+
+}  // namespace
+
+command_action gate_command(CLI::App& app, const context& c) {
+  const auto g = std::make_shared<gate_options>();
+  declare_sides(app, *g);
+  declare_depth(app, *g);
+  g->output = {.format = "text", .out = "runs", .junit = ""};
+  declare_load_command(app, *g, how_many::one,
+                       "folder in which to create the session folder and its run folders");
+  declare_outputs(app, *g);
+  app.footer(
+      "The target, lock and load options apply to both sides. --seed also determines the order of "
+      "the sides; by default, the gate chooses a new seed and prints it.\n\n"
+      "Exit status:\n"
+      "  0  PASS or WARNING\n"
+      "  1  REGRESSION\n"
+      "  2  usage error, or the server was unreachable\n"
+      "  3  INCONCLUSIVE or INVALID\n\n"
+      "Examples:\n"
+      "  lockmark gate contended --baseline on=redis://old --candidate on=redis://new\n"
+      "  lockmark gate uncontended --on local:redis --candidate lock=redis/redisson\n"
+      "  lockmark gate contended --on local:redis --baseline with=../main/lockmark");
+  return checked_action(app, *g, [c, g] {
+    const std::string session = fmt::format("gate-{}", compact_utc(wall_time_ns()));
+    runner runs(c, *g, "gate", std::filesystem::path(g->output.out) / session);
+    const std::string job = std::filesystem::path(g->job.empty() ? replay_job : g->job).stem();
+    return runs.conduct("gate " + job, "session", [&] { return compare_sides(c, *g, runs); });
+  });
+}
+
+}  // namespace lockmark::cli

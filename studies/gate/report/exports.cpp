@@ -1,0 +1,120 @@
+#include "studies/gate/report/exports.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <span>
+
+#include "studies/gate/evidence/metrics.hpp"
+#include "harness/report/text.hpp"
+
+namespace lockmark::gate {
+namespace {
+
+using nlohmann::ordered_json;
+
+// Never needs quotes, because the user configures Otava's CSV dialect.
+std::string otava_field(std::string text) {
+  const auto is_special = [](char c) {
+    return std::string_view(",\"'\n\r").find(c) != std::string_view::npos;
+  };
+  std::ranges::replace_if(text, is_special, ' ');
+  return report::csv_text(text);
+}
+
+bool is_latency(const metric& m) {
+  return m.name.ends_with("_p50") || m.name.ends_with("_p99");
+}
+
+std::string exported(const ordered_json& value) {
+  return value.dump(2, ' ', false, ordered_json::error_handler_t::replace) + "\n";
+}
+
+// Bencher rejects a parameter of more than 64 bytes.
+std::string bencher_lock_parameter(const outcome& o) {
+  constexpr std::size_t longest = 64;
+  const std::string& text = o.candidate;
+  std::size_t end = std::min({text.find(" on "), text.size(), longest});
+  // Do not cut a UTF-8 sequence.
+  while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xc0U) == 0x80U) --end;
+  return text.substr(0, end);
+}
+
+}  // namespace
+
+std::string otava_csv(const std::vector<history_record>& history) {
+  const std::vector<metric> metrics = known_metrics(true);
+  std::string csv = "time,commit,job,candidate,verdict";
+  // Newer metrics come last, so that every released column keeps its position.
+  const auto newer = std::ranges::find(metrics, true, &metric::is_counted_by_server);
+  const std::span<const metric> before(metrics.begin(), newer), after(newer, metrics.end());
+  for (const metric& m : before) csv += "," + m.name;
+  csv += ",cpu,server_version,client_version,lockmark_version";
+  for (const metric& m : after) csv += "," + m.name;
+  csv += "\n";
+  std::map<std::string, double> latest;
+  for (const history_record& r : history) {
+    latest.insert(r.candidate_values.begin(), r.candidate_values.end());
+  }
+  const auto add_values = [&](std::span<const metric> some) {
+    for (const metric& m : some) {
+      csv += "," + (latest.contains(m.name) ? ordered_json(latest.at(m.name)).dump() : "nan");
+    }
+  };
+  for (const history_record& r : history) {
+    if (r.time.empty()) continue;
+    for (const auto& [name, value] : r.candidate_values) latest[name] = value;
+    csv += fmt::format("{},{},{},{},{}", otava_field(r.time), otava_field(r.commit),
+                       otava_field(r.job), otava_field(r.candidate), otava_field(r.verdict));
+    add_values(before);
+    const report::provenance& p = r.origin;
+    for (const std::string& fact :
+         {p.cpu, p.server_version, p.client_version, p.lockmark_version}) {
+      csv += "," + (fact.empty() ? "unknown" : otava_field(fact));
+    }
+    add_values(after);
+    csv += "\n";
+  }
+  return csv;
+}
+
+std::string benchmark_action_json(const outcome& o) {
+  ordered_json all = ordered_json::array();
+  for (const finding& f : o.found.metrics) {
+    ordered_json entry{{"name", o.job + "/" + f.of.name},
+                       {"unit", is_latency(f.of) ? "ns" : "per grant"},
+                       {"value", f.candidate},
+                       {"extra", fmt::format("{}; baseline {}, candidate {}", name_of(f.how),
+                                             value_text(f.of.name, f.baseline),
+                                             value_text(f.of.name, f.candidate))}};
+    if (f.of.higher_is_better) {
+      const bool is_rate = typical_name(f.of.name) == "throughput";
+      entry["unit"] = is_rate ? "ns per grant" : "attempts per grant";
+      entry["value"] = (is_rate ? 1e9 : 1) / f.candidate;
+    }
+    all.push_back(std::move(entry));
+  }
+  return exported(all);
+}
+
+std::string bencher_json(const outcome& o, int version) {
+  ordered_json all = ordered_json::object();
+  for (const finding& f : o.found.metrics) {
+    // Bencher has `latency` in nanoseconds and `throughput` built in, and creates other measures.
+    std::string measure = is_latency(f.of) ? "latency" : f.of.name;
+    std::ranges::replace(measure, '_', '-');
+    ordered_json measures;
+    measures[measure]["value"] = f.candidate;
+    ordered_json& benchmark = all[o.job + "/" + f.of.name];
+    if (version == 0) {
+      benchmark = std::move(measures);
+    } else {
+      benchmark[0]["parameters"]["lock"] = bencher_lock_parameter(o);
+      benchmark[0]["measures"] = std::move(measures);
+    }
+  }
+  return exported(all);
+}
+
+}  // namespace lockmark::gate

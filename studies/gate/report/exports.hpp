@@ -1,0 +1,24 @@
+// The candidate's metrics in the formats of tools that track benchmarks over time.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "studies/gate/report/history.hpp"
+
+namespace lockmark::gate {
+
+// CSV for Apache Otava, which rejects empty cells. A session that lacks a metric repeats the
+// nearest earlier value, or else the first one, as Otava does for gaps in its other sources. A
+// metric that no session has is `nan`. Sessions that ended before their first run are left out.
+std::string otava_csv(const std::vector<history_record>& history);
+
+// For the `customSmallerIsBetter` tool of github-action-benchmark. Throughput and success rate are
+// inverted, so that smaller is better for them too.
+std::string benchmark_action_json(const outcome& o);
+
+// Bencher Metric Format, with one benchmark per metric. `version` is 0 or 1. In version 1, the
+// candidate's lock is a parameter, so that each lock has its own series.
+std::string bencher_json(const outcome& o, int version);
+
+}  // namespace lockmark::gate

@@ -1,0 +1,210 @@
+// The gate's output, for people and for programs.
+#include "studies/gate/report/outcome.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <filesystem>
+
+#include "harness/base/input_file.hpp"
+#include "studies/gate/evidence/metrics.hpp"
+#include "harness/report/markdown.hpp"
+#include "harness/report/testing/rendered.hpp"
+
+namespace lockmark::gate {
+namespace {
+
+using testing::AllOf;
+using testing::HasSubstr;
+using testing::Not;
+using testing::StartsWith;
+using how = report::test_case::outcome;
+
+std::string outcome_text(const outcome& o) {
+  return report::render(output_of(o), "text");
+}
+
+nlohmann::ordered_json saved_outcome(const outcome& o) {
+  return nlohmann::ordered_json::parse(report::render(output_of(o), "json"));
+}
+
+std::vector<report::test_case> outcome_cases(const outcome& o) {
+  return output_of(o).cases;
+}
+
+// A session of 15 pairs without a difference, or with a third command per acquire.
+outcome made(double commands = 2) {
+  const auto metrics = known_metrics(true);
+  session s(metrics);
+  while (s.wants_more()) {
+    pair p;
+    const double wobble = s.pairs() % 2 == 0 ? 1.01 : 0.99;
+    p.baseline.values = {62'000, 110'000, 15'000, 1, 51'000, 2, 2, 5, 110'000, 15'000};
+    p.candidate.values = {62'000 * wobble, 110'000, 15'000, 1,       51'000,
+                          commands,        2,       5,      110'000, 15'000};
+    p.baseline.control = p.candidate.control = 1e6;
+    s.add(p);
+  }
+  outcome o;
+  o.job = "contended";
+  o.baseline = "redis/lua on redis://127.0.0.1:6379";
+  o.candidate = "redis/lua on redis://127.0.0.1:6380";
+  o.started_utc = "2026-11-21T10:00:00Z";
+  o.took_s = 75;
+  o.seed = 7;
+  o.order = "bc";
+  o.provenance = {{"git_revision", "abc123"}, {"host", {{"name", "ci, 1"}}}};
+  o.found = s.conclude();
+  o.baseline_identity = {"c11e0701d", "b1a2", "0.1.0", "Redis 6.2.1"};
+  o.candidate_identity = {"c11e07e2", "b1a2", "0.1.0", "Redis 7.0.15"};
+  return o;
+}
+
+TEST(gate_outcome, has_the_verdict_first) {
+  EXPECT_THAT(outcome_text(made()), StartsWith("gate contended: PASS\n"));
+  EXPECT_THAT(outcome_text(made(3)), StartsWith("gate contended: REGRESSION\n"));
+  EXPECT_THAT(
+      outcome_text(made(3)),
+      AllOf(HasSubstr(
+                "1 pair in 75 s, seed 7; in-memory control lock +0.0 % (no confidence interval)"),
+            HasSubstr("n/a (1 pair)"), Not(HasSubstr("?"))));
+  EXPECT_THAT(outcome_text(made()), AllOf(HasSubstr(" .. "), Not(HasSubstr("n/a"))));
+  EXPECT_THAT(outcome_text(made()),
+              AllOf(HasSubstr("110 us"), HasSubstr("15000/s"), HasSubstr("100 %")));
+}
+
+TEST(gate_outcome, ends_with_the_status_of_its_verdict) {
+  EXPECT_EQ(report::exit_status_of(output_of(made())), 0);
+  EXPECT_EQ(report::exit_status_of(output_of(made(3))), 1);
+  outcome doubtful = made();
+  doubtful.found.how = decision::inconclusive;
+  EXPECT_EQ(report::exit_status_of(output_of(doubtful)), 3);
+  outcome elsewhere = made(3);
+  elsewhere.only_warns = true;
+  EXPECT_EQ(report::exit_status_of(output_of(elsewhere)), 0);
+  EXPECT_EQ(saved_outcome(elsewhere).at("verdict"), "WARNING");
+}
+
+// A stored baseline of few runs.
+TEST(gate_outcome, that_warns_is_no_failure) {
+  outcome o = made();
+  o.found.how = o.found.metrics[0].how = decision::warning;
+  o.found.stored = 3;
+  EXPECT_EQ(report::exit_status_of(output_of(o)), 0);
+  EXPECT_THAT(outcome_text(o), AllOf(StartsWith("gate contended: WARNING\n"),
+                                     HasSubstr("15 runs against 3 stored runs in 75 s")));
+  o.found.stored = 1;
+  o.found.metrics[0].shown = {};
+  EXPECT_THAT(outcome_text(o), HasSubstr("n/a (1 stored run)"));
+  EXPECT_EQ(outcome_cases(o)[0].how, how::skipped);
+  EXPECT_EQ(outcome_cases(o)[0].type, "warning");
+}
+
+TEST(gate_markdown, is_short_and_no_name_is_taken_for_markup) {
+  outcome o = made(3);
+  o.candidate = "a|b <script>";
+  const std::string text = report::render(output_of(o), "md");
+  EXPECT_THAT(text, AllOf(HasSubstr("lockmark gate contended: REGRESSION"),
+                          HasSubstr("| commands_per_acquire | 2.000 | 3.000 | +50.0 % | exact |"),
+                          Not(HasSubstr("<script>"))));
+  EXPECT_LT(text.size(), report::most_markdown_bytes);
+}
+
+TEST(gate_junit, fails_for_a_regression_and_skips_what_is_inconclusive) {
+  const auto cases = outcome_cases(made(3));
+  ASSERT_EQ(cases.size(), known_metrics(true).size() + 1);
+  EXPECT_EQ(cases[0].how, how::skipped);  // acquire_p50: one pair shows nothing
+  EXPECT_EQ(cases[5].how, how::failed);
+  EXPECT_EQ(cases[5].name, "commands_per_acquire");
+  EXPECT_EQ(cases[6].how, how::passed);
+  EXPECT_EQ(cases.back().how, how::failed);
+  for (const auto& c : outcome_cases(made())) EXPECT_EQ(c.how, how::passed) << c.name;
+}
+
+TEST(gate_output, fits_80_columns_with_all_its_numbers) {
+  const std::string text = report::render(output_of(made(3)), "text", {80});
+  report::expect_lines_fit(text, 80);
+  EXPECT_THAT(text, AllOf(HasSubstr("15000/s"), HasSubstr("+50.0 %"), HasSubstr("detectable"),
+                          HasSubstr("exact")));
+}
+
+TEST(gate_output, is_the_same_after_it_was_saved) {
+  std::vector<outcome> all{made(), made(3), made(3), made(), outcome{}};
+  all[2].only_warns = all[3].only_warns = true;
+  for (outcome& o : all) {
+    o.started_utc = "2026-11-21T10:00:00Z";
+    o.provenance = report::sample_origin().at("provenance");
+    const report::provenance origin = provenance_of(o);
+    if (o.candidate_identity) {
+      o.candidate_identity->server_version = origin.server_version;
+      o.candidate_identity->client_version = origin.client_version;
+    }
+    outcome read = read_outcome(report::render(output_of(o), "json"), "gate.json");
+    read.saved_json.clear();
+    report::expect_same_formats(output_of(o), output_of(read));
+    report::expect_in_every_format(output_of(read), report::sample_origin_texts());
+  }
+}
+
+TEST(gate_output, has_both_fingerprints_and_servers_in_every_format) {
+  report::expect_in_every_format(output_of(made()), {"c11e0701d", "c11e07e2", "b1a2", "6.2.1"});
+}
+
+TEST(gate_output, states_what_a_pass_could_have_missed) {
+  EXPECT_THAT(outcome_text(made()),
+              HasSubstr("multiplies p99 by 3.0 in fewer than 22 % of the blocks"));
+  EXPECT_EQ(missed_text(made(3)), "");
+}
+
+TEST(gate_output, explains_a_change_that_differs_from_the_ratio_of_the_medians) {
+  outcome o = made();
+  finding& throughput = o.found.metrics[2];
+  throughput.baseline = 341;
+  throughput.candidate = 349;
+  throughput.shown.effect = 0.048;
+  EXPECT_THAT(outcome_text(o), AllOf(HasSubstr("-4.6 %"), HasSubstr("throughput +2.3 %")));
+}
+
+TEST(gate_output, of_an_incomplete_side_is_invalid) {
+  outcome o = made();
+  o.found.how = decision::inconclusive;
+  o.is_invalid = true;
+  EXPECT_THAT(outcome_text(o), StartsWith("gate contended: INVALID\n"));
+  EXPECT_EQ(report::exit_status_of(output_of(o)), 3);
+  EXPECT_EQ(outcome_cases(o).back().how, how::error);
+  EXPECT_EQ(saved_outcome(o).at("verdict"), "INCONCLUSIVE");
+}
+
+TEST(gate_output, reads_the_files_of_every_release) {
+  int files = 0;
+  for (const auto& entry :
+       std::filesystem::recursive_directory_iterator("tests/compatibility/releases")) {
+    if (entry.path().filename() != "gate.json") continue;
+    ++files;
+    const std::string saved = read_input_file(entry.path(), max_result_bytes);
+    const report::output result = output_of(read_outcome(saved, entry.path()));
+    report::expect_in_every_format(result, {"commands_per_acquire", "2026-12"});
+    EXPECT_EQ(report::render(result, "json"), saved);
+  }
+  EXPECT_GE(files, 2);
+}
+
+TEST(gate_output, survives_a_damaged_file) {
+  report::expect_survives_damage(
+      report::render(output_of(made(3)), "json"),
+      [](const std::string& text) { return output_of(read_outcome(text, "saved.json")); });
+}
+
+TEST(gate_json, holds_every_figure) {
+  const auto j = saved_outcome(made(3));
+  EXPECT_EQ(j.at("verdict"), "REGRESSION");
+  EXPECT_EQ(j.at("exit_status"), 1);
+  EXPECT_EQ(j.at("metrics").size(), known_metrics(true).size());
+  EXPECT_EQ(j.at("metrics")[5].at("candidate"), 3);
+  EXPECT_TRUE(j.at("metrics")[0].at("assessment").at("least").is_number());
+  EXPECT_EQ(j.at("seed"), 7);
+}
+
+}  // namespace
+}  // namespace lockmark::gate

@@ -1,0 +1,240 @@
+#include "studies/gate/report/trend.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+#include <span>
+
+#include "harness/base/lists.hpp"
+#include "studies/gate/report/exports.hpp"
+#include "studies/gate/evidence/metrics.hpp"
+#include "harness/report/figures.hpp"
+#include "harness/report/record.hpp"
+#include "harness/report/sheet/sheet.hpp"
+#include "harness/report/text.hpp"
+#include "harness/report/verdict_view.hpp"
+
+namespace lockmark::gate {
+namespace {
+
+using sessions = std::span<const history_record>;
+
+constexpr std::size_t sessions_in_sparkline = 30;
+constexpr std::size_t sessions_in_list = 10;
+constexpr std::size_t sessions_in_chart = 200;
+
+sessions latest(sessions all, std::size_t count) {
+  return all.last(std::min(count, all.size()));
+}
+
+// The rest of the candidate's description can have a port or a path that differs in every session.
+std::string subject_of(const history_record& r) {
+  return r.job + ", " + r.candidate.substr(0, r.candidate.find(" on "));
+}
+
+std::string commit_label(const history_record& r) {
+  constexpr std::size_t short_hash = 7;
+  if (r.commit.empty()) return "-";
+  const bool is_hash = r.commit.find_first_not_of("0123456789abcdef") == std::string::npos;
+  return is_hash ? r.commit.substr(0, short_hash) : r.commit;
+}
+
+std::vector<double> values_in(sessions all, const std::string& metric) {
+  std::vector<double> values;
+  for (const history_record& r : all) {
+    if (r.candidate_values.contains(metric)) values.push_back(r.candidate_values.at(metric));
+  }
+  return values;
+}
+
+std::string verdict_label(const history_record& r) {
+  return r.is_invalid ? "INVALID" : r.verdict;
+}
+
+std::string signed_percent(double change) {
+  return fmt::format("{:+.1f} %", 100 * change);
+}
+
+std::string paired_change_text(const history_record& r, const std::string& metric) {
+  return r.paired_changes.contains(metric) ? signed_percent(r.paired_changes.at(metric)) : "-";
+}
+
+report::sheet_table metrics_table(sessions shown) {
+  report::sheet_table table{fmt::format("{}: last {} session{}", subject_of(shown.back()),
+                                        shown.size(), shown.size() == 1 ? "" : "s"),
+                            {{"", "metric", false},
+                             {"", "first"},
+                             {"", "last"},
+                             {"", "change"},
+                             {"", "trend", false},
+                             {"", "last paired change"}}};
+  for (const metric& m : known_metrics(true)) {
+    const std::vector<double> values = values_in(shown, m.name);
+    if (values.empty()) continue;
+    const bool in_last = shown.back().candidate_values.contains(m.name);
+    const bool has_change = in_last && values.size() > 1;
+    table.rows.push_back({{m.name},
+                          {value_text(m.name, values.front())},
+                          {in_last ? value_text(m.name, values.back()) : "not measured"},
+                          {has_change ? signed_percent(values.back() / values.front() - 1) : "-"},
+                          {report::sparkline(values)},
+                          {paired_change_text(shown.back(), m.name)}});
+  }
+  return table;
+}
+
+verdicts::ledger ledger_of_record(const history_record& r) {
+  const std::string why = "the latest verdict is " + verdict_label(r);
+  decision how = decision::inconclusive;
+  for (const decision known : {decision::pass, decision::warning, decision::regression}) {
+    if (r.verdict == name_of(known)) how = known;
+  }
+  verdicts::ledger found = ledger_of(how, 1, why);
+  if (r.has_reservations) found.refute(verdicts::kind::advisory, why + ", with reservations");
+  return found;
+}
+
+report::sheet_table sessions_table(sessions shown) {
+  report::sheet_table table{"",
+                            {{"", "time", false}, {"", "commit", false}, {"", "verdict", false}}};
+  std::vector<std::string> metrics;
+  for (const metric& m : known_metrics(true)) {
+    if (metrics.size() < 3 && !values_in(shown, m.name).empty()) metrics.push_back(m.name);
+  }
+  for (const std::string& name : metrics) table.columns.push_back({"", name});
+  for (const history_record& r : shown) {
+    const report::tone shade = report::tone_of(verdicts::conclude(ledger_of_record(r)));
+    table.rows.push_back({{r.time}, {commit_label(r)}, {verdict_label(r), shade}});
+    for (const std::string& name : metrics) {
+      const auto value = r.candidate_values.find(name);
+      std::string cell = value == r.candidate_values.end() ? "-" : value_text(name, value->second);
+      if (r.paired_changes.contains(name))
+        cell += fmt::format(" ({})", paired_change_text(r, name));
+      table.rows.back().push_back({std::move(cell)});
+    }
+  }
+  return table;
+}
+
+report::sheet_chart metric_chart(sessions shown, const std::string& metric) {
+  const report::figure& figure = figure_of(metric);
+  report::sheet_chart chart{fmt::format("{}: {}", subject_of(shown.back()), metric),
+                            {"commit"},
+                            {std::string(figure.words), figure.in},
+                            {{"candidate"}, {"baseline"}}};
+  for (const history_record& r : shown) {
+    const auto add = [&](const std::map<std::string, double>& values, report::chart_series& to) {
+      if (!values.contains(metric)) return;
+      to.points.push_back({static_cast<double>(chart.x.categories.size()), values.at(metric),
+                           fmt::format("{} at {}, {}", value_text(metric, values.at(metric)),
+                                       commit_label(r), verdict_label(r))});
+    };
+    add(r.candidate_values, chart.series.front());
+    add(r.baseline_values, chart.series.back());
+    chart.x.categories.push_back(commit_label(r));
+  }
+  return chart;
+}
+
+// Unlike the values themselves, this ratio does not depend on the machine of each session.
+report::sheet_chart paired_chart(sessions shown, const std::string& metric) {
+  report::sheet_chart chart{fmt::format("{}: {}, paired", subject_of(shown.back()), metric),
+                            {"commit"},
+                            {"candidate / baseline", report::unit::number},
+                            {{"candidate / baseline"}}};
+  for (const history_record& r : shown) {
+    if (r.paired_changes.contains(metric)) {
+      chart.series.front().points.push_back(
+          {static_cast<double>(chart.x.categories.size()), 1 + r.paired_changes.at(metric),
+           fmt::format("{} at {}, {}", paired_change_text(r, metric), commit_label(r),
+                       verdict_label(r))});
+    }
+    chart.x.categories.push_back(commit_label(r));
+  }
+  return chart;
+}
+
+std::string trend_summary(sessions all) {
+  return fmt::format("{}: {} of {} sessions found a regression. The latest verdict is {}.",
+                     subject_of(all.back()),
+                     std::ranges::count(all, "REGRESSION", &history_record::verdict), all.size(),
+                     verdict_label(all.back()));
+}
+
+void add_subject(sessions all, report::sheet& to) {
+  const history_record& last = all.back();
+  report::sheet_section& section = to.add_section();
+  section.add_table(metrics_table(latest(all, sessions_in_sparkline)));
+  section.add_table(sessions_table(latest(all, sessions_in_list)));
+  section.add(
+      {"A paired change, also shown in parentheses, compares a candidate with the baseline of the "
+       "same session. The change from first to last also includes differences between machines.",
+       report::text_role::note});
+  const std::vector<std::string> origin = report::provenance_lines(last.origin);
+  if (!origin.empty()) {
+    section.add({"latest session: " + joined(origin, {}, "; "), report::text_role::line});
+  }
+  if (to.made_for == report::medium::html) {
+    for (const metric& m : known_metrics(true)) {
+      section.add_chart(paired_chart(latest(all, sessions_in_chart), m.name));
+      section.add_chart(metric_chart(latest(all, sessions_in_chart), m.name));
+    }
+  }
+  to.conclusion.add({trend_summary(all), report::text_role::line});
+  to.has_headline = true;
+}
+
+std::map<std::string, std::vector<history_record>> by_subject(sessions history) {
+  std::map<std::string, std::vector<history_record>> all;
+  for (const history_record& r : history) all[subject_of(r)].push_back(r);
+  return all;
+}
+
+std::string trend_json(sessions history, const verdicts::verdict& v) {
+  std::vector<report::record> all;
+  for (const history_record& r : history) {
+    all.push_back({{"time", r.time},
+                   {"commit", report::text_or_null(r.commit)},
+                   {"job", r.job},
+                   {"candidate", r.candidate},
+                   {"verdict", r.verdict},
+                   {"baseline_values", r.baseline_values},
+                   {"candidate_values", r.candidate_values}});
+    report::append_fields(report::provenance_fields(r.origin), all.back());
+    all.back().emplace_back("paired_changes", r.paired_changes);
+    all.back().emplace_back("invalid", r.is_invalid);
+  }
+  return report::json_document(report::objects_of(all), v);
+}
+
+report::test_case latest_case(sessions all) {
+  report::test_case c;
+  c.scenario = "gate history";
+  c.name = subject_of(all.back());
+  c.report = trend_summary(all);
+  report::add_provenance(all.back().origin, c);
+  report::set_result(c, verdicts::conclude(ledger_of_record(all.back())), c.report);
+  return c;
+}
+
+}  // namespace
+
+report::output output_of(const std::vector<history_record>& history) {
+  const auto shared = std::make_shared<const std::vector<history_record>>(history);
+  const auto fill = [shared](report::sheet& to) {
+    to.title = "Gate history";
+    for (const auto& [subject, records] : by_subject(*shared)) add_subject(records, to);
+  };
+  report::output result{
+      .fill = fill,
+      .json = [shared](const verdicts::verdict& v) { return trend_json(*shared, v); },
+      .csv = [shared](const verdicts::verdict&) { return otava_csv(*shared); }};
+  for (const auto& [subject, records] : by_subject(history)) {
+    result.cases.push_back(latest_case(records));
+    result.obligations.add(ledger_of_record(records.back()), subject);
+  }
+  return result;
+}
+
+}  // namespace lockmark::gate

@@ -1,0 +1,85 @@
+#include "studies/table/comparison/changes.hpp"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <string>
+
+namespace lockmark::report {
+namespace {
+
+// From the strictest to the loosest.
+constexpr int match_levels = 3;
+
+std::vector<std::string> match_key(row r, int level) {
+  r.shown_name.clear();
+  std::vector<std::string> key{r.scenario, r.sweep, r.lock, options_text(r)};
+  if (r.is_own_client() || level == 0) key.push_back(name_of_lock(r));
+  if (level == 0) key.push_back(r.client_source());
+  if (level <= 1) key.push_back(r.topology);
+  return key;
+}
+
+}  // namespace
+
+std::vector<row_pair> paired_rows(const std::vector<row>& a, const std::vector<row>& b) {
+  std::vector<row_pair> pairs;
+  pairs.reserve(a.size() + b.size());
+  for (const row& r : a) pairs.push_back({&r, nullptr});
+  for (const row& r : b) pairs.push_back({nullptr, &r});
+  for (int level = 0; level < match_levels; ++level) {
+    std::map<std::vector<std::string>, std::vector<row_pair*>> candidates;
+    for (row_pair& p : pairs) {
+      if (!p.is_matched()) candidates[match_key(p.either(), level)].push_back(&p);
+    }
+    for (const auto& [key, alike] : candidates) {
+      if (alike.size() != 2 || alike[0]->a == nullptr || alike[1]->b == nullptr) continue;
+      std::swap(alike[0]->b, alike[1]->b);
+    }
+    std::erase_if(pairs, [](const row_pair& p) { return p.a == nullptr && p.b == nullptr; });
+  }
+  return pairs;
+}
+
+metric_change change_of(const row_pair& rows, const figure& f) {
+  if (!rows.is_matched()) return {};
+  const reading& a = (*rows.a)[f.name];
+  const reading& b = (*rows.b)[f.name];
+  if (!a.value || !b.value) return {};
+  metric_change change;
+  if (*a.value > 0 && !a.censored && !b.censored) change.relative = *b.value / *a.value - 1;
+  const std::optional<interval>& range_a = rows.a->interval_of(f);
+  const std::optional<interval>& range_b = rows.b->interval_of(f);
+  // If all runs but one were INVALID, the range says nothing about the variation.
+  const auto has_one_run = [](const row& r) {
+    const auto left_out = std::ranges::find(r.reasons, "runs_left_out", &message::id);
+    return left_out != r.reasons.end() && !left_out->values.empty() &&
+           left_out->values.front() == std::to_string(r.runs.size() - 1);
+  };
+  if (!rows.a->valid || !rows.b->valid) {
+    change.kind = change_kind::invalid;
+  } else if (a.censored || b.censored || rows.a->is_bound(f) || rows.b->is_bound(f)) {
+    change.kind = change_kind::bound;
+  } else if (!range_a || !range_b || has_one_run(*rows.a) || has_one_run(*rows.b)) {
+    change.kind = change_kind::no_range;
+  } else if (range_a->low <= range_b->high && range_b->low <= range_a->high) {
+    change.kind = change_kind::overlapping;
+  } else {
+    const bool rose = range_b->low > range_a->high;
+    change.kind = rose == (f.is == better::more) ? change_kind::better : change_kind::worse;
+  }
+  return change;
+}
+
+std::string_view change_name(change_kind kind) {
+  constexpr std::array<std::string_view, 7> names{"better", "worse",   "overlapping", "no_range",
+                                                  "bound",  "invalid", "unknown"};
+  return names.at(static_cast<std::size_t>(kind));
+}
+
+tone tone_of(const metric_change& change) {
+  if (!change.is_real()) return tone::plain;
+  return change.kind == change_kind::better ? tone::good : tone::bad;
+}
+
+}  // namespace lockmark::report

@@ -1,0 +1,93 @@
+// The names, notes, sentences and charts that the layouts of a comparison share.
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "harness/report/row.hpp"
+#include "harness/report/sheet/sheet.hpp"
+#include "studies/table/rows/footnotes.hpp"
+
+namespace lockmark::report {
+
+using row_refs = std::vector<const row*>;
+
+struct layout_parts {
+  language in = language::english;
+  bool names_winners = true;        // false until every run has been made
+  std::set<std::string> classes{};  // the safety classes that have a winner
+  std::string title{};
+  std::vector<sheet_table> tables{};
+  std::vector<std::string> notes{};
+  std::vector<sheet_chart> charts{};
+  std::vector<std::string> conclusion{};  // sentences
+};
+
+// Adds a full stop.
+std::string sentence_of(const message& m, language in);
+
+// The rows of each lock and topology, in the order of their first row.
+std::vector<row_refs> rows_by_lock(const std::vector<row>& rows);
+
+// The row has results, but its later runs could not be made.
+bool lacks_runs(const row& r);
+
+class findings {
+ public:
+  findings(const std::vector<row>& rows, language in);
+
+  // Whether some lock has rows on several topologies.
+  bool has_several_topologies() const { return several_topologies_; }
+  // The name in sentences and legends, with the topology if that is needed to tell rows apart.
+  std::string name(const row& r) const;
+  // Whether the lock of this row had a violation or was stuck in any scenario.
+  bool has_failed(const row& r) const;
+
+  // These return cells, and collect the notes that the cells need. `r` may be null.
+  sheet_cell lock_cell(const row_refs& rows, const std::string& name);
+  sheet_cell metric_cell(const row* r, std::string_view metric);
+  sheet_cell exclusion_cell(const row_refs& rows) const;
+
+  void add_notes(layout_parts& to) const;
+
+  // Names the best row by the metric in each safety class, and then the locks without a class that
+  // beat them all. `subject` is like "Highest throughput".
+  void add_best(const row_refs& rows, std::string_view metric, const message& subject,
+                layout_parts& to) const;
+  // Says what breaks each class that add_best() has named.
+  void add_class_limits(layout_parts& to) const;
+  void add_list(const row_refs& rows, const char* id, layout_parts& to) const;
+  // Lists the locks without a safety guarantee. Puts failures before the other sentences, or says
+  // at the end that there was no violation.
+  void add_verdicts(layout_parts& to) const;
+
+ private:
+  std::string names(const row_refs& rows) const;
+  // The id of the message that says why the lock has no safety guarantee; empty if it has one.
+  std::string_view missing_guarantee(const row& r) const;
+  void add_unguaranteed(layout_parts& to) const;
+  std::string best_text(const row_refs& sorted, const figure& f) const;
+
+  const std::vector<row>& rows_;
+  language in_;
+  bool several_topologies_ = false;
+  std::set<std::string> failed_;  // names
+  std::set<std::string> tested_;
+  footnotes numbered_;
+  footnotes bound_causes_;
+  bool has_bounds_ = false;
+  bool has_timeouts_ = false;
+  std::vector<std::string> libraries_;
+};
+
+// A metric as a coordinate; nothing if it is unknown or the row is INVALID.
+std::optional<double> coordinate(const row* r, std::string_view metric);
+
+// Adds a point for the throughput of one row and a latency of another, if both are known.
+void add_throughput_point(const row* throughput, const row* latency, std::string_view metric,
+                          chart_series& to);
+
+}  // namespace lockmark::report

@@ -1,0 +1,13 @@
+// Each layout describes a comparison with a title, tables, charts, notes and a conclusion.
+#pragma once
+
+#include "studies/table/comparison/comparison.hpp"
+#include "studies/table/comparison/findings.hpp"
+
+namespace lockmark::report {
+
+void add_overview(const comparison& c, layout_parts& to);
+void add_topologies(const comparison& c, layout_parts& to);
+void add_sweep(const comparison& c, layout_parts& to);
+
+}  // namespace lockmark::report

@@ -1,0 +1,113 @@
+// The default table: one row per lock, with columns from three scenarios.
+#include <algorithm>
+
+#include "studies/table/comparison/findings.hpp"
+#include "studies/table/comparison/layouts.hpp"
+#include "studies/table/rows/closing.hpp"
+#include "studies/table/rows/columns.hpp"
+
+namespace lockmark::report {
+namespace {
+
+// Null if the table was interrupted before that scenario.
+const row* in_scenario(const row_refs& rows, std::string_view scenario) {
+  const auto found = std::ranges::find(rows, scenario, &row::scenario);
+  return found == rows.end() ? nullptr : *found;
+}
+
+row_refs column_of(const std::vector<row_refs>& locks, std::string_view scenario) {
+  row_refs rows;
+  for (const row_refs& lock : locks) {
+    if (const row* r = in_scenario(lock, scenario)) rows.push_back(r);
+  }
+  return rows;
+}
+
+sheet_table overview_table(const std::vector<row_refs>& locks, findings& found, language in) {
+  const auto t = [in](std::string_view english) { return translated(english, in); };
+  sheet_table table{.title = "",
+                    .columns = {{"", t("lock"), false},
+                                {t("many keys"), t("peak TPS")},
+                                {t("1 client"), t("p50")},
+                                {t("one hot key"), t("success")},
+                                {t("one hot key"), t("p99 wait")},
+                                {t("one hot key"), t("fairness")},
+                                {"", t("safety"), false}}};
+  if (found.has_several_topologies()) {
+    table.columns.insert(table.columns.begin() + 1, {"", t("cluster mode"), false});
+    table.key_columns = 2;
+  }
+  for (const row_refs& lock : locks) {
+    const row& first = *lock.front();
+    const row* const hot = in_scenario(lock, hot_key_scenario);
+    std::vector<sheet_cell> cells{found.lock_cell(lock, name_with_options(first)),
+                                  found.metric_cell(in_scenario(lock, peak_scenario), "tps"),
+                                  found.metric_cell(in_scenario(lock, latency_scenario), "p50"),
+                                  found.metric_cell(hot, "success_rate"),
+                                  found.metric_cell(hot, "p99"),
+                                  found.metric_cell(hot, "fairness"),
+                                  found.exclusion_cell(lock)};
+    if (!std::ranges::all_of(lock, &row::is_unmeasured))
+      cells.back().text += ", " + t(first.shown_safety());
+    const auto unfinished =
+        std::ranges::find_if(lock, [](const row* r) { return !r->complete && !r->failed(); });
+    if (unfinished != lock.end() && !(*unfinished)->is_unmeasured()) {
+      cells.back().text += ", " + t(state_text(**unfinished));
+    }
+    if (found.has_several_topologies()) cells.insert(cells.begin() + 1, {first.topology});
+    table.rows.push_back(std::move(cells));
+  }
+  return table;
+}
+
+sheet_chart overview_chart(const std::vector<row_refs>& locks, const findings& found,
+                           bool of_hot_key, language in) {
+  sheet_chart chart{
+      translated(
+          of_hot_key ? "Throughput versus wait time on a hot key" : "Throughput versus latency",
+          in),
+      {translated("peak TPS on many keys", in), unit::rate},
+      {translated(of_hot_key ? "p99 wait on one hot key" : "p50 latency with one client", in),
+       unit::time}};
+  for (const row_refs& lock : locks) {
+    chart.series.push_back({found.name(*lock.front())});
+    add_throughput_point(in_scenario(lock, peak_scenario),
+                         in_scenario(lock, of_hot_key ? hot_key_scenario : latency_scenario),
+                         of_hot_key ? "p99" : "p50", chart.series.back());
+  }
+  return chart;
+}
+
+}  // namespace
+
+void add_overview(const comparison& c, layout_parts& to) {
+  std::vector<row_refs> locks = rows_by_lock(c.rows);
+  if (c.fastest_first) {
+    // A lock reaches at least the rate of one client, whatever its peak run shows.
+    std::ranges::stable_sort(locks, std::greater{}, [](const row_refs& lock) {
+      const row* const peak = in_scenario(lock, peak_scenario);
+      const bool is_bound = peak != nullptr && peak->is_bound(known_figure("tps"));
+      const row* const alone = is_bound ? in_scenario(lock, latency_scenario) : nullptr;
+      return std::max(coordinate(peak, "tps"), coordinate(alone, "tps"));
+    });
+  }
+  std::ranges::stable_partition(
+      locks, [](const row_refs& lock) { return std::ranges::none_of(lock, &row::failed); });
+  findings found(c.rows, to.in);
+  to.title = translated("Lock comparison", to.in);
+  to.tables = {overview_table(locks, found, to.in)};
+  found.add_notes(to);
+  to.charts = {overview_chart(locks, found, false, to.in),
+               overview_chart(locks, found, true, to.in)};
+
+  found.add_best(column_of(locks, peak_scenario), "tps", {"table_peak", {}}, to);
+  found.add_best(column_of(locks, latency_scenario), "p50", {"table_latency", {}}, to);
+  row_refs even = column_of(locks, hot_key_scenario);
+  std::erase_if(even, [&found](const row* r) {
+    return !r->valid || found.has_failed(*r) || waits_of(*r) != waits::even;
+  });
+  found.add_list(even, "table_even", to);
+  found.add_verdicts(to);
+}
+
+}  // namespace lockmark::report

@@ -1,0 +1,48 @@
+// The table of `--preset topologies`: success rate, TPS and samples by lock and cluster mode.
+#include "studies/table/comparison/findings.hpp"
+#include "studies/table/comparison/layouts.hpp"
+#include "studies/table/rows/language.hpp"
+
+namespace lockmark::report {
+
+void add_topologies(const comparison& c, layout_parts& to) {
+  const auto t = [&to](std::string_view english) { return translated(english, to.in); };
+  findings found(c.rows, to.in);
+  sheet_table table{.title = "",
+                    .columns = {{"", t("lock"), false},
+                                {"", t("cluster mode"), false},
+                                {"", t("implementation"), false},
+                                {"", t("success rate")},
+                                {"", "TPS"},
+                                {"", t("samples")},
+                                {"", t("p99 wait")},
+                                {"", t("safety"), false}},
+                    .key_columns = 3};
+  sheet_chart chart{
+      t("Throughput versus latency"), {"TPS", unit::rate}, {t("p99 wait"), unit::time}};
+  row_refs all;
+  for (const row& r : c.rows) {
+    const std::string name = name_with_options(r);
+    const std::size_t slash = r.lock.find('/');
+    table.rows.push_back({{r.lock.substr(0, slash)},
+                          {r.topology},
+                          found.lock_cell({&r}, r.is_own_client() ? name : name.substr(slash + 1)),
+                          found.metric_cell(&r, "success_rate"),
+                          found.metric_cell(&r, "tps"),
+                          found.metric_cell(&r, "samples"),
+                          found.metric_cell(&r, "p99"),
+                          found.exclusion_cell({&r})});
+    chart.series.push_back({found.name(r)});
+    add_throughput_point(&r, &r, "p99", chart.series.back());
+    all.push_back(&r);
+  }
+  to.title = t("Locks by cluster mode");
+  to.tables = {std::move(table)};
+  found.add_notes(to);
+  to.charts = {std::move(chart)};
+  found.add_best(all, "tps", {"table_throughput", {}}, to);
+  found.add_best(all, "p99", {"table_wait", {}}, to);
+  found.add_verdicts(to);
+}
+
+}  // namespace lockmark::report

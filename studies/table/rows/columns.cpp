@@ -1,0 +1,263 @@
+#include "studies/table/rows/columns.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <functional>
+#include <map>
+
+#include "harness/base/lists.hpp"
+#include "studies/table/rows/footnotes.hpp"
+#include "studies/table/rows/table.hpp"
+#include "harness/report/verdict_view.hpp"
+
+namespace lockmark::report {
+namespace {
+
+constexpr std::string_view legend =
+    "Percentiles are acquire latencies over all attempts. \"> T\" means not granted within T, and "
+    "\"-\" means unknown or too few samples. \">=\" and \"<=\" mark results limited by the load "
+    "generator. Hand-off is the median time from a release to the next client's grant. Fairness is "
+    "Jain's index over short windows (1 is perfectly fair).";
+
+constexpr std::string_view legend_of_recovery =
+    "Next grant is the time from the fault until another client acquires the lock. In that column, "
+    "\"> T\" means that the run ended first.";
+
+constexpr std::string_view legend_of_medians = "Each row shows the median of its runs.";
+constexpr std::string_view legend_of_ranks =
+    "Each row shows the median of its runs. Rows share a rank if their difference is within the "
+    "run-to-run variation.";
+
+// Columns that are at least this important stay, even if a terminal then has to split the table.
+constexpr int essential_keep = 10;
+
+struct metric_column {
+  sheet_column head;
+  std::function<sheet_cell(const row&)> cell;
+};
+
+std::string or_dash(const std::string& text) {
+  return text.empty() ? "-" : text;
+}
+
+// JSON and CSV keep the stored values.
+std::string durability_text(const row& r) {
+  if (r.durability == "all but 1 s") return "may lose 1 s";
+  if (r.durability == "as the kernel writes") return "no fsync";
+  return or_dash(r.durability);
+}
+
+bool has_ranks(const std::vector<row>& rows) {
+  return std::ranges::any_of(rows, [](const row& r) { return r.rank.has_value(); });
+}
+
+bool of_paused_holder(const row& r) {
+  return r.scenario == "holder_paused" && r.complete && r["violations"].value.has_value();
+}
+
+// What the fault showed of the row's lock, which says more than its class.
+std::string paused_holder_text(const std::vector<row>& rows, const row& of, language in) {
+  const auto its = std::ranges::find_if(rows, [&](const row& r) {
+    return of_paused_holder(r) && r.topology == of.topology &&
+           name_with_options(r) == name_with_options(of);
+  });
+  const std::string promised = translated(of.shown_safety(), in);
+  if (its == rows.end() || its->untested) return promised;
+  const bool two = *(*its)["violations"].value > 0;
+  const char* const found = its->only_stale_tokens ? "stale token"
+                            : two                  ? "two holders"
+                            : its->stuck()         ? "STUCK"
+                                                   : "safe";
+  return fmt::format("{} ({})", translated(found, in), promised);
+}
+
+class metrics_layout {
+ public:
+  metrics_layout(const std::vector<row>& rows, medium made_for, language in, bool wide)
+      : rows_(rows), made_for_(made_for), in_(in), wide_(wide), numbered_(in) {}
+
+  sheet_section section() {
+    sheet_table table{"", {}, add_columns()};
+    table.range_note = translated("Parentheses show the range of the runs.", in_);
+    table.keeps_ranges = wide_;
+    for (const metric_column& c : columns_) table.columns.push_back(c.head);
+    for (const row& r : rows_) {
+      table.row_headings.push_back(scenario_text(r, in_));
+      std::vector<sheet_cell>& cells = table.rows.emplace_back();
+      for (const metric_column& c : columns_) cells.push_back(c.cell(r));
+    }
+    sheet_section all;
+    all.add_table(std::move(table));
+    all.add_all(notes(), text_role::note);
+    return all;
+  }
+
+ private:
+  void add_text(std::string_view head, int drop_order,
+                std::function<std::string(const row&)> text) {
+    const bool may_go = drop_order > 0 && !wide_;
+    columns_.push_back({{.group = "",
+                         .name = translated(head, in_),
+                         .is_number = head == "rank",
+                         .is_prose = head == "implementation" && wide_,
+                         .drop_order = may_go && drop_order < essential_keep ? drop_order : 0,
+                         .may_factor = may_go},
+                        [text = std::move(text)](const row& r) { return sheet_cell{text(r)}; }});
+  }
+
+  void add_figure(const figure& f) {
+    const bool is_terminal = made_for_ == medium::terminal;
+    const std::string_view head = in_ == language::chinese                  ? f.column.chinese
+                                  : is_terminal && !f.column.narrow.empty() ? f.column.narrow
+                                                                            : f.column.head;
+    const bool has_range =
+        is_terminal && !wide_ ? f.name == "tps" : f.in == unit::rate || f.in == unit::time;
+    const auto cell = [&f, has_range](const row& r) {
+      const bool alarms = f.of_verdict && r[f.name].value.value_or(0) > 0;
+      return sheet_cell{.text = r.cell(f.name),
+                        .shade = alarms ? tone::bad : tone::plain,
+                        .range = has_range ? range_text(r, f) : ""};
+    };
+    columns_.push_back({{.group = "",
+                         .name = std::string(head),
+                         .drop_order = !wide_ && f.column.keep < essential_keep ? f.column.keep : 0,
+                         .may_factor = !wide_ && f.q == 0 && f.name != "tps"},
+                        cell});
+  }
+
+  void add_figures(bool of_verdict) {
+    for (const figure& f : figures()) {
+      if (f.column.head.empty() || f.of_verdict != of_verdict) continue;
+      const auto is_known = [&f](const row& r) { return r[f.name].value.has_value(); };
+      if (!f.column.if_known || std::ranges::any_of(rows_, is_known)) add_figure(f);
+    }
+  }
+
+  // Returns the number of key columns.
+  std::size_t add_columns() {
+    if (has_ranks(rows_)) {
+      add_text("rank", 0, [](const row& r) { return r.rank ? std::to_string(*r.rank) : "-"; });
+    }
+    add_text("lock", 0, name_with_options);
+    const std::size_t keys = columns_.size() + (has_several_topologies(rows_) ? 1 : 0);
+    add_text("cluster mode", 2, [](const row& r) { return or_dash(r.topology); });
+    if (made_for_ != medium::html) {
+      add_text("implementation", 1,
+               [](const row& r) { return or_dash(implementation_summary(r)); });
+    }
+    if (made_for_ == medium::markdown) {
+      add_text("scenario", 0, [this](const row& r) { return scenario_text(r, in_); });
+    }
+    add_figures(false);
+    if (made_for_ == medium::terminal && std::ranges::any_of(rows_, of_paused_holder)) {
+      add_text("holder paused", essential_keep,
+               [this](const row& r) { return paused_holder_text(rows_, r, in_); });
+    } else {
+      add_text("safety", essential_keep,
+               [this](const row& r) { return translated(r.shown_safety(), in_); });
+    }
+    add_text("durability", 2, [this](const row& r) { return translated(durability_text(r), in_); });
+    add_figures(true);
+    const auto state = [this](const row& r) {
+      const std::string text = state_text(r);
+      return sheet_cell{translated(text, in_) + numbered_.mark(r.reasons),
+                        text == "yes" ? tone::plain : tone_of(r.verdict())};
+    };
+    columns_.push_back({{"", translated("valid", in_), false}, state});
+    return keys;
+  }
+
+  std::vector<std::string> notes() const {
+    std::vector<std::string> all{translated(legend, in_)};
+    if (std::ranges::any_of(rows_, [](const row& r) { return r["recovery"].value.has_value(); })) {
+      all.push_back(translated(legend_of_recovery, in_));
+    }
+    if (std::ranges::any_of(rows_, [](const row& r) { return !r.runs.empty(); })) {
+      all.push_back(translated(has_ranks(rows_) ? legend_of_ranks : legend_of_medians, in_));
+    }
+    std::size_t number = 0;
+    for (const std::string& note : numbered_.all()) {
+      all.push_back(fmt::format("[{}] {}", ++number, note));
+    }
+    return all;
+  }
+
+  const std::vector<row>& rows_;
+  medium made_for_;
+  language in_;
+  bool wide_;
+  footnotes numbered_;
+  std::vector<metric_column> columns_;
+};
+
+sheet_table tps_table(const std::vector<row>& rows, const std::string& scenario, language in) {
+  const std::vector<std::string> topologies = distinct(rows, &row::topology);
+  sheet_table table{text_of({"tps_by_lock", {translated(scenario, in)}}, in),
+                    {{"", translated("lock", in), false}}};
+  for (const std::string& topology : topologies) table.columns.push_back({"", topology});
+  for (const row& r : rows) {
+    if (r.scenario != scenario) continue;
+    const std::string name = name_with_options(r);
+    auto line =
+        std::ranges::find(table.rows, name, [](const auto& cells) { return cells[0].text; });
+    if (line == table.rows.end()) {
+      line = table.rows.emplace(line, table.columns.size(), sheet_cell{"-"});
+      line->front().text = name;
+    }
+    const auto column = std::ranges::find(topologies, r.topology) - topologies.begin();
+    (*line)[static_cast<std::size_t>(column) + 1].text = r.cell("tps");
+  }
+  return table;
+}
+
+}  // namespace
+
+sheet_section metrics_section(const std::vector<row>& rows, medium made_for, language in,
+                              bool wide) {
+  if (rows.empty()) return {};
+  return metrics_layout(rows, made_for, in, wide && made_for == medium::terminal).section();
+}
+
+sheet_section tps_by_topology(const std::vector<row>& rows, language in) {
+  sheet_section section;
+  for (const std::string& scenario : distinct(rows, &row::scenario)) {
+    section.add_table(tps_table(rows, scenario, in));
+  }
+  section.add({translated("\"-\" means that the lock was not run in that cluster mode.", in),
+               text_role::note});
+  return section;
+}
+
+std::string state_text(const row& r) {
+  using verdicts::state;
+  if (r.stuck()) return "STUCK";
+  if (r.is_unmeasured()) return "not measured";
+  if (r.obligations.has(verdicts::kind::limit, state::refuted)) return "FAILED";
+  const verdicts::obligation* const error =
+      r.obligations.find(verdicts::kind::completed, state::refuted);
+  if (error != nullptr && error->cause == "server_lost") return "server lost";
+  if (!r.complete) return r.failed() ? "NOT HELD" : "incomplete";
+  if (!r.valid) return "INVALID";
+  if (std::ranges::count(r.reasons, "runs_left_out", &message::id) > 0) return "some INVALID";
+  return r.unexpected_errors ? "errors" : "yes";
+}
+
+std::string scenario_text(const row& r, language in) {
+  return translated(or_dash(r.scenario), in) + (r.sweep.empty() ? "" : ", " + r.sweep);
+}
+
+std::string range_text(const row& r, const figure& f) {
+  const std::optional<interval>& all = r.interval_of(f);
+  if (!all || r.is_bound(f)) return "";
+  return fmt::format(" ({}–{})", cell_text(f, {all->low}), cell_text(f, {all->high}));
+}
+
+bool has_several_topologies(const std::vector<row>& rows) {
+  std::map<std::string, std::string> first_topology;
+  return std::ranges::any_of(rows, [&](const row& r) {
+    return first_topology.emplace(name_with_options(r), r.topology).first->second != r.topology;
+  });
+}
+
+}  // namespace lockmark::report

@@ -1,0 +1,115 @@
+#include "studies/table/rows/language.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace lockmark::report {
+namespace {
+
+struct phrase {
+  std::string_view english;
+  std::string_view chinese;
+};
+
+// clang-format off
+constexpr std::array phrases{
+    phrase{"lock", "锁"},
+    phrase{"cluster mode", "集群模式"},
+    phrase{"implementation", "实现方式"},
+    phrase{"scenario", "场景"},
+    phrase{"safety", "安全性"},
+    phrase{"holder paused", "持有者停顿时"},
+    phrase{"safe", "安全"},
+    phrase{"two holders", "两个持有者"},
+    phrase{"stale token", "过期令牌"},
+    phrase{"STUCK", "卡死"},
+    phrase{"errors", "有错误"},
+    phrase{"durability", "持久性"},
+    phrase{"each change", "每次更改"},
+    phrase{"each commit", "每次提交"},
+    phrase{"may lose 1 s", "最多丢 1 秒"},
+    phrase{"no fsync", "不主动刷盘"},
+    phrase{"valid", "有效"},
+    phrase{"yes", "是"},
+    phrase{"INVALID", "无效"},
+    phrase{"incomplete", "未完成"},
+    phrase{"server lost", "服务器失联"},
+    phrase{"some INVALID", "部分无效"},
+    phrase{"unknown", "未知"},
+    phrase{"contended", "竞争"},
+    phrase{"uncontended", "无竞争"},
+    phrase{"uncontended_30", "无竞争，30 % 负载"},
+    phrase{"uncontended_60", "无竞争，60 % 负载"},
+    phrase{"uncontended_80", "无竞争，80 % 负载"},
+    phrase{"holder_killed", "持有者被杀"},
+    phrase{"holder_paused", "持有者停顿"},
+    phrase{"rank", "名次"},
+    phrase{"many keys", "多键"},
+    phrase{"one client", "单客户端"},
+    phrase{"one hot key", "单热点键"},
+    phrase{"peak", "峰值"},
+    phrase{"short_hold", "短持有"},
+    phrase{"peak TPS", "峰值 TPS"},
+    phrase{"success", "成功率"},
+    phrase{"success rate", "获取成功率"},
+    phrase{"samples", "样本数"},
+    phrase{"p99 wait", "p99 等待"},
+    phrase{"fairness", "公平性"},
+    phrase{"1 client", "单客户端"},
+    phrase{"trend", "趋势"},
+    phrase{"held", "保持互斥"},
+    phrase{"NOT HELD", "未能互斥"},
+    phrase{"not tested", "未检验"},
+    phrase{"not measured", "未测量"},
+    phrase{"All metrics", "全部指标"},
+    phrase{"Lock comparison", "锁对比"},
+    phrase{"Locks by cluster mode", "各集群模式下的锁"},
+    phrase{"Throughput versus latency", "吞吐量与延迟"},
+    phrase{"Throughput versus wait time on a hot key", "吞吐量与热点键等待时间"},
+    phrase{"peak TPS on many keys", "多键峰值 TPS"},
+    phrase{"p99 wait on one hot key", "单热点键 p99 等待"},
+    phrase{"p50 latency with one client", "单客户端 p50 延迟"},
+    phrase{"Changes between two tables", "两张表之间的变化"},
+    phrase{"change", "变化"},
+    phrase{"better", "更好"},
+    phrase{"worse", "更差"},
+    phrase{"next grant", "下次获取"},
+    phrase{"undeclared", "未声明"},
+    phrase{"none", "无"},
+    phrase{"best-effort", "尽力而为"},
+    phrase{"lease+token", "租约+令牌"},
+    phrase{"session", "会话"},
+    phrase{"transaction", "事务"},
+    phrase{"\"-\" means that the lock was not run in that cluster mode.",
+           "“-”表示该锁未在此集群模式下运行。"},
+    phrase{"Percentiles are acquire latencies over all attempts. \"> T\" means not granted "
+           "within T, and \"-\" means unknown or too few samples. \">=\" and \"<=\" mark "
+           "results limited by the load generator. Hand-off is the median time from a release "
+           "to the next client's grant. Fairness is Jain's index over short windows (1 is "
+           "perfectly fair).",
+           "百分位数是全部尝试的获取延迟。"
+           "“> T”表示在 T 内未获得锁，“-”表示未知或样本太少。"
+           "“>=”和“<=”表示结果受压测程序限制。"
+           "交接是从释放到另一客户端获得锁的时间中位数。"
+           "公平性是短时间窗内的 Jain 指数（1 为完全公平）。"},
+    phrase{"Next grant is the time from the fault until another client acquires the lock. In "
+           "that column, \"> T\" means that the run ended first.",
+           "下次获取是从故障发生到另一客户端获得锁的时间。"
+           "该列中的“> T”表示直到运行结束都未获得。"},
+    phrase{"Parentheses show the range of the runs.", "括号内为各次运行的最低与最高值。"},
+    phrase{"Each row shows the median of its runs.", "每行为多次运行的中位数。"},
+    phrase{"Each row shows the median of its runs. Rows share a rank if their difference is "
+           "within the run-to-run variation.",
+           "每行为多次运行的中位数。差距在各次运行的波动范围内的行名次相同。"},
+};
+// clang-format on
+
+}  // namespace
+
+std::string translated(std::string_view english, language to) {
+  if (to == language::english) return std::string{english};
+  const auto found = std::ranges::find(phrases, english, &phrase::english);
+  return std::string{found == phrases.end() ? english : found->chinese};
+}
+
+}  // namespace lockmark::report

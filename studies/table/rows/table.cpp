@@ -1,0 +1,167 @@
+#include "studies/table/rows/table.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <iterator>
+#include <memory>
+#include <utility>
+
+#include "harness/base/lists.hpp"
+#include "harness/report/record.hpp"
+#include "harness/report/verdict_view.hpp"
+
+namespace lockmark::report {
+namespace {
+
+using json = nlohmann::ordered_json;
+
+void add_csv(record& fields, const row& r, bool of_verdict) {
+  for (const figure& f : figures()) {
+    if (f.csv.empty() || f.of_verdict != of_verdict) continue;
+    fields.emplace_back(f.csv, value_json(f, r[f.name]));
+  }
+}
+
+// Null for runs from before these were recorded.
+record progress_and_error_fields(const row& r) {
+  const bool known = !r.progress.empty();
+  return {{"progress", known ? json(r.progress) : json()},
+          {"errors", known ? json(r.errors) : json()},
+          {"top_error", r.errors > 0 ? json(r.top_error) : json()},
+          {"top_error_count", r.errors > 0 ? json(r.top_error_count) : json()}};
+}
+
+// The CSV names of the metrics that are only bounds.
+std::vector<std::string_view> bound_metrics(const row& r) {
+  std::vector<std::string_view> names;
+  for (const figure& f : figures()) {
+    if (!f.csv.empty() && r.is_bound(f) && r[f.name].value) names.push_back(f.csv);
+  }
+  return names;
+}
+
+record setup_fields(const row& r) {
+  record fields{{"connections", text_or_null(r.connections)},
+                {"reimplementation", !r.reimplements.empty()},
+                {"sweep", text_or_null(r.sweep)},
+                {"measured", !r.is_unmeasured()},
+                {"name", name_with_options(r)},
+                {"client_file", text_or_null(r.client_file)},
+                {"safety_declared", r.declares_safety()}};
+  append_fields(provenance_fields(r.origin), fields);
+  const verdicts::verdict v = r.verdict();
+  fields.emplace_back("grade", name_of(v.is()));
+  fields.emplace_back("headline", v.headline());
+  return fields;
+}
+
+record csv_fields(const row& r) {
+  record fields{{"lock", r.lock},
+                {"topology", r.topology},
+                {"implementation", r.implementation},
+                {"scenario", r.scenario}};
+  add_csv(fields, r, false);
+  fields.emplace_back("safety_class", r.safety_class);
+  fields.emplace_back("durability", r.durability.empty() ? json() : json(r.durability));
+  add_csv(fields, r, true);
+  fields.emplace_back("valid", r.valid);
+  fields.emplace_back("bound", r.bound);
+  fields.emplace_back("complete", r.complete);
+  fields.emplace_back("reasons", fmt::format("{}", fmt::join(texts_of(r.reasons), "; ")));
+  fields.emplace_back("run", r.run);
+  fields.emplace_back("runs", r.is_unmeasured() ? 0 : std::max<std::size_t>(1, r.runs.size()));
+  const std::optional<interval>& tps = r.interval_of(known_figure("tps"));
+  fields.emplace_back("tps_low", tps ? json(tps->low) : json());
+  fields.emplace_back("tps_high", tps ? json(tps->high) : json());
+  fields.emplace_back("rank", r.rank ? json(*r.rank) : json());
+  std::ranges::move(progress_and_error_fields(r), std::back_inserter(fields));
+  fields.emplace_back("bound_metrics", joined(bound_metrics(r), {}, " "));
+  std::ranges::move(setup_fields(r), std::back_inserter(fields));
+  return fields;
+}
+
+void add_json(json& one, const row& r, bool of_verdict) {
+  for (const figure& f : figures()) {
+    if (f.json.empty() || f.of_verdict != of_verdict) continue;
+    one[json::json_pointer(std::string(f.json))] = value_json(f, r[f.name]);
+  }
+}
+
+void add_repeats(json& one, const row& r) {
+  one["runs"] = r.runs;
+  one["rank"] = r.rank ? json(*r.rank) : json();
+  json& all = one["intervals"] = json::object();
+  for (const figure& f : figures()) {
+    const std::optional<interval>& i = r.interval_of(f);
+    if (i && !f.csv.empty()) all[std::string(f.csv)] = {i->low, i->high};
+  }
+}
+
+}  // namespace
+
+std::string table_csv(const std::vector<row>& rows, const verdicts::verdict& of_command) {
+  std::vector<record> records;
+  records.reserve(rows.size());
+  for (const row& r : rows) records.push_back(csv_fields(r));
+  return csv_document(csv_fields(row{}), std::move(records), of_command);
+}
+
+std::string table_json(const std::vector<row>& rows, const verdicts::verdict& of_command) {
+  json all = json::array();
+  for (const row& r : rows) {
+    json one{{"lock", r.lock}, {"topology", r.topology}, {"scenario", r.scenario}};
+    add_json(one, r, false);
+    one["safety_class"] = r.safety_class;
+    one["durability"] = r.durability.empty() ? json() : json(r.durability);
+    add_json(one, r, true);
+    one["valid"] = r.valid;
+    one["reasons"] = texts_of(r.reasons);
+    one["bound"] = r.bound;
+    one["run"] = r.run;
+    set_fields(progress_and_error_fields(r), one);
+    one["bound_metrics"] = bound_metrics(r);
+    set_fields(setup_fields(r), one);
+    if (!r.runs.empty()) add_repeats(one, r);
+    all.push_back(std::move(one));
+  }
+  return json_document(std::move(all), of_command);
+}
+
+verdicts::ledger ledger_of_rows(const std::vector<row>& rows) {
+  verdicts::ledger all;
+  for (const row& r : rows) {
+    const std::string scenario = r.scenario.empty() ? "" : " " + r.scenario;
+    const std::string sweep = r.sweep.empty() ? "" : " at " + r.sweep;
+    all.add(r.obligations,
+            fmt::format("{}{}{} on {}", name_with_options(r), scenario, sweep, r.topology));
+  }
+  return all;
+}
+
+provenance provenance_of_rows(const std::vector<row>& rows) {
+  std::vector<provenance> all;
+  all.reserve(rows.size());
+  for (const row& r : rows) all.push_back(r.origin);
+  return combined(all);
+}
+
+output output_of_runs(const std::vector<row>& ranked_rows, language in, bool wide) {
+  const auto rows = std::make_shared<const std::vector<row>>(named(ranked_rows));
+  const auto fill = [rows, in, wide](sheet& to) {
+    to.in = in;
+    to.title = translated("Lock comparison", in);
+    to.method = provenance_lines(provenance_of_rows(*rows), in);
+    if (to.made_for == medium::markdown) {
+      fill_comment(*rows, to);
+    } else {
+      to.sections.push_back(metrics_section(*rows, to.made_for, in, wide));
+    }
+  };
+  return {.fill = fill,
+          .json = [rows](const verdicts::verdict& v) { return table_json(*rows, v); },
+          .csv = [rows](const verdicts::verdict& v) { return table_csv(*rows, v); },
+          .obligations = ledger_of_rows(*rows)};
+}
+
+}  // namespace lockmark::report

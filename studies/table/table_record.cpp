@@ -1,0 +1,152 @@
+#include "studies/table/table_record.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "harness/base/lists.hpp"
+#include "harness/report/text.hpp"
+#include "harness/report/verdict_view.hpp"
+#include "harness/run/run_job.hpp"
+#include "runner/jobs/row_labels.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+// The order of the published articles, with etcd beside ZooKeeper. External clients come last.
+constexpr std::array<std::string_view, 5> in_the_article{"mysql", "zookeeper", "etcd", "redis",
+                                                         "exec"};
+
+// Leaves out the key that a sweep varies.
+std::vector<message> workload_clauses(const config::job& job, const std::string& swept) {
+  std::vector<message> clauses;
+  const auto add = [&](std::string_view key, const char* id, std::vector<std::string> values) {
+    const bool is_swept = !swept.empty() && (swept == key || swept == fmt::format("load.{}", key));
+    if (!is_swept) clauses.emplace_back(id, std::move(values));
+  };
+  const std::uint64_t clients = job.clients_in_all();
+  // The clients of an open loop can differ between locks.
+  if (swept != "load.instances" && !(job.sizes_clients && job.arrives_by_rate())) {
+    add("clients", clients == 1 ? "load_one_client" : "load_clients", {std::to_string(clients)});
+  }
+  if (!job.trace_file.empty()) {
+    add("trace.file", "load_trace", {});
+  } else {
+    const bool has_one_key = job.keys.kind == config::key_choice::shape::one;
+    add("keys", has_one_key ? "load_one_key" : "load_keys", {config::print_key_choice(job.keys)});
+    if (job.arrives_by_rate())
+      add("rate", job.stages.empty() ? "load_rate" : "load_stages",
+          {report::rate_text(run::offered_per_s(job))});
+    add("hold", "load_hold", {config::print_distribution(job.hold)});
+  }
+  if (!job.think.always_zero()) add("think", "load_think", {config::print_distribution(job.think)});
+  if (clients > 1) add("wait", "load_wait", {config::print_duration(job.wait)});
+  if (job.rtt > duration::zero()) add("rtt", "load_rtt", {config::print_duration(job.rtt)});
+  if (!job.faults.empty()) add("faults", "load_faults", {});
+  if (!swept.empty()) add("", "load_swept", {swept});
+  return clauses;
+}
+
+}  // namespace
+
+std::string recorded_row::name() const {
+  return fmt::format("{} {}{} on {}", lock_name, scenario,
+                     sweep_value.empty() ? "" : " at " + sweep_value, target);
+}
+
+void recorded_row::add(std::uint64_t repetition, const report::recorded_run& run) {
+  runs.emplace(repetition, report::row_of(run));
+  cases.push_back(report::test_case_of(run));
+}
+
+report::row table_record::merged(const recorded_row& of) const {
+  std::vector<report::row> runs;
+  runs.reserve(of.runs.size());
+  for (const auto& [repetition, run] : of.runs) runs.push_back(run);
+  report::row r = runs.empty() ? report::row{} : report::merged(std::move(runs));
+  if (r.is_unmeasured()) {
+    r.lock = of.lock;
+    r.client_file = of.client_file;
+    r.implementation = of.implementation;
+    r.scenario = of.scenario;
+    r.safety_class = of.safety_class;
+    r.topology = of.target;
+    // The other rows of this lock know its options and the delay that was added to its network.
+    for (const recorded_row& other : rows) {
+      if (other.runs.empty() || other.target != of.target || other.lock_name != of.lock_name) {
+        continue;
+      }
+      r.implementation = other.runs.begin()->second.implementation;
+      r.topology = other.runs.begin()->second.topology;
+    }
+  }
+  if (!of.failure.empty()) {
+    r.reasons.push_back({"table_unmeasured", {of.failure}});
+    r.add_obligations(verdicts::ledger_of_error(of.failure));
+  }
+  if (!of.sweep_value.empty()) {
+    r.sweep = sweep_key + "=" + of.sweep_value;
+    // The values of a sweep form one line, even if they add a delay or change an option.
+    r.topology = of.target;
+    if (sweep_key.starts_with("options.")) r.implementation = of.implementation;
+  }
+  if (shape == report::layout::topologies && r.complete && r.samples() < preset_samples) {
+    r.reasons.push_back({"table_few_samples", {std::to_string(preset_samples)}});
+  }
+  return with_backend_labels(std::move(r));
+}
+
+std::vector<report::row> table_record::checked_rows() const {
+  std::vector<report::row> all;
+  for (const recorded_row& row : rows) {
+    if (!row.runs.empty() || !row.failure.empty()) all.push_back(merged(row));
+  }
+  report::cross_check(all);
+  return all;
+}
+
+report::comparison table_record::comparison() const {
+  report::comparison c{.shape = shape, .repeats = repeats, .fastest_first = fastest_first};
+  c.full = full;
+  c.sweep_key = sweep_key;
+  c.sweep_values = sweep_values;
+  for (const auto& [title, job] : scenarios) {
+    c.workloads.push_back({title, workload_clauses(job, sweep_key)});
+  }
+  c.rows = checked_rows();
+  const std::vector<std::string> topologies = distinct(c.rows, &report::row::topology);
+  c.rows = report::ranked(std::move(c.rows));
+  if (fastest_first) return c;
+  if (shape == report::layout::topologies) {
+    std::ranges::stable_sort(c.rows, {}, [&](const report::row& r) {
+      return std::pair(std::ranges::find(topologies, r.topology), r.lock);
+    });
+  }
+  c.rows = report::by_backend(std::move(c.rows), in_the_article);
+  return c;
+}
+
+report::output table_record::output(language in, bool wide) const {
+  report::output result = report::output_of(comparison(), in, wide);
+  const std::vector<report::row> checked = checked_rows();
+  for (const recorded_row& row : rows) {
+    if (row.runs.empty() && row.failure.empty()) continue;
+    const report::row& r = checked.at(result.cases.size());
+    std::vector<report::test_case> cases = row.cases;
+    if (!row.failure.empty()) {
+      // A row keeps its name if it cannot be measured, so that CI can match it with earlier ones.
+      cases.push_back(report::unmeasured(
+          row.scenario, report::name_with_options(r) + " on " + r.topology, row.failure));
+    }
+    report::test_case& c =
+        result.cases.emplace_back(*std::ranges::min_element(cases, {}, &report::test_case::grade));
+    const verdicts::verdict v = r.verdict();
+    report::set_result(c, v,
+                       v.type() == c.type && v.exit_status() != 0 ? std::string(c.message) : "");
+    if (!row.sweep_value.empty()) c.name += fmt::format(" at {}={}", sweep_key, row.sweep_value);
+  }
+  return result;
+}
+
+}  // namespace lockmark::cli

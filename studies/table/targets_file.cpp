@@ -1,0 +1,79 @@
+#include "studies/table/targets_file.hpp"
+
+#include <algorithm>
+#include <nlohmann/json.hpp>
+
+#include "drivers/connection_string.hpp"
+#include "harness/base/errors.hpp"
+#include "harness/base/input_file.hpp"
+#include "harness/config/quantity.hpp"
+#include "harness/config/settings.hpp"
+
+namespace lockmark::cli {
+namespace {
+
+constexpr std::string_view example_target = "prod: redis://10.0.0.1:6379";
+
+// Names are stored in run.json, so the JSON library decides.
+bool is_valid_utf8(std::string_view text) {
+  try {
+    return !nlohmann::json(text).dump().empty();
+  } catch (const nlohmann::json::type_error&) {
+    return false;
+  }
+}
+
+// C0, DEL and C1, all of which terminals interpret. The text must be valid UTF-8.
+bool has_control_character(std::string_view text) {
+  unsigned char previous = 0;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (byte < 0x20 || byte == 0x7f || (previous == 0xc2 && byte < 0xa0)) return true;
+    previous = byte;
+  }
+  return false;
+}
+
+std::optional<config::problem> target_name_problem(std::string_view name) {
+  if (!is_valid_utf8(name)) {
+    return config::problem{"the target name is not valid UTF-8; save the file as UTF-8"};
+  }
+  if (name.find_first_not_of(' ') == name.npos || has_control_character(name)) {
+    return config::problem{"a target name must not be empty or contain control characters"};
+  }
+  // Names are printed and stored without redaction.
+  const bool has_login = name.find('@', name.find(':')) != name.npos;
+  if (has_login || config::folded(name).find("password=") != name.npos) {
+    return config::problem{fmt::format(
+        "the target name appears to contain a password; write the name first, as in '{}'",
+        example_target)};
+  }
+  return std::nullopt;
+}
+
+bool is_target_template(std::string_view key, bool reused) {
+  return reused && (key.starts_with("x-") || key.starts_with('.'));
+}
+
+}  // namespace
+
+std::vector<named_target> read_targets_file(const std::string& file) {
+  const std::string text = read_input_file(file, max_config_bytes);
+  std::vector<named_target> all;
+  for (const config::setting& s :
+       config::read_settings(text, file, {target_name_problem, is_target_template})) {
+    if (s.kind != config::setting::form::text) {
+      throw usage_error("{}:{}: {}: expected one URL after the name, as in '{}'", file, s.line,
+                        s.key, example_target);
+    }
+    const auto target = connection_string::translate(s.text);
+    if (!target) throw usage_error("{}:{}: {}: {}", file, s.line, s.key, target.error().sentence);
+    all.push_back({s.key, target->url.starts_with("local:") ? target->url : s.text});
+  }
+  if (all.empty()) {
+    throw usage_error("--targets: {} is empty; add a line such as '{}'", file, example_target);
+  }
+  return all;
+}
+
+}  // namespace lockmark::cli
