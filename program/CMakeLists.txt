@@ -1,18 +1,40 @@
 find_package(CLI11 REQUIRED)
 
-add_subdirectory(console)
-add_subdirectory(runner)
-add_subdirectory(options)
-add_subdirectory(commands)
+if(LOCKMARK_AGENTS)
+  set(agent_commands commands/command_agent.cpp commands/command_invitation.cpp
+    commands/command_merge.cpp)
+else()
+  set(agent_commands commands/without_agents.cpp)
+endif()
+lockmark_library(lm_cli OPTIMIZE O0
+  SOURCES program.cpp options/combinations.cpp options/groups.cpp options/password_command.cpp
+    options/resume.cpp options/similar_option.cpp commands/command_audit.cpp
+    commands/command_capacity.cpp commands/command_claims.cpp commands/command_clean.cpp
+    commands/command_doctor.cpp commands/command_faults.cpp commands/command_fetch.cpp
+    commands/command_gate.cpp commands/command_init.cpp commands/command_job.cpp
+    commands/command_list.cpp commands/command_run.cpp commands/command_table.cpp
+    commands/command_try.cpp commands/command_up.cpp commands/doctor_report.cpp commands/explain.cpp
+    commands/run_summary.cpp commands/help/command_completion.cpp commands/help/command_help.cpp
+    commands/help/command_line.cpp commands/help/completion.cpp commands/help/help_page.cpp
+    commands/help/topics.cpp commands/report/command_report.cpp commands/report/saved_result.cpp
+    ${agent_commands}
+  USES lm_audit lm_capacity lm_claims lm_fault_matrix lm_gate lm_table lm_doctor CLI11::CLI11)
+lockmark_templates(lm_cli lockmark::cli commands/help)
 
-lockmark_program(lockmark)
+add_executable(lockmark main.cpp)
+target_link_libraries(lockmark PRIVATE lm_cli)
 add_dependencies(lockmark lockmark_clock lockmark_links)
 
+lockmark_test_library(lm_sample_metrics SOURCES testing/sample_results.cpp
+  USES lm_capacity lm_gate lm_metrics_testing)
 lockmark_test(cli_unit_test
-  SOURCES commands/agreement_test.cpp commands/explain_test.cpp
-    commands/gate/gate_side_test.cpp
-    commands/help/command_line_test.cpp commands/table/table_lines_test.cpp
-    console/progress_test.cpp console/wrap_test.cpp runner/exit_status_test.cpp
-    runner/fault_catalogue_test.cpp runner/job_template_test.cpp runner/real_clients_test.cpp
-    runner/result_index_test.cpp runner/silent_targets_test.cpp
-  USES lm_cli lm_sample_result LABELS unit)
+  SOURCES metrics_contract_test.cpp commands/agreement_test.cpp commands/explain_test.cpp
+    options/job_template_test.cpp commands/help/command_line_test.cpp
+    commands/report/verdict_outputs_test.cpp
+  USES lm_cli lm_sample_metrics LABELS unit)
+lockmark_fuzz(report_fuzz SOURCES commands/report/report_fuzz.cpp
+  FUZZES lm_report lm_fault_matrix lm_table LONGEST 60)
+if(TARGET report_fuzz)
+  target_compile_definitions(report_fuzz PRIVATE
+    LOCKMARK_RUN_JSON="${PROJECT_SOURCE_DIR}/harness/report/sample_run.json")
+endif()

@@ -11,8 +11,8 @@
 #include <sstream>
 
 #include "harness/metrics/families.hpp"
-#include "program/testing/sample_results.hpp"
 #include "harness/result/testing/sample_result.hpp"
+#include "program/testing/sample_results.hpp"
 
 namespace lockmark::metrics {
 namespace {

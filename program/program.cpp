@@ -23,15 +23,16 @@
 #include "harness/result/build_info.hpp"
 #include "harness/verdict/verdict.hpp"
 #include "program/commands/help/help_page.hpp"
-#include "runner/console/about.hpp"
-#include "runner/console/terminal.hpp"
+#include "program/options/commands.hpp"
 #include "program/options/password_command.hpp"
 #include "program/options/resume.hpp"
 #include "program/options/similar_option.hpp"
 #include "runner/clients/client_check.hpp"
-#include "program/options/commands.hpp"
+#include "runner/console/about.hpp"
+#include "runner/console/terminal.hpp"
 #include "runner/execution/execute.hpp"
 #include "runner/execution/participants.hpp"
+#include "studies/audit/proxy_check.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -219,7 +220,7 @@ int run(const std::vector<std::string>& given) {
       "exit-status.\n\n"
       "Example (starts a temporary Redis server):\n"
       "  lockmark run contended --on local:redis");
-  const context c{known, config::redacted_arguments(words)};
+  const context c{known, config::redacted_arguments(words), check_proxy_is_used};
   int status = 2;
   for (const row& r : commands) {
     // Only the commands that describe the others need their options.

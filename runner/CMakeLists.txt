@@ -1,24 +1,36 @@
 if(LOCKMARK_AGENTS)
-  set(agent_sources agents.cpp agents_inputs.cpp agents_placement.cpp launched.cpp)
+  set(agent_sources agents/agents.cpp agents/agents_inputs.cpp agents/agents_placement.cpp
+    agents/launched.cpp)
+  set(agent_library lm_agents)
 else()
-  set(agent_sources agents_absent.cpp)
+  set(agent_sources agents/agents_absent.cpp)
 endif()
-lockmark_library(lm_runner
-  SOURCES ${agent_sources}
-    admins.cpp catalogue.cpp execute.cpp jobs.cpp limits.cpp next_step.cpp participants.cpp
-    client_features.cpp client_option.cpp gate_channel.cpp recorded_execution.cpp row_labels.cpp
-    resolved_target.cpp short_options.cpp traces.cpp verdict_setup.cpp watching.cpp
-    any_server.cpp client_check.cpp client_sizing.cpp lock_patterns.cpp silent_targets.cpp
-    job_template.cpp junit_names.cpp live_report.cpp probe_memory.cpp command_ledger.cpp
-    options.cpp result_folder.cpp result_index.cpp runner.cpp series_progress.cpp
-  USES lm_console lm_participants lm_proxy lm_metrics lm_workloads lm_combined lm_local lm_inject
-    lm_exec lm_memory lm_faulty lm_redis lm_zookeeper lm_etcd lm_mysql lm_postgres
-    lm_connection_string lm_gate lm_audit lm_report_html)
+lockmark_library(lm_runner OPTIMIZE O0
+  SOURCES next_step.cpp runner.cpp saved_command.cpp clients/client_check.cpp
+    clients/client_features.cpp console/about.cpp console/build_text.cpp console/output_file.cpp
+    console/progress.cpp console/terminal.cpp console/wrap.cpp execution/client_sizing.cpp
+    execution/execute.cpp execution/gate_channel.cpp execution/participants.cpp
+    execution/recorded_execution.cpp execution/traces.cpp execution/verdict_setup.cpp
+    jobs/catalogue.cpp jobs/client_option.cpp jobs/job_difference.cpp jobs/job_template.cpp
+    jobs/jobs.cpp jobs/limits.cpp jobs/lock_patterns.cpp jobs/options.cpp jobs/row_labels.cpp
+    jobs/run_names.cpp jobs/short_options.cpp live/live_report.cpp live/series_progress.cpp
+    live/watching.cpp saving/command_ledger.cpp saving/junit_names.cpp saving/result_folder.cpp
+    saving/result_index.cpp servers/admins.cpp servers/any_server.cpp servers/probe_memory.cpp
+    servers/resolved_target.cpp servers/silent_targets.cpp
+    ${agent_sources}
+  USES ${agent_library} lm_limits lm_metrics lm_participants lm_proxy lm_report_html lm_workloads
+    lm_local lm_inject lm_combined lm_exec lm_memory lm_faulty lm_redis lm_zookeeper lm_etcd
+    lm_mysql lm_postgres lm_connection_string)
+write_libraries(${CMAKE_CURRENT_BINARY_DIR}/generated/lockmark_libraries.inc)
+target_include_directories(lm_runner PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
+
+lockmark_test(runner_test
+  SOURCES console/progress_test.cpp console/wrap_test.cpp execution/exit_status_test.cpp
+    jobs/fault_catalogue_test.cpp jobs/job_difference_test.cpp jobs/real_clients_test.cpp
+    saving/result_index_test.cpp servers/silent_targets_test.cpp
+  USES lm_cli lm_sample_result LABELS unit)
 if(LOCKMARK_AGENTS)
-  target_link_libraries(lm_runner PUBLIC lm_agents)
-  lockmark_test(runner_agents_test SOURCES agents_test.cpp USES lm_cli LABELS unit)
-else()
-  target_link_libraries(lm_runner PRIVATE CLI11::CLI11)
+  lockmark_test(runner_agents_test SOURCES agents/agents_test.cpp USES lm_cli LABELS unit)
 endif()
-lockmark_fuzz(result_index_fuzz SOURCES result_index_fuzz.cpp result_index.cpp
+lockmark_fuzz(result_index_fuzz SOURCES saving/result_index_fuzz.cpp saving/result_index.cpp
   USES lm_base fmt::fmt nlohmann_json::nlohmann_json LONGEST 1024)

@@ -13,9 +13,9 @@
 #include "harness/report/run_text.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/execution/client_sizing.hpp"
-#include "runner/saving/junit_names.hpp"
-#include "runner/next_step.hpp"
 #include "runner/execution/traces.hpp"
+#include "runner/next_step.hpp"
+#include "runner/saving/junit_names.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -68,7 +68,7 @@ int runner::conduct(const std::string& suite, const std::string& name,
         (is_interrupted() && dynamic_cast<const no_server*>(&e) != nullptr);
     const verdicts::ledger obligations = ledger_.after_error(error, was_interrupted);
     ledger_.save_error(obligations);
-    if (command_ == "gate") metrics_.add_failed_gate(suite.substr(suite.find(' ') + 1));
+    metrics_.show_error();
     metrics_.show_verdict(verdicts::conclude(obligations));
     metrics_.finish(false);
     if (junit_) {
@@ -182,6 +182,7 @@ void runner::save_report(const report::output& result) {
 }
 
 executed runner::execute_with_enough_clients(resolved_target& where, run_request request) {
+  request.check_proxy_is_used = context_.check_proxy_is_used;
   const client_choice choice = size_clients(context_.known, where, request);
   // A table would repeat the note for each of its runs.
   if (choice.note.starts_with("warning")) {

@@ -12,16 +12,18 @@
 #include <vector>
 
 #include "harness/report/output.hpp"
+#include "runner/agents/agents.hpp"
 #include "runner/console/output_file.hpp"
 #include "runner/console/progress.hpp"
-#include "runner/saving/command_ledger.hpp"
-#include "program/options/commands.hpp"
+#include "runner/context.hpp"
 #include "runner/execution/execute.hpp"
-#include "runner/live/live_report.hpp"
 #include "runner/jobs/options.hpp"
-#include "runner/servers/probe_memory.hpp"
-#include "runner/saving/result_folder.hpp"
+#include "runner/live/live_report.hpp"
 #include "runner/live/series_progress.hpp"
+#include "runner/live/watching.hpp"
+#include "runner/saving/command_ledger.hpp"
+#include "runner/saving/result_folder.hpp"
+#include "runner/servers/probe_memory.hpp"
 #include "runner/servers/silent_targets.hpp"
 
 namespace lockmark::cli {
@@ -43,6 +45,9 @@ class runner {
   // Calls `body` and returns its exit status. If it throws, the JUnit file gets the error as a test
   // case with this suite and name, and the exception propagates.
   int conduct(const std::string& suite, const std::string& name, const std::function<int()>& body);
+
+  // Call it before conduct().
+  void export_conclusion(conclusion_export how) { metrics_.set_conclusion_export(std::move(how)); }
 
   result_folder& folder() { return folder_; }
   command_ledger& ledger() { return ledger_; }

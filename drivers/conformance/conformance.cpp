@@ -140,8 +140,7 @@ void add(const subject& s) {
         (!s.release_checks_owner && c.id.starts_with("driver.release-") && needs_owner_check(c.id));
     if (!c.skip_reason.empty() || is_left_out) continue;
     std::string name = c.id;
-    std::ranges::replace_if(
-        name, [](char letter) { return letter == '.' || letter == '-'; }, '_');
+    std::ranges::replace_if(name, [](char letter) { return letter == '.' || letter == '-'; }, '_');
     testing::RegisterTest(
         suite.c_str(), name.c_str(), nullptr, nullptr, __FILE__, __LINE__,
         [whole = completed(s), c]() -> testing::Test* { return new conformance_test(whole, c); });

@@ -25,12 +25,12 @@ set_source_files_properties(${generated}/agents.grpc.pb.cc PROPERTIES COMPILE_OP
 target_include_directories(lm_agents_wire SYSTEM PUBLIC ${generated})
 target_link_libraries(lm_agents_wire PUBLIC ${grpc} Threads::Threads)
 
-lockmark_library(lm_agent_files
+lockmark_library(lm_agent_files OPTIMIZE O0
   SOURCES file_store.cpp run_inputs.cpp
   USES lm_base lm_config fmt::fmt)
 lockmark_fuzz(run_inputs_fuzz SOURCES run_inputs_fuzz.cpp FUZZES lm_agent_files)
 
-lockmark_library(lm_agents
+lockmark_library(lm_agents OPTIMIZE O2
   SOURCES agent.cpp agent_inputs.cpp agent_link.cpp agent_run.cpp agent_worker_pool.cpp
     assignment_writer.cpp coordinator.cpp credential_copies.cpp
     coordinator_line.cpp event_codec.cpp far_member.cpp findings_codec.cpp host_clock.cpp

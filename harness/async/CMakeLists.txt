@@ -1,4 +1,5 @@
-lockmark_library(lm_async SOURCES loop.cpp scope.cpp signal.cpp timer_queue.cpp fd_watch.cpp
+lockmark_library(lm_async OPTIMIZE O2 ALSO_IN_DEBUG
+  SOURCES loop.cpp scope.cpp signal.cpp timer_queue.cpp fd_watch.cpp
   socket_watch.cpp lanes.cpp stream.cpp wait_queue.cpp asio.cpp background_call.cpp resolver.cpp
   credentials.cpp
   USES lm_base lm_time Threads::Threads)
@@ -9,7 +10,8 @@ lockmark_test(frames_test SOURCES frames_test.cpp USES lm_async LABELS unit)
 lockmark_test(stream_test SOURCES stream_test.cpp USES lm_async LABELS unit threaded)
 
 find_package(OpenSSL REQUIRED)
-lockmark_library(lm_tls SOURCES tls.cpp client_key.cpp USES lm_async fmt::fmt OpenSSL::SSL)
+lockmark_library(lm_tls OPTIMIZE O2 ALSO_IN_DEBUG
+  SOURCES tls.cpp client_key.cpp USES lm_async fmt::fmt OpenSSL::SSL)
 lockmark_test(tls_test
   SOURCES tls_test.cpp testing/tls_test_peer.cpp
   USES lm_tls LABELS unit threaded)

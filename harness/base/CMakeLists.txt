@@ -1,4 +1,4 @@
-lockmark_library(lm_base
+lockmark_library(lm_base OPTIMIZE O2
   SOURCES files.cpp glob.cpp messages.cpp process.cpp redact.cpp url_text.cpp
     input_file.cpp key_set.cpp key_space.cpp syscalls.cpp child_process.cpp process_guard.cpp
     interrupts.cpp password_source.cpp password_command.cpp

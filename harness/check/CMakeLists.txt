@@ -1,4 +1,4 @@
-lockmark_library(lm_check
+lockmark_library(lm_check OPTIMIZE O2 ALSO_IN_DEBUG
   SOURCES aftermath.cpp blocked_keys.cpp cut_history.cpp edn.cpp event_ring.cpp exclusion.cpp
     exposure.cpp guard.cpp guard_replay.cpp handoff.cpp history.cpp hold_log.cpp
     key_sample.cpp lost_update.cpp

@@ -1,11 +1,11 @@
-lockmark_library(lm_faults
+lockmark_library(lm_faults OPTIMIZE O0
   SOURCES kinds.cpp plan.cpp plan_reader.cpp schedule.cpp side_thread.cpp theory.cpp
   USES lm_async lm_config fmt::fmt)
 lockmark_test(faults_test SOURCES plan_test.cpp schedule_test.cpp theory_test.cpp
   USES lm_base lm_faults LABELS unit)
 lockmark_fuzz(fault_plan_fuzz SOURCES fault_plan_fuzz.cpp FUZZES lm_config)
 
-lockmark_library(lm_proxy
+lockmark_library(lm_proxy OPTIMIZE O2
   SOURCES proxy/command.cpp proxy/process.cpp proxy/serve.cpp proxy/sockets.cpp
     proxy/tcp_proxy.cpp proxy/half_connection.cpp proxy/detour.cpp
   USES lm_async lm_config lm_stats fmt::fmt nlohmann_json::nlohmann_json)
@@ -18,4 +18,4 @@ lockmark_test(fault_proxy_test
   USES lm_proxy LABELS threaded
   RUNS lockmark_proxy DEFINES LOCKMARK_PROXY="$<TARGET_FILE:lockmark_proxy>")
 lockmark_fuzz(command_fuzz SOURCES proxy/command_fuzz.cpp proxy/command.cpp
-  SEEDS proxy/command_fuzz.seeds USES lm_time fmt::fmt nlohmann_json::nlohmann_json LONGEST 256)
+  USES lm_time fmt::fmt nlohmann_json::nlohmann_json LONGEST 256)

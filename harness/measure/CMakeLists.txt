@@ -1,4 +1,4 @@
-lockmark_library(lm_measure
+lockmark_library(lm_measure OPTIMIZE O2 ALSO_IN_DEBUG
   SOURCES attempt_log.cpp cgroup.cpp cpu_meter.cpp cpu_model.cpp error_counts.cpp
     fault_findings.cpp gap_finder.cpp hiccup.cpp history_checker.cpp history_reader.cpp host.cpp
     local_findings.cpp proc_files.cpp run_processes.cpp stage_meter.cpp validity.cpp

@@ -1,14 +1,14 @@
 find_package(prometheus-cpp REQUIRED)
 find_package(CURL REQUIRED)
 
-lockmark_library(lm_metrics
+lockmark_library(lm_metrics OPTIMIZE O0
   SOURCES address.cpp published.cpp exporter.cpp families.cpp pusher.cpp
-    conclusions.cpp family_builder.cpp results.cpp
-  USES lm_capacity lm_gate lm_run lm_report prometheus-cpp::pull CURL::libcurl)
+    family_builder.cpp results.cpp
+  USES lm_run lm_report prometheus-cpp::pull CURL::libcurl)
 lockmark_test_library(lm_metrics_testing
-  SOURCES testing/sample_results.cpp testing/test_scrape.cpp USES lm_metrics lm_sample_result)
+  SOURCES testing/test_scrape.cpp USES lm_metrics lm_sample_result)
 lockmark_test(metrics_test
-  SOURCES address_test.cpp contract_test.cpp exporter_test.cpp families_test.cpp results_test.cpp
+  SOURCES address_test.cpp exporter_test.cpp families_test.cpp results_test.cpp
   USES lm_sample_result lm_metrics_testing LABELS unit)
 lockmark_test(metrics_board_test
   SOURCES published_test.cpp

@@ -5,7 +5,6 @@
 #include <limits>
 #include <utility>
 
-#include "studies/capacity/report/prometheus.hpp"
 #include "harness/report/cross_check.hpp"
 #include "harness/verdict/run_ledger.hpp"
 
@@ -44,10 +43,6 @@ label_list row_labels(const std::string& row_name, const report::row& r) {
 }
 
 }  // namespace
-
-bool command_results::has_conclusion() const {
-  return session_.command == "capacity" || session_.command == "gate";
-}
 
 void command_results::add_run(const std::string& row_name, std::uint64_t repetition,
                               report::row run, run_details details) {
@@ -169,8 +164,7 @@ families command_results::exported() const {
   }
   add_runs_to(out);
   add_rows_to(out);
-  if (conclusion_.is_object() && session_.command == "capacity") add_capacity(conclusion_, out);
-  if (conclusion_.is_object() && session_.command == "gate") add_gate(conclusion_, out);
+  if (conclusion_.is_object() && has_conclusion()) session_.add_conclusion(conclusion_, out);
   return out.take();
 }
 

@@ -23,10 +23,14 @@ namespace lockmark::metrics {
 inline constexpr std::size_t most_finished_runs = 128;
 inline constexpr std::size_t most_rows = 256;
 
+// Turns the JSON document of a command into metrics.
+using conclusion_writer = void (*)(const nlohmann::ordered_json& document, family_builder& out);
+
 struct session {
   std::string command;  // "table"
   std::string id;
   std::int64_t started_wall_ns = 0;
+  conclusion_writer add_conclusion = nullptr;
 };
 
 // The results of a run that its row lacks.
@@ -45,13 +49,13 @@ class command_results {
                run_details details = {});
   // A run of this row could not be made, so the row is exported as incomplete.
   void add_row(const std::string& row_name, const std::string& scenario, const std::string& why);
-  // The contents of capacity.json or gate.json, whichever the command writes.
+  // The document for session::add_conclusion.
   void set_conclusion(nlohmann::ordered_json document) { conclusion_ = std::move(document); }
   void set_verdict(verdicts::verdict v) { verdict_ = std::move(v); }
   void set_finished() { is_finished_ = true; }
 
   // The runs of a capacity search or a gate are parts of one result, and form no rows.
-  bool has_conclusion() const;
+  bool has_conclusion() const { return session_.add_conclusion != nullptr; }
   families exported() const;
 
  private:

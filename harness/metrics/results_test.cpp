@@ -3,26 +3,16 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <prometheus/text_serializer.h>
 
 #include <cmath>
-#include <limits>
 
-#include "studies/capacity/report/prometheus.hpp"
-#include "program/testing/sample_results.hpp"
-#include "harness/metrics/testing/test_scrape.hpp"
+#include "harness/metrics/testing/result_pages.hpp"
 
 namespace lockmark::metrics {
 namespace {
 
 using testing::IsEmpty;
 using testing::SizeIs;
-
-constexpr double unbounded = std::numeric_limits<double>::infinity();
-
-scrape page_of(const command_results& results) {
-  return scrape(prometheus::TextSerializer().Serialize(results.exported()));
-}
 
 report::row run_with(const std::string& name, double tps, double violations = 0) {
   static const report::row sample = sample_row();
@@ -118,60 +108,6 @@ TEST(results, are_bounded_and_drop_failures_last) {
   EXPECT_EQ(page.value("lockmark_finished_runs_total", {{"verdict", "held"}}), 602);
   // A row that was not exported for a while still has its first repeat.
   EXPECT_EQ(page.value("lockmark_row_figure", {{"row", "0"}, {"figure", "tps"}}), 3);
-}
-
-TEST(results, of_a_capacity_search_have_its_curve_and_limit) {
-  command_results results({"capacity", "1"});
-  results.add_run("search", 0, run_with("a0", 100));
-  results.set_conclusion(sample_capacity());
-  const scrape page = page_of(results);
-  EXPECT_THAT(page.all("lockmark_row_verdict"), IsEmpty());
-  EXPECT_EQ(page.value("lockmark_capacity_answer", {{"study", "redis/lua on redis"}}), 2);
-  EXPECT_EQ(page.value("lockmark_capacity_objective_seconds"), 0.02);
-  EXPECT_EQ(page.value("lockmark_capacity_confirmed_per_second"), 900);
-  EXPECT_EQ(page.value("lockmark_capacity_limit_per_second", {{"bound", "low"}}), 950);
-  EXPECT_EQ(page.value("lockmark_capacity_limit_per_second", {{"bound", "high"}}), unbounded);
-  const char* const latency = "lockmark_capacity_step_latency_seconds";
-  EXPECT_EQ(page.value(latency, {{"step", "001"}, {"percentile", "objective"}}), 0.004);
-  EXPECT_EQ(page.value(latency, {{"step", "002"}}), unbounded);
-  EXPECT_EQ(page.value("lockmark_capacity_step_verdict", {{"step", "002"}}), 2);
-}
-
-TEST(results, confirm_no_rate_for_a_broken_lock) {
-  auto study = sample_capacity();
-  study["lock_failure"] = {{"type", "violation"}};
-  command_results results({"capacity", "1"});
-  results.set_conclusion(study);
-  EXPECT_EQ(page_of(results).value("lockmark_capacity_verdict"), 4);
-  EXPECT_TRUE(std::isnan(page_of(results).value("lockmark_capacity_confirmed_per_second")));
-}
-
-TEST(results, tell_studies_with_one_name_apart_and_bound_their_steps) {
-  auto study = sample_capacity();
-  const auto step = study["probes"][0];
-  while (study["probes"].size() < 100) study["probes"].push_back(step);
-  command_results results({"capacity", "1"});
-  results.set_conclusion({{"studies", {study, study}}});
-  const scrape page = page_of(results);
-  EXPECT_THAT(page.all("lockmark_capacity_step_verdict", {{"study", "redis/lua on redis (2)"}}),
-              SizeIs(most_steps));
-}
-
-TEST(results, of_a_gate_have_the_changes_that_its_report_prints) {
-  command_results results({"gate", "1"});
-  results.set_conclusion(sample_gate());
-  const scrape page = page_of(results);
-  EXPECT_EQ(page.value("lockmark_gate_verdict"), 4);
-  const auto change = [&page](const char* metric, const char* bound) {
-    return page.value("lockmark_gate_change_ratio", {{"metric", metric}, {"bound", bound}});
-  };
-  EXPECT_NEAR(change("throughput", "estimate"), 800.0 / 1000 - 1, 1e-9);
-  EXPECT_EQ(change("throughput", "low"), -unbounded);
-  EXPECT_NEAR(change("throughput", "high"), 1 / 1.2 - 1, 1e-9);
-  EXPECT_NEAR(change("acquire_p50", "low"), -0.02, 1e-9);
-  EXPECT_NEAR(change("acquire_p50", "high"), 0.04, 1e-9);
-  EXPECT_EQ(page.value("lockmark_gate_value", {{"metric", "acquire_p50"}, {"side", "baseline"}}),
-            0.002);
 }
 
 TEST(results, count_only_long_gaps_as_an_outage) {

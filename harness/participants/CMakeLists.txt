@@ -1,4 +1,4 @@
-lockmark_library(lm_participants
+lockmark_library(lm_participants OPTIMIZE O2 ALSO_IN_DEBUG
   SOURCES assignment.cpp deaths.cpp interval_codec.cpp participant.cpp process_worker_pool.cpp
     record_channel.cpp remote.cpp shared_memory.cpp spawn.cpp
   USES lm_run)

@@ -6,7 +6,6 @@
 
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
-#include "studies/table/rows/footnotes.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"
 
@@ -58,16 +57,6 @@ TEST(caveats, of_any_run_mark_the_median) {
   measured.bound = false;
   EXPECT_THAT(bounds_in(merged({measured, limited, measured})), ElementsAre("tps", "p50", "p99"));
   EXPECT_THAT(bounds_in(merged({measured, measured, measured})), testing::IsEmpty());
-}
-
-TEST(footnotes, that_differ_only_in_numbers_are_printed_once) {
-  footnotes notes(language::english);
-  EXPECT_EQ(notes.mark({message("steal", {"9.5", "2"}), "refused 1"}), " [1,2]");
-  EXPECT_EQ(notes.mark({"refused 2", message("steal", {"12.0", "2"})}), " [1,3]");
-  EXPECT_EQ(notes.mark({message("steal", {"3.1", "2"})}), " [1]");
-  EXPECT_EQ(notes.mark({}), "");
-  EXPECT_THAT(notes.all(), ElementsAre("the hypervisor took 3.1–12.0 % of the CPU time (limit 2 %)",
-                                       "refused 1", "refused 2"));
 }
 
 }  // namespace

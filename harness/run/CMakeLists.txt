@@ -1,4 +1,4 @@
-lockmark_library(lm_run
+lockmark_library(lm_run OPTIMIZE O2 ALSO_IN_DEBUG
   SOURCES cluster_events.cpp collector.cpp controller.cpp controller_begin.cpp
     controller_blocks.cpp controller_end.cpp demand.cpp external_client.cpp
     final_probe.cpp fit.cpp guarding.cpp judge_run.cpp lock_probe.cpp run_job.cpp watch.cpp

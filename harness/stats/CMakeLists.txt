@@ -1,4 +1,4 @@
-lockmark_library(lm_stats
+lockmark_library(lm_stats OPTIMIZE O2 ALSO_IN_DEBUG
   SOURCES histogram.cpp hdr_encoding.cpp hlog.cpp fairness.cpp confidence.cpp bootstrap.cpp
     stationarity.cpp littles_law.cpp
   USES fmt::fmt ZLIB::ZLIB)

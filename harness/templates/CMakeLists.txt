@@ -1,5 +1,6 @@
 find_path(LOCKMARK_MUSTACHE kainjow/mustache.hpp REQUIRED)
-lockmark_library(lm_templates SOURCES fill.cpp USES fmt::fmt nlohmann_json::nlohmann_json)
+lockmark_library(lm_templates OPTIMIZE O0
+  SOURCES fill.cpp USES fmt::fmt nlohmann_json::nlohmann_json)
 lockmark_test(templates_test SOURCES fill_test.cpp USES lm_templates LABELS unit)
 
 set(lm_embed ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake CACHE INTERNAL "")
@@ -7,7 +8,8 @@ set(lm_embed ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake CACHE INTERNAL "")
 # lockmark_templates(LIBRARY NAMESPACE [SUBFOLDER]): the *.mustache of the folder as
 # NAMESPACE::templates (see fill.hpp), compiled into the library.
 function(lockmark_templates library namespace)
-  set(output ${CMAKE_CURRENT_BINARY_DIR}/generated/${ARGN}templates.cpp)
+  string(MAKE_C_IDENTIFIER "${ARGN}templates" name)
+  set(output ${CMAKE_CURRENT_BINARY_DIR}/generated/${name}.cpp)
   string(JOIN / folder ${CMAKE_CURRENT_SOURCE_DIR} ${ARGN})
   file(GLOB texts CONFIGURE_DEPENDS ${folder}/*.mustache ${folder}/*.css)
   add_custom_command(
@@ -15,6 +17,6 @@ function(lockmark_templates library namespace)
     COMMAND ${CMAKE_COMMAND} -DSOURCE=${folder} -DNAMESPACE=${namespace}
       -DOUTPUT=${output} -P ${lm_embed}
     DEPENDS ${lm_embed} ${texts} VERBATIM)
-  lockmark_generated(${library} ${ARGN}templates ${output})
+  lockmark_generated(${library} ${name} ${output})
   target_link_libraries(${library} PUBLIC lm_templates)
 endfunction()

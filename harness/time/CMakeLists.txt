@@ -1,2 +1,3 @@
-lockmark_library(lm_time SOURCES clock.cpp)
+lockmark_library(lm_time OPTIMIZE O2 ALSO_IN_DEBUG
+  SOURCES clock.cpp)
 lockmark_test(time_test SOURCES clock_test.cpp USES lm_time LABELS unit)

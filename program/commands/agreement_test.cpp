@@ -5,19 +5,19 @@
 
 #include <fstream>
 
+#include "harness/metrics/results.hpp"
+#include "harness/report/html/page.hpp"
+#include "harness/report/run_text.hpp"
+#include "harness/result/result_json.hpp"
+#include "harness/result/testing/sample_result.hpp"
+#include "harness/verdict/run_ledger.hpp"
 #include "studies/audit/report/formats.hpp"
 #include "studies/capacity/report/report.hpp"
 #include "studies/capacity/testing/made_up_findings.hpp"
 #include "studies/claims/report.hpp"
-#include "studies/gate/report/trend.hpp"
-#include "harness/metrics/results.hpp"
 #include "studies/faults/fault_matrix.hpp"
-#include "harness/report/html/page.hpp"
-#include "harness/report/run_text.hpp"
+#include "studies/gate/report/trend.hpp"
 #include "studies/table/rows/table.hpp"
-#include "harness/result/result_json.hpp"
-#include "harness/result/testing/sample_result.hpp"
-#include "harness/verdict/run_ledger.hpp"
 #include "studies/table/table_record.hpp"
 
 namespace lockmark::cli {

@@ -10,10 +10,10 @@
 #include "harness/agents/agent.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/config/quantity.hpp"
-#include "runner/console/build_text.hpp"
+#include "program/options/commands.hpp"
 #include "program/options/declare.hpp"
 #include "runner/agents/agents.hpp"
-#include "program/options/commands.hpp"
+#include "runner/console/build_text.hpp"
 #include "runner/execution/execute.hpp"
 
 namespace lockmark::cli {

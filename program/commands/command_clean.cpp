@@ -11,14 +11,14 @@
 #include "harness/base/run_id.hpp"
 #include "harness/housekeeping/limits.hpp"
 #include "harness/housekeeping/survey.hpp"
-#include "runner/console/terminal.hpp"
+#include "program/options/commands.hpp"
 #include "program/options/declare.hpp"
 #include "program/options/groups.hpp"
-#include "runner/servers/admins.hpp"
-#include "runner/servers/any_server.hpp"
-#include "program/options/commands.hpp"
+#include "runner/console/terminal.hpp"
 #include "runner/execution/execute.hpp"
 #include "runner/jobs/job_template.hpp"
+#include "runner/servers/admins.hpp"
+#include "runner/servers/any_server.hpp"
 
 namespace lockmark::cli {
 namespace {

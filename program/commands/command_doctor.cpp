@@ -7,15 +7,15 @@
 #include "harness/async/scope.hpp"
 #include "harness/run/demand.hpp"
 #include "program/commands/doctor_report.hpp"
-#include "runner/console/terminal.hpp"
+#include "program/options/commands.hpp"
 #include "program/options/declare.hpp"
 #include "program/options/groups.hpp"
+#include "runner/console/terminal.hpp"
+#include "runner/execution/execute.hpp"
+#include "runner/execution/traces.hpp"
+#include "runner/jobs/job_template.hpp"
 #include "runner/servers/admins.hpp"
 #include "runner/servers/any_server.hpp"
-#include "program/options/commands.hpp"
-#include "runner/execution/execute.hpp"
-#include "runner/jobs/job_template.hpp"
-#include "runner/execution/traces.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -8,8 +8,8 @@
 #include "harness/agents/invitation.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/files.hpp"
-#include "program/options/declare.hpp"
 #include "program/options/commands.hpp"
+#include "program/options/declare.hpp"
 
 namespace lockmark::cli {
 namespace {

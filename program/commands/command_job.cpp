@@ -5,12 +5,12 @@
 
 #include "harness/base/errors.hpp"
 #include "program/commands/explain.hpp"
-#include "runner/console/terminal.hpp"
-#include "runner/console/wrap.hpp"
 #include "program/options/declare.hpp"
 #include "program/options/groups.hpp"
-#include "runner/jobs/job_template.hpp"
+#include "runner/console/terminal.hpp"
+#include "runner/console/wrap.hpp"
 #include "runner/execution/traces.hpp"
+#include "runner/jobs/job_template.hpp"
 #include "workloads/jobs.hpp"
 
 namespace lockmark::cli {

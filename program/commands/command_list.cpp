@@ -5,10 +5,10 @@
 #include <ranges>
 
 #include "harness/base/glob.hpp"
-#include "runner/console/wrap.hpp"
-#include "program/options/declare.hpp"
-#include "runner/servers/any_server.hpp"
 #include "program/options/commands.hpp"
+#include "program/options/declare.hpp"
+#include "runner/console/wrap.hpp"
+#include "runner/servers/any_server.hpp"
 #include "runner/servers/resolved_target.hpp"
 
 namespace lockmark::cli {

@@ -9,9 +9,9 @@
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
 #include "harness/result/folder.hpp"
-#include "runner/console/terminal.hpp"
-#include "program/options/declare.hpp"
 #include "program/options/commands.hpp"
+#include "program/options/declare.hpp"
+#include "runner/console/terminal.hpp"
 
 namespace lockmark::cli {
 namespace {

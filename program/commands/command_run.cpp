@@ -12,17 +12,17 @@
 #include "harness/report/run_text.hpp"
 #include "program/commands/explain.hpp"
 #include "program/commands/run_summary.hpp"
+#include "program/options/declare.hpp"
+#include "program/options/groups.hpp"
 #include "runner/console/progress.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/console/wrap.hpp"
-#include "program/options/declare.hpp"
-#include "program/options/groups.hpp"
-#include "runner/servers/any_server.hpp"
 #include "runner/execution/gate_channel.hpp"
+#include "runner/execution/traces.hpp"
 #include "runner/jobs/job_template.hpp"
 #include "runner/jobs/limits.hpp"
 #include "runner/runner.hpp"
-#include "runner/execution/traces.hpp"
+#include "runner/servers/any_server.hpp"
 
 namespace lockmark::cli {
 namespace {

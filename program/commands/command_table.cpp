@@ -1,9 +1,9 @@
-// lockmark table: locks side by side.
+// The options of `lockmark table`.
 #include <memory>
 
-#include "studies/table/table_maker.hpp"
 #include "program/options/declare.hpp"
 #include "program/options/groups.hpp"
+#include "studies/table/table_maker.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -44,18 +44,6 @@ void declare_table_depth(CLI::App& app, table_options& g) {
       ->check(CLI::Range(1, 1000));
 }
 
-// Fills in the options that depend on others.
-void complete_options(table_options& g) {
-  g.chosen_clients = read_clients(g.clients);
-  if (g.order.empty()) g.order = g.full || !g.preset.empty() ? "article" : "speed";
-  if (!g.load.trace.empty() && g.scenarios.empty()) g.scenarios = {replay_job};
-  if (g.scenarios.size() > 1 && g.layout() != report::layout::by_scenario) {
-    throw usage_error("--scenarios: give only one scenario with --sweep or --preset");
-  }
-  if (g.sweep_text.empty()) return;
-  g.sweep = read_sweep(g.sweep_text, g.job(scenarios_of(g).front()), g);
-}
-
 }  // namespace
 
 command_action table_command(CLI::App& app, const context& c) {
@@ -86,13 +74,7 @@ command_action table_command(CLI::App& app, const context& c) {
       "  lockmark table --on local:redis --locks redis/lua --client my_lock.py\n"
       "  lockmark table --on local:redis --sweep clients=4,16,64\n"
       "  lockmark table --on redis://10.0.0.1 --locks 'redis/*' --scenarios contended");
-  return checked_action(app, *g, [c, g] {
-    runner runs(c, *g, "table", g->output.out);
-    return runs.conduct("", "lockmark table", [&] {
-      complete_options(*g);
-      return table_maker(c, *g, runs).make();
-    });
-  });
+  return checked_action(app, *g, [c, g] { return run_table(c, *g); });
 }
 
 }  // namespace lockmark::cli

@@ -5,11 +5,11 @@
 
 #include "harness/report/html/page.hpp"
 #include "harness/report/run_text.hpp"
-#include "studies/table/rows/table.hpp"
-#include "runner/console/terminal.hpp"
 #include "program/options/declare.hpp"
-#include "runner/next_step.hpp"
+#include "runner/console/terminal.hpp"
 #include "runner/jobs/row_labels.hpp"
+#include "runner/next_step.hpp"
+#include "studies/table/rows/table.hpp"
 
 namespace lockmark::cli {
 

@@ -3,21 +3,14 @@
 #pragma once
 
 #include <functional>
-#include <string>
-#include <vector>
 
-#include "runner/jobs/catalogue.hpp"
+#include "runner/context.hpp"
 
 namespace CLI {
 class App;
 }
 
 namespace lockmark::cli {
-
-struct context {
-  const catalogue& known;
-  std::vector<std::string> arguments;  // the whole command line, with redacted targets
-};
 
 using command_action = std::function<int()>;
 

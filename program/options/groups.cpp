@@ -7,6 +7,7 @@
 #include "program/options/declare.hpp"
 #include "program/options/password_command.hpp"
 #include "program/options/resume.hpp"
+#include "runner/agents/agents.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -12,9 +12,9 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/report/read.hpp"
-#include "runner/console/progress.hpp"
 #include "program/options/combinations.hpp"
 #include "program/options/declare.hpp"
+#include "runner/console/progress.hpp"
 #include "runner/next_step.hpp"
 #include "runner/saving/result_folder.hpp"
 

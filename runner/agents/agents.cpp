@@ -13,14 +13,14 @@
 #include "harness/agents/locality.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/input_file.hpp"
+#include "harness/base/interrupts.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/config/parsed.hpp"
 #include "harness/config/quantity.hpp"
-#include "runner/console/build_text.hpp"
 #include "runner/agents/agents_inputs.hpp"
 #include "runner/agents/agents_placement.hpp"
-#include "runner/execution/execute.hpp"
 #include "runner/agents/launched.hpp"
+#include "runner/console/build_text.hpp"
 
 namespace lockmark::cli {
 namespace {

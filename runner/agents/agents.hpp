@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "harness/config/job.hpp"
+#include "runner/jobs/options.hpp"
 
 namespace lockmark {
 struct lock_kind;
@@ -21,18 +22,6 @@ struct process_pool_setup;
 namespace lockmark::cli {
 
 struct resolved_target;
-
-struct agent_options {
-  std::uint32_t agents = 0;
-  std::string listen;
-  std::string within = "60s";
-  std::string invitation;  // a file to write it to
-  std::string identity;    // a file to read it from
-  std::string hosts;       // a,b,c
-  std::string launch;
-  std::string remote_program = "lockmark";
-  bool send_binary = false;
-};
 
 // False in a build without LOCKMARK_AGENTS.
 bool supports_agents();

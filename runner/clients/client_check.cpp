@@ -6,12 +6,12 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "harness/base/interrupts.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/target.hpp"
 #include "harness/report/escape.hpp"
 #include "harness/result/client_json.hpp"
 #include "harness/verdict/ledger.hpp"
-#include "runner/execution/execute.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -1,7 +1,7 @@
 #include "runner/clients/client_features.hpp"
 
 #include "harness/async/scope.hpp"
-#include "runner/execution/execute.hpp"
+#include "runner/jobs/run_names.hpp"
 
 namespace lockmark::cli {
 namespace {

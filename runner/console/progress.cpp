@@ -7,8 +7,8 @@
 #include <cstdio>
 #include <vector>
 
-#include "studies/table/rows/language.hpp"
 #include "harness/report/text.hpp"
+#include "harness/report/wrap.hpp"
 
 namespace lockmark::cli {
 namespace {

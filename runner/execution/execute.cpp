@@ -6,21 +6,20 @@
 #include <cstdlib>
 #include <memory>
 #include <nlohmann/json.hpp>
-#include <random>
 
 #include "deploy/inject/local_injector.hpp"
 #include "drivers/combined.hpp"
 #include "harness/config/redaction.hpp"
 #include "harness/run/guarding.hpp"
-#include "runner/servers/admins.hpp"
 #include "runner/agents/agents.hpp"
-#include "runner/servers/any_server.hpp"
 #include "runner/clients/client_check.hpp"
 #include "runner/execution/participants.hpp"
-#include "runner/servers/probe_memory.hpp"
 #include "runner/execution/recorded_execution.hpp"
 #include "runner/execution/traces.hpp"
 #include "runner/execution/verdict_setup.hpp"
+#include "runner/servers/admins.hpp"
+#include "runner/servers/any_server.hpp"
+#include "runner/servers/probe_memory.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -234,16 +233,6 @@ void check_for_agents(const resolved_target& where) {
       where.redacted);
 }
 
-std::string new_run_id() {
-  std::string id = compact_utc(wall_time_ns());
-  std::erase(id, '-');
-  return id + fmt::format("{:04x}", std::random_device{}() & 0xffffU);
-}
-
-names names_of(const config::job& job, const std::string& run_id) {
-  return {run_id, key_space::numbered(job.keys.count(job.clients_in_all())), job.prefix};
-}
-
 executed execute(const catalogue& known, resolved_target& where, run_request e) {
   refuse_hidden(e.job);
   const auto [lock, workload, options, needs_rows, trace, holders] = resolved_job(known, where, e);
@@ -260,8 +249,8 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
   const auto behind = make_driver(known, lock, where, {url, run_names, options, client_log});
   const auto client = inspect_client(e.job, where.url);
   if (client && e.on_client) e.on_client(client->code);
-  if (where.form == any_server_form && inject::needs_of(e.job).proxies) {
-    check_proxy_is_used(lock, {where.url, run_names, options});
+  if (where.form == any_server_form && inject::needs_of(e.job).proxies && e.check_proxy_is_used) {
+    e.check_proxy_is_used(lock, {where.url, run_names, options});
   }
   const auto way_of = [&](std::uint32_t participant) {
     return injector ? injector->url_of(participant) : where.url;

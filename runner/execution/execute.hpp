@@ -11,7 +11,9 @@
 #include "harness/metrics/exporter.hpp"
 #include "harness/report/read.hpp"
 #include "harness/run/run_job.hpp"
+#include "runner/context.hpp"
 #include "runner/jobs/catalogue.hpp"
+#include "runner/jobs/run_names.hpp"
 #include "runner/servers/resolved_target.hpp"
 
 namespace lockmark::cli {
@@ -45,6 +47,7 @@ struct run_request {
   duration idle_latency{};  // as in run::result
   // The findings of the command's earlier runs; null: this run probes the lock by itself.
   probe_memory* probes = nullptr;
+  proxy_check check_proxy_is_used = nullptr;  // for a client on a tcp:// target; or null
 };
 
 struct executed {
@@ -66,11 +69,5 @@ void refuse_hidden(const config::job& job);
 
 // Throws usage_error if agents cannot use the target.
 void check_for_agents(const resolved_target& where);
-
-// A unique id of the form that is_run_id() accepts.
-std::string new_run_id();
-
-// The names of the run's keys, the same in every process of the run.
-names names_of(const config::job& job, const std::string& run_id);
 
 }  // namespace lockmark::cli

@@ -13,9 +13,9 @@
 #include "harness/verdict/run_ledger.hpp"
 #include "harness/verdict/saved.hpp"
 #include "runner/console/output_file.hpp"
-#include "runner/saving/command_ledger.hpp"
 #include "runner/execution/gate_channel.hpp"
 #include "runner/jobs/limits.hpp"
+#include "runner/saving/command_ledger.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -1,14 +1,31 @@
 // The values of the options that commands share. program/options declares them.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
-#include "runner/agents/agents.hpp"
 #include "runner/jobs/short_options.hpp"
-#include "runner/live/watching.hpp"
 
 namespace lockmark::cli {
+
+struct agent_options {
+  std::uint32_t agents = 0;
+  std::string listen;
+  std::string within = "60s";
+  std::string invitation;  // a file to write it to
+  std::string identity;    // a file to read it from
+  std::string hosts;       // a,b,c
+  std::string launch;
+  std::string remote_program = "lockmark";
+  bool send_binary = false;
+};
+
+struct watching {
+  std::string metrics;
+  std::string push;
+  std::string linger = "20s";
+};
 
 struct output_options {
   std::string format;  // empty: text on a terminal, otherwise md

@@ -7,11 +7,11 @@
 #include <cstdio>
 #include <utility>
 
+#include "harness/base/interrupts.hpp"
 #include "harness/config/quantity.hpp"
-#include "harness/metrics/results.hpp"
 #include "harness/report/formats.hpp"
 #include "runner/console/terminal.hpp"
-#include "runner/execution/execute.hpp"
+#include "runner/jobs/run_names.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -52,7 +52,7 @@ void prometheus_export::start() {
   exporter_ = std::make_unique<metrics::exporter>(
       metrics::options{given_.metrics, given_.push, *linger, listen_option_, command_}, say);
   results_ = std::make_unique<metrics::command_results>(
-      metrics::session{command_, new_run_id(), wall_time_ns()});
+      metrics::session{command_, new_run_id(), wall_time_ns(), conclusion_.write});
   if (!exporter_->url().empty()) say(fmt::format("metrics at {}", exporter_->url()));
 }
 
@@ -113,7 +113,8 @@ void prometheus_export::export_results() {
   exporter_->show_results(results_->exported());
 }
 
-void prometheus_export::add_failed_gate(const std::string& job) {
+void prometheus_export::show_error() {
+  if (conclusion_.after_error.is_null()) return;
   try {
     // An endpoint that opens only now would never be scraped.
     if (given_.metrics.empty()) start();
@@ -121,7 +122,7 @@ void prometheus_export::add_failed_gate(const std::string& job) {
     return;  // the command reports its first error
   }
   if (!results_) return;
-  results_->set_conclusion({{"job", job}, {"invalid", true}});
+  results_->set_conclusion(conclusion_.after_error);
   export_results();
 }
 

@@ -7,19 +7,17 @@
 #include <vector>
 
 #include "harness/metrics/exporter.hpp"
+#include "harness/metrics/results.hpp"
 #include "harness/report/output.hpp"
 #include "harness/report/read.hpp"
-
-namespace lockmark::metrics {
-class command_results;
-}
+#include "runner/jobs/options.hpp"
 
 namespace lockmark::cli {
 
-struct watching {
-  std::string metrics;
-  std::string push;
-  std::string linger = "20s";
+// For a command whose runs are parts of one conclusion, and form no rows.
+struct conclusion_export {
+  metrics::conclusion_writer write = nullptr;
+  nlohmann::ordered_json after_error{};  // the document to export if the command fails; or null
 };
 
 // Does nothing unless the options ask for an endpoint or a Pushgateway.
@@ -45,8 +43,9 @@ class prometheus_export {
   void show_verdict(verdicts::verdict v);
   void show_conclusion(const report::output& so_far);
 
-  // Exports the verdict INVALID, so that a dashboard does not show the previous gate instead.
-  void add_failed_gate(const std::string& job);
+  // Call it before start().
+  void set_conclusion_export(conclusion_export how) { conclusion_ = std::move(how); }
+  void show_error();
 
   // Waits for a last scrape. `is_complete` is false if the command ended with an error.
   void finish(bool is_complete);
@@ -58,6 +57,7 @@ class prometheus_export {
   std::string command_;
   bool names_target_;  // the ports of local servers change, so their rows name the topology
   std::string listen_option_ = "--metrics";
+  conclusion_export conclusion_;
   bool is_started_ = false;
   bool has_results_ = false;
   std::unique_ptr<metrics::exporter> exporter_;

@@ -11,16 +11,16 @@
 #include "harness/base/files.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/config/redaction.hpp"
-#include "studies/gate/evidence/metrics.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/row.hpp"
 #include "harness/result/build_info.hpp"
 #include "harness/result/client_json.hpp"
 #include "harness/verdict/ledger.hpp"
+#include "runner/clients/client_check.hpp"
 #include "runner/console/output_file.hpp"
 #include "runner/console/progress.hpp"
 #include "runner/console/terminal.hpp"
-#include "runner/clients/client_check.hpp"
+#include "runner/jobs/job_difference.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -72,7 +72,7 @@ void check_same_job(const report::recorded_run& run, config::job job) {
   const std::string difference = report::from_content(run, [&](const auto& content) {
     const std::string yaml = content.at("provenance").at("job");
     job.participants = config::draft_job(yaml, run.name).participants;  // agents change it
-    return gate::other_job(run, job);
+    return other_job(run, job);
   });
   if (difference.empty()) return;
   throw usage_error("--resume: the job has changed: {}; restore it, or start again with --out",

@@ -8,7 +8,7 @@
 #include "drivers/postgres/admin.hpp"
 #include "drivers/redis/admin.hpp"
 #include "drivers/zookeeper/admin.hpp"
-#include "runner/execution/execute.hpp"
+#include "runner/jobs/run_names.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -4,7 +4,6 @@
 #include <string>
 #include <string_view>
 
-#include "harness/driver.hpp"
 #include "runner/jobs/options.hpp"
 
 namespace lockmark::cli {
@@ -22,9 +21,5 @@ bool has_only_own_clients(const command_options& given);
 // Throws the usage_error for a tcp:// target without the user's own client. `lock` is what was
 // asked for instead, if anything.
 [[noreturn]] void refuse_any_server(std::string_view lock = {});
-
-// Throws usage_error if the client reaches the server without the address that it is given, so that
-// rtt and network faults would have no effect. It tries each client and target only once.
-void check_proxy_is_used(const lock_kind& lock, const driver_setup& setup);
 
 }  // namespace lockmark::cli

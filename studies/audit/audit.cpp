@@ -5,15 +5,15 @@
 #include <algorithm>
 #include <charconv>
 
-#include "studies/audit/stage/admission.hpp"
-#include "studies/audit/stage/calibration.hpp"
+#include "harness/base/glob.hpp"
+#include "harness/housekeeping/housekeeper.hpp"
+#include "harness/housekeeping/survey.hpp"
 #include "studies/audit/conclusion.hpp"
 #include "studies/audit/exploration.hpp"
 #include "studies/audit/generated/generator.hpp"
 #include "studies/audit/generated/sequence_id.hpp"
-#include "harness/base/glob.hpp"
-#include "harness/housekeeping/housekeeper.hpp"
-#include "harness/housekeeping/survey.hpp"
+#include "studies/audit/stage/admission.hpp"
+#include "studies/audit/stage/calibration.hpp"
 
 namespace lockmark::audit {
 namespace {

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "studies/audit/catalogue.hpp"
 #include "harness/server_admin.hpp"
+#include "studies/audit/catalogue.hpp"
 
 namespace lockmark::audit {
 

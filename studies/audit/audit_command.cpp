@@ -1,4 +1,5 @@
-// lockmark audit: checks one lock against the lock contract, with and without faults.
+#include "studies/audit/audit_command.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -10,9 +11,6 @@
 
 #include "drivers/combined.hpp"
 #include "harness/async/scope.hpp"
-#include "studies/audit/audit.hpp"
-#include "studies/audit/report/accepted.hpp"
-#include "studies/audit/report/formats.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/redact.hpp"
@@ -23,36 +21,26 @@
 #include "harness/report/junit.hpp"
 #include "harness/report/provenance.hpp"
 #include "harness/result/build_info.hpp"
-#include "studies/audit/audit_subject.hpp"
-#include "studies/audit/rerun_words.hpp"
 #include "runner/console/output_file.hpp"
 #include "runner/console/progress.hpp"
 #include "runner/console/terminal.hpp"
-#include "program/options/declare.hpp"
-#include "program/options/groups.hpp"
-#include "runner/servers/admins.hpp"
-#include "runner/servers/any_server.hpp"
-#include "runner/saving/command_ledger.hpp"
-#include "program/options/commands.hpp"
 #include "runner/execution/execute.hpp"
 #include "runner/jobs/job_template.hpp"
-#include "runner/saving/junit_names.hpp"
 #include "runner/next_step.hpp"
+#include "runner/saved_command.hpp"
+#include "runner/saving/command_ledger.hpp"
+#include "runner/saving/junit_names.hpp"
+#include "runner/servers/admins.hpp"
+#include "runner/servers/any_server.hpp"
+#include "studies/audit/audit_subject.hpp"
+#include "studies/audit/report/accepted.hpp"
+#include "studies/audit/report/formats.hpp"
+#include "studies/audit/rerun_words.hpp"
 
 namespace lockmark::cli {
 namespace {
 
 using namespace std::chrono_literals;
-
-struct audit_options : command_options {
-  std::string lease = "2s";
-  std::string session_timeout;
-  std::string budget;
-  std::string seed = std::to_string(audit::audit_plan{}.seed);
-  audit::audit_plan plan{.lanes = 0};
-  std::string accept;
-  bool verbose = false;
-};
 
 duration read_expiry(std::string_view option, const std::string& text) {
   const auto value = config::parse_duration(text);
@@ -219,7 +207,9 @@ audit::audit_result audit_target(const context& c, const audit_options& g, const
   return result;
 }
 
-int audit_lock(const context& c, const audit_options& g) {
+}  // namespace
+
+int run_audit(const context& c, const audit_options& g) {
   if (g.target().empty()) {
     if (g.plan.lists_only) return list_without_server(g.output.format);
     throw usage_error("--on is required; for example, --on local:redis starts a temporary server");
@@ -269,55 +259,9 @@ int audit_lock(const context& c, const audit_options& g) {
   return verdicts::conclude(page.obligations).exit_status();
 }
 
-void declare_audit_outputs(CLI::App& app, audit_options& g) {
-  declare(app, "--accept", g.accept, "FILE",
-          "do not fail on the cases and rules that this file lists, such as a copy of accept.txt "
-          "from an earlier audit");
-  g.output = {.format = "text", .out = "runs", .junit = ""};
-  declare_output(app, g,
-                 "parent of the folder for audit.html, audit.json, accept.txt and adapter.log");
-  app.add_flag("--verbose", g.verbose, "print every case with its trace");
-}
-
-}  // namespace
-
-command_action audit_command(CLI::App& app, const context& c) {
-  const auto g = std::make_shared<audit_options>();
-  declare_targets(app, *g, how_many::one);
-  declare_locks(app, *g, how_many::one);
-  declare_set(app, *g);
-  declare_each(app, "--case", g->plan.only, "ID",
-               "run only the cases that match this id or glob pattern (repeatable)");
-  app.add_flag("--list", g->plan.lists_only,
-               "list the cases instead of running them; with --on, list those for this lock");
-  declare(app, "--lease", g->lease, "TIME", "lease for the cases that let it expire, 1s to 10s");
-  declare(app, "--session-timeout", g->session_timeout, "TIME",
-          "session timeout for those cases (default: 3s on local: servers, otherwise 4s)");
-  declare(app, "--budget", g->budget, "TIME",
-          "keep generating sequences of calls and faults until the audit has taken this long");
-  declare(app, "--seed", g->seed, "N", "seed of the generated sequences");
-  app.add_option("--parallel", g->plan.lanes,
-                 "number of cases that run at the same time (default: automatic on local: "
-                 "servers, otherwise 12); lowered if the server has too few free connections")
-      ->type_name("N")
-      ->check(CLI::Range(1, 64));
-  declare_audit_outputs(app, *g);
-  app.footer(
-      "Faults are injected only into lockmark's own connections and client processes. Only "
-      "local: servers are killed and restarted. --set accepts options.NAME, prefix and "
-      "connections.\n\n"
-      "Exit status:\n"
-      "  0  no case failed, apart from accepted ones\n"
-      "  1  a case failed\n"
-      "  2  usage error, no client could be started, or the adapter failed without a fault\n"
-      "  3  no case failed, but the cases cannot support a pass, or interrupted\n\n"
-      "Examples:\n"
-      "  lockmark audit --on local:redis --client my_lock.py\n"
-      "  lockmark audit --on local:redis --client redisson --case 'acquire.*'\n"
-      "  lockmark audit --on local:redis --client my_lock.py --budget 10m --seed 7\n"
-      "  lockmark audit --on tcp://127.0.0.1:8500 --client consul_lock.go\n"
-      "  lockmark audit --on local:zookeeper --junit audit.xml --accept known.txt");
-  return checked_action(app, *g, [c, g] { return audit_lock(c, *g); });
+report::output open_audit(const std::filesystem::path& file, bool verbose) {
+  const audit::audit_result audited = audit::read_audit(read_result_file(file), file.string());
+  return audit::output_of(audited, verbose || audited.cases.size() == 1);
 }
 
 }  // namespace lockmark::cli

@@ -9,8 +9,8 @@
 #include "drivers/exec/wire.hpp"
 #include "drivers/framing/framing.hpp"
 #include "harness/base/redact.hpp"
-#include "runner/servers/any_server.hpp"
 #include "runner/execution/execute.hpp"
+#include "runner/servers/any_server.hpp"
 
 namespace lockmark::cli {
 namespace {

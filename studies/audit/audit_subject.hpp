@@ -1,9 +1,9 @@
 // Describes a lock and its servers for the audit.
 #pragma once
 
-#include "studies/audit/stage/subject.hpp"
 #include "runner/jobs/catalogue.hpp"
 #include "runner/servers/resolved_target.hpp"
+#include "studies/audit/stage/subject.hpp"
 
 namespace lockmark::cli {
 

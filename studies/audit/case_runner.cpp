@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <map>
 
+#include "harness/base/lists.hpp"
 #include "studies/audit/generated/generator.hpp"
 #include "studies/audit/generated/sequence_id.hpp"
 #include "studies/audit/generated/shrinking.hpp"
-#include "harness/base/lists.hpp"
 
 namespace lockmark::audit {
 namespace {

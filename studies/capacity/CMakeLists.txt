@@ -1,19 +1,27 @@
-lockmark_library(lm_capacity
-  SOURCES answer.cpp confirmation.cpp deployment.cpp edge_estimate.cpp evidence.cpp
-    floor_estimate.cpp json_text.cpp key_demand.cpp key_limit.cpp objective.cpp
-    objective_evidence.cpp observed.cpp plan.cpp plan_timeouts.cpp probe.cpp queue_model.cpp
-    rate_search.cpp rate_search_conclusion.cpp report_chart.cpp report_comparison.cpp
-    report_json.cpp report_ledger.cpp
-    report_output.cpp report_pages.cpp report_summary.cpp step_meter.cpp stepper.cpp
-    study.cpp study_calibration.cpp study_inputs.cpp study_replay.cpp study_sweep.cpp
-    trace_bursts.cpp trace_queues.cpp usl.cpp words.cpp
-  USES lm_config lm_measure lm_report lm_run lm_stats lm_trace fmt::fmt
-    nlohmann_json::nlohmann_json)
+lockmark_library(lm_capacity_search OPTIMIZE O1 ALSO_IN_DEBUG
+  SOURCES search/confirmation.cpp search/edge_estimate.cpp search/evidence.cpp
+    search/floor_estimate.cpp search/objective.cpp search/objective_evidence.cpp search/probe.cpp
+    search/rate_search.cpp search/rate_search_conclusion.cpp model/deployment.cpp
+    model/key_demand.cpp model/key_limit.cpp model/observed.cpp model/queue_model.cpp
+    model/trace_bursts.cpp model/trace_queues.cpp model/usl.cpp measure/step_meter.cpp
+    measure/stepper.cpp
+  USES lm_config lm_measure lm_report lm_run lm_stats lm_trace)
+lockmark_library(lm_capacity OPTIMIZE O0
+  SOURCES capacity_command.cpp capacity_options.cpp capacity_rows.cpp capacity_runs.cpp
+    answer/answer.cpp answer/plan.cpp answer/plan_timeouts.cpp answer/words.cpp measure/study.cpp
+    measure/study_calibration.cpp measure/study_inputs.cpp measure/study_replay.cpp
+    measure/study_sweep.cpp report/json_text.cpp report/prometheus.cpp report/report_chart.cpp
+    report/report_comparison.cpp report/report_json.cpp report/report_ledger.cpp
+    report/report_output.cpp report/report_pages.cpp report/report_summary.cpp
+  USES lm_capacity_search lm_runner)
+
 lockmark_test(capacity_test
-  SOURCES edge_estimate_test.cpp evidence_test.cpp objective_test.cpp queue_model_test.cpp
-    answer_test.cpp floor_estimate_test.cpp key_demand_test.cpp plan_test.cpp rate_search_test.cpp
-    report_comparison_test.cpp step_meter_test.cpp study_test.cpp trace_bursts_test.cpp usl_test.cpp
-  USES lm_capacity LABELS unit)
+  SOURCES answer/answer_test.cpp answer/plan_test.cpp measure/step_meter_test.cpp
+    measure/study_test.cpp model/key_demand_test.cpp model/queue_model_test.cpp
+    model/trace_bursts_test.cpp model/usl_test.cpp report/prometheus_test.cpp
+    report/report_comparison_test.cpp search/edge_estimate_test.cpp search/evidence_test.cpp
+    search/floor_estimate_test.cpp search/objective_test.cpp search/rate_search_test.cpp
+  USES lm_capacity lm_metrics_testing LABELS unit)
 lockmark_test(capacity_simulation_test
-  SOURCES rate_search_simulation_test.cpp USES lm_capacity LABELS simulation LONG)
-lockmark_fuzz(capacity_fuzz SOURCES capacity_fuzz.cpp FUZZES lm_capacity LONGEST 2048)
+  SOURCES search/rate_search_simulation_test.cpp USES lm_capacity LABELS simulation LONG)
+lockmark_fuzz(capacity_fuzz SOURCES report/capacity_fuzz.cpp FUZZES lm_capacity LONGEST 2048)

@@ -1,30 +1,28 @@
-// `lockmark capacity`: the highest rate that meets an objective, the answer for a wanted rate, and
-// a plan.
+#include "studies/capacity/capacity_command.hpp"
+
 #include <fmt/core.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <filesystem>
-#include <memory>
 
 #include "deploy/local/error.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"
-#include "studies/capacity/answer/answer.hpp"
-#include "studies/capacity/report/report.hpp"
 #include "harness/config/redaction.hpp"
 #include "harness/report/cause.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/provenance.hpp"
 #include "harness/report/row.hpp"
+#include "runner/clients/client_features.hpp"
+#include "runner/console/terminal.hpp"
+#include "runner/saved_command.hpp"
+#include "runner/servers/any_server.hpp"
+#include "studies/capacity/answer/answer.hpp"
 #include "studies/capacity/capacity_rows.hpp"
 #include "studies/capacity/capacity_runs.hpp"
-#include "program/commands/report/saved_result.hpp"
-#include "runner/console/terminal.hpp"
-#include "program/options/groups.hpp"
-#include "runner/servers/any_server.hpp"
-#include "runner/clients/client_features.hpp"
+#include "studies/capacity/report/prometheus.hpp"
+#include "studies/capacity/report/report.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -73,7 +71,7 @@ class capacity_command_run {
     settings_ = capacity_settings(given_, rows_.size());
     if (check_and_record_rows()) {
       const std::filesystem::path file = runner_.folder().path() / "capacity.json";
-      return runner_.finish(open_result(context_, {"capacity", file}, {}));
+      return runner_.finish(open_result(context_, {"capacity", file}, open_capacity));
     }
     std::vector<capacity::findings> all;
     for (capacity_row& row : rows_) {
@@ -269,23 +267,22 @@ class capacity_command_run {
 
 }  // namespace
 
-command_action capacity_command(CLI::App& app, const context& c) {
-  const auto g = std::make_shared<capacity_options>();
-  declare_capacity_options(app, *g);
-  app.footer(
-      "Exit status:\n"
-      "  0  the search completed, whatever the answer\n"
-      "  1  the lock had a safety violation or was STUCK, or --require failed\n"
-      "  2  usage error, unreachable server, or no rate meets the objective\n"
-      "  3  the search was inconclusive, interrupted or lost part of its load\n\n"
-      "Example:\n"
-      "  lockmark capacity many_keys --on local:redis --slo 'p99<20ms' --want 5000/s");
-  return checked_action(app, *g, [c, g] {
-    apply_single_values(*g);
-    runner runs(c, *g, "capacity", g->output.out);
-    return runs.conduct("capacity", "search",
-                        [&] { return capacity_command_run(c, *g, runs).conduct(); });
-  });
+report::output open_capacity(const std::filesystem::path& file) {
+  const std::string text = read_result_file(file);
+  std::vector<report::recorded_run> runs;
+  for (const std::filesystem::path& folder : run_folders_of(file.parent_path())) {
+    const bool is_cited = text.find(folder.filename().string()) != std::string::npos;
+    if (is_cited) runs.push_back(report::read_run(folder));
+  }
+  return capacity::read_output(text, file.string(), runs);
+}
+
+int run_capacity(const context& c, capacity_options& g) {
+  apply_single_values(g);
+  runner runs(c, g, "capacity", g.output.out);
+  runs.export_conclusion({metrics::add_capacity});
+  return runs.conduct("capacity", "search",
+                      [&] { return capacity_command_run(c, g, runs).conduct(); });
 }
 
 }  // namespace lockmark::cli

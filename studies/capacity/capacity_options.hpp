@@ -6,9 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "studies/capacity/measure/study.hpp"
-#include "program/options/commands.hpp"
 #include "runner/jobs/options.hpp"
+#include "studies/capacity/measure/study.hpp"
 
 namespace lockmark::cli {
 
@@ -29,9 +28,6 @@ struct capacity_options : command_options {
   std::vector<std::string> holds;
   std::uint64_t repeats = 1;
 };
-
-// `g` must outlive the parsing.
-void declare_capacity_options(CLI::App& app, capacity_options& g);
 
 // One value of --clients or --keys means the same as in other commands.
 void apply_single_values(capacity_options& g);

@@ -6,12 +6,12 @@
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/redaction.hpp"
-#include "runner/servers/any_server.hpp"
-#include "runner/jobs/client_option.hpp"
 #include "runner/execution/execute.hpp"
+#include "runner/execution/traces.hpp"
+#include "runner/jobs/client_option.hpp"
 #include "runner/jobs/job_template.hpp"
 #include "runner/jobs/lock_patterns.hpp"
-#include "runner/execution/traces.hpp"
+#include "runner/servers/any_server.hpp"
 
 namespace lockmark::cli {
 namespace {

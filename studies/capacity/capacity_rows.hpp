@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "studies/capacity/measure/study.hpp"
-#include "studies/capacity/capacity_options.hpp"
 #include "runner/jobs/jobs.hpp"
 #include "runner/servers/resolved_target.hpp"
+#include "studies/capacity/capacity_options.hpp"
+#include "studies/capacity/measure/study.hpp"
 
 namespace lockmark::cli {
 

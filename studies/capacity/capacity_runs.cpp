@@ -6,13 +6,13 @@
 #include <chrono>
 #include <cmath>
 
-#include "studies/capacity/measure/step_meter.hpp"
-#include "studies/capacity/answer/words.hpp"
 #include "harness/load/worker.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
 #include "harness/report/text.hpp"
 #include "harness/result/error_verdict.hpp"
+#include "studies/capacity/answer/words.hpp"
+#include "studies/capacity/measure/step_meter.hpp"
 
 namespace lockmark::cli {
 namespace {

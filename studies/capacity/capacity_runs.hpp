@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
+#include "runner/runner.hpp"
 #include "studies/capacity/search/objective.hpp"
 #include "studies/capacity/search/observation.hpp"
 #include "studies/capacity/search/probed.hpp"
-#include "runner/runner.hpp"
 
 namespace lockmark::cli {
 

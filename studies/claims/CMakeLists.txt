@@ -1,3 +1,4 @@
-lockmark_library(lm_claims SOURCES claim.cpp evidence.cpp read.cpp report.cpp
-  USES lm_base lm_config lm_report yaml-cpp fmt::fmt nlohmann_json::nlohmann_json)
-lockmark_test(claims_test SOURCES claim_test.cpp USES lm_claims lm_workloads LABELS unit)
+lockmark_library(lm_claims OPTIMIZE O0
+  SOURCES claim.cpp claims_command.cpp evidence.cpp read.cpp report.cpp
+  USES lm_runner yaml-cpp)
+lockmark_test(claims_test SOURCES claim_test.cpp USES lm_claims LABELS unit)

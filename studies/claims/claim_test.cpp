@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "harness/base/errors.hpp"
-#include "studies/claims/report.hpp"
 #include "harness/report/testing/rendered.hpp"
+#include "studies/claims/report.hpp"
 #include "workloads/jobs.hpp"
 
 namespace lockmark::claims {

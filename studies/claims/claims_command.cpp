@@ -1,20 +1,18 @@
-// Common claims about distributed locks, put to the test.
+#include "studies/claims/claims_command.hpp"
+
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <filesystem>
 #include <map>
-#include <memory>
 
-#include "studies/claims/report.hpp"
 #include "runner/console/wrap.hpp"
-#include "program/options/declare.hpp"
-#include "program/options/groups.hpp"
 #include "runner/jobs/job_template.hpp"
 #include "runner/next_step.hpp"
 #include "runner/runner.hpp"
+#include "runner/saved_command.hpp"
+#include "studies/claims/report.hpp"
 #include "workloads/jobs.hpp"
 
 namespace lockmark::cli {
@@ -26,19 +24,12 @@ bool is_fault(const claims::experiment& x) {
   return x.job.starts_with("faults/");
 }
 
-struct claims_options : command_options {
-  std::vector<std::string> ids;  // empty: all
-  bool quick = false;
-  bool full = false;
-  bool list = false;
-
-  // By chance three runs differ from three others once in ten times, five from five once in 126. A
-  // lock that a fault breaks in one of seven phases shows it in 20 with 95 %.
-  std::uint64_t repetitions_of(const claims::experiment& x) const {
-    if (is_fault(x)) return full ? most_repetitions : 1;
-    return full ? 5 : 3;
-  }
-};
+// By chance three runs differ from three others once in ten times, five from five once in 126. A
+// lock that a fault breaks in one of seven phases shows it in 20 with 95 %.
+std::uint64_t repetitions_of(const claims_options& g, const claims::experiment& x) {
+  if (is_fault(x)) return g.full ? most_repetitions : 1;
+  return g.full ? 5 : 3;
+}
 
 // "7" selects 7a, 7b and so on.
 bool wanted(const claims_options& g, const claims::claim& c) {
@@ -68,7 +59,7 @@ claims::evidence gather(const claims_options& g, const claims::claim& what, runn
   claims::runs_by_label made;
   for (std::uint64_t i = 0; i < most_repetitions; ++i) {
     for (const claims::experiment& x : what.experiments) {
-      if (runner::is_interrupted() || i >= g.repetitions_of(x)) continue;
+      if (runner::is_interrupted() || i >= repetitions_of(g, x)) continue;
       job_changes changes{.defaults = {"lock=" + x.lock}, .overrides = x.set, .repetition = i};
       const planned_run plan{fmt::format("claim {}: {}", what.id, x.label), i,
                              x.job.substr(x.job.rfind('/') + 1),
@@ -116,37 +107,51 @@ int print_list(const claims_options& g) {
   return 0;
 }
 
+claims::answer answer_named(const saved_json& name) {
+  using enum claims::answer;
+  for (const claims::answer known : {confirmed, refuted, depends}) {
+    if (name == claims::name_of(known)) return known;
+  }
+  return inconclusive;
+}
+
+// Uses the saved wording and verdict, because a later version may define the claim differently.
+claims::tested saved_claim(const saved_json& saved, const std::filesystem::path& file) {
+  claims::claim what;
+  saved.at("claim").get_to(what.id);
+  saved.at("says").get_to(what.says);
+  saved.at("predicts").get_to(what.predicts);
+  saved.at("mind").get_to(what.mind);
+  claims::runs_by_label runs;
+  for (const saved_json& x : saved.at("experiments")) {
+    what.experiments.push_back(
+        {x.at("label"), x.at("job"), x.at("topology"), x.at("lock"), x.at("set")});
+    for (const saved_json& name : x.at("runs")) {
+      runs[what.experiments.back().label].push_back(run_beside(file, name));
+    }
+  }
+  return {
+      what,
+      claims::evidence(std::move(runs)),
+      {answer_named(saved.at("verdict")), saved.at("because"),
+       answer_named(saved.value("explanation", saved_json())), saved.value("explained_by", "")}};
+}
+
 }  // namespace
 
-command_action claims_command(CLI::App& app, const context& c) {
-  const auto g = std::make_shared<claims_options>();
-  app.add_option("claims", g->ids, "claims to test, such as 3 or 7c (default: all)")
-      ->type_name("CLAIM");
-  auto* const quick =
-      app.add_flag("--quick", g->quick,
-                   "run each benchmark three times and each fault scenario once (the default)");
-  app.add_flag("--full", g->full,
-               "run each benchmark five times and each fault scenario 20 times; testing all claims "
-               "takes about five hours")
-      ->excludes(quick);
-  app.add_flag("--list", g->list,
-               "list the claims and their predicted results without running anything");
-  g->output.out = "runs/claims";
-  declare_load_command(app, *g, how_many::several,
-                       "folder for claims.html, claims.md, claims.json and the run folders");
-  app.footer(
-      "Exit status:\n"
-      "  0  all experiments ran, regardless of their results\n"
-      "  2  usage error, or an experiment could not run\n"
-      "  3  interrupted, a run was incomplete, or INVALID runs left a claim open\n\n"
-      "Examples:\n"
-      "  lockmark claims --list\n"
-      "  lockmark claims 3a 7d");
-  return checked_action(app, *g, [c, g] {
-    if (g->list) return print_list(*g);
-    runner runs(c, *g, "claims", g->output.out);
-    return runs.conduct("claims", "lockmark claims", [&] { return test_claims(c, *g, runs); });
-  });
+report::output open_claims(const context& c, const std::filesystem::path& file) {
+  const std::string text = read_result_file(file);
+  std::vector<claims::tested> all;
+  for (const saved_json& saved : saved_json::parse(text)) all.push_back(saved_claim(saved, file));
+  const auto index = read_index(file.parent_path(), "claims");
+  return with_failures(claims::output_of(all, own_name(c)),
+                       index ? index->failures : std::vector<failed_run>{});
+}
+
+int run_claims(const context& c, const claims_options& g) {
+  if (g.list) return print_list(g);
+  runner runs(c, g, "claims", g.output.out);
+  return runs.conduct("claims", "lockmark claims", [&] { return test_claims(c, g, runs); });
 }
 
 }  // namespace lockmark::cli

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "harness/base/errors.hpp"
-#include "studies/claims/claim.hpp"
 #include "harness/config/quantity.hpp"
+#include "studies/claims/claim.hpp"
 
 namespace lockmark::claims {
 namespace {

@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "studies/claims/claim.hpp"
 #include "harness/report/output.hpp"
+#include "studies/claims/claim.hpp"
 
 namespace lockmark::claims {
 

@@ -6,12 +6,12 @@
 #include <string_view>
 
 #include "harness/base/lists.hpp"
-#include "studies/faults/fault_matrix.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/record.hpp"
 #include "harness/report/sheet/sheet.hpp"
 #include "harness/report/text.hpp"
 #include "harness/report/verdict_view.hpp"
+#include "studies/faults/fault_matrix.hpp"
 
 namespace lockmark::report {
 namespace {

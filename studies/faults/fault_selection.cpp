@@ -11,10 +11,10 @@
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/redaction.hpp"
-#include "runner/servers/any_server.hpp"
 #include "runner/clients/client_features.hpp"
 #include "runner/jobs/client_option.hpp"
 #include "runner/jobs/job_template.hpp"
+#include "runner/servers/any_server.hpp"
 #include "workloads/fault_catalogue.hpp"
 
 namespace lockmark::cli {

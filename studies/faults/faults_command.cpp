@@ -1,20 +1,17 @@
-// The fault catalogue on every lock that it concerns: a matrix of safe and violated.
+#include "studies/faults/faults_command.hpp"
+
 #include <fmt/core.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <filesystem>
-#include <memory>
 
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/redaction.hpp"
+#include "runner/jobs/lock_patterns.hpp"
+#include "runner/saved_command.hpp"
 #include "studies/faults/fault_matrix.hpp"
 #include "studies/faults/fault_selection.hpp"
-#include "program/commands/report/saved_result.hpp"
-#include "program/options/declare.hpp"
-#include "program/options/groups.hpp"
-#include "runner/jobs/lock_patterns.hpp"
 #include "workloads/fault_catalogue.hpp"
 #include "workloads/jobs.hpp"
 
@@ -122,40 +119,40 @@ int run_scenarios(const context& c, const fault_request& g, runner& runs) {
 
 }  // namespace
 
-command_action faults_command(CLI::App& app, const context& c) {
-  const auto g = std::make_shared<fault_request>();
-  app.add_option("scenarios", g->scenarios,
-                 "scenarios to run, given as names, glob patterns or all; omit this argument to "
-                 "list the scenarios")
-      ->type_name("SCENARIO");
-  app.add_option("--topologies", g->topologies,
-                 "use only the topologies that match this glob pattern")
-      ->type_name("TOPOLOGY")
-      ->capture_default_str();
-  app.add_option("--repeat,--repeats", g->repeat,
-                 "number of runs for each combination of scenario, lock and topology")
-      ->type_name("N")
-      ->check(CLI::Range(1, 1000))
-      ->capture_default_str();
-  g->output.out = "runs/faults";
-  declare_load_command(app, *g, how_many::several,
-                       "folder for faults.html, faults.md, faults.json and the run folders");
-  app.footer(
-      "Exit status:\n"
-      "  0  no safety violation was observed\n"
-      "  1  a lock had a safety violation (even an expected one) or was STUCK\n"
-      "  2  usage error, or a run could not start\n"
-      "  3  interrupted, or a run could not finish or did not inject its faults\n\n"
-      "Examples:\n"
-      "  lockmark faults holder_paused --locks redis/lua\n"
-      "  lockmark faults 'redlock_*' --repeat 5\n"
-      "  lockmark faults all --client my_lock.py --topologies redis\n"
-      "  lockmark faults all --topologies zookeeper-3");
-  return checked_action(app, *g, [c, g] {
-    if (g->scenarios.empty()) return print_scenarios();
-    runner runs(c, *g, "faults", g->output.out);
-    return runs.conduct("faults", "lockmark faults", [&] { return run_scenarios(c, *g, runs); });
-  });
+report::output fault_result(const std::vector<report::recorded_run>& runs,
+                            std::vector<std::string> skipped,
+                            const std::vector<failed_run>& failures) {
+  for (const failed_run& f : failures) {
+    skipped.push_back(fmt::format("{}: could not run: {}", f.row, f.why));
+  }
+  return with_failures(report::faults_output(runs, skipped), failures);
+}
+
+report::output open_faults(const std::filesystem::path& file) {
+  const std::string text = read_result_file(file);
+  std::vector<report::recorded_run> runs;
+  if (const auto index = read_index(file.parent_path(), "faults")) {
+    for (const saved_json& name : index->details.at("runs")) runs.push_back(run_beside(file, name));
+    return fault_result(runs, index->details.at("skipped"), index->failures);
+  }
+  // Older versions did not list their runs, and the folder may also hold those of earlier commands.
+  std::size_t count = 0;
+  for (const saved_json& cell : saved_json::parse(text))
+    count += cell.at("runs").get<std::size_t>();
+  const path_list folders = run_folders_of(file.parent_path());
+  if (folders.size() < count) {
+    throw usage_error("{}: describes {} runs, but its folder has only {}", file.string(), count,
+                      folders.size());
+  }
+  for (const auto& folder : std::span(folders).last(count))
+    runs.push_back(report::read_run(folder));
+  return fault_result(runs, {}, {});
+}
+
+int run_faults(const context& c, const fault_request& g) {
+  if (g.scenarios.empty()) return print_scenarios();
+  runner runs(c, g, "faults", g.output.out);
+  return runs.conduct("faults", "lockmark faults", [&] { return run_scenarios(c, g, runs); });
 }
 
 }  // namespace lockmark::cli

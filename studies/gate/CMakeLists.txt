@@ -1,16 +1,25 @@
-lockmark_library(lm_gate
-  SOURCES decision.cpp metrics.cpp outcome.cpp outcome_data.cpp rank_shift.cpp session.cpp
-    exports.cpp history.cpp hypothesis.cpp threshold.cpp trend.cpp
-    block_log.cpp counts.cpp identity.cpp latencies.cpp pooled.cpp samples.cpp
-    candidate_checks.cpp error_rates.cpp session_conclusion.cpp threshold_check.cpp
+lockmark_library(lm_gate_decision OPTIMIZE O1 ALSO_IN_DEBUG
+  SOURCES decision/counts.cpp decision/decision.cpp decision/error_rates.cpp decision/hypothesis.cpp
+    decision/latencies.cpp decision/pooled.cpp decision/rank_shift.cpp decision/samples.cpp
+    decision/session.cpp decision/session_conclusion.cpp
   USES lm_stats lm_report lm_run)
+lockmark_library(lm_gate OPTIMIZE O0
+  SOURCES gate_command.cpp bench/gate_bench.cpp bench/gate_bench_setup.cpp bench/gate_progress.cpp
+    bench/gate_run.cpp bench/gate_side.cpp bench/stored_baseline.cpp bench/user_commit.cpp
+    evidence/block_log.cpp evidence/candidate_checks.cpp evidence/identity.cpp evidence/metrics.cpp
+    report/exports.cpp report/history.cpp report/outcome.cpp report/outcome_data.cpp
+    report/prometheus.cpp report/trend.cpp
+  USES lm_gate_decision lm_runner)
+
 lockmark_test(gate_test
-  SOURCES decision_test.cpp history_test.cpp hypothesis_test.cpp
-    metrics_test.cpp outcome_test.cpp rank_shift_test.cpp
-    session_test.cpp threshold_test.cpp block_log_test.cpp counts_test.cpp identity_test.cpp
-    candidate_checks_test.cpp pooled_test.cpp
-  USES lm_sample_result lm_gate LABELS unit)
+  SOURCES bench/gate_side_test.cpp decision/counts_test.cpp decision/decision_test.cpp
+    decision/hypothesis_test.cpp decision/pooled_test.cpp decision/rank_shift_test.cpp
+    decision/session_test.cpp evidence/block_log_test.cpp evidence/candidate_checks_test.cpp
+    evidence/identity_test.cpp evidence/metrics_test.cpp report/history_test.cpp
+    report/outcome_test.cpp report/prometheus_test.cpp
+  USES lm_gate lm_metrics_testing lm_sample_result LABELS unit)
 lockmark_test(gate_simulation_test
-  SOURCES session_simulation_test.cpp USES lm_gate LABELS simulation)
-lockmark_fuzz(history_fuzz SOURCES history_fuzz.cpp FUZZES lm_gate LONGEST 512)
-lockmark_fuzz(outcome_fuzz SOURCES outcome_fuzz.cpp USES lm_gate LONGEST 2048)
+  SOURCES decision/session_simulation_test.cpp USES lm_gate LABELS simulation)
+lockmark_fuzz(history_fuzz SOURCES report/history_fuzz.cpp
+  FUZZES lm_gate LONGEST 512)
+lockmark_fuzz(outcome_fuzz SOURCES report/outcome_fuzz.cpp USES lm_gate LONGEST 2048)

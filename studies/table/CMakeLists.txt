@@ -1,6 +1,12 @@
-lockmark_library(lm_comparison
-  SOURCES changes.cpp comparison.cpp findings.cpp overview.cpp side_by_side.cpp sweep.cpp
-    topologies.cpp
-  USES lm_report)
-lockmark_test(comparison_test SOURCES comparison_test.cpp side_by_side_test.cpp
-  USES lm_comparison LABELS unit)
+lockmark_library(lm_table OPTIMIZE O0
+  SOURCES saved_table.cpp table_lines.cpp table_maker.cpp table_record.cpp table_sweep.cpp
+    targets_file.cpp comparison/changes.cpp comparison/comparison.cpp comparison/findings.cpp
+    comparison/overview.cpp comparison/side_by_side.cpp comparison/sweep.cpp
+    comparison/topologies.cpp rows/closing.cpp rows/columns.cpp rows/footnotes.cpp rows/language.cpp
+    rows/pull_request.cpp rows/table.cpp
+  USES lm_runner)
+lockmark_test(table_unit_test
+  SOURCES table_lines_test.cpp comparison/comparison_test.cpp comparison/side_by_side_test.cpp
+    rows/closing_test.cpp rows/footnotes_test.cpp rows/language_test.cpp rows/names_test.cpp
+    rows/pull_request_test.cpp rows/style_test.cpp rows/table_test.cpp
+  USES lm_table lm_sample_result LABELS unit)

@@ -3,8 +3,8 @@
 
 #include <filesystem>
 
-#include "studies/table/table_record.hpp"
 #include "runner/saving/result_index.hpp"
+#include "studies/table/table_record.hpp"
 
 namespace lockmark::cli {
 

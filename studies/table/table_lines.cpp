@@ -9,10 +9,10 @@
 #include "drivers/connection_string.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/config/target.hpp"
-#include "studies/table/table_record.hpp"
-#include "studies/table/targets_file.hpp"
 #include "runner/servers/any_server.hpp"
 #include "runner/servers/resolved_target.hpp"
+#include "studies/table/table_record.hpp"
+#include "studies/table/targets_file.hpp"
 
 namespace lockmark::cli {
 namespace {

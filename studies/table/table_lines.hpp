@@ -8,11 +8,11 @@
 #include <string_view>
 #include <vector>
 
-#include "studies/table/comparison/comparison.hpp"
-#include "studies/table/table_sweep.hpp"
 #include "runner/jobs/catalogue.hpp"
 #include "runner/jobs/client_option.hpp"
 #include "runner/jobs/job_template.hpp"
+#include "studies/table/comparison/comparison.hpp"
+#include "studies/table/table_sweep.hpp"
 
 namespace lockmark::cli {
 

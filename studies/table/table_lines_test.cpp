@@ -9,8 +9,8 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/stats/random.hpp"
-#include "runner/servers/resolved_target.hpp"
 #include "runner/jobs/row_labels.hpp"
+#include "runner/servers/resolved_target.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -9,10 +9,12 @@
 #include "deploy/local/error.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"
-#include "studies/table/saved_table.hpp"
-#include "runner/servers/any_server.hpp"
 #include "runner/jobs/lock_patterns.hpp"
 #include "runner/next_step.hpp"
+#include "runner/servers/any_server.hpp"
+#include "studies/table/rows/closing.hpp"
+#include "studies/table/saved_table.hpp"
+#include "workloads/fault_catalogue.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -27,6 +29,40 @@ recorded_row blank_row(const named_target& t, const table_line& l) {
           .scenario = l.title(),
           .target = t.name,
           .sweep_value = l.point == nullptr ? "" : l.point->value};
+}
+
+// Fills in the options that depend on others.
+void complete_options(table_options& g) {
+  g.chosen_clients = read_clients(g.clients);
+  if (g.order.empty()) g.order = g.full || !g.preset.empty() ? "article" : "speed";
+  if (!g.load.trace.empty() && g.scenarios.empty()) g.scenarios = {replay_job};
+  if (g.scenarios.size() > 1 && g.layout() != report::layout::by_scenario) {
+    throw usage_error("--scenarios: give only one scenario with --sweep or --preset");
+  }
+  if (g.sweep_text.empty()) return;
+  g.sweep = read_sweep(g.sweep_text, g.job(scenarios_of(g).front()), g);
+}
+
+bool can_be_paused(const context& c, const std::string& lock) {
+  const auto& locks = c.known.locks();
+  const auto its = std::ranges::find(locks, lock, &lock_kind::name);
+  return its != locks.end() && backend_of(lock) != "exec" &&
+         std::ranges::any_of(workloads::fault_catalogue(), [&](const workloads::scenario& s) {
+           return s.name == "holder_paused" && workloads::concerns(s, lock, its->has);
+         });
+}
+
+// The line below a table: how to look at a lock that failed, or to break the best one; nothing if
+// neither is there. `out`: the table's folder.
+std::string next_command(const context& c, const std::vector<report::row>& rows,
+                         const std::filesystem::path& out) {
+  const auto failed = std::ranges::find_if(rows, &report::row::failed);
+  if (failed != rows.end()) {
+    return fmt::format("{} report {}", own_name(c), shell_word((out / failed->run).string()));
+  }
+  const report::row* const best = report::best_of(rows);
+  if (best == nullptr || !can_be_paused(c, best->lock)) return "";
+  return fmt::format("{} faults holder_paused --locks '{}'", own_name(c), best->lock);
 }
 
 }  // namespace
@@ -283,6 +319,14 @@ int table_maker::finish() {
   if (!next.empty()) next_steps += text_of({"closing_next", {next}}, in) + "\n";
   next_steps += text_of({"closing_report", {(out / "report.html").string()}}, in) + "\n";
   return runner_.finish(result, next_steps);
+}
+
+int run_table(const context& c, table_options& g) {
+  runner runs(c, g, "table", g.output.out);
+  return runs.conduct("", "lockmark table", [&] {
+    complete_options(g);
+    return table_maker(c, g, runs).make();
+  });
 }
 
 }  // namespace lockmark::cli

@@ -11,9 +11,9 @@
 #include <string>
 #include <vector>
 
+#include "runner/runner.hpp"
 #include "studies/table/table_lines.hpp"
 #include "studies/table/table_record.hpp"
-#include "runner/runner.hpp"
 
 namespace lockmark::cli {
 
@@ -62,5 +62,8 @@ class table_maker {
   std::uint64_t runs_begun_ = 0;
   std::uint64_t runs_in_all_ = 0;  // as far as target names tell
 };
+
+// Returns the exit status. Throws usage_error.
+int run_table(const context& c, table_options& g);
 
 }  // namespace lockmark::cli

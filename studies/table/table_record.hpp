@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "harness/config/job.hpp"
-#include "studies/table/comparison/comparison.hpp"
 #include "harness/report/junit.hpp"
 #include "harness/report/output.hpp"
+#include "studies/table/comparison/comparison.hpp"
 
 namespace lockmark::cli {
 

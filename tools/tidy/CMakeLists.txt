@@ -1,4 +1,5 @@
-lockmark_library(lm_tidy SOURCES rules.cpp verdicts.cpp
+lockmark_library(lm_tidy OPTIMIZE O0
+  SOURCES rules.cpp verdicts.cpp
   code.cpp graph.cpp includes.cpp USES fmt::fmt)
 lockmark_test(tidy_test SOURCES graph_test.cpp rules_test.cpp tree_test.cpp
   USES lm_tidy LABELS unit)

@@ -29,12 +29,12 @@ const std::vector<direction>& directions() {
   static const std::vector<direction> table = {
       {.in = {"harness/"},
        .except = {},
-       .forbidden = {"drivers/", "workloads/", "deploy/", "program/"},
+       .forbidden = {"drivers/", "workloads/", "deploy/"},
        .allowed = {},
        .allowed_in_tests = {"drivers/memory/", "drivers/faulty/", "drivers/combined.hpp",
                             "workloads/"},
        .instead = "the harness knows no backend and no workload: go through harness/driver.hpp or "
-                  "harness/workload.hpp; only the program names them"},
+                  "harness/workload.hpp; only the runner names them"},
       {.in = {"harness/time/", "harness/pace/", "harness/stats/", "harness/check/",
               "harness/config/"},
        .except = {},
@@ -47,7 +47,7 @@ const std::vector<direction>& directions() {
                   "harness/run"},
       {.in = {"workloads/"},
        .except = {},
-       .forbidden = {"harness/", "drivers/", "deploy/", "program/"},
+       .forbidden = {"harness/", "drivers/", "deploy/"},
        .allowed = {"harness/workload.hpp", "harness/driver.hpp", "harness/features.hpp",
                    "harness/outcome.hpp", "harness/async/", "harness/base/"},
        .allowed_in_tests = {"drivers/memory/", "drivers/faulty/"},
@@ -55,35 +55,36 @@ const std::vector<direction>& directions() {
            "a workload sees the contracts only: harness/workload.hpp and harness/driver.hpp"},
       {.in = {"drivers/"},
        .except = {"drivers/conformance/"},
-       .forbidden = {"harness/", "workloads/", "deploy/", "program/"},
+       .forbidden = {"harness/", "workloads/", "deploy/"},
        .allowed = {"harness/driver.hpp", "harness/features.hpp", "harness/outcome.hpp",
                    "harness/async/", "harness/base/", "harness/config/target.hpp",
                    "harness/config/scheme.hpp", "harness/config/url.hpp",
                    "harness/config/target_reader.hpp", "harness/server_admin.hpp",
                    "harness/external_session.hpp", "harness/cycle_session.hpp",
                    "harness/framing.hpp", "harness/unique_fd.hpp"},
-       .allowed_in_tests = {"deploy/local/", "harness/time/", "studies/audit/stage/message_proxy.hpp"},
+       .allowed_in_tests = {"deploy/local/", "harness/time/",
+                            "studies/audit/stage/message_proxy.hpp"},
        .instead = "a driver sees its contract only: harness/driver.hpp, harness/async/ and "
                   "harness/config/target.hpp; it neither measures nor reads a clock"},
       {.in = {"drivers/conformance/"},
        .except = {},
-       .forbidden = {"harness/", "workloads/", "deploy/", "drivers/", "program/"},
+       .forbidden = {"harness/", "workloads/", "deploy/", "drivers/"},
        .allowed = {"harness/driver.hpp", "harness/features.hpp", "harness/outcome.hpp",
                    "harness/async/", "harness/config/target.hpp", "harness/faults/proxy/",
-                   "harness/unique_fd.hpp", "harness/audit/", "drivers/conformance/",
+                   "harness/unique_fd.hpp", "drivers/conformance/",
                    "drivers/framing/"},
        .allowed_in_tests = {"drivers/memory/"},
        .instead = "the suite is for every driver and knows none: go through harness/driver.hpp"},
       {.in = {"deploy/"},
        .except = {"deploy/inject/"},
-       .forbidden = {"harness/", "drivers/", "workloads/", "program/", "deploy/inject/"},
+       .forbidden = {"harness/", "drivers/", "workloads/", "deploy/inject/"},
        .allowed = {"harness/base/", "harness/templates/", "harness/time/", "harness/unique_fd.hpp"},
        .allowed_in_tests = {},
        .instead = "deploy starts servers and knows nothing of locks: harness/base, templates and "
                   "time are all it uses"},
       {.in = {"deploy/inject/"},
        .except = {},
-       .forbidden = {"harness/", "drivers/", "workloads/", "program/"},
+       .forbidden = {"harness/", "drivers/", "workloads/"},
        .allowed = {"harness/async/", "harness/base/", "harness/config/", "harness/driver.hpp",
                    "harness/faults/"},
        .allowed_in_tests = {},
@@ -126,6 +127,37 @@ const std::vector<direction>& directions_at_the_edges() {
   return table;
 }
 
+// The layers above the engine.
+const std::vector<direction>& directions_between_layers() {
+  static const std::vector<direction> table = {
+      {.in = {"harness/", "drivers/", "workloads/", "deploy/", "runner/", "studies/"},
+       .except = {},
+       .forbidden = {"program/"},
+       .allowed = {},
+       .allowed_in_tests = {},
+       .instead = "the program parses options and connects the parts: take values instead"},
+      {.in = {"harness/", "workloads/", "deploy/", "runner/"},
+       .except = {},
+       .forbidden = {"studies/"},
+       .allowed = {},
+       .allowed_in_tests = {},
+       .instead = "only the program uses a study"},
+      {.in = {"drivers/"},
+       .except = {"drivers/conformance/"},
+       .forbidden = {"studies/"},
+       .allowed = {},
+       .allowed_in_tests = {"studies/audit/stage/message_proxy.hpp"},
+       .instead = "only the program and the conformance suite use a study"},
+      {.in = {"harness/", "drivers/", "workloads/", "deploy/"},
+       .except = {},
+       .forbidden = {"runner/"},
+       .allowed = {},
+       .allowed_in_tests = {},
+       .instead = "the runner connects these parts, so they cannot use it"},
+  };
+  return table;
+}
+
 bool starts_with_any(std::string_view text, const names& beginnings) {
   return std::ranges::any_of(beginnings, [&](auto b) { return text.starts_with(b); });
 }
@@ -142,20 +174,25 @@ bool forbids(const direction& d, std::string_view path, std::string_view include
          !(is_test(path) && starts_with_any(included, d.allowed_in_tests));
 }
 
-// "drivers/redis/" of "drivers/redis/lua.cpp"; empty outside of drivers/.
-std::string_view driver_of(std::string_view path) {
-  constexpr std::string_view drivers = "drivers/";
-  if (!path.starts_with(drivers)) return {};
-  const auto end = path.find('/', drivers.size());
+// "drivers/redis/" of "drivers/redis/lua.cpp" if `parent` is "drivers/"; empty outside of it.
+std::string_view subfolder_of(std::string_view path, std::string_view parent) {
+  if (!path.starts_with(parent)) return {};
+  const auto end = path.find('/', parent.size());
   return end == std::string_view::npos ? std::string_view{} : path.substr(0, end + 1);
+}
+
+bool is_other_study(std::string_view path, std::string_view included) {
+  const auto mine = subfolder_of(path, "studies/");
+  const auto other = subfolder_of(included, "studies/");
+  return !mine.empty() && !other.empty() && mine != other;
 }
 
 // No driver uses another. Exceptions: the SQL drivers share drivers/sql, the faulty one wraps the
 // memory one, tests use the suite, and the interoperability test of our locks with the real clients
 // uses both.
 bool is_other_driver(std::string_view path, std::string_view included) {
-  const auto mine = driver_of(path);
-  const auto other = driver_of(included);
+  const auto mine = subfolder_of(path, "drivers/");
+  const auto other = subfolder_of(included, "drivers/");
   if (mine.empty() || other.empty() || mine == other) return false;
   if (mine == "drivers/conformance/") return false;  // has its own row above
   if (other == "drivers/conformance/") return !is_test(path);
@@ -185,10 +222,13 @@ std::vector<violation> check_includes(std::string_view path, std::string_view te
       found.push_back({std::string{path}, number,
                        "includes " + std::string{included} + "; " + std::string{instead}});
     };
-    for (const auto* table : {&directions(), &directions_at_the_edges()}) {
+    for (const auto* table : {&directions(), &directions_at_the_edges(), &directions_between_layers()}) {
       for (const direction& d : *table) {
         if (forbids(d, path, included)) report(d.instead);
       }
+    }
+    if (is_other_study(path, included)) {
+      report("one study never uses another: put what both need into runner/ or harness/");
     }
     if (is_other_driver(path, included)) {
       report(

@@ -88,8 +88,7 @@ bool calls_function(std::string_view line, std::string_view name) {
 // Code between fork and exec is easy to get wrong in a program with threads.
 void check_process_starts(std::string_view path, std::string_view code,
                           std::vector<violation>& found) {
-  const bool is_exempt = path == "harness/base/child_process.cpp" || is_for_tests(path) ||
-                         path.starts_with("drivers/conformance/");  // linked only into tests
+  const bool is_exempt = path == "harness/base/child_process.cpp" || is_for_tests(path);
   if (is_exempt) return;
   constexpr auto starters = std::to_array<std::string_view>(
       {"fork", "vfork", "forkpty", "clone", "daemon", "execl", "execle", "execlp", "execv",

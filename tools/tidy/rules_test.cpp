@@ -33,7 +33,7 @@ std::string times(int n, const std::string& line) {
   return text;
 }
 
-// Only program/ knows drivers, workloads and servers; tests may use those that need no server.
+// Only the layers above it know drivers, workloads and servers; tests may use those that need no server.
 TEST(includes, harness_knows_no_backend) {
   EXPECT_THAT(includes("harness/run/worker.cpp", "drivers/redis/redis.hpp"),
               ElementsAre(HasSubstr("harness/run/worker.cpp:2: includes drivers/redis/redis.hpp; "
@@ -43,6 +43,17 @@ TEST(includes, harness_knows_no_backend) {
   EXPECT_THAT(includes("harness/run/run_test.cpp", "deploy/local/cluster.hpp"), SizeIs(1));
   EXPECT_THAT(includes("harness/run/run_test.cpp", "drivers/memory/memory.hpp"), IsEmpty());
   EXPECT_THAT(includes("program/catalogue.cpp", "drivers/redis/redis.hpp"), IsEmpty());
+}
+
+TEST(includes, point_from_the_program_through_studies_and_the_runner_to_the_engine) {
+  EXPECT_THAT(includes("program/x.cpp", "studies/gate/x.hpp"), IsEmpty());
+  EXPECT_THAT(includes("studies/gate/x.cpp", "studies/gate/report/x.hpp"), IsEmpty());
+  EXPECT_THAT(includes("studies/gate/x.cpp", "runner/runner.hpp"), IsEmpty());
+  EXPECT_THAT(includes("studies/gate/x.cpp", "studies/table/x.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("studies/gate/x.cpp", "program/options/groups.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("runner/x.cpp", "studies/gate/x.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("harness/report/x_test.cpp", "studies/table/x.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("harness/run/x.cpp", "runner/runner.hpp"), SizeIs(1));
 }
 
 // Code that computes does not wait.
@@ -103,7 +114,8 @@ TEST(includes, drivers_know_their_contract_only) {
   EXPECT_THAT(includes("drivers/redis/lua.cpp", "workloads/mutex.hpp"), SizeIs(1));
   EXPECT_THAT(includes("drivers/redis/lua.cpp", "harness/async/loop.hpp"), IsEmpty());
   EXPECT_THAT(includes("drivers/redis/server_test.cpp", "deploy/local/cluster.hpp"), IsEmpty());
-  EXPECT_THAT(includes("drivers/redis/x_test.cpp", "studies/audit/stage/message_proxy.hpp"), IsEmpty());
+  EXPECT_THAT(includes("drivers/redis/x_test.cpp", "studies/audit/stage/message_proxy.hpp"),
+              IsEmpty());
   EXPECT_THAT(includes("drivers/redis/x.cpp", "studies/audit/stage/message_proxy.hpp"), SizeIs(1));
 }
 

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 #include "tools/tidy/rules.hpp"
 #include "tools/tidy/text.hpp"
@@ -39,7 +40,8 @@ const std::vector<reserved_decision>& reserved_decisions() {
 }
 
 bool is_product_code(std::string_view path) {
-  return (path.starts_with("harness/") || path.starts_with("program/")) &&
+  const auto is_in = [path](std::string_view folder) { return path.starts_with(folder); };
+  return std::ranges::any_of(std::array{"harness/", "runner/", "studies/", "program/"}, is_in) &&
          !path.ends_with("_test.cpp") && path.find("/testing/") == std::string_view::npos;
 }
 

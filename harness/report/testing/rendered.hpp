@@ -10,33 +10,13 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/report/output.hpp"
-#include "studies/table/rows/table.hpp"
+#include "harness/report/row.hpp"
+#include "harness/report/sheet/sheet.hpp"
+#include "harness/report/wrap.hpp"
 
 namespace lockmark::report {
 
 inline constexpr std::array all_formats{"text", "md", "html", "json", "csv", "junit"};
-
-inline std::string table_markdown(const std::vector<row>& rows, language in = language::english) {
-  return sheet_markdown({.sections = {metrics_section(rows, medium::markdown, in, false)}});
-}
-
-inline std::string table_terminal(const std::vector<row>& rows, std::size_t width,
-                                  language in = language::english, const style& look = {},
-                                  bool wide = false) {
-  return render(output_of_runs(rows, in, wide), "text", {width, look});
-}
-
-inline std::string runs_markdown(const std::vector<row>& rows) {
-  return render(output_of_runs(rows, language::english, false), "md");
-}
-
-inline std::string table_csv(const std::vector<row>& rows) {
-  return table_csv(rows, verdicts::conclude(ledger_of_rows(rows)));
-}
-
-inline std::string table_json(const std::vector<row>& rows) {
-  return table_json(rows, verdicts::conclude(ledger_of_rows(rows)));
-}
 
 inline int exit_status_of(const output& result) {
   return verdicts::conclude(result.obligations).exit_status();

@@ -8,8 +8,8 @@
 #include "harness/base/errors.hpp"
 #include "harness/config/option.hpp"
 #include "program/commands/help/topics.hpp"
-#include "runner/console/terminal.hpp"
 #include "program/options/commands.hpp"
+#include "runner/console/terminal.hpp"
 
 namespace lockmark::cli {
 

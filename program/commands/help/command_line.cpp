@@ -10,12 +10,12 @@
 #include "deploy/local/topology.hpp"
 #include "deploy/local/versions.hpp"
 #include "harness/base/lists.hpp"
-#include "studies/claims/claim.hpp"
 #include "harness/config/job.hpp"
 #include "harness/config/scheme.hpp"
 #include "harness/result/build_info.hpp"
 #include "program/commands/help/topics.hpp"
 #include "runner/jobs/jobs.hpp"
+#include "studies/claims/claim.hpp"
 #include "workloads/fault_catalogue.hpp"
 #include "workloads/jobs.hpp"
 

@@ -8,12 +8,12 @@
 #include <cstdint>
 
 #include "harness/base/errors.hpp"
-#include "studies/faults/fault_matrix.hpp"
 #include "harness/report/junit.hpp"
 #include "harness/report/markdown.hpp"
 #include "harness/report/read.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
+#include "studies/faults/fault_matrix.hpp"
 #include "studies/table/rows/table.hpp"
 
 namespace {

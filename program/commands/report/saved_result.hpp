@@ -8,16 +8,9 @@
 
 #include "harness/base/messages.hpp"
 #include "harness/report/output.hpp"
-#include "harness/report/read.hpp"
-#include "program/options/commands.hpp"
-#include "runner/saving/result_index.hpp"
+#include "runner/saved_command.hpp"
 
 namespace lockmark::cli {
-
-struct saved_result {
-  std::string command;
-  std::filesystem::path file;  // COMMAND.json, which an unfinished command may not have written
-};
 
 struct result_view {
   language in = language::english;
@@ -33,17 +26,7 @@ std::vector<std::filesystem::path> runs_in(const std::filesystem::path& path);
 // The table whose folder contains exactly these runs, if there is one.
 std::optional<saved_result> table_of_runs(const std::vector<std::filesystem::path>& runs);
 
-// Adds what kept the command of `saved` from passing. If it has not finished, also says so on
-// standard error.
-report::output with_saved_findings(report::output result, const context& c,
-                                   const saved_result& saved);
-
 // Throws usage_error.
 report::output open_result(const context& c, const saved_result& saved, const result_view& view);
-
-// The matrix of `lockmark faults`, with the runs that could not be made.
-report::output fault_result(const std::vector<report::recorded_run>& runs,
-                            std::vector<std::string> skipped,
-                            const std::vector<failed_run>& failures);
 
 }  // namespace lockmark::cli

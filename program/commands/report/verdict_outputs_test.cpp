@@ -2,14 +2,14 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "studies/faults/fault_matrix.hpp"
 #include "harness/report/junit.hpp"
 #include "harness/report/run_text.hpp"
-#include "studies/table/rows/closing.hpp"
-#include "studies/table/rows/table.hpp"
-#include "harness/report/testing/rendered.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"
+#include "studies/faults/fault_matrix.hpp"
+#include "studies/table/rows/closing.hpp"
+#include "studies/table/rows/table.hpp"
+#include "studies/table/testing/rendered_rows.hpp"
 
 namespace lockmark::report {
 namespace {

@@ -5,10 +5,10 @@
 
 #include <algorithm>
 
-#include "studies/audit/model/checker.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
+#include "studies/audit/model/checker.hpp"
 
 namespace lockmark::audit {
 namespace {

@@ -2,9 +2,9 @@
 #include <cassert>
 #include <cstdint>
 
-#include "studies/audit/report/accepted.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/lists.hpp"
+#include "studies/audit/report/accepted.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string text(data, data + size);

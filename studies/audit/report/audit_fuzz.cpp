@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <string>
 
-#include "studies/audit/report/formats.hpp"
 #include "harness/base/errors.hpp"
+#include "studies/audit/report/formats.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace audit = lockmark::audit;

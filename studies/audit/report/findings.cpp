@@ -6,8 +6,8 @@
 #include <tuple>
 #include <utility>
 
-#include "studies/audit/report/formats.hpp"
 #include "harness/base/lists.hpp"
+#include "studies/audit/report/formats.hpp"
 
 namespace lockmark::audit {
 namespace {

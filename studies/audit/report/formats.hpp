@@ -6,9 +6,9 @@
 #include <string_view>
 #include <vector>
 
-#include "studies/audit/stage/result.hpp"
 #include "harness/report/output.hpp"
 #include "harness/report/provenance.hpp"
+#include "studies/audit/stage/result.hpp"
 
 namespace lockmark::audit {
 

@@ -1,12 +1,12 @@
 // The result of an audit as a page with a sequence diagram for each case.
 #include <algorithm>
 
-#include "studies/audit/report/formats.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/report/escape.hpp"
 #include "harness/report/sheet/shell.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "harness/templates/fill.hpp"
+#include "studies/audit/report/formats.hpp"
 
 namespace lockmark::audit {
 

@@ -4,13 +4,13 @@
 #include <cmath>
 #include <nlohmann/json.hpp>
 
-#include "studies/audit/report/formats.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/read.hpp"
 #include "harness/report/record.hpp"
 #include "harness/report/text.hpp"
 #include "harness/report/verdict_view.hpp"
+#include "studies/audit/report/formats.hpp"
 
 namespace lockmark::audit {
 namespace {

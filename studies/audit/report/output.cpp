@@ -3,8 +3,8 @@
 
 #include <memory>
 
-#include "studies/audit/report/formats.hpp"
 #include "harness/report/sheet/sheet.hpp"
+#include "studies/audit/report/formats.hpp"
 
 namespace lockmark::audit {
 namespace {

@@ -4,10 +4,10 @@
 #include <nlohmann/json.hpp>
 #include <random>
 
-#include "studies/audit/report/accepted.hpp"
-#include "studies/audit/report/formats.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/report/testing/rendered.hpp"
+#include "studies/audit/report/accepted.hpp"
+#include "studies/audit/report/formats.hpp"
 
 namespace lockmark::audit {
 namespace {

@@ -3,11 +3,11 @@
 
 #include <algorithm>
 
-#include "studies/audit/report/formats.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/quantity.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/verdict_view.hpp"
+#include "studies/audit/report/formats.hpp"
 
 namespace lockmark::audit {
 

@@ -7,9 +7,9 @@
 #include <limits>
 #include <utility>
 
-#include "studies/audit/report/formats.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/report/verdict_view.hpp"
+#include "studies/audit/report/formats.hpp"
 
 namespace lockmark::audit {
 namespace {

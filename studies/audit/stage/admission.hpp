@@ -3,8 +3,8 @@
 
 #include <cstdint>
 
-#include "studies/audit/stage/bench.hpp"
 #include "harness/housekeeping/limits.hpp"
+#include "studies/audit/stage/bench.hpp"
 
 namespace lockmark::audit {
 

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "studies/audit/model/history.hpp"
 #include "harness/driver.hpp"
+#include "studies/audit/model/history.hpp"
 
 namespace lockmark::audit {
 

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <deque>
 
-#include "studies/audit/stage/injector.hpp"
 #include "studies/audit/model/rules.hpp"
+#include "studies/audit/stage/injector.hpp"
 
 namespace lockmark::audit {
 namespace {

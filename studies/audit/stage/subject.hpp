@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "studies/audit/model/contract.hpp"
 #include "harness/external_session.hpp"
 #include "harness/framing.hpp"
+#include "studies/audit/model/contract.hpp"
 
 namespace lockmark::audit {
 

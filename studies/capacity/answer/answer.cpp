@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <cmath>
 
-#include "studies/capacity/model/deployment.hpp"
-#include "studies/capacity/answer/words.hpp"
 #include "harness/run/client_demand.hpp"
+#include "studies/capacity/answer/words.hpp"
+#include "studies/capacity/model/deployment.hpp"
 
 namespace lockmark::capacity {
 namespace {

@@ -4,9 +4,9 @@
 
 #include <cmath>
 
+#include "harness/stats/random.hpp"
 #include "studies/capacity/answer/answer.hpp"
 #include "studies/capacity/testing/made_up_findings.hpp"
-#include "harness/stats/random.hpp"
 
 namespace lockmark::capacity {
 namespace {

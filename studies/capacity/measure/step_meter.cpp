@@ -4,8 +4,8 @@
 #include <cmath>
 #include <utility>
 
-#include "studies/capacity/model/observed.hpp"
 #include "harness/measure/recorder.hpp"
+#include "studies/capacity/model/observed.hpp"
 
 namespace lockmark::capacity {
 namespace {

@@ -5,10 +5,10 @@
 #include <optional>
 #include <vector>
 
+#include "harness/measure/pacer.hpp"
 #include "studies/capacity/search/objective.hpp"
 #include "studies/capacity/search/observation.hpp"
 #include "studies/capacity/search/probed.hpp"
-#include "harness/measure/pacer.hpp"
 
 namespace lockmark::capacity {
 

@@ -7,8 +7,8 @@
 #include <functional>
 #include <vector>
 
-#include "studies/capacity/measure/stepper.hpp"
 #include "harness/measure/recorder.hpp"
+#include "studies/capacity/measure/stepper.hpp"
 
 namespace lockmark::capacity {
 namespace {

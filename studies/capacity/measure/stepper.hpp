@@ -7,9 +7,9 @@
 #include <optional>
 #include <vector>
 
-#include "studies/capacity/search/probed.hpp"
-#include "studies/capacity/measure/step_meter.hpp"
 #include "harness/measure/host.hpp"
+#include "studies/capacity/measure/step_meter.hpp"
+#include "studies/capacity/search/probed.hpp"
 
 namespace lockmark::capacity {
 

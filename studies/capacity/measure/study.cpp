@@ -8,11 +8,11 @@
 #include <numeric>
 
 #include "harness/base/errors.hpp"
+#include "harness/run/client_demand.hpp"
+#include "studies/capacity/answer/plan.hpp"
 #include "studies/capacity/model/deployment.hpp"
 #include "studies/capacity/model/observed.hpp"
-#include "studies/capacity/answer/plan.hpp"
 #include "studies/capacity/model/trace_bursts.hpp"
-#include "harness/run/client_demand.hpp"
 
 namespace lockmark::capacity {
 namespace {

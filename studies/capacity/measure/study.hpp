@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "studies/capacity/model/findings.hpp"
-#include "studies/capacity/measure/stepper.hpp"
 #include "harness/config/job.hpp"
 #include "harness/measure/pacer.hpp"
+#include "studies/capacity/measure/stepper.hpp"
+#include "studies/capacity/model/findings.hpp"
 
 namespace lockmark::capacity {
 

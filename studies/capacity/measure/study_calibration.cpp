@@ -6,9 +6,9 @@
 #include <cmath>
 
 #include "harness/base/errors.hpp"
+#include "studies/capacity/measure/study.hpp"
 #include "studies/capacity/model/deployment.hpp"
 #include "studies/capacity/model/observed.hpp"
-#include "studies/capacity/measure/study.hpp"
 
 namespace lockmark::capacity {
 namespace {

@@ -2,12 +2,12 @@
 #include <algorithm>
 
 #include "harness/base/errors.hpp"
-#include "studies/capacity/model/observed.hpp"
-#include "studies/capacity/measure/study.hpp"
-#include "studies/capacity/answer/words.hpp"
 #include "harness/config/redaction.hpp"
 #include "harness/run/client_demand.hpp"
 #include "harness/trace/spool.hpp"
+#include "studies/capacity/answer/words.hpp"
+#include "studies/capacity/measure/study.hpp"
+#include "studies/capacity/model/observed.hpp"
 
 namespace lockmark::capacity {
 namespace {

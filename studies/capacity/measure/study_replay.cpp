@@ -8,10 +8,10 @@
 #include <utility>
 
 #include "studies/capacity/answer/answer.hpp"
-#include "studies/capacity/model/observed.hpp"
+#include "studies/capacity/answer/words.hpp"
 #include "studies/capacity/measure/step_meter.hpp"
 #include "studies/capacity/measure/study.hpp"
-#include "studies/capacity/answer/words.hpp"
+#include "studies/capacity/model/observed.hpp"
 
 namespace lockmark::capacity {
 namespace {

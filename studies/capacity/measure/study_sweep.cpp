@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <numeric>
 
-#include "studies/capacity/model/observed.hpp"
 #include "studies/capacity/measure/study.hpp"
+#include "studies/capacity/model/observed.hpp"
 
 namespace lockmark::capacity {
 

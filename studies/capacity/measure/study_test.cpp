@@ -8,10 +8,10 @@
 #include <cmath>
 
 #include "harness/base/errors.hpp"
+#include "harness/report/testing/rendered.hpp"
 #include "studies/capacity/model/deployment.hpp"
 #include "studies/capacity/report/report.hpp"
 #include "studies/capacity/testing/simulated_runs.hpp"
-#include "harness/report/testing/rendered.hpp"
 
 namespace lockmark::capacity {
 namespace {

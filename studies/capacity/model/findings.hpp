@@ -6,12 +6,12 @@
 #include <string>
 #include <vector>
 
+#include "harness/trace/summary.hpp"
 #include "studies/capacity/model/key_demand.hpp"
+#include "studies/capacity/model/usl.hpp"
 #include "studies/capacity/search/objective.hpp"
 #include "studies/capacity/search/observation.hpp"
 #include "studies/capacity/search/probed.hpp"
-#include "studies/capacity/model/usl.hpp"
-#include "harness/trace/summary.hpp"
 
 namespace lockmark::capacity {
 

@@ -5,12 +5,12 @@
 #include <functional>
 #include <unordered_map>
 
-#include "studies/capacity/model/key_limit.hpp"
-#include "studies/capacity/model/observed.hpp"
-#include "studies/capacity/model/trace_queues.hpp"
 #include "harness/run/client_demand.hpp"
 #include "harness/stats/random.hpp"
 #include "harness/trace/spool.hpp"
+#include "studies/capacity/model/key_limit.hpp"
+#include "studies/capacity/model/observed.hpp"
+#include "studies/capacity/model/trace_queues.hpp"
 
 namespace lockmark::capacity {
 namespace {

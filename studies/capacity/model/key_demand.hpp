@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "studies/capacity/search/objective.hpp"
 #include "harness/config/job.hpp"
 #include "harness/trace/summary.hpp"
+#include "studies/capacity/search/objective.hpp"
 
 namespace lockmark::capacity {
 

@@ -7,10 +7,10 @@
 #include <cmath>
 #include <string>
 
+#include "harness/trace/spool.hpp"
 #include "studies/capacity/model/key_limit.hpp"
 #include "studies/capacity/testing/made_up_findings.hpp"
 #include "studies/capacity/testing/simulated_lock.hpp"
-#include "harness/trace/spool.hpp"
 
 namespace lockmark::capacity {
 namespace {

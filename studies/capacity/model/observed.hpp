@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "harness/config/key_choice.hpp"
 #include "studies/capacity/model/findings.hpp"
 #include "studies/capacity/model/queue_model.hpp"
-#include "harness/config/key_choice.hpp"
 
 namespace lockmark::capacity {
 

@@ -4,8 +4,8 @@
 #include <cmath>
 #include <cstdint>
 
-#include "studies/capacity/model/observed.hpp"
 #include "harness/trace/spool.hpp"
+#include "studies/capacity/model/observed.hpp"
 
 namespace lockmark::capacity {
 namespace {

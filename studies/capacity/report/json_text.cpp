@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "harness/base/lists.hpp"
-#include "studies/capacity/answer/words.hpp"
 #include "harness/report/text.hpp"
+#include "studies/capacity/answer/words.hpp"
 
 namespace lockmark::capacity {
 

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <vector>
 
-#include "studies/capacity/model/findings.hpp"
 #include "harness/report/output.hpp"
 #include "harness/report/read.hpp"
+#include "studies/capacity/model/findings.hpp"
 
 namespace lockmark::capacity {
 

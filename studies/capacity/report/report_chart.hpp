@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "studies/capacity/report/json_text.hpp"
 #include "harness/report/sheet/sheet.hpp"
+#include "studies/capacity/report/json_text.hpp"
 
 namespace lockmark::capacity {
 

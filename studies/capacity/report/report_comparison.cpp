@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "harness/base/lists.hpp"
+#include "harness/report/provenance.hpp"
+#include "harness/report/verdict_view.hpp"
 #include "studies/capacity/report/report_chart.hpp"
 #include "studies/capacity/report/report_ledger.hpp"
 #include "studies/capacity/report/report_pages.hpp"
 #include "studies/capacity/report/report_summary.hpp"
-#include "harness/report/provenance.hpp"
-#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::capacity {
 namespace {

@@ -2,8 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "studies/capacity/testing/made_up_findings.hpp"
 #include "harness/report/testing/rendered.hpp"
+#include "studies/capacity/testing/made_up_findings.hpp"
 
 namespace lockmark::capacity {
 namespace {

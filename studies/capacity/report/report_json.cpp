@@ -1,4 +1,4 @@
-// The report for programs. Times in seconds, as everywhere in harness/capacity; null: unknown.
+// The report for programs. Times in seconds, as everywhere in studies/capacity; null: unknown.
 #include <algorithm>
 
 #include "studies/capacity/answer/answer.hpp"

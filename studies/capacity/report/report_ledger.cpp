@@ -1,7 +1,7 @@
 #include "studies/capacity/report/report_ledger.hpp"
 
-#include "studies/capacity/report/report_summary.hpp"
 #include "harness/verdict/saved.hpp"
+#include "studies/capacity/report/report_summary.hpp"
 
 namespace lockmark::capacity {
 namespace {

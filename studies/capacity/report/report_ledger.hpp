@@ -3,8 +3,8 @@
 
 #include <vector>
 
-#include "studies/capacity/report/json_text.hpp"
 #include "harness/verdict/ledger.hpp"
+#include "studies/capacity/report/json_text.hpp"
 
 namespace lockmark::capacity {
 

@@ -4,10 +4,6 @@
 #include <memory>
 
 #include "harness/base/lists.hpp"
-#include "studies/capacity/report/report.hpp"
-#include "studies/capacity/report/report_ledger.hpp"
-#include "studies/capacity/report/report_pages.hpp"
-#include "studies/capacity/report/report_summary.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/record.hpp"
 #include "harness/report/row.hpp"
@@ -15,6 +11,10 @@
 #include "harness/report/verdict_view.hpp"
 #include "harness/verdict/run_ledger.hpp"
 #include "harness/verdict/saved.hpp"
+#include "studies/capacity/report/report.hpp"
+#include "studies/capacity/report/report_ledger.hpp"
+#include "studies/capacity/report/report_pages.hpp"
+#include "studies/capacity/report/report_summary.hpp"
 
 namespace lockmark::capacity {
 namespace {

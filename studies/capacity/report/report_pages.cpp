@@ -5,12 +5,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "studies/capacity/report/json_text.hpp"
-#include "studies/capacity/search/objective.hpp"
-#include "studies/capacity/report/report_chart.hpp"
-#include "studies/capacity/report/report_summary.hpp"
 #include "harness/report/provenance.hpp"
 #include "harness/report/text.hpp"
+#include "studies/capacity/report/json_text.hpp"
+#include "studies/capacity/report/report_chart.hpp"
+#include "studies/capacity/report/report_summary.hpp"
+#include "studies/capacity/search/objective.hpp"
 
 namespace lockmark::capacity {
 namespace {

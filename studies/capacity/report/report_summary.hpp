@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "studies/capacity/report/json_text.hpp"
 #include "harness/report/sheet/sheet.hpp"
+#include "studies/capacity/report/json_text.hpp"
 
 namespace lockmark::capacity {
 

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "studies/capacity/search/evidence.hpp"
 #include "harness/stats/confidence.hpp"
 #include "harness/stats/histogram.hpp"
+#include "studies/capacity/search/evidence.hpp"
 
 namespace lockmark::capacity {
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "studies/capacity/search/rate_search.hpp"
 #include "harness/stats/confidence.hpp"
+#include "studies/capacity/search/rate_search.hpp"
 
 namespace lockmark::capacity {
 

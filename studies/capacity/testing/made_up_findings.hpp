@@ -7,8 +7,8 @@
 #include <string>
 
 #include "studies/capacity/answer/plan.hpp"
-#include "studies/capacity/report/report.hpp"
 #include "studies/capacity/measure/study.hpp"
+#include "studies/capacity/report/report.hpp"
 
 namespace lockmark::capacity {
 

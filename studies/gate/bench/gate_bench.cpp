@@ -6,12 +6,12 @@
 
 #include "drivers/exec/sha256.hpp"
 #include "harness/base/files.hpp"
-#include "studies/gate/evidence/metrics.hpp"
 #include "harness/report/cause.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
 #include "runner/servers/any_server.hpp"
+#include "studies/gate/evidence/metrics.hpp"
 
 namespace lockmark::cli {
 namespace {

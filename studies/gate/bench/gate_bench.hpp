@@ -8,17 +8,17 @@
 #include <string>
 #include <vector>
 
-#include "studies/gate/evidence/block_log.hpp"
-#include "studies/gate/evidence/candidate_checks.hpp"
-#include "studies/gate/evidence/metrics.hpp"
-#include "studies/gate/report/outcome.hpp"
 #include "harness/limits/threshold.hpp"
+#include "runner/jobs/job_template.hpp"
+#include "runner/runner.hpp"
 #include "studies/gate/bench/gate_progress.hpp"
 #include "studies/gate/bench/gate_run.hpp"
 #include "studies/gate/bench/gate_side.hpp"
 #include "studies/gate/bench/stored_baseline.hpp"
-#include "runner/jobs/job_template.hpp"
-#include "runner/runner.hpp"
+#include "studies/gate/evidence/block_log.hpp"
+#include "studies/gate/evidence/candidate_checks.hpp"
+#include "studies/gate/evidence/metrics.hpp"
+#include "studies/gate/report/outcome.hpp"
 
 namespace lockmark::cli {
 

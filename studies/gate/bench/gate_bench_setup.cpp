@@ -5,9 +5,9 @@
 #include <fstream>
 
 #include "harness/base/lists.hpp"
-#include "studies/gate/decision/latencies.hpp"
 #include "harness/report/row.hpp"
 #include "studies/gate/bench/gate_bench.hpp"
+#include "studies/gate/decision/latencies.hpp"
 
 namespace lockmark::cli {
 namespace {

@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "studies/gate/decision/decision.hpp"
 #include "harness/report/output.hpp"
 #include "harness/report/sheet/sheet.hpp"
+#include "studies/gate/decision/decision.hpp"
 
 namespace lockmark::cli {
 

@@ -12,9 +12,9 @@
 
 #include "harness/base/child_process.hpp"
 #include "harness/report/read.hpp"
-#include "studies/gate/bench/gate_side.hpp"
 #include "runner/execution/gate_channel.hpp"
 #include "runner/servers/probe_memory.hpp"
+#include "studies/gate/bench/gate_side.hpp"
 
 namespace lockmark::cli {
 

@@ -9,9 +9,10 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/lists.hpp"
-#include "studies/gate/evidence/metrics.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/row.hpp"
+#include "runner/jobs/job_difference.hpp"
+#include "studies/gate/evidence/metrics.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -42,7 +43,7 @@ void check_stored_run(const report::recorded_run& run, const config::job& job) {
   if (!summary.valid) {
     throw usage_error("--against: run {} is INVALID: {}", run.name, gate::reasons_of(run));
   }
-  if (const std::string difference = gate::other_job(run, job); !difference.empty()) {
+  if (const std::string difference = other_job(run, job); !difference.empty()) {
     throw usage_error("--against: run {} used a different job: {}", run.name, difference);
   }
 }

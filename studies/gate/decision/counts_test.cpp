@@ -4,8 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "studies/gate/decision/session.hpp"
 #include "harness/stats/random.hpp"
+#include "studies/gate/decision/session.hpp"
 
 namespace lockmark::gate {
 namespace {

@@ -4,8 +4,8 @@
 #include <filesystem>
 #include <vector>
 
-#include "studies/gate/decision/samples.hpp"
 #include "harness/report/read.hpp"
+#include "studies/gate/decision/samples.hpp"
 
 namespace lockmark::gate {
 

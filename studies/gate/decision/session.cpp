@@ -4,8 +4,8 @@
 #include <cmath>
 #include <utility>
 
-#include "studies/gate/decision/counts.hpp"
 #include "harness/stats/random.hpp"
+#include "studies/gate/decision/counts.hpp"
 
 namespace lockmark::gate {
 namespace {

@@ -4,8 +4,8 @@
 #include <array>
 #include <string>
 
-#include "studies/gate/decision/session.hpp"
 #include "harness/report/read.hpp"
+#include "studies/gate/decision/session.hpp"
 
 namespace lockmark::gate {
 

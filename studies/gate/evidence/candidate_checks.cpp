@@ -1,9 +1,9 @@
 #include "studies/gate/evidence/candidate_checks.hpp"
 
-#include "studies/gate/decision/session.hpp"
 #include "harness/limits/threshold_check.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/row.hpp"
+#include "studies/gate/decision/session.hpp"
 
 namespace lockmark::gate {
 namespace {

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "studies/gate/decision/error_rates.hpp"
 #include "harness/limits/threshold.hpp"
 #include "harness/verdict/ledger.hpp"
+#include "studies/gate/decision/error_rates.hpp"
 
 namespace lockmark::gate {
 

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "harness/config/job.hpp"
-#include "studies/gate/decision/session.hpp"
 #include "harness/report/read.hpp"
+#include "studies/gate/decision/session.hpp"
 
 namespace lockmark::gate {
 

@@ -8,12 +8,11 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/base/lists.hpp"
-#include "harness/config/redaction.hpp"
-#include "studies/gate/decision/counts.hpp"
 #include "harness/report/caveats.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/text.hpp"
 #include "harness/stats/confidence.hpp"
+#include "studies/gate/decision/counts.hpp"
 
 namespace lockmark::gate {
 namespace {
@@ -119,14 +118,6 @@ value_doubt doubt_of(const metric& m, const report::recorded_run& run, pairing h
                         report::cell_text(f, r));
   }
   return d;
-}
-
-// True for keys that say how long and how often to measure, not what.
-bool is_measure(std::string_view key) {
-  constexpr std::array<std::string_view, 7> keys{"warmup", "cooldown", "floor", "probe",
-                                                 "seed",   "lock",     "prefix"};
-  return key.starts_with("stop.") || key.starts_with("options.") ||
-         std::ranges::find(keys, key) != keys.end();
 }
 
 }  // namespace
@@ -262,30 +253,6 @@ std::string host_fingerprint(const report::recorded_run& run) {
   const json& host = run.content.at("provenance").at("host");
   return fmt::format("{} {} {} {}", host.at("name").dump(), host.at("kernel").dump(),
                      host.at("cpu_model").dump(), host.at("cores").dump());
-}
-
-std::string other_job(const report::recorded_run& run, const config::job& job) {
-  const auto text = run.content.at("provenance").at("job").get<std::string>();
-  const config::job there = config::parse_job(text, fmt::format("job of run {}", run.name));
-  const auto mine = config::write_all(config::job_options(), config::redacted(job));
-  const auto its = config::write_all(config::job_options(), config::redacted(there));
-  for (const auto& [key, value] : its) {
-    if (is_measure(key)) continue;
-    const auto same = [&key = key](const auto& setting) { return setting.first == key; };
-    const auto at = std::ranges::find_if(mine, same);
-    const std::string here = at == mine.end() ? "none" : at->second;
-    // A run records the lock's natural workload in place of "auto".
-    if (key == "workload" && here == "auto") continue;
-    if (here != value)
-      return fmt::format("{} is {} in the stored run but {} in this job", key, value, here);
-  }
-  for (const auto& [key, value] : mine) {
-    const auto same = [&key = key](const auto& setting) { return setting.first == key; };
-    if (!is_measure(key) && std::ranges::find_if(its, same) == its.end()) {
-      return fmt::format("{} is not set in the stored run but is {} in this job", key, value);
-    }
-  }
-  return "";
 }
 
 }  // namespace lockmark::gate

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "harness/config/job.hpp"
-#include "studies/gate/decision/decision.hpp"
-#include "studies/gate/decision/session.hpp"
 #include "harness/report/figures.hpp"
 #include "harness/report/read.hpp"
+#include "studies/gate/decision/decision.hpp"
+#include "studies/gate/decision/session.hpp"
 
 namespace lockmark::gate {
 
@@ -74,10 +74,5 @@ std::string value_text(std::string_view metric, double value);
 
 // Identifies a machine: name, kernel, CPU model and cores.
 std::string host_fingerprint(const report::recorded_run& run);
-
-// The first difference between the run's job and this one, "hold is 0s there and 1ms here"; empty
-// if they are the same job. Length and number of measurements, seed, lock and lock options may
-// differ.
-std::string other_job(const report::recorded_run& run, const config::job& job);
 
 }  // namespace lockmark::gate

@@ -118,19 +118,6 @@ TEST(gate_metrics, need_a_run_as_lockmark_writes_it) {
               HasSubstr("run first: invalid run.json"));
 }
 
-TEST(gate_jobs, differ_by_what_they_do_and_not_by_how_long) {
-  const run::sample_run made;
-  const report::recorded_run run{"first", run::to_json(made.r)};
-  config::job job = made.r.job;
-  EXPECT_THAT(other_job(run, job), IsEmpty());
-  job.stop_duration += std::chrono::seconds{3};
-  job.warmup += std::chrono::seconds{1};
-  job.seed += 1;
-  EXPECT_THAT(other_job(run, job), IsEmpty());
-  job.wait += std::chrono::seconds{1};
-  EXPECT_THAT(other_job(run, job), HasSubstr("wait is "));
-}
-
 TEST(gate_hosts, are_told_apart) {
   const auto run = sample();
   auto other = sample();

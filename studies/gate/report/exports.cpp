@@ -6,8 +6,8 @@
 #include <map>
 #include <span>
 
-#include "studies/gate/evidence/metrics.hpp"
 #include "harness/report/text.hpp"
+#include "studies/gate/evidence/metrics.hpp"
 
 namespace lockmark::gate {
 namespace {

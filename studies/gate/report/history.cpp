@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "studies/gate/evidence/metrics.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/record.hpp"
+#include "studies/gate/evidence/metrics.hpp"
 
 namespace lockmark::gate {
 namespace {

@@ -4,10 +4,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "studies/gate/report/exports.hpp"
-#include "studies/gate/report/trend.hpp"
 #include "harness/report/testing/rendered.hpp"
 #include "harness/stats/random.hpp"
+#include "studies/gate/report/exports.hpp"
+#include "studies/gate/report/trend.hpp"
 
 namespace lockmark::gate {
 namespace {

@@ -7,10 +7,10 @@
 #include <memory>
 
 #include "harness/base/lists.hpp"
-#include "studies/gate/evidence/metrics.hpp"
 #include "harness/report/record.hpp"
 #include "harness/report/sheet/sheet.hpp"
 #include "harness/report/verdict_view.hpp"
+#include "studies/gate/evidence/metrics.hpp"
 
 namespace lockmark::gate {
 

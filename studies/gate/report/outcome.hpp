@@ -9,13 +9,13 @@
 #include <utility>
 #include <vector>
 
-#include "studies/gate/decision/error_rates.hpp"
-#include "studies/gate/evidence/identity.hpp"
-#include "studies/gate/decision/session.hpp"
 #include "harness/report/junit.hpp"
 #include "harness/report/output.hpp"
 #include "harness/report/provenance.hpp"
 #include "harness/report/record.hpp"
+#include "studies/gate/decision/error_rates.hpp"
+#include "studies/gate/decision/session.hpp"
+#include "studies/gate/evidence/identity.hpp"
 
 namespace lockmark::gate {
 

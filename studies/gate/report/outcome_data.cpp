@@ -3,13 +3,13 @@
 #include <cmath>
 #include <limits>
 
-#include "studies/gate/evidence/metrics.hpp"
-#include "studies/gate/report/outcome.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/record.hpp"
 #include "harness/report/text.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "harness/verdict/saved.hpp"
+#include "studies/gate/evidence/metrics.hpp"
+#include "studies/gate/report/outcome.hpp"
 
 namespace lockmark::gate {
 namespace {

@@ -8,9 +8,9 @@
 #include <filesystem>
 
 #include "harness/base/input_file.hpp"
-#include "studies/gate/evidence/metrics.hpp"
 #include "harness/report/markdown.hpp"
 #include "harness/report/testing/rendered.hpp"
+#include "studies/gate/evidence/metrics.hpp"
 
 namespace lockmark::gate {
 namespace {

@@ -7,13 +7,13 @@
 #include <span>
 
 #include "harness/base/lists.hpp"
-#include "studies/gate/report/exports.hpp"
-#include "studies/gate/evidence/metrics.hpp"
 #include "harness/report/figures.hpp"
 #include "harness/report/record.hpp"
 #include "harness/report/sheet/sheet.hpp"
 #include "harness/report/text.hpp"
 #include "harness/report/verdict_view.hpp"
+#include "studies/gate/evidence/metrics.hpp"
+#include "studies/gate/report/exports.hpp"
 
 namespace lockmark::gate {
 namespace {

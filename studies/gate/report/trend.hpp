@@ -3,8 +3,8 @@
 
 #include <vector>
 
-#include "studies/gate/report/history.hpp"
 #include "harness/report/output.hpp"
+#include "studies/gate/report/history.hpp"
 
 namespace lockmark::gate {
 

@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "studies/gate/evidence/metrics.hpp"
-#include "studies/gate/decision/session.hpp"
 #include "harness/stats/random.hpp"
+#include "studies/gate/decision/session.hpp"
+#include "studies/gate/evidence/metrics.hpp"
 
 namespace lockmark::gate {
 

@@ -4,8 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "harness/report/testing/rendered.hpp"
 #include "harness/report/testing/sample_rows.hpp"
+#include "studies/table/testing/rendered_rows.hpp"
 
 namespace lockmark::report {
 namespace {

@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "harness/base/lists.hpp"
+#include "harness/report/verdict_view.hpp"
 #include "studies/table/rows/columns.hpp"
 #include "studies/table/rows/language.hpp"
-#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::report {
 namespace {

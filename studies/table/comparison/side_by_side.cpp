@@ -6,14 +6,14 @@
 #include <memory>
 
 #include "harness/base/lists.hpp"
+#include "harness/report/formats.hpp"
+#include "harness/report/record.hpp"
+#include "harness/report/verdict_view.hpp"
 #include "studies/table/comparison/changes.hpp"
 #include "studies/table/comparison/comparison.hpp"
 #include "studies/table/comparison/findings.hpp"
-#include "harness/report/formats.hpp"
-#include "harness/report/record.hpp"
 #include "studies/table/rows/columns.hpp"
 #include "studies/table/rows/table.hpp"
-#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::report {
 namespace {

@@ -1,8 +1,8 @@
 // Two tables side by side.
+#include "harness/report/testing/sample_rows.hpp"
 #include "studies/table/comparison/changes.hpp"
 #include "studies/table/comparison/comparison.hpp"
-#include "harness/report/testing/rendered.hpp"
-#include "harness/report/testing/sample_rows.hpp"
+#include "studies/table/testing/rendered_rows.hpp"
 
 namespace lockmark::report {
 namespace {

@@ -1,10 +1,10 @@
 // The tables and charts of `--sweep`: one line per lock over the values of a job key.
 #include <algorithm>
 
+#include "harness/report/text.hpp"
 #include "studies/table/comparison/findings.hpp"
 #include "studies/table/comparison/layouts.hpp"
 #include "studies/table/rows/language.hpp"
-#include "harness/report/text.hpp"
 
 namespace lockmark::report {
 namespace {

@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "harness/base/lists.hpp"
-#include "studies/table/rows/columns.hpp"
 #include "harness/report/text.hpp"
+#include "studies/table/rows/columns.hpp"
 
 namespace lockmark::report {
 namespace {

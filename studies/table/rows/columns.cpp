@@ -7,9 +7,9 @@
 #include <map>
 
 #include "harness/base/lists.hpp"
+#include "harness/report/verdict_view.hpp"
 #include "studies/table/rows/footnotes.hpp"
 #include "studies/table/rows/table.hpp"
-#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::report {
 namespace {

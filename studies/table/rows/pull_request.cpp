@@ -5,8 +5,8 @@
 #include <iterator>
 
 #include "harness/report/markdown.hpp"
-#include "studies/table/rows/table.hpp"
 #include "harness/report/verdict_view.hpp"
+#include "studies/table/rows/table.hpp"
 
 namespace lockmark::report {
 namespace {

@@ -5,11 +5,11 @@
 #include <gtest/gtest.h>
 
 #include "harness/report/run_text.hpp"
-#include "studies/table/rows/table.hpp"
-#include "harness/report/testing/rendered.hpp"
 #include "harness/report/testing/sample_rows.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"
+#include "studies/table/rows/table.hpp"
+#include "studies/table/testing/rendered_rows.hpp"
 
 namespace lockmark::report {
 namespace {

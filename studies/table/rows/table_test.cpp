@@ -8,8 +8,8 @@
 #include <nlohmann/json.hpp>
 #include <sstream>
 
-#include "harness/report/testing/rendered.hpp"
 #include "harness/report/testing/sample_rows.hpp"
+#include "studies/table/testing/rendered_rows.hpp"
 
 namespace lockmark::report {
 namespace {

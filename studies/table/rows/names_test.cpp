@@ -1,9 +1,9 @@
 // The names of external clients, and the provenance in the reports of runs.
 #include "harness/report/junit.hpp"
 #include "harness/report/run_text.hpp"
-#include "harness/report/testing/rendered.hpp"
 #include "harness/result/result_json.hpp"
 #include "harness/result/testing/sample_result.hpp"
+#include "studies/table/testing/rendered_rows.hpp"
 
 namespace lockmark::report {
 namespace {

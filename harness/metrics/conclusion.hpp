@@ -1,0 +1,31 @@
+// Helpers for studies that export their conclusion. They read it from the command's JSON document,
+// so that the metrics agree with the report.
+#pragma once
+
+#include <algorithm>
+#include <limits>
+#include <string>
+#include <string_view>
+
+#include "harness/metrics/family_builder.hpp"
+#include "harness/report/formats.hpp"
+
+namespace lockmark::metrics {
+
+inline constexpr double infinity = std::numeric_limits<double>::infinity();
+
+inline std::string text_in(const report::json& object, const char* field) {
+  return report::shown(report::look(object, {field}), "");
+}
+
+inline double number_or(const report::json& value, double if_null) {
+  return value.is_number() ? value.get<double>() : if_null;
+}
+
+// The position of `word` in `words`.
+inline std::ptrdiff_t code_of(const std::string& word,
+                              std::initializer_list<std::string_view> words) {
+  return std::ranges::find(words, word) - words.begin();
+}
+
+}  // namespace lockmark::metrics

@@ -1,0 +1,16 @@
+// Tells whether a stored run measured a given job.
+#pragma once
+
+#include <string>
+
+#include "harness/config/job.hpp"
+#include "harness/report/read.hpp"
+
+namespace lockmark::cli {
+
+// The first difference between the run's job and this one, "hold is 0s there and 1ms here"; empty
+// if they are the same job. Length and number of measurements, seed, lock and lock options may
+// differ.
+std::string other_job(const report::recorded_run& run, const config::job& job);
+
+}  // namespace lockmark::cli

@@ -1,0 +1,3 @@
+foreach(study IN ITEMS audit capacity claims faults gate table)
+  add_subdirectory(${study})
+endforeach()

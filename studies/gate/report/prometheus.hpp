@@ -1,0 +1,10 @@
+// The contents of gate.json as metrics.
+#pragma once
+
+#include "harness/metrics/conclusion.hpp"
+
+namespace lockmark::metrics {
+
+void add_gate(const nlohmann::ordered_json& gate_json, family_builder& out);
+
+}  // namespace lockmark::metrics
