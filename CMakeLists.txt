@@ -81,10 +81,8 @@ foreach(folder IN ITEMS
     harness/async harness/verdict
     harness/housekeeping harness/doctor
     harness/faults harness/measure harness/load harness/result harness/run harness/participants
-    harness/agents harness/gate harness/capacity harness/report harness/claims harness/metrics
-    harness/audit
-
-    workloads deploy/local deploy/inject drivers program)
+    harness/agents harness/report harness/limits harness/metrics
+    workloads deploy/local deploy/inject drivers runner studies program)
   add_subdirectory(${folder})
 endforeach()
 if(LOCKMARK_BUILD_TESTS)

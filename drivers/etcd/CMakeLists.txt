@@ -17,11 +17,11 @@ target_include_directories(lm_etcd_wire SYSTEM PUBLIC ${generated})
 target_link_libraries(lm_etcd_wire PUBLIC ${PROTOBUF} Threads::Threads)
 
 # Without sockets: bytes in, values out.
-lockmark_library(lm_etcd_protocol
+lockmark_library(lm_etcd_protocol OPTIMIZE O2
   SOURCES grpc_frames.cpp grpc_session.cpp messages.cpp status.cpp
   USES fmt::fmt lm_etcd_wire ${NGHTTP2})
 target_include_directories(lm_etcd_protocol PUBLIC ${NGHTTP2_INCLUDE})
-lockmark_library(lm_etcd
+lockmark_library(lm_etcd OPTIMIZE O2
   SOURCES servers.cpp channel.cpp channel_calls.cpp leases.cpp watches.cpp metrics_page.cpp
     preflight.cpp lock_session.cpp driver.cpp mutex.cpp lock_service.cpp rw.cpp
     admin.cpp channel_login.cpp keyspace.cpp member_monitor.cpp quota.cpp required_call.cpp

@@ -1,10 +1,10 @@
 find_package(OpenSSL REQUIRED)
-lockmark_library(lm_exec
+lockmark_library(lm_exec OPTIMIZE O2
   SOURCES exec.cpp driver.cpp session.cpp link.cpp wire.cpp wire_read.cpp child.cpp
     adapter_access.cpp adapter_log.cpp adapter_output.cpp call_failures.cpp cycle_wire.cpp
     cycles.cpp handshake_warnings.cpp plain_report.cpp
   USES lm_fingerprint lm_async lm_base lm_config fmt::fmt nlohmann_json::nlohmann_json)
-lockmark_library(lm_fingerprint
+lockmark_library(lm_fingerprint OPTIMIZE O0
   SOURCES adapter_dependencies.cpp adapter_files.cpp code_digest.cpp dependency_list.cpp
     fingerprint.cpp go_sources.cpp library_files.cpp maven_project.cpp node_imports.cpp sha256.cpp
     source_references.cpp

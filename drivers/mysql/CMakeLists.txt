@@ -12,7 +12,7 @@ else()
     "LOCKMARK_MYSQL_CLIENT is '${LOCKMARK_MYSQL_CLIENT}'; expected mariadb or mysql")
 endif()
 
-lockmark_library(lm_mysql
+lockmark_library(lm_mysql OPTIMIZE O2
   SOURCES sampler.cpp servers.cpp route.cpp answer.cpp ${client} connection.cpp
           errors.cpp tables.cpp connector.cpp killer.cpp
           table_session.cpp bound_session.cpp table_driver.cpp preflight.cpp

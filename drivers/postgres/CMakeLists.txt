@@ -1,6 +1,6 @@
 pkg_check_modules(libpq REQUIRED IMPORTED_TARGET libpq)
 
-lockmark_library(lm_postgres
+lockmark_library(lm_postgres OPTIMIZE O2
   SOURCES sampler.cpp
           servers.cpp answer.cpp wire_bytes.cpp connection.cpp login.cpp errors.cpp tables.cpp
           route.cpp connector.cpp lock_session.cpp bound_session.cpp lock_driver.cpp preflight.cpp

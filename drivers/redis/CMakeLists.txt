@@ -1,6 +1,6 @@
 find_package(OpenSSL REQUIRED)
 
-lockmark_library(lm_redis
+lockmark_library(lm_redis OPTIMIZE O2
   SOURCES
     admin.cpp delete_keys.cpp inspector.cpp key_names.cpp permissions.cpp
     lock_driver.cpp preflight.cpp target.cpp

@@ -2,7 +2,7 @@ find_library(ZOOKEEPER_ST zookeeper_st REQUIRED)
 find_path(ZOOKEEPER_INCLUDE zookeeper/zookeeper.h REQUIRED)
 find_library(SASL2 sasl2 REQUIRED)
 find_path(SASL2_INCLUDE sasl/sasl.h REQUIRED)
-lockmark_library(lm_zookeeper
+lockmark_library(lm_zookeeper OPTIMIZE O2
   SOURCES paths.cpp servers.cpp frames.cpp handle.cpp handle_requests.cpp
     session_socket.cpp four_letter.cpp nodes.cpp node_session.cpp parents.cpp tree.cpp
     dialer.cpp relay.cpp relay_cost.cpp sasl_client.cpp server_stream.cpp sockets.cpp

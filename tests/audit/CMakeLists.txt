@@ -6,4 +6,4 @@ end_to_end_test(audit_examples_test SOURCES cli_audit_test.cpp
 end_to_end_test(audit_corpus_test SOURCES cli_audit_test.cpp
   DEFINES AUDIT_TIER=4 LABELS extended LONG)
 end_to_end_test(audit_error_reply_test SOURCES error_reply_test.cpp
-  USES lm_audit lm_framing lm_zookeeper LABELS server)
+  USES lm_audit_cases lm_framing lm_zookeeper LABELS server)
