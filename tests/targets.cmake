@@ -14,7 +14,7 @@ add_custom_target(benchmarks)
 
 # The labels that ./check selects by; CONTRIBUTING.md describes them.
 set(lm_tier_labels
-  "unit|server|threaded|extended|simulation|interop|schema|contention|launchers|versions")
+  "unit|smoke|server|threaded|extended|simulation|interop|schema|contention|launchers|versions")
 
 function(compile_as_test name)
   target_compile_options(${name} PRIVATE -O0)

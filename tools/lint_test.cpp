@@ -99,6 +99,16 @@ TEST_F(lint, tests_are_linted_but_need_no_types) {
   expect_failure_of("ruff, eslint");
 }
 
+TEST_F(lint, can_be_limited_to_changed_files) {
+  write("committed.sh", "");
+  write("edited.sh", "");
+  shell(
+      "git init && git add -A && git -c user.name=test -c user.email=test@example.com "
+      "-c commit.gpgsign=false commit -m step && echo >>edited.sh && echo >>old.sh");
+  write("untracked.sh", "");
+  EXPECT_EQ(shell("tools/lint --changed --list").out, "edited.sh\nuntracked.sh\n");
+}
+
 TEST_F(lint, an_old_file_stays_exempt_when_moved_but_a_copy_is_new) {
   const std::string commit =
       "git add -A && git -c user.name=test -c user.email=test@example.com "

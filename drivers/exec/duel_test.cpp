@@ -8,8 +8,8 @@
 #include <stdexcept>
 
 #include "harness/async/scope.hpp"
-#include "studies/audit/stage/message_proxy.hpp"
 #include "harness/time/clock.hpp"
+#include "studies/audit/stage/message_proxy.hpp"
 
 namespace lockmark::exec {
 namespace {

@@ -10,8 +10,8 @@
 
 #include "deploy/local/cluster.hpp"
 #include "harness/run/run_job.hpp"
-#include "runner/jobs/catalogue.hpp"
 #include "runner/execution/execute.hpp"
+#include "runner/jobs/catalogue.hpp"
 
 // NOLINTBEGIN: replacing operator new and wrapping symbols need globals, malloc and reserved names.
 namespace {

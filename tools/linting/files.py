@@ -54,6 +54,18 @@ def _renames() -> list[tuple[str, str]]:
     return re.findall(r"^R\d+\t(.+)\t(.+)$", committed + uncommitted, re.MULTILINE)
 
 
+def changed_files() -> list[Path]:
+    """Return the new files that differ from the upstream branch, or from HEAD if there is none."""
+    if not Path(".git").exists():
+        return []
+    fork = capture("git", "merge-base", "HEAD", "@{upstream}")
+    base = fork.stdout.strip() if fork.returncode == 0 else "HEAD"
+    edited = require("git", "diff", "-z", "--name-only", base)
+    untracked = require("git", "ls-files", "-z", "--others", "--exclude-standard")
+    changed = {Path(name) for name in (edited + untracked).split("\0")}
+    return [file for file in new_files() if file in changed]
+
+
 def new_files() -> list[Path]:
     exempt = set(EXEMPT_LIST.read_text().splitlines())
     if Path(".git").exists():
