@@ -49,12 +49,14 @@ function(share_headers name kind level)
 endfunction()
 
 # lockmark_library(NAME OPTIMIZE level [ALSO_IN_DEBUG] SOURCES files... [USES libraries...])
-# OPTIMIZE is the level of a Release build: O2 for code that runs once per attempt, and a lower one
-# for the rest. With ALSO_IN_DEBUG, a Debug build uses O1, for code that tests spend much time in.
+# OPTIMIZE is the level of a Release build: O2 for code that runs once per attempt, O1 for other code
+# that computes a lot, and Og for the rest. O0 is not allowed: the linker keeps any one copy of an
+# inline function, and an unoptimized copy would slow down the measured path.
+# With ALSO_IN_DEBUG, a Debug build uses O1. That is for code in which tests spend much time.
 function(lockmark_library name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "ALSO_IN_DEBUG" "OPTIMIZE" "SOURCES;USES")
-  if(NOT arg_OPTIMIZE MATCHES "^O[012g]$")
-    message(FATAL_ERROR "${name} must state its optimization level, as in OPTIMIZE O2")
+  if(NOT arg_OPTIMIZE MATCHES "^O[12g]$")
+    message(FATAL_ERROR "${name} must state its optimization level: OPTIMIZE O2, O1 or Og")
   endif()
   add_library(${name} STATIC ${arg_SOURCES})
   target_link_libraries(${name} PUBLIC lm_flags ${arg_USES})
@@ -71,6 +73,6 @@ endfunction()
 function(lockmark_generated library name source)
   add_library(${library}_${name} STATIC ${source})
   target_link_libraries(${library}_${name} PRIVATE lm_flags)
-  target_compile_options(${library}_${name} PRIVATE -O0)
+  target_compile_options(${library}_${name} PRIVATE -Og)
   target_link_libraries(${library} PRIVATE ${library}_${name})
 endfunction()

@@ -15,7 +15,7 @@ endforeach()
 
 # Connection strings of other clients. Needs none of the drivers, only libpq's parser.
 pkg_check_modules(libpq REQUIRED IMPORTED_TARGET libpq)
-lockmark_library(lm_connection_string OPTIMIZE O0
+lockmark_library(lm_connection_string OPTIMIZE Og
   SOURCES connection_dialect.cpp connection_string.cpp connection_syntax.cpp connection_tls.cpp
     etcd/connection_string.cpp mysql/connection_string.cpp postgres/connection_string.cpp
     redis/connection_string.cpp zookeeper/connection_string.cpp

@@ -6,7 +6,7 @@ if(LOCKMARK_AGENTS)
 else()
   set(agent_commands commands/without_agents.cpp)
 endif()
-lockmark_library(lm_cli OPTIMIZE O0
+lockmark_library(lm_cli OPTIMIZE Og
   SOURCES program.cpp options/combinations.cpp options/groups.cpp options/password_command.cpp
     options/resume.cpp options/similar_option.cpp commands/command_audit.cpp
     commands/command_capacity.cpp commands/command_claims.cpp commands/command_clean.cpp

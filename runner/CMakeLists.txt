@@ -5,7 +5,7 @@ if(LOCKMARK_AGENTS)
 else()
   set(agent_sources agents/agents_absent.cpp)
 endif()
-lockmark_library(lm_runner OPTIMIZE O0
+lockmark_library(lm_runner OPTIMIZE Og
   SOURCES next_step.cpp runner.cpp saved_command.cpp clients/client_check.cpp
     clients/client_features.cpp console/about.cpp console/build_text.cpp console/output_file.cpp
     console/progress.cpp console/terminal.cpp console/wrap.cpp execution/client_sizing.cpp

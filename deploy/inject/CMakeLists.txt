@@ -1,4 +1,4 @@
-lockmark_library(lm_inject OPTIMIZE O0
+lockmark_library(lm_inject OPTIMIZE Og
   SOURCES  fault_needs.cpp injection.cpp injector_checks.cpp local_injector.cpp
     network.cpp partition.cpp server_links.cpp
   USES lm_base lm_config lm_async lm_faults lm_proxy lm_local)

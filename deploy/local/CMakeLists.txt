@@ -3,7 +3,7 @@ add_subdirectory(link_shim)
 add_subdirectory(session_shim)
 
 find_package(OpenSSL REQUIRED)
-lockmark_library(lm_local OPTIMIZE O0
+lockmark_library(lm_local OPTIMIZE Og
   SOURCES
     ask.cpp certificates.cpp cluster.cpp directory.cpp etcd.cpp etcd_tls.cpp fail_over.cpp
     keeper.cpp keeper_start.cpp mariadb.cpp mariadb_galera.cpp mariadb_replicated.cpp

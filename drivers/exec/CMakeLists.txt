@@ -4,7 +4,7 @@ lockmark_library(lm_exec OPTIMIZE O2
     adapter_access.cpp adapter_log.cpp adapter_output.cpp call_failures.cpp cycle_wire.cpp
     cycles.cpp handshake_warnings.cpp plain_report.cpp
   USES lm_fingerprint lm_async lm_base lm_config fmt::fmt nlohmann_json::nlohmann_json)
-lockmark_library(lm_fingerprint OPTIMIZE O0
+lockmark_library(lm_fingerprint OPTIMIZE Og
   SOURCES adapter_dependencies.cpp adapter_files.cpp code_digest.cpp dependency_list.cpp
     fingerprint.cpp go_sources.cpp library_files.cpp maven_project.cpp node_imports.cpp sha256.cpp
     source_references.cpp

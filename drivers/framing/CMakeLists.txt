@@ -1,7 +1,7 @@
 find_library(NGHTTP2 nghttp2 REQUIRED)
 find_path(NGHTTP2_INCLUDE nghttp2/nghttp2.h REQUIRED)
 
-lockmark_library(lm_framing OPTIMIZE O0
+lockmark_library(lm_framing OPTIMIZE Og
   SOURCES framing.cpp stream.cpp text.cpp resp.cpp redis.cpp zookeeper.cpp sql.cpp postgres.cpp
     mysql.cpp mysql_compression.cpp mysql_response.cpp mysql_values.cpp etcd.cpp etcd_text.cpp
     etcd_grpc.cpp etcd_gateway.cpp hpack.cpp http1.cpp bursts.cpp

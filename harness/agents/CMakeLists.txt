@@ -21,11 +21,11 @@ add_custom_command(OUTPUT ${generated_files}
   DEPENDS agents.proto VERBATIM)
 add_library(lm_agents_wire STATIC ${generated_files})
 set_target_properties(lm_agents_wire PROPERTIES UNITY_BUILD OFF)
-set_source_files_properties(${generated}/agents.grpc.pb.cc PROPERTIES COMPILE_OPTIONS -O0)
+set_source_files_properties(${generated}/agents.grpc.pb.cc PROPERTIES COMPILE_OPTIONS -Og)
 target_include_directories(lm_agents_wire SYSTEM PUBLIC ${generated})
 target_link_libraries(lm_agents_wire PUBLIC ${grpc} Threads::Threads)
 
-lockmark_library(lm_agent_files OPTIMIZE O0
+lockmark_library(lm_agent_files OPTIMIZE Og
   SOURCES file_store.cpp run_inputs.cpp
   USES lm_base lm_config fmt::fmt)
 lockmark_fuzz(run_inputs_fuzz SOURCES run_inputs_fuzz.cpp FUZZES lm_agent_files)

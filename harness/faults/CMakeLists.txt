@@ -1,4 +1,4 @@
-lockmark_library(lm_faults OPTIMIZE O0
+lockmark_library(lm_faults OPTIMIZE Og
   SOURCES kinds.cpp plan.cpp plan_reader.cpp schedule.cpp side_thread.cpp theory.cpp
   USES lm_async lm_config fmt::fmt)
 lockmark_test(faults_test SOURCES plan_test.cpp schedule_test.cpp theory_test.cpp

@@ -1,7 +1,7 @@
 find_package(prometheus-cpp REQUIRED)
 find_package(CURL REQUIRED)
 
-lockmark_library(lm_metrics OPTIMIZE O0
+lockmark_library(lm_metrics OPTIMIZE Og
   SOURCES address.cpp published.cpp exporter.cpp families.cpp pusher.cpp
     family_builder.cpp results.cpp
   USES lm_run lm_report prometheus-cpp::pull CURL::libcurl)

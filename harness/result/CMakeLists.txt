@@ -4,7 +4,7 @@ add_custom_target(lm_revision
     -P ${CMAKE_CURRENT_SOURCE_DIR}/revision.cmake
   BYPRODUCTS ${lm_revision})
 
-lockmark_library(lm_result OPTIMIZE O0 ALSO_IN_DEBUG
+lockmark_library(lm_result OPTIMIZE Og ALSO_IN_DEBUG
   SOURCES bottleneck.cpp client_json.cpp error_verdict.cpp folder.cpp freezes.cpp load_json.cpp
     progress_rules.cpp result_json.cpp result_sections.cpp
     shortfalls.cpp verdict_json.cpp

@@ -1,5 +1,5 @@
 find_path(LOCKMARK_MUSTACHE kainjow/mustache.hpp REQUIRED)
-lockmark_library(lm_templates OPTIMIZE O0
+lockmark_library(lm_templates OPTIMIZE Og
   SOURCES fill.cpp USES fmt::fmt nlohmann_json::nlohmann_json)
 lockmark_test(templates_test SOURCES fill_test.cpp USES lm_templates LABELS unit)
 

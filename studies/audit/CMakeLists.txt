@@ -1,5 +1,5 @@
 # Plays and judges the cases. The drivers' conformance tests use it too.
-lockmark_library(lm_audit_cases OPTIMIZE O0
+lockmark_library(lm_audit_cases OPTIMIZE Og
   SOURCES audit.cpp case_runner.cpp catalogue.cpp conclusion.cpp exploration.cpp tally.cpp
     cases/conventions.cpp cases/exclusion.cpp cases/expiry.cpp cases/optimistic.cpp cases/quorum.cpp
     cases/recovery.cpp cases/renewal.cpp cases/sharing.cpp cases/stress.cpp cases/waiting.cpp
@@ -10,7 +10,7 @@ lockmark_library(lm_audit_cases OPTIMIZE O0
     stage/grant_check.cpp stage/injector.cpp stage/message_proxy.cpp stage/party.cpp
     stage/player.cpp stage/stage.cpp stage/stall_monitor.cpp stage/subject.cpp stage/trace.cpp
   USES lm_async lm_base lm_config lm_housekeeping lm_proxy)
-lockmark_library(lm_audit OPTIMIZE O0
+lockmark_library(lm_audit OPTIMIZE Og
   SOURCES audit_command.cpp audit_subject.cpp proxy_check.cpp rerun_words.cpp report/accepted.cpp
     report/findings.cpp report/html.cpp report/machine_formats.cpp report/output.cpp
     report/shortened_trace.cpp report/summary.cpp report/text.cpp

@@ -6,7 +6,7 @@ lockmark_library(lm_capacity_search OPTIMIZE O1 ALSO_IN_DEBUG
     model/trace_bursts.cpp model/trace_queues.cpp model/usl.cpp measure/step_meter.cpp
     measure/stepper.cpp
   USES lm_config lm_measure lm_report lm_run lm_stats lm_trace)
-lockmark_library(lm_capacity OPTIMIZE O0
+lockmark_library(lm_capacity OPTIMIZE Og
   SOURCES capacity_command.cpp capacity_options.cpp capacity_rows.cpp capacity_runs.cpp
     answer/answer.cpp answer/plan.cpp answer/plan_timeouts.cpp answer/words.cpp measure/study.cpp
     measure/study_calibration.cpp measure/study_inputs.cpp measure/study_replay.cpp

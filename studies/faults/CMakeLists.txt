@@ -1,4 +1,4 @@
-lockmark_library(lm_fault_matrix OPTIMIZE O0
+lockmark_library(lm_fault_matrix OPTIMIZE Og
   SOURCES fault_matrix.cpp fault_output.cpp fault_selection.cpp faults_command.cpp
   USES lm_runner)
 lockmark_test(fault_matrix_test

@@ -3,7 +3,7 @@ lockmark_library(lm_gate_decision OPTIMIZE O1 ALSO_IN_DEBUG
     decision/latencies.cpp decision/pooled.cpp decision/rank_shift.cpp decision/samples.cpp
     decision/session.cpp decision/session_conclusion.cpp
   USES lm_stats lm_report lm_run)
-lockmark_library(lm_gate OPTIMIZE O0
+lockmark_library(lm_gate OPTIMIZE Og
   SOURCES gate_command.cpp bench/gate_bench.cpp bench/gate_bench_setup.cpp bench/gate_progress.cpp
     bench/gate_run.cpp bench/gate_side.cpp bench/stored_baseline.cpp bench/user_commit.cpp
     evidence/block_log.cpp evidence/candidate_checks.cpp evidence/identity.cpp evidence/metrics.cpp

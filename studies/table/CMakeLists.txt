@@ -1,4 +1,4 @@
-lockmark_library(lm_table OPTIMIZE O0
+lockmark_library(lm_table OPTIMIZE Og
   SOURCES saved_table.cpp table_lines.cpp table_maker.cpp table_record.cpp table_sweep.cpp
     targets_file.cpp comparison/changes.cpp comparison/comparison.cpp comparison/findings.cpp
     comparison/overview.cpp comparison/side_by_side.cpp comparison/sweep.cpp

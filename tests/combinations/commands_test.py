@@ -76,7 +76,7 @@ class Commands(CommandCase):
     def test_init_and_audit(self):
         self.text("init python client")
         audit = self.result(f"audit --on {self.url} --client client/my_lock.py --case exclusion.*")
-        self.assertIn("PASS", [case["verdict"] for case in audit["cases"]])
+        self.assertIn("PASS", [case["result"] for case in audit["cases"]])
 
     def test_try(self):
         self.assertIn("SET NX PX", self.text("try --out out", statuses=(0, 3)))

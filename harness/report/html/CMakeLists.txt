@@ -13,7 +13,7 @@ add_custom_command(
     -P ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake
   DEPENDS embed.cmake ${LOCKMARK_CHART_JS} ${lm_report_texts} VERBATIM)
 
-lockmark_library(lm_report_html OPTIMIZE O0
+lockmark_library(lm_report_html OPTIMIZE Og
   SOURCES bar_charts.cpp chart_sheet.cpp course.cpp course_charts.cpp curve.cpp
     hold_lanes.cpp live_page.cpp look.cpp overview_data.cpp page.cpp run_data.cpp subject.cpp
   USES lm_report lm_stats fmt::fmt nlohmann_json::nlohmann_json)
