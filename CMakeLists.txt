@@ -69,6 +69,13 @@ if(LOCKMARK_SANITIZE)
   endif()
 endif()
 
+# Sets `result` to the files that match `pattern` in the folders of drivers/, without tests.
+function(backend_sources result pattern)
+  file(GLOB files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/drivers/*/${pattern})
+  list(FILTER files EXCLUDE REGEX "_(test|fuzz|bench)\\.cpp$")
+  set(${result} ${files} PARENT_SCOPE)
+endfunction()
+
 include(deploy/compile.cmake)
 include(tests/targets.cmake)
 include(deploy/fuzz.cmake)

@@ -19,6 +19,7 @@ set(lm_setup_sources
   "^harness/agents/(file_store|run_inputs)\\.cpp"
   "^drivers/exec/(adapter_dependencies|adapter_files|code_digest|dependency_list)\\.cpp"
   "^drivers/exec/(fingerprint|library_files|sha256|source_references)\\.cpp"
+  "^drivers/[a-z]+/(framing|local)/" "^drivers/(framers|local_servers)\\.cpp"
   "^drivers/framing/" "^drivers/connection_" "/connection_string\\.cpp")
 # These folders use -O1 for their other sources.
 set(lm_lightly_optimized workloads harness/capacity harness/config harness/gate)

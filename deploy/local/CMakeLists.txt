@@ -3,16 +3,15 @@ add_subdirectory(link_shim)
 add_subdirectory(session_shim)
 
 find_package(OpenSSL REQUIRED)
+backend_sources(topologies local/*.cpp)
 lockmark_library(lm_local
   SOURCES
-    ask.cpp certificates.cpp cluster.cpp directory.cpp etcd.cpp etcd_tls.cpp fail_over.cpp
-    keeper.cpp keeper_start.cpp mariadb.cpp mariadb_galera.cpp mariadb_replicated.cpp
-    mariadb_tls.cpp mysql.cpp ports.cpp postgres.cpp postgres_pgbouncer.cpp
-    postgres_replicated.cpp postgres_tls.cpp probe.cpp process.cpp record.cpp redis.cpp
-    redis_cluster.cpp redis_sentinel.cpp redis_tls.cpp registry.cpp roles.cpp settings.cpp
-    leader_crash.cpp shell.cpp state_counts.cpp topology.cpp versions.cpp zookeeper.cpp
+    ask.cpp certificates.cpp cluster.cpp directory.cpp fail_over.cpp keeper.cpp keeper_start.cpp
+    ports.cpp probe.cpp process.cpp record.cpp registry.cpp roles.cpp settings.cpp
+    leader_crash.cpp shell.cpp state_counts.cpp topology.cpp versions.cpp ${topologies}
   USES lm_base lm_time fmt::fmt nlohmann_json::nlohmann_json OpenSSL::SSL)
-lockmark_templates(lm_local lockmark::local)
+backend_sources(settings local/*.mustache)
+lockmark_templates(lm_local lockmark::local FILES ${settings})
 add_dependencies(lm_local lockmark_session)
 lockmark_test_library(lm_local_testing SOURCES testing/test_support.cpp USES lm_local)
 lockmark_test(local_unit_test
@@ -20,16 +19,10 @@ lockmark_test(local_unit_test
     shell_test.cpp versions_test.cpp
   USES lm_local LABELS unit)
 lockmark_test(local_server_test
-  SOURCES cluster_test.cpp failure_test.cpp registry_test.cpp etcd_test.cpp
-    zookeeper_test.cpp
+  SOURCES cluster_test.cpp failure_test.cpp registry_test.cpp
+    ../../drivers/etcd/local/etcd_test.cpp ../../drivers/zookeeper/local/zookeeper_test.cpp
   USES lm_local_testing LABELS extended)
 lockmark_test(local_fail_over_test SOURCES fail_over_test.cpp
   USES lm_local LABELS extended)
 lockmark_test(local_audit_support_test SOURCES leader_crash_test.cpp state_counts_test.cpp
   USES lm_local LABELS extended)
-lockmark_test(local_mariadb_test
-  SOURCES mariadb_test.cpp
-  USES lm_local_testing LABELS extended)
-lockmark_test(local_postgres_test
-  SOURCES postgres_test.cpp
-  USES lm_local_testing LABELS extended)

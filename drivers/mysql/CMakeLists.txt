@@ -37,6 +37,8 @@ lockmark_test(mysql_server_test
   USES lm_mysql lm_local LABELS server)
 lockmark_test(mysql_tls_test SOURCES tls_test.cpp
   USES lm_mysql lm_local lm_conformance LABELS server)
+lockmark_test(local_mariadb_test
+  SOURCES local/mariadb_test.cpp USES lm_local_testing LABELS extended)
 lockmark_test(mysql_failover_test
   SOURCES failover_test.cpp USES lm_mysql lm_local LABELS extended)
 # The suite on each topology, one after the other, because they all wait for the disk and the

@@ -24,6 +24,8 @@ lockmark_test(postgres_server_test
   USES lm_postgres lm_local LABELS server)
 lockmark_test(postgres_tls_test SOURCES tls_test.cpp
   USES lm_postgres lm_local lm_conformance LABELS server)
+lockmark_test(local_postgres_test
+  SOURCES local/postgres_test.cpp USES lm_local_testing LABELS extended)
 lockmark_test(postgres_failover_test
   SOURCES failover_test.cpp USES lm_postgres lm_local LABELS extended)
 lockmark_test(postgres_pooler_test

@@ -4,17 +4,19 @@ lockmark_test(templates_test SOURCES fill_test.cpp USES lm_templates LABELS unit
 
 set(lm_embed ${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake CACHE INTERNAL "")
 
-# lockmark_templates(LIBRARY NAMESPACE [SUBFOLDER]): the *.mustache of the folder as
+# lockmark_templates(LIBRARY NAMESPACE [SUBFOLDER] [FILES more...]): the *.mustache of the folder as
 # NAMESPACE::templates (see fill.hpp), compiled into the library.
 function(lockmark_templates library namespace)
-  set(output ${CMAKE_CURRENT_BINARY_DIR}/generated/${ARGN}templates.cpp)
-  string(JOIN / folder ${CMAKE_CURRENT_SOURCE_DIR} ${ARGN})
+  cmake_parse_arguments(PARSE_ARGV 2 arg "" "" FILES)
+  set(output ${CMAKE_CURRENT_BINARY_DIR}/generated/${arg_UNPARSED_ARGUMENTS}templates.cpp)
+  string(JOIN / folder ${CMAKE_CURRENT_SOURCE_DIR} ${arg_UNPARSED_ARGUMENTS})
   file(GLOB texts CONFIGURE_DEPENDS ${folder}/*.mustache ${folder}/*.css)
+  list(APPEND texts ${arg_FILES})
   add_custom_command(
     OUTPUT ${output}
-    COMMAND ${CMAKE_COMMAND} -DSOURCE=${folder} -DNAMESPACE=${namespace}
+    COMMAND ${CMAKE_COMMAND} "-DFILES=${texts}" -DNAMESPACE=${namespace}
       -DOUTPUT=${output} -P ${lm_embed}
     DEPENDS ${lm_embed} ${texts} VERBATIM)
-  lockmark_generated(${library} ${ARGN}templates ${output})
+  lockmark_generated(${library} ${arg_UNPARSED_ARGUMENTS}templates ${output})
   target_link_libraries(${library} PUBLIC lm_templates)
 endfunction()

@@ -1,6 +1,5 @@
-# Writes OUTPUT, a .cpp that defines NAMESPACE::templates: the *.mustache and *.css of the folder
-# SOURCE. Each is the template of its name; a line {{!> NAME}} begins another one in the same
-# file.
+# Writes OUTPUT, a .cpp that defines NAMESPACE::templates from FILES. Each file is the template of
+# its name; a line {{!> NAME}} begins another one in the same file.
 
 set(all "")
 string(ASCII 1 begin)
@@ -17,8 +16,7 @@ function(add name text)
   set(all "${all}    {\"${name}\"sv, R\"lockmark(${text})lockmark\"sv},\n" PARENT_SCOPE)
 endfunction()
 
-file(GLOB files "${SOURCE}/*.mustache" "${SOURCE}/*.css")
-foreach(file IN LISTS files)
+foreach(file IN LISTS FILES)
   get_filename_component(name "${file}" NAME_WE)
   file(READ "${file}" rest)
   while(rest MATCHES "\n{{!> ([a-z_]+)}}\n")

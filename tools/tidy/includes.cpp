@@ -136,12 +136,6 @@ bool is_test(std::string_view path) {
          path.ends_with("_fuzz.cpp") || path == "drivers/exec/testing/odd_adapter.cpp";
 }
 
-bool forbids(const direction& d, std::string_view path, std::string_view included) {
-  return starts_with_any(path, d.in) && !starts_with_any(path, d.except) &&
-         starts_with_any(included, d.forbidden) && !starts_with_any(included, d.allowed) &&
-         !(is_test(path) && starts_with_any(included, d.allowed_in_tests));
-}
-
 // "drivers/redis/" of "drivers/redis/lua.cpp"; empty outside of drivers/.
 std::string_view driver_of(std::string_view path) {
   constexpr std::string_view drivers = "drivers/";
@@ -150,15 +144,30 @@ std::string_view driver_of(std::string_view path) {
   return end == std::string_view::npos ? std::string_view{} : path.substr(0, end + 1);
 }
 
-// No driver uses another. Exceptions: the SQL drivers share drivers/sql, the faulty one wraps the
-// memory one, tests use the suite, and the interoperability test of our locks with the real clients
-// uses both.
+// The local topologies of a backend are built on deploy/local.
+bool plans_local_servers(std::string_view path) {
+  const std::string_view folder = driver_of(path);
+  return path == "drivers/local_servers.cpp" ||
+         (!folder.empty() && path.substr(folder.size()).starts_with("local/"));
+}
+
+bool forbids(const direction& d, std::string_view path, std::string_view included) {
+  if (plans_local_servers(path) && included.starts_with("deploy/local/")) return false;
+  return starts_with_any(path, d.in) && !starts_with_any(path, d.except) &&
+         starts_with_any(included, d.forbidden) && !starts_with_any(included, d.allowed) &&
+         !(is_test(path) && starts_with_any(included, d.allowed_in_tests));
+}
+
+// No driver uses another. Exceptions: the SQL drivers share drivers/sql, all parsers share
+// drivers/framing, the faulty driver wraps the memory one, tests use the suite, and the
+// interoperability test of our locks with the real clients uses both.
 bool is_other_driver(std::string_view path, std::string_view included) {
   const auto mine = driver_of(path);
   const auto other = driver_of(included);
   if (mine.empty() || other.empty() || mine == other) return false;
   if (mine == "drivers/conformance/") return false;  // has its own row above
   if (other == "drivers/conformance/") return !is_test(path);
+  if (other == "drivers/framing/") return !path.substr(mine.size()).starts_with("framing/");
   if (other == "drivers/sql/") return mine != "drivers/mysql/" && mine != "drivers/postgres/";
   if (path == "drivers/exec/interop_test.cpp") return false;
   return !(mine == "drivers/faulty/" && other == "drivers/memory/");

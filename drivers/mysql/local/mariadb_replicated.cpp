@@ -4,9 +4,9 @@
 // master dies, a supervisor promotes a replica; lockmark does not.
 #include <fmt/format.h>
 
-#include "deploy/local/mariadb.hpp"
 #include "deploy/local/servers.hpp"
 #include "deploy/local/settings.hpp"
+#include "drivers/mysql/local/mariadb.hpp"
 
 namespace lockmark::local {
 namespace {

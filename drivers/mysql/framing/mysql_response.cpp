@@ -1,6 +1,6 @@
-#include "drivers/framing/mysql_response.hpp"
+#include "drivers/mysql/framing/mysql_response.hpp"
 
-#include "drivers/framing/mysql_values.hpp"
+#include "drivers/mysql/framing/mysql_values.hpp"
 
 namespace lockmark::framing {
 namespace {

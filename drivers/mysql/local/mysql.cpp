@@ -2,9 +2,9 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "deploy/local/mariadb.hpp"
 #include "deploy/local/servers.hpp"
 #include "deploy/local/settings.hpp"
+#include "drivers/mysql/local/mariadb.hpp"
 
 namespace lockmark::local {
 

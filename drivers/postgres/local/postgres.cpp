@@ -1,5 +1,5 @@
 // PostgreSQL as a local server: a fresh data directory, one user, durable commits.
-#include "deploy/local/postgres.hpp"
+#include "drivers/postgres/local/postgres.hpp"
 
 #include <fmt/format.h>
 #include <unistd.h>

@@ -10,12 +10,12 @@
 #include <map>
 
 #include "drivers/framing/byte_writer.hpp"
-#include "drivers/framing/mysql_compression.hpp"
-#include "drivers/framing/mysql_response.hpp"
-#include "drivers/framing/mysql_values.hpp"
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/sql.hpp"
 #include "drivers/framing/text.hpp"
+#include "drivers/mysql/framing/mysql_compression.hpp"
+#include "drivers/mysql/framing/mysql_response.hpp"
+#include "drivers/mysql/framing/mysql_values.hpp"
 
 namespace lockmark::framing {
 namespace {

@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include "deploy/local/certificates.hpp"
-#include "deploy/local/postgres.hpp"
 #include "deploy/local/servers.hpp"
 #include "deploy/local/settings.hpp"
+#include "drivers/postgres/local/postgres.hpp"
 
 namespace lockmark::local {
 namespace {

@@ -40,10 +40,10 @@ TEST(postgres, lets_the_user_of_its_target_in) {
 // Nobody but its own user may look into the data.
 TEST(postgres, keeps_its_folder_private) {
   const cluster running = cluster::start("postgres");
-  struct stat folder {};
+  struct stat folder{};
   ASSERT_EQ(stat((running.directory() + "/postgres").c_str(), &folder), 0);
   EXPECT_EQ(folder.st_mode & 0077, 0U);
-  struct stat whole {};
+  struct stat whole{};
   ASSERT_EQ(stat(running.directory().c_str(), &whole), 0);
   EXPECT_EQ(whole.st_mode & 0066, 0U) << "its names cannot be listed";
 }

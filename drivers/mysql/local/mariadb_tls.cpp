@@ -2,8 +2,8 @@
 // certificate is named in the target. Passwords are refused without TLS.
 #include <fmt/format.h>
 
-#include "deploy/local/mariadb.hpp"
 #include "deploy/local/servers.hpp"
+#include "drivers/mysql/local/mariadb.hpp"
 
 namespace lockmark::local {
 namespace {

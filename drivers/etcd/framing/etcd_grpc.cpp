@@ -8,9 +8,9 @@
 #include <deque>
 #include <map>
 
+#include "drivers/etcd/framing/etcd_text.hpp"
 #include "drivers/framing/byte_reader.hpp"
 #include "drivers/framing/byte_writer.hpp"
-#include "drivers/framing/etcd_text.hpp"
 #include "drivers/framing/hpack.hpp"
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/text.hpp"

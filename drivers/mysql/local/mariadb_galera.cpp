@@ -6,9 +6,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "deploy/local/mariadb.hpp"
 #include "deploy/local/servers.hpp"
 #include "deploy/local/settings.hpp"
+#include "drivers/mysql/local/mariadb.hpp"
 
 namespace lockmark::local {
 namespace {

@@ -1,10 +1,10 @@
-#include "drivers/framing/mysql_compression.hpp"
+#include "drivers/mysql/framing/mysql_compression.hpp"
 
 #include <zlib.h>
 
 #include "drivers/framing/byte_reader.hpp"
 #include "drivers/framing/byte_writer.hpp"
-#include "drivers/framing/mysql_response.hpp"
+#include "drivers/mysql/framing/mysql_response.hpp"
 
 namespace lockmark::framing {
 namespace {

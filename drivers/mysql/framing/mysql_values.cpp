@@ -1,4 +1,4 @@
-#include "drivers/framing/mysql_values.hpp"
+#include "drivers/mysql/framing/mysql_values.hpp"
 
 #include <fmt/format.h>
 

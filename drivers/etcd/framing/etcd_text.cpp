@@ -1,4 +1,4 @@
-#include "drivers/framing/etcd_text.hpp"
+#include "drivers/etcd/framing/etcd_text.hpp"
 
 #include <fmt/format.h>
 

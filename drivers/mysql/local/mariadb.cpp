@@ -1,5 +1,5 @@
 // MariaDB as a local server: a fresh data directory, one user, durable commits.
-#include "deploy/local/mariadb.hpp"
+#include "drivers/mysql/local/mariadb.hpp"
 
 #include <fmt/format.h>
 #include <unistd.h>
