@@ -4,20 +4,29 @@ lockmark_library(lm_combined SOURCES combined.cpp USES lm_async)
 lockmark_library(lm_cluster_watch SOURCES server_sample.cpp cluster_watch.cpp
   USES lm_async lm_config fmt::fmt)
 lockmark_test(cluster_watch_test SOURCES cluster_watch_test.cpp USES lm_cluster_watch LABELS unit)
-foreach(folder IN ITEMS memory faulty framing conformance redis zookeeper etcd mysql postgres exec)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
-    add_subdirectory(${folder})
-  endif()
+# Each folder with a backend.hpp is a backend, whose locks are in the library lm_FOLDER.
+add_library(lm_backends INTERFACE)
+backend_sources(descriptions backend.hpp)
+foreach(description IN LISTS descriptions)
+  cmake_path(GET description PARENT_PATH folder)
+  cmake_path(GET folder FILENAME name)
+  add_subdirectory(${name})
+  target_link_libraries(lm_backends INTERFACE lm_${name})
+endforeach()
+foreach(folder IN ITEMS memory faulty framing conformance exec)
+  add_subdirectory(${folder})
 endforeach()
 
 # Connection strings of other clients. Needs none of the drivers, only libpq's parser.
 pkg_check_modules(libpq REQUIRED IMPORTED_TARGET libpq)
+backend_sources(dialects connection_string.cpp)
 lockmark_library(lm_connection_string
   SOURCES connection_dialect.cpp connection_string.cpp connection_syntax.cpp connection_tls.cpp
-    etcd/connection_string.cpp mysql/connection_string.cpp postgres/connection_string.cpp
-    redis/connection_string.cpp zookeeper/connection_string.cpp
+    ${dialects}
   USES lm_config fmt::fmt PkgConfig::libpq)
 lockmark_test(connection_string_test
   SOURCES connection_string_test.cpp connection_string_property_test.cpp
   USES lm_connection_string LABELS unit)
 lockmark_fuzz(connection_string_fuzz SOURCES connection_string_fuzz.cpp FUZZES lm_connection_string)
+lockmark_test(backends_test SOURCES backends_test.cpp
+  USES lm_backends lm_connection_string lm_framing lm_local LABELS unit)

@@ -60,10 +60,4 @@ struct dialect {
   draft (*interpret)(const parts& given) = nullptr;
 };
 
-dialect redis_dialect();
-dialect zookeeper_dialect();
-dialect etcd_dialect();
-dialect mysql_dialect();
-dialect postgres_dialect();
-
 }  // namespace lockmark::connection_string

@@ -3,8 +3,8 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
 
+#include "drivers/backends.hpp"
 #include "drivers/connection_dialect.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/lists.hpp"
@@ -20,9 +20,10 @@ constexpr std::size_t longest_string = 16384;
 // Schemes that name a transport instead of a backend.
 constexpr std::string_view transports = "tcp tls ssl unix";
 
-std::array<dialect, 5> dialects() {
-  return {redis_dialect(), zookeeper_dialect(), etcd_dialect(), mysql_dialect(),
-          postgres_dialect()};
+std::vector<dialect> dialects() {
+  std::vector<dialect> all;
+  for (const auto make : backends::each<&backend::dialect>) all.push_back(make());
+  return all;
 }
 
 std::string_view unquoted(std::string_view text) {

@@ -1,13 +1,8 @@
 // Every form of a target that lockmark knows.
-#include "drivers/etcd/schemes.hpp"
-
 #include <algorithm>
 #include <vector>
 
-#include "drivers/mysql/schemes.hpp"
-#include "drivers/postgres/schemes.hpp"
-#include "drivers/redis/schemes.hpp"
-#include "drivers/zookeeper/schemes.hpp"
+#include "drivers/backends.hpp"
 #include "harness/config/scheme.hpp"
 
 namespace lockmark::config {
@@ -32,11 +27,7 @@ constexpr scheme any_server{.name = "tcp",
 std::vector<scheme> collected() {
   std::vector<scheme> all;
   const auto add = [&all](const auto& some) { all.insert(all.end(), some.begin(), some.end()); };
-  add(redis::schemes);
-  add(zookeeper::schemes);
-  add(etcd::schemes);
-  add(mysql::schemes);
-  add(postgres::schemes);
+  for (const auto& some : backends::each<&backend::schemes>) add(some);
   all.push_back(any_server);
   add(within_reach);
   return all;

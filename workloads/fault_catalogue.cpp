@@ -1,21 +1,35 @@
 #include "workloads/fault_catalogue.hpp"
 
-#include <array>
+#include <string>
 
+#include "drivers/backends.hpp"
 #include "harness/base/glob.hpp"
 
 namespace lockmark::workloads {
 namespace {
 
+// One member of each backend, followed by `suffix`, as a list of globs.
+template <auto Member>
+std::string globs(std::string_view suffix, features unless_it_has = {}) {
+  std::string all;
+  for (const std::string_view name : backends::each<&backend::name>) {
+    const features has = backends::of<&backend::client_features>(name);
+    if (has.without(unless_it_has) != has) continue;
+    all.append(all.empty() ? "" : " ").append(backends::of<Member>(name)).append(suffix);
+  }
+  return all;
+}
+
 // One server of each kind, and five for the locks that need them.
-constexpr std::string_view plain = "redis redis-independent zookeeper etcd mysql postgres";
+const std::string plain = globs<&backend::fault_topologies>("");
 // The same, and any other server.
-constexpr std::string_view any_server = "redis redis-independent zookeeper etcd mysql postgres tcp";
+const std::string any_server = plain + " tcp";
 // Our locks on these servers, without the real clients, which run where they could be built.
-constexpr std::string_view ours = "redis/* zookeeper/* etcd/* mysql/* postgres/*";
-// The locks of ZooKeeper and etcd have no lease of their own, but a session's.
-constexpr std::string_view leasing = "redis/* mysql/* postgres/*";
-constexpr std::string_view leasing_servers = "redis redis-independent mysql postgres";
+const std::string ours = globs<&backend::name>("/*");
+// Locks that end with a session have no lease of their own.
+const std::string leasing = globs<&backend::name>("/*", feature::session_bound);
+const std::string leasing_servers = globs<&backend::fault_topologies>("", feature::session_bound);
+const std::string any_leasing_server = leasing_servers + " tcp";
 constexpr std::string_view replicated = "redis/set_nx_px redis/lua redis/redisson";
 constexpr std::string_view plain_strings = "redis/set_nx_px redis/lua";
 constexpr std::string_view rows = "mysql/unique_key mysql/unique_key_reentrant";
@@ -26,7 +40,7 @@ constexpr std::string_view zookeepers = "zookeeper/ephemeral zookeeper/sequentia
 // External clients, on the servers that they support.
 constexpr std::string_view programs = "exec/*";
 
-constexpr auto all_scenarios = std::to_array<scenario>({
+const std::vector<scenario> all_scenarios{
     {"holder_killed", ours, {}, plain, "", ""},
     {"holder_killed", programs, {}, any_server, "", ""},
     {"holder_killed", rows, {}, "mysql", "sweep=3s", ""},
@@ -45,8 +59,7 @@ constexpr auto all_scenarios = std::to_array<scenario>({
     {"stale_release", "redis/set_nx_px", {}, "redis", "release=del", ""},
     {"stale_release", "redis/set_nx_px", {}, "redis", "release=compare_then_del", ""},
     {"stale_release", "redis/set_nx_px redis/lua redis/redisson", {}, "redis", "", ""},
-    {"stale_release", programs, feature::lease, "redis redis-independent mysql postgres tcp", "",
-     ""},
+    {"stale_release", programs, feature::lease, any_leasing_server, "", ""},
     {"stale_release_between", "redis/set_nx_px", {}, "redis", "release=compare_then_del", ""},
     {"failover_replication_cut", replicated, {}, redis_failover, "", ""},
     {"failover_replication_cut", programs, {}, redis_failover, "", ""},
@@ -100,13 +113,12 @@ constexpr auto all_scenarios = std::to_array<scenario>({
     {"unindexed_for_update", "mysql/for_update", {}, "mysql", "indexed=false", ""},
     {"unindexed_for_update", "mysql/for_update", {}, "mysql", "indexed=true", ""},
     {"duplicate_insert_deadlock", "mysql/unique_key", {}, "mysql", "", ""},
-});
+};
 
 }  // namespace
 
 const std::vector<scenario>& fault_catalogue() {
-  static const std::vector<scenario> all(all_scenarios.begin(), all_scenarios.end());
-  return all;
+  return all_scenarios;
 }
 
 bool concerns(const scenario& s, std::string_view lock, features has) {

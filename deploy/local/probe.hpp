@@ -26,18 +26,6 @@ struct probe {
 };
 
 probe redis_probe();  // PING; ready at PONG
-// srvr; ready once it reports its mode, which needs a quorum.
-probe zookeeper_probe(std::string tls_folder = "");
-// Of etcd's health: it reads from a majority; and of its status, the whole answer by HTTP.
-probe etcd_probe();
-probe etcd_status_probe();
-probe mariadb_probe();  // waits for the handshake packet, protocol 10
-// Logs in as user `probe` without a password; ready once the node reports so (wsrep_ready), that
-// is, as a member of the primary component with all of its state.
-probe galera_probe();
-
-// Begins a login; ready if the server asks for a password, and does not say that it is starting.
-probe postgres_probe();
 
 // The answer itself: empty if it was not complete within time_limit, or the server was not ready.
 std::string answer_of(const probe& ask, int port, duration time_limit);

@@ -5,6 +5,10 @@
 #include <string>
 
 #include "deploy/local/ports.hpp"
+#include "drivers/etcd/local/etcd.hpp"
+#include "drivers/mysql/local/mariadb.hpp"
+#include "drivers/postgres/local/postgres.hpp"
+#include "drivers/zookeeper/local/zookeeper.hpp"
 
 namespace lockmark::local {
 namespace {

@@ -9,7 +9,9 @@
 #include "deploy/local/ask.hpp"
 #include "deploy/local/error.hpp"
 #include "deploy/local/probe.hpp"
+#include "deploy/local/servers.hpp"
 #include "deploy/local/versions.hpp"
+#include "harness/base/glob.hpp"
 
 namespace lockmark::local {
 namespace {
@@ -32,48 +34,18 @@ bool is(const cluster_info& cluster, std::string_view kind) {
   return kind_of(cluster.topology).starts_with(kind);
 }
 
-// "etcd-3" is an ensemble of "etcd", but "etcd-tls" is a single server.
-bool is_ensemble_of(const std::string& product, std::string_view topology) {
+// "etcd-3" is an ensemble, but "etcd-tls" is a single server.
+bool is_ensemble(std::string_view topology) {
   const std::string kind = kind_of(topology);
-  return kind.starts_with(product + "-") && kind != product + "-tls";
-}
-
-// In JSON, whose numbers of 64 bits are strings: of {"leader":"123"} the digits; empty: none.
-std::string number_at(const std::string& json, std::string_view name) {
-  const std::string before = fmt::format("\"{}\":\"", name);
-  const auto at = json.find(before);
-  if (at == json.npos) return {};
-  const auto begin = at + before.size();
-  return json.substr(begin, json.find('"', begin) - begin);
+  const auto dash = kind.find('-');
+  return dash != kind.npos && kind.substr(dash) != "-tls";
 }
 
 role role_of(const cluster_info& cluster, const server_info& server) {
-  const auto either = [](bool known, bool leads) {
-    return !known ? role::none : leads ? role::leads : role::follows;
-  };
-  if (is(cluster, "redis-sentinel") || is(cluster, "redis-cluster")) {
-    const std::string said = answer_of({"INFO replication\r\n", judge_info}, server.port, patience);
-    return either(!said.empty(), said.find("role:master") != said.npos);
-  }
-  if (is_ensemble_of("zookeeper", cluster.topology)) {
-    const probe srvr = zookeeper_probe(is(cluster, "zookeeper-3-tls") ? cluster.directory : "");
-    const std::string said = answer_of(srvr, server.port, patience);
-    return either(!said.empty(), said.find("Mode: leader") != said.npos);
-  }
-  if (is(cluster, "etcd-")) {
-    const std::string said = answer_of(etcd_status_probe(), server.port, patience);
-    const std::string leader = number_at(said, "leader");
-    return either(!leader.empty(), leader == number_at(said, "member_id"));
-  }
-  if (is(cluster, "mysql-replicated")) {
-    const std::string said = ask_mariadb(cluster, server, "SELECT @@read_only");
-    return either(!said.empty(), said.starts_with("0"));
-  }
-  if (is(cluster, "postgres-replicated")) {
-    const std::string said = ask_postgres(cluster, server, "SELECT pg_is_in_recovery();");
-    return either(!said.empty(), said.starts_with("f"));
-  }
-  return role::leads;
+  const server_kind kind = servers_of(cluster.topology);
+  if (!matches_any(kind.with_followers, kind_of(cluster.topology))) return role::leads;
+  const std::optional<bool> leads = kind.leads(cluster, server);
+  return !leads ? role::none : *leads ? role::leads : role::follows;
 }
 
 // The port of the master according to a sentinel; 0: none. A master that was cut off or is paused
@@ -178,11 +150,11 @@ std::string owner_of(const cluster_info& cluster, std::string_view key) {
 }
 
 bool can_partition(std::string_view topology) {
-  return is_ensemble_of("zookeeper", topology);
+  return servers_of(topology).can_partition && is_ensemble(topology);
 }
 
 bool elects_leader(std::string_view topology) {
-  return is_ensemble_of("zookeeper", topology) || is_ensemble_of("etcd", topology);
+  return servers_of(topology).elects_leader && is_ensemble(topology);
 }
 
 bool can_cut_replication(std::string_view topology) {

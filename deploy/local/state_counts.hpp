@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 
+#include "deploy/local/probe.hpp"
 #include "deploy/local/record.hpp"
 
 namespace lockmark::local {
@@ -23,5 +24,25 @@ bool can_count_state(const cluster_info& cluster);
 // advisory locks, open transactions, tables, rows. It shows prepared statements only to their own
 // session.
 state_counts count_state(const cluster_info& cluster);
+
+inline constexpr duration counting_limit = std::chrono::seconds{10};
+
+// Adds the counts of one server to those of its cluster, for server_kind::count.
+struct server_counter {
+  const cluster_info& cluster;
+  const server_info& server;
+  bool has_data;  // this server's copy of the replicated data is the one to count
+  state_counts& sums;
+
+  // With TLS, the request must make the server close the connection.
+  std::string ask(const probe& request) const;
+  // Adds the number in the reply's line "NAME NUMBER", or refuses. The default name is the noun.
+  void add(const std::string& noun, std::string_view reply, std::string_view name = {});
+  void add_sql_counts(const std::string& reply);
+  [[noreturn]] void refuse(const std::string& noun) const;
+};
+
+// Ready once the reply has a complete line "NAME NUMBER" after its first line.
+verdict judge_last_count(std::string_view reply, std::string_view name);
 
 }  // namespace lockmark::local

@@ -91,18 +91,10 @@ server_version known_version(std::string_view name, const parts& wanted) {
       name, joined(all, &server_version::name)));
 }
 
-// Those of its protocol, under its own name. MySQL is another server than MariaDB, whose topologies
-// have its name.
+// Those of its protocol, under its own name.
 std::vector<topology> topologies_of(const server_version& which) {
-  std::vector<topology> all;
-  if (which.product == "mysql") {
-    all.push_back({"mysql", "one MySQL server with durable commits", single_mysql});
-  } else {
-    const std::string kind = kind_of(which.product);
-    for (const topology& each : topologies()) {
-      if (parts(each.name).product == kind) all.push_back(each);
-    }
-  }
+  const server_kind kind = servers_of(which.product);
+  std::vector<topology> all = kind.of_versions.empty() ? kind.topologies : kind.of_versions;
   for (topology& each : all) {
     each.name = fmt::format("{}{}@{}", which.product, parts(each.name).form, which.version);
   }

@@ -1,11 +1,14 @@
-#include "drivers/etcd/admin.hpp"
-
+// Housekeeping on etcd. It never compacts, defragments or disarms an alarm.
+//
+// The marker of a run is the key "<prefix>lockmark/<run>/.running" under a lease, because etcd ties
+// nothing to a connection.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
 #include <utility>
 
+#include "drivers/etcd/backend.hpp"
 #include "drivers/etcd/keyspace.hpp"
 #include "drivers/etcd/leases.hpp"
 #include "drivers/etcd/member_monitor.hpp"
@@ -14,6 +17,7 @@
 #include "drivers/etcd/required_call.hpp"
 #include "drivers/etcd/sampler.hpp"
 #include "harness/base/run_id.hpp"
+#include "harness/server_admin.hpp"
 
 namespace lockmark::etcd {
 namespace {

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "drivers/connection_dialect.hpp"
+#include "drivers/etcd/backend.hpp"
 
 namespace lockmark::connection_string {
 namespace {

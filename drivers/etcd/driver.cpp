@@ -9,6 +9,7 @@
 #include <iterator>
 #include <utility>
 
+#include "drivers/etcd/etcd.hpp"
 #include "drivers/etcd/keyspace.hpp"
 #include "drivers/etcd/member_monitor.hpp"
 #include "drivers/etcd/metrics_page.hpp"
@@ -245,6 +246,14 @@ lock_option watch_option() {
 
 std::unique_ptr<driver> make_driver(const driver_setup& setup, open_session open, waiting waits) {
   return std::make_unique<etcd_driver>(setup, open, waits);
+}
+
+std::vector<lock_kind> kinds() {
+  constexpr std::string_view one_session =
+      "an instance has one gRPC channel, which all of its clients share; for one connection per "
+      "client, set load.clients=1 and raise load.instances";
+  return with_connections({.per_client = one_session, .pool = one_session, .shared = {}},
+                          {mutex(), lock_service(), rw(), rw_read()});
 }
 
 }  // namespace lockmark::etcd

@@ -27,8 +27,7 @@ lockmark_test(exec_odd_adapter_test SOURCES odd_adapter_test.cpp USES lm_exec LA
 lockmark_test(exec_conformance_test SOURCES conformance_test.cpp
   USES lm_exec lm_exec_readme lm_local lm_conformance LABELS server)
 lockmark_test(exec_interop_test SOURCES interop_test.cpp duel_test.cpp crowd_test.cpp
-  USES lm_exec lm_exec_readme lm_redis lm_zookeeper lm_etcd lm_mysql lm_postgres lm_local
-    lm_conformance
+  USES lm_exec lm_exec_readme lm_backends lm_local lm_conformance
   LABELS interop LONG)
 
 lockmark_fuzz(wire_fuzz SOURCES wire_fuzz.cpp plain_report.cpp wire_read.cpp

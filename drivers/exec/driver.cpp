@@ -8,6 +8,7 @@
 #include <iterator>
 #include <thread>
 
+#include "drivers/backends.hpp"
 #include "drivers/exec/handshake_warnings.hpp"
 #include "drivers/exec/session.hpp"
 #include "harness/async/credentials.hpp"
@@ -106,7 +107,7 @@ std::unique_ptr<link> exec_driver::start(loop& l, const config::target& server,
 // The same name as that of the backend's built-in locks.
 std::string exec_driver::name_of(std::uint32_t key) const {
   const key_space& keys = setup_.run_names.keys;
-  return server_.scheme.starts_with("zookeeper") ? keys.path(key) : keys.name(key);
+  return backends::of<&backend::keys_are_paths>(server_.scheme) ? keys.path(key) : keys.name(key);
 }
 
 // A large key space is not listed unless the adapter turns out to need the list. That adapter is

@@ -6,9 +6,12 @@
 #include <charconv>
 #include <filesystem>
 
+#include "drivers/backends.hpp"
 #include "drivers/exec/adapter_access.hpp"
 #include "drivers/exec/driver.hpp"
 #include "drivers/exec/fingerprint.hpp"
+#include "harness/base/glob.hpp"
+#include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/config/target.hpp"
 
@@ -90,9 +93,21 @@ constexpr std::string_view redis_schemes =
 constexpr std::string_view master_schemes = "redis rediss redis+independent rediss+independent";
 constexpr std::string_view postgres_schemes = "postgres postgresql";
 constexpr std::string_view sql_schemes = "mysql mysql+galera postgres postgresql";
-constexpr std::string_view every_scheme =
-    "exec redis rediss redis+sentinel rediss+sentinel redis+cluster rediss+cluster zookeeper "
-    "etcd redis+independent rediss+independent mysql mysql+galera postgres postgresql tcp";
+
+std::string_view every_topology() {
+  static const std::string all =
+      fmt::format("exec {} tcp", joined(backends::each<&backend::client_topologies>, {}, " "));
+  return all;
+}
+
+std::vector<std::string> every_scheme() {
+  // Only the order of the error message depends on this start of the list.
+  std::vector<std::string> all = words_of(fmt::format("exec {} zookeeper etcd", redis_schemes));
+  for (const config::scheme& s : config::schemes()) {
+    if (matches_any(every_topology(), s.topology)) all.emplace_back(s.name);
+  }
+  return distinct(all);
+}
 
 bool is_command(std::string_view value) {
   return value.empty() || static_cast<bool>(config::parse_target(fmt::format("exec:{}", value)));
@@ -130,7 +145,7 @@ std::unique_ptr<driver> make_from_file(const driver_setup& setup, const std::str
   return make_driver(setup,
                      {.lock = "exec/lock",
                       .argv = launch_command(file),
-                      .schemes = words_of(every_scheme),
+                      .schemes = every_scheme(),
                       .has = {},
                       .may_have = of_programs,
                       .program = file,
@@ -176,7 +191,7 @@ std::unique_ptr<driver> make_any(const driver_setup& given) {
   return make_driver(setup,
                      {.lock = "exec/lock",
                       .argv = words_of(command->path),
-                      .schemes = words_of(every_scheme),
+                      .schemes = every_scheme(),
                       .has = {},
                       .may_have = of_programs,
                       .program = command->redacted(),
@@ -294,10 +309,7 @@ lock_kind any_program() {
           "handshake (see docs/reference/adapter-protocol.md)",
       .has = of_programs,
       .promises = safety::best_effort,
-      .topologies =
-          "exec redis redis-sentinel redis-cluster redis-independent zookeeper "
-          "zookeeper-3 zookeeper-5 etcd etcd-3 etcd-5 mysql mysql-replicated mysql-galera "
-          "postgres postgres-replicated postgres-pgbouncer tcp",
+      .topologies = every_topology(),
       .algorithm = "a user-supplied adapter",
       .options =
           {{.name = "server",

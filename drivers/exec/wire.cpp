@@ -6,6 +6,7 @@
 #include <array>
 #include <nlohmann/json.hpp>
 
+#include "drivers/backends.hpp"
 #include "harness/base/redact.hpp"
 
 namespace lockmark::exec {
@@ -90,13 +91,13 @@ std::string close_line() {
 }
 
 std::string key_prefix(std::string_view scheme, std::string_view run, std::string_view prefix) {
-  if (scheme.starts_with("zookeeper")) {
+  if (backends::of<&backend::keys_are_paths>(scheme)) {
     const bool is_path = prefix.starts_with('/');
     return fmt::format("{}{}{}lockmark/{}/", is_path ? "" : "/", prefix,
                        is_path && !prefix.ends_with('/') ? "/" : "", run);
   }
-  if (scheme == "etcd") return fmt::format("{}lockmark/{}/", prefix, run);
-  if (scheme.starts_with("redis")) return fmt::format("{}lockmark:{}:", prefix, run);
+  const char separator = backends::of<&backend::key_separator>(scheme);
+  if (separator != '\0') return fmt::format("{0}lockmark{1}{2}{1}", prefix, separator, run);
   // Valid in URLs, file names and Kubernetes names. drivers/framing/bursts.cpp looks for it.
   if (scheme == "tcp") return fmt::format("{}lockmark-{}-", prefix, run);
   return std::string(prefix);

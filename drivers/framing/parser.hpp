@@ -100,12 +100,4 @@ typename Calls::value_type* find_call(Calls& calls, const wire_message& request)
   return found == calls.end() ? nullptr : &*found;
 }
 
-std::unique_ptr<parser> make_redis_parser();
-std::unique_ptr<parser> make_zookeeper_parser();
-std::unique_ptr<parser> make_mysql_parser();
-std::unique_ptr<parser> make_postgres_parser();
-std::unique_ptr<parser> make_etcd_parser();  // chooses one of the next two
-std::unique_ptr<parser> make_grpc_parser();
-std::unique_ptr<parser> make_gateway_parser();
-
 }  // namespace lockmark::framing

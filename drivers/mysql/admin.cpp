@@ -1,5 +1,8 @@
-#include "drivers/mysql/admin.hpp"
-
+// Housekeeping on MySQL and MariaDB.
+//
+// A run's marker is the user lock "<prefix>lockmark_<run>", which ends with its connection. Its
+// data are the tables "<prefix>lockmark_<run>_<lock>". User locks are not replicated, so every
+// server behind the target's addresses is consulted.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -7,12 +10,14 @@
 #include <map>
 #include <set>
 
+#include "drivers/mysql/backend.hpp"
 #include "drivers/mysql/errors.hpp"
 #include "drivers/mysql/quotas.hpp"
 #include "drivers/mysql/sampler.hpp"
 #include "drivers/mysql/survey.hpp"
 #include "drivers/mysql/table_lifecycle.hpp"
 #include "harness/base/strings.hpp"
+#include "harness/server_admin.hpp"
 
 namespace lockmark::mysql {
 namespace {

@@ -1,6 +1,7 @@
 // MySQL and MariaDB connection strings: JDBC, R2DBC, SQLAlchemy, Rails, Prisma, Node.js, Go,
 // ADO.NET and PDO.
 #include "drivers/connection_dialect.hpp"
+#include "drivers/mysql/backend.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/url_text.hpp"
 

@@ -5,8 +5,8 @@
 #include <csignal>
 
 #include "deploy/local/cluster.hpp"
-#include "deploy/local/servers.hpp"
 #include "drivers/mysql/errors.hpp"
+#include "drivers/mysql/local/mariadb.hpp"
 #include "drivers/mysql/mysql.hpp"
 #include "drivers/mysql/route.hpp"
 #include "harness/async/scope.hpp"
@@ -111,14 +111,14 @@ struct company {
     }
   }
 
-  bool all_granted(int fate::*when) const {
+  bool all_granted(int fate::* when) const {
     return std::ranges::all_of(fates, [when](const auto& f) { return (*f).*when > 0; });
   }
 
   // Waits until every client has had a grant, within a limit: judge() reports those without one.
   // A Galera node may apply a dead one's INSERT after the DELETE of a client in doubt; that row
   // then stays until the sweeper's 30 s are over.
-  task<void> see_all_granted(loop& l, int fate::*when) const {
+  task<void> see_all_granted(loop& l, int fate::* when) const {
     const time_point limit = l.now() + 60s;
     while (!all_granted(when) && l.now() < limit) co_await l.sleep_for(20ms);
   }

@@ -1,8 +1,7 @@
 // The locks on MySQL and MariaDB: the rows of `lockmark list`.
 #pragma once
 
-#include <vector>
-
+#include "drivers/mysql/backend.hpp"
 #include "drivers/sql/options.hpp"
 #include "harness/driver.hpp"
 
@@ -16,12 +15,5 @@ lock_kind get_lock();
 lock_kind shedlock();
 lock_kind optimistic_version();
 lock_kind optimistic_update_time();
-
-// In the order of `lockmark list`.
-inline std::vector<lock_kind> kinds() {
-  return with_connections(sql::connection_modes,
-                          {for_update(), unique_key(), unique_key_reentrant(), get_lock(),
-                           shedlock(), optimistic_version(), optimistic_update_time()});
-}
 
 }  // namespace lockmark::mysql

@@ -2,7 +2,7 @@
 #include "drivers/mysql/testing/server_fixture.hpp"
 
 #include "deploy/local/cluster.hpp"
-#include "deploy/local/servers.hpp"
+#include "drivers/mysql/local/mariadb.hpp"
 
 namespace lockmark::mysql {
 namespace {

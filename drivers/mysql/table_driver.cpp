@@ -7,6 +7,7 @@
 
 #include "drivers/mysql/errors.hpp"
 #include "drivers/mysql/inspector.hpp"
+#include "drivers/mysql/mysql.hpp"
 #include "drivers/mysql/privileges.hpp"
 #include "harness/base/strings.hpp"
 
@@ -190,6 +191,12 @@ task<std::vector<std::uint64_t>> table_driver::commits(loop& l, time_point deadl
   std::vector<std::uint64_t> all;
   for (std::uint32_t k = 0; k < keys; ++k) all.push_back(counted[table_.key(k)]);
   co_return all;
+}
+
+std::vector<lock_kind> kinds() {
+  return with_connections(sql::connection_modes,
+                          {for_update(), unique_key(), unique_key_reentrant(), get_lock(),
+                           shedlock(), optimistic_version(), optimistic_update_time()});
 }
 
 }  // namespace lockmark::mysql

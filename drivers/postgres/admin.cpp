@@ -1,20 +1,23 @@
+// Housekeeping on PostgreSQL. It covers the tables that the user owns and that are visible in its
+// search_path.
+//
 // On a direct connection, a run's marker is a session-level advisory lock. Behind a pooler that
 // lock would leak, and an open transaction would occupy one of the pool's connections. There, and
 // if advisory locks are denied, the marker is a sequence that stores the time of the last
 // heartbeat. It is owned by the run's table, so it is dropped with the table.
-#include "drivers/postgres/admin.hpp"
-
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <map>
 
+#include "drivers/postgres/backend.hpp"
 #include "drivers/postgres/cleanup.hpp"
 #include "drivers/postgres/errors.hpp"
 #include "drivers/postgres/sampler.hpp"
 #include "drivers/postgres/tables.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/run_id.hpp"
+#include "harness/server_admin.hpp"
 
 namespace lockmark::postgres {
 namespace {

@@ -10,7 +10,7 @@
 #include <memory>
 
 #include "drivers/connection_dialect.hpp"
-#include "drivers/postgres/schemes.hpp"
+#include "drivers/postgres/backend.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/url_text.hpp"
 

@@ -7,6 +7,7 @@
 
 #include "drivers/postgres/cleanup.hpp"
 #include "drivers/postgres/errors.hpp"
+#include "drivers/postgres/postgres.hpp"
 #include "drivers/postgres/server_facts.hpp"
 #include "harness/base/lists.hpp"
 
@@ -191,6 +192,11 @@ task<server_counters> lock_driver::counters(loop& l, time_point deadline) {
   }
   if (there.failed()) throw no_server(there.why);
   co_return co_await read_counters(c, deadline);
+}
+
+std::vector<lock_kind> kinds() {
+  return with_connections(sql::connection_modes, {advisory(), advisory_shared(), advisory_xact(),
+                                                  for_update(), unique_key(), lease_row()});
 }
 
 }  // namespace lockmark::postgres

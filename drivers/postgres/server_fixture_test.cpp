@@ -2,7 +2,7 @@
 #include "drivers/postgres/testing/server_fixture.hpp"
 
 #include "deploy/local/cluster.hpp"
-#include "deploy/local/servers.hpp"
+#include "drivers/postgres/local/postgres.hpp"
 
 namespace lockmark::postgres {
 namespace {

@@ -1,5 +1,8 @@
-#include "drivers/redis/admin.hpp"
-
+// Housekeeping on Redis: run markers, the maxmemory quota, the cluster inspection, and the keys of
+// earlier runs.
+//
+// A run's marker is a key with an expiry, which needs only SET. If pub/sub is allowed, the run also
+// subscribes to a channel of the same name, which protects it while its process is paused.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -7,11 +10,13 @@
 #include <optional>
 #include <set>
 
+#include "drivers/redis/backend.hpp"
 #include "drivers/redis/delete_keys.hpp"
 #include "drivers/redis/deployment_check.hpp"
 #include "drivers/redis/independence.hpp"
 #include "drivers/redis/inspector.hpp"
 #include "drivers/redis/lock_session.hpp"
+#include "harness/server_admin.hpp"
 
 namespace lockmark::redis {
 namespace {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "drivers/connection_dialect.hpp"
+#include "drivers/redis/backend.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/password_command.hpp"
 #include "harness/base/url_text.hpp"

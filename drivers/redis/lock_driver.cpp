@@ -11,6 +11,7 @@
 #include "drivers/redis/inspector.hpp"
 #include "drivers/redis/permissions.hpp"
 #include "drivers/redis/preflight.hpp"
+#include "drivers/redis/redis.hpp"
 #include "drivers/redis/replies.hpp"
 #include "drivers/redis/watchdog.hpp"
 #include "harness/async/scope.hpp"
@@ -333,6 +334,13 @@ server_counters parse_counters(std::string_view commandstats, std::string_view s
     commandstats.remove_prefix(std::min(commandstats.size(), end + 2));
   }
   return all;
+}
+
+std::vector<lock_kind> kinds() {
+  return with_connections(
+      {}, {setnx(), setnx_expire(), getset(), set_nx_px(), lua(), lua_reentrant(), redisson(),
+           redisson_spin(), redisson_fair(), redisson_read(), redisson_write(), redisson_fenced(),
+           redisson_multi(), redisson_red(), redlock(), sharded()});
 }
 
 }  // namespace lockmark::redis

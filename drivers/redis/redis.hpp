@@ -1,8 +1,7 @@
 // Locks in Redis: the rows of `lockmark list`.
 #pragma once
 
-#include <vector>
-
+#include "drivers/redis/backend.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::redis {
@@ -23,13 +22,5 @@ lock_kind redisson_multi();   // redisson_multi.cpp
 lock_kind redisson_red();     // redisson_multi.cpp
 lock_kind redlock();          // redlock.cpp
 lock_kind sharded();          // owner_lock.cpp
-
-// In the order of `lockmark list`.
-inline std::vector<lock_kind> kinds() {
-  return with_connections(
-      {}, {setnx(), setnx_expire(), getset(), set_nx_px(), lua(), lua_reentrant(), redisson(),
-           redisson_spin(), redisson_fair(), redisson_read(), redisson_write(), redisson_fenced(),
-           redisson_multi(), redisson_red(), redlock(), sharded()});
-}
 
 }  // namespace lockmark::redis

@@ -1,11 +1,13 @@
-#include "drivers/zookeeper/admin.hpp"
-
+// Housekeeping on ZooKeeper. A run's marker is the ephemeral node <root>/<run>/.running. A
+// heartbeat only checks that it still exists, so that the server counts no writes but those of the
+// lock.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
 #include <utility>
 
+#include "drivers/zookeeper/backend.hpp"
 #include "drivers/zookeeper/control_session.hpp"
 #include "drivers/zookeeper/inspect.hpp"
 #include "drivers/zookeeper/paths.hpp"
@@ -13,6 +15,7 @@
 #include "drivers/zookeeper/sampler.hpp"
 #include "drivers/zookeeper/tree.hpp"
 #include "harness/base/run_id.hpp"
+#include "harness/server_admin.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

@@ -1,5 +1,6 @@
 // ZooKeeper connection strings: h1:2181,h2:2181/chroot, zk:// (Mesos) and Dubbo's registry URLs.
 #include "drivers/connection_dialect.hpp"
+#include "drivers/zookeeper/backend.hpp"
 
 namespace lockmark::connection_string {
 namespace {

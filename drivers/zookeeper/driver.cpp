@@ -14,6 +14,7 @@
 #include "drivers/zookeeper/relay_cost.hpp"
 #include "drivers/zookeeper/servers.hpp"
 #include "drivers/zookeeper/tree.hpp"
+#include "drivers/zookeeper/zookeeper.hpp"
 #include "harness/base/process.hpp"
 
 namespace lockmark::zookeeper {
@@ -297,6 +298,16 @@ lock_option count_option(std::string_view name, std::string_view preset, std::st
 std::uint32_t count_of(const option_values& options, std::string_view name) {
   const auto found = options.find(name);
   return found == options.end() ? 1 : count_in(found->second);
+}
+
+std::vector<lock_kind> kinds() {
+  constexpr std::string_view one_session =
+      "an instance has one ZooKeeper session, which all of its clients share; for one connection "
+      "per "
+      "client, set load.clients=1 and raise load.instances";
+  return with_connections({.per_client = one_session, .pool = one_session, .shared = {}},
+                          {persistent(), ephemeral(), sequential(), semaphore_mutex(), semaphore(),
+                           read(), write(), multi()});
 }
 
 }  // namespace lockmark::zookeeper

@@ -1,5 +1,5 @@
 // The forms of target URLs: one row per scheme, which its backend declares beside its drivers
-// (drivers/redis/schemes.hpp). The harness names none of them.
+// (drivers/redis/backend.hpp). The harness names none of them.
 #pragma once
 
 #include <cstdint>

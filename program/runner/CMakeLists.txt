@@ -12,7 +12,7 @@ lockmark_library(lm_runner
     job_template.cpp junit_names.cpp live_report.cpp probe_memory.cpp command_ledger.cpp
     options.cpp result_folder.cpp result_index.cpp runner.cpp series_progress.cpp
   USES lm_console lm_participants lm_proxy lm_metrics lm_workloads lm_combined lm_local lm_inject
-    lm_exec lm_memory lm_faulty lm_redis lm_zookeeper lm_etcd lm_mysql lm_postgres
+    lm_exec lm_memory lm_faulty lm_backends
     lm_connection_string lm_gate lm_audit lm_report_html)
 if(LOCKMARK_AGENTS)
   target_link_libraries(lm_runner PUBLIC lm_agents)

@@ -4,18 +4,15 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <array>
+#include <iterator>
 
+#include "drivers/backends.hpp"
 #include "drivers/combined.hpp"
-#include "drivers/etcd/etcd.hpp"
 #include "drivers/exec/exec.hpp"
 #include "drivers/faulty/faulty.hpp"
 #include "drivers/memory/memory.hpp"
-#include "drivers/mysql/mysql.hpp"
-#include "drivers/postgres/postgres.hpp"
-#include "drivers/redis/redis.hpp"
-#include "drivers/zookeeper/zookeeper.hpp"
 #include "harness/base/glob.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/config/option.hpp"
 #include "workloads/workloads.hpp"
 
@@ -61,9 +58,9 @@ std::optional<std::string> accepted_spelling(const lock_option& option, const st
 }  // namespace
 
 catalogue::catalogue() : workloads_{workloads::mutex(), workloads::commit()} {
+  for (const backend& b : backends::all) std::ranges::move(b.locks(), std::back_inserter(locks_));
   for (const auto& kinds :
-       {redis::kinds(), zookeeper::kinds(), etcd::kinds(), mysql::kinds(), postgres::kinds(),
-        exec::kinds(), memory::kinds(), memory::shared_kinds(), faulty::kinds()}) {
+       {exec::kinds(), memory::kinds(), memory::shared_kinds(), faulty::kinds()}) {
     locks_.insert(locks_.end(), kinds.begin(), kinds.end());
   }
   add_versions();
@@ -134,21 +131,8 @@ std::string_view catalogue::natural_workload(const lock_kind& lock) const {
 }
 
 std::string_view catalogue::usual_lock(std::string_view form, const config::job& job) const {
-  static constexpr std::array usual{"redis/lua",
-                                    "redis/redisson",
-                                    "redis/redlock",
-                                    "redis/sharded",
-                                    "redis/redisson_write",
-                                    "zookeeper/sequential",
-                                    "zookeeper/write",
-                                    "mysql/for_update",
-                                    "mysql/get_lock",
-                                    "etcd/mutex",
-                                    "etcd/rw",
-                                    "postgres/advisory",
-                                    "memory/lock",
-                                    "memory/write",
-                                    "exec/lock"};
+  std::vector<std::string_view> usual = split(backends::of<&backend::default_locks>(form), ' ');
+  usual.insert(usual.end(), {"memory/lock", "memory/write", "exec/lock"});
   features wanted;
   if (job.reentrancy > 1) wanted = feature::reentrant;
   for (const std::string_view name : usual) {

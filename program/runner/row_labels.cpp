@@ -1,20 +1,24 @@
 #include "program/runner/row_labels.hpp"
 
+#include "drivers/backends.hpp"
+#include "harness/base/strings.hpp"
 #include "program/runner/catalogue.hpp"
 
 namespace lockmark::cli {
 
 report::row with_backend_labels(report::row r) {
-  const std::string_view backend = backend_of(r.lock);
-  if (backend == "exec" || backend == "memory" || backend == "faulty") {
+  const std::string_view name = backend_of(r.lock);
+  if (name == "exec" || name == "memory" || name == "faulty") {
     r.connections.clear();
     return r;
   }
   if (r.connections == "auto") {
-    r.connections = backend == "zookeeper" || backend == "etcd" ? "shared" : "per_client";
+    r.connections = backends::of<&backend::shares_connection>(name) ? "shared" : "per_client";
   }
-  for (const char* library : {"Redisson", "Redlock", "Curator", "etcd's Go client", "ShedLock"}) {
-    if (r.implementation.starts_with(library)) r.reimplements = library;
+  for (const backend& b : backends::all) {
+    for (const std::string_view library : split(b.libraries, ',')) {
+      if (r.implementation.starts_with(library)) r.reimplements = library;
+    }
   }
   return r;
 }

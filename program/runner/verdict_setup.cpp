@@ -1,5 +1,6 @@
 #include "program/runner/verdict_setup.hpp"
 
+#include "drivers/backends.hpp"
 #include "harness/config/target.hpp"
 #include "program/runner/admins.hpp"
 
@@ -7,10 +8,7 @@ namespace lockmark::cli {
 namespace {
 
 features usual_expiry_on(std::string_view scheme) {
-  if (scheme == "tcp") return {};
-  if (scheme.starts_with("zookeeper")) return feature::session_timeout;
-  if (scheme.starts_with("redis")) return feature::lease;
-  return feature::lease | feature::session_timeout;
+  return scheme == "tcp" ? features{} : backends::of<&backend::client_expiry>(scheme);
 }
 
 }  // namespace

@@ -1,7 +1,8 @@
 // Run markers and clean-up.
-#include "drivers/etcd/admin.hpp"
 
+#include "drivers/etcd/backend.hpp"
 #include "harness/async/scope.hpp"
+#include "harness/server_admin.hpp"
 #include "tests/etcd/environment.hpp"
 
 namespace lockmark::cli {

@@ -5,6 +5,7 @@
 #include "deploy/local/shell.hpp"
 #include "deploy/local/testing/test_support.hpp"
 #include "deploy/local/versions.hpp"
+#include "drivers/etcd/local/etcd.hpp"
 
 namespace lockmark::cli {
 

@@ -1,7 +1,7 @@
 #include "tests/postgres/environment.hpp"
 
-#include "deploy/local/postgres.hpp"
 #include "deploy/local/versions.hpp"
+#include "drivers/postgres/local/postgres.hpp"
 
 namespace lockmark::cli {
 namespace {

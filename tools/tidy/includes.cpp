@@ -153,6 +153,8 @@ bool plans_local_servers(std::string_view path) {
 
 bool forbids(const direction& d, std::string_view path, std::string_view included) {
   if (plans_local_servers(path) && included.starts_with("deploy/local/")) return false;
+  if (path == "deploy/local/probe_test.cpp" && plans_local_servers(included)) return false;
+  if (path == "workloads/fault_catalogue.cpp" && included == "drivers/backends.hpp") return false;
   return starts_with_any(path, d.in) && !starts_with_any(path, d.except) &&
          starts_with_any(included, d.forbidden) && !starts_with_any(included, d.allowed) &&
          !(is_test(path) && starts_with_any(included, d.allowed_in_tests));
@@ -221,6 +223,29 @@ std::vector<violation> check_libraries(std::string_view path, std::string_view t
                        fmt::format("includes {}; a client library stays inside its driver: use "
                                    "what {} offers",
                                    included, library.folder)});
+    }
+  }
+  return found;
+}
+
+std::vector<violation> check_backend_names(std::string_view path, std::string_view text,
+                                           std::span<const std::string> backends) {
+  std::vector<violation> found;
+  const std::string code = code_only(text);
+  for (const std::string& name : backends) {
+    if (driver_of(path) == fmt::format("drivers/{}/", name)) continue;
+    for (auto at = text.find(name); at != text.npos; at = text.find(name, at + 1)) {
+      const std::string_view before = text.substr(0, at);
+      // code_only keeps the quotes of a string, but not those in a comment.
+      const auto follows = [&](std::string_view start) {
+        return before.ends_with(start) && code[at - start.size()] == '"';
+      };
+      if (code[at] == ' ' && !follows("\"") && !follows("\"drivers/")) continue;
+      if (text.substr(at).starts_with("redisson")) continue;  // a library
+      found.push_back({std::string{path}, static_cast<int>(std::ranges::count(before, '\n')) + 1,
+                       fmt::format("names {}; add a member to drivers/backend.hpp and read it "
+                                   "through drivers/backends.hpp",
+                                   name)});
     }
   }
   return found;

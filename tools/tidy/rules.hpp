@@ -45,6 +45,11 @@ struct client_library {
 std::vector<violation> check_libraries(std::string_view path, std::string_view text,
                                        std::span<const client_library> libraries);
 
+// Code that names one of these backends: in an identifier, in an include of its folder, or as the
+// first word of a string. Comments, and examples in the middle of a message, do not count.
+std::vector<violation> check_backend_names(std::string_view path, std::string_view text,
+                                           std::span<const std::string> backends);
+
 // The text between the quotes or angle brackets of an include, or nothing.
 std::string_view included_by(std::string_view line);
 

@@ -137,6 +137,30 @@ TEST(includes, client_libraries_stay_in_their_driver) {
   EXPECT_THAT(library("drivers/mysql/connection.cpp", "mysql.h"), IsEmpty());
 }
 
+TEST(includes, only_parsers_and_topologies_use_their_shared_folders) {
+  EXPECT_THAT(includes("drivers/redis/framing/x.cpp", "drivers/framing/parser.hpp"), IsEmpty());
+  EXPECT_THAT(includes("drivers/redis/x.cpp", "drivers/framing/parser.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("drivers/redis/local/x.cpp", "deploy/local/servers.hpp"), IsEmpty());
+  EXPECT_THAT(includes("drivers/redis/x.cpp", "deploy/local/servers.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("deploy/local/x.cpp", "drivers/redis/local/redis.hpp"), SizeIs(1));
+}
+
+TEST(backend_names, stay_in_the_folder_of_the_backend) {
+  const std::vector<std::string> backends{"etcd", "redis"};
+  const auto names = [&](std::string_view path, std::string_view text) {
+    return texts(check_backend_names(path, text, backends));
+  };
+  for (const char* text : {"\nreturn scheme == \"etcd\";", "\netcd::kinds();", "\ncount_etcd();",
+                           "\n#include \"drivers/etcd/etcd.hpp\""}) {
+    EXPECT_THAT(names("program/x.cpp", text), ElementsAre(HasSubstr("x.cpp:2: names etcd")));
+    EXPECT_THAT(names("drivers/redis/x.cpp", text), SizeIs(1));
+    EXPECT_THAT(names("drivers/etcd/local/x.cpp", text), IsEmpty());
+  }
+  for (const char* text : {"// \"etcd\"", "f(\"use local:etcd\");", "redisson();"}) {
+    EXPECT_THAT(names("program/x.cpp", text), IsEmpty());
+  }
+}
+
 // deploy starts servers and knows no locks.
 TEST(includes, deploy_knows_no_locks) {
   EXPECT_THAT(includes("deploy/local/probe.cpp", "drivers/redis/resp.hpp"), SizeIs(1));

@@ -103,6 +103,35 @@ TEST(tree, the_harness_names_no_backend) {
   }
 }
 
+// The production files outside a backend's folder that may name it.
+constexpr auto may_name_backends = std::to_array<std::string_view>({
+    // The list.
+    "drivers/backends.hpp",
+    // Shipped clients, fault scenarios, the demo and published tables use particular locks.
+    "drivers/exec/exec.cpp",
+    "workloads/fault_catalogue.cpp",
+    "program/commands/command_try.cpp",
+    "program/commands/table/table_lines.cpp",
+    "program/commands/table/table_record.cpp",
+});
+
+TEST(tree, only_its_folder_names_a_backend) {
+  std::vector<std::string> backends;
+  for (const auto& folder : std::filesystem::directory_iterator{"drivers"}) {
+    if (exists(folder.path() / "backend.hpp")) backends.push_back(folder.path().filename());
+  }
+  ASSERT_FALSE(backends.empty());
+  std::set<std::string_view> unused(may_name_backends.begin(), may_name_backends.end());
+  for (const std::filesystem::path& file : source_files()) {
+    const std::string path = file.lexically_normal().generic_string();
+    if (!is_code(file) || is_for_tests(path) || path.starts_with("tools/")) continue;
+    const std::vector<violation> found = check_backend_names(path, read(file), backends);
+    if (found.empty() || unused.erase(path) > 0) continue;
+    for (const violation& v : found) ADD_FAILURE() << text_of(v);
+  }
+  for (const std::string_view path : unused) ADD_FAILURE() << path << " needs no exception";
+}
+
 // A new backend must be registered wherever an existing one is.
 TEST(tree, the_guide_lists_every_file_that_registers_a_backend) {
   const std::string guide = read("docs/add-a-lock.md");

@@ -1,7 +1,12 @@
 // Chooses between gRPC and the JSON gateway, which etcd serves on the same port.
+#include "drivers/etcd/backend.hpp"
 #include "drivers/framing/parser.hpp"
 
 namespace lockmark::framing {
+
+std::unique_ptr<parser> make_grpc_parser();     // etcd_grpc.cpp
+std::unique_ptr<parser> make_gateway_parser();  // etcd_gateway.cpp
+
 namespace {
 
 class etcd_parser final : public parser {

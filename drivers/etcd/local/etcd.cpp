@@ -2,10 +2,16 @@
 //
 // No proxy can stand between the members: a program in Go makes its system calls itself, where the
 // preload shims are not asked, and all members have to know one address of each.
+#include "drivers/etcd/local/etcd.hpp"
+
 #include <fmt/format.h>
 
-#include "deploy/local/servers.hpp"
+#include <charconv>
+
+#include "deploy/local/ask.hpp"
 #include "deploy/local/settings.hpp"
+#include "deploy/local/state_counts.hpp"
+#include "drivers/etcd/backend.hpp"
 #include "harness/base/lists.hpp"
 
 namespace lockmark::local {
@@ -41,6 +47,62 @@ void configure(std::vector<server_spec>& servers, site& where) {
   }
 }
 
+// A whole answer by HTTP/1, with a length; ready if it is a success.
+verdict judge_http(std::string_view answer) {
+  constexpr std::string_view length = "Content-Length: ";
+  const auto end = answer.find("\r\n\r\n");
+  const auto at = answer.find(length);
+  if (end == answer.npos) return verdict::more;
+  if (at >= end || !answer.starts_with("HTTP/1.")) return verdict::not_yet;
+  std::size_t size = 0;
+  std::from_chars(answer.data() + at + length.size(), answer.data() + end, size);
+  if (answer.size() < end + 4 + size) return verdict::more;
+  return answer.substr(0, answer.find('\r')).find(" 200") != answer.npos ? verdict::ready
+                                                                         : verdict::not_yet;
+}
+
+// In JSON, whose numbers of 64 bits are strings: of {"leader":"123"} the digits; empty: none.
+std::string number_at(const std::string& json, std::string_view name) {
+  const std::string before = fmt::format("\"{}\":\"", name);
+  const auto at = json.find(before);
+  if (at == json.npos) return {};
+  const auto begin = at + before.size();
+  return json.substr(begin, json.find('"', begin) - begin);
+}
+
+std::optional<bool> etcd_leads(const cluster_info&, const server_info& server) {
+  const probe status{
+      "POST /v3/maintenance/status HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 2\r\n\r\n{}",
+      judge_http};
+  const std::string said = answer_of(status, server.port, patience);
+  const std::string leader = number_at(said, "leader");
+  if (leader.empty()) return std::nullopt;
+  return leader == number_at(said, "member_id");
+}
+
+nlohmann::json json_body_of(std::string_view reply) {
+  const auto body = std::min(reply.find("\r\n\r\n"), reply.size());
+  return nlohmann::json::parse(reply.substr(body), nullptr, false);
+}
+
+// HTTP/1.0 keeps the replies from being chunked.
+void count_etcd(server_counter& counter) {
+  static constexpr std::string_view watchers = "etcd_debugging_mvcc_watcher_total";
+  const std::string page =
+      counter.ask({"GET /metrics HTTP/1.0\r\nHost: 127.0.0.1\r\n\r\n",
+                   [](std::string_view r) { return judge_last_count(r, watchers); }});
+  counter.add("watchers", page, watchers);
+  if (!counter.has_data) return;
+  counter.add("keys", page, "etcd_debugging_mvcc_keys_total");
+  const nlohmann::json list = json_body_of(counter.ask(
+      {"POST /v3/lease/leases HTTP/1.0\r\nHost: 127.0.0.1\r\nContent-Length: 2\r\n\r\n{}",
+       [](std::string_view r) {
+         return json_body_of(r).is_object() ? verdict::ready : verdict::more;
+       }}));
+  if (!list.contains("header")) counter.refuse("leases");
+  counter.sums["leases"] += list.contains("leases") ? list.at("leases").size() : 0;
+}
+
 }  // namespace
 
 plan single_etcd(site& where) {
@@ -59,6 +121,24 @@ plan etcd_cluster(site& where, int size) {
   configure(result.servers, where);
   result.target = fmt::format("etcd://{}", addresses_of(result.servers));
   return result;
+}
+
+probe etcd_probe() {
+  return {"GET /health HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n", judge_http};
+}
+
+server_kind etcd_servers() {
+  return {.topologies = {{"etcd", "one etcd server", single_etcd},
+                         {"etcd-3", "a three-node etcd cluster",
+                          [](site& where) { return etcd_cluster(where, 3); }},
+                         {"etcd-5", "a five-node etcd cluster",
+                          [](site& where) { return etcd_cluster(where, 5); }},
+                         {"etcd-tls", "one etcd server with TLS and password authentication",
+                          etcd_tls}},
+          .count = count_etcd,
+          .with_followers = "etcd-*",
+          .leads = etcd_leads,
+          .elects_leader = true};
 }
 
 }  // namespace lockmark::local

@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 
 #include "deploy/local/certificates.hpp"
-#include "deploy/local/servers.hpp"
 #include "deploy/local/settings.hpp"
+#include "drivers/etcd/local/etcd.hpp"
 
 namespace lockmark::local {
 

@@ -13,6 +13,7 @@
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/sql.hpp"
 #include "drivers/framing/text.hpp"
+#include "drivers/mysql/backend.hpp"
 #include "drivers/mysql/framing/mysql_compression.hpp"
 #include "drivers/mysql/framing/mysql_response.hpp"
 #include "drivers/mysql/framing/mysql_values.hpp"

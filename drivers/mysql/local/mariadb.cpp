@@ -4,8 +4,10 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "deploy/local/servers.hpp"
+#include "deploy/local/ask.hpp"
 #include "deploy/local/settings.hpp"
+#include "deploy/local/state_counts.hpp"
+#include "drivers/mysql/backend.hpp"
 
 namespace lockmark::local {
 namespace {
@@ -21,6 +23,56 @@ command make_data_directory(const site& where, const std::string& server) {
   install.tries = 3;
   install.makes = folder / "data";
   return install;
+}
+
+// A packet is a length of three bytes, a number, and the payload: 10 begins a handshake, 255 an
+// error such as "too many connections".
+verdict judge_mariadb(std::string_view answer) {
+  constexpr std::size_t header_size = 4;
+  if (answer.size() <= header_size) return verdict::more;
+  return answer[header_size] == 10 ? verdict::ready : verdict::not_yet;
+}
+
+// A packet of MariaDB's protocol, of less than 64 KiB.
+std::string packet(char number, std::string_view payload) {
+  const auto size = static_cast<unsigned>(payload.size());
+  return fmt::format("{}{}{}{}{}", static_cast<char>(size & 0xff), static_cast<char>(size >> 8),
+                     '\0', number, payload);
+}
+
+// Sent without waiting for the server's greeting: without a password it does not depend on it.
+std::string galera_question() {
+  using namespace std::string_literals;
+  const std::string login = packet(1,
+                                   "\x01\x82\x08\0"s  // long password, protocol 4.1, plugins
+                                   "\0\0\0\x01\x21"s  // longest packet; utf8
+                                       + std::string(23, '\0') +
+                                       "probe\0"s  // the user, and an empty password
+                                       "\0mysql_native_password\0"s);
+  return login + packet(0, "\x03SHOW STATUS LIKE 'wsrep_ready'");
+}
+
+// Finds the only row of the answer: two strings, each preceded by its length.
+verdict judge_galera(std::string_view answer) {
+  constexpr std::size_t header_size = 4;
+  if (answer.size() > header_size && answer[header_size] != 10) return verdict::not_yet;
+  if (answer.find("\x0bwsrep_ready\x02ON") != answer.npos) return verdict::ready;
+  if (answer.find("\x0bwsrep_ready\x03OFF") != answer.npos) return verdict::not_yet;
+  return verdict::more;
+}
+
+std::optional<bool> mariadb_leads(const cluster_info& cluster, const server_info& server) {
+  const std::string said = ask_mariadb(cluster, server, "SELECT @@read_only");
+  if (said.empty()) return std::nullopt;
+  return said.starts_with("0");
+}
+
+void count_mariadb(server_counter& counter) {
+  const std::string reply =
+      "\n" + ask_mariadb(counter.cluster, counter.server, filled("mariadb_counts", json::object()));
+  counter.add("user locks", reply);
+  counter.add("prepared statements", reply, "Prepared_stmt_count");
+  counter.add_sql_counts(reply);
 }
 
 }  // namespace
@@ -87,6 +139,27 @@ plan single_mariadb(site& where) {
   add_mariadb_words(result.servers[0], where);
   result.target = account.target("mysql", result.servers);
   return result;
+}
+
+probe mariadb_probe() {
+  return {"", judge_mariadb};
+}
+
+probe galera_probe() {
+  return {galera_question(), judge_galera};
+}
+
+server_kind mysql_servers() {
+  return {.topologies = {{"mysql", "one MariaDB server with durable commits", single_mariadb},
+                         {"mysql-tls", "one MariaDB server that requires TLS", tls_mariadb},
+                         {"mysql-replicated", "a MariaDB primary and two semi-synchronous replicas",
+                          replicated_mariadb},
+                         {"mysql-galera", "a three-node MariaDB Galera cluster", galera_mariadb}},
+          // The downloaded versions are MySQL, which is another server than MariaDB.
+          .of_versions = {{"mysql", "one MySQL server with durable commits", single_mysql}},
+          .count = count_mariadb,
+          .with_followers = "mysql-replicated",
+          .leads = mariadb_leads};
 }
 
 }  // namespace lockmark::local

@@ -8,6 +8,17 @@
 
 namespace lockmark::local {
 
+plan single_mariadb(site& where);      // mariadb.cpp
+plan replicated_mariadb(site& where);  // mariadb_replicated.cpp
+plan galera_mariadb(site& where);      // mariadb_galera.cpp
+plan tls_mariadb(site& where);         // mariadb_tls.cpp
+plan single_mysql(site& where);        // mysql.cpp
+
+probe mariadb_probe();  // waits for the handshake packet, protocol 10
+// Logs in as user `probe` without a password; ready once the node reports so (wsrep_ready), that
+// is, as a member of the primary component with all of its state.
+probe galera_probe();
+
 // The login of a cluster's one user, from loopback only.
 struct mariadb_account {
   std::string password = random_password();

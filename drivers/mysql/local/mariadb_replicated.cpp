@@ -4,7 +4,6 @@
 // master dies, a supervisor promotes a replica; lockmark does not.
 #include <fmt/format.h>
 
-#include "deploy/local/servers.hpp"
 #include "deploy/local/settings.hpp"
 #include "drivers/mysql/local/mariadb.hpp"
 

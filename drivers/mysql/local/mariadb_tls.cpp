@@ -2,7 +2,6 @@
 // certificate is named in the target. Passwords are refused without TLS.
 #include <fmt/format.h>
 
-#include "deploy/local/servers.hpp"
 #include "drivers/mysql/local/mariadb.hpp"
 
 namespace lockmark::local {

@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "deploy/local/servers.hpp"
 #include "deploy/local/settings.hpp"
 #include "drivers/mysql/local/mariadb.hpp"
 

@@ -11,6 +11,7 @@
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/sql.hpp"
 #include "drivers/framing/text.hpp"
+#include "drivers/postgres/backend.hpp"
 
 namespace lockmark::framing {
 namespace {

@@ -8,8 +8,10 @@
 #include <filesystem>
 #include <iterator>
 
-#include "deploy/local/servers.hpp"
+#include "deploy/local/ask.hpp"
 #include "deploy/local/settings.hpp"
+#include "deploy/local/state_counts.hpp"
+#include "drivers/postgres/backend.hpp"
 #include "harness/base/process.hpp"
 
 namespace lockmark::local {
@@ -50,6 +52,33 @@ server_spec bare_server(site& where, std::string name, const postgres_account& a
   keep_in_session(server, where);
   std::ranges::move(give_away(where, server.name), std::back_inserter(server.prepare));
   return server;
+}
+
+// A message of its own length, of protocol 3.0: parameters as names and values.
+std::string postgres_question() {
+  using namespace std::string_literals;
+  const std::string login = "\0\x03\0\0user\0probe\0database\0postgres\0\0"s;
+  return "\0\0\0"s + static_cast<char>(login.size() + 4) + login;
+}
+
+// 'R' asks for authentication; 'E' is an error, such as "the database system is starting up".
+verdict judge_postgres(std::string_view answer) {
+  if (answer.empty()) return verdict::more;
+  return answer[0] == 'R' ? verdict::ready : verdict::not_yet;
+}
+
+std::optional<bool> postgres_leads(const cluster_info& cluster, const server_info& server) {
+  const std::string said = ask_postgres(cluster, server, "SELECT pg_is_in_recovery();");
+  if (said.empty()) return std::nullopt;
+  return said.starts_with("f");
+}
+
+void count_postgres(server_counter& counter) {
+  if (counter.server.name == "pgbouncer") return;
+  const std::string reply = "\n" + ask_postgres(counter.cluster, counter.server,
+                                                filled("postgres_counts", json::object()));
+  counter.add("advisory locks", reply);
+  counter.add_sql_counts(reply);
 }
 
 }  // namespace
@@ -150,6 +179,24 @@ plan single_postgres(site& where) {
   result.after_start.push_back(make_accounts(where, result.servers[0]));
   result.target = account.target(result.servers);
   return result;
+}
+
+probe postgres_probe() {
+  return {postgres_question(), judge_postgres};
+}
+
+server_kind postgres_servers() {
+  return {
+      .topologies = {{"postgres", "one PostgreSQL server with durable commits", single_postgres},
+                     {"postgres-tls", "one PostgreSQL server that requires TLS", tls_postgres},
+                     {"postgres-replicated", "a PostgreSQL primary and two synchronous standbys",
+                      replicated_postgres},
+                     {"postgres-pgbouncer",
+                      "one PostgreSQL server behind PgBouncer in transaction mode",
+                      pooled_postgres}},
+      .count = count_postgres,
+      .with_followers = "postgres-replicated",
+      .leads = postgres_leads};
 }
 
 }  // namespace lockmark::local

@@ -9,6 +9,14 @@
 
 namespace lockmark::local {
 
+plan single_postgres(site& where);      // postgres.cpp
+plan replicated_postgres(site& where);  // postgres_replicated.cpp
+plan pooled_postgres(site& where);      // postgres_pgbouncer.cpp
+plan tls_postgres(site& where);         // postgres_tls.cpp
+
+// Begins a login; ready if the server asks for a password, and does not say that it is starting.
+probe postgres_probe();
+
 // The logins of a cluster, from loopback only.
 struct postgres_account {
   std::string password = random_password();   // of the one user

@@ -2,7 +2,6 @@
 // at a time, as in front of many web applications.
 #include <fmt/format.h>
 
-#include "deploy/local/servers.hpp"
 #include "deploy/local/settings.hpp"
 #include "drivers/postgres/local/postgres.hpp"
 

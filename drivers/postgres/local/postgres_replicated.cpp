@@ -4,7 +4,6 @@
 // supervisor promotes a standby; lockmark does not. The other one follows whichever is primary.
 #include <fmt/format.h>
 
-#include "deploy/local/servers.hpp"
 #include "deploy/local/settings.hpp"
 #include "drivers/postgres/local/postgres.hpp"
 #include "harness/base/lists.hpp"

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "deploy/local/certificates.hpp"
-#include "deploy/local/servers.hpp"
 #include "deploy/local/settings.hpp"
 #include "drivers/postgres/local/postgres.hpp"
 

@@ -7,6 +7,7 @@
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/resp.hpp"
 #include "drivers/framing/text.hpp"
+#include "drivers/redis/backend.hpp"
 
 namespace lockmark::framing {
 namespace {

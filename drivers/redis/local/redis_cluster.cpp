@@ -2,8 +2,8 @@
 #include <fmt/format.h>
 
 #include "deploy/local/ask.hpp"
-#include "deploy/local/servers.hpp"
 #include "deploy/local/settings.hpp"
+#include "drivers/redis/local/redis.hpp"
 
 namespace lockmark::local {
 namespace {

@@ -8,6 +8,7 @@
 #include "drivers/framing/byte_writer.hpp"
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/text.hpp"
+#include "drivers/zookeeper/backend.hpp"
 
 namespace lockmark::framing {
 namespace {

@@ -1,9 +1,14 @@
 // ZooKeeper as a local server: Debian's jars, its own configuration, nothing from /etc.
+#include "drivers/zookeeper/local/zookeeper.hpp"
+
 #include <fmt/format.h>
 
+#include "deploy/local/ask.hpp"
 #include "deploy/local/certificates.hpp"
-#include "deploy/local/servers.hpp"
 #include "deploy/local/settings.hpp"
+#include "deploy/local/state_counts.hpp"
+#include "deploy/local/versions.hpp"
+#include "drivers/zookeeper/backend.hpp"
 
 namespace lockmark::local {
 namespace {
@@ -89,6 +94,31 @@ void configure(server_spec& server, const site& where, const std::filesystem::pa
              {"log_jar", where.needed_file("/usr/share/java/slf4j-simple.jar", "libslf4j-java")}});
 }
 
+verdict judge_zookeeper(std::string_view answer) {
+  const std::size_t mode = answer.find("Mode: ");
+  const bool whole = mode != std::string_view::npos && answer.find('\n', mode) != answer.npos;
+  return whole ? verdict::ready : verdict::more;  // "not currently serving" ends without a mode
+}
+
+std::string tls_folder_of(const cluster_info& cluster) {
+  return kind_of(cluster.topology).ends_with("-tls") ? cluster.directory : "";
+}
+
+std::optional<bool> zookeeper_leads(const cluster_info& cluster, const server_info& server) {
+  const std::string said =
+      answer_of(zookeeper_probe(tls_folder_of(cluster)), server.port, patience);
+  if (said.empty()) return std::nullopt;
+  return said.find("Mode: leader") != said.npos;
+}
+
+void count_zookeeper(server_counter& counter) {
+  const probe mntr{"mntr", [](std::string_view r) { return judge_last_count(r, "zk_watch_count"); },
+                   tls_folder_of(counter.cluster)};
+  const std::string reply = answer_of(mntr, counter.server.port, counting_limit);
+  if (counter.has_data) counter.add("nodes", reply, "zk_znode_count");
+  counter.add("watches", reply, "zk_watch_count");
+}
+
 }  // namespace
 
 plan single_zookeeper(site& where, bool secure) {
@@ -124,6 +154,29 @@ plan zookeeper_ensemble(site& where, int size, bool secure) {
   result.target = fmt::format("zookeeper://{}", addresses_of(result.servers));
   if (secure) add_credentials(result, where);
   return result;
+}
+
+probe zookeeper_probe(std::string tls_folder) {
+  return {"srvr", judge_zookeeper, std::move(tls_folder)};
+}
+
+server_kind zookeeper_servers() {
+  return {.topologies = {{"zookeeper", "one ZooKeeper server that syncs its log to disk",
+                          [](site& where) { return single_zookeeper(where, false); }},
+                         {"zookeeper-3", "a three-node ZooKeeper ensemble",
+                          [](site& where) { return zookeeper_ensemble(where, 3, false); }},
+                         {"zookeeper-5", "a five-node ZooKeeper ensemble",
+                          [](site& where) { return zookeeper_ensemble(where, 5, false); }},
+                         {"zookeeper-tls", "one ZooKeeper server that requires mutual TLS and SASL",
+                          [](site& where) { return single_zookeeper(where, true); }},
+                         {"zookeeper-3-tls",
+                          "a three-node ZooKeeper ensemble that requires mutual TLS and SASL",
+                          [](site& where) { return zookeeper_ensemble(where, 3, true); }}},
+          .count = count_zookeeper,
+          .with_followers = "zookeeper-[0-9]*",
+          .leads = zookeeper_leads,
+          .elects_leader = true,
+          .can_partition = true};
 }
 
 }  // namespace lockmark::local

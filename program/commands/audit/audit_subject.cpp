@@ -6,6 +6,7 @@
 
 #include "deploy/local/leader_crash.hpp"
 #include "deploy/local/state_counts.hpp"
+#include "drivers/backends.hpp"
 #include "drivers/exec/wire.hpp"
 #include "drivers/framing/framing.hpp"
 #include "harness/base/redact.hpp"
@@ -108,12 +109,9 @@ audit::subject audit_subject(const catalogue& known, resolved_target& where, con
   // A ZooKeeper server with the default tick of 2 s ends a session up to 2 s late.
   s.session_grace = where.own ? 1500ms : 3s;
   const config::target server = *config::parse_target(where.url);
-  if (server.scheme.starts_with("redis")) s.assumed = feature::lease;
-  if (server.scheme == "zookeeper" || server.scheme == "etcd") {
-    s.assumed = feature::session_bound | feature::session_timeout;
-  }
+  s.assumed = backends::of<&backend::client_features>(server.scheme);
   s.is_opaque = where.form == any_server_form;
-  s.keeps_data = !server.scheme.starts_with("redis");
+  s.keeps_data = backends::of<&backend::keeps_data>(server.scheme);
   s.quorum = server.scheme.ends_with("+independent") && server.hosts.size() > 2;
   add_other_half(known, s);
   if (!s.is_external) add_driver_facts(s);

@@ -6,8 +6,10 @@
 #include <array>
 
 #include "deploy/local/topology.hpp"
+#include "drivers/backends.hpp"
 #include "drivers/connection_string.hpp"
 #include "harness/base/glob.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/config/target.hpp"
 #include "program/commands/table/table_record.hpp"
 #include "program/commands/table/targets_file.hpp"
@@ -25,12 +27,6 @@ constexpr std::array loads{0.3, 0.6, 0.8};
 // The scenario of the full table that shows how long a dead holder keeps the others waiting.
 constexpr std::string_view a_death = "faults/holder_killed";
 
-// Those of a table for which nobody has named locks.
-constexpr auto usual_locks = std::to_array<std::string_view>(
-    {"redis/setnx", "redis/set_nx_px", "redis/lua", "redis/redisson", "redis/redlock",
-     "zookeeper/sequential", "etcd/mutex", "mysql/for_update", "mysql/optimistic_version",
-     "postgres/advisory"});
-
 // The rows of `--preset topologies`: each of these locks on each of these topologies that it
 // supports.
 constexpr auto preset_locks = std::to_array<std::string_view>(
@@ -43,37 +39,11 @@ constexpr auto preset_topologies = std::to_array<std::string_view>(
 // A quick table starts these servers only for the locks that need several.
 constexpr std::string_view redlock_topology = "redis-independent";
 
-// Options that change a lock so much that they get a row of their own in the full table.
-struct variant {
-  std::string_view lock;
-  std::string_view option;
-};
-constexpr std::array variants{
-    variant{"redis/set_nx_px", "release=del"},
-    variant{"redis/set_nx_px", "release=compare_then_del"},
-    variant{"redis/setnx", "grant=exists"},
-    variant{"redis/lua", "watchdog=true"},
-    variant{"redis/lua", "script=loaded"},
-    variant{"zookeeper/sequential", "watch=exists"},
-    variant{"zookeeper/write", "hold=downgraded"},
-    variant{"zookeeper/write", "hold=downgraded_5.4"},
-    variant{"etcd/mutex", "watch_from=next"},
-    variant{"mysql/for_update", "wait=nowait"},
-    variant{"mysql/for_update", "wait=skip_locked"},
-    variant{"mysql/for_update", "indexed=false"},
-    variant{"mysql/unique_key", "key=secondary"},
-    variant{"mysql/optimistic_version", "first=insert"},
-    variant{"mysql/optimistic_update_time", "precision=0"},
-    variant{"postgres/advisory", "wait=nowait"},
-    variant{"postgres/for_update", "wait=nowait"},
-    variant{"postgres/for_update", "wait=skip_locked"},
-};
-
 bool wanted(const table_options& g, const lock_kind& lock) {
   if (!g.locks.empty()) return matches_any(g.locks, lock.name);
   if (!g.clients.empty()) return false;
   if (!g.preset.empty()) return std::ranges::count(preset_locks, lock.name) > 0;
-  if (!g.full) return std::ranges::count(usual_locks, lock.name) > 0;
+  if (!g.full) return matches_any(backends::of<&backend::table_locks>(lock.name), lock.name);
   return lock.name != "exec/lock" && backend_of(lock.name) != "memory" &&
          backend_of(lock.name) != "faulty";
 }
@@ -247,9 +217,9 @@ std::vector<table_line> lines_on(const catalogue& known, const table_options& g,
       if (!chose_servers && form == redlock_topology && runs_on(lock, "redis")) continue;
       if (g.sweep.points.empty()) lines.push_back(line);
       for (const sweep_point& point : g.sweep.points) lines.emplace_back(line).point = &point;
-      for (const variant& v : variants) {
-        if (g.full && v.lock == lock.name)
-          lines.push_back({&lock, scenario, std::string(v.option)});
+      for (const auto variant : split(backends::of<&backend::table_variants>(lock.name), ' ')) {
+        if (!g.full || !variant.starts_with(fmt::format("{}:", lock.name))) continue;
+        lines.push_back({&lock, scenario, std::string(variant.substr(lock.name.size() + 1))});
       }
     }
   }

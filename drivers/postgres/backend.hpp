@@ -1,11 +1,24 @@
-// The forms of targets for PostgreSQL.
+// The description of PostgreSQL as a backend.
 #pragma once
 
 #include <array>
 
-#include "harness/config/scheme.hpp"
+#include "drivers/backend.hpp"
+
+namespace lockmark::connection_string {
+dialect postgres_dialect();
+}
+namespace lockmark::framing {
+std::unique_ptr<parser> make_postgres_parser();
+}
+namespace lockmark::local {
+server_kind postgres_servers();
+}
 
 namespace lockmark::postgres {
+
+std::vector<lock_kind> kinds();  // lock_driver.cpp
+std::unique_ptr<server_admin> make_admin(loop& l, const driver_setup& setup);
 
 // The driver passes these to libpq unchanged, except for its own `environment`.
 inline constexpr auto libpq_url_parameters = std::to_array<std::string_view>(
@@ -30,5 +43,23 @@ constexpr config::scheme scheme_named(std::string_view name) {
 
 // Both spellings are those of libpq.
 inline constexpr std::array schemes{scheme_named("postgres"), scheme_named("postgresql")};
+
+inline constexpr backend backend_description{
+    .name = "postgres",
+    .schemes = schemes,
+    .locks = kinds,
+    .make_admin = make_admin,
+    .dialect = connection_string::postgres_dialect,
+    .make_parser = framing::make_postgres_parser,
+    .local_servers = local::postgres_servers,
+    .programs = "postgres postmaster pgbouncer",
+    .default_locks = "postgres/advisory",
+    .table_locks = "postgres/advisory",
+    .table_variants =
+        "postgres/advisory:wait=nowait postgres/for_update:wait=nowait "
+        "postgres/for_update:wait=skip_locked",
+    .fault_topologies = "postgres",
+    .stand_in_locks = "postgres/advisory",
+    .client_topologies = "postgres postgres-replicated postgres-pgbouncer"};
 
 }  // namespace lockmark::postgres

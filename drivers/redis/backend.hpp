@@ -1,11 +1,24 @@
-// The URL schemes of Redis targets, each plain and with TLS.
+// The description of Redis as a backend.
 #pragma once
 
 #include <array>
 
-#include "harness/config/scheme.hpp"
+#include "drivers/backend.hpp"
+
+namespace lockmark::connection_string {
+dialect redis_dialect();
+}
+namespace lockmark::framing {
+std::unique_ptr<parser> make_redis_parser();
+}
+namespace lockmark::local {
+server_kind redis_servers();
+}
 
 namespace lockmark::redis {
+
+std::vector<lock_kind> kinds();  // lock_driver.cpp
+std::unique_ptr<server_admin> make_admin(loop& l, const driver_setup& setup);
 
 constexpr config::scheme single_server(std::string_view name, std::string_view usage) {
   return {.name = name,
@@ -51,5 +64,28 @@ inline constexpr std::array schemes{
     many_servers("rediss+clusters", "rediss+clusters://h1,h2[/db]", "redis-clusters"),
     many_servers("rediss+independent", "rediss+independent://h1,h2,h3[/db]", "redis-independent"),
 };
+
+inline constexpr backend backend_description{
+    .name = "redis",
+    .schemes = schemes,
+    .locks = kinds,
+    .make_admin = make_admin,
+    .dialect = connection_string::redis_dialect,
+    .make_parser = framing::make_redis_parser,
+    .local_servers = local::redis_servers,
+    .programs = "redis-server redis-sentinel valkey-server",
+    .keeps_data = false,
+    .default_locks = "redis/lua redis/redisson redis/redlock redis/sharded redis/redisson_write",
+    .table_locks = "redis/setnx redis/set_nx_px redis/lua redis/redisson redis/redlock",
+    .table_variants =
+        "redis/set_nx_px:release=del redis/set_nx_px:release=compare_then_del "
+        "redis/setnx:grant=exists redis/lua:watchdog=true redis/lua:script=loaded",
+    .libraries = "Redisson,Redlock",
+    .fault_topologies = "redis redis-independent",
+    .stand_in_locks = "redis/lua redis/redlock redis/sharded",
+    .client_topologies = "redis redis-sentinel redis-cluster redis-independent",
+    .client_features = feature::lease,
+    .client_expiry = feature::lease,
+    .key_separator = ':'};
 
 }  // namespace lockmark::redis
