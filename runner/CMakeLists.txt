@@ -19,8 +19,7 @@ lockmark_library(lm_runner OPTIMIZE Og
     servers/resolved_target.cpp servers/silent_targets.cpp
     ${agent_sources}
   USES ${agent_library} lm_limits lm_metrics lm_participants lm_proxy lm_report_html lm_workloads
-    lm_local lm_inject lm_combined lm_exec lm_memory lm_faulty lm_redis lm_zookeeper lm_etcd
-    lm_mysql lm_postgres lm_connection_string)
+    lm_local lm_inject lm_combined lm_exec lm_memory lm_faulty lm_backends lm_connection_string)
 write_libraries(${CMAKE_CURRENT_BINARY_DIR}/generated/lockmark_libraries.inc)
 target_include_directories(lm_runner PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 

@@ -168,12 +168,6 @@ bool is_test(std::string_view path) {
          path.ends_with("_fuzz.cpp") || path == "drivers/exec/testing/odd_adapter.cpp";
 }
 
-bool forbids(const direction& d, std::string_view path, std::string_view included) {
-  return starts_with_any(path, d.in) && !starts_with_any(path, d.except) &&
-         starts_with_any(included, d.forbidden) && !starts_with_any(included, d.allowed) &&
-         !(is_test(path) && starts_with_any(included, d.allowed_in_tests));
-}
-
 // "drivers/redis/" of "drivers/redis/lua.cpp" if `parent` is "drivers/"; empty outside of it.
 std::string_view subfolder_of(std::string_view path, std::string_view parent) {
   if (!path.starts_with(parent)) return {};
@@ -187,15 +181,32 @@ bool is_other_study(std::string_view path, std::string_view included) {
   return !mine.empty() && !other.empty() && mine != other;
 }
 
-// No driver uses another. Exceptions: the SQL drivers share drivers/sql, the faulty one wraps the
-// memory one, tests use the suite, and the interoperability test of our locks with the real clients
-// uses both.
+// The local topologies of a backend are built on deploy/local.
+bool plans_local_servers(std::string_view path) {
+  const std::string_view folder = subfolder_of(path, "drivers/");
+  return path == "drivers/local_servers.cpp" ||
+         (!folder.empty() && path.substr(folder.size()).starts_with("local/"));
+}
+
+bool forbids(const direction& d, std::string_view path, std::string_view included) {
+  if (plans_local_servers(path) && included.starts_with("deploy/local/")) return false;
+  if (path == "deploy/local/probe_test.cpp" && plans_local_servers(included)) return false;
+  if (path == "workloads/fault_catalogue.cpp" && included == "drivers/backends.hpp") return false;
+  return starts_with_any(path, d.in) && !starts_with_any(path, d.except) &&
+         starts_with_any(included, d.forbidden) && !starts_with_any(included, d.allowed) &&
+         !(is_test(path) && starts_with_any(included, d.allowed_in_tests));
+}
+
+// No driver uses another. Exceptions: the SQL drivers share drivers/sql, all parsers share
+// drivers/framing, the faulty driver wraps the memory one, tests use the suite, and the
+// interoperability test of our locks with the real clients uses both.
 bool is_other_driver(std::string_view path, std::string_view included) {
   const auto mine = subfolder_of(path, "drivers/");
   const auto other = subfolder_of(included, "drivers/");
   if (mine.empty() || other.empty() || mine == other) return false;
   if (mine == "drivers/conformance/") return false;  // has its own row above
   if (other == "drivers/conformance/") return !is_test(path);
+  if (other == "drivers/framing/") return !path.substr(mine.size()).starts_with("framing/");
   if (other == "drivers/sql/") return mine != "drivers/mysql/" && mine != "drivers/postgres/";
   if (path == "drivers/exec/interop_test.cpp") return false;
   return !(mine == "drivers/faulty/" && other == "drivers/memory/");
@@ -252,6 +263,29 @@ std::vector<violation> check_libraries(std::string_view path, std::string_view t
                        fmt::format("includes {}; a client library stays inside its driver: use "
                                    "what {} offers",
                                    included, library.folder)});
+    }
+  }
+  return found;
+}
+
+std::vector<violation> check_backend_names(std::string_view path, std::string_view text,
+                                           std::span<const std::string> backends) {
+  std::vector<violation> found;
+  const std::string code = code_only(text);
+  for (const std::string& name : backends) {
+    if (subfolder_of(path, "drivers/") == fmt::format("drivers/{}/", name)) continue;
+    for (auto at = text.find(name); at != text.npos; at = text.find(name, at + 1)) {
+      const std::string_view before = text.substr(0, at);
+      // code_only keeps the quotes of a string, but not those in a comment.
+      const auto follows = [&](std::string_view start) {
+        return before.ends_with(start) && code[at - start.size()] == '"';
+      };
+      if (code[at] == ' ' && !follows("\"") && !follows("\"drivers/")) continue;
+      if (text.substr(at).starts_with("redisson")) continue;  // a library
+      found.push_back({std::string{path}, static_cast<int>(std::ranges::count(before, '\n')) + 1,
+                       fmt::format("names {}; add a member to drivers/backend.hpp and read it "
+                                   "through drivers/backends.hpp",
+                                   name)});
     }
   }
   return found;
