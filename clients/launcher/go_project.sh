@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154  # launch and go.sh set the variables
-# Finds the files, the module and the workspace of a Go adapter. drivers/exec/go_sources.cpp must
-# choose the same ones.
+# Finds the files, the module and the workspace of a Go adapter.
+# lockmark embeds this file and calls print_go_package; see drivers/exec/project_query.hpp.
 
 # folder_with NAME: prints the nearest folder from $folder upward that has this file.
 folder_with() {
@@ -21,26 +21,34 @@ is_standalone() {
 
 # unless_program FILE...: prints the files, unless they are another program.
 unless_program() {
-  if [ $# -gt 0 ] && ! grep -q '^func main(' "$@"; then printf '%s\n' "$@"; fi
+  if [ $# -gt 0 ] && ! grep -qE '^func main\s*\(' "$@"; then printf '%s\0' "$@"; fi
 }
 
-# Prints the adapter's file and the rest of its package. A folder may also hold the project's own
-# command, or several adapters of one file each.
-adapter_files() {
+# Prints the other files of the adapter's package, for all platforms. A folder may also hold the
+# project's own command, or several adapters of one file each.
+print_go_package() {
   local sibling regular=() standalone=()
-  echo "$file"
-  for sibling in "$folder"/[!_]*.go; do
+  while IFS= read -rd '' sibling; do
     if [[ $sibling = "$file" || $sibling = *_test.go ]]; then continue; fi
-    if ! grep -qsE '^package main\b' "$sibling"; then continue; fi
     if is_standalone "$sibling"; then standalone+=("$sibling"); else regular+=("$sibling"); fi
-  done
+  done < <(grep -lsZE -D skip '^package main\b' "$folder"/[!_]*.go)
+  unless_program "${regular[@]}"
   if is_standalone "$file"; then unless_program "${standalone[@]}"; fi
-  # go ignores the build constraints of files that are named on its command line.
-  unless_program "${regular[@]}" | while IFS= read -r sibling; do
-    GO111MODULE=off GOFLAGS=$(go env GOFLAGS | grep -o -e '-tags=\S*') \
-      go list -e -find -f '{{join .IgnoredGoFiles "\n"}}' . 2>/dev/null |
-      grep -xF -- "${sibling##*/}" >/dev/null || echo "$sibling"
+}
+
+# Prints the files to compile. go ignores the build constraints of files on its command line.
+adapter_files() {
+  local sibling
+  echo "$file"
+  print_go_package | while IFS= read -rd '' sibling; do
+    if is_standalone "$sibling" || ! is_ignored "$sibling"; then echo "$sibling"; fi
   done
+}
+
+is_ignored() {
+  GO111MODULE=off GOFLAGS=$(go env GOFLAGS | grep -o -e '-tags=\S*') \
+    go list -e -find -f '{{join .IgnoredGoFiles "\n"}}' . 2>/dev/null |
+    grep -xF -- "${1##*/}" >/dev/null
 }
 
 # Prints the folder of each module in go.work.

@@ -66,7 +66,7 @@ if nearest_project "$resolved" && uses_maven; then
   # The classes need the JDK that Maven compiles them with.
   if $has_code && [ -x "${JAVA_HOME:-/none}/bin/javac" ]; then PATH=$JAVA_HOME/bin:$PATH; fi
   need java
-  cached java_project "$project $project_digest $(command -v java) ${MAVEN_ARGS:-}"
+  cached java_project "$project $(project_digest) $(command -v java) ${MAVEN_ARGS:-}"
   built=$entry
   path=$(<"$built/classpath")
   # A CLASSPATH from another checkout must not hide this project's classes.

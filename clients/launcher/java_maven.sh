@@ -28,6 +28,13 @@ mirror_project() {
   mirror "$top"
 }
 
+# Unlike $sources, this does not cover the adapter, so that editing it needs no Maven build.
+project_digest() {
+  find -L "${!poms[@]}" "${build_inputs[@]}" \( -name '.*' -o -name node_modules \) -prune -o \
+    -type f ! -name '*~' ! -name '*.log' ! -name '*.tmp' -print0 2>/dev/null |
+    LC_ALL=C sort -z | xargs -0 cksum -- 2>/dev/null | sha256sum || true
+}
+
 # Sets $maven to the project's wrapper, or else to mvn.
 choose_maven() {
   if [ -f "$root/mvnw" ] && [ -f "$root/.mvn/wrapper/maven-wrapper.properties" ]; then

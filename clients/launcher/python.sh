@@ -3,25 +3,8 @@
 # names a local library, or a package that the interpreter lacks, its requirements are installed
 # into the cache.
 
-# Moves $place to its parent, unless that is a home folder, a shared one such as /tmp, or outside
-# an agent's copy of the adapter.
-go_up() {
-  if [ "$place" -ef "${LOCKMARK_ADAPTER_COPY:-}" ]; then return 1; fi
-  place=${place%/*}
-  [ -n "$place" ] && [ ! -k "$place" ] && [ ! "$place" -ef ~ ]
-}
-
-# Sets $project to the nearest folder with a manifest, or to nothing.
-# drivers/exec/adapter_dependencies.cpp makes the same choice.
-find_project() {
-  local place=$folder
-  project=
-  until [ -f "$place/requirements.txt" ] || [ -f "$place/pyproject.toml" ] ||
-    [ -f "$place/setup.py" ]; do
-    if [ -e "$place/.git" ] || ! go_up; then return 0; fi
-  done
-  project=${place:-/}
-}
+# shellcheck source=clients/launcher/python_project.sh
+. "$here/launcher/python_project.sh"
 
 # find_environment FOLDER: sets $environment to the nearest virtual environment, if there is one.
 find_environment() {

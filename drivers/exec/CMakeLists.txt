@@ -6,9 +6,21 @@ lockmark_library(lm_exec
   USES lm_fingerprint lm_async lm_base lm_config fmt::fmt nlohmann_json::nlohmann_json)
 lockmark_library(lm_fingerprint
   SOURCES adapter_dependencies.cpp adapter_files.cpp code_digest.cpp dependency_list.cpp
-    fingerprint.cpp go_sources.cpp library_files.cpp maven_project.cpp node_imports.cpp sha256.cpp
+    fingerprint.cpp go_sources.cpp library_files.cpp node_imports.cpp project_query.cpp sha256.cpp
     source_references.cpp
   USES lm_base fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto)
+foreach(language go java python)
+  set(script ${PROJECT_SOURCE_DIR}/clients/launcher/${language}_project.sh)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${script})
+  file(READ ${script} lm_${language}_script)
+endforeach()
+file(CONFIGURE OUTPUT generated/project_scripts.cpp @ONLY CONTENT [[
+namespace lockmark::exec {
+extern const char* const project_scripts =
+    R"lockmark(@lm_go_script@@lm_java_script@@lm_python_script@)lockmark";
+}
+]])
+lockmark_generated(lm_fingerprint scripts ${CMAKE_CURRENT_BINARY_DIR}/generated/project_scripts.cpp)
 
 lockmark_test_library(lm_exec_readme SOURCES testing/readme.cpp USES fmt::fmt)
 lockmark_test(exec_unit_test SOURCES wire_test.cpp link_test.cpp session_test.cpp driver_test.cpp

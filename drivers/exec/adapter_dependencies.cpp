@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <map>
 #include <optional>
 #include <set>
@@ -11,8 +10,8 @@
 
 #include "drivers/exec/go_sources.hpp"
 #include "drivers/exec/library_files.hpp"
-#include "drivers/exec/maven_project.hpp"
 #include "drivers/exec/node_imports.hpp"
+#include "drivers/exec/project_query.hpp"
 #include "drivers/exec/source_references.hpp"
 
 namespace lockmark::exec {
@@ -37,24 +36,6 @@ bool is_script_pattern(const std::string& literal) {
 
 bool is_python_project(const path& folder) {
   return is_existing_file(folder / "pyproject.toml") || is_existing_file(folder / "setup.py");
-}
-
-// The nearest folder with a Python manifest, or an empty path. clients/launcher/python.sh makes the
-// same choice. A home folder or a shared one, such as /tmp, is not the project of its subfolders.
-path python_project_of(path folder) {
-  const char* const home = std::getenv("HOME");
-  while (!is_python_project(folder) && !is_existing_file(folder / "requirements.txt")) {
-    std::error_code unknown;
-    if (std::filesystem::exists(folder / ".git", unknown)) return {};
-    folder = folder.parent_path();
-    const auto mode = std::filesystem::status(folder, unknown).permissions();
-    if (!folder.has_relative_path() ||
-        (mode & std::filesystem::perms::sticky_bit) != std::filesystem::perms::none ||
-        (home != nullptr && std::filesystem::equivalent(folder, home, unknown))) {
-      return {};
-    }
-  }
-  return folder;
 }
 
 // The folders of the npm workspaces that the package in `root` declares.
@@ -82,9 +63,7 @@ class dependency_search {
       scan(path(found_.files[next]));
     }
     // These are not scanned, because a project has many files and its POM names what it needs.
-    if (adapter.extension() == ".java") {
-      for (const path& file : maven_project_files(folder_)) add(file);
-    }
+    if (adapter.extension() == ".java") add_maven_project();
     if (!is_full()) return;
     found_.gaps.push_back(fmt::format("there are more than {} local files", max_library_files));
   }
@@ -113,9 +92,36 @@ class dependency_search {
     return std::move(listing.files);
   }
 
+  std::vector<std::string> query(const char* function) {
+    auto fields = query_project(function, found_.files.front());
+    if (fields) return std::move(*fields);
+    found_.gaps.emplace_back("bash could not search for the adapter's project");
+    return {};
+  }
+
+  void add_maven_project() {
+    const std::vector<std::string> fields = query("print_maven_inputs");
+    for (std::size_t i = 0; i + 1 < fields.size(); i += 2) {
+      if (fields[i + 1].empty()) {
+        add(fields[i]);
+      } else {
+        add_tree(sendable_path(fields[i], fields[i + 1]));
+      }
+    }
+  }
+
+  void add_tree(const path& place) {
+    if (is_full() || is_hidden_or_installed(place)) return;
+    if (!is_output_file(place)) add(place);
+    std::error_code unknown;
+    if (!is_existing_folder(place) || !trees_.insert(canonical(place, unknown)).second) return;
+    for (const path& entry : folder_entries(place)) add_tree(entry);
+  }
+
   void add_python_project() {
-    const path root = python_project_of(folder_);
-    if (root.empty()) return;
+    const std::vector<std::string> project = query("print_python_project");
+    if (project.empty()) return;
+    const path root = project.front();
     import_roots_.push_back(root / "src");
     if (root != folder_) import_roots_.push_back(root);
     add_requirements(root, root / "requirements.txt");
@@ -245,7 +251,8 @@ class dependency_search {
   }
 
   void add_go_project(const path& adapter) {
-    for (const path& file : go_.emplace(adapter).own_files()) add(file);
+    const std::vector<std::string> package = query("print_go_package");
+    for (const path& file : go_.emplace(adapter, package).own_files()) add(file);
   }
 
   void add_go_package(const std::string& import) {
@@ -316,6 +323,7 @@ class dependency_search {
   std::vector<path> import_roots_;
   std::set<path> seen_;
   std::set<path> manifests_;  // requirements files and libraries that have been followed
+  std::set<path> trees_;      // canonical, because links can form a loop
   local_sources found_;
   std::optional<go_project> go_;
   std::map<std::string, path> workspace_;  // by package name

@@ -255,6 +255,27 @@ TEST_F(local_files, a_pom_brings_its_parent_and_its_jars) {
               UnorderedElementsAre("app/Lock.java", "app/pom.xml", "pom.xml", "app/lib/a.jar"));
 }
 
+TEST_F(local_files, links_in_a_maven_project_do_not_loop) {
+  for (const char* name : {"pom.xml", "src/main/A.java", "src/main/a.log"}) write(name);
+  std::filesystem::create_directory_symlink(".", folder_ / "src/main/again");
+  EXPECT_THAT(names_for("Lock.java"), ElementsAre("Lock.java", "pom.xml", "src/main/A.java"));
+}
+
+TEST_F(local_files, the_project_of_an_agents_copy_ends_at_that_copy) {
+  for (const char* name : {"requirements.txt", "copy/lock.py"}) write(name);
+  setenv("LOCKMARK_ADAPTER_COPY", (folder_ / "copy").c_str(), 1);
+  EXPECT_THAT(names_for("copy/lock.py"), ElementsAre("copy/lock.py"));
+  unsetenv("LOCKMARK_ADAPTER_COPY");
+}
+
+TEST_F(local_files, a_project_that_cannot_be_searched_is_a_gap) {
+  const char* const folders = std::getenv("PATH");
+  const std::string usual = folders == nullptr ? "" : folders;
+  setenv("PATH", folder_.c_str(), 1);
+  EXPECT_THAT(find_local_sources(folder_ / "lock.py").gaps, ElementsAre(HasSubstr("bash")));
+  setenv("PATH", usual.c_str(), 1);
+}
+
 TEST_F(local_files, a_home_folder_is_not_searched_and_links_do_not_loop) {
   write("lib/a.py");
   std::filesystem::create_directory_symlink(".", folder_ / "lib/again");
@@ -306,7 +327,6 @@ TEST(source_references, random_text_yields_only_its_own_parts) {
          {string_literals, python_imports, requirement_words, requirement_paths, node_workspaces}) {
       for (const std::string& name : find(text)) ASSERT_THAT(text, HasSubstr(name));
     }
-    for (const std::string& name : read_pom(text).inputs) EXPECT_THAT(text, HasSubstr(name));
     for (const std::string& name : java_names(text)) {
       ASSERT_TRUE(name.front() != '/' && name.find('.') == std::string::npos) << text;
     }

@@ -21,19 +21,6 @@ path nearest_folder_with(path folder, const char* name) {
   return folder;
 }
 
-// Whether a line of the file begins with these whole words.
-bool has_line(const path& file, std::string_view start) {
-  const std::string text = source_text(file);
-  return std::ranges::any_of(split(text, '\n'), [start](std::string_view line) {
-    return line.starts_with(start) && (line.size() == start.size() ||
-                                       line.find_first_of(" \t\r(", start.size()) == start.size());
-  });
-}
-
-bool is_standalone(const path& file) {
-  return has_line(file, "//go:build ignore");
-}
-
 bool is_package_source(const path& file) {
   const path type = file.extension();
   const bool is_source = type == ".go" || type == ".s" || type == ".c" || type == ".h";
@@ -61,8 +48,8 @@ std::vector<std::string> used_folders(const std::string& workspace) {
 
 }  // namespace
 
-go_project::go_project(const path& adapter) {
-  add_package_of(adapter);
+go_project::go_project(const path& adapter, const std::vector<std::string>& package)
+    : own_files_(package.begin(), package.end()) {
   const auto imports_stub = [](const path& file) {
     return source_text(file).find("/_lockmark\"") != std::string::npos;
   };
@@ -89,23 +76,6 @@ go_project::go_project(const path& adapter) {
   if (uses_vendor && !root.empty() && is_existing_file(root / "vendor" / "modules.txt")) {
     vendor_ = root / "vendor";
     own_files_.push_back(vendor_ / "modules.txt");
-  }
-}
-
-// A folder may also hold the project's own command, or several adapters of one file each.
-void go_project::add_package_of(const path& adapter) {
-  std::vector<path> regular;
-  std::vector<path> standalone;
-  for (const path& file : folder_entries(adapter.parent_path())) {
-    if (file == adapter || file.extension() != ".go" || !is_package_source(file)) continue;
-    if (file.filename().string().starts_with('_') || !has_line(file, "package main")) continue;
-    (is_standalone(file) ? standalone : regular).push_back(file);
-  }
-  if (!is_standalone(adapter)) standalone.clear();
-  const auto is_program = [](const path& file) { return has_line(file, "func main"); };
-  for (const std::vector<path>* group : {&regular, &standalone}) {
-    if (std::ranges::any_of(*group, is_program)) continue;
-    own_files_.insert(own_files_.end(), group->begin(), group->end());
   }
 }
 

@@ -1,5 +1,5 @@
-// Finds the local files of a Go adapter's module and workspace. clients/launcher/go_project.sh must
-// choose the same ones.
+// Finds the local files of a Go adapter's module and workspace. It does not ask go, whose answers
+// depend on the platform and the environment.
 #pragma once
 
 #include <filesystem>
@@ -12,7 +12,8 @@ namespace lockmark::exec {
 
 class go_project {
  public:
-  explicit go_project(const std::filesystem::path& adapter);
+  // `package` has the other files of the adapter's package.
+  go_project(const std::filesystem::path& adapter, const std::vector<std::string>& package);
 
   // The manifests and the other files of the adapter's package. Some may not exist.
   const std::vector<std::filesystem::path>& own_files() const { return own_files_; }
@@ -21,7 +22,6 @@ class go_project {
   std::vector<std::filesystem::path> take_package(const std::string& import);
 
  private:
-  void add_package_of(const std::filesystem::path& adapter);
   void add_modules(const std::filesystem::path& manifest);
 
   std::vector<std::filesystem::path> own_files_;

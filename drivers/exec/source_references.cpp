@@ -70,17 +70,6 @@ std::string_view requirement_path(std::string_view word) {
   return word.substr(0, word.find_first_of("[;"));
 }
 
-// Such as systemPath, sourceDirectory, configLocation and inputSpec.
-bool is_pom_input_tag(std::string_view tag) {
-  std::string name(tag);
-  for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  for (const char* other : {"/", " ", "output", "test", "generated", "working", "target"}) {
-    if (name.find(other) != std::string::npos) return false;
-  }
-  return std::ranges::any_of(split("directory dir file location path root source spec", ' '),
-                             [&name](std::string_view ending) { return name.ends_with(ending); });
-}
-
 }  // namespace
 
 std::vector<std::string> string_literals(std::string_view source) {
@@ -220,29 +209,6 @@ std::vector<std::string> node_workspaces(std::string_view source) {
   if (field == manifest.end()) return found;
   for (const auto& glob : field->contains("packages") ? field->at("packages") : *field) {
     if (glob.is_string()) found.push_back(glob.get<std::string>());
-  }
-  return found;
-}
-
-pom_references read_pom(std::string_view source) {
-  pom_references found;
-  bool is_in_resource = false;
-  for (const std::string_view element : split_at(source, "<")) {
-    const auto end = std::min(element.find('>'), element.size() - 1);
-    const std::string_view tag = element.substr(0, end);
-    std::string_view name = trimmed(element.substr(end + 1));
-    if (!strip_prefix(name, "${project.basedir}/")) strip_prefix(name, "${basedir}/");
-    if (name.starts_with('/') || name.find('$') != name.npos) name = {};
-    if (tag == "resource" || tag == "/resource") is_in_resource = tag == "resource";
-    if (tag == "parent") found.parent = "../pom.xml";
-    if (tag.starts_with("relativePath")) {
-      found.parent = name;
-    } else if (tag == "module" && !name.empty()) {
-      found.modules.emplace_back(name);
-    } else if (tag == "directory" ? is_in_resource : is_pom_input_tag(tag)) {
-      const bool is_built = name == "target" || name.find("target/") != name.npos;
-      if (!name.empty() && !is_built) found.inputs.emplace_back(name);
-    }
   }
   return found;
 }

@@ -36,15 +36,6 @@ std::vector<std::pair<std::string, std::string>> node_dependencies(std::string_v
 // The patterns of the workspaces in a package.json.
 std::vector<std::string> node_workspaces(std::string_view source);
 
-// The relative paths in a pom.xml.
-struct pom_references {
-  std::string parent;  // empty if it is not local
-  std::vector<std::string> modules;
-  std::vector<std::string> inputs;  // such as system jars, source folders and plugin settings
-};
-
-pom_references read_pom(std::string_view source);
-
 // Pairs of an import path and a relative folder: the module of a go.mod, with the folder ".", and
 // the modules that it replaces with local folders.
 std::vector<std::pair<std::string, std::string>> go_modules(std::string_view source);

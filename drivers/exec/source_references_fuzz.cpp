@@ -21,7 +21,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   exec::project_name(text);
   exec::node_dependencies(text);
   exec::node_workspaces(text);
-  exec::read_pom(text);
   exec::parse_dependency_list(text);
   return 0;
 }
