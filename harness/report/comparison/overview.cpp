@@ -1,5 +1,6 @@
 // The default table: one row per lock, with columns from three scenarios.
 #include <algorithm>
+#include <array>
 
 #include "harness/report/comparison/findings.hpp"
 #include "harness/report/comparison/layouts.hpp"
@@ -8,6 +9,18 @@
 
 namespace lockmark::report {
 namespace {
+
+struct overview_column {
+  std::string_view group, scenario, metric;
+  std::string_view head{};  // empty: the metric's own heading
+};
+
+constexpr std::array overview_columns{
+    overview_column{"many keys", peak_scenario, "tps", "peak TPS"},
+    overview_column{"1 client", latency_scenario, "p50"},
+    overview_column{"one hot key", hot_key_scenario, "success_rate"},
+    overview_column{"one hot key", hot_key_scenario, "p99", "p99 wait"},
+    overview_column{"one hot key", hot_key_scenario, "fairness"}};
 
 // Null if the table was interrupted before that scenario.
 const row* in_scenario(const row_refs& rows, std::string_view scenario) {
@@ -25,28 +38,23 @@ row_refs column_of(const std::vector<row_refs>& locks, std::string_view scenario
 
 sheet_table overview_table(const std::vector<row_refs>& locks, findings& found, language in) {
   const auto t = [in](std::string_view english) { return translated(english, in); };
-  sheet_table table{.title = "",
-                    .columns = {{"", t("lock"), false},
-                                {t("many keys"), t("peak TPS")},
-                                {t("1 client"), t("p50")},
-                                {t("one hot key"), t("success")},
-                                {t("one hot key"), t("p99 wait")},
-                                {t("one hot key"), t("fairness")},
-                                {"", t("safety"), false}}};
+  sheet_table table{.title = "", .columns = {{"", t("lock"), false}}};
+  for (const overview_column& c : overview_columns) {
+    const std::string_view head = c.head.empty() ? known_figure(c.metric).column.head : c.head;
+    table.columns.push_back({t(c.group), t(head)});
+  }
+  table.columns.push_back({"", t("safety"), false});
   if (found.has_several_topologies()) {
     table.columns.insert(table.columns.begin() + 1, {"", t("cluster mode"), false});
     table.key_columns = 2;
   }
   for (const row_refs& lock : locks) {
     const row& first = *lock.front();
-    const row* const hot = in_scenario(lock, hot_key_scenario);
-    std::vector<sheet_cell> cells{found.lock_cell(lock, name_with_options(first)),
-                                  found.metric_cell(in_scenario(lock, peak_scenario), "tps"),
-                                  found.metric_cell(in_scenario(lock, latency_scenario), "p50"),
-                                  found.metric_cell(hot, "success_rate"),
-                                  found.metric_cell(hot, "p99"),
-                                  found.metric_cell(hot, "fairness"),
-                                  found.exclusion_cell(lock)};
+    std::vector<sheet_cell> cells{found.lock_cell(lock, name_with_options(first))};
+    for (const overview_column& c : overview_columns) {
+      cells.push_back(found.metric_cell(in_scenario(lock, c.scenario), c.metric));
+    }
+    cells.push_back(found.exclusion_cell(lock));
     if (!std::ranges::all_of(lock, &row::is_unmeasured))
       cells.back().text += ", " + t(first.shown_safety());
     const auto unfinished =

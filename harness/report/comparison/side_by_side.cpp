@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <memory>
 
 #include "harness/base/lists.hpp"
@@ -18,14 +19,10 @@
 namespace lockmark::report {
 namespace {
 
-struct compared_metric {
-  const char* name;
-  const char* head;
-};
-
-constexpr std::array compared_metrics{
-    compared_metric{"tps", "TPS"}, compared_metric{"p50", "p50"}, compared_metric{"p99", "p99"},
-    compared_metric{"success_rate", "success"}, compared_metric{"recovery", "next grant"}};
+std::vector<std::reference_wrapper<const figure>> compared_metrics() {
+  return {known_figure("tps"), known_figure("p50"), known_figure("p99"),
+          known_figure("success_rate"), known_figure("recovery")};
+}
 
 struct table_side {
   std::string letter;
@@ -142,8 +139,7 @@ class two_tables {
     for (const row_pair& p : pairs_) {
       json one{{"a", side_json(p.a)}, {"b", side_json(p.b)}};
       set_fields(identity_fields(p), one);
-      for (const compared_metric& m : compared_metrics) {
-        const figure& f = known_figure(m.name);
+      for (const figure& f : compared_metrics()) {
         set_fields(change_fields(p, f), one["metrics"][std::string(f.csv)]);
       }
       all["rows"].push_back(std::move(one));
@@ -154,9 +150,7 @@ class two_tables {
   std::string as_csv(const verdicts::verdict& v) const {
     std::vector<record> records;
     for (const row_pair& p : pairs_) {
-      for (const compared_metric& m : compared_metrics) {
-        records.push_back(csv_record(p, known_figure(m.name)));
-      }
+      for (const figure& f : compared_metrics()) records.push_back(csv_record(p, f));
     }
     const row none;
     return csv_document(csv_record({&none, nullptr}, known_figure("tps")), records, v);
@@ -212,8 +206,8 @@ class two_tables {
   }
 
   static bool has_incomparable_values(const row_pair& p) {
-    return std::ranges::any_of(compared_metrics, [&p](const compared_metric& m) {
-      const change_kind kind = change_of(p, known_figure(m.name)).kind;
+    return std::ranges::any_of(compared_metrics(), [&p](const figure& f) {
+      const change_kind kind = change_of(p, f).kind;
       return kind == change_kind::bound || kind == change_kind::invalid;
     });
   }
@@ -259,8 +253,8 @@ class two_tables {
   // "TPS, p99"
   static std::string changed_metrics(const row_pair& p, change_kind kind, language in) {
     std::vector<std::string> heads;
-    for (const compared_metric& m : compared_metrics) {
-      if (change_of(p, known_figure(m.name)).kind == kind) heads.push_back(translated(m.head, in));
+    for (const figure& f : compared_metrics()) {
+      if (change_of(p, f).kind == kind) heads.push_back(translated(f.column.head, in));
     }
     return joined(heads);
   }
@@ -281,11 +275,10 @@ class two_tables {
     sheet_table table{scenario, {{"", translated("lock", in_), false}}};
     table.range_note = translated("Parentheses show the range of the runs.", in_);
     for (const row_pair& p : pairs) table.rows.emplace_back().push_back({label_of(p)});
-    for (const compared_metric& m : compared_metrics) {
-      const figure& f = known_figure(m.name);
+    for (const figure& f : compared_metrics()) {
       if (!is_informative(f, pairs)) continue;
       for (const char* name : {"A", "B", "change"}) {
-        table.columns.push_back({translated(m.head, in_), translated(name, in_)});
+        table.columns.push_back({translated(f.column.head, in_), translated(name, in_)});
       }
       for (std::size_t i = 0; i < pairs.size(); ++i) {
         table.rows[i].push_back(side_cell(*pairs[i].a, f, to));
@@ -315,10 +308,9 @@ class two_tables {
     for (const row_pair& p : its) {
       table.rows.push_back({sheet_cell{label_of(p)}, sheet_cell{scenario_text(p.either(), in_)}});
     }
-    for (const compared_metric& m : compared_metrics) {
-      const figure& f = known_figure(m.name);
+    for (const figure& f : compared_metrics()) {
       if (!is_informative(f, its)) continue;
-      table.columns.push_back({"", translated(m.head, in_)});
+      table.columns.push_back({"", translated(f.column.head, in_)});
       for (std::size_t i = 0; i < its.size(); ++i) {
         table.rows[i].push_back(side_cell(its[i].either(), f, to));
       }
