@@ -2,6 +2,7 @@
 // claims are derived from it.
 //
 // To add a figure: write it to run.json, describe it in run.schema.json, and add its row here.
+// Its CSV column comes after the released ones, whose order is fixed in table.cpp.
 #pragma once
 
 #include <cstdint>

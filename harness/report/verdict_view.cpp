@@ -1,6 +1,9 @@
 #include "harness/report/verdict_view.hpp"
 
+#include <algorithm>
+
 #include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/report/output.hpp"
 #include "harness/report/sheet/sheet.hpp"
 #include "harness/verdict/saved.hpp"
@@ -125,10 +128,19 @@ std::string json_document(nlohmann::ordered_json content, const verdicts::verdic
   return json_document(content);
 }
 
-std::string csv_document(record columns, std::vector<record> records, const verdicts::verdict& v) {
+std::string csv_document(record columns, std::vector<record> records, const verdicts::verdict& v,
+                         std::string_view first_columns) {
   const record added{{"command_grade", name_of(v.is())}, {"limits", limit_lines(v)}};
-  append_fields(added, columns);
-  for (record& r : records) append_fields(added, r);
+  const std::vector<std::string_view> order = split(first_columns, ',');
+  const auto position = [&order](const record::value_type& field) {
+    return std::ranges::find(order, field.first);
+  };
+  const auto complete = [&](record& fields) {
+    append_fields(added, fields);
+    std::ranges::stable_sort(fields, {}, position);
+  };
+  complete(columns);
+  std::ranges::for_each(records, complete);
   return csv_document(columns, records);
 }
 

@@ -36,6 +36,8 @@ std::vector<std::string> limit_lines(const verdicts::verdict& v);
 std::string json_document(nlohmann::ordered_json content, const verdicts::verdict& v);
 
 // Appends the columns `command_grade` and `limits`.
-std::string csv_document(record columns, std::vector<record> records, const verdicts::verdict& v);
+// The comma-separated `first_columns` come first, in that order. The others keep their order.
+std::string csv_document(record columns, std::vector<record> records, const verdicts::verdict& v,
+                         std::string_view first_columns = {});
 
 }  // namespace lockmark::report

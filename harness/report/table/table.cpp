@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <iterator>
 #include <memory>
 #include <utility>
 
@@ -16,12 +15,16 @@ namespace {
 
 using json = nlohmann::ordered_json;
 
-void add_csv(record& fields, const row& r, bool of_verdict) {
-  for (const figure& f : figures()) {
-    if (f.csv.empty() || f.of_verdict != of_verdict) continue;
-    fields.emplace_back(f.csv, value_json(f, r[f.name]));
-  }
-}
+// Other programs read CSV columns by position, so this list only grows at its end. Columns that are
+// not listed follow those that are.
+constexpr std::string_view csv_column_order =
+    "lock,topology,implementation,scenario,success_rate,tps,samples,p50_ns,p90_ns,p99_ns,p999_ns,"
+    "max_ns,handoff_p50_ns,fairness,worst_success,worst_p99_ns,commands_per_acquire,"
+    "server_commands_per_acquire,recovery_ns,safety_class,durability,violations,valid,bound,"
+    "complete,reasons,run,runs,tps_low,tps_high,rank,progress,errors,top_error,top_error_count,"
+    "bound_metrics,connections,reimplementation,sweep,measured,name,client_file,safety_declared,"
+    "started_utc,cpu,server_version,client_version,lockmark_version,grade,headline,command_grade,"
+    "limits";
 
 // Null for runs from before these were recorded.
 record progress_and_error_fields(const row& r) {
@@ -61,10 +64,11 @@ record csv_fields(const row& r) {
                 {"topology", r.topology},
                 {"implementation", r.implementation},
                 {"scenario", r.scenario}};
-  add_csv(fields, r, false);
+  for (const figure& f : figures()) {
+    if (!f.csv.empty()) fields.emplace_back(f.csv, value_json(f, r[f.name]));
+  }
   fields.emplace_back("safety_class", r.safety_class);
   fields.emplace_back("durability", r.durability.empty() ? json() : json(r.durability));
-  add_csv(fields, r, true);
   fields.emplace_back("valid", r.valid);
   fields.emplace_back("bound", r.bound);
   fields.emplace_back("complete", r.complete);
@@ -75,9 +79,9 @@ record csv_fields(const row& r) {
   fields.emplace_back("tps_low", tps ? json(tps->low) : json());
   fields.emplace_back("tps_high", tps ? json(tps->high) : json());
   fields.emplace_back("rank", r.rank ? json(*r.rank) : json());
-  std::ranges::move(progress_and_error_fields(r), std::back_inserter(fields));
+  append_fields(progress_and_error_fields(r), fields);
   fields.emplace_back("bound_metrics", joined(bound_metrics(r), {}, " "));
-  std::ranges::move(setup_fields(r), std::back_inserter(fields));
+  append_fields(setup_fields(r), fields);
   return fields;
 }
 
@@ -104,7 +108,7 @@ std::string table_csv(const std::vector<row>& rows, const verdicts::verdict& of_
   std::vector<record> records;
   records.reserve(rows.size());
   for (const row& r : rows) records.push_back(csv_fields(r));
-  return csv_document(csv_fields(row{}), std::move(records), of_command);
+  return csv_document(csv_fields(row{}), std::move(records), of_command, csv_column_order);
 }
 
 std::string table_json(const std::vector<row>& rows, const verdicts::verdict& of_command) {

@@ -5,11 +5,15 @@
 #include <gtest/gtest.h>
 
 #include <array>
+#include <filesystem>
+#include <fstream>
 #include <nlohmann/json.hpp>
 #include <sstream>
 
+#include "harness/base/lists.hpp"
 #include "harness/report/testing/rendered.hpp"
 #include "harness/report/testing/sample_rows.hpp"
+#include "harness/report/verdict_view.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -134,6 +138,25 @@ TEST(table, csv) {
 }
 
 // The keys are a contract: exactly these, in every row.
+TEST(table, csv_starts_with_the_columns_of_each_release) {
+  const std::string header = lines_of(table_csv({measured_row()}))[0];
+  int checked = 0;
+  for (const auto& release : std::filesystem::directory_iterator("tests/compatibility/releases")) {
+    if (release.path().filename() == "d4953ab") continue;  // later releases have another order
+    const auto interface = nlohmann::json::parse(std::ifstream(release.path() / "interface.json"));
+    const std::vector<std::string> columns = interface.at("csv").at("table/table.csv");
+    EXPECT_THAT(header, testing::StartsWith(joined(columns, {}, ","))) << release.path();
+    ++checked;
+  }
+  EXPECT_GE(checked, 3);
+}
+
+TEST(table, a_new_csv_column_follows_the_listed_ones) {
+  const record fields{{"lock", "a"}, {"new", 1}, {"tps", 2}, {"newer", 3}};
+  EXPECT_EQ(csv_document(fields, {fields}, verdicts::conclude({}), "lock,tps,command_grade,limits"),
+            "lock,tps,command_grade,limits,new,newer\r\na,2,undecided,,1,3\r\n");
+}
+
 TEST(table, json_keys) {
   const json rows = json::parse(table_json(all_kinds()));
   ASSERT_EQ(rows.size(), 4U);
