@@ -44,11 +44,6 @@ std::string show(const figure& f, const report::figure& of) {
   return fmt::format("{} ({} to {})", one(f.median()), one(f.least()), one(f.most()));
 }
 
-double figure::median() const {
-  const std::size_t half = values.size() / 2;
-  return values.size() % 2 == 1 ? values[half] : (values[half - 1] + values[half]) / 2;
-}
-
 const std::vector<report::recorded_run>& evidence::of_label(std::string_view label) const {
   static const std::vector<report::recorded_run> none;
   const auto found = runs_.find(label);

@@ -10,6 +10,7 @@
 
 #include "harness/report/figures.hpp"
 #include "harness/report/read.hpp"
+#include "harness/stats/median.hpp"
 
 namespace lockmark::claims {
 
@@ -20,7 +21,7 @@ struct figure {
   std::vector<double> values;  // sorted
   double least() const { return values.front(); }
   double most() const { return values.back(); }
-  double median() const;
+  double median() const { return stats::median(values); }
 };
 
 // "8200/s", "1.2 ms (1.1 ms to 1.4 ms)", "52 %".

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "harness/stats/median.hpp"
+
 namespace lockmark::gate {
 namespace {
 
@@ -44,7 +46,7 @@ double without_overhead(double per_grant, double grants, double clients) {
 std::optional<double> steady_count(const std::vector<round_blocks>& side, std::size_t index,
                                    std::size_t least_blocks) {
   const std::vector<double> values = values_of(side, index);
-  const double usual = median_of(values);
+  const double usual = stats::median(values);
   const auto equal = static_cast<std::size_t>(std::ranges::count(values, usual));
   const bool is_steady =
       usual == std::round(usual) && equal >= least_blocks && 4 * equal >= 3 * values.size();

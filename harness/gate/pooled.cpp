@@ -4,6 +4,7 @@
 #include <cmath>
 #include <functional>
 
+#include "harness/stats/median.hpp"
 #include "harness/stats/random.hpp"
 
 namespace lockmark::gate {
@@ -109,7 +110,7 @@ double largest_share(std::size_t hits, std::size_t trials) {
 slow_blocks count_against_stored(const metric& m, std::size_t index, const samples& all) {
   const std::vector<double> stored = values_of(all.baseline, index);
   const std::vector<double> measured = values_of(all.candidate, index);
-  const double usual = median_of(stored);
+  const double usual = stats::median(stored);
   const auto count = [&](const std::vector<double>& values) {
     return static_cast<std::size_t>(std::ranges::count_if(values, [&](double value) {
       return worsening(m, usual, value) > std::log(counted_factor(m));

@@ -4,6 +4,8 @@
 #include <limits>
 #include <numeric>
 
+#include "harness/stats/median.hpp"
+
 namespace lockmark::gate {
 namespace {
 
@@ -98,8 +100,7 @@ std::size_t rank_shift::quantile(double p) const {
 }
 
 double rank_shift::hodges_lehmann() const {
-  const std::size_t half = points_.size() / 2;
-  return points_.size() % 2 == 1 ? points_[half] : (points_[half - 1] + points_[half]) / 2;
+  return stats::median(points_);
 }
 
 // The k-th smallest fails to bound the shift if fewer than k points lie below it, which has

@@ -4,6 +4,8 @@
 #include <limits>
 #include <utility>
 
+#include "harness/stats/median.hpp"
+
 namespace lockmark::gate {
 namespace {
 
@@ -16,8 +18,8 @@ difference median_difference(const std::vector<difference>& all) {
     lowest.push_back(d.may_be_lower ? -far : d.value);
     highest.push_back(d.may_be_higher ? far : d.value);
   }
-  const double value = median_of(values);
-  return {value, median_of(lowest) < value, median_of(highest) > value};
+  const double value = stats::median(values);
+  return {value, stats::median(lowest) < value, stats::median(highest) > value};
 }
 
 }  // namespace
@@ -31,13 +33,6 @@ std::vector<round_blocks> rounds_of(std::vector<block> blocks) {
     (same == all.end() ? all.emplace_back() : *same).push_back(std::move(b));
   }
   return all;
-}
-
-double median_of(std::vector<double> values) {
-  if (values.empty()) return 0;
-  std::ranges::sort(values);
-  const std::size_t half = values.size() / 2;
-  return values.size() % 2 == 1 ? values[half] : (values[half - 1] + values[half]) / 2;
 }
 
 value_doubt doubt_in(const block& b, std::size_t index) {
@@ -59,7 +54,7 @@ std::vector<double> round_medians(const std::vector<round_blocks>& side, std::si
     std::vector<double> values;
     values.reserve(r.size());
     for (const block& b : r) values.push_back(b.values[index]);
-    all.push_back(median_of(std::move(values)));
+    all.push_back(stats::median(std::move(values)));
   }
   return all;
 }

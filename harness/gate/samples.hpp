@@ -56,9 +56,6 @@ struct samples {
 // Stored blocks, grouped by their process.
 std::vector<round_blocks> rounds_of(std::vector<block> blocks);
 
-// 0 for an empty list.
-double median_of(std::vector<double> values);
-
 // In these functions, `index` is the position of the metric in each block's values.
 value_doubt doubt_in(const block& b, std::size_t index);
 std::vector<double> values_of(const std::vector<round_blocks>& side, std::size_t index);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "harness/gate/counts.hpp"
+#include "harness/stats/median.hpp"
 #include "harness/stats/random.hpp"
 
 namespace lockmark::gate {
@@ -204,8 +205,8 @@ metric session::as_compared(std::size_t index) const {
 bool session::is_exact_count_worse(std::size_t index) const {
   const metric& m = metrics_[index];
   if (!m.is_counted_by_server) return is_count_worse(m, index, all_);
-  return exactly_worse(m, worsening(m, median_of(values_of(all_.baseline, index)),
-                                    median_of(values_of(all_.candidate, index))));
+  return exactly_worse(m, worsening(m, stats::median(values_of(all_.baseline, index)),
+                                    stats::median(values_of(all_.candidate, index))));
 }
 
 std::unique_ptr<shift_test> session::test_of(const metric& m, std::size_t index) const {

@@ -7,6 +7,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/gate/session.hpp"
+#include "harness/stats/median.hpp"
 
 namespace lockmark::gate {
 namespace {
@@ -167,8 +168,8 @@ finding session::find(std::size_t index) const {
     f.shown.p_value = test->p_value();
     f.missed = rarity_of(f.of, count_slow_blocks(f.of, index, all_), rounds());
   } else {
-    f.baseline = median_of(values_of(all_.baseline, index));
-    f.candidate = median_of(values_of(all_.candidate, index));
+    f.baseline = stats::median(values_of(all_.baseline, index));
+    f.candidate = stats::median(values_of(all_.candidate, index));
     f.shown = assess(f.of, *test, is_final());
   }
   if (f.of.exact) return find_count(std::move(f), index);

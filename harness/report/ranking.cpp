@@ -9,6 +9,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/report/row.hpp"
+#include "harness/stats/median.hpp"
 
 namespace lockmark::report {
 namespace {
@@ -40,7 +41,7 @@ void merge_figure(row& into, const std::vector<row>& repeats, std::size_t at) {
     into.values[at].value.reset();
     return;
   }
-  into.values[at] = known[known.size() / 2];
+  into.values[at] = stats::upper_median(known);
   if (!known.back().censored)
     into.intervals[at] = {known.front().value.value_or(0), known.back().value.value_or(0)};
 }
@@ -101,7 +102,7 @@ row merged(std::vector<row> repeats) {
     std::erase_if(repeats, [](const row& r) { return !r.valid; });
   }
   std::ranges::stable_sort(repeats, std::greater{}, [](const row& r) { return slowness(r); });
-  row one = repeats[repeats.size() / 2];
+  row one = stats::upper_median(repeats);
   if (all == 1) return one;
   one.runs = std::move(names);
   one.intervals.resize(one.values.size());

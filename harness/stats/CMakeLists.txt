@@ -1,10 +1,10 @@
 lockmark_library(lm_stats
   SOURCES histogram.cpp hdr_encoding.cpp hlog.cpp fairness.cpp confidence.cpp bootstrap.cpp
-    stationarity.cpp littles_law.cpp
+    stationarity.cpp littles_law.cpp median.cpp
   USES fmt::fmt ZLIB::ZLIB)
 lockmark_test(stats_test
   SOURCES histogram_test.cpp hdr_encoding_test.cpp hlog_test.cpp random_test.cpp fairness_test.cpp
-    confidence_test.cpp stationarity_test.cpp littles_law_test.cpp
+    confidence_test.cpp stationarity_test.cpp littles_law_test.cpp median_test.cpp
   USES lm_stats LABELS unit)
 lockmark_test(stats_simulation_test
   SOURCES confidence_simulation_test.cpp USES lm_stats LABELS simulation)

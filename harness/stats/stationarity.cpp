@@ -6,6 +6,8 @@
 #include <numbers>
 #include <vector>
 
+#include "harness/stats/median.hpp"
+
 namespace lockmark::stats {
 namespace {
 
@@ -20,14 +22,6 @@ std::vector<double> averaged(std::span<const double> series, std::size_t group) 
     means.push_back(sum / static_cast<double>(group));
   }
   return means;
-}
-
-double median(std::vector<double>& values) {
-  const std::size_t middle = values.size() / 2;
-  const auto upper = values.begin() + static_cast<std::ptrdiff_t>(middle);
-  std::nth_element(values.begin(), upper, values.end());
-  if (values.size() % 2 == 1) return *upper;
-  return (*std::max_element(values.begin(), upper) + *upper) / 2;
 }
 
 // Kendall's S: pairs in ascending order minus pairs in descending order.
@@ -69,21 +63,20 @@ double theil_sen_slope(const std::vector<double>& x) {
       slopes.push_back((x[j] - x[i]) / static_cast<double>(j - i));
     }
   }
-  return median(slopes);
+  return median(std::move(slopes));
 }
 
-// Of two in the middle the lower, so that it is one of the values.
-double occurring_median(std::span<const double> values) {
+// One of the values, so that a report names a level that occurred.
+double level_of(std::span<const double> values) {
   std::vector<double> sorted(values.begin(), values.end());
-  const auto middle = sorted.begin() + static_cast<std::ptrdiff_t>((sorted.size() - 1) / 2);
-  std::nth_element(sorted.begin(), middle, sorted.end());
-  return *middle;
+  std::ranges::sort(sorted);
+  return lower_median(sorted);
 }
 
 void find_ends(std::span<const double> x, trend& into) {
   const std::size_t end = std::max(x.size() / 5, std::min<std::size_t>(3, x.size() / 2));
-  into.first = occurring_median(x.first(end));
-  into.last = occurring_median(x.last(end));
+  into.first = level_of(x.first(end));
+  into.last = level_of(x.last(end));
 }
 
 bool is_large(const trend& t) {
@@ -100,8 +93,7 @@ trend find_trend(std::span<const double> series, double interval_s) {
   const std::size_t group = (series.size() + most_values - 1) / most_values;
   std::vector<double> x = averaged(series, std::max<std::size_t>(group, 1));
   if (x.size() < 4) return result;
-  std::vector<double> unordered = x;
-  const double level = std::abs(median(unordered));
+  const double level = std::abs(median(x));
   if (level == 0) return result;
   const double steps_per_min = 60 / (interval_s * static_cast<double>(group));
   result.p_value = mann_kendall_p(x);

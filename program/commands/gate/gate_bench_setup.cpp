@@ -7,6 +7,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/gate/latencies.hpp"
 #include "harness/report/row.hpp"
+#include "harness/stats/median.hpp"
 #include "program/commands/gate/gate_bench.hpp"
 
 namespace lockmark::cli {
@@ -123,7 +124,7 @@ void gate_bench::begin_with_stored(const report::recorded_run& candidate) {
     if (elsewhere_) blocks.back().control.reset();
   }
   for (std::size_t m = 0; m < metrics_.size(); ++m) {
-    stored_medians_.push_back(gate::median_of(gate::values_of({blocks}, m)));
+    stored_medians_.push_back(stats::median(gate::values_of({blocks}, m)));
   }
   session_.emplace(metrics_, std::move(blocks));
   const report::recorded_run& first = plan_.stored.front().run;
