@@ -8,12 +8,12 @@
 #include <deque>
 #include <map>
 
-#include "drivers/framing/byte_reader.hpp"
-#include "drivers/framing/byte_writer.hpp"
 #include "drivers/framing/etcd_text.hpp"
 #include "drivers/framing/hpack.hpp"
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/text.hpp"
+#include "harness/base/byte_reader.hpp"
+#include "harness/base/byte_writer.hpp"
 
 namespace lockmark::framing {
 namespace {

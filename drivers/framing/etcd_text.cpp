@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <vector>
 
-#include "drivers/framing/byte_reader.hpp"
 #include "drivers/framing/text.hpp"
+#include "harness/base/byte_reader.hpp"
 
 namespace lockmark::framing {
 namespace {

@@ -9,13 +9,13 @@
 #include <deque>
 #include <map>
 
-#include "drivers/framing/byte_writer.hpp"
 #include "drivers/framing/mysql_compression.hpp"
 #include "drivers/framing/mysql_response.hpp"
 #include "drivers/framing/mysql_values.hpp"
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/sql.hpp"
 #include "drivers/framing/text.hpp"
+#include "harness/base/byte_writer.hpp"
 
 namespace lockmark::framing {
 namespace {

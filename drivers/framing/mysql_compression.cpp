@@ -2,9 +2,9 @@
 
 #include <zlib.h>
 
-#include "drivers/framing/byte_reader.hpp"
-#include "drivers/framing/byte_writer.hpp"
 #include "drivers/framing/mysql_response.hpp"
+#include "harness/base/byte_reader.hpp"
+#include "harness/base/byte_writer.hpp"
 
 namespace lockmark::framing {
 namespace {

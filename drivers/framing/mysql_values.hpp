@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "drivers/framing/byte_reader.hpp"
+#include "harness/base/byte_reader.hpp"
 
 namespace lockmark::framing {
 

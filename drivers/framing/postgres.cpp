@@ -6,11 +6,11 @@
 #include <deque>
 #include <map>
 
-#include "drivers/framing/byte_reader.hpp"
-#include "drivers/framing/byte_writer.hpp"
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/sql.hpp"
 #include "drivers/framing/text.hpp"
+#include "harness/base/byte_reader.hpp"
+#include "harness/base/byte_writer.hpp"
 
 namespace lockmark::framing {
 namespace {

@@ -2,13 +2,15 @@
 
 #include <stdexcept>
 
+#include "harness/base/byte_reader.hpp"
+
 namespace lockmark::run {
 namespace {
 
 using histogram = stats::histogram;
 
 // Numbers in groups of seven bits, lowest first; the eighth bit says that more follow.
-class byte_writer {
+class interval_encoder {
  public:
   void number(std::uint64_t value) {
     for (; value >= 0x80; value >>= 7) byte(value | 0x80);
@@ -33,17 +35,15 @@ class byte_writer {
   std::string bytes_;
 };
 
-class byte_reader {
+class interval_decoder {
  public:
-  explicit byte_reader(std::string_view bytes) : rest_(bytes) {}
+  explicit interval_decoder(std::string_view bytes) : in_(bytes) {}
 
-  bool at_end() const { return rest_.empty(); }
+  bool at_end() const { return in_.empty(); }
   std::uint64_t number() {
     std::uint64_t value = 0;
-    for (int shift = 0; shift < 64; shift += 7) {
-      if (rest_.empty()) break;
-      const auto next = static_cast<unsigned char>(rest_.front());
-      rest_.remove_prefix(1);
+    for (int shift = 0; shift < 64 && !in_.empty(); shift += 7) {
+      const std::uint8_t next = in_.byte();
       value |= static_cast<std::uint64_t>(next & 0x7f) << shift;
       if (next < 0x80) return value;
     }
@@ -56,21 +56,19 @@ class byte_reader {
   void pass(std::uint32_t& value) { value = static_cast<std::uint32_t>(number()); }
   void pass(bool& value) { value = number() != 0; }
   std::string_view text() {
-    const std::uint64_t size = number();
-    if (size > rest_.size()) {
+    const std::string_view value = in_.take(number());
+    if (!in_.ok()) {
       throw std::runtime_error(
           "a participant's measurement record is truncated in the middle of a string");
     }
-    const std::string_view value = rest_.substr(0, size);
-    rest_.remove_prefix(size);
     return value;
   }
 
  private:
-  std::string_view rest_;
+  byte_reader in_;
 };
 
-void pass(byte_writer& out, const histogram& h) {
+void pass(interval_encoder& out, const histogram& h) {
   const auto counts = h.counts();
   std::uint64_t used = 0;
   for (std::size_t i = h.unused_counts(); i < h.used_counts(); ++i) used += counts[i] != 0 ? 1 : 0;
@@ -92,7 +90,7 @@ void pass(byte_writer& out, const histogram& h) {
   out.count(e.clamped_high);
 }
 
-void pass(byte_reader& in, histogram& h) {
+void pass(interval_decoder& in, histogram& h) {
   const std::uint64_t used = in.number();
   if (used == 0) return;
   std::size_t at = 0;
@@ -111,7 +109,7 @@ void pass(byte_reader& in, histogram& h) {
 }
 
 // At most a few: each took a fifth of an interval or longer.
-void pass(byte_writer& out, const std::vector<freeze>& freezes) {
+void pass(interval_encoder& out, const std::vector<freeze>& freezes) {
   out.number(freezes.size());
   for (const freeze& f : freezes) {
     out.count(f.from_ns);
@@ -120,7 +118,7 @@ void pass(byte_writer& out, const std::vector<freeze>& freezes) {
   }
 }
 
-void pass(byte_reader& in, std::vector<freeze>& freezes) {
+void pass(interval_decoder& in, std::vector<freeze>& freezes) {
   for (std::uint64_t n = in.number(); n > 0; --n) {
     freeze f;
     f.from_ns = in.count();
@@ -130,7 +128,7 @@ void pass(byte_reader& in, std::vector<freeze>& freezes) {
   }
 }
 
-void pass(byte_writer& out, const error_counts& errors) {
+void pass(interval_encoder& out, const error_counts& errors) {
   out.number(errors.unlisted);
   out.number(errors.failed_renewals);
   out.number(errors.failed_ns);
@@ -143,7 +141,7 @@ void pass(byte_writer& out, const error_counts& errors) {
   }
 }
 
-void pass(byte_reader& in, error_counts& errors) {
+void pass(interval_decoder& in, error_counts& errors) {
   errors.unlisted = in.number();
   errors.failed_renewals = in.number();
   errors.failed_ns = in.number();
@@ -156,13 +154,13 @@ void pass(byte_reader& in, error_counts& errors) {
 }
 
 template <class Each>
-void pass_list(byte_writer& out, const std::vector<Each>& all, auto pass_one) {
+void pass_list(interval_encoder& out, const std::vector<Each>& all, auto pass_one) {
   out.number(all.size());
   for (const Each& each : all) pass_one(each);
 }
 
 template <class Each>
-void pass_list(byte_reader& in, std::vector<Each>& all, auto pass_one) {
+void pass_list(interval_decoder& in, std::vector<Each>& all, auto pass_one) {
   for (std::uint64_t n = in.number(); n > 0; --n) pass_one(all.emplace_back());
 }
 
@@ -207,14 +205,14 @@ static_assert(sizeof(traffic) == 8 * sizeof(std::uint64_t), "a number of traffic
 }  // namespace
 
 std::string encode(const interval& whole) {
-  byte_writer out;
+  interval_encoder out;
   pass_all(out, whole);
   if (!whole.unchecked.empty()) pass_unchecked(out, whole.unchecked);
   return out.take();
 }
 
 void decode(std::string_view bytes, interval& into) {
-  byte_reader in(bytes);
+  interval_decoder in(bytes);
   pass_all(in, into);
   if (!in.at_end()) pass_unchecked(in, into.unchecked);
   if (!in.at_end())

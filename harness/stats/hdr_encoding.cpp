@@ -7,6 +7,9 @@
 #include <bit>
 #include <cstring>
 
+#include "harness/base/byte_reader.hpp"
+#include "harness/base/byte_writer.hpp"
+
 namespace lockmark::stats {
 namespace {
 
@@ -18,54 +21,17 @@ constexpr std::size_t compressed_header_size = 8;
 // More than any histogram of 4 digits can need: a longer stream is not one of ours.
 constexpr std::size_t largest_plain_size = 5'000'000;
 
-template <typename unsigned_int>
-void put_big_endian(std::string& out, unsigned_int value) {
-  for (int shift = sizeof(value) * 8 - 8; shift >= 0; shift -= 8) {
-    out.push_back(static_cast<char>(static_cast<unsigned char>(value >> shift)));
+// LEB128 of at most 9 bytes: the ninth holds eight bits, so it never continues.
+std::int64_t read_zigzag(byte_reader& in) {
+  std::uint64_t value = 0;
+  for (int shift = 0; shift <= 56; shift += 7) {
+    const std::uint64_t next = in.byte();
+    value |= (shift < 56 ? next & 0x7f : next) << shift;
+    if (next < 0x80) break;
   }
+  if (!in.ok()) throw encoding_error("an encoded histogram ends in the middle of a number");
+  return static_cast<std::int64_t>((value >> 1) ^ (0 - (value & 1)));
 }
-
-// Reads from the front of a view; a read beyond the end is an encoding_error.
-class byte_reader {
- public:
-  explicit byte_reader(std::string_view bytes) : rest_(bytes) {}
-
-  bool empty() const { return rest_.empty(); }
-  std::size_t size() const { return rest_.size(); }
-  std::string_view rest() const { return rest_; }
-
-  std::uint8_t byte() {
-    if (rest_.empty()) throw encoding_error("an encoded histogram ends in the middle of a number");
-    const auto value = static_cast<std::uint8_t>(rest_.front());
-    rest_.remove_prefix(1);
-    return value;
-  }
-
-  template <typename unsigned_int>
-  unsigned_int big_endian() {
-    std::uint64_t value = 0;
-    for (std::size_t i = 0; i < sizeof(unsigned_int); ++i) value = value << 8 | byte();
-    return static_cast<unsigned_int>(value);
-  }
-
-  // LEB128 of at most 9 bytes: the ninth holds eight bits, so it never continues.
-  std::int64_t zigzag() {
-    std::uint64_t value = 0;
-    for (int shift = 0; shift < 56; shift += 7) {
-      const std::uint64_t next = byte();
-      value |= (next & 0x7f) << shift;
-      if (next < 0x80) return un_zigzag(value);
-    }
-    return un_zigzag(value | static_cast<std::uint64_t>(byte()) << 56);
-  }
-
- private:
-  static std::int64_t un_zigzag(std::uint64_t value) {
-    return static_cast<std::int64_t>((value >> 1) ^ (0 - (value & 1)));
-  }
-
-  std::string_view rest_;
-};
 
 void put_zigzag(std::string& out, std::int64_t signed_value) {
   auto value = static_cast<std::uint64_t>(signed_value) << 1 ^
@@ -95,7 +61,7 @@ std::string counts_payload(const histogram& source) {
 void decode_counts(byte_reader& in, histogram& target) {
   std::size_t index = 0;
   while (!in.empty()) {
-    const std::int64_t value = in.zigzag();
+    const std::int64_t value = read_zigzag(in);
     if (value < 0) {
       const std::uint64_t zeros = 0 - static_cast<std::uint64_t>(value);
       if (zeros > target.counts().size() - index) {
@@ -151,16 +117,11 @@ constexpr std::array<std::int8_t, 256> make_base64_values() {
 
 std::string encode_v2(const histogram& source) {
   const std::string payload = counts_payload(source);
-  std::string out;
-  out.reserve(header_size + payload.size());
-  put_big_endian(out, plain_cookie);
-  put_big_endian(out, static_cast<std::uint32_t>(payload.size()));
-  put_big_endian(out, std::uint32_t{0});
-  put_big_endian(out, static_cast<std::uint32_t>(source.significant_digits()));
-  put_big_endian(out, static_cast<std::uint64_t>(histogram::lowest_ns));
-  put_big_endian(out, static_cast<std::uint64_t>(histogram::highest_ns));
-  put_big_endian(out, std::bit_cast<std::uint64_t>(1.0));
-  return out += payload;
+  constexpr std::uint64_t index_offset = 0;
+  return big_endian(plain_cookie, 4) + big_endian(payload.size(), 4) + big_endian(index_offset, 4) +
+         big_endian(static_cast<std::uint64_t>(source.significant_digits()), 4) +
+         big_endian(histogram::lowest_ns, 8) + big_endian(histogram::highest_ns, 8) +
+         big_endian(std::bit_cast<std::uint64_t>(1.0), 8) + payload;
 }
 
 std::string encode_compressed(const histogram& source) {
@@ -172,10 +133,7 @@ std::string encode_compressed(const histogram& source) {
                static_cast<uLong>(plain.size())) != Z_OK) {
     throw encoding_error("zlib cannot compress a histogram: out of memory");
   }
-  std::string out;
-  put_big_endian(out, compressed_cookie);
-  put_big_endian(out, static_cast<std::uint32_t>(size));
-  return out.append(packed, 0, size);
+  return (big_endian(compressed_cookie, 4) + big_endian(size, 4)).append(packed, 0, size);
 }
 
 std::string encode_base64(const histogram& source) {
@@ -184,18 +142,18 @@ std::string encode_base64(const histogram& source) {
 
 histogram decode_v2(std::string_view bytes) {
   byte_reader in(bytes);
-  if (bytes.size() < header_size || in.big_endian<std::uint32_t>() != plain_cookie) {
+  if (bytes.size() < header_size || in.big_endian(4) != plain_cookie) {
     throw encoding_error("the data does not start with a V2 histogram header");
   }
-  const auto payload_size = in.big_endian<std::uint32_t>();
-  const auto index_offset = in.big_endian<std::uint32_t>();
-  const auto digits = in.big_endian<std::uint32_t>();
-  const auto lowest = in.big_endian<std::uint64_t>();
-  const auto highest = in.big_endian<std::uint64_t>();
-  const auto ratio = std::bit_cast<double>(in.big_endian<std::uint64_t>());
-  if (payload_size != in.size()) {
+  const auto payload_size = in.big_endian(4);
+  const auto index_offset = in.big_endian(4);
+  const auto digits = in.big_endian(4);
+  const auto lowest = in.big_endian(8);
+  const auto highest = in.big_endian(8);
+  const auto ratio = std::bit_cast<double>(in.big_endian(8));
+  if (payload_size != in.rest().size()) {
     throw encoding_error(fmt::format("an encoded histogram has {} bytes of counters instead of {}",
-                                     in.size(), payload_size));
+                                     in.rest().size(), payload_size));
   }
   if (index_offset != 0 || ratio != 1.0 || digits < 1 || digits > 4 ||
       lowest != static_cast<std::uint64_t>(histogram::lowest_ns) ||
@@ -211,14 +169,14 @@ histogram decode_v2(std::string_view bytes) {
 
 histogram decode_compressed(std::string_view bytes) {
   byte_reader in(bytes);
-  if (bytes.size() < compressed_header_size ||
-      in.big_endian<std::uint32_t>() != compressed_cookie) {
+  if (bytes.size() < compressed_header_size || in.big_endian(4) != compressed_cookie) {
     throw encoding_error("the data does not start with a compressed V2 histogram header");
   }
-  const auto size = in.big_endian<std::uint32_t>();
-  if (size != in.size()) {
-    throw encoding_error(fmt::format(
-        "a compressed histogram has {} bytes instead of {} and may be truncated", in.size(), size));
+  const auto size = in.big_endian(4);
+  if (size != in.rest().size()) {
+    throw encoding_error(
+        fmt::format("a compressed histogram has {} bytes instead of {} and may be truncated",
+                    in.rest().size(), size));
   }
   return decode_v2(inflate_all(in.rest()));
 }

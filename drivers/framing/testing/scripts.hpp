@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "drivers/framing/byte_writer.hpp"
+#include "harness/base/byte_writer.hpp"
 
 namespace lockmark::framing::testing {
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
-namespace lockmark::framing {
+namespace lockmark {
 
 // A read past the end returns zero or an empty view, consumes the input and clears ok().
 class byte_reader {
@@ -61,4 +61,4 @@ inline std::int64_t sign_extended(std::uint64_t value, std::size_t size) {
   return static_cast<std::int64_t>(value << unused) >> unused;
 }
 
-}  // namespace lockmark::framing
+}  // namespace lockmark

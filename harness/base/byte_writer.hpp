@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-namespace lockmark::framing {
+namespace lockmark {
 
 inline std::string little_endian(std::uint64_t value, std::size_t size) {
   std::string bytes;
@@ -23,4 +23,4 @@ inline std::string zeros(std::size_t size) {
   return bytes;
 }
 
-}  // namespace lockmark::framing
+}  // namespace lockmark
