@@ -11,6 +11,7 @@
 #include "drivers/framing/http1.hpp"
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/text.hpp"
+#include "harness/base/base64.hpp"
 
 namespace lockmark::framing {
 namespace {
@@ -40,24 +41,6 @@ std::string gateway_method(std::string_view line) {
   }
   // An absolute URL can contain a password.
   return path.starts_with('/') ? printable(path, max_name_size) : "HTTP";
-}
-
-std::string from_base64(std::string_view text) {
-  constexpr std::string_view digits =
-      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  std::string bytes;
-  std::size_t bits = 0;
-  int count = 0;
-  for (const char c : text) {
-    const std::size_t digit = c == '-' ? 62 : c == '_' ? 63 : digits.find(c);
-    if (digit == std::string_view::npos) continue;  // padding, or the backslash in "\/"
-    bits = bits << 6 | digit;
-    count += 6;
-    if (count < 8) continue;
-    count -= 8;
-    bytes += static_cast<char>(bits >> count);
-  }
-  return bytes;
 }
 
 // The values of the scalar members with this name, at any depth, without quotes.

@@ -7,6 +7,7 @@
 #include <bit>
 #include <cstring>
 
+#include "harness/base/base64.hpp"
 #include "harness/base/byte_reader.hpp"
 #include "harness/base/byte_writer.hpp"
 
@@ -101,18 +102,6 @@ std::string inflate_all(std::string_view bytes) {
   return result;
 }
 
-constexpr std::string_view base64_digits =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-constexpr std::array<std::int8_t, 256> make_base64_values() {
-  std::array<std::int8_t, 256> values{};
-  values.fill(-1);
-  for (std::size_t i = 0; i < base64_digits.size(); ++i) {
-    values[static_cast<unsigned char>(base64_digits[i])] = static_cast<std::int8_t>(i);
-  }
-  return values;
-}
-
 }  // namespace
 
 std::string encode_v2(const histogram& source) {
@@ -182,50 +171,19 @@ histogram decode_compressed(std::string_view bytes) {
 }
 
 histogram decode_base64(std::string_view text) {
-  return decode_compressed(from_base64(text));
+  return decode_compressed(from_strict_base64(text));
 }
 
-std::string to_base64(std::string_view bytes) {
-  std::string text;
-  text.reserve((bytes.size() + 2) / 3 * 4);
-  for (std::size_t i = 0; i < bytes.size(); i += 3) {
-    const std::size_t present = std::min<std::size_t>(3, bytes.size() - i);
-    std::uint32_t group = 0;
-    for (std::size_t k = 0; k < 3; ++k) {
-      group = group << 8 | (k < present ? static_cast<unsigned char>(bytes[i + k]) : 0u);
-    }
-    for (std::size_t k = 0; k < 4; ++k) {
-      text.push_back(k <= present ? base64_digits[group >> (18 - 6 * k) & 63] : '=');
-    }
-  }
-  return text;
-}
-
-std::string from_base64(std::string_view text) {
-  static constexpr std::array<std::int8_t, 256> values = make_base64_values();
+std::string from_strict_base64(std::string_view text) {
   if (text.size() % 4 != 0) {
     throw encoding_error(fmt::format(
         "the Base64 text is truncated: its length of {} is not a multiple of 4", text.size()));
   }
-  std::size_t padding = 0;
-  while (padding < 2 && padding < text.size() && text[text.size() - 1 - padding] == '=') ++padding;
-  std::string bytes;
-  bytes.reserve(text.size() / 4 * 3);
-  std::uint32_t group = 0;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const bool padded = i >= text.size() - padding;
-    const std::int8_t value = padded ? std::int8_t{0} : values[static_cast<unsigned char>(text[i])];
-    if (value < 0) throw encoding_error(fmt::format("invalid Base64 character at offset {}", i));
-    group = group << 6 | static_cast<std::uint32_t>(value);
-    if (i % 4 == 3) {
-      for (int shift : {16, 8, 0}) {
-        bytes.push_back(static_cast<char>(static_cast<unsigned char>(group >> shift)));
-      }
-      group = 0;
-    }
+  for (int padding = 0; padding < 2 && text.ends_with('='); ++padding) text.remove_suffix(1);
+  if (const std::size_t at = text.find_first_not_of(base64_digits); at != std::string_view::npos) {
+    throw encoding_error(fmt::format("invalid Base64 character at offset {}", at));
   }
-  bytes.resize(bytes.size() - padding);
-  return bytes;
+  return from_base64(text);
 }
 
 }  // namespace lockmark::stats

@@ -33,8 +33,7 @@ histogram decode_v2(std::string_view bytes);
 histogram decode_compressed(std::string_view bytes);
 histogram decode_base64(std::string_view text);
 
-// RFC 4648, section 4, with padding and without line breaks.
-std::string to_base64(std::string_view bytes);
-std::string from_base64(std::string_view text);
+// Throws encoding_error unless the text has only standard digits and complete padding.
+std::string from_strict_base64(std::string_view text);
 
 }  // namespace lockmark::stats

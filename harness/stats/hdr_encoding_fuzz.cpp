@@ -4,6 +4,7 @@
 #include <cassert>
 #include <cstdint>
 
+#include "harness/base/base64.hpp"
 #include "harness/stats/hdr_encoding.hpp"
 
 namespace {
@@ -21,9 +22,9 @@ void check_histogram(std::string_view bytes) {
 }
 
 void check_base64(std::string_view text) {
-  assert(from_base64(to_base64(text)) == text);
+  assert(from_strict_base64(lockmark::to_base64(text)) == text);
   try {
-    from_base64(text);
+    from_strict_base64(text);
   } catch (const encoding_error&) {
   }
 }

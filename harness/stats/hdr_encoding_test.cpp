@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "harness/base/base64.hpp"
 #include "harness/stats/random.hpp"
 
 namespace lockmark::stats {
@@ -28,11 +29,11 @@ TEST(base64, is_that_of_the_rfc) {
   EXPECT_EQ(to_base64("foo"), "Zm9v");
   EXPECT_EQ(to_base64("foobar"), "Zm9vYmFy");
   for (const char* text : {"", "f", "fo", "foo", "\xff\xfe\x80"}) {
-    EXPECT_EQ(from_base64(to_base64(text)), text);
+    EXPECT_EQ(from_strict_base64(to_base64(text)), text);
   }
-  EXPECT_THROW(from_base64("Zg="), encoding_error);
-  EXPECT_THROW(from_base64("Z!=="), encoding_error);
-  EXPECT_THROW(from_base64("Z==="), encoding_error);
+  EXPECT_THROW(from_strict_base64("Zg="), encoding_error);
+  EXPECT_THROW(from_strict_base64("Z!=="), encoding_error);
+  EXPECT_THROW(from_strict_base64("Z==="), encoding_error);
 }
 
 // The header and the zero runs, byte by byte: values 1, 2 and 200 are counters 1, 2 and 200.
