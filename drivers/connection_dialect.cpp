@@ -97,7 +97,7 @@ draft::draft(std::string_view target_scheme, const parts& given)
       hosts(given.hosts),
       path(given.path) {
   if (given.scheme.starts_with("r2dbcs:")) tls.at_least(tls_level::require, "r2dbcs:");
-  if (is_one_of(given.scheme, "tls ssl https unixs"))
+  if (matches_any("tls ssl https unixs", given.scheme))
     tls.at_least(tls_level::require, given.scheme + "://");
 }
 

@@ -48,7 +48,8 @@ struct draft {
 // Stores the parameter's value; throws if `field` already has a different one.
 void assign(std::string& field, const parameter& p);
 
-// How to recognize and interpret the connection strings of one backend. Lists are for is_one_of().
+// How to recognize and interpret the connection strings of one backend. Lists are globs for
+// matches_any().
 struct dialect {
   std::string_view schemes;
   // Evidence for a string without one of those schemes, strongest first.

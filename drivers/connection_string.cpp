@@ -27,7 +27,7 @@ std::array<dialect, 5> dialects() {
 
 std::string_view unquoted(std::string_view text) {
   text = trimmed(text);
-  return is_one_of(text, "'*' \"*\" `*`") ? trimmed(text.substr(1, text.size() - 2)) : text;
+  return matches_any("'*' \"*\" `*`", text) ? trimmed(text.substr(1, text.size() - 2)) : text;
 }
 
 // Removes what is often copied along: quotes, DATABASE_URL=, or the command that takes the string.
@@ -40,7 +40,7 @@ std::string_view unwrapped(std::string_view text) {
   const auto value = cut_at(name, '=');
   name = trimmed(name);
   const bool is_variable =
-      all_of(name, "._-") && is_one_of(lower_case(name), "*url *uri *dsn *endpoints");
+      all_of(name, "._-") && matches_any("*url *uri *dsn *endpoints", lower_case(name));
   return unquoted(value && is_variable ? *value : text);
 }
 
@@ -48,7 +48,7 @@ translation interpreted(const dialect& backend, const parts& given) {
   const draft d = backend.interpret(given);
   const config::url url = d.to_url();
   translation result{config::format_url(url, true), value_or_throw(config::read_target(url))};
-  if (given.scheme.empty() || is_one_of(given.scheme, transports) ||
+  if (given.scheme.empty() || matches_any(transports, given.scheme) ||
       given.scheme.starts_with("http")) {
     result.notes.push_back("reading the target as " + result.target.redacted());
   }
@@ -79,8 +79,8 @@ std::optional<dialect> backend_by_address(const parts& given) {
   const auto servers = servers_in(given);
   return only_backend([&](const dialect& d) {
     return std::ranges::any_of(servers, [&](const config::host_port& h) {
-      return is_one_of(std::to_string(h.port), d.ports) ||
-             (h.is_unix_socket() && is_one_of(lower_case(h.host), d.socket_paths));
+      return matches_any(d.ports, std::to_string(h.port)) ||
+             (h.is_unix_socket() && matches_any(d.socket_paths, lower_case(h.host)));
     });
   });
 }
@@ -124,7 +124,7 @@ bool looks_like_address(std::string_view text) {
     text.remove_prefix(at + 1);
   }
   const std::string_view hosts = text.substr(0, text.find_first_of("/?"));
-  return all_of(hosts, "-._:,[]% ") && is_one_of(hosts, "*:[0-9]* *.*.* localhost");
+  return all_of(hosts, "-._:,[]% ") && matches_any("*:[0-9]* *.*.* localhost", hosts);
 }
 
 translation from_foreign_syntax(std::string_view text) {
@@ -134,7 +134,7 @@ translation from_foreign_syntax(std::string_view text) {
   }
   const std::string scheme = url_scheme(text);
   for (const dialect& backend : dialects()) {
-    if (is_one_of(scheme, backend.schemes)) return interpreted(backend, read_urls(text));
+    if (matches_any(backend.schemes, scheme)) return interpreted(backend, read_urls(text));
   }
   if (pair_separator(text) == ';')
     return without_backend_name({.parameters = split_pairs(text, ';')});
@@ -146,7 +146,7 @@ translation from_foreign_syntax(std::string_view text) {
     given.path.clear();
     return without_backend_name(given);
   }
-  if (scheme.empty() ? looks_like_address(text) : is_one_of(scheme, transports)) {
+  if (scheme.empty() ? looks_like_address(text) : matches_any(transports, scheme)) {
     return without_backend_name(read_urls(text));
   }
   return {std::string(text), value_or_throw(config::parse_target(text))};

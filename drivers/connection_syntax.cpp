@@ -17,8 +17,8 @@ void skip(std::string_view& text, std::string_view characters) {
 // JDBC drivers and SQLAlchemy decode values as form data; MariaDB's driver decodes nothing.
 config::value_encoding encoding_for(std::string_view scheme) {
   if (scheme.starts_with("jdbc:mariadb")) return config::value_encoding::none;
-  return is_one_of(scheme, "jdbc:* postgresql+*") ? config::value_encoding::form
-                                                  : config::value_encoding::percent;
+  return matches_any("jdbc:* postgresql+*", scheme) ? config::value_encoding::form
+                                                    : config::value_encoding::percent;
 }
 
 parts read_one_url(std::string_view text) {

@@ -24,11 +24,6 @@ T value_or_throw(const config::parsed<T>& result) {
   return *result;
 }
 
-// `patterns` are globs separated by spaces.
-inline bool is_one_of(std::string_view word, std::string_view patterns) {
-  return matches_any(patterns, word);
-}
-
 struct parameter {
   parameter(std::string_view written_name, std::string_view decoded_value);
 
@@ -38,8 +33,8 @@ struct parameter {
   // The previous parameter is an unquoted password, so this one may be the rest of it.
   bool follows_password = false;
 
-  bool is(std::string_view keys) const { return is_one_of(key, keys); }
-  bool value_is(std::string_view values) const { return is_one_of(lower_case(value), values); }
+  bool is(std::string_view keys) const { return matches_any(keys, key); }
+  bool value_is(std::string_view values) const { return matches_any(values, lower_case(value)); }
   // Throws unless the value is a boolean.
   bool enabled() const;
 };

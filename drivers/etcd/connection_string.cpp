@@ -8,7 +8,7 @@ namespace {
 
 draft interpret_etcd(const parts& given) {
   draft d("etcd", given);
-  if (is_one_of(given.scheme, "etcds *+https"))
+  if (matches_any("etcds *+https", given.scheme))
     d.tls.at_least(tls_level::require, given.scheme + "://");
   if (d.hosts.empty() && given.scheme == "ip") {
     d.hosts = split_hosts(std::exchange(d.path, ""));
@@ -16,7 +16,7 @@ draft interpret_etcd(const parts& given) {
     d.socket = "/" + d.path;
     d.path.clear();
   }
-  if (is_one_of(d.path, "v3 v3/")) d.path.clear();
+  if (matches_any("v3 v3/", d.path)) d.path.clear();
   for (const parameter& p : given.parameters)
     d.read(p, "autosyncinterval maxcall*msgsize apiversion");
   d.settle_tls();

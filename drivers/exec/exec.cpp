@@ -10,6 +10,7 @@
 #include "drivers/exec/driver.hpp"
 #include "drivers/exec/fingerprint.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/base/words.hpp"
 #include "harness/config/target.hpp"
 
 namespace lockmark::exec {
@@ -20,13 +21,7 @@ constexpr features redis_lock = feature::lease | feature::server_wait;
 // The allowed values of an option, written "a, b, c".
 template <const std::string_view& values>
 bool one_of(std::string_view value) {
-  std::string_view rest = values;
-  while (!rest.empty()) {
-    const auto end = std::min(rest.find(", "), rest.size());
-    if (rest.substr(0, end) == value) return true;
-    rest.remove_prefix(std::min(rest.size(), end + 2));
-  }
-  return false;
+  return is_one_of(value, values);
 }
 
 constexpr std::string_view redisson_kinds = "lock, fair, spin, read, write, fenced, multi";

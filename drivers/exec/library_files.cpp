@@ -8,7 +8,7 @@
 #include "drivers/exec/source_references.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/run_id.hpp"
-#include "harness/base/strings.hpp"
+#include "harness/base/words.hpp"
 
 namespace lockmark::exec {
 namespace {
@@ -17,20 +17,14 @@ using std::filesystem::path;
 
 constexpr std::size_t max_visited_entries = 100'000;
 
-// `names` are separated by blanks.
-bool is_among(std::string_view names, const path& name) {
-  return std::ranges::count(split(names, ' '), name.native()) > 0;
-}
-
 bool is_code_or_manifest(const path& file) {
-  return is_among(
+  return is_one_of(
+             file.extension().native(),
              ".py .pyx .pxd .js .cjs .mjs .ts .java .class .jar .properties .go .c .h .cc .cpp "
-             ".hpp .rs .lua .sql .proto .so .node .wasm .cts .mts .tsx",
-             file.extension()) ||
-         is_among(
-             "pyproject.toml setup.cfg MANIFEST.in package.json Cargo.toml Cargo.lock "
-             "CMakeLists.txt meson.build",
-             file.filename());
+             ".hpp .rs .lua .sql .proto .so .node .wasm .cts .mts .tsx") ||
+         is_one_of(file.filename().native(),
+                   "pyproject.toml setup.cfg MANIFEST.in package.json Cargo.toml Cargo.lock "
+                   "CMakeLists.txt meson.build");
 }
 
 bool contains_home(const path& folder) {
@@ -69,8 +63,8 @@ class library_walk {
     if (name.ends_with(".egg-info") || is_run_id(name.substr(0, name.find('-')))) return true;
     if (is_in_package) return false;
     if (folder.parent_path() == root_) {
-      if (is_among("test tests docs examples", name)) return true;
-      if (is_python_project_ && is_among("build dist", name)) return true;
+      if (is_one_of(name.native(), "test tests docs examples")) return true;
+      if (is_python_project_ && is_one_of(name.native(), "build dist")) return true;
     }
     return !name_.empty() && library_name(folder) == name_;  // another checkout
   }
@@ -93,7 +87,8 @@ class library_walk {
         const bool is_data = has_data && !is_output_file(entry);
         if (is_data || is_code_or_manifest(entry)) found_.files.push_back(entry);
       } else if (is_existing_folder(entry) && !is_skipped(entry, is_in_package)) {
-        const bool holds_code = folder == root_ && is_among("src lib dist", entry.filename());
+        const bool holds_code =
+            folder == root_ && is_one_of(entry.filename().native(), "src lib dist");
         if (contains_home(entry)) continue;  // a link
         visit(entry, is_in_package || holds_code);
       }
@@ -141,7 +136,7 @@ path sendable_path(path folder, const std::string& name) {
 }
 
 bool is_output_file(const path& file) {
-  return is_among(".log .out .err .pid .tmp .part .jsonl .pyc", file.extension()) ||
+  return is_one_of(file.extension().native(), ".log .out .err .pid .tmp .part .jsonl .pyc") ||
          file.string().ends_with('~');
 }
 

@@ -42,7 +42,7 @@ std::optional<parts> split_go_dsn(std::string_view text) {
   if (open == text.npos || (scheme == "mysql" && text.find('?') < open)) return std::nullopt;
   const auto at = text.rfind('@', open);
   const std::string_view network = text.substr(0, open).substr(at + 1);
-  if (!network.empty() && !is_one_of(network, has_address ? "tcp tcp[46] unix" : "tcp"))
+  if (!network.empty() && !matches_any(has_address ? "tcp tcp[46] unix" : "tcp", network))
     return std::nullopt;
   if ((other_url && network.empty()) || (!has_address && (!scheme.empty() || at == text.npos)))
     return std::nullopt;
@@ -67,9 +67,9 @@ std::optional<parts> split_go_dsn(std::string_view text) {
 
 std::optional<parts> split_mysql_syntax(std::string_view text) {
   constexpr std::string_view pdo = "mysql:";
-  if (is_one_of(lower_case(text),
-                "mysql:host=* mysql:dbname=* mysql:unix_socket=* mysql:port=* mysql:charset=* "
-                "mysql:user=*")) {
+  if (matches_any("mysql:host=* mysql:dbname=* mysql:unix_socket=* mysql:port=* mysql:charset=* "
+                  "mysql:user=*",
+                  lower_case(text))) {
     return parts{.scheme = "mysql", .parameters = split_pairs(text.substr(pdo.size()), ';')};
   }
   return split_go_dsn(text);
@@ -79,7 +79,7 @@ draft interpret_mysql(const parts& given) {
   draft d(given.scheme.ends_with("+galera") ? "mysql+galera" : "mysql", given);
   for (const parameter& p : given.parameters) {
     // MySQL's connectors encrypt without verifying; MariaDB's verify.
-    if (p.is("usessl encrypt") && !is_one_of(given.scheme, "*mariadb*"))
+    if (p.is("usessl encrypt") && !matches_any("*mariadb*", given.scheme))
       d.tls.verify_only_on_request();
     // These permit or select the standard password logins, which the client library negotiates.
     const bool standard_login =
@@ -101,7 +101,7 @@ draft interpret_mysql(const parts& given) {
   }
   // Connector/J and the R2DBC and .NET drivers use TLS if the server offers it.
   const bool prefers_tls =
-      is_one_of(given.scheme, "*dbc:*mysql*") || (!given.is_url && given.scheme.empty());
+      matches_any("*dbc:*mysql*", given.scheme) || (!given.is_url && given.scheme.empty());
   d.settle_tls(prefers_tls ? std::optional(tls_level::prefer) : std::nullopt);
   return d;
 }

@@ -24,6 +24,7 @@
 #include "drivers/mysql/mysql.hpp"
 #include "drivers/mysql/table_driver.hpp"
 #include "drivers/sql/options.hpp"
+#include "harness/base/words.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -137,13 +138,14 @@ lock_kind for_update() {
                    .help =
                        "the behavior when the row is already locked. 'yes' waits on the server. "
                        "'nowait' and 'skip_locked' return immediately, using NOWAIT or SKIP LOCKED",
-                   .accepts = sql::is_one_of<"yes", "nowait", "skip_locked">},
+                   .accepts =
+                       [](std::string_view v) { return is_one_of(v, "yes nowait skip_locked"); }},
                   {.name = "indexed",
                    .values = "true, false",
                    .preset = "true",
                    .help = "whether the row is looked up through an index. Without an index, "
                            "InnoDB locks every row in the table",
-                   .accepts = sql::is_one_of<"true", "false">}},
+                   .accepts = [](std::string_view v) { return is_one_of(v, "true false"); }}},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
         return std::make_unique<table_driver>(
             setup,

@@ -29,6 +29,7 @@
 #include "drivers/mysql/mysql.hpp"
 #include "drivers/mysql/table_driver.hpp"
 #include "drivers/sql/options.hpp"
+#include "harness/base/words.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -175,7 +176,7 @@ lock_kind optimistic_version() {
             .help =
                 "the first statement of each attempt. 'read' reads an existing row. 'insert' tries "
                 "to insert the row, ignores a duplicate-key error, and then reads the row",
-            .accepts = sql::is_one_of<"read", "insert">}},
+            .accepts = [](std::string_view v) { return is_one_of(v, "read insert"); }}},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
         return make_optimistic(setup,
                                {.suffix = "optimistic_version",
@@ -203,7 +204,7 @@ lock_kind optimistic_update_time() {
                    .preset = "6",
                    .help = "the number of fractional-second digits in the timestamp. With 0, "
                            "updates within the same second can be lost",
-                   .accepts = sql::is_one_of<"6", "0">}},
+                   .accepts = [](std::string_view v) { return is_one_of(v, "6 0"); }}},
       // TIMESTAMP counts seconds since 1970, so no change of summer time repeats an hour.
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
         const std::string& precision = setup.options.at("precision");

@@ -23,6 +23,7 @@
 #include "drivers/mysql/shedlock_sql.hpp"
 #include "drivers/mysql/table_driver.hpp"
 #include "drivers/sql/options.hpp"
+#include "harness/base/words.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -142,7 +143,7 @@ lock_kind shedlock() {
                    .preset = "db",
                    .help = "the clock used for lease expiry. 'db' is the database server's clock, "
                            "as with ShedLock's usingDbTime(). 'client' is each client's own clock",
-                   .accepts = sql::is_one_of<"db", "client">},
+                   .accepts = [](std::string_view v) { return is_one_of(v, "db client"); }},
                   {.name = "table",
                    .values = "own, or the name of a table",
                    .preset = "own",

@@ -32,6 +32,7 @@
 #include "drivers/mysql/table_driver.hpp"
 #include "drivers/sql/options.hpp"
 #include "drivers/sql/sweeper.hpp"
+#include "harness/base/words.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -168,7 +169,8 @@ lock_kind unique_key() {
                    .help = "the unique index that enforces the lock. 'primary' uses the primary "
                            "key. 'secondary' uses a separate index on a table with an "
                            "AUTO_INCREMENT primary key, so each failed INSERT consumes an id",
-                   .accepts = sql::is_one_of<"primary", "secondary">}},
+                   .accepts =
+                       [](std::string_view v) { return is_one_of(v, "primary secondary"); }}},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
         return make_swept<unique_key_session>(setup,
                                               {.suffix = "unique_key",

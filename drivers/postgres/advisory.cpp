@@ -24,6 +24,7 @@
 #include "drivers/postgres/lock_driver.hpp"
 #include "drivers/postgres/options.hpp"
 #include "drivers/postgres/postgres.hpp"
+#include "harness/base/words.hpp"
 
 namespace lockmark::postgres {
 namespace {
@@ -62,13 +63,14 @@ std::unique_ptr<driver> make_advisory(const driver_setup& setup, std::string_vie
       [how](const opening& o) { return std::make_unique<bound_session>(o, *how); });
 }
 
-constexpr lock_option wait_option{.name = "wait",
-                                  .values = "yes, nowait",
-                                  .preset = "yes",
-                                  .help =
-                                      "the behavior when the lock is already held. 'yes' waits on "
-                                      "the server, and 'nowait' returns immediately",
-                                  .accepts = sql::is_one_of<"yes", "nowait">};
+constexpr lock_option wait_option{
+    .name = "wait",
+    .values = "yes, nowait",
+    .preset = "yes",
+    .help =
+        "the behavior when the lock is already held. 'yes' waits on "
+        "the server, and 'nowait' returns immediately",
+    .accepts = [](std::string_view v) { return is_one_of(v, "yes nowait"); }};
 
 }  // namespace
 

@@ -50,7 +50,7 @@ void reread_with_libpq(parts& given, const std::string& text) {
 
 std::optional<parts> split_postgres_syntax(std::string_view text) {
   const std::string scheme = url_scheme(text);
-  if (is_one_of(scheme, "postgres postgresql")) {
+  if (matches_any("postgres postgresql", scheme)) {
     parts given = read_urls(text);
     // libpq would cut a password at its first '@', and drop all but one of SQLAlchemy's host=.
     const bool has_login = given.login_has_colon || !given.user.empty();
@@ -171,7 +171,8 @@ bool read_libpq_parameter(draft& d, parameter p) {
 
 void read_postgres_parameter(draft& d, const parameter& p, const parts& given) {
   if (p.is("service")) return;
-  if (p.is("ssl") && is_one_of(given.scheme, "postgres postgresql")) d.tls.verify_only_on_request();
+  if (p.is("ssl") && matches_any("postgres postgresql", given.scheme))
+    d.tls.verify_only_on_request();
   // PgBouncer rejects search_path as a startup option, and "public" is on the default path.
   const bool default_schema = p.is("schema") && p.value == "public" && given.has("pgbouncer");
   if (default_schema || p.is("sslcompression") ||
@@ -228,7 +229,7 @@ draft interpret_postgres(const parts& stated) {
   }
   // lockmark's own URLs default to no TLS, with or without further parameters.
   const bool own_url =
-      given.is_url && (given.scheme.empty() || is_one_of(given.scheme, "postgres postgresql"));
+      given.is_url && (given.scheme.empty() || matches_any("postgres postgresql", given.scheme));
   d.settle_tls(own_url ? std::nullopt : std::optional(tls_level::prefer));
   return d;
 }

@@ -8,11 +8,6 @@
 namespace lockmark::postgres {
 namespace {
 
-template <std::size_t N>
-bool is_among(std::string_view sqlstate, const std::array<std::string_view, N>& known) {
-  return std::ranges::find(known, sqlstate) != known.end();
-}
-
 std::string told_by_server(const endpoint& where, const connect_failure& failure,
                            std::string_view what) {
   return fmt::format("{}: {} (error {}: {})", where.shown(), what, failure.sqlstate, failure.text);
@@ -54,7 +49,7 @@ bool is_permanent(std::string_view sqlstate) {
       "0A000",  // not supported
       "42704",  // unknown setting or type
   };
-  return is_among(sqlstate, known);
+  return std::ranges::count(known, sqlstate) > 0;
 }
 
 bool is_for_another_server(std::string_view sqlstate) {
@@ -67,7 +62,7 @@ bool is_conflict(std::string_view sqlstate) {
       state::deadlock,
       state::lock_not_available,
   };
-  return is_among(sqlstate, known);
+  return std::ranges::count(known, sqlstate) > 0;
 }
 
 bool is_doubtful(std::string_view sqlstate) {
@@ -80,7 +75,7 @@ bool is_of_a_spoilt_session(std::string_view sqlstate) {
       "25P01",  // no transaction, where there should be one
       "25P02",  // an aborted one, where there should be none
   };
-  return is_among(sqlstate, known);
+  return std::ranges::count(known, sqlstate) > 0;
 }
 
 std::string sentence(const endpoint& where, const connect_failure& failure) {

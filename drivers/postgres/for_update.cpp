@@ -17,6 +17,7 @@
 #include "drivers/postgres/lock_driver.hpp"
 #include "drivers/postgres/options.hpp"
 #include "drivers/postgres/postgres.hpp"
+#include "harness/base/words.hpp"
 
 namespace lockmark::postgres {
 namespace {
@@ -66,7 +67,8 @@ lock_kind for_update() {
                    .help =
                        "the behavior when the row is already locked. 'yes' waits on the server. "
                        "'nowait' and 'skip_locked' return immediately, using NOWAIT or SKIP LOCKED",
-                   .accepts = sql::is_one_of<"yes", "nowait", "skip_locked">},
+                   .accepts =
+                       [](std::string_view v) { return is_one_of(v, "yes nowait skip_locked"); }},
                   commit_option},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
         const layout how{.suffix = "for_update", .columns = ""};

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "drivers/sql/options.hpp"
+#include "harness/base/words.hpp"
 
 namespace lockmark::postgres {
 
@@ -14,6 +15,6 @@ inline constexpr lock_option commit_option{
         "PostgreSQL's synchronous_commit setting for the lock's sessions. 'server' keeps the "
         "server's setting. A commit waits for the disk and synchronous standbys with 'on', for the "
         "local disk with 'local', and for neither with 'off'",
-    .accepts = sql::is_one_of<"server", "on", "local", "off">};
+    .accepts = [](std::string_view v) { return is_one_of(v, "server on local off"); }};
 
 }  // namespace lockmark::postgres

@@ -42,7 +42,7 @@ std::optional<parts> split_redis_syntax(std::string_view text) {
   const std::string scheme = url_scheme(text);
   if (scheme.empty()) return split_option_list(text);
   const auto hash = text.rfind('#');
-  if (!is_one_of(scheme, redis_schemes) || hash == text.npos) return std::nullopt;
+  if (!matches_any(redis_schemes, scheme) || hash == text.npos) return std::nullopt;
   // The fragment is Lettuce's master name, or redis-rs's switch for verification.
   const std::string_view fragment = text.substr(hash + 1);
   const bool names_master = scheme.ends_with("-sentinel") && all_of(fragment, unreserved);
@@ -58,7 +58,7 @@ std::optional<parts> split_redis_syntax(std::string_view text) {
 std::string read_redis_scheme(draft& d, const std::string& scheme) {
   const auto mark = scheme.find_first_of("+-");
   const std::string variant = mark == scheme.npos ? "" : scheme.substr(mark + 1);
-  if (is_one_of(scheme, "rediss* valkeys* *+ssl *+tls"))
+  if (matches_any("rediss* valkeys* *+ssl *+tls", scheme))
     d.tls.at_least(tls_level::require, scheme + "://");
   if (scheme == "sentinel" || variant == "sentinel") {
     d.scheme += "+sentinel";
@@ -69,9 +69,9 @@ std::string read_redis_scheme(draft& d, const std::string& scheme) {
     d.path = cut_at(master, '/').value_or("");
     return std::string(master);
   }
-  if (is_one_of(variant, "cluster clusters independent")) {
+  if (matches_any("cluster clusters independent", variant)) {
     d.scheme += "+" + variant;
-  } else if (!variant.empty() && !is_one_of(variant, "socket unix ssl tls")) {
+  } else if (!variant.empty() && !matches_any("socket unix ssl tls", variant)) {
     throw usage_error(
         "has an unknown scheme; use redis, redis+sentinel, redis+cluster, redis+clusters or "
         "redis+independent, or rediss... for TLS");
@@ -108,7 +108,7 @@ void settle_redis_topology(draft& d, const parts& given, const std::string& mast
     }
   }
   if (d.query.erase("tls") > 0) d.scheme.replace(0, 5, "rediss");
-  if (is_one_of(d.scheme, "redis rediss") && servers.size() > 1) {
+  if (matches_any("redis rediss", d.scheme) && servers.size() > 1) {
     d.path.clear();
     const std::string rest = d.suggestion().substr(d.scheme.size());
     throw usage_error(

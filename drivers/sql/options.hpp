@@ -1,7 +1,6 @@
 // Helpers for the options of the locks on MySQL and PostgreSQL.
 #pragma once
 
-#include <algorithm>
 #include <charconv>
 #include <cstddef>
 #include <optional>
@@ -17,20 +16,6 @@ inline constexpr connection_support connection_modes{
     .shared =
         "a SQL connection runs one statement at a time, and a waiting client would block all the "
         "others; use pool(N)"};
-
-// A string literal as a template argument.
-template <std::size_t N>
-struct word {
-  constexpr word(const char (&text)[N]) { std::copy_n(text, N, letters); }
-  constexpr std::string_view view() const { return {letters, N - 1}; }
-  char letters[N]{};
-};
-
-// lock_option::accepts for one of a few words.
-template <word... Words>
-bool is_one_of(std::string_view value) {
-  return ((value == Words.view()) || ...);
-}
 
 // "250ms" or "30s": above zero, at most a day.
 inline std::optional<duration> read_duration(std::string_view text) {

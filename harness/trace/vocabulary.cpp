@@ -5,6 +5,7 @@
 #include <cctype>
 
 #include "harness/base/strings.hpp"
+#include "harness/base/words.hpp"
 
 namespace lockmark::trace {
 namespace {
@@ -56,15 +57,6 @@ constexpr std::array<std::pair<std::string_view, duration>, 5> unit_spellings{
      {" ms milli millis milliseconds msec ", 1ms},
      {" s sec secs seconds ", 1s},
      {" mins minutes ", 1min}}};
-
-bool is_one_of(std::string_view word, std::string_view choices) {
-  if (word.empty()) return false;
-  for (auto at = choices.find(word); at != std::string_view::npos;
-       at = choices.find(word, at + 1)) {
-    if (choices[at - 1] == ' ' && choices[at + word.size()] == ' ') return true;
-  }
-  return false;
-}
 
 // The size of the micro sign or Greek mu at the start of the text, or 0.
 std::size_t micro_sign_size(std::string_view text) {
