@@ -12,6 +12,7 @@
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/text.hpp"
 #include "harness/base/base64.hpp"
+#include "harness/base/whole_number.hpp"
 
 namespace lockmark::framing {
 namespace {
@@ -132,7 +133,8 @@ class gateway_parser final : public parser {
     call& first = pending_.front();
     const bool is_head = !part.start_line.empty();
     if (is_head) {
-      status_ = whole_number(part.start_line.substr(part.start_line.find(' ') + 1, 3)).value_or(0);
+      status_ = whole_number<std::int64_t>(part.start_line.substr(part.start_line.find(' ') + 1, 3))
+                    .value_or(0);
       if (status_ < 200) return {.size = result.size, .then_opaque = status_ == 101};
       if (first.is_head || status_ == 204 || status_ == 304) {
         server_.skip_body();

@@ -14,6 +14,7 @@
 #include "drivers/framing/text.hpp"
 #include "harness/base/byte_reader.hpp"
 #include "harness/base/byte_writer.hpp"
+#include "harness/base/whole_number.hpp"
 
 namespace lockmark::framing {
 namespace {
@@ -51,7 +52,7 @@ std::string grpc_status_text(std::string_view status) {
       {"OK", "Canceled", "Unknown", "InvalidArgument", "DeadlineExceeded", "NotFound",
        "AlreadyExists", "PermissionDenied", "ResourceExhausted", "FailedPrecondition", "Aborted",
        "OutOfRange", "Unimplemented", "Internal", "Unavailable", "DataLoss", "Unauthenticated"});
-  const auto code = static_cast<std::size_t>(whole_number(status).value_or(-1));
+  const auto code = static_cast<std::size_t>(whole_number<std::int64_t>(status).value_or(-1));
   if (code == 0) return "OK";
   return code < names.size() ? "ERROR " + std::string{names[code]} : "ERROR";
 }

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "drivers/framing/text.hpp"
+#include "harness/base/whole_number.hpp"
 
 namespace lockmark::framing {
 namespace {
@@ -52,7 +53,7 @@ parsed http_splitter::head(std::string_view input, http_part& part) {
     if (!encoding->ends_with("CHUNKED")) return unparsable;
     state_ = state::chunk_size;
   } else if (const auto length = http_header(upper, "CONTENT-LENGTH")) {
-    const std::int64_t declared = whole_number(*length).value_or(-1);
+    const std::int64_t declared = whole_number<std::int64_t>(*length).value_or(-1);
     if (declared < 0) return unparsable;
     content_size_ = static_cast<std::uint64_t>(declared);
     if (declared > 0) state_ = state::body;
@@ -68,7 +69,7 @@ parsed http_splitter::chunk(std::string_view input, http_part& part) {
     content_start_ = size_through(input, "\n");
     if (content_start_ == 0) return incomplete;
     const std::string_view digits = input.substr(0, input.find_first_of("; \r\n"));
-    const std::int64_t declared = whole_number(digits, 16).value_or(-1);
+    const std::int64_t declared = whole_number<std::int64_t, 16>(digits).value_or(-1);
     if (declared < 0) return unparsable;
     content_size_ = static_cast<std::uint64_t>(declared);
     state_ = declared == 0 ? state::trailers : state::chunk_data;

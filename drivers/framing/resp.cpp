@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "drivers/framing/text.hpp"
+#include "harness/base/whole_number.hpp"
 
 namespace lockmark::framing {
 namespace {
@@ -28,7 +29,7 @@ std::optional<resp_header> parse_resp_header(std::string_view line) {
   resp_token& token = header.token;
   token.null = token.type == '_';
   if (is_one_of(token.type, resp_scalars)) return header;
-  const auto length = whole_number(std::exchange(token.text, {}));
+  const auto length = whole_number<std::int64_t>(std::exchange(token.text, {}));
   if (!length || *length < -1 || *length > std::int64_t{max_message_size}) return std::nullopt;
   token.null = *length == -1;
   if (token.null) return header;

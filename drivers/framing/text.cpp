@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
 namespace lockmark::framing {
 namespace {
@@ -57,13 +56,6 @@ std::string short_hash(std::string_view bytes) {
   std::uint32_t hash = 2166136261U;  // FNV-1a
   for (const char c : bytes) hash = (hash ^ static_cast<unsigned char>(c)) * 16777619U;
   return fmt::format("{:06x}", (hash >> 24) ^ (hash & 0xffffffU));
-}
-
-std::optional<std::int64_t> whole_number(std::string_view text, int base) {
-  std::int64_t value = 0;
-  const auto result = std::from_chars(text.data(), text.data() + text.size(), value, base);
-  if (result.ec != std::errc{} || result.ptr != text.data() + text.size()) return std::nullopt;
-  return value;
 }
 
 }  // namespace lockmark::framing

@@ -3,7 +3,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -28,8 +27,5 @@ bool is_word_character(char c);
 
 // Six hexadecimal digits that are the same in every run.
 std::string short_hash(std::string_view bytes);
-
-// Parses all of `text` as an integer.
-std::optional<std::int64_t> whole_number(std::string_view text, int base = 10);
 
 }  // namespace lockmark::framing

@@ -2,28 +2,9 @@
 
 #include <fmt/core.h>
 
-#include <charconv>
-
 #include "harness/driver.hpp"
 
 namespace lockmark::mysql {
-
-std::optional<std::uint64_t> whole_number(std::string_view text) {
-  std::uint64_t number = 0;
-  const char* const end = text.data() + text.size();
-  const auto [stopped, error] = std::from_chars(text.data(), end, number);
-  if (error != std::errc{} || stopped != end) return std::nullopt;
-  return number;
-}
-
-std::string quotable(std::string_view text, std::size_t longest) {
-  std::string shown{text.substr(0, longest)};
-  for (char& c : shown) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte < 0x20 || byte >= 0x7f) c = '.';
-  }
-  return text.size() > longest ? shown + "..." : shown;
-}
 
 bool answer::add(const char* const* cells, const unsigned long* lengths, std::size_t columns) {
   columns_ = columns;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "drivers/mysql/servers.hpp"
+#include "drivers/sql/text.hpp"
 #include "harness/outcome.hpp"
 
 namespace lockmark::mysql {
@@ -80,10 +81,7 @@ class row {
   std::size_t first_;
 };
 
-// The whole text as a number; no value if it is anything else.
-std::optional<std::uint64_t> whole_number(std::string_view text);
-
-// Text for error sentences: one line, no control characters, shortened.
-std::string quotable(std::string_view text, std::size_t longest = 80);
+using sql::quotable;
+using sql::whole_number;
 
 }  // namespace lockmark::mysql

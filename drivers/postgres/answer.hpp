@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "drivers/postgres/servers.hpp"
+#include "drivers/sql/text.hpp"
 #include "harness/outcome.hpp"
 
 struct pg_result;  // the library's PGresult
@@ -80,10 +81,7 @@ class row {
   int index_;
 };
 
-// The whole text as a number; no value if it is anything else.
-std::optional<std::uint64_t> whole_number(std::string_view text);
-
-// Text for error sentences: one line, no control characters, shortened.
-std::string quotable(std::string_view text, std::size_t longest = 80);
+using sql::quotable;
+using sql::whole_number;
 
 }  // namespace lockmark::postgres

@@ -14,8 +14,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <system_error>
 #include <vector>
+
+#include "harness/base/whole_number.hpp"
 
 namespace lockmark::redis {
 
@@ -55,16 +56,6 @@ std::string_view word_of(std::string_view command, int n);
 
 inline std::string_view name_of_command(std::string_view command) {
   return word_of(command, 0);
-}
-
-// All of `text` as a decimal number; nothing if it is none, or out of range.
-template <std::integral Number>
-std::optional<Number> whole_number(std::string_view text) {
-  Number n{};
-  const char* const end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, n);
-  if (error != std::errc{} || stop != end) return std::nullopt;
-  return n;
 }
 
 struct reply {
