@@ -25,11 +25,12 @@ lockmark_test(mysql_test
     library_version_test.cpp
   USES lm_mysql LABELS unit)
 target_link_libraries(lm_mysql PUBLIC lm_cluster_watch)
+set(fake_server testing/fake_server.cpp ../sql/testing/scripted_server.cpp)
 # No real server, but sockets and real time. It holds the client library to limits.hpp, to which
 # MySQL's own cannot be held.
 if(LOCKMARK_MYSQL_CLIENT STREQUAL mariadb)
   lockmark_test(mysql_hostile_test
-    SOURCES hostile_test.cpp proxy_test.cpp testing/fake_server.cpp USES lm_mysql LABELS unit)
+    SOURCES hostile_test.cpp proxy_test.cpp ${fake_server} USES lm_mysql LABELS unit)
 endif()
 lockmark_test(mysql_server_test
   SOURCES server_fixture_test.cpp server_test.cpp first_contact_test.cpp locks_test.cpp
@@ -55,6 +56,6 @@ endforeach()
 lockmark_fuzz(answer_fuzz SOURCES answer_fuzz.cpp answer.cpp servers.cpp
   USES lm_tls lm_config fmt::fmt LONGEST 64)
 lockmark_fuzz(result_fuzz
-  SOURCES result_fuzz.cpp testing/fake_server.cpp
+  SOURCES result_fuzz.cpp ${fake_server}
     connection.cpp answer.cpp errors.cpp ${client} servers.cpp
   USES lm_tls lm_config fmt::fmt PkgConfig::mysql_client LONGEST 256)

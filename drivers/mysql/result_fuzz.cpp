@@ -4,12 +4,10 @@
 // The library is not instrumented: its errors show only where it meets the allocator, or our code.
 // An input that begins with a 1 is packets, each preceded by its length in one byte.
 #include <fmt/core.h>
-#include <netinet/in.h>
 #include <sys/socket.h>
 
 #include <cassert>
 #include <cstdint>
-#include <stdexcept>
 #include <thread>
 
 #include "drivers/mysql/connection.hpp"
@@ -28,17 +26,8 @@ using namespace std::chrono_literals;
 // turn per message, managed a tenth as many executions.
 class speaker {
  public:
-  speaker() : listener_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t size = sizeof address;
-    auto* const generic = reinterpret_cast<sockaddr*>(&address);
-    if (bind(listener_.get(), generic, size) != 0 || listen(listener_.get(), 8) != 0 ||
-        getsockname(listener_.get(), generic, &size) != 0) {
-      throw std::runtime_error("no port for a server");
-    }
-    const auto url = fmt::format("mysql://u:p@127.0.0.1:{}/d", ntohs(address.sin_port));
+  speaker() {
+    const auto url = fmt::format("mysql://u:p@127.0.0.1:{}/d", listener_.port);
     where = read_servers(url).hosts[0];
     std::thread([this] { speak(); }).detach();
   }
@@ -50,14 +39,14 @@ class speaker {
   // A client is done with its connection when the next one comes.
   [[noreturn]] void speak() {
     for (unique_fd client;;) {
-      client = unique_fd{accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC)};
+      client = unique_fd{accept4(listener_.socket.get(), nullptr, nullptr, SOCK_CLOEXEC)};
       const std::string all = fake::greeting() + fake::ok(0, 2) + answer;
       send(client.get(), all.data(), all.size(), MSG_NOSIGNAL);
       shutdown(client.get(), SHUT_WR);
     }
   }
 
-  unique_fd listener_;
+  sql::loopback_listener listener_;
 };
 
 std::string framed(std::string_view input) {

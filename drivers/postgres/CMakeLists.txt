@@ -15,9 +15,10 @@ lockmark_test(postgres_test
   SOURCES servers_test.cpp tables_test.cpp errors_test.cpp options_test.cpp
   USES lm_postgres LABELS unit)
 target_link_libraries(lm_postgres PUBLIC lm_cluster_watch)
+set(fake_server testing/fake_server.cpp ../sql/testing/scripted_server.cpp)
 # No real server, but sockets and real time.
 lockmark_test(postgres_hostile_test
-  SOURCES hostile_test.cpp testing/fake_server.cpp USES lm_postgres LABELS unit)
+  SOURCES hostile_test.cpp ${fake_server} USES lm_postgres LABELS unit)
 lockmark_test(postgres_server_test
   SOURCES server_fixture_test.cpp server_test.cpp first_contact_test.cpp locks_test.cpp
     preflight_test.cpp recovery_test.cpp
@@ -42,7 +43,7 @@ foreach(topology IN ITEMS postgres postgres-replicated postgres-pgbouncer)
 endforeach()
 
 lockmark_fuzz(reply_fuzz
-  SOURCES reply_fuzz.cpp testing/fake_server.cpp connection.cpp login.cpp answer.cpp errors.cpp
+  SOURCES reply_fuzz.cpp ${fake_server} connection.cpp login.cpp answer.cpp errors.cpp
     servers.cpp wire_bytes.cpp login_parameters.cpp
   USES lm_tls lm_config fmt::fmt PkgConfig::libpq LONGEST 256)
 lockmark_fuzz(postgres_names_fuzz SOURCES postgres_names_fuzz.cpp tables.cpp servers.cpp

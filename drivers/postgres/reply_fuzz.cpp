@@ -4,14 +4,12 @@
 // The library is not instrumented: its errors show only where it meets the allocator, or our code.
 // An input that begins with a 1 is messages, each a letter and its length in one byte.
 #include <fmt/core.h>
-#include <netinet/in.h>
 #include <sys/socket.h>
 
 #include <algorithm>
 #include <cassert>
 #include <cstdint>
 #include <mutex>
-#include <stdexcept>
 #include <thread>
 
 #include "drivers/postgres/connection.hpp"
@@ -29,17 +27,8 @@ using namespace std::chrono_literals;
 // than that there is something: a statement is one segment.
 class speaker {
  public:
-  speaker() : listener_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t size = sizeof address;
-    auto* const generic = reinterpret_cast<sockaddr*>(&address);
-    if (bind(listener_.get(), generic, size) != 0 || listen(listener_.get(), 8) != 0 ||
-        getsockname(listener_.get(), generic, &size) != 0) {
-      throw std::runtime_error("no port for a server");
-    }
-    where = read_servers(fmt::format("postgres://u:p@127.0.0.1:{}/d", ntohs(address.sin_port)))[0];
+  speaker() {
+    where = read_servers(fmt::format("postgres://u:p@127.0.0.1:{}/d", listener_.port))[0];
     std::thread([this] { speak(); }).detach();
   }
 
@@ -53,7 +42,7 @@ class speaker {
   [[noreturn]] void speak() {
     char heard[1024];
     for (unique_fd client;;) {
-      client = unique_fd{accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC)};
+      client = unique_fd{accept4(listener_.socket.get(), nullptr, nullptr, SOCK_CLOEXEC)};
       const std::string login = fake::welcome();
       if (recv(client.get(), heard, sizeof heard, 0) <= 0) continue;
       send(client.get(), login.data(), login.size(), MSG_NOSIGNAL);
@@ -64,7 +53,7 @@ class speaker {
     }
   }
 
-  unique_fd listener_;
+  sql::loopback_listener listener_;
   std::mutex mutex_;
   std::string answer_;
 };

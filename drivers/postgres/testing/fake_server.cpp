@@ -1,19 +1,8 @@
 #include "drivers/postgres/testing/fake_server.hpp"
 
 #include <fmt/core.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <poll.h>
-#include <sys/eventfd.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include <map>
-#include <mutex>
-#include <stdexcept>
-#include <thread>
-
-#include "harness/unique_fd.hpp"
 
 namespace lockmark::postgres::fake {
 namespace {
@@ -102,153 +91,68 @@ std::optional<reply> route_answer(std::string_view statement) {
   return reply{result({"r", "t", "p"}, {{"f", "off", "7"}})};
 }
 
-struct server::state {
-  script says;
-  unique_fd listener;
-  unique_fd stop;
-  std::uint16_t port = 0;
-  mutable std::mutex mutex;
-  std::string received;
-  std::vector<std::thread> clients;  // filled by `doorman` alone
-  std::thread doorman;
+namespace {
 
-  // Waits until `fd` is ready. False: the server is ending.
-  bool ready(int fd, short events, int limit_ms = -1) const {
-    pollfd both[] = {{fd, events, 0}, {stop.get(), POLLIN, 0}};
-    while (poll(both, 2, limit_ms) < 0) {
-    }
-    return both[1].revents == 0;
-  }
-  bool send_all(int fd, std::string_view bytes) const {
-    while (!bytes.empty()) {
-      if (!ready(fd, POLLOUT)) return false;
-      const ssize_t n = ::send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
-      if (n < 0 && errno != EAGAIN) return false;
-      if (n > 0) bytes.remove_prefix(static_cast<std::size_t>(n));
-    }
-    return true;
-  }
-  bool send(int fd, const reply& r) const {
-    do {
-      const std::size_t piece = r.piece == 0 ? r.bytes.size() : r.piece;
-      for (std::size_t at = 0; at < r.bytes.size(); at += piece) {
-        if (!send_all(fd, std::string_view{r.bytes}.substr(at, piece))) return false;
-        if (r.pause.count() > 0 && !ready(-1, 0, static_cast<int>(r.pause.count()))) return false;
-      }
-    } while (r.for_ever);
-    return !r.then_hangs_up;
-  }
-  bool read(int fd, std::string& into, std::size_t bytes) {
-    into.clear();
-    while (into.size() < bytes) {
-      char some[4096];
-      if (!ready(fd, POLLIN)) return false;
-      const ssize_t n = recv(fd, some, std::min(sizeof some, bytes - into.size()), 0);
-      if (n <= 0) return false;
-      into.append(some, static_cast<std::size_t>(n));
-    }
-    const std::scoped_lock lock{mutex};
-    received += into;
-    return true;
-  }
-  // `letter`: of the message; 0 for one without, at the beginning of a login.
-  bool read_message(int fd, char& letter, std::string& payload) {
-    std::string head;
-    if (!read(fd, head, letter == 0 ? 4 : 5)) return false;
-    if (letter != 0) letter = head[0];
-    return read(fd, payload, value_of(head.substr(head.size() - 4)) - 4);
-  }
-  bool log_in(int fd) {
-    std::string said;
-    char letter = 0;
-    do {
-      if (!read_message(fd, letter, said)) return false;
-      if (letter == 0 && value_of(said.substr(0, 4)) == tls_request) {
-        if (!send_all(fd, std::string(1, says.tls))) return false;
-        continue;
-      }
-      const reply r = says.login(said);
-      if (!send(fd, r)) return false;
-      if (r.bytes.ends_with(message('Z', "I"))) return true;
-      letter = 'p';
-    } while (true);
-  }
-  void serve(const unique_fd& client) {
-    if (!log_in(client.get())) return;
-    std::map<std::string, std::string, std::less<>> statements;
-    std::string payload, sql, answers;
-    bool failed = false;  // all is skipped until the client's next Sync
-    for (char letter = 'x'; read_message(client.get(), letter, payload);) {
-      std::string_view rest = payload;
-      if (letter == 'X') return;
-      if (letter == 'S') {
-        if (!send_all(client.get(), answers + message('Z', "I"))) return;
-        answers.clear();
-        failed = false;
-      } else if (letter == 'P' && !failed) {
-        const std::string name{cut_text(rest)};
-        statements[name] = cut_text(rest);
-        answers += message('1', "");
-      } else if (letter == 'B' && !failed) {
-        cut_text(rest);
-        sql = statements[std::string{cut_text(rest)}];
-        answers += message('2', "");
-      } else if (letter == 'E' && !failed) {
-        const reply r = says.answer(sql);
-        failed = r.bytes.starts_with('E');
-        reply whole = r;
-        whole.bytes.insert(0, std::exchange(answers, ""));
-        if (!send(client.get(), whole)) return;
-      }
-    }
-  }
-  void open_door() {
-    while (ready(listener.get(), POLLIN)) {
-      unique_fd client{accept4(listener.get(), nullptr, nullptr, SOCK_CLOEXEC)};
-      if (client.get() < 0) continue;
-      // Or an answer in two parts would wait for the client's word that it has the first.
-      const int at_once = 1;
-      setsockopt(client.get(), IPPROTO_TCP, TCP_NODELAY, &at_once, sizeof at_once);
-      clients.emplace_back([this, c = std::move(client)] { serve(c); });
-    }
-  }
-};
+using peer = sql::scripted_server::peer;
 
-server::server(script says) : state_(std::make_unique<state>()) {
-  state& s = *state_;
-  s.says = std::move(says);
-  s.stop = unique_fd{eventfd(0, EFD_CLOEXEC)};
-  s.listener = unique_fd{socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof address;
-  auto* const generic = reinterpret_cast<sockaddr*>(&address);
-  if (bind(s.listener.get(), generic, size) != 0 || listen(s.listener.get(), 64) != 0 ||
-      getsockname(s.listener.get(), generic, &size) != 0) {
-    throw std::runtime_error("no port for a fake server");
-  }
-  s.port = ntohs(address.sin_port);
-  s.doorman = std::thread([&s] { s.open_door(); });
+// `letter`: of the message; 0 for one without, at the beginning of a login.
+bool read_message(const peer& client, char& letter, std::string& payload) {
+  std::string head;
+  if (!client.read(head, letter == 0 ? 4 : 5)) return false;
+  if (letter != 0) letter = head[0];
+  return client.read(payload, value_of(head.substr(head.size() - 4)) - 4);
 }
 
-server::~server() {
-  eventfd_write(state_->stop.get(), 1);
-  state_->doorman.join();
-  for (std::thread& c : state_->clients) c.join();
+bool log_in(const script& says, const peer& client) {
+  std::string said;
+  char letter = 0;
+  do {
+    if (!read_message(client, letter, said)) return false;
+    if (letter == 0 && value_of(said.substr(0, 4)) == tls_request) {
+      if (!client.send({std::string(1, says.tls)})) return false;
+      continue;
+    }
+    const reply r = says.login(said);
+    if (!client.send(r)) return false;
+    if (r.bytes.ends_with(message('Z', "I"))) return true;
+    letter = 'p';
+  } while (true);
 }
 
-std::uint16_t server::port() const {
-  return state_->port;
+void serve(const script& says, const peer& client) {
+  if (!log_in(says, client)) return;
+  std::map<std::string, std::string, std::less<>> statements;
+  std::string payload, sql, answers;
+  bool failed = false;  // all is skipped until the client's next Sync
+  for (char letter = 'x'; read_message(client, letter, payload);) {
+    std::string_view rest = payload;
+    if (letter == 'X') return;
+    if (letter == 'S') {
+      if (!client.send({answers + message('Z', "I")})) return;
+      answers.clear();
+      failed = false;
+    } else if (letter == 'P' && !failed) {
+      const std::string name{cut_text(rest)};
+      statements[name] = cut_text(rest);
+      answers += message('1', "");
+    } else if (letter == 'B' && !failed) {
+      cut_text(rest);
+      sql = statements[std::string{cut_text(rest)}];
+      answers += message('2', "");
+    } else if (letter == 'E' && !failed) {
+      const reply r = says.answer(sql);
+      failed = r.bytes.starts_with('E');
+      reply whole = r;
+      whole.bytes.insert(0, std::exchange(answers, ""));
+      if (!client.send(whole)) return;
+    }
+  }
 }
 
-std::string server::url() const {
-  return fmt::format("postgres://somebody:hunter2@127.0.0.1:{}/lockmark", port());
-}
+}  // namespace
 
-std::string server::received() const {
-  const std::scoped_lock lock{state_->mutex};
-  return state_->received;
-}
+server::server(script says)
+    : scripted_server("postgres",
+                      [says = std::move(says)](const peer& client) { serve(says, client); }) {}
 
 }  // namespace lockmark::postgres::fake

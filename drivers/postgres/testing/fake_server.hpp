@@ -4,14 +4,14 @@
 // understands no SQL: the script answers each statement with bytes.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "drivers/sql/testing/scripted_server.hpp"
 
 namespace lockmark::postgres::fake {
 
@@ -37,14 +37,7 @@ std::string welcome();
 // A demand for a password: 3 as it is, 5 hashed.
 std::string demand_password(std::uint32_t how);
 
-// How bytes are sent: at once, or in pieces with pauses between; once or for ever.
-struct reply {
-  std::string bytes;
-  std::size_t piece = 0;
-  std::chrono::milliseconds pause{};
-  bool for_ever = false;
-  bool then_hangs_up = false;
-};
+using sql::reply;
 
 // The replies. Each function is called on one of the server's threads.
 struct script {
@@ -61,22 +54,8 @@ struct script {
 // The answer to the first statement of every connection: this is the writable server itself.
 std::optional<reply> route_answer(std::string_view statement);
 
-class server {
- public:
+struct server : sql::scripted_server {
   explicit server(script says);
-  ~server();
-  server(const server&) = delete;
-  server& operator=(const server&) = delete;
-
-  std::uint16_t port() const;
-  // "postgres://somebody:hunter2@127.0.0.1:PORT/lockmark"
-  std::string url() const;
-  // All bytes that clients have sent so far.
-  std::string received() const;
-
- private:
-  struct state;
-  std::unique_ptr<state> state_;
 };
 
 }  // namespace lockmark::postgres::fake
