@@ -22,7 +22,7 @@ lockmark_library(lm_mysql
   USES lm_tls lm_config fmt::fmt PkgConfig::mysql_client)
 lockmark_test(mysql_test
   SOURCES servers_test.cpp tables_test.cpp errors_test.cpp shedlock_sql_test.cpp options_test.cpp
-    library_version_test.cpp
+    library_version_test.cpp ../sql/options_test.cpp
   USES lm_mysql LABELS unit)
 target_link_libraries(lm_mysql PUBLIC lm_cluster_watch)
 set(fake_server testing/fake_server.cpp ../sql/testing/scripted_server.cpp)
@@ -34,7 +34,7 @@ if(LOCKMARK_MYSQL_CLIENT STREQUAL mariadb)
 endif()
 lockmark_test(mysql_server_test
   SOURCES server_fixture_test.cpp server_test.cpp first_contact_test.cpp locks_test.cpp
-    preflight_test.cpp crowd_test.cpp
+    ../sql/testing/scripted_server.cpp preflight_test.cpp crowd_test.cpp
   USES lm_mysql lm_local LABELS server)
 lockmark_test(mysql_tls_test SOURCES tls_test.cpp
   USES lm_mysql lm_local lm_conformance LABELS server)

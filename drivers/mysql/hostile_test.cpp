@@ -1,4 +1,6 @@
 // A server, whatever it says, cannot crash or hang us, or take memory, files or passwords.
+#include "drivers/sql/testing/hostile.hpp"
+
 #include <gmock/gmock.h>
 
 #include <algorithm>
@@ -14,6 +16,10 @@ namespace lockmark::mysql {
 namespace {
 
 using namespace std::chrono_literals;
+using sql::count;
+using sql::look_ahead;
+using sql::peak_memory;
+using sql::prepare;
 using testing::AllOf;
 using testing::AnyOf;
 using testing::HasSubstr;
@@ -73,11 +79,7 @@ TEST_F(hostile, an_honest_server_is_understood) {
   const fake::server peer{saying({fake::result({"a", "b"}, {{"12", std::nullopt}, {"x", ""}})})};
   const end e = ask(peer);
   EXPECT_EQ(e.sentence, "");
-  ASSERT_EQ(e.said.rows(), 2U);
-  EXPECT_EQ(e.said.at(0, 2).number(0), 12U);
-  EXPECT_FALSE(e.said.at(0, 2).cell(1).has_value());
-  EXPECT_EQ(e.said.at(1, 2).text(0), "x");
-  EXPECT_EQ(e.said.at(1, 2).text(1), "");
+  sql::expect_honest_rows(e.said);
 }
 
 // Inconsistent answers: each gives one sentence with the server, the statement and the fault.
@@ -143,36 +145,7 @@ TEST_F(hostile, definitions_are_not_believed) {
 TEST_F(hostile, rows_of_another_shape) {
   const fake::server peer{saying({fake::result({"a"}, {{"1 "}, {std::nullopt}, {"a\nb\x80"}})})};
   const end e = ask(peer);
-  const auto said = [&](auto look) -> std::string {
-    try {
-      look();
-    } catch (const no_server& refused) {
-      return refused.what();
-    }
-    return "";
-  };
-  const answer& a = e.said;
-  EXPECT_THAT(said([&] { a.at(3, 1); }), HasSubstr("replied to 'SELECT 1' with 3 rows"));
-  EXPECT_THAT(said([&] { a.at(0, 2); }), HasSubstr("column count of 1; expected 2"));
-  EXPECT_THAT(said([&] { a.at(0, 1).number(0); }), HasSubstr("'1 ' in column 1; expected a whole"));
-  EXPECT_THAT(said([&] { a.at(1, 1).number(0); }), HasSubstr("NULL in column 1; expected a whole"));
-  EXPECT_THAT(said([&] { a.at(1, 1).text(0); }), HasSubstr("NULL in column 1; expected a string"));
-  EXPECT_THAT(said([&] { a.at(2, 1).number(0); }), HasSubstr("'a.b.'"));
-  EXPECT_FALSE(whole_number("18446744073709551616"));
-  EXPECT_FALSE(whole_number("-1"));
-  EXPECT_FALSE(whole_number(""));
-}
-
-// The process's peak memory since the last call, in bytes.
-std::size_t peak_memory() {
-  std::ifstream status{"/proc/self/status"};
-  std::string word;
-  std::size_t kilobytes = 0;
-  while (status >> word) {
-    if (word == "VmHWM:") status >> kilobytes;
-  }
-  std::ofstream{"/proc/self/clear_refs"} << "5";
-  return kilobytes << 10;
+  sql::expect_refused_shapes(e.said);
 }
 
 // Endless bytes, as fast as possible. Little of them is kept.
@@ -318,15 +291,6 @@ task<void> hold_once(loop& l, driver& d) {
   co_await s->close();
   if (thrown) std::rethrow_exception(thrown);
 }
-task<void> prepare(loop& l, driver& d) {
-  co_await d.prepare(l, l.now() + patience);
-}
-task<void> look_ahead(loop& l, driver& d) {
-  co_await d.preflight(l, {}, l.now() + patience);
-}
-task<void> count(loop& l, driver& d) {
-  co_await d.counters(l, l.now() + patience);
-}
 task<void> count_commits(loop& l, driver& d) {
   co_await d.commits(l, l.now() + patience);
 }
@@ -358,9 +322,7 @@ TEST_F(hostile, no_lock_trusts_an_answer) {
         return {shape};
       };
       const fake::server peer{s};
-      driver_setup setup{.target = peer.url(), .run_names = {"liar", {"k0"}}, .options = {}};
-      for (const lock_option& o : kind.options) setup.options[std::string{o.name}] = o.preset;
-      const auto d = kind.make(setup);
+      const auto d = sql::make_driver(kind, peer.url(), {"liar", {"k0"}});
       for (const auto scene : {prepare, look_ahead, hold_once, count, count_commits, wipe}) {
         if (scene == count_commits && !kind.has.has(feature::optimistic)) continue;
         try {

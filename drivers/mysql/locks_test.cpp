@@ -6,6 +6,7 @@
 
 #include "drivers/mysql/route.hpp"
 #include "drivers/mysql/testing/server_fixture.hpp"
+#include "drivers/sql/testing/scenes.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -13,11 +14,7 @@ namespace {
 using testing::HasSubstr;
 
 // A run with another lock than the fixture's.
-struct other_lock : server {
-  void use(std::string_view lock, const option_values& chosen = {}) {
-    locks = make(target(), lock, chosen);
-  }
-};
+struct other_lock : server {};
 
 task<void> lock_without_index(server& s) {
   const auto a = co_await s.open(1);
@@ -110,37 +107,16 @@ TEST_F(other_lock, commits_of_many_keys_are_asked_for_at_once) {
   play(count_commits_of_many);
 }
 
-task<void> be_swept(server& s) {
-  const auto a = co_await s.open(1);
-  const auto b = co_await s.open(1);
-  const auto held = co_await a->acquire(s.ask(0, enough));
-  EXPECT_TRUE(held.done());
-  const time_point until = held.value().valid_until;
-  auto got = co_await b->acquire(s.ask(0, enough));
-  while (!got.done() && s.l.now() < until + enough) {
-    co_await s.l.sleep_for(5ms);
-    got = co_await b->acquire(s.ask(0, enough));
-  }
-  EXPECT_TRUE(got.done());
-  EXPECT_GE(s.l.now(), until) << "swept too early";
-  const auto late = co_await a->release(s.ask(0, enough));
-  const bool frees_anybodys = late.done();
-  EXPECT_EQ(frees_anybodys, s.run.keys.name(0) == "stolen") << "see each test";
-  co_await a->close();
-  co_await b->close();
-}
-
 // The sweeper takes the row from a slow holder, whose release then frees the row of another.
 TEST_F(other_lock, unique_key_is_swept_and_freed_by_anybody) {
-  run.keys = {"stolen", "k1"};
   use("mysql/unique_key", {{"sweep", "300ms"}});
-  play(be_swept);
+  play([](server& s) { return sql::be_swept(s, false); });
 }
 
 // With an owner in the row, the late release is refused.
 TEST_F(other_lock, unique_key_reentrant_is_swept_and_knows_its_owner) {
   use("mysql/unique_key_reentrant", {{"sweep", "300ms"}});
-  play(be_swept);
+  play([](server& s) { return sql::be_swept(s, true); });
 }
 
 // Two inserts in vain between two that succeed.
@@ -202,17 +178,10 @@ TEST_F(other_lock, optimistic_version_may_insert_first) {
   play(insert_and_read);
 }
 
-task<void> keep_unswept(server& s) {
-  const auto a = co_await s.open(1);
-  const auto held = co_await a->acquire(s.ask(0, enough));
-  EXPECT_EQ(held.value().valid_until, time_point::max());
-  co_await a->close();
-}
-
 // Without a sweeper a row stays until it is deleted.
 TEST_F(other_lock, unique_key_without_a_sweeper_has_no_end) {
   use("mysql/unique_key", {{"sweep", "off"}});
-  play(keep_unswept);
+  play(sql::keep_unswept);
 }
 
 task<void> get_in_fractions(server& s) {

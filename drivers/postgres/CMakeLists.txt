@@ -12,7 +12,7 @@ lockmark_library(lm_postgres
 set_source_files_properties(wire_bytes.cpp PROPERTIES
   SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
 lockmark_test(postgres_test
-  SOURCES servers_test.cpp tables_test.cpp errors_test.cpp options_test.cpp
+  SOURCES servers_test.cpp tables_test.cpp errors_test.cpp options_test.cpp ../sql/options_test.cpp
   USES lm_postgres LABELS unit)
 target_link_libraries(lm_postgres PUBLIC lm_cluster_watch)
 set(fake_server testing/fake_server.cpp ../sql/testing/scripted_server.cpp)
@@ -21,7 +21,7 @@ lockmark_test(postgres_hostile_test
   SOURCES hostile_test.cpp ${fake_server} USES lm_postgres LABELS unit)
 lockmark_test(postgres_server_test
   SOURCES server_fixture_test.cpp server_test.cpp first_contact_test.cpp locks_test.cpp
-    preflight_test.cpp recovery_test.cpp
+    ../sql/testing/scripted_server.cpp preflight_test.cpp recovery_test.cpp
   USES lm_postgres lm_local LABELS server)
 lockmark_test(postgres_tls_test SOURCES tls_test.cpp
   USES lm_postgres lm_local lm_conformance LABELS server)

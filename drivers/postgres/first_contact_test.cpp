@@ -1,20 +1,19 @@
 // A run's first contact with a real server: what it refuses and says of itself, and how the table
 // is created.
+#include "drivers/sql/testing/first_contact.hpp"
+
 #include <gmock/gmock.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include <map>
 
 #include "drivers/postgres/testing/server_fixture.hpp"
+#include "drivers/sql/testing/scripted_server.hpp"
 
 namespace lockmark::postgres {
 namespace {
 
 using testing::AllOf;
 using testing::HasSubstr;
-using testing::Not;
 
 task<void> open_too_many(server& s) {
   co_await must(s.admin, "lower", "CREATE ROLE few LOGIN PASSWORD 'few' CONNECTION LIMIT 5",
@@ -86,66 +85,43 @@ TEST_F(server, tells_what_is_durable) {
   play(describe_less_durable);
 }
 
-task<void> prepare_elsewhere(loop& l, driver& d, duration within, std::string& said) {
-  try {
-    co_await d.prepare(l, l.now() + within);
-  } catch (const no_server& e) {
-    said = e.what();
-  }
-}
-
-struct no_login : server {
-  std::string attempt(const endpoint& e, const std::string& password, duration within = enough) {
-    const auto d = make("postgres://" + e.user + ":" + password + "@" + e.host + ":" +
-                        std::to_string(e.port) + "/" + e.database);
-    std::string said;
-    run_to_end(l, prepare_elsewhere(l, *d, within, said));
-    EXPECT_THAT(said, Not(HasSubstr("hush")));
-    return said;
-  }
-};
+struct no_login : server {};
 
 // A wrong password is refused with a sentence that does not repeat it.
 TEST_F(no_login, wrong_password) {
-  EXPECT_THAT(attempt(where, "hush"), AllOf(HasSubstr("refused the login"), HasSubstr("28P01")));
+  EXPECT_THAT(sql::login_error(*this, where, "hush"),
+              AllOf(HasSubstr("refused the login"), HasSubstr("28P01")));
 }
 
 // A missing database.
 TEST_F(no_login, unknown_database) {
   endpoint e = where;
   e.database = "lockmark_nowhere";
-  EXPECT_THAT(attempt(e, e.password), AllOf(HasSubstr("lockmark_nowhere"), HasSubstr("not exist")));
+  EXPECT_THAT(sql::login_error(*this, e, e.password),
+              AllOf(HasSubstr("lockmark_nowhere"), HasSubstr("not exist")));
 }
 
 // No listener.
 TEST_F(no_login, closed_port) {
   endpoint e = where;
   e.port = 1;
-  EXPECT_THAT(attempt(e, "hush"), HasSubstr("cannot connect to the server"));
+  EXPECT_THAT(sql::login_error(*this, e, "hush"), HasSubstr("cannot connect to the server"));
 }
 
 // No such host.
 TEST_F(no_login, unknown_host) {
   endpoint e = where;
   e.host = "nowhere.invalid";
-  EXPECT_THAT(attempt(e, "hush"), AllOf(HasSubstr("nowhere.invalid"), HasSubstr("cannot resolve")));
+  EXPECT_THAT(sql::login_error(*this, e, "hush"),
+              AllOf(HasSubstr("nowhere.invalid"), HasSubstr("cannot resolve")));
 }
 
 // A listener that accepts connections and stays silent.
 TEST_F(no_login, silent_server) {
-  const int listener = socket(AF_INET, SOCK_STREAM, 0);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof address;
-  auto* const generic = reinterpret_cast<sockaddr*>(&address);
-  ASSERT_EQ(bind(listener, generic, size), 0);
-  ASSERT_EQ(listen(listener, 4), 0);
-  ASSERT_EQ(getsockname(listener, generic, &size), 0);
+  const sql::loopback_listener listener;
   endpoint e = where;
-  e.port = ntohs(address.sin_port);
-  EXPECT_THAT(attempt(e, "hush", 400ms), HasSubstr("the login timed out"));
-  close(listener);
+  e.port = listener.port;
+  EXPECT_THAT(sql::login_error(*this, e, "hush", 400ms), HasSubstr("the login timed out"));
 }
 
 }  // namespace

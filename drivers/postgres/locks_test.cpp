@@ -3,6 +3,7 @@
 
 #include "drivers/postgres/tables.hpp"
 #include "drivers/postgres/testing/server_fixture.hpp"
+#include "drivers/sql/testing/scenes.hpp"
 
 namespace lockmark::postgres {
 namespace {
@@ -50,42 +51,16 @@ TEST_F(server, advisory_numbers_are_the_databases) {
   play(meet_another_application);
 }
 
-task<void> be_swept(server& s) {
-  const auto a = co_await s.open(1);
-  const auto b = co_await s.open(1);
-  const auto held = co_await a->acquire(s.ask(0, enough));
-  EXPECT_TRUE(held.done());
-  const time_point until = held.value().valid_until;
-  auto got = co_await b->acquire(s.ask(0, enough));
-  while (!got.done() && s.l.now() < until + enough) {
-    co_await s.l.sleep_for(5ms);
-    got = co_await b->acquire(s.ask(0, enough));
-  }
-  EXPECT_TRUE(got.done());
-  EXPECT_GE(s.l.now(), until) << "swept too early";
-  const auto late = co_await a->release(s.ask(0, enough));
-  EXPECT_TRUE(late.refused(refusal::not_owner));
-  co_await a->close();
-  co_await b->close();
-}
-
 // The sweeper takes the row from a slow holder, whose release is refused then.
 TEST_F(server, unique_key_is_swept) {
   use("postgres/unique_key", {{"sweep", "300ms"}});
-  play(be_swept);
-}
-
-task<void> keep_unswept(server& s) {
-  const auto a = co_await s.open(1);
-  const auto held = co_await a->acquire(s.ask(0, enough));
-  EXPECT_EQ(held.value().valid_until, time_point::max());
-  co_await a->close();
+  play([](server& s) { return sql::be_swept(s, true); });
 }
 
 // Without a sweeper a row stays until it is deleted.
 TEST_F(server, unique_key_without_a_sweeper_has_no_end) {
   use("postgres/unique_key", {{"sweep", "off"}});
-  play(keep_unswept);
+  play(sql::keep_unswept);
 }
 
 task<void> draw_tokens(server& s) {

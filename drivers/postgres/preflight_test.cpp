@@ -1,26 +1,16 @@
 // The preflight of a run against a real server with various settings.
 #include <gmock/gmock.h>
-#include <sys/resource.h>
 
 #include "drivers/postgres/testing/server_fixture.hpp"
+#include "drivers/sql/testing/first_contact.hpp"
 
 namespace lockmark::postgres {
 namespace {
 
+using sql::load_of;
+using sql::told;
 using testing::AllOf;
 using testing::HasSubstr;
-
-std::string told(const std::vector<finding>& findings, bool fatal) {
-  std::string all;
-  for (const finding& f : findings) {
-    if (f.fatal == fatal) all += f.sentence + "\n";
-  }
-  return all;
-}
-
-demand load_of(std::uint32_t instances, std::uint32_t clients) {
-  return {.instances = instances, .clients = clients, .lease = {}, .session_timeout = {}};
-}
 
 struct preflight : server {
   // Rethrows the exception of prepare.
@@ -66,14 +56,7 @@ TEST_F(preflight, counts_connections) {
 
 // More descriptors than this process may have.
 TEST_F(preflight, counts_descriptors) {
-  rlimit before{};
-  getrlimit(RLIMIT_NOFILE, &before);
-  rlimit low = before;
-  low.rlim_cur = 256;
-  setrlimit(RLIMIT_NOFILE, &low);
-  const auto found = of(*locks, load_of(4, 100));
-  setrlimit(RLIMIT_NOFILE, &before);
-  EXPECT_THAT(told(found, true), HasSubstr("can open only 256 files"));
+  sql::expect_too_few_descriptors(*this);
 }
 
 // Settings that change what a lock of a transaction does are remarked on, for those alone.

@@ -2,10 +2,9 @@
 // conformance suite cannot test.
 #include <gmock/gmock.h>
 
-#include <csignal>
-
 #include "drivers/postgres/tables.hpp"
 #include "drivers/postgres/testing/server_fixture.hpp"
+#include "drivers/sql/testing/scenes.hpp"
 
 namespace lockmark::postgres {
 namespace {
@@ -99,29 +98,14 @@ TEST_F(server, a_wait_in_vain_leaves_nothing) {
   }
 }
 
-task<void> lose_the_connection(server& s) {
-  const auto holder = co_await s.open(1);
-  const auto other = co_await s.open(1);
-  const auto held = co_await holder->acquire(s.ask(0, enough));
-  EXPECT_TRUE(held.done());
-  EXPECT_TRUE(holder->alive());
+task<void> disconnect_the_holder(server& s) {
   const std::string ended = co_await s.look(
       "SELECT pg_terminate_backend(pid) FROM pg_locks WHERE locktype = 'advisory' AND granted");
   EXPECT_EQ(ended, "t");
-  const auto got = co_await other->acquire(s.ask(0, enough));
-  EXPECT_TRUE(got.done());
-  EXPECT_FALSE(holder->alive());
-  const auto freed = co_await holder->release(s.ask(0, enough));
-  EXPECT_TRUE(freed.refused(refusal::not_owner));
-  EXPECT_FALSE(holder->alive());
-  const auto given = co_await other->release(s.ask(0, enough));
-  EXPECT_TRUE(given.done());
-  const auto again = co_await holder->acquire(s.ask(0, enough));
-  EXPECT_TRUE(again.done());
-  EXPECT_TRUE(holder->alive());
-  EXPECT_EQ(holder->sent().reconnects, 1U);
-  co_await holder->close();
-  co_await other->close();
+}
+
+task<void> lose_the_connection(server& s) {
+  return sql::lose_the_connection(s, disconnect_the_holder);
 }
 
 // A session that the server has ended has lost its lock; its owner learns of it, and reconnects at
@@ -218,78 +202,13 @@ TEST_F(server, wiping_spares_another_client_with_the_same_lock) {
   play(wipe_beside_another_client);
 }
 
-task<void> stall_from_now_on(server& s, duration length) {
-  signal_server(SIGSTOP);
-  co_await s.l.sleep_for(length);
-  signal_server(SIGCONT);
-}
-
-task<void> wait_in_vain_on_a_stalling_server(server& s) {
-  const auto holder = co_await s.open(1);
-  const auto waiter = co_await s.open(1);
-  const auto held = co_await holder->acquire(s.ask(0, enough));
-  EXPECT_TRUE(held.done());
-  const request r = s.ask(0, 300ms);
-  EXPECT_GT(r.grace, 4s);
-  scope beside{s.l};
-  beside.spawn(stall_from_now_on(s, 600ms));
-  const time_point start = s.l.now();
-  const auto got = co_await waiter->acquire(r);
-  EXPECT_GT(s.l.now() - start, 500ms) << "all processes of the server stood still";
-  co_await beside.join();
-  EXPECT_TRUE(got.refused(refusal::deadline));
-  EXPECT_EQ(waiter->sent().reconnects, 0U);
-  co_await holder->close();
-  co_await waiter->close();
-}
-
 // A server that is slow to end the wait gets the request's grace: nothing is in doubt yet.
 TEST_F(server, grace_holds_for_the_end_of_a_wait) {
-  play(wait_in_vain_on_a_stalling_server);
+  play([](server& s) { return sql::wait_in_vain_on_a_stalling_server(s, signal_server); });
 }
 
-struct race {
-  time_point end;
-  int holders = 0;
-  int granted = 0;
-  int refused = 0;
-  int wrong = 0;  // overlaps, doubts, failed releases
-};
-
-task<void> race_on(server& s, session& in, std::uint32_t client, race& r) {
-  while (s.l.now() < r.end && (r.granted <= 100 || r.refused <= 100)) {
-    const auto got = co_await in.acquire(s.ask(0, 3ms, client));
-    if (!got.done()) {
-      // A try that begins after its 3 ms, on a busy machine, asks nobody.
-      const bool late = got.refused(refusal::deadline) || got.refused(refusal::unavailable);
-      r.refused += late;
-      r.wrong += !late;
-      continue;
-    }
-    ++r.granted;
-    r.wrong += r.holders++ > 0;
-    co_await s.l.sleep_for(1ms);
-    --r.holders;
-    const auto freed = co_await in.release(s.ask(0, enough, client));
-    r.wrong += !freed.done();
-  }
-}
-
-task<void> grants_race_deadlines(server& s) {
-  const auto a = co_await s.open(4);
-  const auto b = co_await s.open(4);
-  race r{.end = s.in(enough)};
-  scope racers{s.l};
-  for (std::uint32_t i = 0; i < 8; ++i) racers.spawn(race_on(s, i < 4 ? *a : *b, i % 4, r));
-  co_await racers.join();
-  EXPECT_GT(r.granted, 50);
-  EXPECT_GT(r.refused, 50);
-  EXPECT_EQ(r.wrong, 0);
-  EXPECT_EQ(a->sent().reconnects + b->sent().reconnects, 0U);
-  const std::string left = co_await s.advisory_locks(true);
-  EXPECT_EQ(left, "0");
-  co_await a->close();
-  co_await b->close();
+task<std::string> count_held(server& s) {
+  return s.advisory_locks(true);
 }
 
 // Deadlines that coincide with grants leave neither a lock nor a doubt. PostgreSQL may report the
@@ -297,7 +216,7 @@ task<void> grants_race_deadlines(server& s) {
 TEST_F(server, grants_that_race_with_deadlines) {
   for (const char* lock : {"postgres/advisory", "postgres/advisory_xact"}) {
     use(lock);
-    play(grants_race_deadlines);
+    play([](server& s) { return sql::grants_race_deadlines(s, count_held); });
     admin.drop();
   }
 }
