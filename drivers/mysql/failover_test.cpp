@@ -1,7 +1,8 @@
 // One of several servers dies: no client hangs, and all find a surviving server.
+#include "drivers/sql/testing/failover.hpp"
+
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <csignal>
 
 #include "deploy/local/cluster.hpp"
@@ -15,129 +16,13 @@ namespace lockmark::mysql {
 namespace {
 
 using namespace std::chrono_literals;
+using sql::company;
+using sql::fate;
+using sql::play;
 
-constexpr duration patience = 1s;   // of one call
-constexpr duration tolerance = 5s;  // less than the wait for a dead server
-constexpr std::uint32_t instances = 2;
-constexpr std::uint32_t clients = 2;
-
-// The outcomes of one client's calls.
-struct fate {
-  std::string who;
-  int granted_before = 0;
-  int granted_after = 0;
-  int refused = 0;
-  int doubts = 0;
-  duration longest{};
-};
-
-struct play {
-  loop& l;
-  bool recovered = false;  // grants from now on come from the surviving servers
-  bool over = false;
-
-  request ask(std::uint32_t key, std::uint32_t client) const {
-    return {.key = key, .client = client, .lease = 2s, .deadline = l.now() + patience, .grace = {}};
-  }
-};
-
-template <class T>
-void note(fate& f, const outcome<T>& o, duration took) {
-  f.refused += o.refused() ? 1 : 0;
-  f.doubts += o.in_doubt() ? 1 : 0;
-  f.longest = std::max(f.longest, took);
-}
-
-// Takes and gives up its own key again and again; releases after a doubt.
-task<void> go_on(play& p, session& in, std::uint32_t key, std::uint32_t client, fate& f) {
-  while (!p.over) {
-    const time_point asked = p.l.now();
-    const auto got = co_await in.acquire(p.ask(key, client));
-    note(f, got, p.l.now() - asked);
-    if (got.done()) ++(p.recovered ? f.granted_after : f.granted_before);
-    bool settled = got.refused();
-    while (!settled && !p.over) {
-      const time_point released = p.l.now();
-      const auto gone = co_await in.release(p.ask(key, client));
-      note(f, gone, p.l.now() - released);
-      settled = gone.done() || gone.refused(refusal::not_owner) || gone.refused(refusal::conflict);
-      if (!settled) co_await p.l.sleep_for(10ms);
-    }
-    co_await p.l.sleep_for(5ms);
-  }
-}
-
-// Every kind of lock on a target, each with a few instances.
-struct company {
-  struct member {
-    lock_kind kind;
-    std::unique_ptr<driver> locks;
-    std::vector<std::unique_ptr<session>> sessions{};
-  };
-  std::vector<member> members;
-  std::vector<std::unique_ptr<fate>> fates;
-
-  void add(const std::string& target, const std::string& run) {
-    names all{.run = run, .keys = {}};
-    for (std::uint32_t i = 0; i < instances * clients; ++i) {
-      all.keys.push_back("k" + std::to_string(i));
-    }
-    for (const lock_kind& kind : kinds()) {
-      driver_setup setup{.target = target, .run_names = all, .options = {}};
-      for (const lock_option& o : kind.options) setup.options[std::string{o.name}] = o.preset;
-      members.push_back({.kind = kind, .locks = kind.make(setup)});
-    }
-  }
-
-  task<void> gather(loop& l) {
-    for (member& m : members) {
-      co_await m.locks->prepare(l, l.now() + 10s);
-      for (std::uint32_t i = 0; i < instances; ++i) {
-        instance who{
-            .id = "i" + std::to_string(i), .number = i, .clients = clients, .session_timeout = {}};
-        auto s = co_await m.locks->open(l, who, l.now() + 10s);
-        m.sessions.push_back(std::move(s));
-      }
-    }
-  }
-
-  void start(play& p, scope& at) {
-    for (member& m : members) {
-      for (std::uint32_t key = 0; key < instances * clients; ++key) {
-        fates.push_back(std::make_unique<fate>());
-        fates.back()->who = std::string{m.kind.name} + " " + std::to_string(key);
-        at.spawn(go_on(p, *m.sessions[key / clients], key, key % clients, *fates.back()));
-      }
-    }
-  }
-
-  bool all_granted(int fate::*when) const {
-    return std::ranges::all_of(fates, [when](const auto& f) { return (*f).*when > 0; });
-  }
-
-  // Waits until every client has had a grant, within a limit: judge() reports those without one.
-  // A Galera node may apply a dead one's INSERT after the DELETE of a client in doubt; that row
-  // then stays until the sweeper's 30 s are over.
-  task<void> see_all_granted(loop& l, int fate::*when) const {
-    const time_point limit = l.now() + 60s;
-    while (!all_granted(when) && l.now() < limit) co_await l.sleep_for(20ms);
-  }
-
-  task<void> leave(loop& l) {
-    for (member& m : members) {
-      for (auto& s : m.sessions) co_await s->close();
-      co_await m.locks->wipe(l, l.now() + 10s);
-    }
-  }
-
-  void judge() const {
-    for (const auto& f : fates) {
-      EXPECT_GT(f->granted_before, 0) << f->who;
-      EXPECT_GT(f->granted_after, 0) << f->who;
-      EXPECT_LT(f->longest, patience + tolerance) << f->who;
-    }
-  }
-};
+// A Galera node may apply a dead one's INSERT after the DELETE of a client in doubt; that row then
+// stays until the sweeper's 30 s are over.
+constexpr duration grant_limit = 60s;
 
 local::plan administered(local::plan p) {
   p.servers[0].files[0].text +=
@@ -179,7 +64,7 @@ task<void> promote(loop& l, endpoint replica, std::string position = "") {
 
 task<void> lose_the_master(loop& l, local::cluster& servers, company& all) {
   co_await all.gather(l);
-  play p{.l = l};
+  play p{.l = l, .conflict_settles = true};
   scope everybody{l};
   all.start(p, everybody);
   co_await all.see_all_granted(l, &fate::granted_before);
@@ -202,15 +87,15 @@ TEST(failover, clients_find_the_promoted_replica) {
   auto servers = local::cluster::start(
       local::topology{"replicated", "with an administrator",
                       [](local::site& s) { return administered(local::replicated_mariadb(s)); }});
-  company all;
-  all.add(servers.target(), "fo1");
+  company all{grant_limit};
+  all.add(kinds(), servers.target(), "fo1");
   run_to_end(l, lose_the_master(l, servers, all));
   all.judge();
 }
 
 task<void> lose_a_node(loop& l, local::cluster& servers, company& all) {
   co_await all.gather(l);
-  play p{.l = l};
+  play p{.l = l, .conflict_settles = true};
   scope everybody{l};
   all.start(p, everybody);
   co_await all.see_all_granted(l, &fate::granted_before);
@@ -228,9 +113,9 @@ TEST(failover, clients_move_on_to_another_galera_node) {
   const real_clock clock;
   loop l{clock};
   auto servers = local::cluster::start("mysql-galera");
-  company all;
-  all.add(servers.target(), "fo2");
-  all.add(servers.target() + "?writers=all", "fo3");
+  company all{grant_limit};
+  all.add(kinds(), servers.target(), "fo2");
+  all.add(kinds(), servers.target() + "?writers=all", "fo3");
   run_to_end(l, lose_a_node(l, servers, all));
   all.judge();
 }
@@ -277,12 +162,8 @@ TEST(failover, a_change_on_its_way_is_waited_for) {
   auto servers = local::cluster::start("mysql-galera");
   for (const lock_kind& kind : kinds()) {
     if (kind.name != "mysql/unique_key") continue;
-    driver_setup setup{.target = servers.target() + "?writers=all",
-                       .run_names = {.run = "fo5", .keys = {"k"}},
-                       .options = {}};
-    for (const lock_option& o : kind.options) setup.options[std::string{o.name}] = o.preset;
-    setup.options["sweep"] = "off";
-    const auto locks = kind.make(setup);
+    const auto locks = sql::make_driver(kind, servers.target() + "?writers=all", {"fo5", {"k"}},
+                                        {{"sweep", "off"}});
     bool granted_again = false;
     run_to_end(l, die_with_an_insert_under_way(l, servers, *locks, granted_again));
     EXPECT_TRUE(granted_again);
@@ -326,10 +207,7 @@ TEST(failover, a_master_that_can_only_be_read_is_left) {
                       [](local::site& s) { return administered(local::replicated_mariadb(s)); }});
   for (const lock_kind& kind : kinds()) {
     if (kind.name != "mysql/for_update") continue;
-    driver_setup setup{
-        .target = servers.target(), .run_names = {.run = "fo4", .keys = {"k"}}, .options = {}};
-    for (const lock_option& o : kind.options) setup.options[std::string{o.name}] = o.preset;
-    const auto locks = kind.make(setup);
+    const auto locks = sql::make_driver(kind, servers.target(), {"fo4", {"k"}});
     run_to_end(l, demote_under_a_session(l, servers, *locks));
   }
 }
