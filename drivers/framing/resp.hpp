@@ -1,4 +1,6 @@
-// The syntax of RESP2 and RESP3, the Redis serialization protocol.
+// The syntax of RESP2 and RESP3, the Redis serialization protocol. This scanner finds message
+// boundaries in any client's traffic. The driver's reply_parser is separate because it is on the
+// measured path, builds replies within a memory limit and must reject everything but RESP2.
 #pragma once
 
 #include <cstdint>
