@@ -63,8 +63,8 @@ class library_walk {
     if (name.ends_with(".egg-info") || is_run_id(name.substr(0, name.find('-')))) return true;
     if (is_in_package) return false;
     if (folder.parent_path() == root_) {
-      if (is_one_of(name.native(), "test tests docs examples")) return true;
-      if (is_python_project_ && is_one_of(name.native(), "build dist")) return true;
+      if (is_one_of(name, "test tests docs examples")) return true;
+      if (is_python_project_ && is_one_of(name, "build dist")) return true;
     }
     return !name_.empty() && library_name(folder) == name_;  // another checkout
   }
