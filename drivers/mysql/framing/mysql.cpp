@@ -9,7 +9,6 @@
 #include <deque>
 #include <map>
 
-#include "drivers/framing/byte_writer.hpp"
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/sql.hpp"
 #include "drivers/framing/text.hpp"
@@ -17,6 +16,7 @@
 #include "drivers/mysql/framing/mysql_compression.hpp"
 #include "drivers/mysql/framing/mysql_response.hpp"
 #include "drivers/mysql/framing/mysql_values.hpp"
+#include "harness/base/byte_writer.hpp"
 
 namespace lockmark::framing {
 namespace {

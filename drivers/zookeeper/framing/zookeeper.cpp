@@ -4,11 +4,11 @@
 #include <algorithm>
 #include <map>
 
-#include "drivers/framing/byte_reader.hpp"
-#include "drivers/framing/byte_writer.hpp"
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/text.hpp"
 #include "drivers/zookeeper/backend.hpp"
+#include "harness/base/byte_reader.hpp"
+#include "harness/base/byte_writer.hpp"
 
 namespace lockmark::framing {
 namespace {
