@@ -18,25 +18,30 @@ target_link_libraries(lm_etcd_wire PUBLIC ${PROTOBUF} Threads::Threads)
 
 # Without sockets: bytes in, values out.
 lockmark_library(lm_etcd_protocol OPTIMIZE O2
-  SOURCES grpc_frames.cpp grpc_session.cpp messages.cpp status.cpp
+  SOURCES connection/grpc_frames.cpp connection/grpc_session.cpp connection/messages.cpp
+    connection/status.cpp
   USES fmt::fmt lm_etcd_wire ${NGHTTP2})
 target_include_directories(lm_etcd_protocol PUBLIC ${NGHTTP2_INCLUDE})
 lockmark_library(lm_etcd OPTIMIZE O2
-  SOURCES servers.cpp channel.cpp channel_calls.cpp leases.cpp watches.cpp metrics_page.cpp
-    preflight.cpp lock_session.cpp driver.cpp mutex.cpp lock_service.cpp rw.cpp
-    admin.cpp channel_login.cpp keyspace.cpp member_monitor.cpp quota.cpp required_call.cpp
-    sampler.cpp
+  SOURCES connection/servers.cpp connection/channel.cpp connection/channel_calls.cpp
+    connection/leases.cpp connection/watches.cpp inspection/metrics_page.cpp
+    inspection/preflight.cpp locks/lock_session.cpp locks/driver.cpp locks/mutex.cpp
+    locks/lock_service.cpp locks/rw.cpp admin.cpp connection/channel_login.cpp
+    inspection/keyspace.cpp inspection/member_monitor.cpp inspection/quota.cpp
+    connection/required_call.cpp inspection/sampler.cpp
   USES lm_cluster_watch lm_etcd_protocol lm_async lm_tls lm_config)
 
 # Servers for tests: in memory, and behind sockets.
 lockmark_test_library(lm_etcd_fake SOURCES testing/fake_peer.cpp testing/fake_server.cpp
   USES lm_etcd_protocol Threads::Threads)
 lockmark_test(etcd_unit_test
-  SOURCES grpc_frames_test.cpp grpc_session_test.cpp messages_test.cpp metrics_page_test.cpp
-    keyspace_test.cpp preflight_test.cpp quota_test.cpp servers_test.cpp status_test.cpp
+  SOURCES connection/grpc_frames_test.cpp connection/grpc_session_test.cpp
+    connection/messages_test.cpp inspection/metrics_page_test.cpp inspection/keyspace_test.cpp
+    inspection/preflight_test.cpp inspection/quota_test.cpp connection/servers_test.cpp
+    connection/status_test.cpp
   USES lm_etcd lm_etcd_fake LABELS unit)
 # No server that is a real one, but sockets and real time.
-lockmark_test(etcd_hostile_test SOURCES hostile_test.cpp recovery_test.cpp
+lockmark_test(etcd_hostile_test SOURCES connection/hostile_test.cpp connection/recovery_test.cpp
   USES lm_etcd lm_etcd_fake LABELS unit)
 lockmark_test(etcd_server_test SOURCES server_test.cpp
   USES lm_etcd lm_local lm_conformance LABELS server)
@@ -50,7 +55,7 @@ foreach(topology IN ITEMS etcd etcd-3 etcd-5 etcd-tls)
   string(REPLACE - _ name ${topology})
   set(labels extended)
   if(topology STREQUAL etcd)
-    set(labels server threaded)
+    set(labels smoke threaded)
   endif()
   if(NOT topology STREQUAL etcd-5)
     list(APPEND labels versions_etcd)
@@ -60,8 +65,11 @@ foreach(topology IN ITEMS etcd etcd-3 etcd-5 etcd-tls)
     DEFINES LOCKMARK_TOPOLOGY="${topology}")
 endforeach()
 
-lockmark_fuzz(grpc_frames_fuzz SOURCES grpc_frames_fuzz.cpp grpc_frames.cpp USES fmt::fmt
+lockmark_fuzz(grpc_frames_fuzz SOURCES connection/grpc_frames_fuzz.cpp connection/grpc_frames.cpp
+    USES fmt::fmt
   LONGEST 128)
-lockmark_fuzz(grpc_session_fuzz SOURCES grpc_session_fuzz.cpp FUZZES lm_etcd_protocol LONGEST 512)
-lockmark_fuzz(messages_fuzz SOURCES messages_fuzz.cpp FUZZES lm_etcd_protocol LONGEST 256)
-lockmark_fuzz(metrics_page_fuzz SOURCES metrics_page_fuzz.cpp FUZZES lm_etcd LONGEST 256)
+lockmark_fuzz(grpc_session_fuzz SOURCES connection/grpc_session_fuzz.cpp FUZZES lm_etcd_protocol
+    LONGEST 512)
+lockmark_fuzz(messages_fuzz SOURCES connection/messages_fuzz.cpp FUZZES lm_etcd_protocol LONGEST
+    256)
+lockmark_fuzz(metrics_page_fuzz SOURCES inspection/metrics_page_fuzz.cpp FUZZES lm_etcd LONGEST 256)

@@ -9,13 +9,13 @@
 #include <utility>
 
 #include "drivers/etcd/backend.hpp"
-#include "drivers/etcd/keyspace.hpp"
-#include "drivers/etcd/leases.hpp"
-#include "drivers/etcd/member_monitor.hpp"
-#include "drivers/etcd/paths.hpp"
-#include "drivers/etcd/quota.hpp"
-#include "drivers/etcd/required_call.hpp"
-#include "drivers/etcd/sampler.hpp"
+#include "drivers/etcd/connection/leases.hpp"
+#include "drivers/etcd/connection/paths.hpp"
+#include "drivers/etcd/connection/required_call.hpp"
+#include "drivers/etcd/inspection/keyspace.hpp"
+#include "drivers/etcd/inspection/member_monitor.hpp"
+#include "drivers/etcd/inspection/quota.hpp"
+#include "drivers/etcd/inspection/sampler.hpp"
 #include "harness/base/run_id.hpp"
 #include "harness/server_admin.hpp"
 

@@ -4,7 +4,7 @@
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/versions.hpp"
 #include "drivers/etcd/etcd.hpp"
-#include "drivers/etcd/metrics_page.hpp"
+#include "drivers/etcd/inspection/metrics_page.hpp"
 #include "harness/async/scope.hpp"
 
 namespace lockmark::etcd {

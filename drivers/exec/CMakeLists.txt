@@ -5,9 +5,10 @@ lockmark_library(lm_exec OPTIMIZE O2
     cycles.cpp handshake_warnings.cpp plain_report.cpp
   USES lm_fingerprint lm_async lm_base lm_config fmt::fmt nlohmann_json::nlohmann_json)
 lockmark_library(lm_fingerprint OPTIMIZE Og
-  SOURCES adapter_dependencies.cpp adapter_files.cpp code_digest.cpp dependency_list.cpp
-    fingerprint.cpp go_sources.cpp library_files.cpp node_imports.cpp project_query.cpp sha256.cpp
-    source_references.cpp
+  SOURCES sources/adapter_dependencies.cpp sources/adapter_files.cpp sources/code_digest.cpp
+    sources/dependency_list.cpp sources/fingerprint.cpp sources/go_sources.cpp
+    sources/library_files.cpp sources/node_imports.cpp sources/project_query.cpp sources/sha256.cpp
+    sources/source_references.cpp
   USES lm_base fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto)
 foreach(language go java python)
   set(script ${PROJECT_SOURCE_DIR}/clients/launcher/${language}_project.sh)
@@ -26,9 +27,10 @@ lockmark_test_library(lm_exec_readme SOURCES testing/readme.cpp USES fmt::fmt)
 lockmark_test(exec_unit_test SOURCES wire_test.cpp link_test.cpp session_test.cpp driver_test.cpp
     adapter_mistakes_test.cpp cycle_wire_test.cpp
   USES lm_exec lm_exec_readme LABELS unit threaded)
-lockmark_test(exec_fingerprint_test SOURCES adapter_dependencies_test.cpp fingerprint_test.cpp
+lockmark_test(exec_fingerprint_test SOURCES sources/adapter_dependencies_test.cpp
+    sources/fingerprint_test.cpp
   USES lm_fingerprint LABELS unit)
-lockmark_test(exec_fingerprint_languages_test SOURCES fingerprint_languages_test.cpp
+lockmark_test(exec_fingerprint_languages_test SOURCES sources/fingerprint_languages_test.cpp
   USES lm_fingerprint LABELS interop LONG)
 # A lock client that breaks the protocol in the way that it is told.
 add_executable(odd_adapter EXCLUDE_FROM_ALL testing/odd_adapter.cpp)
@@ -45,5 +47,6 @@ lockmark_test(exec_interop_test SOURCES interop_test.cpp duel_test.cpp crowd_tes
 lockmark_fuzz(wire_fuzz SOURCES wire_fuzz.cpp plain_report.cpp wire_read.cpp
   USES lm_async lm_config fmt::fmt nlohmann_json::nlohmann_json LONGEST 256)
 lockmark_fuzz(source_references_fuzz
-  SOURCES source_references_fuzz.cpp source_references.cpp dependency_list.cpp
+  SOURCES sources/source_references_fuzz.cpp sources/source_references.cpp
+    sources/dependency_list.cpp
   USES fmt::fmt nlohmann_json::nlohmann_json)

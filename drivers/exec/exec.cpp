@@ -9,7 +9,7 @@
 #include "drivers/backends.hpp"
 #include "drivers/exec/adapter_access.hpp"
 #include "drivers/exec/driver.hpp"
-#include "drivers/exec/fingerprint.hpp"
+#include "drivers/exec/sources/fingerprint.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"

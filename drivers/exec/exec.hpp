@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "drivers/exec/adapter_files.hpp"
+#include "drivers/exec/sources/adapter_files.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::exec {

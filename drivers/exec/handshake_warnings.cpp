@@ -7,7 +7,7 @@
 #include <cctype>
 #include <filesystem>
 
-#include "drivers/exec/adapter_dependencies.hpp"
+#include "drivers/exec/sources/adapter_dependencies.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/lists.hpp"
 

@@ -11,11 +11,11 @@
 #include <set>
 
 #include "drivers/mysql/backend.hpp"
-#include "drivers/mysql/errors.hpp"
-#include "drivers/mysql/quotas.hpp"
-#include "drivers/mysql/sampler.hpp"
-#include "drivers/mysql/survey.hpp"
-#include "drivers/mysql/table_lifecycle.hpp"
+#include "drivers/mysql/connection/errors.hpp"
+#include "drivers/mysql/inspection/quotas.hpp"
+#include "drivers/mysql/inspection/sampler.hpp"
+#include "drivers/mysql/inspection/survey.hpp"
+#include "drivers/mysql/inspection/table_lifecycle.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/server_admin.hpp"
 

@@ -6,9 +6,9 @@
 
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/versions.hpp"
-#include "drivers/mysql/errors.hpp"
+#include "drivers/mysql/connection/errors.hpp"
+#include "drivers/mysql/connection/route.hpp"
 #include "drivers/mysql/mysql.hpp"
-#include "drivers/mysql/route.hpp"
 #include "harness/async/scope.hpp"
 
 namespace lockmark::mysql {

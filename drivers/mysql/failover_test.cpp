@@ -6,10 +6,10 @@
 #include <csignal>
 
 #include "deploy/local/cluster.hpp"
-#include "drivers/mysql/errors.hpp"
+#include "drivers/mysql/connection/errors.hpp"
+#include "drivers/mysql/connection/route.hpp"
 #include "drivers/mysql/local/mariadb.hpp"
 #include "drivers/mysql/mysql.hpp"
-#include "drivers/mysql/route.hpp"
 #include "harness/async/scope.hpp"
 
 namespace lockmark::mysql {

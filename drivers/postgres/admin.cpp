@@ -11,10 +11,10 @@
 #include <map>
 
 #include "drivers/postgres/backend.hpp"
-#include "drivers/postgres/cleanup.hpp"
-#include "drivers/postgres/errors.hpp"
-#include "drivers/postgres/sampler.hpp"
-#include "drivers/postgres/tables.hpp"
+#include "drivers/postgres/connection/errors.hpp"
+#include "drivers/postgres/connection/tables.hpp"
+#include "drivers/postgres/inspection/cleanup.hpp"
+#include "drivers/postgres/inspection/sampler.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/run_id.hpp"
 #include "harness/server_admin.hpp"

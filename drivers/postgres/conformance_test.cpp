@@ -6,10 +6,10 @@
 
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/versions.hpp"
-#include "drivers/postgres/errors.hpp"
+#include "drivers/postgres/connection/errors.hpp"
+#include "drivers/postgres/connection/route.hpp"
+#include "drivers/postgres/connection/tables.hpp"
 #include "drivers/postgres/postgres.hpp"
-#include "drivers/postgres/route.hpp"
-#include "drivers/postgres/tables.hpp"
 #include "harness/async/scope.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"

@@ -10,9 +10,9 @@
 
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/fail_over.hpp"
-#include "drivers/postgres/errors.hpp"
+#include "drivers/postgres/connection/errors.hpp"
+#include "drivers/postgres/connection/route.hpp"
 #include "drivers/postgres/postgres.hpp"
-#include "drivers/postgres/route.hpp"
 #include "harness/async/scope.hpp"
 
 namespace lockmark::postgres {

@@ -2,7 +2,7 @@
 // conformance suite cannot test.
 #include <gmock/gmock.h>
 
-#include "drivers/postgres/tables.hpp"
+#include "drivers/postgres/connection/tables.hpp"
 #include "drivers/postgres/testing/server_fixture.hpp"
 #include "drivers/sql/testing/scenes.hpp"
 

@@ -11,11 +11,11 @@
 #include <set>
 
 #include "drivers/redis/backend.hpp"
-#include "drivers/redis/delete_keys.hpp"
-#include "drivers/redis/deployment_check.hpp"
-#include "drivers/redis/independence.hpp"
-#include "drivers/redis/inspector.hpp"
-#include "drivers/redis/lock_session.hpp"
+#include "drivers/redis/inspection/delete_keys.hpp"
+#include "drivers/redis/inspection/deployment_check.hpp"
+#include "drivers/redis/inspection/independence.hpp"
+#include "drivers/redis/inspection/inspector.hpp"
+#include "drivers/redis/locks/lock_session.hpp"
 #include "harness/server_admin.hpp"
 
 namespace lockmark::redis {

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "drivers/redis/redisson_protocol.hpp"
+#include "drivers/redis/locks/redisson_protocol.hpp"
 
 namespace lockmark::redis {
 namespace {

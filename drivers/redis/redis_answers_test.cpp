@@ -4,8 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "drivers/redis/protocol/resp.hpp"
 #include "drivers/redis/redis.hpp"
-#include "drivers/redis/resp.hpp"
 #include "drivers/redis/testing/fake_server.hpp"
 #include "harness/async/scope.hpp"
 

@@ -5,7 +5,7 @@
 
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/versions.hpp"
-#include "drivers/redis/slot.hpp"
+#include "drivers/redis/protocol/slot.hpp"
 #include "drivers/redis/testing/test_servers.hpp"
 
 namespace lockmark::redis {

@@ -4,7 +4,7 @@
 #include <numeric>
 
 #include "deploy/local/cluster.hpp"
-#include "drivers/redis/connection.hpp"
+#include "drivers/redis/connection/connection.hpp"
 #include "drivers/redis/redis.hpp"
 #include "drivers/redis/testing/server_probe.hpp"
 #include "harness/async/scope.hpp"

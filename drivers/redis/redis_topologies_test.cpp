@@ -9,9 +9,9 @@
 #include <functional>
 
 #include "deploy/local/cluster.hpp"
-#include "drivers/redis/lock_session.hpp"
+#include "drivers/redis/locks/lock_session.hpp"
+#include "drivers/redis/protocol/slot.hpp"
 #include "drivers/redis/redis.hpp"
-#include "drivers/redis/slot.hpp"
 #include "drivers/redis/testing/server_probe.hpp"
 #include "harness/async/scope.hpp"
 

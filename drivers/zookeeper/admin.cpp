@@ -8,12 +8,12 @@
 #include <utility>
 
 #include "drivers/zookeeper/backend.hpp"
-#include "drivers/zookeeper/control_session.hpp"
-#include "drivers/zookeeper/inspect.hpp"
-#include "drivers/zookeeper/paths.hpp"
-#include "drivers/zookeeper/preflight.hpp"
-#include "drivers/zookeeper/sampler.hpp"
-#include "drivers/zookeeper/tree.hpp"
+#include "drivers/zookeeper/connection/paths.hpp"
+#include "drivers/zookeeper/connection/tree.hpp"
+#include "drivers/zookeeper/inspection/control_session.hpp"
+#include "drivers/zookeeper/inspection/inspect.hpp"
+#include "drivers/zookeeper/inspection/preflight.hpp"
+#include "drivers/zookeeper/inspection/sampler.hpp"
 #include "harness/base/run_id.hpp"
 #include "harness/server_admin.hpp"
 

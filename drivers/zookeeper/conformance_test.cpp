@@ -17,9 +17,9 @@
 
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/versions.hpp"
-#include "drivers/zookeeper/four_letter.hpp"
-#include "drivers/zookeeper/handle.hpp"
-#include "drivers/zookeeper/servers.hpp"
+#include "drivers/zookeeper/connection/four_letter.hpp"
+#include "drivers/zookeeper/connection/handle.hpp"
+#include "drivers/zookeeper/connection/servers.hpp"
 #include "drivers/zookeeper/zookeeper.hpp"
 #include "harness/async/scope.hpp"
 

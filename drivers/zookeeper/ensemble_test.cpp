@@ -5,7 +5,7 @@
 #include <csignal>
 
 #include "deploy/local/cluster.hpp"
-#include "drivers/zookeeper/four_letter.hpp"
+#include "drivers/zookeeper/connection/four_letter.hpp"
 #include "drivers/zookeeper/testing/test_world.hpp"
 
 namespace lockmark::zookeeper {

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <memory>
 
-#include "drivers/exec/adapter_files.hpp"
 #include "drivers/exec/exec.hpp"
+#include "drivers/exec/sources/adapter_files.hpp"
 #include "harness/base/child_process.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/redaction.hpp"

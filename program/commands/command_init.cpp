@@ -1,7 +1,7 @@
 // lockmark init: writes an example adapter.
 #include <memory>
 
-#include "drivers/exec/adapter_files.hpp"
+#include "drivers/exec/sources/adapter_files.hpp"
 #include "harness/base/child_process.hpp"
 #include "program/options/commands.hpp"
 #include "runner/next_step.hpp"

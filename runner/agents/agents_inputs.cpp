@@ -10,7 +10,7 @@
 #include <sstream>
 
 #include "deploy/local/registry.hpp"
-#include "drivers/exec/adapter_dependencies.hpp"
+#include "drivers/exec/sources/adapter_dependencies.hpp"
 #include "harness/agents/locality.hpp"
 #include "harness/async/credentials.hpp"
 #include "harness/async/scope.hpp"

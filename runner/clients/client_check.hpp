@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "drivers/exec/fingerprint.hpp"
+#include "drivers/exec/sources/fingerprint.hpp"
 #include "harness/config/job.hpp"
 #include "harness/driver.hpp"
 #include "harness/participants/assignment.hpp"

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "drivers/exec/adapter_files.hpp"
 #include "drivers/exec/exec.hpp"
+#include "drivers/exec/sources/adapter_files.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/config/redaction.hpp"

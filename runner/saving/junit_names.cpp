@@ -7,7 +7,7 @@
 #include <regex>
 #include <string_view>
 
-#include "drivers/exec/sha256.hpp"
+#include "drivers/exec/sources/sha256.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/report/junit.hpp"

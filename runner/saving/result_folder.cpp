@@ -6,7 +6,7 @@
 #include <span>
 #include <sstream>
 
-#include "drivers/exec/sha256.hpp"
+#include "drivers/exec/sources/sha256.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/redact.hpp"

@@ -8,7 +8,7 @@
 
 #include "deploy/local/cluster.hpp"
 #include "drivers/framing/framing.hpp"
-#include "drivers/zookeeper/handle.hpp"
+#include "drivers/zookeeper/connection/handle.hpp"
 #include "harness/async/scope.hpp"
 #include "studies/audit/stage/message_proxy.hpp"
 #include "tests/support/test_program.hpp"

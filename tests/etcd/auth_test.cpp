@@ -1,5 +1,5 @@
 // Expiring tokens and restricted roles.
-#include "drivers/etcd/preflight.hpp"
+#include "drivers/etcd/inspection/preflight.hpp"
 #include "tests/etcd/environment.hpp"
 
 namespace lockmark::cli {
@@ -33,7 +33,8 @@ TEST_F(etcd_auth, every_lock_outlives_its_jwt) {
   }
 }
 
-// Only recent servers check the token of a renewal. drivers/etcd/recovery_test.cpp imitates them.
+// Only recent servers check the token of a renewal. drivers/etcd/connection/recovery_test.cpp
+// imitates them.
 TEST_F(etcd_auth, a_hold_outlives_its_jwt_and_its_lease_time) {
   start({jwt_flag("2s")});
   enable_auth();

@@ -5,7 +5,7 @@
 #include <gmock/gmock.h>
 
 #include "deploy/local/testing/test_support.hpp"
-#include "drivers/mysql/errors.hpp"
+#include "drivers/mysql/connection/errors.hpp"
 #include "drivers/mysql/mysql.hpp"
 #include "harness/async/scope.hpp"
 #include "tests/support/test_program.hpp"

@@ -4,7 +4,7 @@
 
 #include <fstream>
 
-#include "drivers/zookeeper/four_letter.hpp"
+#include "drivers/zookeeper/connection/four_letter.hpp"
 #include "harness/async/lanes.hpp"
 
 namespace lockmark::zookeeper {

@@ -7,7 +7,7 @@
 #include <functional>
 
 #include "deploy/local/testing/test_support.hpp"
-#include "drivers/zookeeper/handle.hpp"
+#include "drivers/zookeeper/connection/handle.hpp"
 #include "tests/support/test_program.hpp"
 
 namespace lockmark::zookeeper {

@@ -13,8 +13,8 @@
 
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/testing/test_support.hpp"
-#include "drivers/zookeeper/handle.hpp"
-#include "drivers/zookeeper/tree.hpp"
+#include "drivers/zookeeper/connection/handle.hpp"
+#include "drivers/zookeeper/connection/tree.hpp"
 #include "harness/unique_fd.hpp"
 #include "tests/support/test_servers.hpp"
 

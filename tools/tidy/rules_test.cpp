@@ -33,7 +33,8 @@ std::string times(int n, const std::string& line) {
   return text;
 }
 
-// Only the layers above it know drivers, workloads and servers; tests may use those that need no server.
+// Only the layers above it know drivers, workloads and servers; tests may use those that need no
+// server.
 TEST(includes, harness_knows_no_backend) {
   EXPECT_THAT(includes("harness/run/worker.cpp", "drivers/redis/redis.hpp"),
               ElementsAre(HasSubstr("harness/run/worker.cpp:2: includes drivers/redis/redis.hpp; "
@@ -125,13 +126,13 @@ TEST(includes, drivers_are_apart) {
   EXPECT_THAT(includes("drivers/redis/x_test.cpp", "drivers/memory/lock.hpp"), SizeIs(1));
   EXPECT_THAT(includes("drivers/redis/lua.cpp", "drivers/conformance/conformance.hpp"), SizeIs(1));
   EXPECT_THAT(includes("drivers/conformance/stage.cpp", "drivers/redis/redis.hpp"), SizeIs(1));
-  EXPECT_THAT(includes("drivers/redis/lua.cpp", "drivers/redis/script.hpp"), IsEmpty());
+  EXPECT_THAT(includes("drivers/redis/lua.cpp", "drivers/redis/protocol/script.hpp"), IsEmpty());
   EXPECT_THAT(includes("drivers/redis/x_test.cpp", "drivers/conformance/conformance.hpp"),
               IsEmpty());
   EXPECT_THAT(includes("drivers/faulty/faulty.cpp", "drivers/memory/memory.hpp"), IsEmpty());
   EXPECT_THAT(includes("drivers/mysql/x.cpp", "drivers/sql/pool.hpp"), IsEmpty());
   EXPECT_THAT(includes("drivers/redis/x.cpp", "drivers/sql/pool.hpp"), SizeIs(1));
-  EXPECT_THAT(includes("drivers/sql/pool.hpp", "drivers/mysql/route.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("drivers/sql/pool.hpp", "drivers/mysql/connection/route.hpp"), SizeIs(1));
 }
 
 // Angle brackets count, too; so does the one place that may include everything else.
@@ -143,10 +144,11 @@ TEST(includes, client_libraries_stay_in_their_driver) {
   };
   EXPECT_THAT(library("program/main.cpp", "mysql.h"), SizeIs(1));
   EXPECT_THAT(library("drivers/mysql/mysql.cpp", "zookeeper/zookeeper.h"), SizeIs(1));
-  EXPECT_THAT(library("drivers/redis/resp.cpp", "zookeeper/zookeeper.h"), SizeIs(1));
+  EXPECT_THAT(library("drivers/redis/protocol/resp.cpp", "zookeeper/zookeeper.h"), SizeIs(1));
   EXPECT_THAT(library("deploy/local/probe.cpp", "mysql.h"), SizeIs(1));
-  EXPECT_THAT(library("drivers/zookeeper/handle.cpp", "zookeeper/zookeeper.h"), IsEmpty());
-  EXPECT_THAT(library("drivers/mysql/connection.cpp", "mysql.h"), IsEmpty());
+  EXPECT_THAT(library("drivers/zookeeper/connection/handle.cpp", "zookeeper/zookeeper.h"),
+              IsEmpty());
+  EXPECT_THAT(library("drivers/mysql/connection/connection.cpp", "mysql.h"), IsEmpty());
 }
 
 TEST(includes, only_parsers_and_topologies_use_their_shared_folders) {
@@ -175,7 +177,7 @@ TEST(backend_names, stay_in_the_folder_of_the_backend) {
 
 // deploy starts servers and knows no locks.
 TEST(includes, deploy_knows_no_locks) {
-  EXPECT_THAT(includes("deploy/local/probe.cpp", "drivers/redis/resp.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("deploy/local/probe.cpp", "drivers/redis/protocol/resp.hpp"), SizeIs(1));
   EXPECT_THAT(includes("deploy/local/probe.cpp", "harness/time/clock.hpp"), IsEmpty());
 }
 

@@ -34,7 +34,7 @@ type library struct {
 }
 
 // idOf is the number that postgres/advisory locks for this key: see advisory_id() in
-// drivers/postgres/tables.hpp.
+// drivers/postgres/connection/tables.hpp.
 func idOf(prefix, run, key string) int64 {
 	h := fnv.New64a()
 	h.Write([]byte(prefix + "lockmark_" + run + "_" + key))

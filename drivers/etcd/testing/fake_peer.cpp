@@ -6,7 +6,7 @@
 #include <cstring>
 #include <utility>
 
-#include "drivers/etcd/grpc_frames.hpp"
+#include "drivers/etcd/connection/grpc_frames.hpp"
 
 namespace lockmark::etcd {
 namespace {

@@ -9,7 +9,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "drivers/etcd/grpc_frames.hpp"
+#include "drivers/etcd/connection/grpc_frames.hpp"
 #include "etcd.pb.h"
 
 namespace lockmark::etcd {

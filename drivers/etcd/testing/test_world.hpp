@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "drivers/etcd/channel.hpp"
+#include "drivers/etcd/connection/channel.hpp"
+#include "drivers/etcd/connection/messages.hpp"
+#include "drivers/etcd/connection/paths.hpp"
 #include "drivers/etcd/etcd.hpp"
-#include "drivers/etcd/messages.hpp"
-#include "drivers/etcd/paths.hpp"
 #include "harness/async/scope.hpp"
 
 namespace lockmark::etcd {

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "drivers/exec/fingerprint.hpp"
+#include "drivers/exec/sources/fingerprint.hpp"
 #include "harness/base/child_process.hpp"
 #include "harness/base/files.hpp"
 

@@ -4,7 +4,7 @@
 
 #include <functional>
 
-#include "drivers/mysql/errors.hpp"
+#include "drivers/mysql/connection/errors.hpp"
 #include "drivers/mysql/mysql.hpp"
 #include "drivers/sql/testing/server_fixture.hpp"
 

@@ -4,7 +4,7 @@
 
 #include <functional>
 
-#include "drivers/postgres/errors.hpp"
+#include "drivers/postgres/connection/errors.hpp"
 #include "drivers/postgres/postgres.hpp"
 #include "drivers/sql/testing/server_fixture.hpp"
 

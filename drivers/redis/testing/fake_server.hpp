@@ -16,7 +16,7 @@
 #include <thread>
 #include <vector>
 
-#include "drivers/redis/resp.hpp"
+#include "drivers/redis/protocol/resp.hpp"
 #include "harness/unique_fd.hpp"
 
 namespace lockmark::redis {

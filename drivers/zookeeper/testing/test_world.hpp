@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "drivers/zookeeper/handle.hpp"
-#include "drivers/zookeeper/servers.hpp"
+#include "drivers/zookeeper/connection/handle.hpp"
+#include "drivers/zookeeper/connection/servers.hpp"
 #include "drivers/zookeeper/zookeeper.hpp"
 #include "harness/async/scope.hpp"
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "drivers/exec/sha256.hpp"
+#include "drivers/exec/sources/sha256.hpp"
 #include "harness/base/files.hpp"
 #include "harness/report/cause.hpp"
 #include "harness/report/formats.hpp"

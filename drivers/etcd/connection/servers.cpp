@@ -1,0 +1,79 @@
+#include "drivers/etcd/connection/servers.hpp"
+
+#include <fmt/format.h>
+
+#include <stdexcept>
+
+#include "harness/base/lists.hpp"
+#include "harness/driver.hpp"
+
+namespace lockmark::etcd {
+namespace {
+
+[[noreturn]] void refuse(std::string_view why) {
+  throw usage_error("the etcd URL {}; expected etcd://[user:password@]host[:port],...", why);
+}
+
+// `protocol`: of ALPN; an etcd behind TLS speaks HTTP/1 to those who do not ask for HTTP/2.
+std::shared_ptr<const tls_context> certificates_of(const config::tls_access& tls,
+                                                   const char* protocol) {
+  if (!tls.on) return nullptr;
+  const tls_settings settings{tls.ca,          tls.cert, tls.key,         tls.verify,
+                              tls.server_name, protocol, tls.verify_name, tls.key_password};
+  try {
+    return std::make_shared<tls_context>(settings);
+  } catch (const std::runtime_error& wrong) {
+    throw usage_error("{}", wrong.what());
+  }
+}
+
+}  // namespace
+
+std::string servers::name() const {
+  const auto each = [](const config::host_port& h) { return config::to_string(h); };
+  return fmt::format("etcd://{}", joined(hosts, each, ","));
+}
+
+servers servers_at(std::string_view url) {
+  const auto parsed = config::parse_target(url);
+  if (!parsed) refuse(parsed.error().sentence);
+  const config::target& where = *parsed;
+  if (where.scheme != "etcd") refuse("has the wrong scheme");
+  if (where.user.empty() != where.password.empty()) {
+    refuse("has a user without a password, or a password without a user");
+  }
+  if (where.tls.preferred && !where.tls.on) {
+    refuse("has sslmode=prefer, but etcd cannot negotiate TLS (use tls=yes or tls=no)");
+  }
+  if (!where.client_parameters.empty()) {
+    refuse(fmt::format("has the unsupported parameter {}", where.client_parameters.begin()->first));
+  }
+  servers found;
+  found.nat = where.nat;
+  for (const config::host_port& host : where.hosts) found.hosts.push_back(where.reached_at(host));
+  found.user = where.user;
+  found.password = where.password;
+  found.password_from = where.password_from;
+  found.secure = certificates_of(where.tls, "h2");
+  found.secure_http1 = certificates_of(where.tls, "http/1.1");
+  return found;
+}
+
+servers one_server_at(std::string_view url, std::size_t host, const std::string& address) {
+  servers one = servers_at(url);
+  config::host_port at = one.hosts[host];
+  if (!address.empty()) {
+    config::tls_access tls = config::parse_target(url)->tls;
+    if (tls.server_name.empty()) tls.server_name = at.host;
+    one.secure = certificates_of(tls, "h2");
+    at.host = address;
+  }
+  one.hosts = {at};
+  return one;
+}
+
+std::string authority_of(const config::host_port& at) {
+  return at.is_unix_socket() ? "localhost" : config::to_string(at);
+}
+
+}  // namespace lockmark::etcd

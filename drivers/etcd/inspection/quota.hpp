@@ -1,0 +1,29 @@
+// Decides how much a run may add to etcd's database. No I/O.
+//
+// Every grant leaves two revisions in the history until the operator compacts it. A member whose
+// database reaches --quota-backend-bytes makes the cluster refuse the writes of all its clients.
+// Runs therefore stop at a fixed size below the quota, which also holds for repeated runs.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "drivers/etcd/inspection/member_report.hpp"
+#include "harness/server_admin.hpp"
+
+namespace lockmark::etcd {
+
+// The approximate size of the history that one grant leaves.
+double bytes_per_grant(std::string_view run_prefix);
+
+// Whether a run must stop, according to the member with the least room.
+quota_status quota_of(const std::vector<member_report>& members, double grant_bytes);
+
+// The same if no member reports its size, from the number of revisions since the run began.
+quota_status quota_of_revisions(revision added, double grant_bytes);
+
+// Whether the load will fit.
+std::vector<finding> judge_quota(const std::vector<member_report>& members, const demand& load,
+                                 double grant_bytes);
+
+}  // namespace lockmark::etcd

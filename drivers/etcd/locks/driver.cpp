@@ -1,0 +1,259 @@
+#include "drivers/etcd/locks/driver.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <atomic>
+#include <filesystem>
+#include <functional>
+#include <iterator>
+#include <utility>
+
+#include "drivers/etcd/connection/paths.hpp"
+#include "drivers/etcd/connection/required_call.hpp"
+#include "drivers/etcd/etcd.hpp"
+#include "drivers/etcd/inspection/keyspace.hpp"
+#include "drivers/etcd/inspection/member_monitor.hpp"
+#include "drivers/etcd/inspection/metrics_page.hpp"
+#include "drivers/etcd/inspection/quota.hpp"
+#include "harness/base/lists.hpp"
+#include "harness/base/process.hpp"
+
+namespace lockmark::etcd {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr duration preset_session_timeout = 10s;
+
+std::uint64_t descriptors_in_use() {
+  std::error_code ignored;
+  const std::filesystem::directory_iterator open("/proc/self/fd", ignored);
+  return static_cast<std::uint64_t>(std::distance(begin(open), end(open)));
+}
+
+duration timeout_or_preset(duration asked) {
+  return asked > duration{} ? asked : preset_session_timeout;
+}
+
+bool watches_ahead(const option_values& options) {
+  const auto given = options.find(watch_option().name);
+  return given != options.end() && given->second == "next";
+}
+
+class etcd_driver final : public driver {
+ public:
+  etcd_driver(const driver_setup& setup, open_session how, waiting waits)
+      : where_(std::make_shared<servers>(servers_at(setup.target))),
+        open_(how),
+        waits_(waits),
+        watches_ahead_(watches_ahead(setup.options)),
+        prefix_(setup.run_names.prefix),
+        run_(run_prefix(prefix_, setup.run_names.run)),
+        keys_(setup.run_names.keys) {}
+
+  task<description> prepare(loop& l, time_point deadline) override {
+    prepare_called_ = true;
+    const bool alone = where_->hosts.size() == 1;
+    const time_point soon = alone ? deadline : l.now() + (deadline - l.now()) / 4;
+    member_monitor monitor{l, *where_, member_monitor::depth::endpoints};
+    co_await monitor.refresh(soon);
+    co_await monitor.close();
+    const auto members = monitor.endpoints();
+    const auto answers = [](const member_report& m) { return m.failure.empty(); };
+    if (std::ranges::none_of(members, answers)) throw no_server(members.back().failure);
+    description about = describe(members);
+    const bool has_room = !quota_of(members, bytes_per_grant(run_)).stop_reason;
+    const work look = [&](channel& to) { return check_access(l, to, has_room, deadline, &about); };
+    co_await in_own_channel(l, *where_, look, deadline);
+    prepared_ = true;
+    co_return about;
+  }
+
+  task<std::vector<finding>> preflight(loop& l, demand load, time_point deadline) override {
+    member_monitor monitor{l, *where_, member_monitor::depth::cluster_and_alarms};
+    co_await monitor.refresh(l.now() + (deadline - l.now()) / 2);
+    co_await monitor.close();
+    const auto members = monitor.endpoints();
+    std::vector<finding> found_here = judge_members(where_->name(), members);
+    note(&found_here,
+         judge_descriptors(descriptor_limit(), descriptors_in_use(), connections(load) + 1));
+    note(&found_here,
+         judge_streams(std::ranges::min(members, {}, &member_report::max_streams).max_streams,
+                       load.clients, waits_));
+    if (!where_->user.empty()) note(&found_here, judge_tokens(members, waits_));
+    std::ranges::move(judge_quota(monitor.all(), load, bytes_per_grant(run_)),
+                      std::back_inserter(found_here));
+    const bool fatal = std::ranges::any_of(found_here, &finding::fatal);
+    const duration asked = timeout_or_preset(load.session_timeout);
+    const work judge = [&](channel& to) {
+      return try_a_lease(l, to, asked, deadline, &found_here);
+    };
+    if (!fatal) co_await in_own_channel(l, *where_, judge, deadline);
+    co_return found_here;
+  }
+
+  std::vector<std::string> permissions() const override {
+    return role_commands(where_->user, prefix_);
+  }
+
+  task<void> wipe(loop& l, time_point deadline) override {
+    if (prepare_called_ && !prepared_) co_return;  // prepare() writes no key
+    const work remove = [&](channel& to) { return delete_prefix(l, to, run_, deadline); };
+    co_await in_own_channel(l, *where_, remove, deadline);
+  }
+
+  task<std::unique_ptr<session>> open(loop& l, instance who, time_point deadline) override {
+    auto opened = open_(
+        l, who, {where_, run_, keys_, timeout_or_preset(who.session_timeout), watches_ahead_});
+    std::exception_ptr failure;
+    try {
+      co_await opened->connect(who, deadline);
+    } catch (...) {
+      failure = std::current_exception();
+    }
+    if (!failure) co_return opened;
+    co_await opened->close();
+    std::rethrow_exception(failure);
+  }
+
+  std::uint64_t connections(const demand& load) const override { return load.instances; }
+
+  // Sums over all members: each counts only what it received itself.
+  task<description> identify(loop& l, time_point deadline) override {
+    member_monitor monitor{l, *where_, member_monitor::depth::endpoints};
+    co_await monitor.refresh(deadline);
+    co_await monitor.close();
+    co_return describe(monitor.endpoints());
+  }
+
+  task<server_counters> counters(loop& l, time_point deadline) override {
+    server_counters sum;
+    for (const config::host_port& member : where_->hosts) {
+      transport wire{l, where_->secure_http1};
+      const metrics_page page =
+          co_await fetch_metrics(l, wire, member, optional_deadline(l.now(), deadline));
+      for (const auto& [name, value] : counters_in(page.text)) sum[name] += value;
+      const auto syncing_s = gauge_in(page.text, "etcd_disk_wal_fsync_duration_seconds_sum");
+      if (syncing_s && *syncing_s < 1e12) {
+        sum["fsync_us." + to_string(member)] = static_cast<std::uint64_t>(*syncing_s * 1e6);
+      }
+    }
+    co_return sum;
+  }
+
+ private:
+  using work = std::function<task<void>(channel&)>;
+
+  static void note(std::vector<finding>* all, std::optional<finding> f) {
+    if (f) all->push_back(std::move(*f));
+  }
+
+  // Runs `what` over a connection of its own, and always ends that one. Throws no_server.
+  static task<void> in_own_channel(loop& l, const servers& where, work what, time_point deadline) {
+    scope tasks{l};
+    traffic uncounted;
+    const auto to = channel::open(l, tasks, where, 0, uncounted);
+    std::exception_ptr failure;
+    try {
+      const bool up = co_await to->connected_at_once(deadline);
+      if (!up) throw to->unreachable();
+      co_await what(*to);
+    } catch (...) {
+      failure = std::current_exception();
+    }
+    to->close();
+    co_await tasks.join();
+    if (failure) std::rethrow_exception(failure);
+  }
+
+  // Also finds the shortest lease, which the server reveals only by granting one.
+  task<void> check_access(loop& l, channel& to, bool has_room, time_point deadline,
+                          description* about) {
+    co_await required_range(l, to, count_request(run_), deadline);
+    if (!has_room) co_return;
+    const answer said =
+        co_await to.call(grant_path, lease_request(1), optional_deadline(l.now(), deadline));
+    if (!said.ok()) co_return;
+    const lease_state shortest = to.believed(read_lease(said.body), grant_path);
+    about->emplace_back("server.session_timeout_min", fmt::format("{}s", shortest.ttl_s));
+    co_await to.call(revoke_path, revoke_request(shortest.id),
+                     optional_deadline(l.now(), deadline));
+  }
+
+  // Judges the lease granted to a session that asks for the same as the run's, and writes a key
+  // under it.
+  task<void> try_a_lease(loop& l, channel& to, duration asked, time_point deadline,
+                         std::vector<finding>* all) {
+    const std::string wanted = lease_request(whole_seconds(asked));
+    const auto reply = co_await required_call(l, to, grant_path, wanted, deadline);
+    const lease_state granted = to.believed(read_lease(reply), grant_path);
+    note(all,
+         judge_ttl(asked, std::chrono::seconds(std::min<std::int64_t>(granted.ttl_s, 86'400))));
+    const std::string trial = put_request(run_ + "preflight", granted.id);
+    std::exception_ptr failure;
+    try {
+      co_await required_call(l, to, put_path, trial, deadline);
+    } catch (const no_server&) {
+      failure = std::current_exception();
+    }
+    co_await to.call(revoke_path, revoke_request(granted.id), deadline);
+    if (failure) std::rethrow_exception(failure);
+  }
+
+  static description describe(const std::vector<member_report>& members) {
+    const auto role = [](const member_report& m) -> std::string {
+      if (!m.has_status()) return "unknown";
+      if (m.status.leader == 0) return "no leader";
+      return m.status.leader == m.status.member ? "leader" : "follower";
+    };
+    const auto first = std::ranges::find_if(members, &member_report::has_status);
+    const member_status status = first == members.end() ? member_status{"unknown"} : first->status;
+    const auto bytes = [](std::int64_t n) { return n > 0 ? std::to_string(n) : "unknown"; };
+    return {
+        {"server.name", "etcd"},
+        {"server.version", status.version},
+        {"server.mode", joined(members, role)},
+        // What etcd does unless it was started with --unsafe-no-fsync, which it does not tell.
+        {"server.durability", "each change"},
+        {"etcd.quota_bytes", bytes(status.quota)},
+        {"etcd.database_bytes", bytes(status.size)},
+        {"etcd.database_bytes_in_use", bytes(status.in_use)},
+    };
+  }
+
+  const std::shared_ptr<const servers> where_;
+  const open_session open_;
+  const waiting waits_;
+  const bool watches_ahead_;
+  const std::string prefix_;
+  const std::string run_;  // "<prefix>lockmark/<run>/"
+  const key_space keys_;
+  std::atomic<bool> prepare_called_ = false;
+  std::atomic<bool> prepared_ = false;
+};
+
+}  // namespace
+
+lock_option watch_option() {
+  constexpr auto accepts = [](std::string_view v) { return v == "read" || v == "next"; };
+  return {"watch_from", "read, next", "read",
+          "the revision at which a waiter starts its watch. 'read' uses the revision at which it "
+          "read the queue, as the Go client does, which can delay the wake-up by up to 100 ms. "
+          "'next' uses the following revision to avoid that delay",
+          accepts};
+}
+
+std::unique_ptr<driver> make_driver(const driver_setup& setup, open_session open, waiting waits) {
+  return std::make_unique<etcd_driver>(setup, open, waits);
+}
+
+std::vector<lock_kind> kinds() {
+  constexpr std::string_view one_session =
+      "an instance has one gRPC channel, which all of its clients share; for one connection per "
+      "client, set load.clients=1 and raise load.instances";
+  return with_connections({.per_client = one_session, .pool = one_session, .shared = {}},
+                          {mutex(), lock_service(), rw(), rw_read()});
+}
+
+}  // namespace lockmark::etcd

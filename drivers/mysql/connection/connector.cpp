@@ -1,0 +1,14 @@
+#include "drivers/mysql/connection/connector.hpp"
+
+namespace lockmark::mysql {
+
+task<reached> connector::connect(loop& l, connection& link, time_point deadline) const {
+  reached login = co_await route_.reach(l, link, instance_, deadline, settings_);
+  if (login.failed() || killer_ == nullptr) co_return login;
+  co_await killer_->tag(link, deadline);
+  // A proxy may reject the tag by closing the connection.
+  if (!link.connected()) login = co_await route_.reach(l, link, instance_, deadline, settings_);
+  co_return login;
+}
+
+}  // namespace lockmark::mysql

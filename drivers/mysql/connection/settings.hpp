@@ -1,0 +1,25 @@
+// The session variables that the driver sets on each connection, so that no result depends on the
+// server's defaults or on init_connect.
+//
+// The isolation level is left alone: every lock works at every level, and applications run at the
+// server's.
+#pragma once
+
+#include "drivers/mysql/connection/connection.hpp"
+
+namespace lockmark::mysql {
+
+struct session_settings {
+  // Statements wait for row locks inside a transaction: no autocommit, and no lock wait timeout.
+  bool transactional = false;
+  // False keeps the server's time zone, in which other clients of a shared table write timestamps.
+  bool utc = true;
+  // False keeps the server's timeouts, so that they can be read.
+  bool override_timeouts = true;
+};
+
+// Usually takes one statement. Variables that the server rejects are skipped, except autocommit.
+// Returns the reply that made the session unusable, or a successful one.
+task<answer> configure(connection& c, session_settings wanted, time_point deadline);
+
+}  // namespace lockmark::mysql

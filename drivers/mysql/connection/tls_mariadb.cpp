@@ -1,0 +1,120 @@
+#include "drivers/mysql/connection/tls_mariadb.hpp"
+
+#include <fmt/core.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+#include <poll.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "drivers/mysql/connection/library_version.hpp"
+
+namespace lockmark::mysql {
+namespace {
+
+void set_switch(MYSQL& library, mysql_option option, bool is_on) {
+  const my_bool value = is_on ? 1 : 0;
+  mysql_options(&library, option, &value);
+}
+
+void set_files(MYSQL& library, const config::tls_access& tls) {
+  if (!tls.ca.empty()) mysql_options(&library, MYSQL_OPT_SSL_CA, tls.ca.c_str());
+  if (!tls.cert.empty()) mysql_options(&library, MYSQL_OPT_SSL_CERT, tls.cert.c_str());
+  if (!tls.key.empty()) mysql_options(&library, MYSQL_OPT_SSL_KEY, tls.key.c_str());
+  // Even an empty passphrase prevents a prompt.
+  mysql_options(&library, MARIADB_OPT_TLS_PASSPHRASE, tls.key_password.c_str());
+}
+
+}  // namespace
+
+void mariadb_tls::configure(MYSQL& library, const endpoint& server,
+                            std::function<duration()> time_left) {
+  const config::tls_access& tls = server.tls;
+  if (!tls.on && !tls.preferred) {
+    // Version 3.4 verifies by default, which turns TLS on.
+    set_switch(library, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, false);
+    return;
+  }
+  check_mariadb_tls_version(mysql_get_client_version(), MARIADB_PACKAGE_VERSION_ID);
+  library_ = &library;
+  time_left_ = std::move(time_left);
+  host_ = server.is_unix_socket() ? "localhost" : server.host;
+  // Anyone can get a certificate from a public authority, so only its name proves anything.
+  checks_name_ = tls.on && tls.verify && (tls.verify_name || tls.ca.empty());
+  checks_chain_ = checks_name_ || !tls.ca.empty();
+  set_switch(library, MYSQL_OPT_SSL_ENFORCE, true);  // despite its name, this only prefers TLS
+  set_files(library, tls);
+  set_checks(tls.on);
+}
+
+#if MARIADB_PACKAGE_VERSION_ID < 3'04'03
+
+// Version 3.3 checks the chain if it has a CA file, and also the name if verification is on. It
+// requires TLS if verification is on or a fingerprint is set, and compares no empty fingerprint.
+void mariadb_tls::set_checks(bool is_required) {
+  set_switch(*library_, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, checks_name_);
+  if (is_required && !checks_name_) mysql_options(library_, MARIADB_OPT_TLS_PEER_FP, "");
+
+  // This version cannot suspend the handshake, and its own wait has no time limit.
+  int (*const wait)(my_socket, my_bool, int) = [](my_socket socket, my_bool to_read, int) {
+    return current_ != nullptr && current_->wait_for(socket, to_read != 0) ? 1 : 0;
+  };
+  mysql_optionsv(library_, MARIADB_OPT_IO_WAIT, wait);
+}
+
+bool mariadb_tls::wait_for(int socket, bool to_read) const {
+  using std::chrono::milliseconds;
+  pollfd request{socket, static_cast<short>(to_read ? POLLIN : POLLOUT), 0};
+  for (duration left = time_left_(); left > duration::zero(); left = time_left_()) {
+    const auto slice =
+        std::chrono::ceil<milliseconds>(std::min<duration>(left, milliseconds{1000}));
+    if (poll(&request, 1, static_cast<int>(slice.count())) > 0) return true;
+  }
+  return false;
+}
+
+#else
+
+// Version 3.4 requires TLS if verification is on. Its own verification accepts any certificate from
+// 127.0.0.1, and sends the login to a server with a self-signed one, so a callback replaces it.
+// The callback's argument is opaque, but OpenSSL reports each session that it creates.
+void mariadb_tls::set_checks(bool is_required) {
+  CRYPTO_EX_new* const on_new_session = [](void* ssl, void*, CRYPTO_EX_DATA*, int, long, void*) {
+    if (current_ != nullptr) current_->session_ = static_cast<SSL*>(ssl);
+  };
+  [[maybe_unused]] static const int registered_once =
+      SSL_get_ex_new_index(0, nullptr, on_new_session, nullptr, nullptr);
+
+  int (*const verify)(void*, unsigned) = [](void*, unsigned) {
+    current_->rejection_ = current_->find_problem();
+    const bool is_accepted = current_->rejection_.empty();
+    // The library decides by this status whether the login may continue.
+    current_->library_->net.tls_verify_status =
+        is_accepted ? MARIADB_TLS_VERIFY_OK : MARIADB_TLS_VERIFY_ERROR;
+    return is_accepted ? 0 : 1;
+  };
+  set_switch(*library_, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, is_required);
+  mysql_optionsv(library_, MARIADB_OPT_TLS_VERIFICATION_CALLBACK, verify);
+}
+
+std::string mariadb_tls::find_problem() const {
+  if (!checks_chain_) return "";
+  if (session_ == nullptr) {
+    return "cannot verify the certificate, because MariaDB Connector/C does not use the same "
+           "OpenSSL library as lockmark";
+  }
+  X509* const certificate = SSL_get0_peer_certificate(session_);
+  if (certificate == nullptr) return "the server sent no certificate";
+  const long chain = SSL_get_verify_result(session_);
+  if (chain != X509_V_OK) return X509_verify_cert_error_string(chain);
+  const bool has_name = X509_check_host(certificate, host_.data(), host_.size(), 0, nullptr) == 1 ||
+                        X509_check_ip_asc(certificate, host_.c_str(), 0) == 1;
+  if (checks_name_ && !has_name) return fmt::format("the certificate is not for {}", host_);
+  return "";
+}
+
+#endif
+
+}  // namespace lockmark::mysql

@@ -1,0 +1,57 @@
+// Identifies the MySQL server that a new connection reaches; see drivers/cluster_watch.hpp.
+#pragma once
+
+#include <list>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "drivers/cluster_watch.hpp"
+#include "drivers/mysql/inspection/inspector.hpp"
+
+namespace lockmark::mysql {
+
+// Tells the id of the server that an open connection reaches, and whether it is writable.
+task<server_sample> sample_connection(loop& l, connection& c, time_point deadline);
+
+class sampler final : public server_sampler {
+ public:
+  static constexpr cluster_rules rules{
+      .clients = on_read_only::try_next_host,
+      .evidence = "each accepts writes, and they do not replicate synchronously",
+      .remedy =
+          "Use an address that leads only to the primary, or list the servers in the URL and turn "
+          "read_only on for all but one"};
+
+  sampler(loop& l, std::vector<endpoint> hosts, std::string prefix);
+
+  task<server_sample> sample(sample_request request) override;
+  void end_survey() override;
+  // True if the account has an hourly quota.
+  bool is_costly() const override { return metered_; }
+
+  std::vector<config::host_port> addresses() const;
+
+ private:
+  struct visit {
+    visit(loop& l, const endpoint& where) : way(servers{.hosts = {where}}), server(l, way) {}
+    route way;
+    inspector server;
+  };
+
+  task<void> find_group(inspector& server, server_sample& found, time_point deadline);
+  task<bool> claim(connection& c, server_sample& found, time_point deadline);
+
+  loop& loop_;
+  const std::vector<endpoint> hosts_;
+  const std::string prefix_;
+  std::string claim_name_;
+  lock_claims claims_;
+  std::list<visit> holders_;          // of the claim, one on each server
+  std::set<std::string> ungrouped_;   // ids of servers that are the only writer of their cluster
+  std::set<std::string> front_ends_;  // ids of servers that share user locks, as TiDB's do
+  bool quotas_read_ = false;
+  bool metered_ = false;
+};
+
+}  // namespace lockmark::mysql

@@ -1,0 +1,145 @@
+// mysql/get_lock: a user lock of the server, bound to a connection.
+//
+// acquire   SELECT GET_LOCK('lockmark_<run>_<key>', <seconds>)
+// release   SELECT RELEASE_LOCK('lockmark_<run>_<key>')
+//
+// A user lock belongs to a connection, which counts it, and ends with it. Only one server knows it:
+// it is neither replicated nor shared among Galera nodes, and gone after a failover.
+//
+// MariaDB accepts fractions of a second, and names of 192 characters. MySQL accepts whole seconds
+// (a comment for MariaDB hides the fraction; KILL QUERY ends the wait in time) and 64 characters,
+// and takes names that differ only in case for the same. MySQL's deadlocks between user locks are
+// error 3058.
+#include <fmt/core.h>
+
+#include <chrono>
+
+#include "drivers/mysql/connection/errors.hpp"
+#include "drivers/mysql/locks/bound_session.hpp"
+#include "drivers/mysql/locks/table_driver.hpp"
+#include "drivers/mysql/mysql.hpp"
+
+namespace lockmark::mysql {
+namespace {
+
+class get_lock_session final : public bound_session {
+ public:
+  using bound_session::bound_session;
+
+ private:
+  task<outcome<grant>> take(connection& c, request r, unsigned depth) override;
+  task<outcome<nothing>> give(connection& c, request r, unsigned depth) override;
+  outcome<grant> failed(connection& c, const answer& a) const;
+  task<answer> unlock(connection& c, request r, time_point deadline);
+
+  std::string lock_name(const request& r) const {
+    return literal(rows_.stem() + '_' + rows_.keys().name(r.key));
+  }
+};
+
+task<outcome<grant>> get_lock_session::take(connection& c, request r, unsigned depth) {
+  const std::chrono::duration<double> left = r.deadline - loop_.now();
+  const auto seconds = std::chrono::ceil<std::chrono::seconds>(left);
+  std::string sql = fmt::format("SELECT GET_LOCK({}, /*M! {:.6f} + 0 * */ {}), @@global.read_only",
+                                lock_name(r), left.count(), seconds.count());
+  const waited end = co_await killer_.wait(c, std::move(sql), r.deadline, r);
+  const answer& a = end.said;
+  // An interruption can arrive after GET_LOCK has succeeded, so the lock is released to be sure.
+  const bool interrupted = a.error == error_number::interrupted ||
+                           a.error == error_number::statement_timeout ||
+                           a.error == error_number::execution_timeout;
+  if (interrupted && depth > 0) co_return refusal::deadline;
+  if (!a.done() && !interrupted) {
+    const outcome<grant> why = failed(c, a);
+    if (end.late && why.refused(refusal::busy)) co_return refusal::deadline;
+    co_return why;
+  }
+  if (a.done()) {
+    const row said = a.at(0, 2);
+    const bool granted = said.cell(0) && said.number(0) == 1;
+    if (granted && !end.late && !is_read_only(said.text(1))) co_return grant{};
+    if (!granted) co_return refusal::deadline;  // 0: timed out; NULL: killed
+  }
+  const answer gone = co_await unlock(c, r, clear_up_by(loop_, r));
+  if (!gone.done()) {
+    c.drop();
+    co_return in_doubt(gone);
+  }
+  if (end.late || interrupted) co_return refusal::deadline;
+  c.drop();
+  co_return unavailable(read_only_cause);
+}
+
+outcome<grant> get_lock_session::failed(connection& c, const answer& a) const {
+  if (a.unknown) return in_doubt(a);
+  if (is_permanent(a.error)) throw no_server(sentence(c.where(), "acquire a user lock", a));
+  if (is_for_another_server(a.error)) c.drop();
+  switch (a.error) {
+    case error_number::deadlock:
+    case error_number::user_lock_deadlock: return refusal::busy;
+    case error_number::lock_wait_timeout: return refusal::deadline;
+    default: return unavailable(cause_of(a));
+  }
+}
+
+task<answer> get_lock_session::unlock(connection& c, request r, time_point deadline) {
+  return c.query(fmt::format("SELECT RELEASE_LOCK({})", lock_name(r)), deadline);
+}
+
+task<outcome<nothing>> get_lock_session::give(connection& c, request r, unsigned) {
+  const answer a = co_await unlock(c, r, r.answer_by());
+  if (!a.done()) {
+    c.drop();  // the server frees it when it notices
+    co_return in_doubt(a);
+  }
+  if (a.at(0, 1).cell(0) != "1") co_return refusal::not_owner;
+  co_return nothing{};
+}
+
+class get_lock_driver final : public table_driver {
+ public:
+  explicit get_lock_driver(const driver_setup& setup)
+      : table_driver(setup, {.suffix = "get_lock", .columns = "", .exists = false},
+                     {.one_server = true, .control_connections = true},
+                     [](const opening& o) { return std::make_unique<get_lock_session>(o); }) {}
+
+  task<description> prepare(loop& l, time_point deadline) override {
+    description said = co_await table_driver::prepare(l, deadline);
+    for (const auto& [name, value] : said) {
+      if (name != "server.flavour") continue;
+      const std::size_t limit = value == "MariaDB" ? 192 : 64;
+      if (longest_ > limit) {
+        throw usage_error(
+            "mysql/get_lock: a lock name of {} characters is too long. {} allows {} characters, "
+            "and the prefix and run id use {} of them",
+            longest_, value, limit, rows().stem().size() + 1);
+      }
+    }
+    co_return said;
+  }
+
+ private:
+  const std::size_t longest_ = rows().stem().size() + 1 + rows().keys().longest_name().size();
+};
+
+}  // namespace
+
+lock_kind get_lock() {
+  return {
+      .name = "mysql/get_lock",
+      .summary =
+          "a named user lock (GET_LOCK). It is not replicated, so clients of different Galera "
+          "nodes (writers=all) can hold it at the same time",
+      .has = feature::session_bound | feature::server_wait | feature::reentrant,
+      .promises = safety::session,
+      .topologies = every_topology,
+      .algorithm = "GET_LOCK, RELEASE_LOCK (MySQL 5.7, MariaDB 10.0 and later)",
+      .cost = {2, 2},
+      .options = {},
+      .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
+        return std::make_unique<get_lock_driver>(setup);
+      },
+  };
+}
+
+}  // namespace lockmark::mysql

@@ -1,0 +1,268 @@
+// Problems of the server that would spoil a run: connection limits, quotas, timeouts, and settings
+// that change the meaning of a lock.
+#include <fmt/core.h>
+#include <sys/resource.h>
+
+#include <algorithm>
+#include <cstdlib>
+
+#include "drivers/mysql/inspection/quotas.hpp"
+#include "drivers/mysql/inspection/survey.hpp"
+#include "drivers/mysql/locks/table_driver.hpp"
+
+namespace lockmark::mysql {
+namespace {
+
+// Session values include the effects of init_connect and of the account's limits.
+constexpr std::string_view variables_query =
+    "SHOW VARIABLES WHERE Variable_name IN ('max_connections','max_user_connections',"
+    "'tx_isolation','transaction_isolation','wait_timeout','idle_transaction_timeout',"
+    "'idle_readonly_transaction_timeout','kill_idle_transaction',"
+    "'innodb_lock_wait_timeout','max_statement_time','max_execution_time')";
+
+constexpr std::string_view status_query =
+    "SHOW GLOBAL STATUS WHERE Variable_name IN ('Threads_connected','wsrep_cluster_size',"
+    "'Rpl_semi_sync_master_status','Rpl_semi_sync_source_status')";
+
+constexpr std::string_view account_connections_query =
+    "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE ID<>CONNECTION_ID() AND "
+    "USER=SUBSTRING_INDEX(USER(), '@', 1)";
+
+// For the run's marker, the counters, the cluster inspection, and a sweeper or a final probe.
+constexpr std::uint64_t housekeeping_connections = 4;
+
+// A setting that ends a hold or a wait of a lock that belongs to a connection. 0 turns it off.
+struct server_timeout {
+  std::string_view name;
+  bool ends_holds = false;  // otherwise it ends waits
+  bool row_locks_only = false;
+  double unit_seconds = 1;
+};
+
+constexpr server_timeout server_timeouts[] = {
+    {.name = "wait_timeout", .ends_holds = true},
+    {.name = "idle_transaction_timeout", .ends_holds = true, .row_locks_only = true},
+    {.name = "idle_readonly_transaction_timeout", .ends_holds = true, .row_locks_only = true},
+    {.name = "kill_idle_transaction", .ends_holds = true, .row_locks_only = true},  // Percona
+    {.name = "innodb_lock_wait_timeout", .row_locks_only = true},
+    {.name = "max_statement_time"},
+    {.name = "max_execution_time", .unit_seconds = 0.001},
+};
+
+double seconds_of(const server_timeout& timeout, const variables& values) {
+  return std::strtod(value_of(values, timeout.name).c_str(), nullptr) * timeout.unit_seconds;
+}
+
+struct run_check {
+  const endpoint& at;
+  const route& way;
+  const concerns about;
+  const demand load;
+  variables said{};
+  std::vector<finding> found{};
+
+  // The value of a variable; 0 if this server does not have it.
+  std::uint64_t number(std::string_view name) const { return number_of(said, name); }
+
+  void stop(std::string sentence) { found.push_back({true, std::move(sentence)}); }
+  void remark(std::string sentence) { found.push_back({false, std::move(sentence)}); }
+  void unchecked(std::string_view what, std::string_view statement) {
+    found.push_back(
+        {.sentence = fmt::format("{}: could not check {}: allow {}", at.shown(), what, statement),
+         .unchecked = true});
+  }
+
+  // Connections wanted by the process, and from the server that gets most of them.
+  std::uint64_t wanted_here() const {
+    return load.clients_in_all() + (about.control_connections ? load.instances : 0);
+  }
+  std::uint64_t wanted_there() const {
+    const std::uint64_t share = way.all_write() ? way.hosts().size() : 1;
+    return (wanted_here() + share - 1) / share;
+  }
+
+  void look_at_connections(std::uint64_t used_by_account);
+  void look_at_quota(const hourly_quota& quota, const table& rows);
+  void look_at_timeout(const server_timeout& timeout, const variables& configured);
+  void look_at_balancer(std::size_t servers);
+  void look_at_descriptors();
+  void look_at_isolation();
+  void look_at_other_servers();
+};
+
+void run_check::look_at_connections(std::uint64_t used_by_account) {
+  const std::pair<std::string_view, std::uint64_t> limits[] = {
+      {"max_connections", number("Threads_connected")}, {"max_user_connections", used_by_account}};
+  for (const auto& [name, used] : limits) {
+    const std::uint64_t limit = number(name);
+    const std::uint64_t total = wanted_there() + housekeeping_connections + used;
+    if (limit == 0 || total < limit - limit / 10) continue;
+    const bool full = total >= limit;
+    found.push_back(
+        {full,
+         fmt::format("{}: the run needs {} connections plus {} for housekeeping, which leaves {} "
+                     "for other clients ({}={}, {} in use). Raise {} or use fewer clients",
+                     at.shown(), wanted_there(), housekeeping_connections, full ? 0 : limit - total,
+                     name, limit, used, name)});
+  }
+}
+
+// The estimate is a minimum, because retries are unpredictable. quota_watch covers the rest.
+void run_check::look_at_quota(const hourly_quota& quota, const table& rows) {
+  constexpr std::uint64_t setup = 20;  // statements or logins outside the load
+  constexpr std::uint64_t statements_per_login = 3;
+  constexpr std::uint64_t unpaced_grants = 25'000;  // possible between two checks of quota_watch
+  const std::uint64_t cycles = 2 * (load.max_grants == 0 ? unpaced_grants : load.max_grants);
+  std::uint64_t estimate = setup;
+  if (quota.name == connections_per_hour) estimate += wanted_there();
+  if (quota.name == queries_per_hour) estimate += statements_per_login * wanted_there() + cycles;
+  if (quota.name == updates_per_hour && (rows.uses().updates || rows.uses().deletes)) {
+    estimate += cycles;
+  }
+  const std::string fact =
+      fmt::format("{}: user '{}' has {} {}", at.shown(), at.user, quota.name, quota.limit);
+  if (estimate > quota.budget()) {
+    stop(
+        fmt::format("{}. The run may need {} or more, and lockmark uses at most half of a quota: "
+                    "reduce the load, or use an account without this limit",
+                    fact, estimate));
+  } else {
+    remark(fmt::format(
+        "{}. The run stops when it has used half of this quota, but the server does not report how "
+        "much is left this hour. If possible, use an account without this limit",
+        fact));
+  }
+}
+
+// `configured` has the values of a session with lockmark's settings.
+void run_check::look_at_timeout(const server_timeout& timeout, const variables& configured) {
+  if (timeout.row_locks_only && !about.row_locks) return;
+  const double needed =
+      std::chrono::duration<double>(timeout.ends_holds ? load.longest_hold : load.wait).count();
+  const auto too_short = [&](double limit) {
+    return limit > 0 && (timeout.ends_holds ? limit <= needed : limit < needed);
+  };
+  const double limit = seconds_of(timeout, said);
+  if (!too_short(limit)) return;
+  const bool overridden = !configured.empty() && !too_short(seconds_of(timeout, configured));
+  remark(fmt::format(
+      "{}: {} is {:g} s, and the job {} up to {:g} s. {} {}: raise {}", at.shown(), timeout.name,
+      limit, timeout.ends_holds ? "holds a lock for" : "waits for", needed,
+      overridden ? "lockmark overrides it for its own sessions, but an application would"
+                 : "lockmark could not override it, so clients will",
+      timeout.ends_holds ? "lose the lock during the hold" : "stop waiting early", timeout.name));
+}
+
+// The inspection of the cluster accepts Galera nodes, which share only their committed rows.
+void run_check::look_at_balancer(std::size_t servers) {
+  if (!about.one_server) return;
+  remark(
+      fmt::format("{}: this address leads to at least {} different servers. This lock is local to "
+                  "one server, so clients of different servers can hold it at the same time: use "
+                  "the address of a single writer",
+                  at.shown(), servers));
+}
+
+void run_check::look_at_descriptors() {
+  constexpr std::uint64_t others = 64;  // files, loops, pipes
+  rlimit limit{};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return;
+  if (wanted_here() + others <= limit.rlim_cur) return;
+  stop(
+      fmt::format("the run needs {} connections, but this process can open only {} files: raise "
+                  "the limit (ulimit -n) or use fewer clients",
+                  wanted_here(), limit.rlim_cur));
+}
+
+void run_check::look_at_isolation() {
+  if (!about.row_locks) return;
+  for (const char* name : {"tx_isolation", "transaction_isolation"}) {
+    const auto level = said.find(name);
+    if (level == said.end() || level->second == "REPEATABLE-READ") continue;
+    remark(fmt::format(
+        "{}: {} is {}, so row locks behave differently than under the default, REPEATABLE-READ. "
+        "For example, READ-COMMITTED does not lock gaps or non-matching rows",
+        at.shown(), name, level->second));
+    return;
+  }
+}
+
+void run_check::look_at_other_servers() {
+  if (way.all_write() && about.one_server) {
+    remark(
+        fmt::format("{}: Galera does not replicate this lock, so with writers=all, clients of "
+                    "different nodes can hold it at the same time",
+                    at.shown()));
+  }
+  if (!said.contains("Threads_connected")) return;  // the status is unknown
+  const std::uint64_t members = number("wsrep_cluster_size");
+  if (way.galera() && members < way.hosts().size()) {
+    remark(fmt::format("{}: the Galera cluster has only {} of the {} nodes listed in the target",
+                       at.shown(), members, way.hosts().size()));
+  }
+  if (way.galera() || way.hosts().size() == 1) return;
+  for (const char* name : {"Rpl_semi_sync_master_status", "Rpl_semi_sync_source_status"}) {
+    const auto on = said.find(name);
+    if (on != said.end() && on->second == "ON") return;
+  }
+  remark(
+      fmt::format("{}: replication is asynchronous, so a failover can lose locks that have not "
+                  "reached a replica",
+                  at.shown()));
+}
+
+// Reads the server's settings and limits. True if the account has an hourly quota.
+task<bool> check_limits(run_check& now, inspector& server, const table& rows, time_point deadline) {
+  now.said = co_await server.show(std::string{variables_query}, deadline);
+  if (now.said.empty()) now.unchecked("timeouts and connection limits", "SHOW VARIABLES");
+  variables status = co_await server.show(std::string{status_query}, deadline);
+  if (status.empty()) now.unchecked("open connections and replication", "SHOW GLOBAL STATUS");
+  now.said.merge(status);
+  answer open;
+  if (now.number("max_user_connections") > 0) {
+    open = co_await server.query(std::string{account_connections_query}, deadline);
+    if (open.empty()) now.unchecked("the account's connections", "information_schema.PROCESSLIST");
+  }
+  now.look_at_connections(whole_number(open.scalar()).value_or(0));
+  const std::optional<hourly_quotas> quotas = co_await read_quotas(server, deadline);
+  if (!quotas) {
+    now.unchecked("the account's hourly quotas", "SHOW CREATE USER");
+    co_return false;
+  }
+  for (const hourly_quota& quota : *quotas) now.look_at_quota(quota, rows);
+  co_return !quotas->empty();
+}
+
+}  // namespace
+
+task<preflight_result> inspect(loop& l, route& way, const table& rows, concerns about, demand load,
+                               time_point deadline) {
+  inspector server{l, way, {.override_timeouts = false}};
+  co_await server.connect(deadline);
+  run_check now{.at = server.link().where(), .way = way, .about = about, .load = load};
+  const bool metered = co_await check_limits(now, server, rows, deadline);
+  server.link().quit();
+  now.look_at_descriptors();
+  now.look_at_isolation();
+  now.look_at_other_servers();
+  if (about.one_server && !now.said.empty()) {
+    inspector like_a_client{l, way, settings_for(rows)};
+    const variables configured =
+        co_await like_a_client.show(std::string{variables_query}, deadline);
+    for (const server_timeout& timeout : server_timeouts) now.look_at_timeout(timeout, configured);
+  }
+  preflight_result result;
+  if (std::ranges::none_of(now.found, &finding::fatal)) {
+    survey behind{l, rows.prefix()};
+    const reached there = co_await behind.explore(now.at, metered ? 2 : 6, deadline);
+    result.balanced = behind.servers().size() > 1;
+    if (result.balanced) now.look_at_balancer(behind.servers().size());
+    if (there.failed() || !behind.conclusive()) {
+      now.unchecked("whether the address leads to several servers", "GET_LOCK");
+    }
+  }
+  result.findings = std::move(now.found);
+  co_return result;
+}
+
+}  // namespace lockmark::mysql

@@ -1,0 +1,202 @@
+#include "drivers/mysql/locks/table_driver.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <map>
+
+#include "drivers/mysql/connection/errors.hpp"
+#include "drivers/mysql/inspection/inspector.hpp"
+#include "drivers/mysql/inspection/privileges.hpp"
+#include "drivers/mysql/mysql.hpp"
+#include "harness/base/strings.hpp"
+
+namespace lockmark::mysql {
+namespace {
+
+// Settings that decide a lock's speed and safety. A server leaves out the names it does not know.
+constexpr std::string_view settings_query =
+    "SHOW VARIABLES WHERE Variable_name IN ('version','version_comment','tx_isolation',"
+    "'transaction_isolation','innodb_flush_log_at_trx_commit','sync_binlog','log_bin',"
+    "'innodb_rollback_on_timeout','innodb_deadlock_detect','innodb_buffer_pool_size',"
+    "'max_connections','thread_handling','wait_timeout','wsrep_on','wsrep_provider_version',"
+    "'rpl_semi_sync_master_enabled','rpl_semi_sync_master_timeout',"
+    "'rpl_semi_sync_master_wait_point')";
+
+constexpr std::string_view counters_query =
+    "SHOW GLOBAL STATUS WHERE Variable_name IN ('Questions','Com_select','Com_update','Com_commit',"
+    "'Com_rollback','Com_kill','Innodb_row_lock_waits','Innodb_row_lock_time','Innodb_deadlocks',"
+    "'Innodb_os_log_fsyncs','Bytes_received','Bytes_sent','Connections','Aborted_clients')";
+
+// Keys whose commits are asked for by one statement.
+constexpr std::uint32_t counted_at_once = 1000;
+
+std::string counter_name(const std::string& variable) {
+  if (variable == "Questions") return "commands";
+  if (variable.starts_with("Com_")) return "cmd." + variable.substr(4);
+  return lower_case(variable);
+}
+
+// Empty: not told.
+std::string setting(const description& said, std::string_view name) {
+  const auto it = std::ranges::find(said, name, &description::value_type::first);
+  return it == said.end() ? "" : it->second;
+}
+
+}  // namespace
+
+std::string durability_of(const description& said) {
+  const std::string flushed = setting(said, "server.innodb_flush_log_at_trx_commit");
+  const std::string logs = setting(said, "server.log_bin");
+  const std::string synced = setting(said, "server.sync_binlog");
+  if (flushed.empty() || logs.empty()) return "";
+  if (flushed != "1") return "all but 1 s";
+  const bool has_log = logs == "ON" || logs == "1";
+  if (!has_log || synced == "1") return "each commit";
+  if (synced.empty()) return "";
+  if (synced == "0") return "as the kernel writes";
+  return fmt::format("all but {} commits", synced);
+}
+
+table_driver::table_driver(const driver_setup& setup, layout how, concerns about, maker make)
+    : table_(setup.run_names, std::move(how)),
+      way_(std::make_unique<route>(read_servers(setup.target),
+                                   table_.exists() ? table_.name() : "")),
+      lifecycle_(*way_, table_),
+      concerns_(about),
+      make_(std::move(make)) {
+  prepare_library();
+}
+
+task<description> table_driver::prepare(loop& l, time_point deadline) {
+  const time_point created_by = deadline + creating_within;
+  co_await lifecycle_.create(l, deadline, created_by);
+  if (way_->all_write() && table_.exists()) co_await see_it_everywhere(l, created_by);
+  co_return co_await describe(l, optional_deadline(l, created_by));
+}
+
+task<void> table_driver::load_rows(loop& l, std::uint32_t from, std::uint32_t until,
+                                   time_point deadline) {
+  return lifecycle_.load_rows(l, from, until, deadline);
+}
+
+std::vector<std::string> table_driver::permissions() const {
+  return {grant_statement(*way_, table_)};
+}
+
+task<std::unique_ptr<session>> table_driver::open(loop& l, instance who, time_point deadline) {
+  std::unique_ptr<table_session> s = make_({l, *way_, table_, who});
+  co_await s->connect(deadline);
+  co_return s;
+}
+
+task<description> table_driver::describe(loop& l, time_point deadline) {
+  inspector server{l, *way_, {.override_timeouts = false}};
+  description said;
+  const variables settings = co_await server.show(std::string{settings_query}, deadline);
+  for (const auto& [name, value] : settings) {
+    said.emplace_back("server." + name, value);
+    if (name != "version") continue;
+    const bool mariadb = value.find("MariaDB") != value.npos;
+    said.emplace_back("server.flavour", mariadb ? "MariaDB" : "MySQL");
+  }
+  if (std::string survives = durability_of(said); !survives.empty()) {
+    said.emplace_back("server.durability", std::move(survives));
+  }
+  if (!table_.exists()) co_return said;
+  const answer engine = co_await server.query(
+      fmt::format("SELECT ENGINE FROM information_schema.TABLES WHERE TABLE_SCHEMA=DATABASE() AND "
+                  "TABLE_NAME={}",
+                  literal(table_.bare_name())),
+      deadline);
+  if (engine.scalar().empty()) co_return said;
+  if (lower_case(engine.scalar()) != "innodb") {
+    throw no_server(
+        fmt::format("{}: the server did not create table {} with the InnoDB engine, which is "
+                    "required for row locks",
+                    way_->at(0).shown(), table_.bare_name()));
+  }
+  said.emplace_back("server.engine", engine.scalar());
+  co_return said;
+}
+
+// A Galera node that has just been told of the table may not have made it yet.
+task<void> table_driver::see_it_everywhere(loop& l, time_point deadline) {
+  for (const endpoint& where : way_->hosts()) {
+    traffic unused;
+    connection c{l, unused};
+    const connect_failure failure = co_await c.connect(where, deadline);
+    if (failure.error != 0) continue;  // its instances will work elsewhere
+    co_await must(c, "wait for the node to catch up with the cluster",
+                  "SET SESSION wsrep_sync_wait=1", deadline);
+    co_await must(c, "read the run's table", fmt::format("SELECT COUNT(*) FROM {}", table_.name()),
+                  deadline);
+    c.quit();
+  }
+}
+
+task<std::vector<finding>> table_driver::preflight(loop& l, demand load, time_point deadline) {
+  load.clients = load.connections.connections_for(load.clients);
+  preflight_result result = co_await inspect(l, *way_, table_, concerns_, load, deadline);
+  if (result.balanced) lifecycle_.set_balanced();
+  co_return std::move(result.findings);
+}
+
+task<void> table_driver::wipe(loop& l, time_point deadline) {
+  return lifecycle_.remove(l, deadline);
+}
+
+task<server_counters> table_driver::counters(loop& l, time_point deadline) {
+  server_counters totals;
+  if (lifecycle_.balanced()) co_return totals;  // each call could reach another server
+  inspector server{l, *way_};
+  co_await server.connect(deadline);
+  const variables status = co_await server.show(std::string{counters_query}, deadline);
+  for (const auto& [name, value] : status) {
+    if (const auto total = whole_number(value)) totals[counter_name(name)] = *total;
+  }
+  co_return totals;
+}
+
+// REQUIRES: a table with a column `value`.
+task<std::vector<std::uint64_t>> table_driver::commits(loop& l, time_point deadline) {
+  traffic unused;
+  connection c{l, unused};
+  co_await reach_when_writable(l, c, *way_, deadline);
+  if (table_.keys().is_large()) {
+    const std::string sum = fmt::format("SELECT COALESCE(SUM(value), 0) FROM {}", table_.name());
+    const answer total = co_await must(c, "read the commit counts", sum, deadline);
+    c.quit();
+    co_return std::vector<std::uint64_t>(1, total.at(0, 1).number(0));
+  }
+  const auto keys = static_cast<std::uint32_t>(table_.keys().size());
+  std::map<std::string, std::uint64_t> counted;  // by the key's literal
+  for (std::uint32_t from = 0; from < keys; from += counted_at_once) {
+    const std::uint32_t until = std::min(keys, from + counted_at_once);
+    std::string wanted = table_.key(from);
+    for (std::uint32_t k = from + 1; k < until; ++k) wanted += "," + table_.key(k);
+    const answer a = co_await must(
+        c, "read the commit counts",
+        fmt::format("SELECT name,value FROM {} WHERE name IN ({})", table_.name(), wanted),
+        deadline);
+    for (std::size_t i = 0; i < a.rows(); ++i) {
+      const row r = a.at(i, 2);
+      counted[literal(r.text(0))] = r.number(1);
+    }
+    if (table_.rows_first() && counted.size() < until) {
+      a.refuse(fmt::format("{} rows", a.rows()), "one for each key");
+    }
+  }
+  c.quit();
+  std::vector<std::uint64_t> all;
+  for (std::uint32_t k = 0; k < keys; ++k) all.push_back(counted[table_.key(k)]);
+  co_return all;
+}
+
+std::vector<lock_kind> kinds() {
+  return with_connections(sql::connection_modes,
+                          {for_update(), unique_key(), unique_key_reentrant(), get_lock(),
+                           shedlock(), optimistic_version(), optimistic_update_time()});
+}
+
+}  // namespace lockmark::mysql

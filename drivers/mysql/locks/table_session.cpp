@@ -1,0 +1,51 @@
+#include "drivers/mysql/locks/table_session.hpp"
+
+#include "drivers/mysql/connection/errors.hpp"
+
+namespace lockmark::mysql {
+
+task<void> table_session::close() {
+  pool_.quit();
+  co_return;
+}
+
+refusal table_session::unavailable(std::string_view cause) const {
+  pool_.report(cause);
+  return refusal::unavailable;
+}
+
+doubt table_session::in_doubt(const answer& failed) const {
+  pool_.report(cause_of(failed));
+  return failed.unknown.value_or(doubt::connection_lost);
+}
+
+task<outcome<answer>> table_session::ask(request r, std::string sql, std::string_view doing) {
+  if (loop_.now() >= r.deadline) co_return unavailable(too_late_cause);
+  const outcome<connection*> lent = co_await pool_.borrow(r.client, r.deadline);
+  if (!lent.done()) co_return lent.without_value<answer>();
+  connection& c = *lent.value();
+  answer a = co_await c.query(std::move(sql), r.answer_by());
+  if (is_for_another_server(a.error)) c.drop();
+  pool_.give_back(r.client, c);
+  if (a.unknown) co_return in_doubt(a);
+  if (a.done() || a.error == error_number::duplicate_key) co_return a;
+  if (is_permanent(a.error)) throw no_server(sentence(c.where(), doing, a));
+  if (is_conflict(a.error)) co_return refusal::busy;
+  if (a.error == error_number::error_during_commit) co_return in_doubt(a);
+  co_return unavailable(cause_of(a));
+}
+
+task<outcome<nothing>> table_session::change(request r, std::string sql, std::string_view doing,
+                                             refusal none, refusal busy) {
+  const outcome<answer> end = co_await ask(r, std::move(sql), doing);
+  if (end.refused(refusal::busy)) {
+    if (busy == refusal::unavailable)
+      pool_.report("the transaction was rolled back after a deadlock or lock timeout");
+    co_return busy;
+  }
+  if (!end.done()) co_return end.without_value<nothing>();
+  if (end.value().affected == 0) co_return none;
+  co_return nothing{};
+}
+
+}  // namespace lockmark::mysql

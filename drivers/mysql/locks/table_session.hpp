@@ -1,0 +1,66 @@
+// What the sessions of all locks on MySQL share: their connections, and statements that are each a
+// transaction of their own.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "drivers/mysql/connection/connector.hpp"
+#include "drivers/mysql/connection/tables.hpp"
+#include "drivers/sql/pool.hpp"
+
+namespace lockmark::mysql {
+
+// The surroundings of a new session. All but `who` outlive it.
+struct opening {
+  loop& l;
+  route& way;
+  const table& rows;
+  const instance& who;
+};
+
+inline session_settings settings_for(const table& rows) {
+  return {.transactional = rows.uses().locks, .utc = !rows.shared()};
+}
+
+class table_session : public session {
+ public:
+  explicit table_session(const opening& o)
+      : loop_(o.l),
+        rows_(o.rows),
+        id_(o.who.id),
+        pool_(o.l, connector{o.way, o.who, settings_for(o.rows)}, o.who) {}
+
+  // Opens one connection per client. Called once, first. Throws no_server.
+  virtual task<void> connect(time_point deadline) { return pool_.fill(deadline); }
+
+  task<outcome<grant>> renew(request) override { co_return refusal::not_owner; }
+  bool alive() const override { return true; }  // rows outlive connections
+  task<void> close() override;
+  traffic sent() const override { return pool_.sent(); }
+
+ protected:
+  // Executes one statement for the request's client. Done: the server did, or refused it as a
+  // duplicate key. Refused: it certainly did not happen; `busy` if others were in its way.
+  // Throws no_server ("cannot `doing`") if no later attempt can fare better.
+  task<outcome<answer>> ask(request r, std::string sql, std::string_view doing);
+
+  // The same for a change of rows: refused as `none` if there were no such rows, and as `busy` if
+  // others were in its way.
+  task<outcome<nothing>> change(request r, std::string sql, std::string_view doing, refusal none,
+                                refusal busy = refusal::unavailable);
+
+  // These report the cause of an outcome and return the outcome.
+  refusal unavailable(std::string_view cause) const;
+  doubt in_doubt(const answer& failed) const;
+
+  // The request's owner, as a literal.
+  std::string owner(request r) const { return literal(owner_name(id_, r.client)); }
+
+  loop& loop_;
+  const table& rows_;
+  const std::string id_;
+  sql::pool<connector> pool_;
+};
+
+}  // namespace lockmark::mysql

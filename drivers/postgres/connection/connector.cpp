@@ -1,0 +1,19 @@
+#include "drivers/postgres/connection/connector.hpp"
+
+namespace lockmark::postgres {
+
+task<reached> connector::connect(loop& l, connection& link, time_point deadline) const {
+  reached login = co_await route_.reach(l, link, deadline);
+  if (login.failed()) co_return login;
+  const answer reply = co_await greet(link, setup_, deadline);
+  if (reply.done()) co_return login;
+  login.why = sentence(link.where(), "begin a session", reply);
+  if (reply.sqlstate == "42P01") {
+    login.why += "; the run's table was dropped, or this address leads to several servers";
+  }
+  login.for_good = is_permanent(reply.sqlstate);
+  link.drop();
+  co_return login;
+}
+
+}  // namespace lockmark::postgres

@@ -1,0 +1,129 @@
+#include "drivers/postgres/connection/settings.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <limits>
+
+#include "drivers/postgres/connection/tables.hpp"
+
+namespace lockmark::postgres {
+namespace {
+
+constexpr std::string_view default_isolation = "default_transaction_isolation";
+
+// Each with the first server version that has it.
+constexpr std::array<std::pair<std::string_view, int>, 5> server_timeouts{{
+    {"statement_timeout", 0},
+    {"lock_timeout", 0},
+    {"idle_in_transaction_session_timeout", 90600},
+    {"idle_session_timeout", 140000},
+    {"transaction_timeout", 170000},
+}};
+
+setting_values required_settings(const connection& c, const greeting& hello) {
+  setting_values all = hello.settings;
+  all.emplace(default_isolation, "read committed");
+  all.emplace("exit_on_error", "off");  // a wait that times out is an error
+  for (const auto& [name, since] : server_timeouts) {
+    if (c.server_version() >= since && disables_timeout(c, name)) all.emplace(name, "0");
+  }
+  return all;
+}
+
+task<answer> greet_server(connection& c, const greeting& hello, time_point deadline) {
+  setting_values wanted = required_settings(c, hello);
+  wanted.emplace("client_min_messages", "error");
+  if (!hello.application_name.empty()) wanted.emplace("application_name", hello.application_name);
+  std::vector<std::string> statements;
+  for (const auto& [name, value] : wanted) statements.push_back(set_statement(c, name, value));
+  answer all = co_await c.batch(statements, hello.prepared, deadline);
+  const auto is_unsupported = [](const answer& a) {
+    return a.sqlstate == "42704" || a.sqlstate == "0A000";
+  };
+  // After any other error, preparing the statements again would only find them prepared already.
+  if (!is_unsupported(all)) co_return all;
+  // Other servers that speak this protocol do not have every setting.
+  for (const auto& [name, value] : wanted) {
+    answer one = co_await c.query(set_statement(c, name, value), deadline);
+    if (one.unknown || (!one.done() && !is_unsupported(one))) co_return one;
+  }
+  co_return co_await c.batch({}, hello.prepared, deadline);
+}
+
+task<answer> greet_pooler(connection& c, const greeting& hello, time_point deadline) {
+  const setting_values wanted = required_settings(c, hello);
+  std::string sql = "SELECT ";
+  for (const auto& each : wanted) sql += fmt::format("current_setting('{}'), ", each.first);
+  sql += "set_config('lock_timeout', '0', true)";
+  answer reply = co_await c.query(std::move(sql), deadline);
+  if (reply.unknown) co_return reply;
+  c.has_set_config = reply.done();
+  setting_values current;
+  if (reply.done()) {
+    const row values = reply.at(0, wanted.size() + 1);
+    for (const auto& each : wanted) current.emplace(each.first, values.text(current.size()));
+  } else {
+    reply = co_await c.query("SHOW ALL", deadline);
+    if (reply.unknown) co_return reply;
+    current = read_settings(reply);
+  }
+  for (const auto& [name, value] : wanted) {
+    const auto found = current.find(name);
+    if (found == current.end() ? !current.empty() : found->second == value) continue;
+    if (name == default_isolation) {
+      // This must precede any query. Unlike SET TRANSACTION, it logs no warning without BEGIN.
+      c.preamble.insert(c.preamble.begin(), "SET transaction_isolation = 'read committed'");
+    } else {
+      c.preamble.push_back(set_statement(c, name, value));
+    }
+  }
+  co_return answer{};
+}
+
+}  // namespace
+
+task<answer> greet(connection& c, const greeting& hello, time_point deadline) {
+  return c.is_pooled() ? greet_pooler(c, hello, deadline) : greet_server(c, hello, deadline);
+}
+
+bool disables_timeout(const connection& c, std::string_view name) {
+  if (name == "statement_timeout" || name == "lock_timeout") return true;
+  if (name == "idle_session_timeout" && c.is_pooled()) return false;
+  return !c.where().startup_setting(name);
+}
+
+// SET LOCAL also works, but without BEGIN it writes a warning to the server's log.
+std::string set_statement(const connection& c, std::string_view name, std::string_view value) {
+  if (c.is_pooled() && c.has_set_config) {
+    return fmt::format("SELECT set_config('{}', {}, true)", name, string_constant(value));
+  }
+  return fmt::format("SET {}{} = {}", c.is_pooled() ? "LOCAL " : "", name, string_constant(value));
+}
+
+setting_values read_settings(const answer& shown) {
+  setting_values all;
+  if (!shown.done() || shown.columns() < 2) return all;
+  for (std::size_t i = 0; i < shown.rows(); ++i) {
+    const row r = shown.at(i, shown.columns());
+    if (const auto value = r.cell(1)) all.emplace(r.text(0), *value);
+  }
+  return all;
+}
+
+std::optional<std::chrono::milliseconds> parse_timeout(std::string_view text) {
+  constexpr std::array<std::pair<std::string_view, std::uint64_t>, 6> units{
+      {{"", 1}, {"ms", 1}, {"s", 1000}, {"min", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}}};
+  constexpr std::uint64_t longest_ms = std::numeric_limits<std::int32_t>::max();
+  const std::size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
+  const auto number = whole_number(text.substr(0, digits));
+  for (const auto& [unit, ms] : units) {
+    if (number && unit == text.substr(digits) && *number <= longest_ms / ms) {
+      return std::chrono::milliseconds{*number * ms};
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace lockmark::postgres

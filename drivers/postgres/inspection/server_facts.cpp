@@ -1,0 +1,77 @@
+#include "drivers/postgres/inspection/server_facts.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+
+namespace lockmark::postgres {
+namespace {
+
+// Settings that decide a lock's speed and safety. A server leaves out the names it does not know.
+constexpr const char* settings_query =
+    "SELECT name, setting FROM pg_settings WHERE name IN ('server_version', 'fsync',"
+    "'synchronous_commit', 'full_page_writes', 'wal_sync_method', 'wal_level', 'commit_delay',"
+    "'synchronous_standby_names', 'max_connections', 'max_locks_per_transaction',"
+    "'shared_buffers', 'autovacuum', 'checkpoint_timeout', 'deadlock_timeout', 'lock_timeout',"
+    "'default_transaction_isolation', 'idle_in_transaction_session_timeout',"
+    "'client_connection_check_interval')";
+
+// Statements are not counted by the server. Its processes report once a second.
+constexpr const char* counters_query =
+    "SELECT xact_commit, xact_rollback, tup_inserted, tup_updated, tup_deleted, deadlocks"
+    " FROM pg_stat_database WHERE datname = current_database()";
+constexpr std::array counter_names{"transactions_committed", "transactions_rolled_back",
+                                   "rows_inserted",          "rows_updated",
+                                   "rows_deleted",           "deadlocks"};
+
+// What is on the disk when the server says that a transaction is committed. Empty: unknown.
+std::string_view durability_of(const description& said) {
+  const auto setting = [&said](std::string_view name) -> std::string_view {
+    const auto told = std::ranges::find(said, name, &description::value_type::first);
+    return told == said.end() ? "" : std::string_view{told->second};
+  };
+  const std::string_view synced = setting("server.fsync");
+  const std::string_view commit = setting("server.synchronous_commit");
+  if (synced.empty() || commit.empty()) return "";
+  if (synced == "off") return "none";
+  return commit == "off" ? "all but 1 s" : "each commit";
+}
+
+}  // namespace
+
+task<description> describe_server(control_connection& c, time_point deadline) {
+  description facts;
+  const bool pooled = c.link().is_pooled();
+  const answer settings = co_await c.try_query(settings_query, deadline);
+  for (const auto& [name, value] : read_settings(settings)) {
+    facts.emplace_back("server." + (name == "server_version" ? "version" : name), value);
+  }
+  const std::string version = co_await c.try_value("SELECT version()", deadline);
+  if (!version.empty()) {
+    facts.emplace_back("server.flavour", quotable(version.substr(0, version.find(' '))));
+  }
+  const std::string process = co_await c.try_value("SELECT pg_backend_pid()", deadline);
+  if (!process.empty()) facts.emplace_back("server.pooled", pooled ? "yes" : "no");
+  if (const std::string_view survives = durability_of(facts); !survives.empty()) {
+    facts.emplace_back("server.durability", survives);
+  }
+  co_return facts;
+}
+
+task<server_counters> read_counters(control_connection& c, time_point deadline) {
+  server_counters totals;
+  const answer a = co_await c.try_query(counters_query, deadline);
+  if (a.done() && !a.empty()) {
+    const row r = a.at(0, counter_names.size());
+    for (std::size_t i = 0; i < counter_names.size(); ++i) {
+      if (r.cell(i)) totals[counter_names[i]] = r.number(i);
+    }
+  }
+  const std::string wal =
+      co_await c.try_value("SELECT (pg_current_wal_lsn() - '0/0'::pg_lsn)::bigint", deadline);
+  if (const auto bytes = whole_number(wal)) totals["wal_bytes"] = *bytes;
+  co_return totals;
+}
+
+}  // namespace lockmark::postgres

@@ -1,0 +1,175 @@
+#include "drivers/postgres/locks/bound_session.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <limits>
+
+#include "drivers/postgres/connection/errors.hpp"
+
+namespace lockmark::postgres {
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr duration round_trip_limit = milliseconds{250};
+
+// A wait may end this much after its deadline, so that the next one need not say when it ends.
+constexpr milliseconds late_end{10};
+
+std::int64_t left_ms(duration left) {
+  constexpr std::int64_t longest = std::numeric_limits<std::int32_t>::max();
+  return std::clamp<std::int64_t>(std::chrono::ceil<milliseconds>(left).count(), 1, longest);
+}
+
+}  // namespace
+
+std::vector<const statement*> bound_lock::prepared() const {
+  if (in_transaction) return {&begin, &lock, &commit, &rollback};
+  return {&lock, &unlock};
+}
+
+task<outcome<grant>> bound_session::acquire(request r) {
+  if (is_too_late(r)) co_return refusal::unavailable;
+  hold* const held = find(r);
+  if (held != nullptr && lock_.in_transaction) {
+    ++held->depth;
+    co_return grant{};
+  }
+  connection* c = held != nullptr ? held->link : pool_.at_hand(r.client);
+  if (c == nullptr) {
+    const outcome<connection*> lent = co_await pool_.borrow(r.client, r.deadline);
+    if (!lent.done()) co_return lent.without_value<grant>();
+    c = lent.value();
+  }
+  send_lock(*c, r);
+  co_await c->ended(std::max(r.answer_by(), r.deadline + round_trip_limit));
+  const answer a = c->answered();
+  outcome<grant> end = a.done() ? lock_.judge(a) : failed(*c, a, r);
+  const bool may_be_taken = lock_.in_transaction || (!a.done() && held == nullptr);
+  if (end.refused() && may_be_taken) {
+    const bool undone = co_await undo(*c, r);
+    if (!undone && !lock_.in_transaction) end = doubt::connection_lost;
+  }
+  if (end.done() && held == nullptr) {
+    members_[r.client].holds.push_back({r.key, c, 1});
+    members_[r.client].lost = false;
+  } else if (end.done()) {
+    ++held->depth;
+  } else if (held == nullptr) {
+    pool_.give_back(r.client, *c);
+  }
+  co_return end;
+}
+
+// A wait in the server is ended by the server itself at the request's deadline, rounded up to a
+// millisecond: the timeout is set beforehand, in the same round trip, unless it is right already.
+void bound_session::send_lock(connection& c, request r) const {
+  const std::string value = lock_.value_of(r.key);
+  const step lock = execution(lock_.lock, value);
+  const step begin = execution(lock_.begin);
+  const std::int64_t needed = left_ms(r.deadline - loop_.now());
+  const bool is_set = c.wait_limit_ms >= needed && c.wait_limit_ms <= needed + late_end.count();
+  if (!lock_.waits || is_set) return lock_.in_transaction ? c.send({begin, lock}) : c.send(lock);
+  // Of a session that is another's, too, only this transaction is touched.
+  const statement set_limit{"", set_statement(c, lock_.wait_setting, std::to_string(needed))};
+  const step limit = execution(set_limit);
+  c.wait_limit_ms = c.is_pooled() ? 0 : needed;
+  lock_.in_transaction ? c.send({begin, limit, lock}) : c.send({limit, lock});
+}
+
+void bound_session::send_unlock(connection& c, request r, const statement& end_transaction) const {
+  if (lock_.in_transaction) return c.send(execution(end_transaction));
+  const std::string value = lock_.value_of(r.key);
+  c.send(execution(lock_.unlock, value));
+}
+
+// The lock was certainly not taken, unless the answer is unknown.
+outcome<grant> bound_session::failed(connection& c, const answer& a, request r) const {
+  c.wait_limit_ms = 0;  // rolled back with the statement
+  // An administrator's cancel request has the same SQLSTATE as statement_timeout, but comes early.
+  const bool timed_out =
+      a.sqlstate == state::lock_not_available ||
+      (a.sqlstate == state::query_canceled && loop_.now() + late_end >= r.deadline);
+  if (!a.unknown && timed_out && lock_.waits) return refusal::deadline;
+  if (!a.unknown && is_conflict(a.sqlstate)) return refusal::busy;
+  pool_.report(sentence(c.where(), "acquire a lock", a));
+  if (a.unknown) return *a.unknown;
+  if (is_permanent(a.sqlstate)) throw no_server(sentence(c.where(), "acquire a lock", a));
+  if (is_for_another_server(a.sqlstate) || is_of_a_spoilt_session(a.sqlstate)) c.drop();
+  return refusal::unavailable;
+}
+
+// A transaction has to be ended. A session may have the lock although its statement failed: a limit
+// of the wait that runs out as the lock is granted is reported after the grant.
+task<bool> bound_session::undo(connection& c, request r) const {
+  if (!c.connected()) co_return true;  // it may only be read, so there is no lock
+  send_unlock(c, r, lock_.rollback);
+  co_await c.ended(std::max(r.answer_by(), loop_.now() + round_trip_limit));
+  const answer a = c.answered();
+  if (a.done()) co_return true;
+  pool_.report(sentence(c.where(), "undo a failed attempt", a));
+  c.drop();
+  co_return false;
+}
+
+task<outcome<nothing>> bound_session::release(request r) {
+  hold* const held = find(r);
+  if (held == nullptr) co_return refusal::not_owner;
+  connection& c = *held->link;
+  const unsigned depth = --held->depth;
+  if (depth > 0 && lock_.in_transaction) co_return nothing{};
+  if (depth == 0) forget(r);
+  send_unlock(c, r, lock_.commit);
+  co_await c.ended(r.answer_by());
+  answer a = c.answered();
+  if (lock_.in_transaction && !a.unknown && a.sqlstate == state::query_canceled) {
+    // A very short statement_timeout can cancel COMMIT too. A rollback frees the lock just as well.
+    c.wait_limit_ms = 0;
+    a = co_await c.query("ROLLBACK", r.answer_by());
+  }
+  const outcome<nothing> end = judge_release(c, a);
+  if (depth == 0) pool_.give_back(r.client, c);
+  if (!end.done()) members_[r.client].lost = true;
+  co_return end;
+}
+
+// A connection without an answer is cut: the server then frees the lock when it notices.
+outcome<nothing> bound_session::judge_release(connection& c, const answer& a) const {
+  if (!a.done()) {
+    pool_.report(sentence(c.where(), "release a lock", a));
+    c.drop();
+    return a.unknown.value_or(doubt::connection_lost);
+  }
+  if (!lock_.in_transaction && !a.at(0, 1).truth(0)) return refusal::not_owner;
+  return nothing{};
+}
+
+bool bound_session::alive() const {
+  return std::ranges::none_of(members_, [](const member& m) {
+    return m.lost || std::ranges::any_of(m.holds, [](const hold& h) { return h.link->broken(); });
+  });
+}
+
+// The hold of the request's client on its key, if any. A hold whose connection has broken is lost:
+// it is noted, and its connection given back.
+bound_session::hold* bound_session::find(request r) {
+  member& m = members_[r.client];
+  const auto held = std::ranges::find(m.holds, r.key, &hold::key);
+  if (held == m.holds.end()) return nullptr;
+  if (!held->link->broken()) return &*held;
+  m.lost = true;
+  const std::string error = held->link->drop_broken();
+  pool_.report(fmt::format("{}: the connection of a lock holder was closed{}{}",
+                           held->link->where().shown(), error.empty() ? "" : ": ", error));
+  pool_.give_back(r.client, *held->link);
+  forget(r);
+  return nullptr;
+}
+
+void bound_session::forget(request r) {
+  std::erase_if(members_[r.client].holds, [&](const hold& h) { return h.key == r.key; });
+}
+
+}  // namespace lockmark::postgres

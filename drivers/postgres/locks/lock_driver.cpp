@@ -1,0 +1,202 @@
+#include "drivers/postgres/locks/lock_driver.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <span>
+
+#include "drivers/postgres/connection/errors.hpp"
+#include "drivers/postgres/inspection/cleanup.hpp"
+#include "drivers/postgres/inspection/server_facts.hpp"
+#include "drivers/postgres/postgres.hpp"
+#include "harness/base/lists.hpp"
+
+namespace lockmark::postgres {
+
+setting_values writing_settings(const option_values& options) {
+  const std::string& commit = options.at("synchronous_commit");
+  if (commit == "server") return {};
+  return {{"synchronous_commit", commit}};
+}
+
+lock_driver::lock_driver(const driver_setup& setup, layout how, concerns about, greeting hello,
+                         maker make)
+    : way_(std::make_unique<route>(read_servers(setup.target))),
+      names_(setup.run_names),
+      run_(setup.run_names.run),
+      table_(setup.run_names, std::move(how)),
+      concerns_(std::move(about)),
+      hello_(std::move(hello)),
+      make_(std::move(make)) {
+  hello_.application_name = fmt::format("{}{}", application_name_prefix, run_);
+  control_hello_ = {.settings = hello_.settings, .application_name = hello_.application_name};
+}
+
+// The settings that are described are those of the run's sessions.
+task<description> lock_driver::identify(loop& l, time_point deadline) {
+  control_connection c{l, *way_, nullptr};
+  co_await c.connect(deadline);
+  co_return co_await describe_server(c, deadline);
+}
+
+task<description> lock_driver::prepare(loop& l, time_point deadline) {
+  if (created_ == creation::unknown) created_ = creation::nothing;
+  control_connection c{l, *way_, &control_hello_};
+  co_await c.connect(deadline);
+  const time_point checked_by = deadline + creating_within / 4;
+  description facts = co_await describe_server(c, checked_by);
+  if (table_.exists()) {
+    co_await check_publications(c, checked_by);
+    created_on_ = co_await c.server_identity(checked_by);
+    co_await create(c, deadline + creating_within);
+  }
+  created_ = creation::done;
+  co_return facts;
+}
+
+// Each batch is a transaction without BEGIN, which a pooler in statement mode would reject.
+task<void> lock_driver::create(control_connection& c, time_point deadline) {
+  constexpr std::size_t batch_size = 50;
+  co_await c.connect(deadline);
+  const std::vector<std::string> statements = table_.create();
+  for (std::span<const std::string> rest{statements}; !rest.empty();) {
+    const auto batch = rest.first(std::min(batch_size, rest.size()));
+    rest = rest.subspan(batch.size());
+    const answer a = co_await c.link().batch(batch, {}, deadline);
+    if (a.done()) {
+      created_ = creation::done;
+      continue;
+    }
+    std::string why = sentence(c.link().where(), "create table " + table_.name(), a);
+    if (a.unknown) {
+      if (created_ == creation::nothing) created_ = creation::in_doubt;
+      throw unanswered_change(why);
+    }
+    if (a.sqlstate == state::insufficient_privilege || a.sqlstate == state::invalid_schema) {
+      why +=
+          "; grant USAGE and CREATE on the schema, or choose another one with "
+          "?options=-csearch_path%3DSCHEMA";
+    }
+    throw no_server(why);
+  }
+}
+
+task<void> lock_driver::load_rows(loop& l, std::uint32_t from, std::uint32_t until,
+                                  time_point deadline) {
+  control_connection c{l, *way_, &control_hello_};
+  co_await c.connect(deadline);
+  const std::vector<std::string> inserts = table_.insert_rows(from, until);
+  const answer a = co_await c.link().batch(inserts, {}, deadline);
+  if (a.done()) co_return;
+  throw no_server(sentence(c.link().where(), "load the rows of table " + table_.name(), a));
+}
+
+task<std::unique_ptr<session>> lock_driver::open(loop& l, instance who, time_point deadline) {
+  std::unique_ptr<lock_session> s = make_({l, *way_, hello_, who});
+  co_await s->connect(deadline);
+  co_return s;
+}
+
+task<std::vector<finding>> lock_driver::preflight(loop& l, demand load, time_point deadline) {
+  control_connection c{l, *way_, nullptr};
+  co_await c.connect(deadline);
+  load.clients = load.connections.connections_for(load.clients);
+  run_check check{.l = l,
+                  .control = c,
+                  .way = *way_,
+                  .about = concerns_,
+                  .load = load,
+                  .application_name = hello_.application_name};
+  co_await check_settings(check, deadline);
+  co_await check_proxies(check, deadline);
+  co_return std::move(check.found);
+}
+
+// The owner of a table needs no further grant to use or drop it.
+std::vector<std::string> lock_driver::permissions() const {
+  const endpoint& server = way_->at();
+  const std::string user = quoted_identifier(server.has_user ? server.user : "lockmark");
+  std::vector<std::string> grants{
+      fmt::format("GRANT CONNECT ON DATABASE {} TO {};", quoted_identifier(server.database), user)};
+  if (table_.exists()) {
+    const std::string schema = first_schema(server.startup_setting("search_path").value_or(""));
+    grants.push_back(
+        fmt::format("GRANT USAGE, CREATE ON SCHEMA {} TO {};", quoted_identifier(schema), user));
+  } else {
+    grants.push_back(
+        fmt::format("GRANT EXECUTE ON FUNCTION {} TO {};", joined(concerns_.functions), user));
+  }
+  return grants;
+}
+
+task<void> lock_driver::wipe(loop& l, time_point deadline) {
+  if (created_ == creation::nothing) co_return;
+  control_connection c{l, *way_, &control_hello_};
+  // A failover may be in progress, or the server may still count the run's closed connections.
+  const time_point give_up = deadline - (deadline - l.now()) / 2;
+  for (backoff pause;;) {
+    const reached there = co_await c.try_connect(deadline);
+    if (!there.failed()) break;
+    const time_point retry_at = l.now() + pause.next();
+    if (!(there.read_only || there.full) || retry_at >= give_up) throw no_server(there.why);
+    co_await l.sleep_until(retry_at);
+  }
+  if (table_.exists()) {
+    co_await remove_table(l, c, deadline);
+  } else if (!c.link().is_pooled()) {
+    co_await terminate_sessions(l, c, run_, deadline);
+  } else if (concerns_.session_locks) {
+    co_await unlock_all_leaked(l, c, deadline);
+  }
+  created_ = creation::unknown;
+}
+
+task<void> lock_driver::unlock_all_leaked(loop& l, control_connection& c, time_point deadline) {
+  for (std::uint64_t cursor = 0;;) {
+    std::vector<std::string> ids;
+    for (const std::uint32_t key : names_.keys.next_to_clean(cursor, small_key_space)) {
+      ids.push_back(advisory_value(names_, key));
+    }
+    if (ids.empty()) break;
+    co_await unlock_leaked(l, c, *way_, ids, deadline);
+  }
+}
+
+// If the address leads to several servers, only one of them has the table.
+task<void> lock_driver::remove_table(loop& l, control_connection& c, time_point deadline) {
+  constexpr int max_connections = 16;
+  for (int n = 0; n < max_connections; ++n) {
+    bool settled = created_ != creation::in_doubt;
+    if (!settled && !c.link().is_pooled()) {
+      settled = co_await terminate_sessions(l, c, run_, deadline);
+    }
+    const bool dropped = co_await drop_table(l, c, table_.name(), run_, deadline);
+    if (dropped || created_ == creation::unknown) co_return;
+    const std::string server = co_await c.server_identity(deadline);
+    if (settled && !server.empty() && server == created_on_) co_return;
+    c.link().quit();
+  }
+  throw no_server(fmt::format(
+      "{}: cannot find table {}; it may be on another server behind this address, or still being "
+      "created",
+      way_->at().shown(), table_.name()));
+}
+
+task<server_counters> lock_driver::counters(loop& l, time_point deadline) {
+  control_connection c{l, *way_, nullptr};
+  const reached there = co_await c.try_connect(deadline);
+  // The server is up, but it is full or read-only, or the password has expired.
+  if (there.failed() && (there.for_good || there.full || there.read_only) &&
+      way_->hosts().size() == 1) {
+    co_return server_counters{};
+  }
+  if (there.failed()) throw no_server(there.why);
+  co_return co_await read_counters(c, deadline);
+}
+
+std::vector<lock_kind> kinds() {
+  return with_connections(sql::connection_modes, {advisory(), advisory_shared(), advisory_xact(),
+                                                  for_update(), unique_key(), lease_row()});
+}
+
+}  // namespace lockmark::postgres

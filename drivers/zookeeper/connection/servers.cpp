@@ -1,0 +1,115 @@
+#include "drivers/zookeeper/connection/servers.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "harness/async/tls.hpp"
+#include "harness/base/lists.hpp"
+#include "harness/driver.hpp"
+
+namespace lockmark::zookeeper {
+namespace {
+
+[[noreturn]] void refuse(std::string_view why) {
+  throw usage_error(
+      "the ZooKeeper URL {}; expected zookeeper://[user:password@]host[:port],.../chroot", why);
+}
+
+std::string parameter_or(const config::target& where, const char* name, const std::string& preset) {
+  const auto found = where.client_parameters.find(name);
+  if (found == where.client_parameters.end()) return preset;
+  if (found->second.empty()) throw usage_error("the ZooKeeper URL has no value for {}", name);
+  return found->second;
+}
+
+sasl_mechanism mechanism_of(const config::target& where) {
+  const std::string name = parameter_or(where, "sasl", "");
+  if (name == "digest-md5") {
+    if (where.user.empty())
+      throw usage_error("the ZooKeeper URL has sasl=digest-md5, which needs a user and a password");
+    return sasl_mechanism::digest_md5;
+  }
+  if (name == "gssapi") {
+    if (where.user.empty() && where.password.empty()) return sasl_mechanism::gssapi;
+    throw usage_error(
+        "the ZooKeeper URL has sasl=gssapi, which logs in with your Kerberos ticket; remove the "
+        "user and the password");
+  }
+  if (!name.empty()) {
+    throw usage_error(
+        "the ZooKeeper URL has an unknown SASL mechanism; use sasl=digest-md5, or sasl=gssapi for "
+        "Kerberos");
+  }
+  if (where.client_parameters.empty()) return sasl_mechanism::none;
+  throw usage_error("the ZooKeeper URL has {} but no SASL mechanism; add sasl=gssapi",
+                    where.client_parameters.begin()->first);
+}
+
+std::shared_ptr<const tls_context> tls_for(const config::tls_access& tls, const std::string& host) {
+  if (!tls.on) return nullptr;
+  const tls_settings settings{.ca = tls.ca,
+                              .cert = tls.cert,
+                              .key = tls.key,
+                              .verify = tls.verify,
+                              .server_name = tls.server_name.empty() ? host : tls.server_name,
+                              .verify_name = tls.verify_name,
+                              .key_password = tls.key_password};
+  try {
+    return std::make_shared<tls_context>(settings);
+  } catch (const std::runtime_error& wrong) {
+    throw usage_error("{}", wrong.what());
+  }
+}
+
+// A server keeps its name if `nat` puts proxies in front of it, whichever address is listed.
+std::string own_name(const config::target& where, const config::host_port& listed) {
+  const config::host_port* name = &listed;
+  for (const auto& [server, proxy] : where.nat) {
+    // Behind two proxies, `nat` also has the address of the first one.
+    if (proxy == listed && (name == &listed || name->host == "127.0.0.1")) name = &server;
+  }
+  return name->host;
+}
+
+}  // namespace
+
+const char* name_of(sasl_mechanism mechanism) {
+  return mechanism == sasl_mechanism::gssapi ? "GSSAPI" : "DIGEST-MD5";
+}
+
+std::string servers::host_list() const {
+  return joined(hosts, [](const config::host_port& h) { return to_string(h); }, ",");
+}
+
+std::string servers::name() const {
+  return fmt::format("zookeeper://{}", host_list());
+}
+
+servers servers_at(std::string_view url) {
+  const auto parsed = config::parse_target(url);
+  if (!parsed) refuse(parsed.error().sentence);
+  const config::target& where = *parsed;
+  if (where.scheme != "zookeeper") refuse("has the wrong scheme");
+  if (std::ranges::any_of(where.hosts, &config::host_port::is_unix_socket))
+    refuse("names a Unix socket, but ZooKeeper listens only on TCP");
+  servers found;
+  found.sasl = mechanism_of(where);
+  if (where.user.empty() != where.password.empty())
+    refuse("has a user without a password, or a password without a user");
+  for (const config::host_port& host : where.hosts) {
+    const std::string name = own_name(where, host);
+    // ZooKeeper servers expect this constant in place of their name.
+    const std::string sasl_host = found.sasl == sasl_mechanism::digest_md5 ? "zk-sasl-md5" : name;
+    found.hosts.push_back({where.reached_at(host), tls_for(where.tls, name),
+                           parameter_or(where, "sasl-host", sasl_host)});
+  }
+  found.chroot = where.path;
+  found.user = where.user;
+  found.password = where.password;
+  found.password_from = where.password_from;
+  found.sasl_service = parameter_or(where, "sasl-service", "zookeeper");
+  return found;
+}
+
+}  // namespace lockmark::zookeeper

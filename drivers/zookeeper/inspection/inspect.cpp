@@ -1,0 +1,158 @@
+#include "drivers/zookeeper/inspection/inspect.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <sstream>
+
+#include "drivers/zookeeper/connection/four_letter.hpp"
+#include "drivers/zookeeper/inspection/preflight.hpp"
+
+namespace lockmark::zookeeper {
+namespace {
+
+std::optional<std::uint64_t> numeric_setting(const word_answer& conf, const std::string& name) {
+  const auto settings = numbers_in(conf.text, "=");
+  const auto found = settings.find(name);
+  return found == settings.end() ? std::nullopt : std::optional(found->second);
+}
+
+// `cons` prints a line such as " /10.0.0.7:51234[1](queued=0,...,sid=0x1,...)" per session.
+std::uint64_t sessions_from(const std::vector<word_answer>& cons, const std::string& address) {
+  const std::string start = fmt::format(" /{}:", address);
+  std::uint64_t count = 0;
+  for (const word_answer& answer : cons) {
+    std::istringstream lines(answer.text);
+    for (std::string line; std::getline(lines, line);) {
+      if (line.starts_with(start) && line.find("sid=") != std::string::npos) ++count;
+    }
+  }
+  return count;
+}
+
+// If no server replies although a session works, a proxy is blocking the four-letter words. Only a
+// failure to connect then shows that a server is down.
+std::vector<std::string> servers_down(const servers& where,
+                                      const std::vector<word_answer>& answers) {
+  const bool blocked =
+      std::ranges::all_of(answers, [](const word_answer& a) { return a.text.empty(); });
+  std::vector<std::string> down;
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    if (blocked ? !answers[i].accepted : answers[i].text.empty())
+      down.push_back(to_string(where.hosts[i]));
+  }
+  return down;
+}
+
+finding word_unavailable(std::string_view what, std::string_view word) {
+  return {
+      .sentence = fmt::format("{} could not be read: add {} to 4lw.commands.whitelist", what, word),
+      .unchecked = true};
+}
+
+}  // namespace
+
+task<description> describe_servers(loop& l, servers where, duration session_timeout,
+                                   time_point deadline) {
+  const auto srvr = co_await ask_all(l, where.hosts, "srvr", l.now() + (deadline - l.now()) / 2);
+  const auto conf = co_await ask_all(l, where.hosts, "conf", deadline);
+  // The first server that has the field decides.
+  const auto known = [](const std::vector<word_answer>& answers, std::string_view separator,
+                        std::string_view name) {
+    for (const word_answer& answer : answers) {
+      const auto fields = fields_in(answer.text, separator);
+      if (const auto found = fields.find(name); found != fields.end()) return found->second;
+    }
+    return std::string("unknown");
+  };
+  std::vector<std::string> modes;
+  modes.reserve(srvr.size());
+  for (const word_answer& each : srvr) modes.push_back(known({each}, ": ", "Mode"));
+  const std::string version = known(srvr, ": ", "Zookeeper version");
+  const auto timeout_ms = std::chrono::duration_cast<std::chrono::milliseconds>(session_timeout);
+  description is{
+      {"server.name", "ZooKeeper"},
+      {"server.version", version.substr(0, version.find('-'))},
+      {"server.mode", fmt::format("{}", fmt::join(modes, ", "))},
+      // What ZooKeeper does unless it was started with forceSync=no, which it does not tell.
+      {"server.durability", "each change"},
+      {"zookeeper.tickTime", known(conf, "=", "tickTime")},
+      {"zookeeper.minSessionTimeout", known(conf, "=", "minSessionTimeout")},
+      {"zookeeper.maxSessionTimeout", known(conf, "=", "maxSessionTimeout")},
+      {"zookeeper.maxClientCnxns", known(conf, "=", "maxClientCnxns")},
+      {"zookeeper.grantedSessionTimeout", fmt::format("{}", timeout_ms.count())},
+  };
+  const auto in_ms = [&](const std::string& name) {
+    for (const word_answer& answer : conf) {
+      if (const auto value = numeric_setting(answer, name)) return *value;
+    }
+    return std::uint64_t{0};
+  };
+  const std::uint64_t tick_ms = in_ms("tickTime");
+  // By ZooKeeper's names. A server alone has no limit of silence.
+  for (const auto& [name, value_ms] :
+       {std::pair{"server.session_tick", tick_ms},
+        std::pair{"server.session_timeout_min", in_ms("minSessionTimeout")},
+        std::pair{"server.session_timeout_max", in_ms("maxSessionTimeout")},
+        std::pair{"server.silence", tick_ms * in_ms("syncLimit")}}) {
+    if (value_ms > 0) is.emplace_back(name, fmt::format("{}ms", value_ms));
+  }
+  co_return is;
+}
+
+task<server_counters> read_counters(loop& l, servers where, time_point deadline) {
+  server_counters sum;
+  const auto answers = co_await ask_all(l, where.hosts, "mntr", deadline);
+  for (std::size_t server = 0; server < answers.size(); ++server) {
+    for (const auto& [name, value] : numbers_in(answers[server].text, "\t")) {
+      if (name == "zk_sum_fsynctime")
+        sum["fsync_us." + to_string(where.hosts[server])] = 1000 * value;
+      constexpr std::string_view prefix = "zk_";
+      sum[name.starts_with(prefix) ? name.substr(prefix.size()) : name] += value;
+    }
+  }
+  if (const auto received = sum.find("packets_received"); received != sum.end())
+    sum["commands"] = received->second;
+  co_return sum;
+}
+
+task<bool> is_session_connected(loop& l, servers where, std::uint64_t session,
+                                time_point deadline) {
+  const std::string field = fmt::format("sid={:#x},", session);
+  const auto cons = co_await ask_all(l, where.hosts, "cons", deadline);
+  co_return std::ranges::any_of(
+      cons, [&](const word_answer& a) { return a.text.find(field) != std::string::npos; });
+}
+
+task<std::vector<finding>> check_servers(loop& l, servers where, std::uint64_t sessions,
+                                         std::string local_address, time_point deadline) {
+  const duration each = (deadline - l.now()) / 3;
+  const auto conf = co_await ask_all(l, where.hosts, "conf", l.now() + each);
+  std::vector<std::optional<std::uint64_t>> limits;
+  limits.reserve(conf.size());
+  for (const word_answer& answer : conf)
+    limits.push_back(numeric_setting(answer, "maxClientCnxns"));
+
+  std::optional<finding> connections = judge_connections(limits, sessions);
+  const bool limited = std::ranges::all_of(limits, [](const auto& n) { return n.value_or(0) > 0; });
+  if (limited && !(connections && connections->fatal)) {
+    constexpr std::uint64_t own = 2;  // the caller's session and that of the run's marker
+    const auto cons = co_await ask_all(l, where.hosts, "cons", l.now() + each);
+    const std::uint64_t others = std::max(sessions_from(cons, local_address), own) - own;
+    if (auto shared = judge_shared_address(limits, sessions, others))
+      connections = std::move(shared);
+  }
+
+  std::vector<finding> found;
+  if (connections) found.push_back(*connections);
+  if (const auto down = judge_silence(servers_down(where, conf), conf.size()))
+    found.push_back(*down);
+  if (std::ranges::none_of(limits, [](const auto& n) { return n.has_value(); }))
+    found.push_back(word_unavailable("maxClientCnxns and tickTime", "conf"));
+  const server_counters counters = co_await read_counters(l, where, l.now() + each);
+  if (counters.empty()) found.push_back(word_unavailable("the servers' request counts", "mntr"));
+  co_return found;
+}
+
+}  // namespace lockmark::zookeeper
