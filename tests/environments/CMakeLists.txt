@@ -1,4 +1,4 @@
-# The class Quick of each script is in the default tier, and its class Extended in `./check --all`.
+# The class Quick of each script is in `./check --servers`, and its class Extended in `--all`.
 file(GLOB scripts CONFIGURE_DEPENDS *_test.py)
 foreach(script IN LISTS scripts)
   cmake_path(GET script STEM name)
