@@ -28,7 +28,7 @@ std::vector<run::server_program> server_programs_for(std::string_view scheme) {
   std::vector<run::server_program> all;
   for (const backend& b : backends::all) {
     if (scheme != "exec" && scheme != "tcp" && !scheme.starts_with(b.name)) continue;
-    for (const std::string_view name : split(b.programs, ' ')) {
+    for (const std::string_view name : lockmark::split(b.programs, ' ')) {
       all.push_back({std::string(name), std::string(b.program_argument)});
     }
   }
@@ -38,7 +38,7 @@ std::vector<run::server_program> server_programs_for(std::string_view scheme) {
 housekeeping::stand_in_maker stand_in_for(const catalogue& known, const resolved_target& where,
                                           const config::job& job) {
   if (where.own || backend_of(job.lock) != "exec") return nullptr;
-  for (const auto name : split(backends::of<&backend::stand_in_locks>(where.form), ' ')) {
+  for (const auto name : lockmark::split(backends::of<&backend::stand_in_locks>(where.form), ' ')) {
     const lock_kind& lock = known.lock(name);
     if (!runs_on(lock, where.form)) continue;
     return [&lock, url = where.url, prefix = job.prefix] {

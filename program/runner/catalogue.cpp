@@ -131,7 +131,8 @@ std::string_view catalogue::natural_workload(const lock_kind& lock) const {
 }
 
 std::string_view catalogue::usual_lock(std::string_view form, const config::job& job) const {
-  std::vector<std::string_view> usual = split(backends::of<&backend::default_locks>(form), ' ');
+  std::vector<std::string_view> usual =
+      lockmark::split(backends::of<&backend::default_locks>(form), ' ');
   usual.insert(usual.end(), {"memory/lock", "memory/write", "exec/lock"});
   features wanted;
   if (job.reentrancy > 1) wanted = feature::reentrant;

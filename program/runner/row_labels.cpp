@@ -16,7 +16,7 @@ report::row with_backend_labels(report::row r) {
     r.connections = backends::of<&backend::shares_connection>(name) ? "shared" : "per_client";
   }
   for (const backend& b : backends::all) {
-    for (const std::string_view library : split(b.libraries, ',')) {
+    for (const std::string_view library : lockmark::split(b.libraries, ',')) {
       if (r.implementation.starts_with(library)) r.reimplements = library;
     }
   }

@@ -107,12 +107,37 @@ TEST(tree, the_harness_names_no_backend) {
 constexpr auto may_name_backends = std::to_array<std::string_view>({
     // The list.
     "drivers/backends.hpp",
-    // Shipped clients, fault scenarios, the demo and published tables use particular locks.
+    // Shipped clients, fault scenarios and published tables use particular locks.
     "drivers/exec/exec.cpp",
     "workloads/fault_catalogue.cpp",
-    "program/commands/command_try.cpp",
     "program/commands/table/table_lines.cpp",
     "program/commands/table/table_record.cpp",
+    // Failover and replication of the local Redis, MariaDB and PostgreSQL topologies.
+    "deploy/inject/injector_checks.cpp",
+    "deploy/inject/local_injector.cpp",
+    "deploy/local/ask.cpp",
+    "deploy/local/ask.hpp",
+    "deploy/local/fail_over.cpp",
+    "deploy/local/leader_crash.cpp",
+    "deploy/local/probe.cpp",
+    "deploy/local/probe.hpp",
+    "deploy/local/roles.cpp",
+    // Valkey and MySQL as other versions of a server.
+    "deploy/local/state_counts.cpp",
+    "deploy/local/versions.cpp",
+    // The environment variables and socket folders of libpq.
+    "deploy/local/process.cpp",
+    "deploy/local/process.hpp",
+    "drivers/exec/adapter_access.cpp",
+    "program/runner/agents_inputs.cpp",
+    "program/runner/resolved_target.cpp",
+    // Syntax that differs between backends.
+    "drivers/connection_string.cpp",
+    "drivers/framing/sql.cpp",
+    "drivers/framing/sql.hpp",
+    // Notes that apply to one backend.
+    "program/commands/command_clean.cpp",
+    "program/runner/agents_placement.cpp",
 });
 
 TEST(tree, only_its_folder_names_a_backend) {

@@ -217,7 +217,8 @@ std::vector<table_line> lines_on(const catalogue& known, const table_options& g,
       if (!chose_servers && form == redlock_topology && runs_on(lock, "redis")) continue;
       if (g.sweep.points.empty()) lines.push_back(line);
       for (const sweep_point& point : g.sweep.points) lines.emplace_back(line).point = &point;
-      for (const auto variant : split(backends::of<&backend::table_variants>(lock.name), ' ')) {
+      for (const auto variant :
+           lockmark::split(backends::of<&backend::table_variants>(lock.name), ' ')) {
         if (!g.full || !variant.starts_with(fmt::format("{}:", lock.name))) continue;
         lines.push_back({&lock, scenario, std::string(variant.substr(lock.name.size() + 1))});
       }
