@@ -135,7 +135,7 @@ constexpr auto may_name_backends = std::to_array<std::string_view>({
     "drivers/connection_string.cpp",
     "drivers/framing/sql.cpp",
     "drivers/framing/sql.hpp",
-    // Notes that apply to one backend.
+    // Special cases of one backend.
     "program/commands/command_clean.cpp",
     "program/runner/agents_placement.cpp",
 });
