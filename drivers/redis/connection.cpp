@@ -110,6 +110,7 @@ task<outcome<reply>> connection::exchange_on(link& on, time_limit until, const s
   while (true) {
     // Not refusal::deadline: without a reply, nobody knows whether the server is there.
     if (error || now >= until.begin) co_return unavailable(error, treatment);
+    if (is_withdrawn()) co_return refusal::unavailable;
     const std::size_t written = on.begin_write(out_, 1 + followers_, error);
     if (!error && written < out_.size()) {
       error = co_await on.finish_write(std::string_view{out_}.substr(written), until.begin);

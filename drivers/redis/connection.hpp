@@ -8,6 +8,7 @@
 // redirection.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <system_error>
@@ -76,6 +77,11 @@ class connection {
   // Call at most one of these, before any command. The argument must outlive this connection.
   void share(multiplexers& shared);
   void borrow_from(connection_pool& pool) { pool_ = &pool; }
+
+  // `is_obsolete` is asked right before each attempt to send a command, which may follow a login, a
+  // redirection or NOSCRIPT. If it returns true, the command ends as unavailable, and no error is
+  // reported. Null: every command is sent. Has no effect on post() or on a pool's connections.
+  void withdraw_if(std::function<bool()> is_obsolete) { is_obsolete_ = std::move(is_obsolete); }
 
   // Throws no_server if that is not possible by the deadline. Of a Cluster it only reads the map:
   // nodes are connected to when they are needed.
@@ -217,6 +223,7 @@ class connection {
   task<reply> demand_sent(time_point deadline);
   void post_sent();
 
+  bool is_withdrawn() const { return is_obsolete_ && is_obsolete_(); }
   bool leads_to_master(const link& l) const {
     return l.is_open() && (how_ != target::form::sentinel || !at_->is_outdated(l));
   }
@@ -252,6 +259,7 @@ class connection {
   std::string out_;                           // the command being asked
   std::size_t followers_ = 0;                 // commands in out_ behind the first
   std::string failure_;                       // the cause of the last failed exchange
+  std::function<bool()> is_obsolete_;
 };
 
 }  // namespace lockmark::redis

@@ -91,7 +91,7 @@ task<outcome<reply>> connection::exchange_routed(time_limit until, const script*
     }
     const bool too_late = said.refused() && loop_.now() >= until.begin;
     if (said.in_doubt() || too_late) note_failure(failure_, treatment);
-    if (executed || too_late) co_return said;
+    if (executed || too_late || (said.refused() && is_withdrawn())) co_return said;
     if (said.done() && fallback != nullptr && said.value().is_error("NOSCRIPT")) {
       out_ = as_eval(out_, *std::exchange(fallback, nullptr));
       continue;

@@ -1,8 +1,12 @@
 // Redisson's own features on a real server: wake-ups, queues, renewals.
 #include <gtest/gtest.h>
 
+#include <atomic>
+#include <functional>
+
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/versions.hpp"
+#include "drivers/redis/testing/fake_server.hpp"
 #include "drivers/redis/testing/test_servers.hpp"
 #include "harness/async/scope.hpp"
 
@@ -44,7 +48,7 @@ task<void> take(loop& l, session& s, std::uint32_t client, std::size_t& granted,
 }
 
 task<void> until(loop& l, std::function<bool()> is_so) {
-  for (int i = 0; i < 2000 && !is_so(); ++i) co_await l.sleep_for(1ms);
+  for (int i = 0; i < 20'000 && !is_so(); ++i) co_await l.sleep_for(1ms);
   EXPECT_TRUE(is_so());
 }
 
@@ -132,7 +136,6 @@ struct watched {
   std::uint64_t renewals = 0;
   std::uint64_t thirds = 0;  // of a lease, while it was held
   bool kept = true;
-  bool stopped = true;  // no renewal followed the release
 };
 
 task<void> hold_two(loop& l, driver& d, duration lease, watched& seen) {
@@ -150,21 +153,17 @@ task<void> hold_two(loop& l, driver& d, duration lease, watched& seen) {
     const auto given = co_await s->release(short_lease(l, 0, key, lease));
     seen.kept = seen.kept && given.done();
   }
-  const std::uint64_t after = s->sent().commands;
-  co_await l.sleep_for(lease * 5 / 6);
-  seen.stopped = s->sent().commands == after;
   co_await leave(where);
 }
 
-// On a machine that stalls for the length of a lease, only a longer one can be kept. A renewal that
-// had to reconnect may also be sent after the release.
+// On a machine that stalls for the length of a lease, only a longer one can be kept.
 watched held_by(driver& d, loop& l) {
   watched seen;
   for (duration lease = 300ms; lease < 5s; lease *= 2) {
     run_to_end(l, hold_two(l, d, lease, seen));
-    if (seen.kept && seen.stopped) return seen;
+    if (seen.kept) return seen;
   }
-  ADD_FAILURE() << (seen.kept ? "renewed what nobody holds" : "every lease ran out");
+  ADD_FAILURE() << "every lease ran out";
   return seen;
 }
 
@@ -184,6 +183,77 @@ TEST_F(redisson_server, watchdogs_renew) {
   const watched each = held_by(*others, l);
   EXPECT_GE(each.renewals, 4U);
   EXPECT_LE(each.renewals, 2 * (each.thirds + 1));
+}
+
+// A server that grants every lock, and does not reply to one command of the watchdog until the test
+// has released key "a". Nothing expires, so a slow machine cannot change the result.
+struct delaying_server {
+  std::string delayed_command;
+  std::string grant_reply;
+  std::atomic<bool> is_session_open{false};
+  std::atomic<bool> is_granting{true};
+  std::atomic<bool> is_delaying{false};
+  std::atomic<bool> is_released{false};
+  std::atomic<int> renewals_of_a{0};
+  std::atomic<int> renewals_of_b{0};
+
+  bool serve(const fake_server::command& c, const fake_server::peer& to) {
+    // Each connection has a thread, and only the watchdog connects after the session is open.
+    thread_local const bool is_watchdog = is_session_open;
+    const bool is_script = c[0].starts_with("EVAL");
+    if (!is_watchdog) return to.send(is_script && is_granting ? grant_reply : usual_answer(c));
+    if (c[0] == delayed_command) {
+      is_delaying = true;
+      while (!is_released) {
+        if (!to.pause(1)) return false;
+      }
+      return to.send(is_script ? "-NOSCRIPT No matching script\r\n" : usual_answer(c));
+    }
+    for (const std::string& word : c) renewals_of_a += word.find(":test:a") != word.npos ? 1 : 0;
+    for (const std::string& word : c) renewals_of_b += word.find(":test:b") != word.npos ? 1 : 0;
+    return to.send(usual_answer(c));
+  }
+};
+
+task<void> release_during_a_renewal(loop& l, driver& d, delaying_server& server) {
+  constexpr duration lease = 600ms;
+  room where{l, d};
+  session* const s = co_await enter(where, "s");
+  server.is_session_open = true;
+  for (std::uint32_t key = 0; key < 2; ++key) {
+    const auto got = co_await s->acquire(short_lease(l, 0, key, lease));
+    EXPECT_TRUE(got.done());
+  }
+  server.is_granting = false;
+  std::function<bool()> is_delaying = [&server] { return server.is_delaying.load(); };
+  co_await until(l, std::move(is_delaying));
+  const auto released = co_await s->release(short_lease(l, 0, 0, lease));
+  EXPECT_TRUE(released.done());
+  server.is_released = true;
+  // The older hold is renewed first, so a renewal of "a" would have arrived by then.
+  std::function<bool()> is_b_renewed = [&server] { return server.renewals_of_b > 0; };
+  co_await until(l, std::move(is_b_renewed));
+  EXPECT_EQ(server.renewals_of_a, 0);
+  co_await s->close();
+}
+
+// The release happens while a renewal waits for its login (PING), or for the NOSCRIPT reply after
+// which it would be sent again. The other hold must still be renewed.
+TEST(redis_watchdogs, send_no_renewal_after_the_release) {
+  const real_clock clock;
+  loop l{clock};
+  for (const lock_kind& kind : {redisson(), redisson_spin(), redisson_fenced(), redisson_fair(),
+                                redisson_read(), redisson_write(), redisson_multi(), lua()}) {
+    for (const char* delayed : {"PING", "EVALSHA"}) {
+      SCOPED_TRACE(fmt::format("{} with a late reply to {}", kind.name, delayed));
+      delaying_server server{.delayed_command = delayed, .grant_reply = "$-1\r\n"};
+      if (kind.name == "redis/lua") server.grant_reply = ":1\r\n";
+      if (kind.name == "redis/redisson_fenced") server.grant_reply = "*2\r\n:-1\r\n:1\r\n";
+      const fake_server listening{std::bind_front(&delaying_server::serve, &server)};
+      const auto d = driver_for(kind, listening.url(), {{"watchdog", "true"}});
+      run_to_end(l, release_during_a_renewal(l, *d, server));
+    }
+  }
 }
 
 task<void> lose_a_watched_hold(loop& l, driver& d) {

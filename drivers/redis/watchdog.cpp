@@ -122,22 +122,38 @@ std::vector<watchdog::entries> watchdog::batches() const {
 }
 
 // Without enough time it does nothing; these holds are then the first of the next round.
-task<void> watchdog::renew(const entries& some, time_point deadline) {
-  if (closing_ || loop_.now() >= deadline) co_return;
+//
+// A hold can be removed while its command waits for its turn or for a login. The command is then
+// withdrawn, and a new one is made for the other holds.
+task<void> watchdog::renew(entries some, time_point deadline) {
   connection& mine = *idle_.back();
   idle_.pop_back();
-  std::vector<hold> holds;
-  for (const auto& [h, c] : some) holds.push_back(h);
-  const time_point asked = loop_.now();
-  const auto said = co_await extend_(mine, holds, some.front().second.lease, deadline);
+  const auto removed = [this](const entry& e) { return is_removed(e); };
+  bool is_withdrawn = false;
+  mine.withdraw_if([&] { return is_withdrawn = std::ranges::any_of(some, removed); });
+  do {
+    is_withdrawn = false;
+    std::erase_if(some, removed);
+    const time_point asked = loop_.now();
+    if (some.empty() || closing_ || asked >= deadline) break;
+    std::vector<hold> holds;
+    for (const auto& [h, c] : some) holds.push_back(h);
+    const auto said = co_await extend_(mine, holds, some.front().second.lease, deadline);
+    if (said.done()) take(some, said.value(), asked);
+  } while (is_withdrawn);
+  mine.withdraw_if(nullptr);
   idle_.push_back(&mine);
-  if (said.done()) take(some, said.value(), asked);
+}
+
+bool watchdog::is_removed(const entry& e) const {
+  const auto at = held_.find(e.first);
+  return at == held_.end() || at->second.since != e.second.since;
 }
 
 void watchdog::take(const entries& some, const reply& said, time_point asked) {
   for (std::size_t i = 0; i < some.size(); ++i) {
+    if (is_removed(some[i])) continue;
     const auto at = held_.find(some[i].first);
-    if (at == held_.end() || at->second.since != some[i].second.since) continue;
     care& c = at->second;
     note_if_late(c);
     const bool is_list = said.is(reply::kind::array) && i < said.parts.size();

@@ -60,6 +60,8 @@ class watchdog {
   // Renews `h` from now on; it lasts at least until `ends`. A hold that is added several times is
   // renewed until it was removed as often. Throws as throw_failure().
   void add(hold h, duration lease, time_point ends);
+  // After the last removal, no further command for `h` is sent. One that was sent before may still
+  // reach the server later, so `extender` must check the owner.
   void remove(hold h);
 
   // Throws the exception that ended the renewals: an answer that is no outcome of a lock.
@@ -82,7 +84,8 @@ class watchdog {
   task<void> run();
   task<void> renew_in_time();
   std::vector<entries> batches() const;
-  task<void> renew(const entries& some, time_point deadline);
+  task<void> renew(entries some, time_point deadline);
+  bool is_removed(const entry& e) const;
   void take(const entries& some, const reply& said, time_point asked);
   void note_if_late(care& c);
   duration period() const;

@@ -124,6 +124,25 @@ TEST_F(watchdog_test, renews_in_batches) {
   EXPECT_EQ(far.most, 1);
 }
 
+// The second command of the round waits for the first, while its hold is released.
+task<void> release_during_a_round(loop& l, far_server& far, watchdog_test& test, watchdog& dog) {
+  for (std::uint32_t i = 0; i < 3; ++i) test.take(dog, {i, i});
+  const time_point first_end = l.now() + far.lease;
+  co_await l.sleep_for(far.lease / 3 + far.away / 2);
+  EXPECT_EQ(far.under_way, 1);
+  dog.remove({1, 1});
+  co_await l.sleep_for(far.lease);
+  EXPECT_EQ(far.keys.at({1, 1}), first_end);
+  EXPECT_GT(far.keys.at({2, 2}), l.now());
+  co_await dog.close();
+}
+
+TEST_F(watchdog_test, does_not_renew_a_hold_that_is_released_during_a_round) {
+  far.away = 10ms;
+  watchdog dog = make(3, 1);
+  run_to_end(l, release_during_a_round(l, far, *this, dog));
+}
+
 task<void> lose_touch(loop& l, far_server& far, watchdog_test& test, watchdog& dog, traffic& sent) {
   for (std::uint32_t i = 0; i < 5; ++i) test.take(dog, {i, i});
   co_await l.sleep_for(500ms);
