@@ -1,13 +1,16 @@
 """Runs lockmark audit, init and --client as a user does. Usage: audit_test.py LOCKMARK CLASS"""
 
+import contextlib
 import json
 import os
+import pty
 import re
 import signal
 import socket
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -288,6 +291,26 @@ class ClientOption(InFolder):
         self.assertRegex(done.stderr, r"skipped for .*flawed_lock.py: killed_half_way: depends on")
 
 
+def finished_shares(terminal):
+    """Yield the share of finished cases from each progress line, until the audit has exited."""
+    # Reading a terminal fails once its other end is closed.
+    with contextlib.suppress(OSError), open(terminal, newline="\r") as lines:
+        for line in lines:
+            if found := re.search(r"(\d+) of (\d+) cases", line):
+                yield int(found[1]) / int(found[2])
+
+
+def stall_until(process, is_enough):
+    """Stop the process again and again for longer than a lease, and return how often."""
+    stalls = 0
+    while not is_enough.wait(1.5):
+        process.send_signal(signal.SIGSTOP)
+        time.sleep(3.5)
+        process.send_signal(signal.SIGCONT)
+        stalls += 1
+    return stalls
+
+
 class Backends(InFolder):
     def test_a_correct_lock_of_each_backend_has_no_failure(self):
         for backend in ("redis", "zookeeper", "etcd", "mysql", "postgres"):
@@ -297,15 +320,32 @@ class Backends(InFolder):
                 self.assertEqual(cases["acquire.kill.1"]["result"], "PASS")
 
     def test_stalls_never_cause_a_failure(self):
-        command = [LOCKMARK, "audit", "--on", "local:redis", *FLAWED, "--case", "[rlv]*"]
-        audit = subprocess.Popen(command, cwd=self.folder, stdout=subprocess.PIPE, text=True)
-        for _ in range(8):
-            time.sleep(1.5)
-            audit.send_signal(signal.SIGSTOP)
-            time.sleep(3.5)
-            audit.send_signal(signal.SIGCONT)
-        report = audit.communicate()[0]
-        self.assertTrue(re.search(r"\b0 FAIL", report, re.MULTILINE), report)
+        # The stalls last from the first finished case until half are finished. The audit repeats
+        # stalled cases after all others, so it can still reach a verdict.
+        terminal, stderr = pty.openpty()
+        report = self.folder / "report.json"
+        with report.open("w") as stdout:
+            audit = subprocess.Popen(
+                [LOCKMARK, "audit", "--on", "local:redis", *FLAWED, "--case", "[rlv]*",
+                 "--format", "json"],
+                cwd=self.folder, stdout=stdout, stderr=stderr, env={**os.environ, "TERM": "xterm"},
+            )
+        os.close(stderr)
+        progress, is_half_done = finished_shares(terminal), threading.Event()
+        next(progress, None)
+        with ThreadPoolExecutor(1) as pool:
+            stalls = pool.submit(stall_until, audit, is_half_done)
+            try:
+                for share in progress:
+                    if share >= 0.5:
+                        is_half_done.set()
+            finally:
+                is_half_done.set()
+        status = audit.wait()
+        result = json.loads(report.read_text())
+        self.assertGreater(stalls.result(), 0)
+        self.assertEqual(status, 0, result["doubt"])
+        self.assert_no_failure({case["id"]: case for case in result["cases"]}, 38)
 
 
 class Examples(InFolder):
