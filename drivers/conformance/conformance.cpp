@@ -27,12 +27,9 @@ subject completed(subject s) {
   return s;
 }
 
-bool is_failure(const audit::attempt& result) {
-  return result.is == verdict::fail || result.is == verdict::inconclusive;
-}
-
-std::string failure_text(const audit::attempt& result) {
-  std::string text = fmt::format("{}: {}", name_of(result.is), result.finding);
+std::string failure_text(const audit::attempt& result, verdict expected) {
+  std::string text =
+      fmt::format("{} instead of {}: {}", name_of(result.is), name_of(expected), result.finding);
   for (const audit::trace_event& e : result.events) {
     text += fmt::format("\n{:>6} ms  {:<2} {}{}{}", e.at / std::chrono::milliseconds{1}, e.who,
                         e.text, e.reply.empty() ? "" : " -> ", e.reply);
@@ -46,15 +43,29 @@ bool needs_owner_check(const std::string& id) {
          id == "driver.release-expired";
 }
 
-// A stall can end a short lease or swap two waiters.
+// The cases in which a fault ends a hold without the holder's knowledge, and another client takes
+// over. Only a fencing token protects the new holder.
+bool has_stale_holder(const std::string& id) {
+  return id == "holder.paused" || id == "watchdog.after-takeover" || id == "driver.session-lost";
+}
+
+// Never SKIP, because the cases that a lock's features rule out are not run.
+verdict expected_verdict(const subject& s, const std::string& id) {
+  if (!s.release_checks_owner && needs_owner_check(id)) return verdict::fail;
+  return has_stale_holder(id) && !s.has(feature::fencing_token) ? verdict::limit : verdict::pass;
+}
+
+// A stall can end a short lease, swap two waiters, or make a fault miss its request.
 bool may_be_accident(const audit::attempt& result, verdict expected) {
-  if (result.is != verdict::fail)
-    return result.is == verdict::inconclusive || expected == verdict::fail;
+  if (result.is == expected) return false;
+  if (result.is != verdict::fail) {
+    return result.is == verdict::inconclusive || result.is == verdict::skip ||
+           expected == verdict::fail;
+  }
   const std::string& broken = result.rules.front();
   const bool is_overlap = broken == "exclusion" || broken == "harm" || broken == "renewal";
-  return expected != verdict::fail &&
-         (result.finding.find("expired") != std::string::npos || broken == "order" ||
-          broken == "validity" || (is_overlap && !result.is_proof));
+  return result.finding.find("expired") != std::string::npos || broken == "order" ||
+         broken == "validity" || (is_overlap && !result.is_proof);
 }
 
 // Repeats an attempt with longer times if its result may be an accident.
@@ -72,14 +83,9 @@ class conformance_test final : public testing::Test {
       : subject_(std::move(s)), case_(std::move(which)) {}
 
   void TestBody() override {
-    const bool must_fail = !subject_.release_checks_owner && needs_owner_check(case_.id);
-    const audit::attempt result =
-        attempt_patiently(subject_, case_, must_fail ? verdict::fail : verdict::pass);
-    if (must_fail) {
-      EXPECT_EQ(result.is, verdict::fail) << "the documented defect is gone";
-    } else {
-      EXPECT_FALSE(is_failure(result)) << failure_text(result);
-    }
+    const verdict expected = expected_verdict(subject_, case_.id);
+    const audit::attempt result = attempt_patiently(subject_, case_, expected);
+    if (result.is != expected) ADD_FAILURE() << failure_text(result, expected);
   }
 
  private:
@@ -109,7 +115,9 @@ std::vector<std::string> findings(const subject& s, std::string_view case_id) {
   for (const audit::audit_case& c : audit::scripted_cases(s)) {
     if (c.id != case_id || !c.skip_reason.empty()) continue;
     const audit::attempt result = audit::attempt_once(completed(s), c);
-    return is_failure(result) ? std::vector{failure_text(result)} : std::vector<std::string>{};
+    const verdict expected = expected_verdict(s, c.id);
+    if (result.is == expected) return {};
+    return {failure_text(result, expected)};
   }
   throw std::logic_error(fmt::format("no case {} for {}", case_id, s.kind.name));
 }
@@ -140,8 +148,7 @@ void add(const subject& s) {
         (!s.release_checks_owner && c.id.starts_with("driver.release-") && needs_owner_check(c.id));
     if (!c.skip_reason.empty() || is_left_out) continue;
     std::string name = c.id;
-    std::ranges::replace_if(
-        name, [](char letter) { return letter == '.' || letter == '-'; }, '_');
+    std::ranges::replace_if(name, [](char letter) { return letter == '.' || letter == '-'; }, '_');
     testing::RegisterTest(
         suite.c_str(), name.c_str(), nullptr, nullptr, __FILE__, __LINE__,
         [whole = completed(s), c]() -> testing::Test* { return new conformance_test(whole, c); });

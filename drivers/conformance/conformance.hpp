@@ -14,8 +14,12 @@
 //     });
 //   }
 //
-// A case that a lock's features rule out is not added; there are no skips. The program may contain
-// other TESTs. The suite starts no servers, and judges safety and deadlines, not speed.
+// A case that a lock's features rule out is not added. Every other case has one expected result,
+// which follows from the subject (see `expected_verdict` in conformance.cpp). Any other result
+// fails the test, including SKIP and LIMIT.
+//
+// The program may contain other TESTs. The suite starts no servers, and judges safety and
+// deadlines, not speed.
 #pragma once
 
 #include <functional>
@@ -64,8 +68,8 @@ void add_variants(const subject& s);
 // whole server. REQUIRES: no threads yet, because it forks.
 int run_tests(int argc, char** argv, const std::function<void()>& add_all, int at_once = 3);
 
-// Runs one case immediately and returns its failures: for tests of the suite itself. Throws
-// std::logic_error if no such case applies.
+// Runs one case immediately, for tests of the suite itself. Returns nothing if it has the expected
+// result. Throws std::logic_error if no such case applies.
 std::vector<std::string> findings(const subject& s, std::string_view case_id);
 
 }  // namespace lockmark::conformance

@@ -282,6 +282,15 @@ TEST(findings, are_none_for_sound_locks) {
                std::logic_error);
 }
 
+// A case that skips itself has tested nothing.
+TEST(findings, include_a_skip_at_run_time) {
+  subject s = in_memory(memory_kind("memory/write"));
+  EXPECT_THAT(findings(s, "exclusion.one-process"), IsEmpty());
+  s.is_serial = true;
+  EXPECT_THAT(findings(s, "exclusion.one-process"),
+              testing::ElementsAre(testing::StartsWith("SKIP instead of PASS")));
+}
+
 // Where a server fails in the middle of a case, what was opened is closed all the same: a session
 // may keep its loop going until then, and the case would never end.
 TEST(cases, that_cannot_go_on_close_their_sessions) {

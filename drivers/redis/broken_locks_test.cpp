@@ -31,5 +31,17 @@ TEST_F(broken_redis_locks, setnx_whose_answer_is_ignored) {
               Contains(HasSubstr("hold the lock at the same time")));
 }
 
+// A paused holder is a LIMIT only for a lock that promises no fencing tokens. One reader and
+// one writer break no rule about the order of tokens, so only the LIMIT shows that there are none.
+TEST_F(broken_redis_locks, declared_tokens_that_are_missing) {
+  conformance::subject s{.kind = redisson_read(), .target = url()};
+  s.writer = redisson_write();
+  s.lease = 2s;
+  EXPECT_THAT(conformance::findings(s, "holder.paused"), IsEmpty());
+  s.kind.has = s.kind.has | feature::fencing_token;
+  EXPECT_THAT(conformance::findings(s, "holder.paused"),
+              Contains(HasSubstr("LIMIT instead of PASS")));
+}
+
 }  // namespace
 }  // namespace lockmark::redis
