@@ -55,13 +55,10 @@ verdict expected_verdict(const subject& s, const std::string& id) {
   return has_stale_holder(id) && !s.has(feature::fencing_token) ? verdict::limit : verdict::pass;
 }
 
-// A stall can end a short lease, swap two waiters, or make a fault miss its request.
+// A stall can end a short lease, swap two waiters, or make a fault miss its request or its hold.
 bool may_be_accident(const audit::attempt& result, verdict expected) {
   if (result.is == expected) return false;
-  if (result.is != verdict::fail) {
-    return result.is == verdict::inconclusive || result.is == verdict::skip ||
-           expected == verdict::fail;
-  }
+  if (result.is != verdict::fail) return result.is != verdict::limit || expected == verdict::fail;
   const std::string& broken = result.rules.front();
   const bool is_overlap = broken == "exclusion" || broken == "harm" || broken == "renewal";
   return result.finding.find("expired") != std::string::npos || broken == "order" ||
