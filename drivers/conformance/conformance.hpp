@@ -1,4 +1,4 @@
-// Runs the scripted cases of `lockmark audit` (harness/audit) as tests, for every driver.
+// Runs the scripted cases of `lockmark audit` (studies/audit) as tests, for every driver.
 //
 // A driver's test program starts its server, adds its locks, and runs them; the program has its own
 // main() because the set of tests depends on the features that each lock declares:
