@@ -16,7 +16,7 @@ foreach(description IN LISTS descriptions)
   add_subdirectory(${name})
   target_link_libraries(lm_backends INTERFACE lm_${name})
 endforeach()
-foreach(folder IN ITEMS memory faulty framing conformance exec)
+foreach(folder IN ITEMS memory faulty framing exec)
   add_subdirectory(${folder})
 endforeach()
 

@@ -7,6 +7,8 @@
 #include <sstream>
 #include <system_error>
 
+#include "harness/base/strings.hpp"
+
 namespace lockmark::cli {
 namespace {
 
@@ -38,10 +40,7 @@ std::string shell_word(const std::string& text) {
     return std::isalnum(c) != 0 ||
            std::string_view("_-./").find(static_cast<char>(c)) != std::string_view::npos;
   };
-  if (std::ranges::all_of(text, is_plain)) return text;
-  std::string word = "'";
-  for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return word + "'";
+  return std::ranges::all_of(text, is_plain) ? text : shell_quoted(text);
 }
 
 }  // namespace lockmark::cli

@@ -13,11 +13,6 @@
 
 namespace lockmark::cli {
 
-bool has_file(const std::filesystem::path& file) {
-  std::error_code unknown;
-  return std::filesystem::is_regular_file(file, unknown);
-}
-
 path_list subfolders_of(const std::filesystem::path& folder) {
   path_list all;
   std::error_code unreadable;

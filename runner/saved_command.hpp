@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "harness/base/files.hpp"
 #include "harness/report/output.hpp"
 #include "harness/report/read.hpp"
 #include "runner/context.hpp"
@@ -21,7 +22,6 @@ struct saved_result {
   std::filesystem::path file;  // COMMAND.json, which an unfinished command may not have written
 };
 
-bool has_file(const std::filesystem::path& file);
 // Sorted by name, which for run folders is their starting time.
 path_list subfolders_of(const std::filesystem::path& folder);
 path_list run_folders_of(const std::filesystem::path& folder);

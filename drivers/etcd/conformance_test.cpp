@@ -1,5 +1,5 @@
 // The suite for every lock on one topology, LOCKMARK_TOPOLOGY; each lock is a program of its own.
-#include "drivers/conformance/conformance.hpp"
+#include "tests/conformance/conformance.hpp"
 
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/versions.hpp"

@@ -5,9 +5,9 @@
 #include <map>
 
 #include "deploy/local/cluster.hpp"
-#include "drivers/conformance/refused_attempt.hpp"
 #include "drivers/etcd/testing/test_world.hpp"
 #include "studies/audit/stage/message_proxy.hpp"
+#include "tests/conformance/refused_attempt.hpp"
 
 namespace lockmark::etcd {
 namespace {

@@ -1,6 +1,6 @@
 // The Python adapter of README.md, extracted from there, through the conformance suite on a real
 // Redis.
-#include "drivers/conformance/conformance.hpp"
+#include "tests/conformance/conformance.hpp"
 
 #include <gtest/gtest.h>
 

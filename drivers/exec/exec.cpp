@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <charconv>
 #include <filesystem>
 
 #include "drivers/backends.hpp"
@@ -13,6 +12,8 @@
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/base/strings.hpp"
+#include "harness/base/whole_number.hpp"
 #include "harness/base/words.hpp"
 #include "harness/config/target.hpp"
 
@@ -39,9 +40,8 @@ constexpr std::string_view spring_types = "spin, pubsub";
 
 // Whether all of `text` is a whole number from 1 to `most`.
 bool is_number(std::string_view text, std::uint32_t most) {
-  std::uint32_t n = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
-  return error == std::errc{} && end == text.data() + text.size() && n >= 1 && n <= most;
+  const std::uint32_t n = whole_number<std::uint32_t>(text).value_or(0);
+  return n >= 1 && n <= most;
 }
 
 bool is_permits(std::string_view value) {
@@ -65,23 +65,6 @@ bool is_open_url(std::string_view value) {
   return t->password.empty() || t->query.contains("password-env") || t->password_from.rotates();
 }
 
-std::string option(const option_values& options, std::string_view name) {
-  const auto found = options.find(name);
-  return found == options.end() ? std::string{} : found->second;
-}
-
-std::vector<std::string> words_of(std::string_view command) {
-  std::vector<std::string> words;
-  while (true) {
-    const auto begin = command.find_first_not_of(' ');
-    if (begin == command.npos) return words;
-    command.remove_prefix(begin);
-    const auto end = std::min(command.find(' '), command.size());
-    words.emplace_back(command.substr(0, end));
-    command.remove_prefix(end);
-  }
-}
-
 // The schemes of targets, separated by blanks.
 constexpr std::string_view redis_schemes =
     "redis rediss redis+sentinel rediss+sentinel redis+cluster rediss+cluster";
@@ -97,7 +80,8 @@ std::string_view every_topology() {
 
 std::vector<std::string> every_scheme() {
   // Only the order of the error message depends on this start of the list.
-  std::vector<std::string> all = words_of(fmt::format("exec {} zookeeper etcd", redis_schemes));
+  std::vector<std::string> all =
+      words_in(fmt::format("exec {} zookeeper etcd", redis_schemes), " ");
   for (const config::scheme& s : config::schemes()) {
     if (matches_any(every_topology(), s.topology)) all.emplace_back(s.name);
   }
@@ -114,7 +98,7 @@ bool is_any_path(std::string_view) {
 
 // Throws usage_error unless the option is empty or names a readable file.
 void check_file(const option_values& options, std::string_view name) {
-  const std::string file = option(options, name);
+  const std::string file = found_in(options, name);
   std::error_code unreadable;
   if (file.empty()) return;
   if (std::filesystem::is_regular_file(file, unreadable) && access(file.c_str(), R_OK) == 0) return;
@@ -127,14 +111,14 @@ constexpr features of_programs = feature::lease | feature::renewable | feature::
 
 // An adapter file, which the launcher compiles on first use if it has to.
 std::unique_ptr<driver> make_from_file(const driver_setup& setup, const std::string& file) {
-  if (!option(setup.options, "command").empty() || !option(setup.options, "server").empty() ||
+  if (!found_in(setup.options, "command").empty() || !found_in(setup.options, "server").empty() ||
       setup.target.starts_with("exec:")) {
     throw usage_error(
         "exec/lock: --client (options.client) needs a server as the target, and cannot be combined "
         "with options.command or options.server");
   }
   check_file(setup.options, "client");
-  const std::string within = option(setup.options, "hello_within");
+  const std::string within = found_in(setup.options, "hello_within");
   const bool is_chosen = !within.empty() && within != "5s";
   constexpr int time_to_build_s = 180;
   return make_driver(setup,
@@ -153,14 +137,14 @@ std::unique_ptr<driver> make_from_file(const driver_setup& setup, const std::str
 // Any program. Either the target is its command line and an option its server, or the other way
 // round; the second form is for servers that lockmark starts or injects faults into.
 std::unique_ptr<driver> make_any(const driver_setup& given) {
-  if (const std::string file = option(given.options, "client"); !file.empty()) {
+  if (const std::string file = found_in(given.options, "client"); !file.empty()) {
     return make_from_file(given, file);
   }
   driver_setup setup = given;
   auto command = config::parse_target(given.target);
   if (!command) throw usage_error(command.error().sentence);
-  const std::string own = option(given.options, "command");
-  const std::string server = option(given.options, "server");
+  const std::string own = found_in(given.options, "command");
+  const std::string server = found_in(given.options, "server");
   if (command->scheme == "exec") {
     if (!own.empty()) {
       throw usage_error(
@@ -182,10 +166,10 @@ std::unique_ptr<driver> make_any(const driver_setup& given) {
     command = config::parse_target(fmt::format("exec:{}", own));
     if (!command) throw usage_error(command.error().sentence);
   }
-  const std::string within = option(given.options, "hello_within");
+  const std::string within = found_in(given.options, "hello_within");
   return make_driver(setup,
                      {.lock = "exec/lock",
-                      .argv = words_of(command->path),
+                      .argv = words_in(command->path, " "),
                       .schemes = every_scheme(),
                       .has = {},
                       .may_have = of_programs,
@@ -218,8 +202,8 @@ template <const real_client& client>
 std::unique_ptr<driver> make_real(const driver_setup& setup) {
   check_file(setup.options, "config");
   recipe what{.lock = fmt::format("exec/{}", client.name),
-              .argv = {find_adapter(client.name, option(setup.options, "version"))},
-              .schemes = words_of(client.schemes),
+              .argv = {find_adapter(client.name, found_in(setup.options, "version"))},
+              .schemes = words_in(client.schemes, " "),
               .has = {}};
   what.has_public_argv = true;
   check_adapter_access(what.lock, setup.target, client.has_tls);
@@ -228,10 +212,10 @@ std::unique_ptr<driver> make_real(const driver_setup& setup) {
 
 // Any number of readers; for a semaphore, one holder per permit.
 std::uint32_t holders_of(const option_values& options) {
-  const std::string kind = option(options, "kind");
+  const std::string kind = found_in(options, "kind");
   if (kind == "read") return 0;
   if (kind != "semaphore") return 1;
-  return static_cast<std::uint32_t>(std::stoul(option(options, "permits")));
+  return static_cast<std::uint32_t>(std::stoul(found_in(options, "permits")));
 }
 
 lock_kind redisson(std::string_view name, std::string_view source, auto* make) {

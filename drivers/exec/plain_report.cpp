@@ -2,14 +2,10 @@
 
 #include <charconv>
 
+#include "harness/base/strings.hpp"
+
 namespace lockmark::exec {
 namespace {
-
-bool skip(std::string_view& rest, std::string_view expected) {
-  if (!rest.starts_with(expected)) return false;
-  rest.remove_prefix(expected.size());
-  return true;
-}
 
 bool take_number(std::string_view& rest, std::uint64_t& number) {
   const auto [end, error] = std::from_chars(rest.data(), rest.data() + rest.size(), number);
@@ -24,12 +20,12 @@ bool take_number(std::string_view& rest, std::uint64_t& number) {
 
 std::optional<plain_report> read_plain_report(std::string_view line) {
   plain_report report;
-  const bool has_head = skip(line, R"({"id":)") && take_number(line, report.id) &&
-                        skip(line, R"(,"until":)") && take_number(line, report.until) &&
-                        skip(line, R"(,"events":[)");
+  const bool has_head = take_prefix(line, R"({"id":)") && take_number(line, report.id) &&
+                        take_prefix(line, R"(,"until":)") && take_number(line, report.until) &&
+                        take_prefix(line, R"(,"events":[)");
   if (!has_head) return std::nullopt;
   while (line != "]}") {
-    if (!report.values.empty() && !skip(line, ",")) return std::nullopt;
+    if (!report.values.empty() && !take_prefix(line, ",")) return std::nullopt;
     if (!take_number(line, report.values.emplace_back())) return std::nullopt;
   }
   return report;

@@ -2,7 +2,7 @@
 //
 // Faults are counted, except lost replies, which are drawn from a seed: the same calls in the same
 // order meet the same faults. Not a model of a real server; for one, see the proxy of
-// drivers/conformance.
+// tests/conformance.
 #pragma once
 
 #include <cstdint>

@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "drivers/conformance/conformance.hpp"
 #include "harness/async/scope.hpp"
+#include "tests/conformance/conformance.hpp"
 
 namespace lockmark::faulty {
 namespace {

@@ -1,8 +1,7 @@
 #include "drivers/memory/memory.hpp"
 
-#include <charconv>
-
 #include "drivers/memory/lock.hpp"
+#include "harness/base/whole_number.hpp"
 
 namespace lockmark::memory {
 namespace {
@@ -12,10 +11,8 @@ constexpr std::uint32_t all_places = 1U << 30;
 
 // All of `text` as a number of places; 0: it is none.
 std::uint32_t read_places(std::string_view text) {
-  std::uint32_t n = 0;
-  const char* const end = text.data() + text.size();
-  const auto [stopped, error] = std::from_chars(text.data(), end, n);
-  return error == std::errc{} && stopped == end && n < all_places ? n : 0;
+  const std::uint32_t n = whole_number<std::uint32_t>(text).value_or(0);
+  return n < all_places ? n : 0;
 }
 
 bool is_places(std::string_view text) {

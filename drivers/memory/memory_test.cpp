@@ -3,9 +3,9 @@
 
 #include <gtest/gtest.h>
 
-#include "drivers/conformance/conformance.hpp"
 #include "drivers/memory/key_lock.hpp"
 #include "harness/async/scope.hpp"
+#include "tests/conformance/conformance.hpp"
 
 namespace lockmark::memory {
 namespace {

@@ -1,6 +1,6 @@
 // The conformance suite on every PostgreSQL lock, as the ordinary user of a local topology. The
 // build makes one program per topology.
-#include "drivers/conformance/conformance.hpp"
+#include "tests/conformance/conformance.hpp"
 
 #include <gtest/gtest.h>
 

@@ -12,6 +12,7 @@
 #include "drivers/connection_dialect.hpp"
 #include "drivers/postgres/backend.hpp"
 #include "harness/base/errors.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/base/url_text.hpp"
 
 namespace lockmark::connection_string {
@@ -149,12 +150,7 @@ std::string search_path_option(const parameter& p, const parts& given) {
       (schemas != lower_case(schemas) || !all_of(schemas, "_"))) {
     schemas = fmt::format("\"{}\"", schemas);
   }
-  std::string option = "-c search_path=";
-  for (const char c : schemas) {
-    if (c == '\\' || std::isspace(static_cast<unsigned char>(c)) != 0) option += '\\';
-    option += c;
-  }
-  return option;
+  return "-c search_path=" + backslashed(schemas, "\\ \t\n\v\f\r");
 }
 
 bool read_libpq_parameter(draft& d, parameter p) {

@@ -6,9 +6,9 @@
 
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/versions.hpp"
-#include "drivers/conformance/conformance.hpp"
 #include "drivers/redis/redis.hpp"
 #include "drivers/redis/testing/server_probe.hpp"
+#include "tests/conformance/conformance.hpp"
 
 namespace lockmark::redis {
 namespace {

@@ -2,7 +2,7 @@
 //
 // Beside the cases, a process writes to the servers: an ensemble of ZooKeeper 3.6 to 3.8.0 that is
 // otherwise idle can leave the last write unanswered until the next one (ZOOKEEPER-4537).
-#include "drivers/conformance/conformance.hpp"
+#include "tests/conformance/conformance.hpp"
 
 #include <fmt/format.h>
 #include <sys/prctl.h>

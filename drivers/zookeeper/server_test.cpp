@@ -3,9 +3,9 @@
 #include <gmock/gmock.h>
 
 #include "deploy/local/cluster.hpp"
-#include "drivers/conformance/refused_attempt.hpp"
 #include "drivers/zookeeper/testing/test_world.hpp"
 #include "studies/audit/stage/message_proxy.hpp"
+#include "tests/conformance/refused_attempt.hpp"
 
 namespace lockmark::zookeeper {
 

@@ -61,7 +61,6 @@ std::vector<far_member*> agent_link::assign(wire::Assignment a, const run_shape&
   trouble_.clear();
   cpu_ns_ = late_ns_ = 0;
   unread_ = 0;
-  longest_silence_ = {};
   clock_errors_ = stats::histogram();
   changed_.notify_all();
   return made;
@@ -130,7 +129,6 @@ std::optional<std::string> agent_link::look(time_point now) {
   if (lost_ || dismissed_) return std::nullopt;
   // An agent that waits for us is not silent.
   const duration silence = has_too_much_unread() ? duration{} : now - heard_at_;
-  longest_silence_ = std::max(longest_silence_, silence);
   const auto seconds = [](duration d) { return std::chrono::duration<double>(d).count(); };
   if (!connected_ && now - broken_at_ > lost_when_broken_for) {
     lose(fmt::format("agent {} is lost: its connection broke {:.1f} s ago", facts_.name,
@@ -221,11 +219,6 @@ time_point agent_link::heard_at() const {
   return heard_at_;
 }
 
-duration agent_link::longest_silence() const {
-  const std::lock_guard guard(mutex_);
-  return longest_silence_;
-}
-
 std::uint64_t agent_link::connect(std::uint32_t has_run) {
   const std::lock_guard guard(mutex_);
   connected_ = true;
@@ -304,7 +297,6 @@ bool agent_link::take(std::uint64_t connection, const wire::FromAgent& message) 
   changed_.wait(lock, [&] { return ended() || lost_ || !has_too_much_unread(); });
   if (ended() || lost_) return false;
   const time_point now = clock_.now();
-  longest_silence_ = std::max(longest_silence_, now - heard_at_);
   heard_at_ = now;
   if (message.has_report()) take_report(message.number(), message.report());
   return true;

@@ -114,7 +114,6 @@ class agent_link {
   }
   // When it was last heard of, and for how long it was silent at most since the assignment.
   time_point heard_at() const;
-  duration longest_silence() const;
 
   // The side of its calls.
   const std::string& session() const { return session_; }
@@ -152,7 +151,6 @@ class agent_link {
   bool connected_ = false;
   time_point heard_at_{};
   time_point broken_at_{};
-  duration longest_silence_{};
   bool silent_ = false;  // and told so
   bool lost_ = false;
   bool dismissed_ = false;

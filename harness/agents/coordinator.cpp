@@ -76,10 +76,6 @@ std::string random_session() {
   return fmt::format("{:08x}{:08x}", random(), random());
 }
 
-double seconds(duration d) {
-  return std::chrono::duration<double>(d).count();
-}
-
 // No byte earlier than another one tells how much of a guess was right.
 bool same_token(const std::string& a, const std::string& b) {
   if (a.size() != b.size()) return false;
@@ -315,7 +311,7 @@ void coordinator::wait(const std::atomic<int>& interrupts,
     if (!why.empty() || clock_.now() > by) {
       std::string sentence = fmt::format("--agents: {} of {} agents joined {}", links().size(),
                                          setup_.agents, address());
-      if (why.empty()) sentence += fmt::format(" within {:.0f} s", seconds(setup_.within));
+      if (why.empty()) sentence += fmt::format(" within {:.0f} s", to_seconds(setup_.within));
       for (const std::string& more : {service_->last_refusal(), why}) {
         if (!more.empty()) sentence += "; " + more;
       }

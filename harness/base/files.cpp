@@ -171,6 +171,11 @@ void write_whole_file(const fs::path& file, std::string_view text) {
 }
 
 // operator<< on the stream, because an iterator over its buffer throws when a read fails.
+bool has_file(const fs::path& file) {
+  std::error_code unknown;
+  return fs::is_regular_file(file, unknown);
+}
+
 std::string readable_text(const fs::path& file) {
   std::ostringstream text;
   text << std::ifstream(file, std::ios::binary).rdbuf();
@@ -182,7 +187,7 @@ void append_to_file(const fs::path& file, std::string_view text) {
   int fd = create_private(file, O_WRONLY | O_APPEND);
   if (fd < 0 && errno == EEXIST) fd = open(file.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC);
   writer out(fd);
-  struct stat before {};
+  struct stat before{};
   if (!out.opened() || flock(out.fd(), LOCK_EX) != 0 || fstat(out.fd(), &before) != 0) {
     fail_to_write(file);
   }

@@ -51,6 +51,9 @@ void check_writable(const std::filesystem::path& file);
 // link.
 void write_whole_file(const std::filesystem::path& file, std::string_view text);
 
+// Whether it is a regular file. Does not throw.
+bool has_file(const std::filesystem::path& file);
+
 // The readable contents of the file, or "" if there are none. Does not throw when reading fails, as
 // for a folder or a file in /proc of a process that ends meanwhile.
 std::string readable_text(const std::filesystem::path& file);

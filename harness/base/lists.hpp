@@ -1,4 +1,4 @@
-// Lists as text, and lists without repetitions.
+// Small operations on lists and maps.
 #pragma once
 
 #include <algorithm>
@@ -32,6 +32,13 @@ auto distinct(const Range& all, Value value = {}) {
     if (std::ranges::find(once, found) == once.end()) once.push_back(std::move(found));
   }
   return once;
+}
+
+// The value of a key in a map, or an empty value if the key is missing.
+template <class Map, class Key>
+typename Map::mapped_type found_in(const Map& map, const Key& key) {
+  const auto found = map.find(key);
+  return found == map.end() ? typename Map::mapped_type{} : found->second;
 }
 
 }  // namespace lockmark

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,6 +33,46 @@ inline std::vector<std::string_view> split(std::string_view text, char separator
     text.remove_prefix(std::min(pieces.back().size() + 1, text.size()));
   }
   return pieces;
+}
+
+// The same for any of several separators, and without empty pieces.
+inline std::vector<std::string> words_in(std::string_view text, std::string_view separators) {
+  std::vector<std::string> words;
+  for (auto at = text.find_first_not_of(separators); at != text.npos;) {
+    const auto end = text.find_first_of(separators, at);
+    words.emplace_back(text.substr(at, end - at));
+    at = text.find_first_not_of(separators, end);
+  }
+  return words;
+}
+
+// Removes the prefix if the text starts with it.
+inline bool take_prefix(std::string_view& text, std::string_view prefix) {
+  if (!text.starts_with(prefix)) return false;
+  text.remove_prefix(prefix.size());
+  return true;
+}
+
+// The text with a backslash before each special character.
+inline std::string backslashed(std::string_view text, std::string_view special) {
+  std::string escaped;
+  for (const char c : text) {
+    if (special.find(c) != special.npos) escaped += '\\';
+    escaped += c;
+  }
+  return escaped;
+}
+
+// The text in single quotes, as one word for a POSIX shell.
+inline std::string shell_quoted(std::string_view text) {
+  std::string quoted = "'";
+  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
+  return quoted + "'";
+}
+
+// "1 run" or "2 runs".
+inline std::string counted(std::uint64_t count, std::string_view noun) {
+  return std::to_string(count) + ' ' + std::string(noun) + (count == 1 ? "" : "s");
 }
 
 }  // namespace lockmark

@@ -10,6 +10,8 @@
 #include <numeric>
 #include <optional>
 
+#include "harness/base/strings.hpp"
+
 namespace lockmark::config {
 namespace {
 
@@ -71,12 +73,6 @@ const unit* find_time_unit(std::string_view name) {
   if (const unit* found = find_unit(time_units, name)) return found;
   if (name.size() > 3 && name.ends_with('s')) name.remove_suffix(1);
   return find_unit(time_aliases, name);
-}
-
-bool take_prefix(std::string_view& text, std::string_view prefix) {
-  if (!text.starts_with(prefix)) return false;
-  text.remove_prefix(prefix.size());
-  return true;
 }
 
 // Removes a leading k (thousand) or m (million) and returns its exponent, or 0 if there is none.

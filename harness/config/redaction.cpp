@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <optional>
 
+#include "harness/base/files.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/config/scheme.hpp"
 #include "harness/config/target.hpp"
@@ -19,12 +20,6 @@ bool names_a_command(std::string_view key) {
   return key.ends_with(".command") || key.ends_with(".undo");
 }
 
-// Its name may resemble a login, as in "/home/ann@example.com/my_lock.py".
-bool is_file(std::string_view path) {
-  std::error_code unreadable;
-  return std::filesystem::is_regular_file(path, unreadable);
-}
-
 // Also accepts spaces in the names of existing files, as --on does.
 std::optional<target> target_in(std::string_view text) {
   std::string url(text);
@@ -34,7 +29,7 @@ std::optional<target> target_in(std::string_view text) {
   const auto read = parse_target(url);
   if (!read) return std::nullopt;
   const auto is_understood = [](const auto& parameter) {
-    return parameter.second.find(' ') == std::string::npos || is_file(parameter.second);
+    return parameter.second.find(' ') == std::string::npos || has_file(parameter.second);
   };
   if (url != text && !std::ranges::all_of(read->query, is_understood)) return std::nullopt;
   return *read;
@@ -47,7 +42,7 @@ bool is_public_option(std::string_view name, std::string_view value) {
 std::string redacted_value(std::string_view name, std::string_view value) {
   if (names_a_command(name)) return shown_command(value);
   if (names_a_secret(name) && !is_public_option(name, value)) return std::string(hidden);
-  if (is_file(value)) return std::string(value);
+  if (has_file(value)) return std::string(value);
   if (const auto target = target_in(value)) return target->redacted();
   // Text that is neither a target nor a plain value may contain a target or a command.
   constexpr std::array<std::string_view, 4> signs{"://", "@", ".command", ".undo"};
@@ -86,7 +81,7 @@ job redacted(job whole) {
       value = hidden;
     } else if (name == "command") {
       value = shown_command(value);
-    } else if (!is_file(value)) {
+    } else if (!has_file(value)) {
       value = target ? target->redacted() : without_credentials(value);
     }
   }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "harness/base/lists.hpp"
 #include "harness/config/quantity.hpp"
 #include "harness/faults/kind.hpp"
 
@@ -48,14 +49,9 @@ duration usual_hold(const config::job& job) {
   return job.hold.kind == config::distribution::shape::constant ? job.hold.first : duration::zero();
 }
 
-std::string option_of(const config::job& job, const std::string& name) {
-  const auto given = job.options.find(name);
-  return given == job.options.end() ? "" : given->second;
-}
-
 // The age at which a sweeper deletes rows of the lock.
 std::optional<duration> sweep_of(const config::job& job) {
-  const auto age = config::parse_duration(option_of(job, "sweep"));
+  const auto age = config::parse_duration(found_in(job.options, "sweep"));
   return age ? std::optional{*age} : std::nullopt;
 }
 
@@ -69,7 +65,7 @@ prediction swept(duration age, duration held) {
 // True if the holder of one key blocks no other client: each has its own key, and the lock does not
 // lock all rows for want of an index.
 bool concerns_nobody_else(const config::job& job) {
-  return job.keys.is_private() && option_of(job, "indexed") != "false";
+  return job.keys.is_private() && found_in(job.options, "indexed") != "false";
 }
 
 // The lock is free again when the server has noticed that its client is gone.

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "harness/base/strings.hpp"
+
 namespace lockmark::housekeeping {
 namespace {
 
@@ -17,12 +19,6 @@ bool shows_activity(const stored_run& before, const stored_run& now) {
   // An expiring marker changes the activity value too, without being a sign of life.
   if (now.marker != before.marker) return now.marker == run_marker::unexpired;
   return now.activity != before.activity;
-}
-
-std::string shell_quoted(const std::string& text) {
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
 }
 
 std::string clean_arguments(const names& run) {

@@ -10,6 +10,7 @@
 #include <sstream>
 #include <thread>
 
+#include "harness/base/files.hpp"
 #include "harness/measure/cgroup.hpp"
 #include "harness/measure/cpu_model.hpp"
 #include "harness/time/clock.hpp"
@@ -22,12 +23,6 @@ std::string first_line(const char* path) {
   std::string line;
   std::getline(file, line);
   return line;
-}
-
-std::string whole_text(const char* path) {
-  std::ostringstream text;
-  text << std::ifstream(path).rdbuf();
-  return text.str();
 }
 
 void read_steal(host_sample& into) {
@@ -112,7 +107,7 @@ host_facts describe_host() {
     h.host_name = names.nodename;
     h.kernel = names.release;
   }
-  h.cpu_model = cpu_model_in(whole_text("/proc/cpuinfo"));
+  h.cpu_model = cpu_model_in(readable_text("/proc/cpuinfo"));
   h.clock_source = first_line("/sys/devices/system/clocksource/clocksource0/current_clocksource");
   h.cores = std::thread::hardware_concurrency();
   double averages[1];

@@ -63,10 +63,6 @@ std::string share_text(double share) {
   return fmt::format("{:.{}f} %", percent, percent >= 99 && percent < 100 ? 2 : 1);
 }
 
-std::string number_text(const std::optional<double>& value, int decimals) {
-  return value ? fmt::format("{:.{}f}", *value, decimals) : "-";
-}
-
 std::string headline_of(std::string_view error) {
   const std::vector<std::string_view> lines = split(error, '\n');
   if (lines.size() < 2) return std::string(error);

@@ -29,7 +29,6 @@ std::string time_text(const std::optional<time_value>& t, bool bound = false);
 std::string rate_text(double per_s);
 // "99.98 %"; only exactly 0 and 1 are shown as "0 %" and "100 %".
 std::string share_text(double share);
-std::string number_text(const std::optional<double>& value, int decimals);
 
 // The first two lines of an error, on one line. The others are a stack trace or compiler output.
 std::string headline_of(std::string_view error);

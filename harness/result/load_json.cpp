@@ -4,10 +4,6 @@
 namespace lockmark::run {
 namespace {
 
-double in_seconds(duration d) {
-  return std::chrono::duration<double>(d).count();
-}
-
 json optional_time(const std::optional<stats::quantile_ns>& t) {
   return t ? time_ns(*t) : json();
 }
@@ -33,8 +29,8 @@ json stages_section(const result& r) {
   json all = json::array();
   for (const stage_result& s : r.stages) {
     all.push_back(
-        {{"at_s", in_seconds(s.offered.start)},
-         {"length_s", in_seconds(s.offered.length)},
+        {{"at_s", to_seconds(s.offered.start)},
+         {"length_s", to_seconds(s.offered.length)},
          {"from_per_s", s.offered.from_per_s},
          {"to_per_s", s.offered.to_per_s},
          {"attempts", s.attempts},
@@ -66,7 +62,7 @@ json trace_section(const result& r) {
   const auto median_hold = r.trace->median_hold;
   return {{"file", r.job.trace_file},
           {"rows", r.trace->rows},
-          {"span_s", in_seconds(r.trace->span)},
+          {"span_s", to_seconds(r.trace->span)},
           {"speed", r.paced ? json() : json(r.job.trace_speed)},
           {"hottest_keys", std::move(hottest)},
           {"distinct_keys", r.trace->estimated_keys},

@@ -12,10 +12,6 @@ namespace {
 
 constexpr double unlimited = std::numeric_limits<double>::infinity();
 
-double to_seconds(duration d) {
-  return std::chrono::duration<double>(d).count();
-}
-
 // Stands in for a random source, so that sampling a distribution yields its 99.9th percentile.
 struct upper_tail {
   static double uniform01() { return 0.999; }

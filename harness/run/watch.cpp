@@ -14,10 +14,6 @@ constexpr duration live_every = 1s;
 constexpr duration server_every = 5s;
 constexpr duration server_within = 2s;
 
-double seconds(duration d) {
-  return std::chrono::duration<double>(d).count();
-}
-
 }  // namespace
 
 watch::watch(const setup& s, loop& l, collector& g, const faults::schedule& planned,
@@ -84,18 +80,18 @@ void watch::show_progress(phase now, double elapsed_s, double fraction) {
   p.clients = static_cast<std::int64_t>(setup_.job.clients_in_all());
   p.in_flight = collector_.sum(&gauges::in_flight);
   p.violations = collector_.history().violations_so_far();
-  p.server_silent_s = went_ == time_point{} ? 0 : seconds(server_silent());
+  p.server_silent_s = went_ == time_point{} ? 0 : to_seconds(server_silent());
   p.fraction = fraction;
   if (fraction > 0) p.remaining_s = elapsed_s * (1 - fraction) / fraction;
   const std::int64_t granted = collector_.sum(&gauges::granted);
-  const double since_s = seconds(loop_.now() - granted_before_at_);
+  const double since_s = to_seconds(loop_.now() - granted_before_at_);
   if (since_s > 0) p.tps = static_cast<double>(granted - granted_before_) / since_s;
   granted_before_ = granted;
   granted_before_at_ = loop_.now();
   if (const timeline_point* last = collector_.last_point(); last && last->attempts > 0) {
     p.has_point = true;
-    p.success_rate = static_cast<double>(last->granted) /
-                     static_cast<double>(last->granted + last->not_granted);
+    p.success_rate =
+        static_cast<double>(last->granted) / static_cast<double>(last->granted + last->not_granted);
     p.response_p50 = last->response_p50;
     p.response_p99 = last->response_p99;
   }
@@ -116,7 +112,7 @@ void watch::show_live(phase now) {
     view.offered_per_s =
         last == nullptr ? 0 : static_cast<double>(last->scheduled) / last->length_s;
   }
-  view.server_silent_s = seconds(server_silent());
+  view.server_silent_s = to_seconds(server_silent());
   view.faults = faults_.active();
   setup_.on_live(view);
 }

@@ -22,6 +22,9 @@ constexpr std::int64_t to_ns(time_point t) {
 constexpr time_point from_ns(std::int64_t ns) {
   return time_point{duration{ns}};
 }
+constexpr double to_seconds(duration d) {
+  return std::chrono::duration<double>(d).count();
+}
 
 class clock {
  public:

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "harness/base/strings.hpp"
+
 namespace lockmark::trace {
 namespace {
 
@@ -42,13 +44,7 @@ std::string displayable(std::string_view text, std::size_t max_bytes) {
 }
 
 std::string columns_option(std::string_view mapping) {
-  std::string option = "--columns '";
-  for (const char c : displayable(mapping)) option += c == '\'' ? "'\\''" : std::string(1, c);
-  return option + "'";
-}
-
-std::string counted(std::uint64_t count, std::string_view noun) {
-  return fmt::format("{} {}{}", count, noun, count == 1 ? "" : "s");
+  return "--columns " + shell_quoted(displayable(mapping));
 }
 
 }  // namespace lockmark::trace

@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "harness/base/strings.hpp"
+
 namespace lockmark::trace {
 
 // Replaces control characters and invalid UTF-8 with '?'. Longer text is cut and ends with "...".
@@ -12,8 +14,5 @@ std::string displayable(std::string_view text, std::size_t max_bytes = std::stri
 
 // "--columns 'MAPPING'", quoted for a shell.
 std::string columns_option(std::string_view mapping);
-
-// "1 row" or "2 rows".
-std::string counted(std::uint64_t count, std::string_view noun);
 
 }  // namespace lockmark::trace

@@ -6,7 +6,6 @@
 #include <cerrno>
 #include <cmath>
 #include <cstring>
-#include <fstream>
 #include <optional>
 
 #include "harness/agents/coordinator.hpp"
@@ -15,6 +14,7 @@
 #include "harness/base/input_file.hpp"
 #include "harness/base/interrupts.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/config/parsed.hpp"
 #include "harness/config/quantity.hpp"
 #include "runner/agents/agents_inputs.hpp"
@@ -24,22 +24,6 @@
 
 namespace lockmark::cli {
 namespace {
-
-std::vector<std::string> split(const std::string& list) {
-  std::vector<std::string> all;
-  std::string_view rest = list;
-  while (!rest.empty()) {
-    const auto comma = std::min(rest.find(','), rest.size());
-    if (comma > 0) all.emplace_back(rest.substr(0, comma));
-    rest.remove_prefix(std::min(comma + 1, rest.size()));
-  }
-  return all;
-}
-
-std::string this_program() {
-  std::ifstream file("/proc/self/exe", std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
-}
 
 // What a host does with the invitation, a line, and the program that follows it. The quotes are
 // those of the shell that the user has there, of whatever kind.
@@ -103,8 +87,9 @@ class gathered final : public agent_group {
   // that cannot reach it soon never will, or comes too late.
   void launch() {
     const std::string join = coordinator_->address(), word = coordinator_->invitation_text();
-    const std::string input = word + "\n" + (asked_.send_binary ? this_program() : "");
-    for (const std::string& host : split(asked_.hosts)) {
+    const std::string input =
+        word + "\n" + (asked_.send_binary ? readable_text("/proc/self/exe") : "");
+    for (const std::string& host : words_in(asked_.hosts, ",")) {
       const std::string arguments =
           fmt::format("agent --join {} --name {} --within 10s --invitation -", join, host);
       launched_.push_back(std::make_unique<launched>(
@@ -171,7 +156,7 @@ bool asks_for_agents(const agent_options& asked) {
 }
 
 void check(agent_options& asked) {
-  const auto hosts = static_cast<std::uint32_t>(split(asked.hosts).size());
+  const auto hosts = static_cast<std::uint32_t>(words_in(asked.hosts, ",").size());
   if (hosts > 0 && !asked.launch.empty())
     throw usage_error("--hosts and --launch cannot be used together");
   if (hosts > 0 && asked.agents != 0 && asked.agents != hosts) {
@@ -189,7 +174,7 @@ void check(agent_options& asked) {
         "--listen: expected ADDRESS:PORT, such as 10.0.0.5:7070 or 10.0.0.5:0, not '{}'",
         asked.listen);
   }
-  const bool all_here = std::ranges::all_of(split(asked.hosts), agents::is_loopback);
+  const bool all_here = std::ranges::all_of(words_in(asked.hosts, ","), agents::is_loopback);
   if (hosts > 0 && !all_here && asked.listen.empty()) {
     throw usage_error(
         "--hosts: remote agents need an address at which they can reach this machine; add --listen "

@@ -14,17 +14,13 @@
 #include "harness/agents/locality.hpp"
 #include "harness/async/credentials.hpp"
 #include "harness/async/scope.hpp"
+#include "harness/base/files.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/url_text.hpp"
 #include "harness/faults/proxy/detour.hpp"
 
 namespace lockmark::cli {
 namespace {
-
-bool names_regular_file(const std::string& path) {
-  std::error_code missing;
-  return std::filesystem::is_regular_file(path, missing);
-}
 
 bool announces_servers(const config::target& t) {
   return t.scheme.find("+sentinel") != std::string::npos ||
@@ -162,7 +158,7 @@ class input_collector {
     if (const std::string file = option("client"); !file.empty()) {
       inputs_.options["client"] = attach(adapter_file_set(file));
     }
-    if (const std::string file = option("config"); names_regular_file(file)) {
+    if (const std::string file = option("config"); has_file(file)) {
       inputs_.options["config"] =
           attach_file("options.config " + file, file, agents::max_adapter_bytes);
     }
@@ -182,8 +178,7 @@ class input_collector {
       const bool is_own_program = words.empty() && word.find('/') != std::string::npos &&
                                   !word.starts_with('/') &&
                                   !std::filesystem::is_symlink(word, unknown);
-      const bool is_sent =
-          names_regular_file(word) && (is_own_program || exec::is_adapter_source(word));
+      const bool is_sent = has_file(word) && (is_own_program || exec::is_adapter_source(word));
       words.push_back(is_sent ? attach(adapter_file_set(word)) : word);
     }
     return fmt::format("{}", fmt::join(words, " "));
@@ -233,7 +228,7 @@ class input_collector {
                              t->sentinel_password);
     for (const char* name : {"ca", "cert", "key", "sslcrl", "passfile"}) {
       const auto file = t->query.find(name);
-      if (file == t->query.end() || !names_regular_file(file->second)) continue;
+      if (file == t->query.end() || !has_file(file->second)) continue;
       const auto text = [path = file->second] { return credential_in(path); };
       url = with_parameter(url, name, attach_credential(name, text));
     }

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstdlib>
 #include <filesystem>
 #include <memory>
@@ -15,6 +14,7 @@
 #include "harness/base/input_file.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/base/strings.hpp"
+#include "harness/base/whole_number.hpp"
 #include "harness/config/quantity.hpp"
 #include "harness/config/redaction.hpp"
 #include "harness/measure/host.hpp"
@@ -58,12 +58,8 @@ duration read_audit_budget(const std::string& text) {
 }
 
 std::uint64_t read_audit_seed(const std::string& text) {
-  std::uint64_t seed = 0;
-  const auto [rest, error] = std::from_chars(text.data(), text.data() + text.size(), seed);
-  if (error != std::errc{} || rest != text.data() + text.size()) {
-    throw usage_error("--seed: must be a whole number from 0 to {}", UINT64_MAX);
-  }
-  return seed;
+  if (const auto seed = whole_number<std::uint64_t>(text)) return *seed;
+  throw usage_error("--seed: must be a whole number from 0 to {}", UINT64_MAX);
 }
 
 // The audit has no load, so most job keys would be ignored.

@@ -9,6 +9,7 @@
 #include "drivers/backends.hpp"
 #include "drivers/exec/wire.hpp"
 #include "drivers/framing/framing.hpp"
+#include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"
 #include "runner/execution/execute.hpp"
 #include "runner/servers/any_server.hpp"
@@ -17,11 +18,6 @@ namespace lockmark::cli {
 namespace {
 
 using namespace std::chrono_literals;
-
-std::string option_or_empty(const option_values& options, const std::string& name) {
-  const auto found = options.find(name);
-  return found == options.end() ? "" : found->second;
-}
 
 // The same shipped client with another options.kind.
 lock_kind with_other_kind(lock_kind lock, const std::string& kind) {
@@ -33,7 +29,7 @@ lock_kind with_other_kind(lock_kind lock, const std::string& kind) {
 }
 
 void add_other_half(const catalogue& known, audit::subject& s) {
-  const std::string kind = option_or_empty(s.options, "kind");
+  const std::string kind = found_in(s.options, "kind");
   if (s.is_external && !s.kind.takes_any_option) {
     if (kind == "read") s.writer = with_other_kind(s.kind, "write");
     if (kind == "write") s.reader = with_other_kind(s.kind, "read");
@@ -46,14 +42,13 @@ void add_other_half(const catalogue& known, audit::subject& s) {
 
 // Facts about built-in locks that their features do not show.
 void add_driver_facts(audit::subject& s) {
-  const std::string wait = option_or_empty(s.options, "wait");
+  const std::string wait = found_in(s.options, "wait");
   if (wait == "nowait" || wait == "skip_locked") {
     for (lock_kind* lock : {&s.kind, &s.writer, &s.reader}) {
       lock->has = lock->has.without(feature::server_wait | feature::fair);
     }
   }
-  s.first_request_takes =
-      !s.has(feature::optimistic) && option_or_empty(s.options, "script") != "loaded";
+  s.first_request_takes = !s.has(feature::optimistic) && found_in(s.options, "script") != "loaded";
   s.quorum = s.kind.name.ends_with("/redlock") || s.kind.name.ends_with("/redisson_red");
 }
 
@@ -104,7 +99,7 @@ audit::subject audit_subject(const catalogue& known, resolved_target& where, con
                       reason);
   }
   s.is_external = backend_of(s.kind.name) == "exec";
-  s.renews_itself = option_or_empty(s.options, "watchdog") == "true";
+  s.renews_itself = found_in(s.options, "watchdog") == "true";
   s.tolerance = 3s;
   // A ZooKeeper server with the default tick of 2 s ends a session up to 2 s late.
   s.session_grace = where.own ? 1500ms : 3s;

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/record.hpp"
 #include "harness/report/sheet/sheet.hpp"
@@ -17,10 +18,6 @@ namespace lockmark::report {
 namespace {
 
 constexpr std::size_t lock_indent = 2, figure_indent = 4;
-
-std::string counted(std::uint64_t n, std::string_view what) {
-  return fmt::format("{} {}{}", n, what, n == 1 ? "" : "s");
-}
 
 // REQUIRES: no run was safe.
 std::string not_safe_text(const fault_cell& cell) {

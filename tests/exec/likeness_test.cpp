@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "deploy/local/cluster.hpp"
-#include "drivers/conformance/conformance.hpp"
+#include "tests/conformance/conformance.hpp"
 #include "tests/support/test_program.hpp"
 
 namespace lockmark::cli {

@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "deploy/local/cluster.hpp"
-#include "drivers/conformance/conformance.hpp"
 #include "drivers/faulty/faulty.hpp"
 #include "runner/execution/execute.hpp"
 #include "runner/jobs/jobs.hpp"
+#include "tests/conformance/conformance.hpp"
 #include "workloads/jobs.hpp"
 
 namespace lockmark::cli {

@@ -30,7 +30,7 @@ bool is_for_tests(std::string_view path) {
   const std::string_view name = path.substr(path.rfind('/') + 1);
   constexpr std::array<std::string_view, 3> inside = {"_test.", "_bench.", "_fuzz."};
   return std::ranges::any_of(inside, [&](auto s) { return name.find(s) != name.npos; }) ||
-         path.starts_with("tests/") || path.starts_with("drivers/conformance/") || path.find("/testing/") != path.npos;
+         path.starts_with("tests/") || path.find("/testing/") != path.npos;
 }
 
 void include_graph::add(std::string_view path, std::string_view text) {

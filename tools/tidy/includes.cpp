@@ -54,7 +54,7 @@ const std::vector<direction>& directions() {
        .instead =
            "a workload sees the contracts only: harness/workload.hpp and harness/driver.hpp"},
       {.in = {"drivers/"},
-       .except = {"drivers/conformance/"},
+       .except = {},
        .forbidden = {"harness/", "workloads/", "deploy/"},
        .allowed = {"harness/driver.hpp", "harness/features.hpp", "harness/outcome.hpp",
                    "harness/async/", "harness/base/", "harness/config/target.hpp",
@@ -66,15 +66,6 @@ const std::vector<direction>& directions() {
                             "studies/audit/stage/message_proxy.hpp"},
        .instead = "a driver sees its contract only: harness/driver.hpp, harness/async/ and "
                   "harness/config/target.hpp; it neither measures nor reads a clock"},
-      {.in = {"drivers/conformance/"},
-       .except = {},
-       .forbidden = {"harness/", "workloads/", "deploy/", "drivers/"},
-       .allowed = {"harness/driver.hpp", "harness/features.hpp", "harness/outcome.hpp",
-                   "harness/async/", "harness/config/target.hpp", "harness/faults/proxy/",
-                   "harness/unique_fd.hpp", "drivers/conformance/",
-                   "drivers/framing/"},
-       .allowed_in_tests = {"drivers/memory/"},
-       .instead = "the suite is for every driver and knows none: go through harness/driver.hpp"},
       {.in = {"deploy/"},
        .except = {"deploy/inject/"},
        .forbidden = {"harness/", "drivers/", "workloads/", "deploy/inject/"},
@@ -143,11 +134,11 @@ const std::vector<direction>& directions_between_layers() {
        .allowed_in_tests = {},
        .instead = "only the program uses a study"},
       {.in = {"drivers/"},
-       .except = {"drivers/conformance/"},
-       .forbidden = {"studies/"},
+       .except = {},
+       .forbidden = {"studies/", "tests/"},
        .allowed = {},
-       .allowed_in_tests = {"studies/audit/stage/message_proxy.hpp"},
-       .instead = "only the program and the conformance suite use a study"},
+       .allowed_in_tests = {"studies/audit/stage/message_proxy.hpp", "tests/conformance/"},
+       .instead = "only a driver's tests use the audit and the conformance suite"},
       {.in = {"harness/", "drivers/", "workloads/", "deploy/"},
        .except = {},
        .forbidden = {"runner/"},
@@ -198,14 +189,12 @@ bool forbids(const direction& d, std::string_view path, std::string_view include
 }
 
 // No driver uses another. Exceptions: the SQL drivers share drivers/sql, all parsers share
-// drivers/framing, the faulty driver wraps the memory one, tests use the suite, and the
+// drivers/framing, the faulty driver wraps the memory one, and the
 // interoperability test of our locks with the real clients uses both.
 bool is_other_driver(std::string_view path, std::string_view included) {
   const auto mine = subfolder_of(path, "drivers/");
   const auto other = subfolder_of(included, "drivers/");
   if (mine.empty() || other.empty() || mine == other) return false;
-  if (mine == "drivers/conformance/") return false;  // has its own row above
-  if (other == "drivers/conformance/") return !is_test(path);
   if (other == "drivers/framing/") return !path.substr(mine.size()).starts_with("framing/");
   if (other == "drivers/sql/") return mine != "drivers/mysql/" && mine != "drivers/postgres/";
   if (path == "drivers/exec/interop_test.cpp") return false;
@@ -233,7 +222,8 @@ std::vector<violation> check_includes(std::string_view path, std::string_view te
       found.push_back({std::string{path}, number,
                        "includes " + std::string{included} + "; " + std::string{instead}});
     };
-    for (const auto* table : {&directions(), &directions_at_the_edges(), &directions_between_layers()}) {
+    for (const auto* table :
+         {&directions(), &directions_at_the_edges(), &directions_between_layers()}) {
       for (const direction& d : *table) {
         if (forbids(d, path, included)) report(d.instead);
       }

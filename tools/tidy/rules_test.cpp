@@ -120,15 +120,13 @@ TEST(includes, drivers_know_their_contract_only) {
   EXPECT_THAT(includes("drivers/redis/x.cpp", "studies/audit/stage/message_proxy.hpp"), SizeIs(1));
 }
 
-// Nor another driver. The suite is for tests, and itself knows no driver.
+// Nor another driver. The conformance suite is for tests.
 TEST(includes, drivers_are_apart) {
   EXPECT_THAT(includes("drivers/redis/lua.cpp", "drivers/memory/lock.hpp"), SizeIs(1));
   EXPECT_THAT(includes("drivers/redis/x_test.cpp", "drivers/memory/lock.hpp"), SizeIs(1));
-  EXPECT_THAT(includes("drivers/redis/lua.cpp", "drivers/conformance/conformance.hpp"), SizeIs(1));
-  EXPECT_THAT(includes("drivers/conformance/stage.cpp", "drivers/redis/redis.hpp"), SizeIs(1));
+  EXPECT_THAT(includes("drivers/redis/lua.cpp", "tests/conformance/conformance.hpp"), SizeIs(1));
   EXPECT_THAT(includes("drivers/redis/lua.cpp", "drivers/redis/protocol/script.hpp"), IsEmpty());
-  EXPECT_THAT(includes("drivers/redis/x_test.cpp", "drivers/conformance/conformance.hpp"),
-              IsEmpty());
+  EXPECT_THAT(includes("drivers/redis/x_test.cpp", "tests/conformance/conformance.hpp"), IsEmpty());
   EXPECT_THAT(includes("drivers/faulty/faulty.cpp", "drivers/memory/memory.hpp"), IsEmpty());
   EXPECT_THAT(includes("drivers/mysql/x.cpp", "drivers/sql/pool.hpp"), IsEmpty());
   EXPECT_THAT(includes("drivers/redis/x.cpp", "drivers/sql/pool.hpp"), SizeIs(1));

@@ -5,14 +5,13 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstring>
-#include <iterator>
 #include <new>
 #include <optional>
 #include <utility>
 
 #include "drivers/etcd/connection/grpc_frames.hpp"
+#include "harness/base/whole_number.hpp"
 
 namespace lockmark::etcd {
 namespace {
@@ -35,11 +34,8 @@ std::string_view text_of(const std::uint8_t* bytes, std::size_t size) {
 }
 
 std::optional<int> number_in(std::string_view text) {
-  int value = 0;
-  const char* const end = text.data() + text.size();
-  const auto [rest, error] = std::from_chars(text.data(), end, value);
-  if (error != std::errc{} || rest != end || value < 0) return std::nullopt;
-  return value;
+  const auto value = whole_number<int>(text);
+  return value >= 0 ? value : std::nullopt;
 }
 
 // Of a proxy between, which speaks HTTP only: gRPC's code for its status. Source: github.com/grpc/

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "harness/base/strings.hpp"
+
 namespace lockmark::etcd {
 namespace {
 
@@ -10,13 +12,7 @@ std::string etcdctl_argument(std::string_view text) {
   constexpr std::string_view plain =
       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:@";
   std::string word = text.starts_with('-') ? "-- " : "";
-  if (text.find_first_not_of(plain) == text.npos) return word.append(text);
-  word += '\'';
-  for (const char c : text) {
-    if (c == '\'') word += "'\\'";
-    word += c;
-  }
-  return word + '\'';
+  return text.find_first_not_of(plain) == text.npos ? word.append(text) : word + shell_quoted(text);
 }
 
 }  // namespace

@@ -9,6 +9,8 @@
 #include <chrono>
 #include <utility>
 
+#include "harness/base/whole_number.hpp"
+
 namespace lockmark::etcd {
 namespace {
 
@@ -39,11 +41,8 @@ std::string_view label_in(std::string_view labels, std::string_view name) {
 }
 
 std::optional<int> whole_in(std::string_view text) {
-  int value = 0;
-  const char* const end = text.data() + text.size();
-  const auto [rest, error] = std::from_chars(text.data(), end, value);
-  if (error != std::errc{} || rest != end || value < 0) return std::nullopt;
-  return value;
+  const auto value = whole_number<int>(text);
+  return value >= 0 ? value : std::nullopt;
 }
 
 }  // namespace

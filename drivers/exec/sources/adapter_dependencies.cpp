@@ -35,7 +35,7 @@ bool is_script_pattern(const std::string& literal) {
 }
 
 bool is_python_project(const path& folder) {
-  return is_existing_file(folder / "pyproject.toml") || is_existing_file(folder / "setup.py");
+  return has_file(folder / "pyproject.toml") || has_file(folder / "setup.py");
 }
 
 // The folders of the npm workspaces that the package in `root` declares.
@@ -75,7 +75,7 @@ class dependency_search {
 
   // Returns whether the file is new.
   bool add(const path& file) {
-    if (is_full() || !is_existing_file(file) || !seen_.insert(file).second) return false;
+    if (is_full() || !has_file(file) || !seen_.insert(file).second) return false;
     found_.files.push_back(file);
     return true;
   }
@@ -131,7 +131,7 @@ class dependency_search {
   }
 
   void add_requirements(const path& project, const path& file) {
-    if (!is_existing_file(file) || !manifests_.insert(file).second) return;
+    if (!has_file(file) || !manifests_.insert(file).second) return;
     add(file);
     for (const std::string& name : requirement_paths(source_text(file))) {
       if (name.find("${") != std::string::npos) {
@@ -142,7 +142,7 @@ class dependency_search {
       const path nested = normal_path(file.parent_path() / name);
       const bool is_archive = name.ends_with(".whl") || name.ends_with(".zip") ||
                               name.ends_with(".tar.gz") || name.ends_with(".tgz");
-      if (is_archive || !is_existing_file(nested)) {
+      if (is_archive || !has_file(nested)) {
         add_python_library(project, name);
       } else {
         if (sendable_path(file.parent_path(), name).empty()) {
@@ -161,7 +161,7 @@ class dependency_search {
     for (const path& file : is_wheelhouse ? folder_entries(place) : files_of_library(place, name)) {
       if (is_wheelhouse && file.extension() != ".whl" && file.extension() != ".gz") continue;
       if (is_sent) add(file);
-      if (!is_sent && is_existing_file(file)) found_.unsent.push_back(file);
+      if (!is_sent && has_file(file)) found_.unsent.push_back(file);
     }
     if (!is_sent) return;
     // The build reads files such as the README, and may need further local libraries.
@@ -245,7 +245,7 @@ class dependency_search {
     for (const path& manifest : node_imports_.manifests_of(file)) add(manifest);
     for (const std::string& specifier : import_specifiers(text)) {
       for (const auto& [folder, name] : node_imports_.candidates(file, specifier)) {
-        if (is_existing_file(folder / name)) add_named(folder, name);
+        if (has_file(folder / name)) add_named(folder, name);
       }
     }
   }

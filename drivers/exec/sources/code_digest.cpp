@@ -60,7 +60,7 @@ std::vector<code_part> folded(const std::vector<code_part>& all) {
 
 std::string client_snapshot::changed_file() const {
   for (const auto& [file, digest] : files) {
-    if (!is_existing_file(file) || sha256_of_file(file) != digest) return file.filename();
+    if (!has_file(file) || sha256_of_file(file) != digest) return file.filename();
   }
   return "";
 }

@@ -134,7 +134,7 @@ path program_file(const std::string& word) {
   if (word.find('/') != std::string::npos || folders == nullptr) return word;
   for (const std::string_view folder : split(folders, ':')) {
     path file = path(folder) / word;
-    if (is_existing_file(file) && access(file.c_str(), X_OK) == 0) return file;
+    if (has_file(file) && access(file.c_str(), X_OK) == 0) return file;
   }
   return word;
 }
@@ -150,7 +150,7 @@ client_snapshot inspect_command(const word_list& words, const inspection_options
   for (std::size_t i = 1; i < words.size(); ++i) {
     const std::string& option = words[i - 1];
     const bool may_be_program = !has_program && !option.starts_with("--");
-    const bool is_code = is_existing_file(words[i]) && runtime_of(words[i]).empty() &&
+    const bool is_code = has_file(words[i]) && runtime_of(words[i]).empty() &&
                          (is_adapter_source(words[i]) || may_be_program);
     if (is_code) digest.add(find_local_sources(words[i]));
     const bool is_class_path =
@@ -197,7 +197,7 @@ std::optional<client_snapshot> inspect_client(const client_choice& client,
   for (const std::string_view word : split(client.command, ' ')) {
     if (!word.empty()) words.emplace_back(word);
   }
-  if (words.empty() || !is_existing_file(program_file(words.front()))) return std::nullopt;
+  if (words.empty() || !has_file(program_file(words.front()))) return std::nullopt;
   return inspect_command(words, options);
 }
 

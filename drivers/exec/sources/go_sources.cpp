@@ -14,7 +14,7 @@ using std::filesystem::path;
 
 // Empty if there is none.
 path nearest_folder_with(path folder, const char* name) {
-  while (!is_existing_file(folder / name)) {
+  while (!has_file(folder / name)) {
     if (!folder.has_relative_path()) return {};
     folder = folder.parent_path();
   }
@@ -73,7 +73,7 @@ go_project::go_project(const path& adapter, const std::vector<std::string>& pack
       root = top;
     }
   }
-  if (uses_vendor && !root.empty() && is_existing_file(root / "vendor" / "modules.txt")) {
+  if (uses_vendor && !root.empty() && has_file(root / "vendor" / "modules.txt")) {
     vendor_ = root / "vendor";
     own_files_.push_back(vendor_ / "modules.txt");
   }

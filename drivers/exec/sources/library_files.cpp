@@ -50,8 +50,7 @@ class library_walk {
   explicit library_walk(const path& root)
       : root_(root),
         name_(library_name(root)),
-        is_python_project_(is_existing_file(root / "pyproject.toml") ||
-                           is_existing_file(root / "setup.py")) {
+        is_python_project_(has_file(root / "pyproject.toml") || has_file(root / "setup.py")) {
     visit(root, root.string().find("/node_modules/") != std::string::npos);
   }
 
@@ -75,7 +74,7 @@ class library_walk {
     std::error_code unknown;
     if (!visited_.insert(std::filesystem::canonical(folder, unknown)).second) return;
     const std::vector<path> entries = folder_entries(folder);
-    is_in_package = is_in_package || is_existing_file(folder / "__init__.py");
+    is_in_package = is_in_package || has_file(folder / "__init__.py");
     const bool has_data = is_in_package && std::ranges::none_of(entries, is_result_index);
     for (const path& entry : entries) {
       if (++entries_ > max_visited_entries || found_.files.size() >= max_library_files) {
@@ -83,7 +82,7 @@ class library_walk {
         return;
       }
       if (is_hidden_or_installed(entry)) continue;
-      if (is_existing_file(entry)) {
+      if (has_file(entry)) {
         const bool is_data = has_data && !is_output_file(entry);
         if (is_data || is_code_or_manifest(entry)) found_.files.push_back(entry);
       } else if (is_existing_folder(entry) && !is_skipped(entry, is_in_package)) {
@@ -114,9 +113,8 @@ bool is_hidden_or_installed(const path& entry) {
   const std::string name = entry.filename();
   if (name.empty() || name == "." || name == "..") return false;
   return name.starts_with('.') || name == "node_modules" || name == "__pycache__" ||
-         is_existing_file(entry / "pyvenv.cfg") ||
-         is_existing_file(entry / "conda-meta" / "history") ||
-         is_existing_file(entry / "CACHEDIR.TAG");
+         has_file(entry / "pyvenv.cfg") || has_file(entry / "conda-meta" / "history") ||
+         has_file(entry / "CACHEDIR.TAG");
 }
 
 path normal_path(const path& place) {
@@ -138,11 +136,6 @@ path sendable_path(path folder, const std::string& name) {
 bool is_output_file(const path& file) {
   return is_one_of(file.extension().native(), ".log .out .err .pid .tmp .part .jsonl .pyc") ||
          file.string().ends_with('~');
-}
-
-bool is_existing_file(const path& file) {
-  std::error_code missing;
-  return std::filesystem::is_regular_file(file, missing);
 }
 
 bool is_existing_folder(const path& folder) {

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "harness/base/files.hpp"
+
 namespace lockmark::exec {
 
 inline constexpr std::size_t max_library_files = 20'000;
@@ -31,7 +33,6 @@ std::filesystem::path sendable_path(std::filesystem::path folder, const std::str
 // A log or a temporary file, which a running client may write.
 bool is_output_file(const std::filesystem::path& file);
 
-bool is_existing_file(const std::filesystem::path& file);
 bool is_existing_folder(const std::filesystem::path& folder);
 
 // Sorted. Empty if the folder cannot be read.

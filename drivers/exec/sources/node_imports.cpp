@@ -143,14 +143,14 @@ bool is_typescript(const path& file) {
 }
 
 path nearest_project_file(path folder, const char* name) {
-  if (is_existing_file(folder / name)) return folder / name;
+  if (has_file(folder / name)) return folder / name;
   const auto is_variable = [&folder](const char* variable) {
     const char* const value = std::getenv(variable);
     return value != nullptr && folder == value;
   };
   std::error_code unknown;
   while (folder.has_relative_path() && !is_variable("HOME")) {
-    if (is_existing_file(folder / name)) return folder / name;
+    if (has_file(folder / name)) return folder / name;
     if (exists(folder / ".git", unknown) || is_variable("LOCKMARK_ADAPTER_COPY")) break;
     folder = folder.parent_path();
   }

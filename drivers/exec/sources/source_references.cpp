@@ -49,12 +49,6 @@ std::vector<std::string_view> dotted_names(std::string_view line) {
   });
 }
 
-bool strip_prefix(std::string_view& text, std::string_view prefix) {
-  if (!text.starts_with(prefix)) return false;
-  text.remove_prefix(prefix.size());
-  return true;
-}
-
 std::string_view requirement_path(std::string_view word) {
   word = trimmed(word, "\"'");
   if (word.starts_with("--")) {
@@ -64,7 +58,7 @@ std::string_view requirement_path(std::string_view word) {
   }
   if (const auto url = word.find("file:"); url != std::string_view::npos) {
     word.remove_prefix(url + std::string_view("file:").size());
-    if (strip_prefix(word, "//")) strip_prefix(word, "localhost");
+    if (take_prefix(word, "//")) take_prefix(word, "localhost");
   }
   if (word.find("://") != std::string_view::npos) return {};
   return word.substr(0, word.find_first_of("[;"));
@@ -194,7 +188,7 @@ std::vector<std::pair<std::string, std::string>> node_dependencies(std::string_v
     for (const auto& [name, value] : ranges->items()) {
       if (!value.is_string()) continue;
       std::string_view range = value.get_ref<const std::string&>();
-      const bool is_local = strip_prefix(range, "file:") || strip_prefix(range, "link:") ||
+      const bool is_local = take_prefix(range, "file:") || take_prefix(range, "link:") ||
                             range.starts_with("./") || range.starts_with("../");
       found.emplace_back(name, is_local ? range : "");
     }

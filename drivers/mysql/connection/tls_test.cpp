@@ -4,11 +4,11 @@
 #include <fstream>
 
 #include "deploy/local/cluster.hpp"
-#include "drivers/conformance/conformance.hpp"
 #include "drivers/mysql/connection/errors.hpp"
 #include "drivers/mysql/connection/route.hpp"
 #include "drivers/mysql/mysql.hpp"
 #include "harness/async/scope.hpp"
+#include "tests/conformance/conformance.hpp"
 
 namespace lockmark::mysql {
 namespace {

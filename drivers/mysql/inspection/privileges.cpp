@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "drivers/mysql/connection/errors.hpp"
+#include "harness/base/strings.hpp"
 
 namespace lockmark::mysql {
 namespace {
@@ -35,12 +36,7 @@ std::vector<privilege> privileges_for(const table& rows) {
 
 // In a database-level GRANT, the name is a LIKE pattern.
 std::string database_pattern(std::string_view database) {
-  std::string pattern;
-  for (const char c : database) {
-    if (c == '_' || c == '%' || c == '\\') pattern += '\\';
-    pattern += c;
-  }
-  return identifier(pattern);
+  return identifier(backslashed(database, "_%\\"));
 }
 
 bool is_denial(unsigned error) {

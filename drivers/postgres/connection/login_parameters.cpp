@@ -13,6 +13,7 @@
 #include "drivers/postgres/connection/answer.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 
 namespace lockmark::postgres {
 namespace {
@@ -170,12 +171,7 @@ bool libpq_supports(const std::string& keyword) {
 std::string to_conninfo(const login_parameters& parameters) {
   std::string text;
   for (const auto& [keyword, value] : parameters) {
-    text += keyword + "='";
-    for (const char c : value) {
-      if (c == '\'' || c == '\\') text += '\\';
-      text += c;
-    }
-    text += "' ";
+    text += keyword + "='" + backslashed(value, "'\\") + "' ";
   }
   return text;
 }

@@ -3,11 +3,11 @@
 #include <gmock/gmock.h>
 
 #include "deploy/local/cluster.hpp"
-#include "drivers/conformance/conformance.hpp"
 #include "drivers/postgres/connection/errors.hpp"
 #include "drivers/postgres/connection/route.hpp"
 #include "drivers/postgres/postgres.hpp"
 #include "harness/async/scope.hpp"
+#include "tests/conformance/conformance.hpp"
 
 namespace lockmark::postgres {
 namespace {

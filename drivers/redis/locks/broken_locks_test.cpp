@@ -3,8 +3,8 @@
 
 #include "deploy/local/cluster.hpp"
 #include "deploy/local/versions.hpp"
-#include "drivers/conformance/conformance.hpp"
 #include "drivers/redis/testing/test_servers.hpp"
+#include "tests/conformance/conformance.hpp"
 
 namespace lockmark::redis {
 namespace {

@@ -4,6 +4,7 @@
 
 #include "drivers/redis/locks/owner_lock.hpp"
 #include "drivers/redis/protocol/replies.hpp"
+#include "harness/base/lists.hpp"
 
 namespace lockmark::redis {
 namespace {
@@ -15,11 +16,6 @@ std::optional<sync_replicas> sync_of(std::string_view value) {
   if (value == "ignore") return sync_replicas::ignore;
   if (value == "none" || value == "false") return sync_replicas::none;
   return std::nullopt;
-}
-
-bool is_on(const option_values& options, std::string_view name) {
-  const auto chosen = options.find(name);
-  return chosen != options.end() && chosen->second == "true";
 }
 
 }  // namespace
@@ -52,7 +48,7 @@ redisson_session::redisson_session(loop& l, run_data& run, const instance& who)
     : lock_session(l, run, who),
       unconfirmed_(who.clients),
       sync_(run.can_wait_for_replicas ? sync_in(run) : sync_replicas::none),
-      to_disk_(is_on(run.options, "wait_aof")) {
+      to_disk_(found_in(run.options, "wait_aof") == "true") {
   for (std::size_t place = 0; place < places(); ++place) {
     messages_.push_back(std::make_unique<subscription>(l, servers_of(place), sent_));
     latches_.emplace_back(who.clients);

@@ -2,6 +2,7 @@
 
 #include "drivers/redis/protocol/slot.hpp"
 #include "harness/base/run_id.hpp"
+#include "harness/base/strings.hpp"
 
 namespace lockmark::redis {
 namespace {
@@ -10,14 +11,8 @@ namespace {
 constexpr std::string_view helper_labels[] = {"redisson_unlock_latch:", "redisson_lock_queue:",
                                               "redisson_lock_timeout:", "redisson_lock_token:"};
 
-bool consume(std::string_view& text, std::string_view start) {
-  if (!text.starts_with(start)) return false;
-  text.remove_prefix(start.size());
-  return true;
-}
-
 std::optional<std::string_view> run_of_lock(std::string_view key, std::string_view prefix) {
-  if (!consume(key, prefix) || !consume(key, "lockmark:")) return std::nullopt;
+  if (!take_prefix(key, prefix) || !take_prefix(key, "lockmark:")) return std::nullopt;
   const std::string_view id = key.substr(0, key.find(':'));
   if (id.size() + 1 >= key.size() || !is_run_id(id)) return std::nullopt;
   return id;
@@ -25,10 +20,10 @@ std::optional<std::string_view> run_of_lock(std::string_view key, std::string_vi
 
 std::optional<std::string_view> run_of_helper(std::string_view key, std::string_view prefix) {
   bool labeled = false;
-  for (const std::string_view label : helper_labels) labeled = labeled || consume(key, label);
+  for (const std::string_view label : helper_labels) labeled = labeled || take_prefix(key, label);
   if (prefix.find('{') != prefix.npos) return labeled ? run_of_lock(key, prefix) : std::nullopt;
   if (!labeled && key.find(":rwlock_timeout:") == key.npos) return std::nullopt;
-  if (!consume(key, "{") || key.find('}') == key.npos) return std::nullopt;
+  if (!take_prefix(key, "{") || key.find('}') == key.npos) return std::nullopt;
   return run_of_lock(key, prefix);
 }
 
@@ -51,13 +46,7 @@ std::string clock_key(const std::string& lock, const std::string& owner) {
 }
 
 std::string escape_glob(std::string_view text) {
-  constexpr std::string_view special = "*?[]\\";
-  std::string pattern;
-  for (const char c : text) {
-    if (special.find(c) != special.npos) pattern += '\\';
-    pattern += c;
-  }
-  return pattern;
+  return backslashed(text, "*?[]\\");
 }
 
 bool keeps_slot(std::string_view prefix) {
@@ -68,7 +57,7 @@ std::optional<std::string_view> run_of_key(std::string_view key, std::string_vie
   if (const auto id = run_of_lock(key, prefix)) return id;
   // The real Redisson client does not put the prefix before its helper keys.
   if (const auto id = run_of_helper(key, prefix)) return id;
-  return consume(key, prefix) ? run_of_helper(key, prefix) : std::nullopt;
+  return take_prefix(key, prefix) ? run_of_helper(key, prefix) : std::nullopt;
 }
 
 }  // namespace lockmark::redis

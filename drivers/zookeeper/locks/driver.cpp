@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <charconv>
 #include <utility>
 
 #include "drivers/zookeeper/connection/paths.hpp"
@@ -16,6 +15,7 @@
 #include "drivers/zookeeper/inspection/preflight.hpp"
 #include "drivers/zookeeper/zookeeper.hpp"
 #include "harness/base/process.hpp"
+#include "harness/base/whole_number.hpp"
 
 namespace lockmark::zookeeper {
 namespace {
@@ -27,10 +27,7 @@ constexpr std::uint64_t max_lock_node_bytes = 40;  // a protection prefix or an 
 
 // 0: not a number.
 std::uint32_t count_in(std::string_view text) {
-  std::uint32_t count = 0;
-  const char* const end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, count);
-  return error == std::errc{} && stop == end ? count : 0;
+  return whole_number<std::uint32_t>(text).value_or(0);
 }
 
 duration timeout_or_preset(duration asked) {

@@ -2,11 +2,11 @@
 // whose protocol it uses.
 #include <gmock/gmock.h>
 
-#include "drivers/conformance/refused_attempt.hpp"
 #include "drivers/zookeeper/connection/paths.hpp"
 #include "drivers/zookeeper/connection/tree.hpp"
 #include "drivers/zookeeper/testing/test_world.hpp"
 #include "studies/audit/stage/message_proxy.hpp"
+#include "tests/conformance/refused_attempt.hpp"
 
 namespace lockmark::zookeeper {
 namespace {

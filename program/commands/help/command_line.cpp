@@ -10,6 +10,7 @@
 #include "deploy/local/topology.hpp"
 #include "deploy/local/versions.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/config/job.hpp"
 #include "harness/config/scheme.hpp"
 #include "harness/result/build_info.hpp"
@@ -69,11 +70,6 @@ std::map<std::string, word_list> vocabulary_of(const CLI::App& app, const catalo
   return all;
 }
 
-std::string function_of(std::string value) {
-  std::ranges::transform(value, value.begin(), [](unsigned char c) { return std::tolower(c); });
-  return value;
-}
-
 json option_names(const CLI::Option& from) {
   json names = json::array();
   const auto add = [&names](const char* dashes, const std::string& bare, bool is_long) {
@@ -109,7 +105,7 @@ json option_of(const CLI::Option& from, const std::map<std::string, word_list>& 
           {"file", value == "FILE"},
           {"job", value == "JOB"},
           {"is_known", !all.empty() || setting || folder || value == "FILE"},
-          {"function", function_of(value)},
+          {"function", lower_case(value)},
           {"list", from.get_delimiter() == ','},
           {"preset", from.get_default_str()},
           {"help", from.get_description()},
@@ -253,7 +249,7 @@ json describe(const CLI::App& app, const catalogue& known) {
   all["keys"] = keys_of(known);
   for (const auto& [value, known_words] : vocabulary) {
     all["vocabulary"].push_back({{"value", value},
-                                 {"function", function_of(value)},
+                                 {"function", lower_case(value)},
                                  {"words", list_of(known_words)},
                                  {"job", value == "JOB"}});
   }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "harness/base/lists.hpp"
 #include "studies/audit/model/rules.hpp"
 
 namespace lockmark::audit {
@@ -11,21 +12,16 @@ namespace {
 // A pool or a cache can explain a little growth.
 constexpr std::uint64_t leak_per_count = rounds_per_count - 1;
 
-std::uint64_t counted(const resource_count& all, const std::string& what) {
-  const auto found = all.find(what);
-  return found == all.end() ? 0 : found->second;
-}
-
 bool grows_in_every_round(const history& h, const std::string& what) {
   return h.counts.size() >= 3 &&
-         counted(h.counts[1], what) >= counted(h.counts[0], what) + leak_per_count &&
-         counted(h.counts[2], what) >= counted(h.counts[1], what) + leak_per_count;
+         found_in(h.counts[1], what) >= found_in(h.counts[0], what) + leak_per_count &&
+         found_in(h.counts[2], what) >= found_in(h.counts[1], what) + leak_per_count;
 }
 
 // The fourth count is taken when everything that expires has expired.
 bool stays_grown(const history& h, const std::string& what) {
   return h.counts.size() >= 4 && grows_in_every_round(h, what) &&
-         counted(h.counts[3], what) >= counted(h.counts[0], what) + 2 * leak_per_count;
+         found_in(h.counts[3], what) >= found_in(h.counts[0], what) + 2 * leak_per_count;
 }
 
 const char* kind_of_round(const evidence& e) {
@@ -63,13 +59,13 @@ void check_leaks(const evidence& e, judgement& found) {
     if (!stays_grown(e.h, what)) continue;
     std::uint64_t rounds = 2 * rounds_per_count;
     if (what == connections_count) {
-      if (e.h.counts.size() < 6 || last < counted(e.h.counts[4], what) + leak_per_count) continue;
+      if (e.h.counts.size() < 6 || last < found_in(e.h.counts[4], what) + leak_per_count) continue;
       rounds += rounds_to_fill_pool + rounds_per_count;
     }
     found.violations.push_back({rule::leak,
                                 fmt::format("every {} leaks {}", kind_of_round(e), what),
                                 fmt::format("{} rounds raised the number of {} from {} to {}",
-                                            rounds, what, counted(e.h.counts[0], what), last),
+                                            rounds, what, found_in(e.h.counts[0], what), last),
                                 0, e.h.now});
     return;
   }

@@ -8,21 +8,11 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 #include "studies/audit/model/checker.hpp"
 
 namespace lockmark::audit {
 namespace {
-
-std::vector<std::string> accepted_words(std::string_view line) {
-  constexpr std::string_view blanks = " \t";
-  std::vector<std::string> words;
-  for (auto at = line.find_first_not_of(blanks); at != line.npos;) {
-    const auto end = line.find_first_of(blanks, at);
-    words.emplace_back(line.substr(at, end - at));
-    at = line.find_first_not_of(blanks, end);
-  }
-  return words;
-}
 
 bool is_case_pattern(std::string_view word) {
   if (word.ends_with(".N")) word.remove_suffix(1);
@@ -79,7 +69,7 @@ std::vector<accepted_line> read_accepted(std::string_view text, std::string_view
     const std::string_view line = text.substr(0, text.find_first_of("\r\n"));
     const std::size_t line_break = text.substr(line.size()).starts_with("\r\n") ? 2 : 1;
     text.remove_prefix(std::min(line.size() + line_break, text.size()));
-    const std::vector<std::string> words = accepted_words(line.substr(0, line.find('#')));
+    const std::vector<std::string> words = words_in(line.substr(0, line.find('#')), " \t");
     if (words.empty()) continue;
     accepted_line read{words.front(), {words.begin() + 1, words.end()}};
     if (!is_case_pattern(read.pattern) || !std::ranges::all_of(read.rules, is_rule_word)) {

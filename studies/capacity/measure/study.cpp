@@ -147,8 +147,8 @@ double study::budget_s() const {
   constexpr double budget_per_confirmation = 5;
   const double rate = std::max(1e-9, found_.base->crowded_per_s.value);
   const double needed_s = budget_per_confirmation * attempts_needed() / rate;
-  double usual_s = seconds_in(settings_.budget);
-  const double allowed_s = std::max(usual_s, seconds_in(settings_.longest_budget));
+  double usual_s = to_seconds(settings_.budget);
+  const double allowed_s = std::max(usual_s, to_seconds(settings_.longest_budget));
   // If the keys have already decided the answer, time is better spent on the server's search.
   if (find_overload(found_.demand, found_.wanted_per_s.value_or(0))) {
     constexpr double plenty = 30;
@@ -215,7 +215,7 @@ void study::confirm_wanted_rate(const config::job& like, double guess_per_s) {
   search_findings second;
   second.saturated = first.saturated;
   search(like, std::min(guess_per_s, 4 * wanted),
-         {.budget_s = seconds_in(settings_.budget),
+         {.budget_s = to_seconds(settings_.budget),
           .enough_per_s = wanted,
           .ceiling_per_s = key_ceiling_per_s(found_)},
          second);
@@ -254,7 +254,7 @@ void study::find_server_rate() {
   const std::uint64_t most = clients_for(enough_per_s / operating_share);
   const std::uint64_t first = std::min(most, clients_for(2 * found_.base->server_per_s.value));
   const observation full = saturate(job, {.first = first, .most = most}, to.saturated);
-  const double budget = std::max(shortest_budget_s, share_of_budget * seconds_in(settings_.budget));
+  const double budget = std::max(shortest_budget_s, share_of_budget * to_seconds(settings_.budget));
   search(job, full.granted_per_s, {.budget_s = budget, .enough_per_s = enough_per_s}, to);
   grown_(nullptr);
 }
@@ -264,15 +264,15 @@ config::job study::search_job(const config::job& like, double rate_per_s, double
   config::job job = open_job(like, rate_per_s, duration{std::llround(length_s * 1e9)});
   job.floor = 0s;
   // A full backlog would hide how long attempts wait.
-  const auto waiting = static_cast<std::uint64_t>(of.saturated.per_s.value * seconds_in(job.wait));
+  const auto waiting = static_cast<std::uint64_t>(of.saturated.per_s.value * to_seconds(job.wait));
   job.backlog = std::max(job.backlog, std::min(largest_backlog, waiting));
   return job;
 }
 
 void study::search(const config::job& like, double guess_per_s, search_limits limits,
                    search_findings& to) {
-  limits.step_s = seconds_in(settings_.probe);
-  limits.longest_step_s = seconds_in(settings_.probe_at_most);
+  limits.step_s = to_seconds(settings_.probe);
+  limits.longest_step_s = to_seconds(settings_.probe_at_most);
   limits.has_steady_arrivals = like.trace_file.empty();
   rate_search search(settings_.objectives, guess_per_s, limits);
   const config::job job = search_job(like, guess_per_s, limits.budget_s, to);

@@ -30,7 +30,7 @@ std::optional<key_period> find_hottest_period(config::job job, const findings& f
   const trace::row_range range = reader.range(job.trace_from, job.trace_to);
   if (range.rows == 0) return std::nullopt;
   return key_period{
-      .when = {.from_s = seconds_in(range.start), .to_s = seconds_in(range.start + range.length)},
+      .when = {.from_s = to_seconds(range.start), .to_s = to_seconds(range.start + range.length)},
       .relative_rate = range.per_second() / replayed.per_second(),
       .demand = demand_of_trace(job, trace.spool, trace.summary, f.what.holders, f.objectives)};
 }
@@ -62,10 +62,10 @@ findings first_findings(subject what, const config::job& job, const settings& s,
   f.objectives = s.objectives;
   f.wanted_per_s = s.wanted_per_s;
   f.is_required = s.is_required;
-  f.pause_s = seconds_in(s.pause);
-  f.wait_s = seconds_in(job.wait);
-  f.lone_wait_s = seconds_in(job.rtt + (job.rtt_jitter / 2));
-  f.least_handoff_s = seconds_in(job.rtt);
+  f.pause_s = to_seconds(s.pause);
+  f.wait_s = to_seconds(job.wait);
+  f.lone_wait_s = to_seconds(job.rtt + (job.rtt_jitter / 2));
+  f.least_handoff_s = to_seconds(job.rtt);
   f.job = config::print_job(config::redacted(job));
   f.search.keys = trace ? "trace" : config::print_key_choice(job.keys);
   if (trace) {

@@ -126,7 +126,7 @@ void study::check_whole_trace(const config::job& like) {
   const double requests = period_s * found_.trace->rate_per_s / like.trace_speed;
   const double first_per_s = first_replay_per_s(requests).value_or(0);
   if (first_per_s <= 0) return;
-  const double longest_s = std::max(2.1 * period_s, seconds_in(settings_.budget));
+  const double longest_s = std::max(2.1 * period_s, to_seconds(settings_.budget));
   const double wanted = found_.wanted_per_s.value_or(0);
   if (requests / first_per_s > longest_s && wanted > first_per_s) {
     found_.notes.push_back(fmt::format(

@@ -57,10 +57,10 @@ void describe_holds(const config::job& job, key_demand& demand) {
   stats::random_source random(1);
   double squares = 0;
   for (int i = 0; i < samples; ++i) {
-    const double hold_s = seconds_in(job.hold.sample(random));
+    const double hold_s = to_seconds(job.hold.sample(random));
     squares += hold_s * hold_s / samples;
     for (std::size_t k = 0; k < demand.objectives.size(); ++k) {
-      const double limit_s = seconds_in(duration{demand.objectives[k].limit_ns});
+      const double limit_s = to_seconds(duration{demand.objectives[k].limit_ns});
       demand.held_beyond_s[k] += std::max(0.0, hold_s - limit_s) / samples;
     }
   }
@@ -74,7 +74,7 @@ void describe_holds(const config::job& job, key_demand& demand) {
     return lognormal_excess_s(demand.mean_hold_s, demand.hold_sigma, time_s);
   };
   for (std::size_t k = 0; k < demand.objectives.size(); ++k) {
-    const double limit_s = seconds_in(duration{demand.objectives[k].limit_ns});
+    const double limit_s = to_seconds(duration{demand.objectives[k].limit_ns});
     demand.held_beyond_s[k] = std::max(0.0, excess_s(limit_s) - excess_s(longest_sample_s));
   }
 }
@@ -149,13 +149,13 @@ trace_queues queues_of(trace::spool_reader& reader, const trace::row_range& peri
   trace_queues queues{.requests = {},
                       .keys = static_cast<std::uint32_t>(numbers.size()),
                       .all_requests = static_cast<double>(period.rows),
-                      .length_s = seconds_in(period.length)};
+                      .length_s = to_seconds(period.length)};
   for (std::uint64_t i = 0; i < period.rows && queues.requests.size() < most_requests; ++i) {
     const trace::request request = reader.at(period.first + i);
     const auto number = numbers.find(request.key);
     if (number == numbers.end()) continue;
-    queues.requests.push_back({.at_s = seconds_in(request.at - period.start),
-                               .hold_s = request.hold ? seconds_in(*request.hold) : usual_hold_s,
+    queues.requests.push_back({.at_s = to_seconds(request.at - period.start),
+                               .hold_s = request.hold ? to_seconds(*request.hold) : usual_hold_s,
                                .key = number->second});
   }
   return queues;
@@ -203,7 +203,7 @@ key_demand demand_of_trace(const config::job& job, const std::string& spool,
   double squares = 0;
   for (std::uint64_t row = 0; row < summary.rows; ++row) {
     const trace::request request = reader.at(row);
-    const double hold_s = request.hold ? seconds_in(*request.hold) : usual_hold_s;
+    const double hold_s = request.hold ? to_seconds(*request.hold) : usual_hold_s;
     if (request.hold) demand.longest_hold_s = std::max(demand.longest_hold_s, hold_s);
     if (row < period.first || row >= period.first + period.rows) continue;
     totals.add(request.key, hold_s);
@@ -234,7 +234,7 @@ duration hottest_moment(const std::string& spool, std::uint64_t rows, double usu
     key_totals totals;
     for (; row < rows && reader.at(row).at < start + window; ++row) {
       const trace::request request = reader.at(row);
-      totals.add(request.key, request.hold ? seconds_in(*request.hold) : usual_hold_s);
+      totals.add(request.key, request.hold ? to_seconds(*request.hold) : usual_hold_s);
     }
     if (totals.most_load() <= most_load) continue;
     most_load = totals.most_load();

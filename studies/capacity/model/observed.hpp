@@ -13,10 +13,6 @@ namespace lockmark::capacity {
 
 inline constexpr double doubt_shown = 0.025;  // intervals of a report: 95 %
 
-inline double seconds_in(duration d) {
-  return std::chrono::duration<double>(d).count();
-}
-
 // Three decimals, as in jobs and in the report.
 double rounded(double per_s);
 

@@ -40,7 +40,7 @@ double least_throughput(trace::spool_reader& reader, const trace::row_range& per
     single_server server(middle);
     double late = 0;
     for (std::uint64_t i = 0; i < period.rows && late <= allowed_late; ++i) {
-      late += server.serve(seconds_in(reader.at(period.first + i).at)) > limit_s ? 1 : 0;
+      late += server.serve(to_seconds(reader.at(period.first + i).at)) > limit_s ? 1 : 0;
     }
     (late > allowed_late ? low : high) = middle;
   }
@@ -53,12 +53,12 @@ std::optional<double> worst_moment_s(trace::spool_reader& reader, std::uint64_t 
   std::optional<double> worst_s;
   double most_late = allowed_late;
   for (std::uint64_t row = 0; row < rows;) {
-    const double end_s = seconds_in(reader.at(row).at) + minute_s;
+    const double end_s = to_seconds(reader.at(row).at) + minute_s;
     double late = 0;
     double longest_wait_s = 0;
     double moment_s = 0;
-    for (; row < rows && seconds_in(reader.at(row).at) < end_s; ++row) {
-      const double at_s = seconds_in(reader.at(row).at);
+    for (; row < rows && to_seconds(reader.at(row).at) < end_s; ++row) {
+      const double at_s = to_seconds(reader.at(row).at);
       const double wait_s = server.serve(at_s);
       late += wait_s > limit_s ? 1 : 0;
       if (wait_s <= longest_wait_s) continue;

@@ -4,6 +4,7 @@
 
 #include <cmath>
 
+#include "harness/base/strings.hpp"
 #include "harness/config/quantity.hpp"
 #include "harness/stats/confidence.hpp"
 
@@ -11,12 +12,6 @@ namespace lockmark::capacity {
 namespace {
 
 constexpr std::string_view what = "an objective such as p99<20ms or p99.9<1s";
-
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && text.front() == ' ') text.remove_prefix(1);
-  while (!text.empty() && text.back() == ' ') text.remove_suffix(1);
-  return text;
-}
 
 }  // namespace
 
@@ -27,13 +22,13 @@ std::int64_t objective::attempts_needed() const {
 config::parsed<objective> parse_objective(std::string_view text) {
   const auto less = text.find('<');
   if (less == std::string_view::npos) return config::expected(what, text);
-  const std::string_view name = trimmed(text.substr(0, less));
+  const std::string_view name = trimmed(text.substr(0, less), " ");
   if (name.size() < 2 || name.front() != 'p') return config::expected(what, text);
   const auto percent = config::parse_number(name.substr(1));
   if (!percent || *percent <= 0 || *percent >= 100) {
     return config::expected(what, text, "does not name a percentile between 0 and 100");
   }
-  const auto limit = config::parse_duration(trimmed(text.substr(less + 1)));
+  const auto limit = config::parse_duration(trimmed(text.substr(less + 1), " "));
   if (!limit) return config::problem{fmt::format("{}: {}", text, limit.error().sentence)};
   if (limit->count() == 0) return config::expected(what, text, "has a time limit of zero");
   return objective{*percent / 100, limit->count()};

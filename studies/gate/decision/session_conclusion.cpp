@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/stats/median.hpp"
 #include "studies/gate/decision/session.hpp"
 
@@ -59,7 +60,7 @@ std::uint64_t violations_in(const std::vector<round_blocks>& side) {
 }  // namespace
 
 std::string session::runs_text(std::size_t n) const {
-  return fmt::format("{} {}{}", n, all_.is_paired ? "pair" : "run", n == 1 ? "" : "s");
+  return counted(n, all_.is_paired ? "pair" : "run");
 }
 
 // The first run in which the metric is only known as a bound, as a clause; empty if there is none.

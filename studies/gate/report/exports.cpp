@@ -6,6 +6,7 @@
 #include <map>
 #include <span>
 
+#include "harness/report/record.hpp"
 #include "harness/report/text.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 
@@ -25,10 +26,6 @@ std::string otava_field(std::string text) {
 
 bool is_latency(const metric& m) {
   return m.name.ends_with("_p50") || m.name.ends_with("_p99");
-}
-
-std::string exported(const ordered_json& value) {
-  return value.dump(2, ' ', false, ordered_json::error_handler_t::replace) + "\n";
 }
 
 // Bencher rejects a parameter of more than 64 bytes.
@@ -95,7 +92,7 @@ std::string benchmark_action_json(const outcome& o) {
     }
     all.push_back(std::move(entry));
   }
-  return exported(all);
+  return report::json_document(all);
 }
 
 std::string bencher_json(const outcome& o, int version) {
@@ -114,7 +111,7 @@ std::string bencher_json(const outcome& o, int version) {
       benchmark[0]["measures"] = std::move(measures);
     }
   }
-  return exported(all);
+  return report::json_document(all);
 }
 
 }  // namespace lockmark::gate

@@ -1,4 +1,4 @@
-#include "drivers/conformance/conformance.hpp"
+#include "tests/conformance/conformance.hpp"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

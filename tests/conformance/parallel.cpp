@@ -17,7 +17,7 @@
 #include <string_view>
 #include <vector>
 
-#include "drivers/conformance/conformance.hpp"
+#include "tests/conformance/conformance.hpp"
 
 namespace lockmark::conformance {
 namespace {

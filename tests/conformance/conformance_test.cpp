@@ -1,5 +1,5 @@
 // The suite on locks that are broken on purpose: each case must catch the flaw that it tests for.
-#include "drivers/conformance/conformance.hpp"
+#include "tests/conformance/conformance.hpp"
 
 #include <gmock/gmock.h>
 

@@ -9,7 +9,7 @@
 #include <fstream>
 #include <iterator>
 
-#include "drivers/conformance/conformance.hpp"
+#include "tests/conformance/conformance.hpp"
 
 namespace lockmark::conformance {
 namespace {
