@@ -6,7 +6,7 @@ find_package(OpenSSL REQUIRED)
 backend_sources(topologies local/*.cpp)
 lockmark_library(lm_local OPTIMIZE Og
   SOURCES
-    ask.cpp certificates.cpp cluster.cpp directory.cpp fail_over.cpp keeper.cpp keeper_start.cpp
+    ask.cpp certificates.cpp cluster.cpp directory.cpp keeper.cpp keeper_start.cpp
     ports.cpp probe.cpp process.cpp record.cpp registry.cpp roles.cpp settings.cpp
     leader_crash.cpp shell.cpp state_counts.cpp topology.cpp versions.cpp
     ../../drivers/local_servers.cpp ${topologies}

@@ -18,12 +18,6 @@ namespace {
 
 enum class role { none, leads, follows };
 
-verdict judge_two_lines(std::string_view answer) {
-  const auto first = answer.find("\r\n");
-  if (first == answer.npos) return verdict::more;
-  return answer.find("\r\n", first + 2) == answer.npos ? verdict::more : verdict::ready;
-}
-
 // "*2\r\n$9\r\n127.0.0.1\r\n$4\r\n6379\r\n", or "*-1\r\n"
 verdict judge_address(std::string_view answer) {
   if (answer.starts_with("*-1") || answer.starts_with("-")) return verdict::not_yet;
@@ -88,27 +82,12 @@ bool covers(const std::string& range, int slot) {
   return first <= slot && slot <= last;
 }
 
-// An order in the words of each kind of server.
-struct order {
-  std::string redis;
-  std::string_view mariadb, postgres;
-};
-
 // True if at least one server accepted it.
-bool tell_everybody(const cluster_info& cluster, const order& what, role whom) {
+bool set_replication(const cluster_info& cluster, bool flows) {
+  const auto replicate = servers_of(cluster.topology).replicate;
   bool any = false;
   for (const server_info& server : cluster.servers) {
-    if (!serves(server)) continue;
-    const bool by_sql = is(cluster, "mysql") || is(cluster, "postgres");
-    if (by_sql && whom != role::none && role_of(cluster, server) != whom) continue;
-    if (is(cluster, "mysql")) {
-      any = !ask_mariadb(cluster, server, what.mariadb).empty() || any;
-    } else if (is(cluster, "postgres")) {
-      any = !ask_postgres(cluster, server, what.postgres).empty() || any;
-    } else {
-      const std::string said = answer_of({what.redis, judge_two_lines}, server.port, patience);
-      any = said.starts_with("+OK") || any;
-    }
+    if (replicate != nullptr && serves(server)) any = replicate(cluster, server, flows) || any;
   }
   return any;
 }
@@ -117,6 +96,19 @@ bool tell_everybody(const cluster_info& cluster, const order& what, role whom) {
 
 bool serves(const server_info& server) {
   return !server.name.starts_with("sentinel");
+}
+
+bool is_follower(const cluster_info& cluster, const server_info& server) {
+  return role_of(cluster, server) == role::follows;
+}
+
+const server_info* find_server(const cluster_info& cluster, const std::string& name) {
+  const auto found = std::ranges::find(cluster.servers, name, &server_info::name);
+  return found == cluster.servers.end() ? nullptr : &*found;
+}
+
+std::string first_of(const std::vector<std::string>& names) {
+  return names.empty() ? std::string{} : names.front();
 }
 
 std::vector<std::string> leaders(const cluster_info& cluster) {
@@ -158,24 +150,28 @@ bool elects_leader(std::string_view topology) {
 }
 
 bool can_cut_replication(std::string_view topology) {
-  const std::string kind = kind_of(topology);
-  return kind == "redis-sentinel" || kind == "redis-cluster" || kind == "mysql-replicated" ||
-         kind == "postgres-replicated";
+  return matches_any(servers_of(topology).replicated, kind_of(topology));
+}
+
+bool can_fail_over(std::string_view topology) {
+  return can_cut_replication(topology);
+}
+
+promotion fail_over(const cluster_info& cluster, std::string_view key) {
+  if (!can_fail_over(cluster.topology)) {
+    throw start_error(fmt::format("{} has no replica to promote", cluster.topology));
+  }
+  return servers_of(cluster.topology).fail_over(cluster, key);
 }
 
 void cut_replication(const cluster_info& cluster) {
-  const order stop{"ACL SETUSER default -psync -sync\r\nCLIENT KILL TYPE replica\r\n",
-                   "STOP SLAVE IO_THREAD",
-                   "ALTER SYSTEM SET primary_conninfo = ''; SELECT pg_reload_conf();"};
-  const bool done = tell_everybody(cluster, stop, role::follows);
-  if (!done) throw start_error(fmt::format("could not stop replication in {}", cluster.topology));
+  if (!set_replication(cluster, false))
+    throw start_error(fmt::format("could not stop replication in {}", cluster.topology));
 }
 
 void mend_replication(const cluster_info& cluster) {
-  const order go_on{"ACL SETUSER default +psync +sync\r\nPING\r\n", "START SLAVE IO_THREAD",
-                    "ALTER SYSTEM RESET primary_conninfo; SELECT pg_reload_conf();"};
-  const bool done = tell_everybody(cluster, go_on, role::none);
-  if (!done) throw start_error(fmt::format("could not resume replication in {}", cluster.topology));
+  if (!set_replication(cluster, true))
+    throw start_error(fmt::format("could not resume replication in {}", cluster.topology));
 }
 
 }  // namespace lockmark::local

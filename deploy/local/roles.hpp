@@ -15,6 +15,11 @@ namespace lockmark::local {
 // Whether it serves clients: sentinels only watch.
 bool serves(const server_info& server);
 
+bool is_follower(const cluster_info& cluster, const server_info& server);
+// Null and empty if there is none.
+const server_info* find_server(const cluster_info& cluster, const std::string& name);
+std::string first_of(const std::vector<std::string>& names);
+
 // The servers that lead now: the master that the sentinels agree on, the leader of an ensemble, the
 // writable servers; every independent server. Empty: there is none now.
 std::vector<std::string> leaders(const cluster_info& cluster);
@@ -36,11 +41,6 @@ bool can_cut_replication(std::string_view topology);
 
 // Masters stop sending to their replicas, whatever the roles; clients, sentinels and the bus of a
 // Redis Cluster notice nothing. Throws start_error.
-//
-// Redis: the replicas' connections are ended, and the ACL forbids new ones, which needs no proxies
-// and applies to any future master. MariaDB: the replicas' receiving threads are stopped.
-// PostgreSQL: the standbys forget where their primary is; a primary that waits for them then
-// acknowledges nothing.
 void cut_replication(const cluster_info& cluster);
 // Undoes it on every server that answers. Throws start_error if none does.
 void mend_replication(const cluster_info& cluster);

@@ -3,6 +3,7 @@
 
 #include <span>
 
+#include "deploy/local/fail_over.hpp"
 #include "deploy/local/topology.hpp"
 
 namespace lockmark::local {
@@ -19,6 +20,11 @@ struct server_kind {
   // returns nothing if the server does not reply.
   std::string_view with_followers{};
   std::optional<bool> (*leads)(const cluster_info&, const server_info&) = nullptr;
+  // The topologies whose replicas can be promoted and cut off. `replicate` tells one server to stop
+  // or resume replication, and returns whether it did.
+  std::string_view replicated{};
+  promotion (*fail_over)(const cluster_info&, std::string_view key) = nullptr;
+  bool (*replicate)(const cluster_info&, const server_info&, bool flows) = nullptr;
   // For its topologies of several servers. See roles.hpp.
   bool elects_leader = false;
   bool can_partition = false;

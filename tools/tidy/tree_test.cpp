@@ -117,7 +117,6 @@ constexpr auto may_name_backends = std::to_array<std::string_view>({
     "deploy/inject/local_injector.cpp",
     "deploy/local/ask.cpp",
     "deploy/local/ask.hpp",
-    "deploy/local/fail_over.cpp",
     "deploy/local/leader_crash.cpp",
     "deploy/local/probe.cpp",
     "deploy/local/probe.hpp",

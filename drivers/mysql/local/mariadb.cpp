@@ -159,7 +159,10 @@ server_kind mysql_servers() {
           .of_versions = {{"mysql", "one MySQL server with durable commits", single_mysql}},
           .count = count_mariadb,
           .with_followers = "mysql-replicated",
-          .leads = mariadb_leads};
+          .leads = mariadb_leads,
+          .replicated = "mysql-replicated",
+          .fail_over = mariadb_fail_over,
+          .replicate = mariadb_replicate};
 }
 
 }  // namespace lockmark::local

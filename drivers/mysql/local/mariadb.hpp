@@ -45,4 +45,7 @@ void add_mariadb_words(server_spec& server, const site& where, int id = 0);
 // "`mariadb`, as root through the socket of `server`"; the caller appends a statement.
 std::vector<std::string> mariadb_client(const site& where, const server_spec& server);
 
+promotion mariadb_fail_over(const cluster_info& cluster, std::string_view key);
+bool mariadb_replicate(const cluster_info& cluster, const server_info& server, bool flows);
+
 }  // namespace lockmark::local

@@ -196,7 +196,10 @@ server_kind postgres_servers() {
                       pooled_postgres}},
       .count = count_postgres,
       .with_followers = "postgres-replicated",
-      .leads = postgres_leads};
+      .leads = postgres_leads,
+      .replicated = "postgres-replicated",
+      .fail_over = postgres_fail_over,
+      .replicate = postgres_replicate};
 }
 
 }  // namespace lockmark::local

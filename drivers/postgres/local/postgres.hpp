@@ -52,4 +52,7 @@ std::vector<std::string> postgres_client(const site& where, const server_spec& s
 // Once it runs: the database and its users.
 command make_accounts(const site& where, const server_spec& server);
 
+promotion postgres_fail_over(const cluster_info& cluster, std::string_view key);
+bool postgres_replicate(const cluster_info& cluster, const server_info& server, bool flows);
+
 }  // namespace lockmark::local

@@ -4,6 +4,13 @@
 // supervisor promotes a standby; lockmark does not. The other one follows whichever is primary.
 #include <fmt/format.h>
 
+#include <charconv>
+#include <csignal>
+
+#include "deploy/local/ask.hpp"
+#include "deploy/local/error.hpp"
+#include "deploy/local/process.hpp"
+#include "deploy/local/roles.hpp"
 #include "deploy/local/settings.hpp"
 #include "drivers/postgres/local/postgres.hpp"
 #include "harness/base/lists.hpp"
@@ -48,6 +55,26 @@ command await_standbys(const site& where, const server_spec& primary) {
           {where.program("sh", "dash"), "-c", loop}};
 }
 
+// A primary that shuts down first gives its standbys all that it has written.
+void shut_down(const server_info& primary) {
+  const unique_fd process = hold_process(primary.pid);
+  if (process) send_signal(process, SIGINT);
+  if (!wait_until_ended(primary.pid, fail_over_limit)) {
+    throw start_error(fmt::format("{} did not shut down in time", primary.name));
+  }
+}
+
+// The number of bytes of its log that a standby has; nothing if it does not answer.
+std::optional<std::uint64_t> log_of(const cluster_info& cluster, const std::string& standby) {
+  const std::string said = ask_postgres(
+      cluster, *find_server(cluster, standby),
+      "SELECT (greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) - '0/0')::bigint;");
+  std::uint64_t bytes = 0;
+  const auto read = std::from_chars(said.data(), said.data() + said.size(), bytes);
+  if (read.ec != std::errc{}) return std::nullopt;
+  return bytes;
+}
+
 }  // namespace
 
 plan replicated_postgres(site& where) {
@@ -67,6 +94,37 @@ plan replicated_postgres(site& where) {
   result.after_start.push_back(await_standbys(where, servers[0]));
   result.target = account.target(servers);
   return result;
+}
+
+// The standby that has most of the log has every commit that was acknowledged; the others follow
+// it.
+promotion postgres_fail_over(const cluster_info& cluster, std::string_view) {
+  promotion done{first_of(leaders(cluster)), {}, {}};
+  const server_info* const primary = find_server(cluster, done.from);
+  const std::vector<std::string> standbys = followers(cluster);
+  done.ordered = real_clock{}.now();
+  if (primary != nullptr) shut_down(*primary);
+  std::optional<std::uint64_t> most;
+  for (const std::string& name : standbys) {
+    const auto bytes = log_of(cluster, name);
+    if (!bytes || (most && *bytes <= *most)) continue;
+    most = bytes;
+    done.to = name;
+  }
+  const server_info* const next = find_server(cluster, done.to);
+  if (next == nullptr) throw start_error("there is no reachable standby to promote");
+  if (!ask_postgres(cluster, *next, "SELECT pg_promote(true, 10);").starts_with("t")) {
+    throw start_error(fmt::format("{} could not be promoted to primary", next->name));
+  }
+  return done;
+}
+
+// A standby forgets where its primary is. A primary that waits for it then acknowledges nothing.
+bool postgres_replicate(const cluster_info& cluster, const server_info& server, bool flows) {
+  if (!flows && !is_follower(cluster, server)) return false;
+  const std::string change = flows ? "RESET primary_conninfo" : "SET primary_conninfo = ''";
+  return !ask_postgres(cluster, server, "ALTER SYSTEM " + change + "; SELECT pg_reload_conf();")
+              .empty();
 }
 
 }  // namespace lockmark::local

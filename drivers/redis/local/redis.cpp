@@ -99,7 +99,10 @@ server_kind redis_servers() {
            {"redis-tls", "one Redis server with TLS and password authentication", redis_tls}},
       .count = count_redis,
       .with_followers = "redis-sentinel redis-cluster*",
-      .leads = redis_leads};
+      .leads = redis_leads,
+      .replicated = "redis-sentinel redis-cluster",
+      .fail_over = redis_fail_over,
+      .replicate = redis_replicate};
 }
 
 }  // namespace lockmark::local

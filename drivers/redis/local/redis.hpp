@@ -20,4 +20,7 @@ void give_configuration(server_spec& server, const site& where, const std::strin
 // redis-cli, as a step of a plan.
 command redis_command(site& where, std::string purpose, int port, std::vector<std::string> words);
 
+promotion redis_fail_over(const cluster_info& cluster, std::string_view key);
+bool redis_replicate(const cluster_info& cluster, const server_info& server, bool flows);
+
 }  // namespace lockmark::local

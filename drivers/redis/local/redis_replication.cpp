@@ -1,36 +1,21 @@
-#include "deploy/local/fail_over.hpp"
-
+// Promotes and cuts off the replicas of Sentinel and Redis Cluster.
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
-#include <csignal>
 #include <functional>
-#include <optional>
-#include <sstream>
 
 #include "deploy/local/ask.hpp"
 #include "deploy/local/error.hpp"
-#include "deploy/local/process.hpp"
 #include "deploy/local/roles.hpp"
 #include "deploy/local/versions.hpp"
+#include "drivers/redis/local/redis.hpp"
 
 namespace lockmark::local {
 namespace {
 
 using namespace std::chrono_literals;
 
-constexpr duration fail_over_limit = 10s;
 constexpr duration order_again = 2s;
-
-const server_info* find(const cluster_info& cluster, const std::string& name) {
-  const auto found = std::ranges::find(cluster.servers, name, &server_info::name);
-  return found == cluster.servers.end() ? nullptr : &*found;
-}
-
-std::string first_of(const std::vector<std::string>& names) {
-  return names.empty() ? std::string{} : names.front();
-}
 
 // Without the line end; "nothing" if there was no answer.
 std::string spoken(const std::string& answer) {
@@ -56,7 +41,7 @@ promotion see_another(const std::string& from, time_point ordered,
 
 // The old master keeps granting until a sentinel demotes it.
 void see_it_follow(const cluster_info& cluster, const std::string& old) {
-  const server_info* const server = find(cluster, old);
+  const server_info* const server = find_server(cluster, old);
   if (server == nullptr) return;
   const bool follows = eventually(
       [server] {
@@ -132,7 +117,7 @@ int some_replica_of(const cluster_info& cluster, int master_port) {
 
 promotion in_cluster(const cluster_info& cluster, std::string_view key) {
   const std::string from = owner_of(cluster, key);
-  const server_info* const master = find(cluster, from);
+  const server_info* const master = find_server(cluster, from);
   if (master == nullptr)
     throw start_error("no cluster node reported which master owns the key's slot");
   const int port = some_replica_of(cluster, master->port);
@@ -161,112 +146,29 @@ promotion in_cluster(const cluster_info& cluster, std::string_view key) {
   });
 }
 
-std::string tell(const cluster_info& cluster, const server_info& server,
-                 std::string_view statements) {
-  const std::string said = ask_mariadb(cluster, server, statements);
-  if (said.empty()) {
-    throw start_error(fmt::format("{} failed to execute '{}'", server.name, statements));
-  }
-  return said.substr(0, said.find('\n'));
-}
-
-bool is_told(const cluster_info& cluster, const server_info& replica) {
-  return ask_mariadb(cluster, replica, "SHOW STATUS LIKE 'Slave_running'").find("ON") !=
-         std::string::npos;
-}
-
-// The replica executes everything received first: otherwise a released lock could come back.
-void catch_up(const cluster_info& cluster, const server_info& replica,
-              const std::string& position) {
-  if (!position.empty() && is_told(cluster, replica)) {
-    tell(cluster, replica, fmt::format("SELECT MASTER_GTID_WAIT('{}', 5)", position));
-  }
-  const bool done = eventually(
-      [&] {
-        return ask_mariadb(cluster, replica, "SHOW SLAVE STATUS").find("has read all relay log") !=
-               std::string::npos;
-      },
-      fail_over_limit);
-  if (!done)
-    throw start_error(
-        fmt::format("{} did not finish applying its relay log in time", replica.name));
-}
-
-promotion of_mariadb(const cluster_info& cluster) {
-  promotion done{first_of(leaders(cluster)), {}, {}};
-  const server_info* const master = find(cluster, done.from);
-  // The former master is read-only too, but follows nobody.
-  for (const std::string& name : followers(cluster)) {
-    const bool follows = ask_mariadb(cluster, *find(cluster, name), "SHOW SLAVE STATUS") != "\n";
-    if (done.to.empty() && follows) done.to = name;
-  }
-  const server_info* const next = find(cluster, done.to);
-  if (next == nullptr) throw start_error("there is no reachable replica to promote");
-  done.ordered = real_clock{}.now();
-  std::string position;
-  if (master != nullptr) {
-    position = tell(cluster, *master, "SET GLOBAL read_only=1; SELECT @@gtid_binlog_pos");
-  }
-  catch_up(cluster, *next, position);
-  tell(cluster, *next, "STOP SLAVE; RESET SLAVE ALL; SET GLOBAL read_only=0");
-  return done;
-}
-
-// A primary that shuts down first gives its standbys all that it has written.
-void shut_down(const server_info& primary) {
-  const unique_fd process = hold_process(primary.pid);
-  if (process) send_signal(process, SIGINT);
-  if (!wait_until_ended(primary.pid, fail_over_limit)) {
-    throw start_error(fmt::format("{} did not shut down in time", primary.name));
-  }
-}
-
-// The number of bytes of its log that a standby has; nothing if it does not answer.
-std::optional<std::uint64_t> log_of(const cluster_info& cluster, const std::string& standby) {
-  const std::string said = ask_postgres(
-      cluster, *find(cluster, standby),
-      "SELECT (greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) - '0/0')::bigint;");
-  std::uint64_t bytes = 0;
-  const auto read = std::from_chars(said.data(), said.data() + said.size(), bytes);
-  if (read.ec != std::errc{}) return std::nullopt;
-  return bytes;
-}
-
-// The standby that has most of the log has every commit that was acknowledged; the others follow
-// it.
-promotion of_postgres(const cluster_info& cluster) {
-  promotion done{first_of(leaders(cluster)), {}, {}};
-  const server_info* const primary = find(cluster, done.from);
-  const std::vector<std::string> standbys = followers(cluster);
-  done.ordered = real_clock{}.now();
-  if (primary != nullptr) shut_down(*primary);
-  std::optional<std::uint64_t> most;
-  for (const std::string& name : standbys) {
-    const auto bytes = log_of(cluster, name);
-    if (!bytes || (most && *bytes <= *most)) continue;
-    most = bytes;
-    done.to = name;
-  }
-  const server_info* const next = find(cluster, done.to);
-  if (next == nullptr) throw start_error("there is no reachable standby to promote");
-  if (!ask_postgres(cluster, *next, "SELECT pg_promote(true, 10);").starts_with("t")) {
-    throw start_error(fmt::format("{} could not be promoted to primary", next->name));
-  }
-  return done;
+verdict judge_two_lines(std::string_view answer) {
+  const auto first = answer.find("\r\n");
+  if (first == answer.npos) return verdict::more;
+  return answer.find("\r\n", first + 2) == answer.npos ? verdict::more : verdict::ready;
 }
 
 }  // namespace
 
-bool can_fail_over(std::string_view topology) {
-  return can_cut_replication(topology);
+// Sentinel: SENTINEL FAILOVER, which needs no agreement and does not stop the old master first.
+// Cluster: CLUSTER FAILOVER at a replica, which hands over at one point of the stream of writes,
+// and TAKEOVER if the master does not answer or the replica hears nothing from it.
+promotion redis_fail_over(const cluster_info& cluster, std::string_view key) {
+  if (kind_of(cluster.topology) == "redis-sentinel") return by_sentinel(cluster);
+  return in_cluster(cluster, key);
 }
 
-promotion fail_over(const cluster_info& cluster, std::string_view key) {
-  const std::string kind = kind_of(cluster.topology);
-  if (kind == "redis-sentinel") return by_sentinel(cluster);
-  if (kind == "redis-cluster") return in_cluster(cluster, key);
-  if (kind == "postgres-replicated") return of_postgres(cluster);
-  return of_mariadb(cluster);
+// The replicas' connections are ended, and the ACL forbids new ones. This needs no proxies and
+// applies to any future master.
+bool redis_replicate(const cluster_info&, const server_info& server, bool flows) {
+  const char* const commands =
+      flows ? "ACL SETUSER default +psync +sync\r\nPING\r\n"
+            : "ACL SETUSER default -psync -sync\r\nCLIENT KILL TYPE replica\r\n";
+  return answer_of({commands, judge_two_lines}, server.port, patience).starts_with("+OK");
 }
 
 }  // namespace lockmark::local
