@@ -44,7 +44,7 @@ void add_pieces(std::string_view word, std::vector<std::string>& pieces) {
   }
 }
 
-bool has_file(std::string_view word) {
+bool is_existing_file(std::string_view word) {
   return is_plain(word) && access(std::string(word).c_str(), F_OK) == 0;
 }
 
@@ -123,7 +123,7 @@ std::string shown_command(std::string_view command) {
     const std::string word(take_word(command));
     // An existing file is no secret: in "python3 my_lock.py" the script is the program.
     std::string_view rest = command;
-    if (!has_file(word) && !(is_launcher_word(word) && has_file(take_word(rest)))) {
+    if (!is_existing_file(word) && !(is_launcher_word(word) && is_existing_file(take_word(rest)))) {
       return shown.append(" ").append(hidden);
     }
     shown += " " + word;

@@ -69,8 +69,8 @@ double shorter_hold_s(const key_demand& keys, double rate_per_s, double share,
   double occupied_s = share * (keys.groups.front().hold_s + overhead_s);
   if (!lock.polls) {
     const double model_share = operating_share * key_limit_per_s(keys, lock) / rate_per_s;
-    const double model_error = std::max(1.0, model_share / share);
-    occupied_s = std::max(occupied_s, fitting_hold_s(keys, model_error * rate_per_s));
+    const double model_factor = std::max(1.0, model_share / share);
+    occupied_s = std::max(occupied_s, fitting_hold_s(keys, model_factor * rate_per_s));
   }
   return std::max(0.0, occupied_s - overhead_s);
 }
