@@ -9,6 +9,7 @@ lockmark_library(lm_cluster_watch OPTIMIZE O2
 lockmark_test(cluster_watch_test SOURCES cluster_watch_test.cpp USES lm_cluster_watch LABELS unit)
 # Each folder with a backend.hpp is a backend, whose locks are in the library lm_FOLDER.
 add_library(lm_backends INTERFACE)
+target_link_libraries(lm_backends INTERFACE lm_connection_string lm_framing lm_local)
 backend_sources(descriptions backend.hpp)
 foreach(description IN LISTS descriptions)
   cmake_path(GET description PARENT_PATH folder)
@@ -31,5 +32,4 @@ lockmark_test(connection_string_test
   SOURCES connection_string_test.cpp connection_string_property_test.cpp
   USES lm_connection_string LABELS unit)
 lockmark_fuzz(connection_string_fuzz SOURCES connection_string_fuzz.cpp FUZZES lm_connection_string)
-lockmark_test(backends_test SOURCES backends_test.cpp
-  USES lm_backends lm_connection_string lm_framing lm_local LABELS unit)
+lockmark_test(backends_test SOURCES backends_test.cpp USES lm_backends LABELS unit)

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <cmath>
+#include <limits>
 
 #include "harness/metrics/testing/result_pages.hpp"
 
@@ -13,6 +13,8 @@ namespace {
 
 using testing::IsEmpty;
 using testing::SizeIs;
+
+constexpr double unbounded = std::numeric_limits<double>::infinity();
 
 report::row run_with(const std::string& name, double tps, double violations = 0) {
   static const report::row sample = sample_row();
