@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154,SC2034  # launch and java.sh set and use the variables
 # Finds the Maven project of an adapter, and the files that its build reads.
-# lockmark embeds this file and calls print_maven_inputs; see drivers/exec/sources/project_query.hpp.
+# lockmark embeds this file and calls print_maven_inputs (drivers/exec/sources).
 
 # Anybody can put a POM into a folder such as /tmp.
 may_be_project() {

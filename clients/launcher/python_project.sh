@@ -1,6 +1,6 @@
 # shellcheck shell=bash disable=SC2154  # launch sets the variables
 # Finds the project of a Python adapter.
-# lockmark embeds this file and calls print_python_project; see drivers/exec/sources/project_query.hpp.
+# lockmark embeds this file and calls print_python_project (drivers/exec/sources).
 
 # Moves $place to its parent, unless that is a home folder, a shared one such as /tmp, or outside
 # an agent's copy of the adapter.

@@ -32,8 +32,10 @@ const std::vector<reserved_decision>& reserved_decisions() {
        {"harness/verdict/"},
        "ask the run's ledger whether the lock held: use row::lock_state()"},
       {{"return 1;", "return 3;", "? 1 : 3", "? 3 : 0"},
-       // program.cpp handles exceptions, and table_lines.cpp returns a count.
-       {"harness/", "program/program.cpp", "studies/table/table_lines.cpp"},
+       // program.cpp handles exceptions, and the others return counts and numbers.
+       {"harness/", "program/program.cpp", "studies/audit/stage/", "studies/audit/tally.cpp",
+        "studies/capacity/search/", "studies/gate/decision/", "studies/gate/evidence/",
+        "studies/table/table_lines.cpp"},
        "a command's exit status is that of its verdict: record an obligation instead"},
   };
   return table;
