@@ -12,9 +12,8 @@ namespace lockmark {
 template <std::integral Number, int Base = 10>
 std::optional<Number> whole_number(std::string_view text) {
   Number n{};
-  const char* const end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, n, Base);
-  if (error != std::errc{} || stop != end) return std::nullopt;
+  const auto [stop, error] = std::from_chars(text.data(), text.data() + text.size(), n, Base);
+  if (error != std::errc{} || stop != text.data() + text.size()) return std::nullopt;
   return n;
 }
 

@@ -1,4 +1,5 @@
 // lockmark init: writes an example adapter.
+#include <CLI/CLI.hpp>
 #include <memory>
 
 #include "drivers/exec/sources/adapter_files.hpp"

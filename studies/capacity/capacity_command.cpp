@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "deploy/local/error.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"

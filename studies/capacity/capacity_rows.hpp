@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "runner/jobs/catalogue.hpp"
 #include "runner/jobs/jobs.hpp"
 #include "runner/servers/resolved_target.hpp"
 #include "studies/capacity/capacity_options.hpp"

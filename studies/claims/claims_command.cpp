@@ -43,6 +43,7 @@ bool wanted(const claims_options& g, const claims::claim& c) {
 std::vector<claims::claim> chosen(const claims_options& g) {
   auto all = claims::read_claims(workloads::shipped_claims(), "claims.yaml");
   std::vector<std::string> ids;
+  ids.reserve(all.size());
   for (const auto& c : all) ids.push_back(c.id);
   std::erase_if(all, [&](const claims::claim& c) { return !wanted(g, c); });
   if (all.empty()) {

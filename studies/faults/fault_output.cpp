@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <string_view>
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"

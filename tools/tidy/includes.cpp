@@ -17,10 +17,10 @@ using names = std::vector<std::string_view>;
 // `allowed_in_tests`).
 struct direction {
   names in;
-  names except;
+  names except{};
   names forbidden;
-  names allowed;
-  names allowed_in_tests;
+  names allowed{};
+  names allowed_in_tests{};
   std::string_view instead;
 };
 
@@ -28,25 +28,19 @@ struct direction {
 const std::vector<direction>& directions() {
   static const std::vector<direction> table = {
       {.in = {"harness/"},
-       .except = {},
        .forbidden = {"drivers/", "workloads/", "deploy/"},
-       .allowed = {},
        .allowed_in_tests = {"drivers/memory/", "drivers/faulty/", "drivers/combined.hpp",
                             "workloads/"},
        .instead = "the harness knows no backend and no workload: go through harness/driver.hpp or "
                   "harness/workload.hpp; only the runner names them"},
       {.in = {"harness/time/", "harness/pace/", "harness/stats/", "harness/check/",
               "harness/config/"},
-       .except = {},
        .forbidden = {"harness/async/", "harness/run/", "harness/load/", "harness/measure/",
                      "harness/participants/", "harness/result/", "harness/driver.hpp",
                      "harness/workload.hpp", "asio"},
-       .allowed = {},
-       .allowed_in_tests = {},
        .instead = "this part runs without an event loop: take values, and leave waiting to "
                   "harness/run"},
       {.in = {"workloads/"},
-       .except = {},
        .forbidden = {"harness/", "drivers/", "deploy/"},
        .allowed = {"harness/workload.hpp", "harness/driver.hpp", "harness/features.hpp",
                    "harness/outcome.hpp", "harness/async/", "harness/base/"},
@@ -54,7 +48,6 @@ const std::vector<direction>& directions() {
        .instead =
            "a workload sees the contracts only: harness/workload.hpp and harness/driver.hpp"},
       {.in = {"drivers/"},
-       .except = {},
        .forbidden = {"harness/", "workloads/", "deploy/"},
        .allowed = {"harness/driver.hpp", "harness/features.hpp", "harness/outcome.hpp",
                    "harness/async/", "harness/base/", "harness/config/target.hpp",
@@ -70,15 +63,12 @@ const std::vector<direction>& directions() {
        .except = {"deploy/inject/"},
        .forbidden = {"harness/", "drivers/", "workloads/", "deploy/inject/"},
        .allowed = {"harness/base/", "harness/templates/", "harness/time/", "harness/unique_fd.hpp"},
-       .allowed_in_tests = {},
        .instead = "deploy starts servers and knows nothing of locks: harness/base, templates and "
                   "time are all it uses"},
       {.in = {"deploy/inject/"},
-       .except = {},
        .forbidden = {"harness/", "drivers/", "workloads/"},
        .allowed = {"harness/async/", "harness/base/", "harness/config/", "harness/driver.hpp",
                    "harness/faults/"},
-       .allowed_in_tests = {},
        .instead = "it brings faults upon servers: it sees those and what harness/faults asks for, "
                   "and no lock"},
   };
@@ -89,30 +79,22 @@ const std::vector<direction>& directions() {
 const std::vector<direction>& directions_at_the_edges() {
   static const std::vector<direction> table = {
       {.in = {"harness/base/"},
-       .except = {},
        .forbidden = {"harness/", "asio"},
        .allowed = {"harness/base/", "harness/unique_fd.hpp"},
-       .allowed_in_tests = {},
        .instead = "everybody uses harness/base, so it uses nobody"},
       {.in = {"harness/", "drivers/", "workloads/", "deploy/"},
        .except = {"harness/metrics/"},
        .forbidden = {"harness/metrics/", "prometheus/", "curl/"},
-       .allowed = {},
-       .allowed_in_tests = {},
        .instead = "nothing that runs knows who watches it: the program gives harness/metrics what "
                   "setup::on_live brings"},
       {.in = {"harness/", "drivers/", "workloads/", "deploy/"},
        .except = {"harness/agents/"},
        .forbidden = {"harness/agents/", "grpc"},
-       .allowed = {},
-       .allowed_in_tests = {},
        .instead = "a run does not know where its workers are: the program gives it a worker pool"},
       {.in = {"harness/metrics/"},
-       .except = {},
        .forbidden = {"harness/async/", "harness/report/", "asio"},
        .allowed = {"harness/report/figures.hpp", "harness/report/formats.hpp",
                    "harness/report/row.hpp", "harness/report/cross_check.hpp"},
-       .allowed_in_tests = {},
        .instead = "metrics show the results of runs and commands, and do nothing else"},
   };
   return table;
@@ -122,28 +104,17 @@ const std::vector<direction>& directions_at_the_edges() {
 const std::vector<direction>& directions_between_layers() {
   static const std::vector<direction> table = {
       {.in = {"harness/", "drivers/", "workloads/", "deploy/", "runner/", "studies/"},
-       .except = {},
        .forbidden = {"program/"},
-       .allowed = {},
-       .allowed_in_tests = {},
        .instead = "the program parses options and connects the parts: take values instead"},
       {.in = {"harness/", "workloads/", "deploy/", "runner/"},
-       .except = {},
        .forbidden = {"studies/"},
-       .allowed = {},
-       .allowed_in_tests = {},
        .instead = "only the program uses a study"},
       {.in = {"drivers/"},
-       .except = {},
        .forbidden = {"studies/", "tests/"},
-       .allowed = {},
        .allowed_in_tests = {"studies/audit/stage/message_proxy.hpp", "tests/conformance/"},
        .instead = "only a driver's tests use the audit and the conformance suite"},
       {.in = {"harness/", "drivers/", "workloads/", "deploy/"},
-       .except = {},
        .forbidden = {"runner/"},
-       .allowed = {},
-       .allowed_in_tests = {},
        .instead = "the runner connects these parts, so they cannot use it"},
   };
   return table;
