@@ -6,6 +6,8 @@
 #include <chrono>
 #include <optional>
 
+#include "harness/base/lists.hpp"
+#include "harness/external_session.hpp"
 #include "harness/faults/kind.hpp"
 
 namespace lockmark::run {
@@ -46,9 +48,17 @@ std::optional<time_point> first_overlap(const result& r) {
   return first;
 }
 
-// A lease that ends while its lock is held explains an overlap without any failover.
-bool outlasts_lease(const check::violation& v, const config::job& job) {
-  return duration{v.second.granted_ns - v.first.granted_ns} >= job.lease * 9 / 10;
+bool renews_leases(const result& r) {
+  return r.job.renew || found_in(r.job.options, "watchdog") == "true" ||
+         declared_in(r.server_is).has_watchdog;
+}
+
+// A lease that ends while its lock is held explains an overlap without any failover. A client may
+// notice its grant late, so a hold that is too long counts wherever the overlap begins.
+bool outlasts_lease(const check::violation& v, const result& r) {
+  const duration held{v.first.release_sent_ns - v.first.granted_ns};
+  if (!renews_leases(r) && held >= r.job.lease) return true;
+  return duration{v.second.granted_ns - v.first.granted_ns} >= r.job.lease * 9 / 10;
 }
 
 // The first sighting of a second server can look like a failover.
@@ -69,7 +79,7 @@ std::optional<message> cause_of_violations(
   if (std::ranges::any_of(r.faults, [](const fault_finding& f) { return f.violations > 0; })) {
     return std::nullopt;
   }
-  const auto is_expiry = [&](const check::violation& v) { return outlasts_lease(v, r.job); };
+  const auto is_expiry = [&](const check::violation& v) { return outlasts_lease(v, r); };
   if (first && std::ranges::all_of(r.found.violations, is_expiry)) return std::nullopt;
   for (const housekeeping::cluster_change& change : changes) {
     if (change.kind != "failover") continue;

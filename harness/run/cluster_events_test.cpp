@@ -34,6 +34,21 @@ TEST(cluster_events, a_failover_explains_reconnections_and_keeps_the_run_valid) 
   EXPECT_THAT(r.cluster.unproven, IsEmpty());
 }
 
+TEST(cluster_events, a_failover_is_blamed_only_for_holds_within_their_lease) {
+  constexpr std::int64_t ms = 1'000'000;
+  result r = complete_result();
+  r.job.lease = std::chrono::milliseconds{20};
+  r.found.certain_violations = 1;
+  r.found.violations = {{.first = {.granted_ns = 0, .release_sent_ns = 50 * ms},
+                         .second = {.granted_ns = 12 * ms},
+                         .certain = true}};
+  add_cluster_changes(r, {change_of_kind("failover")}, {}, false);
+  EXPECT_FALSE(r.cluster.cause);
+  r.found.violations[0].first.release_sent_ns = 15 * ms;
+  add_cluster_changes(r, {change_of_kind("failover")}, {}, false);
+  EXPECT_EQ(r.cluster.cause.value_or("").id, "cause_failover");
+}
+
 TEST(cluster_events, reconnections_without_a_cause_leave_the_cluster_unproven) {
   result r = complete_result();
   add_cluster_changes(r, {}, {}, false);
