@@ -84,7 +84,8 @@ include(deploy/package/static.cmake)
 
 foreach(folder IN ITEMS
     harness/base harness/templates
-    harness/time harness/stats harness/check harness/config harness/trace harness/pace
+    harness/time harness/stats harness/check harness/waits
+    harness/config harness/trace harness/pace
     harness/async harness/verdict
     harness/housekeeping harness/doctor
     harness/faults harness/measure harness/load harness/result harness/run harness/participants

@@ -24,9 +24,8 @@ key_times handoffs::times(std::int64_t until_ns) {
   return times_;
 }
 
-bool handoffs::began(const event& e) {
-  key_state& k = advance(e);
-  return ++k.waiters > 1 || k.holder != none;
+void handoffs::began(const event& e) {
+  ++advance(e).waiters;
 }
 
 void handoffs::ended(const event& e) {

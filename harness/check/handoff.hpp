@@ -34,8 +34,7 @@ class handoffs {
   explicit handoffs(std::size_t keys, bool clocks_differ = false)
       : keys_(keys), clocks_differ_(clocks_differ) {}
 
-  // Returns whether another client held or wanted the key.
-  bool began(const event& e);
+  void began(const event& e);
   void ended(const event& e);
   handoff granted(const event& e);
   void released(const event& e);

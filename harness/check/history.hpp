@@ -21,10 +21,11 @@ enum class event_kind : std::uint8_t {
   granted,    // the client learnt that it holds the key; token
   committed,  // optimistic: the commit was confirmed; token = the version it replaced
   doubtful,   // optimistic: a commit in doubt; token = the version it would replace
-  answered,   // a release ended; token = the answer; `done` is noted only for --history
+  answered,   // a release ended; token = the answer; see actor::next_event_marks
   refused,    // a try was answered without a grant; token = the refusal
   promised,   // the holder will leave the resource alone from a time on; token = that time, in ns
   narrowed,   // its source leaves out more keys from now on; token = the limit (key_sample.hpp)
+  pooled,     // token = 1: the attempt starts to wait for a pooled connection; 0: it stops
 };
 
 // How a call ended; the token of some events.

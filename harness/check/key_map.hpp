@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <unordered_map>
+#include <utility>
 #include <vector>
 
 namespace lockmark::check {
@@ -15,7 +16,7 @@ class key_map {
  public:
   explicit key_map(std::size_t keys) : dense_(keys <= max_dense_keys ? keys : 0) {}
 
-  State& operator[](std::uint32_t key) { return dense_.empty() ? sparse_[key] : dense_[key]; }
+  State& operator[](std::uint32_t key) { return dense_.empty() ? find_or_add(key) : dense_[key]; }
   // REQUIRES: the key has been used.
   const State& operator[](std::uint32_t key) const {
     return dense_.empty() ? sparse_.at(key) : dense_[key];
@@ -28,7 +29,12 @@ class key_map {
     return found == sparse_.end() ? nullptr : &found->second;
   }
 
-  void erase(std::uint32_t key) { sparse_.erase(key); }
+  void erase(std::uint32_t key) {
+    auto node = sparse_.extract(key);
+    if (node.empty()) return;
+    node.mapped() = State{};
+    spare_.push_back(std::move(node));
+  }
 
   // Calls visit(key, state) in no particular order.
   template <class Visit>
@@ -43,8 +49,20 @@ class key_map {
   }
 
  private:
+  using sparse_map = std::unordered_map<std::uint32_t, State>;
+
+  State& find_or_add(std::uint32_t key) {
+    if (const auto found = sparse_.find(key); found != sparse_.end()) return found->second;
+    if (spare_.empty()) return sparse_[key];
+    spare_.back().key() = key;
+    State& added = sparse_.insert(std::move(spare_.back())).position->second;
+    spare_.pop_back();
+    return added;
+  }
+
   std::vector<State> dense_;
-  std::unordered_map<std::uint32_t, State> sparse_;
+  sparse_map sparse_;
+  std::vector<typename sparse_map::node_type> spare_;  // erased entries, to save allocations
 };
 
 }  // namespace lockmark::check
