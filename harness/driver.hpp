@@ -182,6 +182,9 @@ struct instance {
   connection_mode connections{};
   // Called on the session's loop with the time that each request waited for a pooled connection.
   std::function<void(duration waited)> on_pool_wait = [](duration) {};
+  // Called when a request of this client starts and stops waiting for a pooled connection.
+  std::function<void(std::uint32_t client, bool is_waiting)> on_pool_queue = [](std::uint32_t,
+                                                                                bool) {};
   duration lease{};  // of every request, for libraries that fix it when they connect; 0: unknown
 };
 
@@ -224,7 +227,7 @@ using description = std::vector<std::pair<std::string, std::string>>;
 // Server-side counters, totals since the server started: ("commands", 1234), ("cmd.evalsha", 12).
 // Two groups of counters measure how busy each server is, in microseconds: "cpu_us.SERVER" for a
 // server that runs commands on one thread, and "fsync_us.SERVER" for the time spent syncing its
-// log.
+// log. "now.connections", "now.subscriptions" and "now.watches" are current levels, not totals.
 using server_counters = std::map<std::string, std::uint64_t>;
 
 class driver {

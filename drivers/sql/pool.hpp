@@ -59,7 +59,7 @@ class pool {
   // `unavailable` if the login fails. Throws no_server if retrying cannot help.
   task<outcome<connection*>> borrow(std::uint32_t client, time_point deadline) {
     if (is_bounded()) {
-      const bool admitted = co_await wait_for_turn(deadline);
+      const bool admitted = co_await wait_for_turn(client, deadline);
       if (!admitted) co_return refusal::deadline;
     }
     slot& s = idle_slot(client);
@@ -121,14 +121,16 @@ class pool {
     return slots_[is_bounded() ? 0 : client];
   }
 
-  task<bool> wait_for_turn(time_point deadline) {
+  task<bool> wait_for_turn(std::uint32_t client, time_point deadline) {
     if (available_ > 0) {
       --available_;
       who_.on_pool_wait({});
       co_return true;
     }
     const time_point since = loop_.now();
+    who_.on_pool_queue(client, true);
     const bool woken = co_await waiters_.wait_until(deadline);
+    who_.on_pool_queue(client, false);
     const time_point now = loop_.now();
     who_.on_pool_wait(now - since);
     if (woken && now >= deadline) pass_turn();

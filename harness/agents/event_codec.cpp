@@ -63,7 +63,7 @@ std::vector<event> read_events(const wire::Events& from,
   for (int i = 0; i < size; ++i) {
     at += static_cast<std::uint64_t>(from.after_ns(i));
     const std::uint32_t kind = from.kind(i);
-    if ((kind & kinds) > static_cast<std::uint32_t>(event_kind::narrowed)) {
+    if ((kind & kinds) > static_cast<std::uint32_t>(event_kind::pooled)) {
       throw std::runtime_error("an event has an unknown type");
     }
     event e;

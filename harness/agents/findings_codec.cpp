@@ -103,6 +103,8 @@ void write_findings(const run::local_findings& from, wire::Findings& to) {
     out.set_reentered(s.reentered);
     out.set_abandoned(s.abandoned);
   }
+  const std::vector<double> waits = f.waits.sums();
+  to.mutable_waits()->Add(waits.begin(), waits.end());
   write_clients(f.clients, to);
   write_coverage(f.coverage, *to.mutable_coverage());
 }
@@ -145,6 +147,7 @@ run::local_findings read_findings(const wire::Findings& from, std::size_t client
                           .reentered = s.reentered(),
                           .abandoned = s.abandoned()});
   }
+  if (from.waits_size() > 0) f.waits.add_sums({from.waits().begin(), from.waits().end()});
   f.clients = read_clients(from);
   if (from.has_coverage()) f.coverage = read_coverage(from.coverage(), ours);
   return to;

@@ -38,6 +38,7 @@ actor::actor(const stage& s, session& lock, std::uint32_t number, std::uint32_t 
       lock_(lock),
       number_(number),
       within_(within),
+      notes_answers_(s.notes_answers || s.job.arrives_by_rate() || !s.job.think.always_zero()),
       random_(s.job.seed, number),
       wake_(s.where) {}
 
@@ -113,6 +114,10 @@ void actor::give_up() {
   if (stage_.lock_has.has(feature::optimistic)) note(check::event_kind::doubtful, now, token_);
   finish(now);
   in_attempt_ = false;
+}
+
+void actor::waits_for_pool(bool is_waiting) {
+  if (in_flight_ && !holding_) note(check::event_kind::pooled, current_time(), is_waiting ? 1 : 0);
 }
 
 void actor::count_failed_time(time_point since) {
@@ -346,6 +351,14 @@ request actor::giving_back() {
   return prompt_request(release_sent_);
 }
 
+// In a closed loop without think time, the client's next attempt begins as its release ends. The
+// checker takes that event for the end of the release, which saves one in four at the highest
+// rates.
+bool actor::next_event_marks(time_point release_end) const {
+  return !notes_answers_ && !stage_.log.is_sampling() &&
+         to_ns(release_end) < stage_.window.end_ns.load(std::memory_order_relaxed);
+}
+
 void actor::gave_back(const outcome<nothing>& answer) {
   const time_point now = current_time();
   record(series::release, now - release_sent_);
@@ -358,7 +371,7 @@ void actor::gave_back(const outcome<nothing>& answer) {
   } else if (answer.refused()) {
     count(counter::release_not_owner);
   }
-  if (stage_.notes_answers || !answer.done()) {
+  if (!answer.done() || !next_event_marks(now)) {
     count_error("release", answer);
     note(check::event_kind::answered, now,
          answer.done()      ? check::answer::done

@@ -1,7 +1,7 @@
 // One simulated client: stamps, counts and notes the reports of its workload.
 //
 // The hot path of the harness: a complete cycle takes five clock reads, four histogram counts and
-// three events, no allocation and no lock.
+// three or four events, no allocation and no lock.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +32,7 @@ struct stage {
   run::gauges& gauges;
   run::recorder& recorder;
   attempt_log& log;
-  bool notes_answers = false;     // of confirmed releases; only for a history of the run
+  bool notes_answers = false;     // of all confirmed releases, for a history of the run
   check::guard* guard = nullptr;  // the resource that holders read and write; null: none
   pace::share mine{};
   mutable std::uint64_t unique_keys = 0;  // used so far by this worker
@@ -68,6 +68,8 @@ class actor final : public client {
   void end();
   // A driver call threw: the client's hold or wait is over.
   void give_up();
+  // A request of the client starts or stops waiting for a pooled connection.
+  void waits_for_pool(bool is_waiting);
   // Counts the time from `since` until now as lost to a failed call.
   void count_failed_time(time_point since);
 
@@ -112,6 +114,7 @@ class actor final : public client {
   void note(check::event_kind kind, time_point at, check::answer how);
   void note_grant(duration pipe, bool guarded);
   void note_release(time_point at, bool guarded);
+  bool next_event_marks(time_point release_end) const;
   void promise(time_point at);
   bool must_stop(time_point now) const;
   task<void> renew(time_point due);
@@ -150,6 +153,7 @@ class actor final : public client {
   session& lock_;
   const std::uint32_t number_;
   const std::uint32_t within_;
+  const bool notes_answers_;
   stats::random_source random_;
   signal wake_;
   plan plan_;

@@ -266,6 +266,9 @@ task<void> worker::open_session(std::size_t n) {
     if (setup_.window.contains(to_ns(loop_.now())))
       recorder_.record(series::pool_wait, waited.count());
   };
+  who.on_pool_queue = [this, first = n * clients](std::uint32_t client, bool is_waiting) {
+    if (first + client < slots_.size()) slots_[first + client]->who.waits_for_pool(is_waiting);
+  };
   const std::uint32_t turns = (clients + who.logins - 1) / who.logins;
   const time_point by = loop_.now() + turns * setup_.login_within;
   try {

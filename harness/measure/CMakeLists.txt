@@ -1,11 +1,14 @@
 lockmark_library(lm_measure OPTIMIZE O2 ALSO_IN_DEBUG
   SOURCES attempt_log.cpp cgroup.cpp cpu_meter.cpp cpu_model.cpp error_counts.cpp
     fault_findings.cpp gap_finder.cpp hiccup.cpp history_checker.cpp history_reader.cpp host.cpp
-    local_findings.cpp proc_files.cpp run_processes.cpp stage_meter.cpp validity.cpp
-  USES lm_async lm_base lm_check lm_config lm_faults lm_stats fmt::fmt)
+    local_findings.cpp logged_errors.cpp proc_files.cpp resources.cpp run_processes.cpp
+    stage_meter.cpp validity.cpp
+  USES lm_async lm_base lm_check lm_config lm_faults lm_stats lm_waits fmt::fmt)
 lockmark_test(measure_test
   SOURCES cgroup_test.cpp cpu_meter_test.cpp cpu_model_test.cpp fault_findings_test.cpp
-    history_checker_test.cpp many_keys_test.cpp proc_files_test.cpp sampled_keys_test.cpp
-    stage_meter_test.cpp validity_test.cpp
+    history_checker_test.cpp logged_errors_test.cpp many_keys_test.cpp proc_files_test.cpp
+    resources_test.cpp sampled_keys_test.cpp stage_meter_test.cpp validity_test.cpp
   USES lm_measure LABELS unit)
 lockmark_fuzz(proc_files_fuzz SOURCES proc_files_fuzz.cpp proc_files.cpp LONGEST 256)
+lockmark_fuzz(logged_errors_fuzz SOURCES logged_errors_fuzz.cpp logged_errors.cpp error_counts.cpp
+  USES lm_base LONGEST 512)

@@ -66,6 +66,9 @@ class attempt_log {
     if (e.kind != check::event_kind::refused || admits(e)) journal_.note(e);
   }
 
+  // Whether the next attempt of a client may have no events.
+  bool is_sampling() const { return !sample_.is_whole(); }
+
   // The client will not finish its attempt.
   void abandon(const client& c);
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "harness/measure/attempt_log.hpp"
+#include "harness/outcome.hpp"
 
 namespace lockmark::run {
 
@@ -28,6 +29,7 @@ history_checker::history_checker(const shape& s, const window& w)
       tokens_(s.keys, s.clients, s.mixes_readers ? 0 : s.holders, s.clocks),
       updates_(s.keys),
       handoffs_(s.keys, s.clocks != nullptr),
+      waits_({s.keys, s.clients, s.clients_per_instance, s.holders, s.mixes_readers}),
       blocked_(s.keys, s.clients),
       fairness_(s.keys),
       attempts_(s.clients),
@@ -47,6 +49,7 @@ void history_checker::cross_edges(std::int64_t at_ns) {
     before_window_ = handoffs_.times(start_ns);
     gaps_.begin(start_ns);
     exclusion_.window_begins(start_ns);
+    waits_.window_began();
   }
   if (in_window_ && at_ns >= end_ns) {
     in_window_ = false;
@@ -57,6 +60,7 @@ void history_checker::cross_edges(std::int64_t at_ns) {
 
 void history_checker::end_of_window(std::int64_t at_ns) {
   gaps_.grant(at_ns);
+  waits_.window_ended();
   const check::key_times all = handoffs_.times(at_ns);
   found_.held_ns = all.held_ns - before_window_.held_ns;
   found_.idle_while_wanted_ns = all.idle_while_wanted_ns - before_window_.idle_while_wanted_ns;
@@ -69,6 +73,7 @@ void history_checker::forget_idle_keys() {
     exclusion_.forget(key);
     exposure_.forget(key);
     handoffs_.forget(key);
+    waits_.forget(key);
     blocked_.forget(key);
     if (shape_.keys > small_key_space) updates_.forget(key);
     if (log_) log_->forget(key);
@@ -93,6 +98,7 @@ bool history_checker::see(const event& e) {
                            .open = true,
                            .key = e.key,
                            .began_checked = checked};
+    if (!checked) waits_.release_ended(e);
   }
   if (checked) check_event(e);
   count(e, checked);
@@ -134,13 +140,22 @@ void history_checker::drop_attempt(std::uint32_t client) {
     exposure_.released(last);
     exclusion_.released(last);
     handoffs_.released(last);
+    waits_.released(last);
+    waits_.release_ended(last);
   } else {
     exposure_.ended(last);
     handoffs_.ended(last);
+    waits_.ended(last, 0);
   }
 }
 
 void history_checker::check_event(const event& e) {
+  // Only the wait profile needs these two.
+  if (e.kind == event_kind::pooled) return waits_.pool_changed(e);
+  if (e.kind == event_kind::answered) {
+    waits_.release_ended(e);
+    if (static_cast<check::answer>(e.token) == check::answer::done) return;
+  }
   if (idle_) {
     if (idle_->sweep_is_due()) forget_idle_keys();
     idle_->see(e);
@@ -155,13 +170,13 @@ void history_checker::check_event(const event& e) {
     case event_kind::committed:
       updates_.committed(e);
       exposure_.ended(e);
+      waits_.ended(e, weight_of(e));
       return check_grant(e);
     case event_kind::doubtful: return updates_.doubtful(e);
-    case event_kind::answered:
-      if (static_cast<check::answer>(e.token) == check::answer::done) return;
-      return tokens_.release_unconfirmed(e, attempts_[e.client].token);
-    case event_kind::refused: return exposure_.refused(e);
+    case event_kind::answered: return tokens_.release_unconfirmed(e, attempts_[e.client].token);
+    case event_kind::refused: return refused(e);
     case event_kind::promised: return exclusion_.promised(e);
+    case event_kind::pooled:
     case event_kind::narrowed: return;
   }
 }
@@ -176,10 +191,10 @@ void history_checker::count(const event& e, bool checked) {
     case event_kind::began: return change_in_flight(e.at_ns, +1);
     case event_kind::granted:
       attempts_[e.client].holding = true;
-      count_outcome(e, checked);
+      count_outcome(e);
       return count_grant(e, checked);
     case event_kind::committed: count_grant(e, checked); [[fallthrough]];
-    case event_kind::ended: count_outcome(e, checked); return change_in_flight(e.at_ns, -1);
+    case event_kind::ended: count_outcome(e); return change_in_flight(e.at_ns, -1);
     case event_kind::died: ++found_.orphaned; [[fallthrough]];
     case event_kind::released:
       attempts_[e.client].holding = false;
@@ -205,7 +220,8 @@ void history_checker::add(const unchecked_attempts& totals) {
 }
 
 void history_checker::began(const event& e) {
-  attempts_[e.client].contended = handoffs_.began(e) && shape_.holders > 0 && !e.shared;
+  handoffs_.began(e);
+  waits_.began(e);
   tokens_.began(e);
   exposure_.began(e);
   if (log_) log_->began(e);
@@ -213,22 +229,30 @@ void history_checker::began(const event& e) {
 
 void history_checker::ended(const event& e) {
   handoffs_.ended(e);
+  waits_.ended(e, weight_of(e));
   exposure_.ended(e);
   if (log_) log_->ended(e);
 }
 
+void history_checker::refused(const event& e) {
+  exposure_.refused(e);
+  if (static_cast<refusal>(e.token) == refusal::conflict) waits_.conflicted(e);
+}
+
+// The number of counted attempts that the one which ends with this event stands for.
+double history_checker::weight_of(const event& e) const {
+  if (e.cut || !window_.contains(attempts_[e.client].due_ns)) return 0;
+  return sample_.is_whole() ? 1 : sample_.weight(e.key);
+}
+
 // As the totals count it. What was in flight when its process died is nobody's failure.
-void history_checker::count_outcome(const event& e, bool checked) {
+void history_checker::count_outcome(const event& e) {
   attempt& a = attempts_[e.client];
   if (counts(e.client)) found_.fairness.add_unfinished(e.at_ns - a.began_ns);
   const bool counted = a.open && !e.cut && window_.contains(a.due_ns);
   a.open = false;
   if (!counted) return;
   const std::int64_t took_ns = e.at_ns - a.due_ns - e.pipe_ns;
-  if (checked) {
-    const double weight = sample_.is_whole() ? 1 : sample_.weight(e.key);
-    found_.contention.add(e.key, a.contended, e.at_ns - a.began_ns, weight);
-  }
   report(a, took_ns, e.kind != event_kind::ended);
   if (e.kind == event_kind::ended) {
     outcomes_.not_granted(e.client, took_ns);
@@ -252,6 +276,7 @@ void history_checker::granted(const event& e) {
   attempts_[e.client].token = e.token;
   exposure_.granted(e);
   exclusion_.granted(e);
+  waits_.granted(e, weight_of(e));
   if (shape_.lock_has.has(feature::fencing_token)) tokens_.granted(e);
   const check::handoff h = handoffs_.granted(e);
   check_grant(e);
@@ -269,6 +294,7 @@ void history_checker::released(const event& e) {
   exposure_.released(e);
   exclusion_.released(e);
   handoffs_.released(e);
+  waits_.released(e);
 }
 
 // The hold ends with its client, though the server may keep the lock until the lease expires.
@@ -276,6 +302,8 @@ void history_checker::died(const event& e) {
   exposure_.released(e);
   exclusion_.released(e);
   handoffs_.died(e);
+  waits_.released(e);
+  waits_.release_ended(e);
 }
 
 void history_checker::count_grant(const event& e, bool checked) {
@@ -329,6 +357,8 @@ void history_checker::finish(std::int64_t end_ns) {
     if (!a.open || !window_.contains(a.due_ns)) continue;
     outcomes_.not_granted(client, end_ns - a.due_ns);
     report(a, end_ns - a.due_ns, false);
+    const event last{.at_ns = end_ns, .key = a.key, .client = client, .kind = event_kind::ended};
+    waits_.ended(last, weight_of(last));
   }
   const std::int64_t length_ns = window_.end_ns.load() - window_.start_ns.load();
   found_.clients = outcomes_.summarised({length_ns, found_.grants_by_client, shape_.wait_ns});
@@ -376,6 +406,7 @@ findings history_checker::result(std::int64_t added_until_ns) const {
   f.overlaps = exclusion_.overlaps();
   f.first_holds = exclusion_.log().first();
   f.violation_holds = exclusion_.log().at_violation();
+  f.waits = waits_.result();
   f.stale_tokens = tokens_.stale();
   f.lost_updates = updates_.found();
   f.transfers = exclusion_.transfers();

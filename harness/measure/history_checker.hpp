@@ -1,5 +1,6 @@
 // Reads the merged history of a run and derives everything that depends on the order of events:
-// exclusion, tokens, lost updates, hand-off, fairness, and the time integral of clients in flight.
+// exclusion, tokens, lost updates, hand-off, fairness, the wait profile, and the time integral of
+// clients in flight.
 //
 // Exclusion, tokens and lost updates are checked over the whole history; the figures come from the
 // measured window. One thread.
@@ -25,7 +26,6 @@
 #include "harness/check/lost_update.hpp"
 #include "harness/check/token_order.hpp"
 #include "harness/features.hpp"
-#include "harness/measure/contention.hpp"
 #include "harness/measure/coverage.hpp"
 #include "harness/measure/gap_finder.hpp"
 #include "harness/measure/pacer.hpp"
@@ -33,6 +33,7 @@
 #include "harness/measure/unchecked_attempts.hpp"
 #include "harness/stats/fairness.hpp"
 #include "harness/stats/histogram.hpp"
+#include "harness/waits/profiler.hpp"
 
 namespace lockmark::run {
 
@@ -72,7 +73,7 @@ struct findings {
   std::vector<gap> gaps;         // the 32 longest
   double clients_in_flight = 0;  // mean, from the stamps; 0 without a finished window
   double in_flight_area_ns = 0;  // its integral over the window so far
-  run::contention contention;
+  waits::profile waits;
 };
 
 class history_checker {
@@ -81,6 +82,7 @@ class history_checker {
     std::size_t keys = 1;
     std::size_t hot_keys = 0;  // as in key_sample
     std::size_t clients = 1;
+    std::uint32_t clients_per_instance = 1;
     std::size_t competitors = 1;  // for each key
     features lock_has;
     std::uint32_t holders = 1;                    // of a key at once; 0: any number
@@ -125,10 +127,12 @@ class history_checker {
   void granted(const check::event& e);
   void released(const check::event& e);
   void died(const check::event& e);
+  void refused(const check::event& e);
   void check_grant(const check::event& e);
   void drop_attempt(std::uint32_t client);
   void count(const check::event& e, bool checked);
-  void count_outcome(const check::event& e, bool checked);
+  double weight_of(const check::event& e) const;
+  void count_outcome(const check::event& e);
   void report(const attempt& a, std::int64_t took_ns, bool granted) const;
   void count_grant(const check::event& e, bool checked);
   double key_time_share() const;
@@ -145,7 +149,6 @@ class history_checker {
     bool open = false;
     std::uint64_t token = 0;  // of its grant
     std::uint32_t key = 0;
-    bool contended = false;
     bool holding = false;
     bool began_checked = true;
   };
@@ -164,11 +167,12 @@ class history_checker {
   check::token_order tokens_;
   check::lost_updates updates_;
   check::handoffs handoffs_;
+  waits::profiler waits_;
   check::blocked_keys blocked_;
   std::optional<check::grant_log> log_;
   check::key_map<std::optional<stats::key_fairness>> fairness_;
   std::optional<check::idle_keys> idle_;  // only for many keys
-  std::vector<attempt> attempts_;  // the latest of each client
+  std::vector<attempt> attempts_;         // the latest of each client
   stats::client_outcomes outcomes_;
   gap_finder gaps_;
   findings found_;

@@ -31,6 +31,7 @@ void add_totals(findings& to, const findings& part) {
   to.in_flight_area_ns += part.in_flight_area_ns;
   to.self_reacquire.merge(part.self_reacquire);
   to.fairness.add_unfinished(part.fairness.longest_wait_ns());
+  to.waits.add_sums(part.waits.sums());
   to.clients.merge(part.clients);
   to.suspects.insert(to.suspects.end(), part.suspects.begin(), part.suspects.end());
   for (std::size_t c = 0; c < part.grants_by_client.size(); ++c)

@@ -140,11 +140,12 @@ void add_cluster_changes(result& r, const std::vector<housekeeping::cluster_chan
 }
 
 void subtract_overhead(server_counters& counted, const housekeeping::counter_overhead& overhead,
-                       std::uint64_t rounds) {
+                       std::uint64_t rounds, std::uint64_t readings) {
   for (auto& [name, count] : counted) {
     const bool counts_commands = name == "commands" || name.starts_with("cmd.");
     if (!counts_commands || !overhead.per_round.contains(name)) continue;
-    count -= std::min(count, rounds * overhead.per_round.at(name) + overhead.per_reading.at(name));
+    count -= std::min(
+        count, rounds * overhead.per_round.at(name) + readings * overhead.per_reading.at(name));
   }
 }
 

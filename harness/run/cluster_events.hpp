@@ -14,8 +14,9 @@ namespace lockmark::run {
 void add_cluster_changes(result& r, const std::vector<housekeeping::cluster_change>& changes,
                          const std::vector<faults::infliction>& injected, bool is_still_split);
 
-// Removes lockmark's own requests from the command counts: `rounds` rounds and one reading.
+// Removes lockmark's own requests from the command counts: housekeeping rounds and readings of
+// the counters.
 void subtract_overhead(server_counters& counted, const housekeeping::counter_overhead& overhead,
-                       std::uint64_t rounds);
+                       std::uint64_t rounds, std::uint64_t readings);
 
 }  // namespace lockmark::run

@@ -147,14 +147,14 @@ void collector::sample_in_flight() {
   in_flight_samples_.push_back(static_cast<double>(sum(&gauges::in_flight)));
 }
 
-std::int64_t collector::sum(std::atomic<std::int64_t> gauges::*which) const {
+std::int64_t collector::sum(std::atomic<std::int64_t> gauges::* which) const {
   std::int64_t total = 0;
   for (const pool_member* w : workers_)
     total += (w->gauges().*which).load(std::memory_order_relaxed);
   return total;
 }
 
-std::int64_t collector::latest(std::atomic<std::int64_t> gauges::*which) const {
+std::int64_t collector::latest(std::atomic<std::int64_t> gauges::* which) const {
   std::int64_t last = 0;
   for (const pool_member* w : workers_) {
     last = std::max(last, (w->gauges().*which).load(std::memory_order_relaxed));
@@ -181,7 +181,6 @@ void collector::fill(result& into) const {
   into.bootstrap = bootstrap_;
   into.found = found(into.job);
   if (!into.found.coverage.is_partial()) return;
-  into.found.contention.scale_to(static_cast<double>(totals_.counts.attempts()));
   // An outage can prolong a lease or a session, and only unchecked attempts may have noticed it.
   const std::int64_t failed_ns = latest(&gauges::failed_ns);
   for (check::suspect_key& k : into.found.suspects) k.since_ns = std::max(k.since_ns, failed_ns);

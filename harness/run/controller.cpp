@@ -9,6 +9,7 @@
 #include "harness/faults/injector.hpp"
 #include "harness/housekeeping/survey.hpp"
 #include "harness/load/batching.hpp"
+#include "harness/measure/logged_errors.hpp"
 #include "harness/stats/stationarity.hpp"
 #include "harness/trace/key_census.hpp"
 
@@ -197,7 +198,9 @@ bool run_controller::must_stop_warming_up() const {
 task<void> run_controller::warm_up(result& r) {
   load_began_ = true;
   went_ = loop_.now() + pool_.notice();
-  watch_->begin(went_, server_before_);
+  resources_.load_begins(server_before_);
+  logged_before_ = size_of_log(setup_.client_log);
+  watch_->begin(went_, server_before_, resources_);
   housekeeper_.restart_round_count();
   if (setup_.pacer != nullptr) set_rate(setup_.pacer->warmup_rate());
   const bool starts_at_once = job_.warmup == duration{} && pool_.notice() > duration{};

@@ -49,6 +49,7 @@ class run_controller {
   task<void> probe(result& r);
   task<void> measure_floor(result& r);
   task<void> open();
+  task<server_counters> read_counters(duration within);
   [[noreturn]] void throw_with_count(const std::exception_ptr& why, duration elapsed) const;
   task<void> warm_up(result& r);
   task<void> measure(result& r);
@@ -67,6 +68,7 @@ class run_controller {
   void warn_of_unknown_keys(result& r);
   bool give_up_on_clients(result& r);
   task<void> count_on_server(result& r);
+  task<void> ask_lost_server(result& r);
   task<void> ask_server(result& r, time_point deadline);
   task<void> discount_housekeeping(result& r, std::uint64_t rounds);
   task<void> check_cluster(result& r);
@@ -122,6 +124,8 @@ class run_controller {
   double paced_per_s_ = -1;
   std::string not_passed_on_;  // the reason; empty: everything was
   server_counters server_before_;
+  resource_meter resources_;
+  std::uintmax_t logged_before_ = 0;  // bytes in the client's log when the load began
   std::optional<housekeeping::counter_overhead> overhead_;
   std::vector<std::uint64_t>
       commits_before_;  // of an optimistic lock, in the probe and earlier blocks

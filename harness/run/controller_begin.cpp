@@ -126,7 +126,13 @@ task<void> run_controller::look_ahead(result& r) {
   }
 }
 
+task<server_counters> run_controller::read_counters(duration within) {
+  const time_point by = loop_.now() + within;
+  return calls_.wait_for(setup_.behind.counters(loop_, by), by, "counters");
+}
+
 task<void> run_controller::open() {
+  resources_ = resource_meter(co_await read_counters(first_contact_within));
   pool_started_ = true;
   pool_ended_ = false;
   pool_.start();
@@ -147,9 +153,7 @@ task<void> run_controller::open() {
   }
   // Workers that failed are also ready: they have nothing left to open.
   if (const auto why = pool_.failure()) throw_with_count(why, loop_.now() - since);
-  const time_point counted_by = loop_.now() + first_contact_within;
-  server_before_ =
-      co_await calls_.wait_for(setup_.behind.counters(loop_, counted_by), counted_by, "counters");
+  server_before_ = co_await read_counters(first_contact_within);
 }
 
 // Rethrows why a session could not open, with the number of clients connected by then.

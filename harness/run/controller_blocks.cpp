@@ -52,8 +52,8 @@ task<void> run_controller::rewind(result& r) {
   }
   stages_ = stage_meter(config::stages_of(job_).stages, job_.wait);
   start_collecting();
-  const time_point by = loop_.now() + cleaning_within;
-  server_before_ = co_await calls_.wait_for(setup_.behind.counters(loop_, by), by, "counters");
+  server_before_ = co_await read_counters(cleaning_within);
+  resources_ = resource_meter(server_before_);
   tick_at_ = loop_.now();
 }
 

@@ -4,6 +4,7 @@
 #include "harness/faults/injector.hpp"
 #include "harness/housekeeping/survey.hpp"
 #include "harness/load/batching.hpp"
+#include "harness/measure/logged_errors.hpp"
 #include "harness/result/freezes.hpp"
 #include "harness/result/progress_rules.hpp"
 #include "harness/result/shortfalls.hpp"
@@ -34,6 +35,9 @@ config::job with_presets(config::job j, const lock_kind& lock) {
 // server is gone by now, only its own counts are lost.
 task<void> run_controller::count_on_server(result& r) {
   r.grants_in_all = static_cast<std::uint64_t>(collector_->sum(&gauges::granted));
+  if (setup_.external && (r.how == ending::server_lost || !pool_.all_quiet())) {
+    co_await ask_lost_server(r);
+  }
   if (!pool_.all_quiet()) co_return;
   for (const pool_member* w : pool_.members()) r.sent += w->sent();
   if (r.how == ending::server_lost || !ways_lost().empty()) co_return;
@@ -48,10 +52,23 @@ task<void> run_controller::count_on_server(result& r) {
   }
 }
 
+// An external client that hangs looks like a server that does not reply.
+task<void> run_controller::ask_lost_server(result& r) {
+  try {
+    const server_counters now = co_await read_counters(2s);
+    if (!now.empty()) r.server_replied = true;
+    resources_.see(now);
+  } catch (const std::exception&) {
+    r.server_replied = false;
+  }
+}
+
 task<void> run_controller::ask_server(result& r, time_point deadline) {
   const server_counters after =
       co_await calls_.wait_for(setup_.behind.counters(loop_, deadline), deadline, "counters");
   r.server = grown(server_before_, after);
+  if (!after.empty()) r.server_replied = true;
+  resources_.see(after);
   r.server_counted_s = std::chrono::duration<double>(loop_.now() - went_).count();
   if (!setup_.lock.has.has(feature::optimistic)) co_return;
   const auto totals =
@@ -79,16 +96,13 @@ task<void> run_controller::discount_housekeeping(result& r, std::uint64_t rounds
   const auto commands = r.server.find("commands");
   if (commands == r.server.end() || commands->second >= rounds * negligible_from) co_return;
   if (r.how != ending::complete) co_return;
-  const std::function<task<server_counters>()> read = [this] {
-    const time_point by = loop_.now() + 2s;
-    return calls_.wait_for(setup_.behind.counters(loop_, by), by, "counters");
-  };
+  const std::function<task<server_counters>()> read = [this] { return read_counters(2s); };
   try {
     if (!overhead_) overhead_ = co_await housekeeper_.measure_overhead(read);
   } catch (const no_server&) {
     co_return;  // the measurement is complete, and its counts are only slightly too high
   }
-  subtract_overhead(r.server, *overhead_, rounds);
+  subtract_overhead(r.server, *overhead_, rounds, 1 + watch_->readings());
 }
 
 // A violation is not blamed on the lock until the cluster has been inspected again.
@@ -224,6 +238,8 @@ void run_controller::draw_conclusions(result& r) {
   collector_->fill(r);
   r.stages = stages_.results(duration{r.window_ns});
   r.totals.errors.redact(setup_.secrets);
+  r.resources = resources_.result();
+  r.logged_errors = errors_in_log(read_log(setup_.client_log, logged_before_), r.totals.errors);
   if (!own_trouble().empty()) r.end_as(ending::failed, own_trouble());
   r.faults = judge_faults(faults_.all(), r.found, with_presets(job_, setup_.lock), setup_.lock.has,
                           window_, r.server_is);

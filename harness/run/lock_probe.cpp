@@ -59,6 +59,7 @@ class lock_probe {
   instance model() const;
   task<void> connect();
   task<probe_finding> decide();
+  task<void> time_lone_calls(probe_finding& found);
   task<round_result> play_round(bool is_first);
   task<round_result> exclusive_round(bool is_first);
   task<round_result> shared_round();
@@ -85,6 +86,8 @@ class lock_probe {
   doctor::client_pair clients_;
   std::vector<holder> held_;
   std::optional<duration> latency_;  // the shortest time in which A took its places
+  duration fastest_acquire_ = duration::max();
+  duration fastest_release_ = duration::max();
   time_point give_up_at_;
   time_point may_be_held_until_{};  // because of a call that is in doubt
   bool was_granted_ = false;
@@ -119,6 +122,7 @@ task<probe_finding> lock_probe::run() {
   } catch (const std::exception& e) {
     found = inconclusive(e.what());
   }
+  if (!found.has_failed()) co_await time_lone_calls(found);
   co_await finish(!found.has_failed());
   co_return found;
 }
@@ -164,6 +168,27 @@ task<probe_finding> lock_probe::decide() {
       is_optimistic_ ? "the lock probe found a lost update: A and B committed the same version"
                      : "the lock probe found two holders: B was granted the lock while A held it";
   co_return probe_finding{probe_state::granted_twice, text};
+}
+
+// The first calls of a client also connect and load code. If they were slow, more cycles show
+// whether every call is.
+task<void> lock_probe::time_lone_calls(probe_finding& found) {
+  constexpr int most_cycles = 30;
+  if (is_optimistic_ || errors_ > 0 || !was_granted_ || !held_.empty()) co_return;
+  const auto is_slow = [this] { return std::max(fastest_acquire_, fastest_release_) >= slow_call; };
+  if (is_slow()) fastest_acquire_ = fastest_release_ = duration::max();
+  const time_point until = loop_.now() + 300ms;
+  try {
+    for (int cycle = 0; cycle < most_cycles && is_slow() && loop_.now() < until; ++cycle) {
+      co_await take(clients_.a(), 0);
+      const auto released = co_await release(clients_.a(), 0);
+      if (!released.done()) co_return;
+    }
+  } catch (...) {
+    co_return;  // the load meets the same problem and reports it
+  }
+  found.lone_acquire = fastest_acquire_;
+  found.lone_release = fastest_release_;
 }
 
 task<lock_probe::round_result> lock_probe::play_round(bool is_first) {
@@ -238,9 +263,11 @@ task<grant> lock_probe::take(session& who, std::uint32_t client) {
   while (!interrupted()) {
     const request r = request_of(client, latency_ ? free_key_wait + 2 * latency() : first_wait);
     clients_.forget_error();
+    const time_point sent = loop_.now();
     const auto reply = co_await clients_.acquire(who, r);
     const time_point now = loop_.now();
     if (reply.done()) {
+      fastest_acquire_ = std::min(fastest_acquire_, now - sent);
       if (!std::exchange(was_granted_, true)) give_up_at_ = now + lease + 1s;
       held_.emplace_back(&who, client);
       may_be_held_until_ = {};
@@ -281,7 +308,9 @@ task<void> lock_probe::recover(session& who, request r, outcome<grant> reply) {
 task<outcome<nothing>> lock_probe::release(session& who, std::uint32_t client) {
   std::erase(held_, holder{&who, client});
   clients_.forget_error();
+  const time_point sent = loop_.now();
   const auto reply = co_await who.release(request_of(client, first_wait));
+  if (reply.done()) fastest_release_ = std::min(fastest_release_, loop_.now() - sent);
   if (reply.done() || reply.refused(refusal::conflict)) co_return reply;
   if (reply.refused(refusal::not_owner)) {
     trusts_refusals_ = false;

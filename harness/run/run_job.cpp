@@ -43,6 +43,7 @@ history_checker::shape shape_of(const checked& what) {
   shape.keys = what.job.keys.count(clients);
   shape.hot_keys = hot_keys_of(what.job.keys);
   shape.clients = clients;
+  shape.clients_per_instance = static_cast<std::uint32_t>(what.job.clients);
   shape.competitors = what.job.keys.is_private() ? 1 : clients;
   shape.lock_has = what.lock.has;
   shape.holders = what.holders;

@@ -65,6 +65,7 @@ struct setup {
   std::function<void(const std::string& sentence)> on_leftovers{};
   std::optional<external_client> external{};
   std::optional<client_code> client{};  // of an external client
+  std::string client_log{};             // the file with its standard error; empty: none
   // Called after the load. Returns a file of that client that has changed since, or an empty text.
   std::function<std::string()> changed_client_file{};
   // The same object as the driver's, so that the run can tell it which keys to clean up.

@@ -234,6 +234,44 @@ options: {stall_at: 3s, stall_for: )";
   EXPECT_EQ(run_simulated("faulty/lock", load + "2s}\n").bottleneck.value().kind, "outage");
 }
 
+// M/M/1 at a utilization of 0.5: the mean wait equals the mean hold time.
+TEST(wait_profile, of_a_whole_run_matches_queueing_theory) {
+  const result r = run_simulated("memory/lock", R"(
+load: {loop: poisson, clients: 64, rate: 100/s}
+hold: exponential(5ms)
+wait: 10s
+stop: {duration: 300s, at_most: 300s}
+)");
+  const waits::split all = r.found.waits.all();
+  EXPECT_EQ(all.attempts, static_cast<double>(r.attempts()));
+  EXPECT_NEAR(all[waits::part::held] / all.attempts, 5e6, 4e5);
+  EXPECT_GT(all.share(waits::part::held), 0.99);
+}
+
+// Runs the job as it is and with the remedy, which must at least double its throughput.
+void expect_helpful(const char* lock, const char* advice, const std::string& job,
+                    const std::string& as_is, const std::string& remedy) {
+  const std::string common = job + "\nwait: 10s\nstop: {duration: 10s}\n";
+  const result before = run_simulated(lock, common + as_is);
+  EXPECT_EQ(before.bottleneck ? before.bottleneck->advice.id : "", advice);
+  EXPECT_GT(run_simulated(lock, common + remedy).tps(), 2 * before.tps()) << advice;
+}
+
+TEST(bottleneck_advice, helps_when_it_is_followed) {
+  const std::string load = "load: {clients: 16}\n";
+  const char* const lock = "memory/lock";
+  expect_helpful(lock, "bottleneck_hot_key", load + "hold: 5ms", "keys: one", "keys: uniform(4)");
+  expect_helpful(lock, "bottleneck_hot_key", load + "keys: one", "hold: 5ms", "hold: 1ms");
+  expect_helpful(lock, "bottleneck_hot_keys", load + "hold: 5ms", "keys: uniform(4)",
+                 "keys: uniform(100)");
+  expect_helpful(lock, "bottleneck_hot_keys", load + "keys: uniform(4)", "hold: 5ms", "hold: 1ms");
+  expect_helpful(lock, "bottleneck_clients", "keys: own\nhold: 5ms", "load: {clients: 4}",
+                 "load: {clients: 16}");
+  expect_helpful("memory/try_lock", "bottleneck_late_retry",
+                 "load: {clients: 4, think: exponential(10ms)}\nkeys: one\nhold: 5ms",
+                 "retry: fixed(500ms)", "retry: fixed(1ms)");
+}
+
 // Sessions arrive at random and make three attempts each.
 TEST(partly_open_loop, a_session_makes_its_cycles) {
   const result r = run_simulated("memory/lock", R"(

@@ -1,6 +1,7 @@
 #include "harness/run/watch.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "harness/faults/schedule.hpp"
 #include "harness/run/run_job.hpp"
@@ -26,10 +27,10 @@ watch::watch(const setup& s, loop& l, collector& g, const faults::schedule& plan
       background_(l),
       over_(l) {}
 
-void watch::begin(time_point went, server_counters before) {
+void watch::begin(time_point went, server_counters before, resource_meter& resources) {
   went_ = granted_before_at_ = live_at_ = went;
   server_before_ = std::move(before);
-  if (setup_.on_live) background_.spawn(count_on_server());
+  if (setup_.on_live || resources.has_levels()) background_.spawn(count_on_server(resources));
 }
 
 void watch::begin_window(const result& known) {
@@ -43,9 +44,12 @@ task<void> watch::end() {
   co_await background_.join();
 }
 
-task<void> watch::count_on_server() {
+// The first reading is in the warm-up, where it cannot disturb a short measurement.
+task<void> watch::count_on_server(resource_meter& resources) {
+  const duration warmup = setup_.job.warmup;
+  duration pause = warmup > duration{} ? std::min<duration>(warmup / 2, 1s) : 1s;
   while (counting_) {
-    co_await over_.wait_until(loop_.now() + server_every);
+    co_await over_.wait_until(loop_.now() + std::exchange(pause, server_every));
     if (!counting_) break;
     server_counters after;
     try {
@@ -56,6 +60,8 @@ task<void> watch::count_on_server() {
     } catch (const std::exception&) {
       continue;  // the run itself finds out whether its server is lost
     }
+    ++readings_;
+    resources.see(after);
     server_ = grown(server_before_, after);
   }
 }
@@ -120,6 +126,7 @@ void watch::show_live(phase now) {
 server_counters grown(const server_counters& before, const server_counters& after) {
   server_counters all;
   for (const auto& [name, value] : after) {
+    if (name.starts_with(level_prefix)) continue;
     const auto was = before.find(name);
     if (was != before.end()) {
       if (value >= was->second) all[name] = value - was->second;

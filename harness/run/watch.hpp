@@ -1,5 +1,5 @@
-// Reports the state of a run to its observers (setup::on_progress, setup::on_live). Decides
-// nothing.
+// Reports the state of a run to its observers (setup::on_progress, setup::on_live), and reads the
+// server's counters during the load. Decides nothing.
 #pragma once
 
 #include "harness/async/scope.hpp"
@@ -22,8 +22,8 @@ class watch {
   watch(const setup& s, loop& l, collector& g, const faults::schedule& planned,
         driver_calls& calls);
 
-  // The load begins; `before`: the server's counters.
-  void begin(time_point went, server_counters before);
+  // The load begins; `before`: the server's counters. `resources` gets each later reading.
+  void begin(time_point went, server_counters before, resource_meter& resources);
   // The window begins. `known` identifies the run, and must outlive the watch.
   void begin_window(const result& known);
 
@@ -36,9 +36,10 @@ class watch {
 
   // Stops reading the server's counters. Called last, and may be called again.
   task<void> end();
+  std::uint64_t readings() const { return readings_; }
 
  private:
-  task<void> count_on_server();
+  task<void> count_on_server(resource_meter& resources);
   void show_progress(phase now, double elapsed_s, double fraction);
   void show_live(phase now);
 
@@ -50,6 +51,7 @@ class watch {
   scope background_;
   signal over_;
   bool counting_ = true;
+  std::uint64_t readings_ = 0;
   const result* known_ = nullptr;
   time_point went_;
   std::int64_t granted_before_ = 0;
@@ -60,7 +62,7 @@ class watch {
 };
 
 // The growth since `before`. A command missing there was not called before; any other counter that
-// is not in both is left out.
+// is not in both is left out, and so are levels.
 server_counters grown(const server_counters& before, const server_counters& after);
 
 }  // namespace lockmark::run

@@ -280,6 +280,7 @@ executed execute(const catalogue& known, resolved_target& where, run_request e) 
                .topology = where.topology};
   if (e.job.floor > 0s) s.measure_floor = [&] { return measure_floor(known, e.job, clock); };
   set_up_verdicts(where, s);
+  s.client_log = client_log;
   s.keys = run_names.keys;
   s.needs_rows = needs_rows;
   s.trace = trace;

@@ -26,13 +26,16 @@ constexpr std::string_view settings_query =
 constexpr std::string_view counters_query =
     "SHOW GLOBAL STATUS WHERE Variable_name IN ('Questions','Com_select','Com_update','Com_commit',"
     "'Com_rollback','Com_kill','Innodb_row_lock_waits','Innodb_row_lock_time','Innodb_deadlocks',"
-    "'Innodb_os_log_fsyncs','Bytes_received','Bytes_sent','Connections','Aborted_clients')";
+    "'Innodb_os_log_fsyncs','Bytes_received','Bytes_sent','Connections','Aborted_clients',"
+    "'Com_insert','Com_replace','Com_delete','Com_begin','Com_do','Com_set_option',"
+    "'Threads_connected')";
 
 // Keys whose commits are asked for by one statement.
 constexpr std::uint32_t counted_at_once = 1000;
 
 std::string counter_name(const std::string& variable) {
   if (variable == "Questions") return "commands";
+  if (variable == "Threads_connected") return "now.connections";
   if (variable.starts_with("Com_")) return "cmd." + variable.substr(4);
   return lower_case(variable);
 }

@@ -19,11 +19,12 @@ constexpr const char* settings_query =
 
 // Statements are not counted by the server. Its processes report once a second.
 constexpr const char* counters_query =
-    "SELECT xact_commit, xact_rollback, tup_inserted, tup_updated, tup_deleted, deadlocks"
-    " FROM pg_stat_database WHERE datname = current_database()";
+    "SELECT xact_commit, xact_rollback, tup_inserted, tup_updated, tup_deleted, deadlocks,"
+    " numbackends FROM pg_stat_database WHERE datname = current_database()";
 constexpr std::array counter_names{"transactions_committed", "transactions_rolled_back",
                                    "rows_inserted",          "rows_updated",
-                                   "rows_deleted",           "deadlocks"};
+                                   "rows_deleted",           "deadlocks",
+                                   "now.connections"};
 
 // What is on the disk when the server says that a transaction is committed. Empty: unknown.
 std::string_view durability_of(const description& said) {

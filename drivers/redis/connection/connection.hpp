@@ -76,7 +76,10 @@ class connection {
 
   // Call at most one of these, before any command. The argument must outlive this connection.
   void share(multiplexers& shared);
-  void borrow_from(connection_pool& pool) { pool_ = &pool; }
+  void borrow_from(connection_pool& pool, std::uint32_t client) {
+    pool_ = &pool;
+    pool_client_ = client;
+  }
 
   // `is_obsolete` is asked right before each attempt to send a command, which may follow a login, a
   // redirection or NOSCRIPT. If it returns true, the command ends as unavailable, and no error is
@@ -166,6 +169,8 @@ class connection {
 
   // The deployment's name, for people.
   std::string name() const { return link_.where().name(); }
+  // Sentinel: the master that was reported last. REQUIRES: the target is a Sentinel.
+  const host_port& reported_master() const { return at_->master(); }
 
   // Each master of a Cluster as a target of its own; of any other deployment, the target. Throws
   // no_server.
@@ -252,6 +257,7 @@ class connection {
   traffic& count_;
   multiplexers* shared_ = nullptr;
   connection_pool* pool_ = nullptr;
+  std::uint32_t pool_client_ = 0;
   const target::form how_;
   link link_;                                 // unless it is a Cluster
   std::vector<std::unique_ptr<link>> nodes_;  // of a Cluster, each connected when first needed

@@ -10,6 +10,7 @@ constexpr duration posted_command_timeout = std::chrono::seconds{1};
 connection_pool::connection_pool(loop& l, topology_cache& at, traffic& count, const instance& who)
     : loop_(&l),
       on_wait_(who.on_pool_wait),
+      on_queue_(who.on_pool_queue),
       available_(who.connections.connections_for(who.clients)),
       waiters_(l),
       background_(l),
@@ -51,7 +52,10 @@ task<connection_pool::loan> connection_pool::borrow(connection* client, time_poi
     const bool woken = co_await posted_.wait_until(deadline);
     if (!woken) co_return loan{};
   }
+  const bool must_wait = available_ == 0;
+  if (must_wait) on_queue_(client->pool_client_, true);
   loan lent = co_await take(deadline);
+  if (must_wait) on_queue_(client->pool_client_, false);
   if (lent) lent->out_.swap(client->out_);
   co_return lent;
 }

@@ -29,6 +29,11 @@ class inspector {
   inspector& operator=(const inspector&) = delete;
 
   std::string name() const { return master_.name(); }
+  // The master itself, even if the target lists its sentinels. REQUIRES: it has replied.
+  const host_port& address() const {
+    return master_.how == target::form::sentinel ? connection_.reported_master()
+                                                 : master_.hosts.front();
+  }
 
   // Sends an optional command. Returns an error reply if it is unavailable.
   template <class... Arguments>

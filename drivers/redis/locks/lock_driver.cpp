@@ -35,6 +35,16 @@ std::optional<std::uint64_t> main_thread_cpu_us(std::string_view info) {
   return std::nullopt;
 }
 
+void add_levels(std::string_view info, server_counters& to) {
+  for (const auto& [level, field] : {std::pair{"now.connections", "connected_clients"},
+                                     std::pair{"now.subscriptions", "pubsub_channels"},
+                                     std::pair{"now.subscriptions", "pubsub_patterns"},
+                                     std::pair{"now.subscriptions", "pubsubshard_channels"}}) {
+    const auto value = info_field(info, field);
+    if (!value.empty()) to[level] += number_in(value);
+  }
+}
+
 class redis_driver final : public driver {
  public:
   redis_driver(const driver_setup& setup, const recipe& lock) : recipe_(lock) {
@@ -289,8 +299,9 @@ class redis_driver final : public driver {
       const std::string stats = co_await server.info(deadline);
       if (info_field(stats, "total_commands_processed").empty()) has_counters_ = false;
       for (const auto& [name, count] : parse_counters(commandstats, stats)) counted[name] += count;
+      add_levels(stats, counted);
       if (const auto cpu_us = main_thread_cpu_us(stats))
-        counted["cpu_us." + to_string(master.hosts.front())] = *cpu_us;
+        counted["cpu_us." + to_string(server.address())] = *cpu_us;
     }
   }
 

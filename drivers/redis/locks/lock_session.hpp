@@ -93,7 +93,7 @@ class lock_session : public session {
       for (std::uint32_t i = 0; i < who.clients; ++i) {
         connection& c = *here.emplace_back(std::make_unique<connection>(l, at, sent_));
         if (!shared_.empty()) c.share(shared_.back());
-        if (!pools_.empty()) c.borrow_from(pools_.back());
+        if (!pools_.empty()) c.borrow_from(pools_.back(), i);
       }
     }
     for (std::uint32_t i = 0; i < who.clients; ++i) {

@@ -108,6 +108,8 @@ task<server_counters> read_counters(loop& l, servers where, time_point deadline)
     for (const auto& [name, value] : numbers_in(answers[server].text, "\t")) {
       if (name == "zk_sum_fsynctime")
         sum["fsync_us." + to_string(where.hosts[server])] = 1000 * value;
+      if (name == "zk_num_alive_connections") sum["now.connections"] += value;
+      if (name == "zk_watch_count") sum["now.watches"] += value;
       constexpr std::string_view prefix = "zk_";
       sum[name.starts_with(prefix) ? name.substr(prefix.size()) : name] += value;
     }
