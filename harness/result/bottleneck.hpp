@@ -14,14 +14,20 @@ struct result;
 inline constexpr double saturated_cpu_share = 0.85;
 
 struct bottleneck {
-  // "outage", "hot_key", "server", "pool", "clients", "load_generator", or "none" if an open loop
-  // saturated nothing.
+  // The values are listed under "Bottleneck" in docs/design/measurement.md.
   std::string_view kind;
-  message advice;
+  message advice;  // the finding, and a remedy if one is known to help
 
   // Shares of the time that clients spent in attempts.
   double key_wait_share = 0;
   double pool_wait_share = 0;
+
+  // The kind among those that name a resource, for code that asks only what was saturated.
+  std::string_view resource() const;
+  // Whether the requests of one cycle and one hand-off would show more.
+  bool is_in_requests() const {
+    return kind == "slow_acquire" || kind == "slow_release" || advice.id == "bottleneck_late_wake";
+  }
 };
 
 // The share of the time that the busiest server spent on commands or on syncing its log, if the

@@ -68,7 +68,7 @@ TEST_F(busy_clients, do_not_blame_the_server_or_the_keys_on_a_starved_machine) {
   EXPECT_EQ(advice(), "bottleneck_starved");
   r.server = {{"cpu_us.a", 100'000}};
   EXPECT_EQ(advice(), "bottleneck_starved");
-  r.found.contention.contended_wait_ns = 8e10;
+  r.found.waits.add({1, {0, 1e7, 0, 0}}, 10'000'000, 8000);
   EXPECT_EQ(advice(), "bottleneck_starved");
   r.totals[series::hold].record(10'000'000, 8000);
   EXPECT_EQ(advice(), "bottleneck_hot_keys");
@@ -83,6 +83,24 @@ TEST_F(busy_clients, with_a_backlog_on_a_starved_machine_stay_valid) {
   apply_shortfalls(r);
   EXPECT_EQ(advice(), "bottleneck_starved");
   EXPECT_TRUE(r.verdict.valid);
+}
+
+TEST_F(busy_clients, of_an_external_library_get_no_advice_if_they_slow_each_other_down) {
+  r.client.emplace();
+  r.server = {{"cpu_us.a", 100'000}};
+  r.found.waits.add({1, {0, 0, 0, 1e6}}, 1'000'000, 8000);
+  r.probe = probe_finding{.lone_acquire = std::chrono::microseconds{100}};
+  EXPECT_EQ(advice(), "bottleneck_slower_under_load");
+  r.probe = probe_finding{.lone_acquire = std::chrono::microseconds{900}};
+  EXPECT_EQ(advice(), "bottleneck_clients");
+}
+
+TEST_F(busy_clients, are_limited_by_deadlocks_only_if_these_affect_the_run) {
+  r.grants_in_all = 8000;
+  r.server = {{"innodb_deadlocks", 5}};
+  EXPECT_EQ(advice(), "bottleneck_server");
+  r.totals.errors.add("Deadlock found when trying to get lock");
+  EXPECT_EQ(advice(), "bottleneck_deadlocks");
 }
 
 TEST_F(busy_clients, have_kept_up_only_if_they_got_their_locks) {

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "harness/external_session.hpp"
+#include "harness/result/failure_causes.hpp"
+#include "harness/result/wait_analysis.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -29,7 +31,8 @@ double failing_time_share(const result& r) {
 
 // One failed release can lock out all other clients, whose attempts then time out without an error.
 double outage_share(const result& r) {
-  if (!r.bottleneck || r.bottleneck->kind != "outage" || r.window_ns <= 0) return 0;
+  if (r.window_ns <= 0 || r.totals.counts.answered() == 0) return 0;
+  if (!find_outage(r, wait_analysis(r).busy_ns())) return 0;
   return static_cast<double>(r.found.longest_gap_ns) / static_cast<double>(r.window_ns);
 }
 
@@ -84,7 +87,11 @@ void apply_error_verdict(result& r) {
   // The short summary leaves out the part about the clean-up, so the cause goes before it.
   const std::size_t end = std::min(r.why.find("; clean-up is incomplete"), r.why.size());
   if (r.how == ending::server_lost && cause != texts.end() && r.why.find(cause->text) >= end) {
-    if (cause->text == no_external_reply) {
+    if (find_hang(r)) {
+      r.why.replace(0, end, "the lock client hangs, although its server still replies");
+    } else if (cause->text == no_external_reply && r.server_replied == false) {
+      r.why = fmt::format("{}, and {}", cause->text, r.why);
+    } else if (cause->text == no_external_reply) {
       r.why = fmt::format("{}: it hangs, or {}", cause->text, r.why);
     } else {
       r.why.insert(end, "; most common error: " + cause->text);

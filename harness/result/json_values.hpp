@@ -50,6 +50,10 @@ json bottleneck_section(const result& r);
 json stages_section(const result& r);
 json trace_section(const result& r);
 
+// Defined in waits_json.cpp.
+json waits_section(const result& r);
+json resources_section(const result& r);
+
 // Defined in verdict_json.cpp.
 json progress_section(const result& r);
 json errors_section(const result& r);

@@ -2,8 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
+
+#include "harness/time/clock.hpp"
 
 namespace lockmark::run {
 
@@ -21,9 +24,15 @@ constexpr std::string_view name_of(probe_state s) {
   return "?";
 }
 
+// A call that takes this long without any other load is slow.
+inline constexpr duration slow_call = std::chrono::milliseconds{5};
+
 struct probe_finding {
   probe_state state = probe_state::inconclusive;
   std::string text{};  // a clause about what was observed
+  // The fastest calls on a free key, without other load.
+  std::optional<duration> lone_acquire{};
+  std::optional<duration> lone_release{};
 
   bool has_failed() const {
     return state == probe_state::granted_twice || state == probe_state::never_freed;

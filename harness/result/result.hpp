@@ -15,6 +15,7 @@
 #include "harness/measure/history_checker.hpp"
 #include "harness/measure/host.hpp"
 #include "harness/measure/recorder.hpp"
+#include "harness/measure/resources.hpp"
 #include "harness/measure/stage_meter.hpp"
 #include "harness/measure/validity.hpp"
 #include "harness/result/bottleneck.hpp"
@@ -167,6 +168,9 @@ struct result {
   traffic sent;
   server_counters server;       // deltas
   double server_counted_s = 0;  // the time that the deltas cover
+  std::vector<resource_use> resources;
+  std::optional<bool> server_replied;  // after the load; unset if lockmark cannot ask it
+  error_counts logged_errors;          // by an external client, during the load
   description server_is;
   std::vector<load_host> hosts;        // where the load came from; empty: from this machine
   std::vector<std::string> preflight;  // possible problems of the run, found before it

@@ -400,7 +400,7 @@ verdicts::ledger open_limits(const result& r) {
 
 json to_json(const result& r) {
   json j;
-  j["schema_version"] = "1.17";
+  j["schema_version"] = "1.18";
   j["run"] = run_section(r);
   j["verdict"] = verdict_section(r);
   j["counts"] = counts_section(r);
@@ -415,9 +415,11 @@ json to_json(const result& r) {
   j["trace"] = trace_section(r);
   j["quantiles"] = quantiles_section(r);
   j["durations"] = durations_section(r);
+  j["waits"] = waits_section(r);
   j["handoff"] = handoff_section(r);
   j["fairness"] = fairness_section(r);
   j["cost_per_acquire"] = cost_section(r);
+  j["resources"] = resources_section(r);
   j["safety"] = safety_section(r);
   j["harness"] = harness_section(r);
   j["hosts"] = hosts_section(r);

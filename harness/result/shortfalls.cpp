@@ -40,7 +40,7 @@ std::optional<message> explain_backlog(result& r) {
   if (!r.verdict.saturated || r.paced || !r.bottleneck) return std::nullopt;
   // A starved run is a bound, with or without a backlog.
   if (r.bottleneck->advice.id == "bottleneck_starved") return std::nullopt;
-  const std::string_view cause = r.bottleneck->kind;
+  const std::string_view cause = r.bottleneck->resource();
   if (cause != "clients" && cause != "load_generator") return std::nullopt;
   r.verdict.saturated = false;
   std::erase_if(r.verdict.reasons, [](const message& m) { return m.id == "dropped"; });

@@ -22,10 +22,13 @@ json progress_section(const result& r) {
 
 json errors_section(const result& r) {
   const error_verdict v = judge_errors(r);
-  json texts = json::array();
-  for (const error_counts::entry& e : r.totals.errors.texts) {
-    texts.push_back({{"text", e.text}, {"count", e.count}});
-  }
+  const auto texts_json = [](const error_counts& errors) {
+    json texts = json::array();
+    for (const error_counts::entry& e : errors.texts) {
+      texts.push_back({{"text", e.text}, {"count", e.count}});
+    }
+    return texts;
+  };
   return {{"total", r.totals.errors.total()},
           {"failed_operations", v.failed},
           {"operations", v.operations},
@@ -33,7 +36,8 @@ json errors_section(const result& r) {
           {"many", v.many},
           {"from_s", r.errors_during ? json(r.errors_during->from_s) : json()},
           {"until_s", r.errors_during ? json(r.errors_during->until_s) : json()},
-          {"texts", std::move(texts)},
+          {"texts", texts_json(r.totals.errors)},
+          {"logged", texts_json(r.logged_errors)},
           {"message", v.summary ? message_json(*v.summary) : json()}};
 }
 

@@ -62,7 +62,7 @@ capacity::observation observe(const run::result& r, const std::string& folder,
   // Errors under overload count against the objective; they are not the load generator's fault.
   o.valid = r.verdict.valid || r.verdict.invalid_only_for_errors;
   if (r.bottleneck) {
-    o.bottleneck = r.bottleneck->kind;
+    o.bottleneck = r.bottleneck->resource();
     o.advice = text_of(r.bottleneck->advice);
     o.server_was_saturated = r.bottleneck->advice.id.starts_with("bottleneck_server_");
   }

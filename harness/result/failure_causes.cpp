@@ -1,0 +1,142 @@
+#include "harness/result/failure_causes.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
+#include "harness/external_session.hpp"
+#include "harness/result/phrases.hpp"
+#include "harness/result/wait_analysis.hpp"
+
+namespace lockmark::run {
+namespace {
+
+constexpr std::uint64_t fewest_errors = 3;
+
+std::uint64_t failed_calls(const tally& n) {
+  return n[counter::unavailable] + n[counter::doubt_deadline] + n[counter::doubt_lost];
+}
+
+// "instance 0 client 3", or "5 clients".
+std::string clients_text(const result& r, const std::vector<std::uint32_t>& clients) {
+  if (clients.size() != 1) return counted(clients.size(), "client");
+  const std::uint64_t per_instance = std::max<std::uint64_t>(1, r.job.clients);
+  return fmt::format("instance {} client {}", clients[0] / per_instance, clients[0] % per_instance);
+}
+
+std::string queue_text(const result& r, const waits::key_queue& q) {
+  std::vector<std::string> facts;
+  if (!q.holders.empty()) facts.push_back("held by " + clients_text(r, q.holders));
+  if (!q.releasers.empty()) facts.push_back("being released by " + clients_text(r, q.releasers));
+  if (facts.empty()) facts.emplace_back("granted to nobody");
+  if (!q.waiters.empty()) facts.push_back("awaited by " + clients_text(r, q.waiters));
+  return fmt::format("{} is {}", key_name(r, q.key), joined(facts, {}, " and "));
+}
+
+// One connection for each process is a multiplexed client, and one for each client is no pool.
+std::string pool_hint(const result& r) {
+  const auto use = std::ranges::find(r.resources, "connections", &resource_use::name);
+  if (use == r.resources.end() || use->end <= static_cast<std::int64_t>(r.job.instances) ||
+      use->end >= static_cast<std::int64_t>(r.job.clients_in_all())) {
+    return "";
+  }
+  return fmt::format(". The {} clients have {} connections, so their pool may be exhausted",
+                     r.job.clients_in_all(), use->end);
+}
+
+}  // namespace
+
+bool has_hung(const result& r) {
+  const auto& texts = r.totals.errors.texts;
+  const bool had_no_reply =
+      std::ranges::count(texts, no_external_reply, &error_counts::entry::text) > 0;
+  return r.totals.errors.hung_clients > 0 || (r.how == ending::server_lost && had_no_reply);
+}
+
+message describe_hang(const result& r) {
+  constexpr std::size_t keys_named = 2;
+  std::vector<waits::key_queue> queues = r.found.waits.at_end;
+  const char* const others = queues.size() > keys_named ? "; other keys are awaited too" : "";
+  queues.resize(std::min(queues.size(), keys_named));
+  const auto text = [&r](const waits::key_queue& q) { return queue_text(r, q); };
+  const std::string keys =
+      queues.empty() ? "no key is known to be awaited" : joined(queues, text, "; ") + others;
+  if (!r.server_replied) return {"hang_server_unknown", {keys}};
+  if (!*r.server_replied) return {"hang_server_silent", {keys}};
+  return {"hang_server_replies", {keys + pool_hint(r)}};
+}
+
+std::optional<bottleneck> find_hang(const result& r) {
+  const bool most_hang =
+      r.how == ending::server_lost || 2 * r.totals.errors.hung_clients >= r.job.clients_in_all();
+  if (!has_hung(r) || !most_hang || r.server_replied != true) return std::nullopt;
+  return bottleneck{.kind = "hang", .advice = {"bottleneck_hang", {}}};
+}
+
+// A shared server also counts the deadlocks of other programs, so the run must show an effect.
+std::optional<bottleneck> find_deadlocks(const result& r) {
+  std::uint64_t deadlocks = 0;
+  for (const auto& [name, count] : r.server) deadlocks += name.ends_with("deadlocks") ? count : 0;
+  const auto names_one = [](const error_counts::entry& e) {
+    return lower_case(e.text).find("deadlock") != std::string::npos;
+  };
+  const bool was_noticed = std::ranges::any_of(r.totals.errors.texts, names_one) ||
+                           std::ranges::any_of(r.logged_errors.texts, names_one);
+  const bool are_frequent = deadlocks >= fewest_errors && 100 * deadlocks >= r.grants_in_all;
+  if (!are_frequent && (deadlocks == 0 || !was_noticed)) return std::nullopt;
+  return bottleneck{"deadlock", {"bottleneck_deadlocks", {fmt::to_string(deadlocks)}}};
+}
+
+// Timeouts behind a holder need no further explanation, even if the library logs each of them.
+std::optional<bottleneck> find_logged_errors(const result& r) {
+  if (r.logged_errors.texts.empty() || !r.job.faults.empty()) return std::nullopt;
+  const tally& n = r.totals.counts;
+  const bool waited_for_holders = r.found.waits.all().share(waits::part::free) < 0.25;
+  const std::uint64_t failed = n[counter::refused_busy] + failed_calls(n) +
+                               (waited_for_holders ? 0 : n[counter::refused_deadline]);
+  const error_counts::entry& top = r.logged_errors.texts.front();
+  if (failed < fewest_errors || 100 * failed < n.attempts() || 4 * top.count < failed) {
+    return std::nullopt;
+  }
+  const double share = static_cast<double>(n.not_granted()) / static_cast<double>(n.attempts());
+  return bottleneck{"errors", {"bottleneck_logged", {whole_percent(share)}}};
+}
+
+// Waiting for a server that does not answer looks like waiting for a key.
+std::optional<bottleneck> find_outage(const result& r, double busy_ns) {
+  constexpr double shortest_outage_ns = 2e8;
+  constexpr double gaps_per_outage = 20;
+  constexpr double notable_share = 0.25;
+  const tally& n = r.totals.counts;
+  const auto gap_ns = static_cast<double>(r.found.longest_gap_ns);
+  const double stall_ns = gap_ns - static_cast<double>(r.totals[series::hold].max_ns());
+  if (stall_ns < shortest_outage_ns) return std::nullopt;
+  const auto outage = [gap_ns](const char* id) {
+    return bottleneck{"outage", {id, {fmt::format("{:.1f}", gap_ns / 1e9)}}};
+  };
+  const char* const no_reply = r.client ? "bottleneck_no_return" : "bottleneck_no_reply";
+  if (r.how == ending::server_lost) return outage(no_reply);
+
+  // Failures that are spread over the run are errors, not an outage.
+  const double failed_ns =
+      static_cast<double>(failed_calls(n)) * static_cast<double>(r.job.wait.count());
+  const bool is_long = 10 * gap_ns >= static_cast<double>(r.window_ns) || gap_ns >= 1e9;
+  if (is_long && failed_calls(n) > 0 && failed_ns >= notable_share * busy_ns)
+    return outage(no_reply);
+
+  const double usual_gap_ns = (static_cast<double>(r.window_ns) - gap_ns) /
+                              std::max(1.0, static_cast<double>(n[counter::granted]));
+  const bool was_wanted =
+      n.not_granted() > 0 || 2 * static_cast<double>(r.totals[series::service].max_ns()) > stall_ns;
+  if (!was_wanted || stall_ns < gaps_per_outage * usual_gap_ns) return std::nullopt;
+  // In an open loop, the attempts in the backlog wait as well.
+  const double waiting = r.job.arrives_by_rate() ? r.self.offered_per_s * stall_ns / 2e9
+                                                 : static_cast<double>(r.job.clients_in_all());
+  const double all_ns = busy_ns + static_cast<double>(r.totals[series::queue_lag].sum_ns());
+  if (waiting * stall_ns < notable_share * all_ns) return std::nullopt;
+  return outage("bottleneck_stall");
+}
+
+}  // namespace lockmark::run

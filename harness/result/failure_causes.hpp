@@ -1,0 +1,23 @@
+// Causes of a slow run that show as failures: hangs, deadlocks, logged errors and outages.
+#pragma once
+
+#include <optional>
+
+#include "harness/result/result.hpp"
+
+namespace lockmark::run {
+
+// Whether calls of an external client never returned.
+bool has_hung(const result& r);
+
+// Whether the server still replies, and who holds and awaits which key. REQUIRES: has_hung(r).
+message describe_hang(const result& r);
+
+// Each returns nothing unless the evidence shows this cause.
+std::optional<bottleneck> find_hang(const result& r);
+std::optional<bottleneck> find_deadlocks(const result& r);
+std::optional<bottleneck> find_logged_errors(const result& r);
+// `busy_ns`: see wait_analysis.
+std::optional<bottleneck> find_outage(const result& r, double busy_ns);
+
+}  // namespace lockmark::run

@@ -1,0 +1,161 @@
+#include "harness/result/wait_analysis.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "harness/result/phrases.hpp"
+
+namespace lockmark::run {
+namespace {
+
+using waits::part;
+
+constexpr auto slow_call_ns = static_cast<double>(run::slow_call.count());
+
+double sum_ns(const result& r, series s) {
+  return static_cast<double>(r.totals[s].sum_ns());
+}
+
+double median_ns(const result& r, series s) {
+  return r.totals[s].empty() ? 0 : static_cast<double>(r.totals[s].value_at_quantile(0.5));
+}
+
+// A single client is always alone. Otherwise the lock probe has timed the call.
+std::optional<double> lone_ns(const result& r, series s,
+                              std::optional<duration> probe_finding::* probed) {
+  if (r.job.clients_in_all() == 1 && !r.totals[s].empty()) return median_ns(r, s);
+  const std::optional<duration> time = r.probe ? (*r.probe).*probed : std::nullopt;
+  return time ? std::optional(static_cast<double>(time->count())) : std::nullopt;
+}
+
+// A key also stays free after a crash or a release that had no effect.
+bool releases_free_their_keys(const result& r) {
+  const tally& n = r.totals.counts;
+  return r.job.faults.empty() && r.found.orphaned == 0 &&
+         r.progress.state() == progress_state::ok &&
+         n[counter::release_doubt] + n[counter::release_unavailable] == 0;
+}
+
+// Only a lock that refuses and is asked again is polled by lockmark.
+bool is_polled_by_job(const result& r) {
+  const tally& n = r.totals.counts;
+  return r.job.retry.kind != config::retry_policy::shape::none &&
+         n[counter::tries] > n.attempts() + (n.attempts() / 100);
+}
+
+}  // namespace
+
+std::string key_name(const result& r, std::uint32_t key) {
+  if (r.trace) {
+    const auto traced = std::ranges::find(r.trace->hottest, key, &trace::hot_key::number);
+    if (traced != r.trace->hottest.end()) return traced->name;
+  }
+  return fmt::format("k{}", key);
+}
+
+wait_analysis::wait_analysis(const result& r)
+    : r_(r), profile_(r.found.waits), sums_(profile_.all()) {
+  constexpr double enough_attempts = 20;
+  const bool is_sampled = r.found.coverage.is_partial() && sums_.attempts > 0;
+  scale_ = is_sampled ? static_cast<double>(r.attempts()) / sums_.attempts : 1;
+  wait_ns_ = sums_[part::held] + sums_[part::releasing] + sums_[part::free];
+  const double backlog_ns = sum_ns(r, series::queue_lag) + sum_ns(r, series::timer_lag);
+  const double acquires_ns =
+      std::max((scale_ * sums_.total_ns()) - backlog_ns, sum_ns(r, series::service));
+  busy_ns_ = std::max(1.0, acquires_ns + sum_ns(r, series::hold) + sum_ns(r, series::release));
+
+  const double uncontended = sums_.attempts - profile_.contended;
+  loaded_acquire_ns_ =
+      uncontended >= enough_attempts || (uncontended > 0 && profile_.contended == 0)
+          ? (sums_[part::free] - profile_.handoff_ns) / uncontended
+          : median_ns(r, series::release);
+  if (r.lock_has.has(feature::optimistic)) return;
+  lone_acquire_ns_ = lone_ns(r, series::service, &probe_finding::lone_acquire);
+  lone_release_ns_ = lone_ns(r, series::release, &probe_finding::lone_release);
+}
+
+double wait_analysis::idle_handoff_ns() const {
+  const double acquire_ns = std::max(loaded_acquire_ns_, lone_acquire_ns_.value_or(0));
+  return std::max(0.0, profile_.handoff_ns - (profile_.contended * acquire_ns));
+}
+
+double wait_analysis::key_share() const {
+  const double blocked_ns =
+      sums_[part::held] + sums_[part::releasing] + profile_.blocked_in_pool_ns;
+  return std::min(1.0, scale_ * (blocked_ns + idle_handoff_ns()) / busy_ns_);
+}
+
+double wait_analysis::pool_share() const {
+  return std::min(1.0, sum_ns(r_, series::pool_wait) / busy_ns_);
+}
+
+double wait_analysis::call_share() const {
+  return 1 - (sum_ns(r_, series::hold) / busy_ns_);
+}
+
+std::optional<bottleneck> wait_analysis::hidden_pool() const {
+  constexpr double notable_share = 0.3;
+  const auto coupled = profile_.coupling.found();
+  if (!coupled || coupled->wait_ns < notable_share * wait_ns_) return std::nullopt;
+  // A client that a release lets in still needs the time of an acquire. A grant that follows much
+  // sooner only has the same rhythm.
+  const double acquire_ns = lone_acquire_ns_.value_or(0);
+  if (acquire_ns >= slow_call_ns && 4 * static_cast<double>(coupled->lag_ns) < acquire_ns) {
+    return std::nullopt;
+  }
+  return bottleneck{.kind = "hidden_pool", .advice = {"bottleneck_hidden_pool", {}}};
+}
+
+std::optional<bottleneck> wait_analysis::late_wake_up() const {
+  constexpr double shortest_gap_ns = 2e6;
+  if (profile_.handoffs <= 0 || r_.lock_has.has(feature::optimistic)) return std::nullopt;
+  const double gap_ns = profile_.handoff_ns / profile_.handoffs;
+  const double call_ns =
+      std::max({lone_acquire_ns_.value_or(0), median_ns(r_, series::release),
+                static_cast<double>(r_.totals[series::service].min_ns()), loaded_acquire_ns_});
+  const bool is_late = gap_ns >= std::max(shortest_gap_ns, 3 * call_ns);
+  const bool matters = 3 * idle_handoff_ns() >= wait_ns_;
+  if (!is_late || !matters || !releases_free_their_keys(r_)) return std::nullopt;
+  const char* const id = is_polled_by_job(r_) ? "bottleneck_late_retry" : "bottleneck_late_wake";
+  return bottleneck{.kind = "late_wake", .advice = {id, {rough_time(gap_ns)}}};
+}
+
+// The time of a lone call explains a wait only if calls under load take about as long, and if
+// clients do not wait longer for each other's holds.
+std::optional<bottleneck> wait_analysis::slow_call() const {
+  if (!lone_acquire_ns_ || !lone_release_ns_ || sums_.attempts <= 0) return std::nullopt;
+  if (3 * sums_[part::held] > wait_ns_) return std::nullopt;
+  const auto explains = [](double lone, double loaded) {
+    return lone >= slow_call_ns && loaded <= 3 * lone && lone <= 3 * loaded;
+  };
+  const double free_ns =
+      sums_[part::free] / (sums_.attempts - profile_.contended + profile_.handoffs);
+  const double release_ns = median_ns(r_, series::release);
+  const std::string acquire = rough_time(*lone_acquire_ns_),
+                    release = rough_time(*lone_release_ns_);
+  // A waiter's acquire overlaps the holder's release, so little of it may be `free`.
+  const double acquire_ns =
+      std::max(free_ns, std::min(*lone_acquire_ns_, median_ns(r_, series::service)));
+  if (explains(*lone_acquire_ns_, acquire_ns) && 3 * *lone_acquire_ns_ >= *lone_release_ns_) {
+    return bottleneck{"slow_acquire", {"bottleneck_slow_acquire", {acquire, release}}};
+  }
+  if (explains(*lone_release_ns_, release_ns) && release_ns >= median_ns(r_, series::hold) &&
+      release_ns >= free_ns) {
+    return bottleneck{"slow_release", {"bottleneck_slow_release", {release, acquire}}};
+  }
+  return std::nullopt;
+}
+
+bottleneck wait_analysis::hot_key() const {
+  const double blocked_ns =
+      sums_[part::held] + sums_[part::releasing] + profile_.blocked_in_pool_ns;
+  const auto hottest = std::ranges::max_element(profile_.keys, {}, &waits::key_wait::blocked_ns);
+  const std::string share = whole_percent(key_share());
+  if (hottest == profile_.keys.end() || 2 * static_cast<double>(hottest->blocked_ns) < blocked_ns) {
+    return {.kind = "hot_key", .advice = {"bottleneck_hot_keys", {share}}};
+  }
+  return {.kind = "hot_key", .advice = {"bottleneck_hot_key", {share, key_name(r_, hottest->key)}}};
+}
+
+}  // namespace lockmark::run
