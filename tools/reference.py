@@ -23,8 +23,8 @@ REGION = re.compile(r"^(<!-- tools/reference: (\S+) -->\n).*?^<!-- end -->", re.
 # metrics.md describes these labels once, because nearly every metric has them.
 RUN_LABELS = {"backend", "lock", "topology", "scenario"}
 # The values of all other labels depend on the run or the build.
-ENUM_LABELS = {"bound", "cause", "direction", "kind", "outcome", "percentile", "phase", "reason",
-               "side", "state", "verdict"}
+ENUM_LABELS = {"bound", "cause", "direction", "kind", "outcome", "part", "percentile", "phase",
+               "reason", "side", "state", "verdict"}
 UNITS = {"_seconds": "seconds", "_bytes_total": "bytes", "_per_second": "1/s", "_ratio": "ratio"}
 
 Json = dict[str, Any]

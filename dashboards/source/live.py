@@ -149,6 +149,10 @@ def contention() -> list[Item]:
               "'In flight' is the sum of both.", "short",
               *(over_time(while_measuring(series(metric)), named(name))
                 for name, metric in clients.items())),
+        lines("Wait profile", "Mean number of attempts that are queued for a client or connection, "
+              "wait for a holder or a release, or wait although their key is free.", "short",
+              over_time(per_second("lockmark_wait_seconds_total", by=("part",)),
+                        named("{{part}}"))),
         lines("Fairness", "Jain's index of grants per client over short windows. It is 1 if all N "
               "clients get equal shares, and 1/N if one client gets every grant.", "none",
               over_time(f"{series('lockmark_fairness_ratio')} >= 0", RUN_NAME)).max(1),

@@ -78,6 +78,15 @@ void add_durations(family_builder& p, const moment& m) {
   p.add({}, m.totals[series::loop_lag]);
 }
 
+void add_waits(family_builder& p, const moment& m) {
+  p.counter("lockmark_wait_seconds_total",
+            "Response time of all attempts, divided into queued, held, releasing and free.");
+  const waits::split all = m.found.waits.all();
+  for (const waits::part part : waits::all_parts) {
+    p.add({{"part", std::string(waits::name_of(part))}}, all[part] / 1e9);
+  }
+}
+
 void add_attempts(family_builder& p, const moment& m) {
   const run::tally& counts = m.totals.counts;
   p.counter("lockmark_attempts_total", "Acquire attempts by outcome.");
@@ -261,6 +270,7 @@ families of_moment(const moment& m) {
   family_builder p(lock_labels(m.known.lock, m.known.topology, m.known.scenario));
   add_acquires(p, m);
   add_durations(p, m);
+  add_waits(p, m);
   add_attempts(p, m);
   add_safety(p, m);
   add_traffic(p, m);

@@ -73,23 +73,41 @@ void copy_lines(const std::vector<run_line>& from, std::string_view label,
   }
 }
 
-// The details in parentheses, or the advice after the first sentence, are left to the full report.
+// The details in parentheses are left to the full report.
 void cut_last_line(std::vector<run_line>& lines, std::string_view label, std::string_view at) {
   if (lines.back().label != label) return;
   std::string& text = lines.back().text;
   text.erase(std::min(text.find(at), text.size()));
 }
 
-std::vector<run_line> usual_lines(const row& r, const std::vector<run_line>& full,
-                                  const std::string& histogram) {
+// The server's counts stand in for requests that were not recorded.
+bool needs_commands(const json& content) {
+  const std::string kind = shown(look(content, {"verdict", "bottleneck", "kind"}));
+  return kind.starts_with("slow_") && look(content, {"waits", "requests", "lone"}).empty();
+}
+
+// Libraries log a few harmless warnings.
+bool has_notable_log(const json& content) {
+  constexpr std::uint64_t fewest_lines = 3;
+  const json& logged = look(content, {"verdict", "errors", "logged"});
+  if (!logged.is_array() || logged.empty()) return false;
+  return count_of(look(logged[0], {"count"})) >= fewest_lines ||
+         look(content, {"verdict", "bottleneck", "kind"}) == "errors";
+}
+
+std::vector<run_line> usual_lines(const json& content, const row& r,
+                                  const std::vector<run_line>& full, const std::string& histogram) {
   std::vector<run_line> lines;
   copy_lines(full, "rate", "throughput", lines);
   copy_lines(full, "success", "success", lines);
   lines.push_back({"latency", latency_text(r)});
   if (!histogram.empty()) lines.push_back({"", histogram});
   copy_lines(full, "stages", "stages", lines);
-  copy_lines(full, "bottleneck", "bottleneck", lines);
-  cut_last_line(lines, "bottleneck", ". ");
+  for (const char* label : {"wait", "bottleneck", "hang", "requests"}) {
+    copy_lines(full, label, label, lines);
+  }
+  if (needs_commands(content)) copy_lines(full, "commands", "commands", lines);
+  if (has_notable_log(content)) copy_lines(full, "logged", "logged", lines);
   copy_lines(full, "verdict", "exclusion", lines);
   cut_last_line(lines, "exclusion", " (violation rate");
   copy_lines(full, "checked", "checked", lines);
@@ -108,7 +126,7 @@ std::vector<run_line> lost_server_lines(const std::vector<run_line>& full) {
   std::vector<run_line> lines{{"measurement", "INCOMPLETE", tone::doubtful}};
   copy_lines(full, "verdict", "exclusion", lines);
   cut_last_line(lines, "exclusion", " (violation rate");
-  for (const char* label : {"violation", "fault", "meanwhile"})
+  for (const char* label : {"violation", "fault", "meanwhile", "hang"})
     copy_lines(full, label, label, lines);
   return lines;
 }
@@ -133,8 +151,9 @@ std::string run_brief(const recorded_run& run, const std::filesystem::path& fold
   std::vector<run_line> lines;
   if (lost_its_server(run)) {
     lines = lost_server_lines(full);
+    if (has_notable_log(run.content)) copy_lines(full, "logged", "logged", lines);
   } else if (!has_failed_probe(run)) {
-    lines = usual_lines(r, full, histogram_text(granted_responses(folder), room));
+    lines = usual_lines(run.content, r, full, histogram_text(granted_responses(folder), room));
   }
   copy_lines(full, "result", "result", lines);
 

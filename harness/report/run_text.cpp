@@ -15,6 +15,7 @@
 #include "harness/report/row.hpp"
 #include "harness/report/text.hpp"
 #include "harness/report/verdict_view.hpp"
+#include "harness/report/wait_text.hpp"
 
 namespace lockmark::report {
 
@@ -191,6 +192,7 @@ json data_of(const json& content, const row& r) {
   data["bound"] = r.bound && r.affected.tail;
   data["median_bound"] = r.bound && r.affected.median;
   data.update(load_data(content));
+  data.update(wait_data(content));
   return data;
 }
 
@@ -211,7 +213,7 @@ std::vector<run_line> lines_of(const json& data, const row& r) {
     if (l.label == "verdict") l.shade = tone_of_lock(v);
     if (l.label == "figures" && !r.valid) l.shade = tone::doubtful;
     if (l.label == "progress" || l.label == "errors") l.shade = tone::doubtful;
-    if (l.label == "checked") l.shade = tone::doubtful;
+    if (l.label == "checked" || l.label == "hang") l.shade = tone::doubtful;
     if (l.label == "violation") l.shade = tone::bad;
   }
   return lines;

@@ -17,6 +17,9 @@ json run_data(const subject& s, bool full, chart_sheet& sheet);
 // held it at once.
 json hold_lanes(const subject& s, bool all);
 
+// The wait profile; false for a run that has none.
+json wait_picture(const subject& s);
+
 // Counts, the columns of the table side by side, and the charts that the runs of a scenario share:
 // runs of different scenarios are not comparable. The runs themselves are the caller's.
 json overview_data(const std::vector<subject>& subjects, chart_sheet& sheet);

@@ -9,6 +9,7 @@
 #include "harness/report/run_text.hpp"
 #include "harness/report/sheet/shell.hpp"
 #include "harness/report/verdict_view.hpp"
+#include "harness/report/wait_text.hpp"
 
 namespace lockmark::report::html {
 namespace {
@@ -236,11 +237,13 @@ json run_data(const subject& s, bool full, chart_sheet& sheet) {
   if (const auto cause = cluster_cause(s.run.content)) std::erase(of_figures, *cause);
   data["figure_reasons"] = texts_of(of_figures);
   data.update(load_data(s.run.content));
+  data.update(wait_data(s.run.content));
   add_verdict(s, data);
   add_figures(s, data);
   add_safety(s, data);
   data["lanes"] = hold_lanes(s, full);
   if (!full) return data;
+  data["wait_picture"] = wait_picture(s);
   add_charts(s, sheet, data);
   data["counters"] = server_counters(s);
   data["harness_times"] = {{"bound", false}, {"median_bound", false}};
