@@ -10,6 +10,7 @@
 #include "harness/report/junit.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/run_text.hpp"
+#include "harness/result/result_json.hpp"
 #include "program/commands/explain.hpp"
 #include "program/commands/run_summary.hpp"
 #include "program/options/declare.hpp"
@@ -23,6 +24,7 @@
 #include "runner/jobs/limits.hpp"
 #include "runner/runner.hpp"
 #include "runner/servers/any_server.hpp"
+#include "studies/audit/slow_requests.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -105,9 +107,15 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
   request.on_finding = [&runs](const std::string& sentence) {
     runs.say("lockmark: pre-run check: " + sentence);
   };
-  executed done =
-      runs.measure(plan, runs.servers(target, inject::needs_of(plan.job)), std::move(request));
+  resolved_target& where = runs.servers(target, inject::needs_of(plan.job));
+  executed done = runs.measure(plan, where, std::move(request));
   if (done.sent_to_gate) return 0;
+  if (!gate && should_record_requests(done.result)) {
+    runs.announce(plan.row, "recording the requests of one cycle and one hand-off");
+    done.written.content["waits"]["requests"] = record_requests(c.known, where, done.result);
+    runs.clear_progress();
+    save(done.folder / "run.json", run::dump(done.written.content));
+  }
 
   print_run(c, g, done);
   const report::output result{.cases = {report::test_case_of(done.written)},

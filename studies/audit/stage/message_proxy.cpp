@@ -93,6 +93,7 @@ class wake_up_timer final : private timer {
 
 struct message_proxy::door {
   faults::address server;
+  std::string name;
   std::uint16_t port = 0;
   proxy_mode mode = proxy_mode::pass;
   unique_fd bound;  // keeps the port while connections are refused
@@ -129,6 +130,7 @@ message_proxy::message_proxy(loop& l, const std::vector<config::host_port>& serv
   for (const config::host_port& server : servers) {
     door& at = *doors_.emplace_back(std::make_unique<door>());
     at.server = faults::resolve(server.host, server.port);
+    at.name = config::to_string(server);
     at.bound = faults::bind_loopback(at.port);
     at.mode = proxy_mode::cut;
     change_mode(at, proxy_mode::pass);
@@ -140,6 +142,10 @@ message_proxy::~message_proxy() = default;
 
 std::string message_proxy::address(std::size_t server) const {
   return config::to_string(config::host_port{"127.0.0.1", doors_.at(server)->port});
+}
+
+std::string message_proxy::server_of(std::uint64_t connection_number) const {
+  return connections_.at(connection_number)->through->name;
 }
 
 proxy_mode message_proxy::mode_of(std::size_t server) const {

@@ -53,6 +53,8 @@ class message_proxy {
   const faults::detours& addresses() const { return addresses_; }
   // The same for a server by its position, as "127.0.0.1:4242".
   std::string address(std::size_t server = 0) const;
+  // The "host:port" of the server behind a connection. REQUIRES: the connection is open.
+  std::string server_of(std::uint64_t connection_number) const;
 
   void set(proxy_mode mode);
   void set(std::size_t server, proxy_mode mode);

@@ -1,0 +1,40 @@
+// Times the requests of one cycle without contention, and of one hand-off between two clients.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "studies/audit/stage/subject.hpp"
+
+namespace lockmark::audit {
+
+struct timed_message {
+  std::string call;  // "acquire" or "release"
+  std::string server;
+  std::string text;
+  bool is_notification = false;
+  time_point sent{};
+  // Without the time behind earlier requests on its connection. Unset if it got no reply.
+  std::optional<duration> took{};
+};
+
+struct request_log {
+  std::string failure;     // why the log is missing or incomplete
+  bool is_opaque = false;  // the traffic is encrypted, or its protocol unknown
+
+  std::vector<timed_message> lone;
+  time_point lone_began{};
+  duration acquire_took{};
+  duration release_took{};
+
+  // The holder's release, and the waiter's acquire from shortly before it.
+  std::vector<timed_message> handoff;
+  time_point release_began{};
+  duration handoff_took{};  // from then until the waiter's grant; 0 if it did not happen
+};
+
+// Uses keys of its own, and removes them. The proxy adds `rtt` to each round trip.
+request_log log_requests(const subject& s, duration rtt, std::function<bool()> is_stopping);
+
+}  // namespace lockmark::audit
