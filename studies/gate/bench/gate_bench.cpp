@@ -24,6 +24,8 @@ void add_checks(const gate::candidate_checks& checks, gate::outcome& o) {
   o.checks = checks.obligations();
   o.baseline_errors = checks.errors().baseline();
   o.candidate_errors = checks.errors().candidate();
+  o.resources = checks.resources().result();
+  if (o.found.how != gate::decision::pass) o.changes = checks.changes().texts();
   const verdicts::verdict v = verdicts::conclude(gate::ledger_of(o));
   for (const verdicts::obligation& found : o.checks.all()) {
     const std::string why = text_of(found.why);

@@ -59,6 +59,8 @@ void candidate_checks::see_candidate(const report::recorded_run& run) {
   if (!summary.complete) return;
   errors_.add_to_candidate(errors_in(summary, run));
   losses_.add_to_candidate(losses_in(run));
+  resources_.see_candidate(run);
+  changes_.see_candidate(run);
   for (tally& t : tallies_) {
     if (!covers_every_block(t.limit)) continue;
     // Whether a discarded block is measured again is not up to this limit.
@@ -71,6 +73,8 @@ void candidate_checks::see_candidate(const report::recorded_run& run) {
 void candidate_checks::see_baseline(const report::recorded_run& run) {
   errors_.add_to_baseline(errors_in(report::row_of(run), run));
   losses_.add_to_baseline(losses_in(run));
+  resources_.see_baseline(run);
+  changes_.see_baseline(run);
 }
 
 void candidate_checks::set_baseline_stored() {
@@ -153,6 +157,9 @@ std::string candidate_checks::losses_text() const {
 std::optional<std::string> candidate_checks::failure() const {
   if (errors_.decide() == decision::regression) return errors_text();
   if (losses_.decide() == decision::regression) return losses_text();
+  for (const resource_comparison& resource : resources_.result()) {
+    if (!resource.failure.empty()) return resource.failure;
+  }
   const auto failed = std::ranges::find_if(tallies_, &tally::has_failed);
   if (failed == tallies_.end()) return std::nullopt;
   return text_of(failed->result(errors_.candidate()).why);
@@ -167,6 +174,10 @@ verdicts::ledger candidate_checks::obligations() const {
   }
   record_comparison(errors_.decide(), "error_rate", errors_text(), all);
   record_comparison(losses_.decide(), "lost locks", losses_text(), all);
+  for (const resource_comparison& resource : resources_.result()) {
+    if (resource.failure.empty()) continue;
+    record_comparison(decision::regression, resource.name.c_str(), resource.failure, all);
+  }
   all.add(of_lock_);
   for (const tally& t : tallies_) all.record(t.result(errors_.candidate()));
   return all;

@@ -1,5 +1,5 @@
 // What a gate requires of its candidate apart from speed: that it is a lock, meets the limits, and
-// has no more errors or lost locks than the baseline.
+// has no more errors, lost locks or server resources than the baseline.
 //
 // A limit on a maximum or a count covers every block, even one that is discarded, and a limit on
 // the error rate covers all of them together. Any other limit is broken if more than half of the
@@ -13,6 +13,8 @@
 #include "harness/limits/threshold.hpp"
 #include "harness/verdict/ledger.hpp"
 #include "studies/gate/decision/error_rates.hpp"
+#include "studies/gate/evidence/resource_check.hpp"
+#include "studies/gate/evidence/side_changes.hpp"
 
 namespace lockmark::gate {
 
@@ -33,6 +35,8 @@ class candidate_checks {
 
   verdicts::ledger obligations() const;
   const error_rates& errors() const { return errors_; }
+  const resource_check& resources() const { return resources_; }
+  const side_changes& changes() const { return changes_; }
 
  private:
   // The candidate's blocks, by their result for one limit.
@@ -56,6 +60,8 @@ class candidate_checks {
   verdicts::ledger of_lock_;
   error_rates errors_;
   error_rates losses_;
+  resource_check resources_;
+  side_changes changes_;
 };
 
 }  // namespace lockmark::gate

@@ -123,6 +123,17 @@ std::vector<report::sheet_cell> error_row(const outcome& o) {
       {"n/a"},        {std::string(name_of(how)), shade}};
 }
 
+std::vector<report::sheet_cell> resource_row(const resource_comparison& r) {
+  const decision how = r.failure.empty() ? decision::pass : decision::regression;
+  return {{"peak_" + r.name},
+          {fmt::to_string(r.baseline.peak)},
+          {fmt::to_string(r.candidate.peak)},
+          {fmt::format("{:+}", r.candidate.peak - r.baseline.peak)},
+          {"n/a"},
+          {"n/a"},
+          {std::string(name_of(how)), tone_of_decision(how)}};
+}
+
 // "10 pairs in 75 s, seed 7", "10 runs against 12 stored runs in 40 s, seed 7"
 std::string pairs_text(const outcome& o) {
   const conclusion& c = o.found;
@@ -167,6 +178,10 @@ report::sheet_table findings_table(const outcome& o) {
                            f.how == decision::pass ? "" : verdict}});
   }
   if (o.baseline_errors.failed + o.candidate_errors.failed > 0) table.rows.push_back(error_row(o));
+  for (const resource_comparison& resource : o.resources) {
+    if (resource.baseline.peak + resource.candidate.peak > 0)
+      table.rows.push_back(resource_row(resource));
+  }
   return table;
 }
 
@@ -189,6 +204,9 @@ void add_headline_and_reasons(const outcome& o, report::sheet& to) {
   }
   for (const std::string& reason : o.found.reasons) {
     to.conclusion.add({reason, text_role::item, tone::plain, 2});
+  }
+  for (const std::string& change : o.changes) {
+    to.conclusion.add({"what changed: " + change, text_role::item, tone::plain, 2});
   }
   const text_role of_notes =
       to.made_for == report::medium::terminal ? text_role::paragraph : text_role::item;

@@ -16,6 +16,7 @@
 #include "studies/gate/decision/error_rates.hpp"
 #include "studies/gate/decision/session.hpp"
 #include "studies/gate/evidence/identity.hpp"
+#include "studies/gate/evidence/resource_check.hpp"
 
 namespace lockmark::gate {
 
@@ -37,6 +38,8 @@ struct outcome {
   verdicts::ledger checks;  // see candidate_checks.hpp
   error_count baseline_errors;
   error_count candidate_errors;
+  std::vector<resource_comparison> resources;
+  std::vector<std::string> changes;  // see side_changes.hpp; empty for a PASS
 
   // Results from before format 1.4 have neither.
   std::optional<side_identity> baseline_identity;

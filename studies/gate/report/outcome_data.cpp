@@ -48,6 +48,31 @@ error_count errors_of_side(const json& side) {
           report::shown(report::look(side, {"top_error"}), "")};
 }
 
+json resources_json(const std::vector<resource_comparison>& all) {
+  const auto use_json = [](const resource_comparison::use& side) -> json {
+    return {{"peak", side.peak}, {"growth", side.growth}};
+  };
+  json list = json::array();
+  for (const resource_comparison& r : all) {
+    list.push_back({{"name", r.name},
+                    {"baseline", use_json(r.baseline)},
+                    {"candidate", use_json(r.candidate)},
+                    {"failure", report::text_or_null(r.failure)}});
+  }
+  return list;
+}
+
+resource_comparison resource_in(const json& j) {
+  const auto use_in = [](const json& side) -> resource_comparison::use {
+    const auto bounded = [](const json& n) {
+      return std::clamp<std::int64_t>(report::whole_number(n), INT32_MIN, INT32_MAX);
+    };
+    return {bounded(side.at("peak")), bounded(side.at("growth"))};
+  };
+  return {j.at("name"), use_in(j.at("baseline")), use_in(j.at("candidate")),
+          report::shown(j.at("failure"), "")};
+}
+
 json metric_json(const finding& f) {
   json j;
   j["name"] = f.of.name;
@@ -180,6 +205,10 @@ outcome outcome_in(const json& j, const std::string& file) {
   o.is_invalid = report::is_true(report::look(j, {"invalid"}));
   o.baseline_errors = errors_of_side(report::look(j, {"errors", "baseline"}));
   o.candidate_errors = errors_of_side(report::look(j, {"errors", "candidate"}));
+  // Both are missing before format 1.6.
+  for (const json& one : report::look(j, {"resources"})) o.resources.push_back(resource_in(one));
+  for (const json& text : report::look(j, {"changes"}))
+    o.changes.push_back(text.get<std::string>());
   // The other obligations follow from the fields above.
   o.checks = verdicts::read_obligations(report::look(j, {"conclusion"})).where([](const auto& one) {
     if (one.of == verdicts::kind::completed) return one.is != verdicts::state::proven;
@@ -217,7 +246,7 @@ json outcome_json(const outcome& o, const verdicts::verdict& v) {
         {{"baseline", baseline.empty() ? json() : json(baseline)}, {"candidate", candidate}});
   }
   json j;
-  j["schema_version"] = "1.5";
+  j["schema_version"] = "1.6";
   j["verdict"] = verdict_of(o, v);
   j["exit_status"] = v.exit_status();
   j["reasons"] = o.found.reasons;
@@ -247,6 +276,8 @@ json outcome_json(const outcome& o, const verdicts::verdict& v) {
   j["identical"] = o.is_identical;
   j["errors"] = {{"baseline", errors_json(o.baseline_errors)},
                  {"candidate", errors_json(o.candidate_errors)}};
+  j["resources"] = resources_json(o.resources);
+  j["changes"] = o.changes;
   report::set_fields(report::provenance_fields(provenance_of(o)), j);
   j["started_utc"] = o.started_utc;  // never null
   return j;

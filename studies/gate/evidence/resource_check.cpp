@@ -1,0 +1,83 @@
+#include "studies/gate/evidence/resource_check.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "harness/report/formats.hpp"
+
+namespace lockmark::gate {
+namespace {
+
+std::int64_t whole_at(const report::json& object, const char* field) {
+  return std::llround(std::clamp(report::real_of(report::look(object, {field})), -1e9, 1e9));
+}
+
+}  // namespace
+
+void resource_check::see(const report::recorded_run& run, bool is_candidate) {
+  const report::json& about = report::look(run.content, {"run"});
+  const report::json& used = report::look(run.content, {"resources"});
+  if (!used.is_object() || !report::is_true(report::look(about, {"complete"}))) return;
+  if (is_candidate) {
+    clients_ = whole_at(about, "instances") * whole_at(about, "clients_per_instance");
+    is_closed_loop_ = report::look(about, {"loop"}) == "closed";
+  }
+  const std::string process = report::shown(report::look(about, {"id"}));
+  for (const auto& [name, use] : used.items()) {
+    history& h = is_candidate ? resources_[name].candidate : resources_[name].baseline;
+    if (h.process == process) {
+      ++h.later_blocks;
+      h.growth += whole_at(use, "growth");
+      h.rising_blocks += whole_at(use, "growth") > 0 ? 1 : 0;
+    } else {
+      h.process = process;
+      h.carried = 0;
+    }
+    h.levels.push_back(h.carried + whole_at(use, "peak"));
+    h.carried += whole_at(use, "end");
+  }
+}
+
+std::string resource_check::failure_of(const resource_comparison& found, const sides& seen) const {
+  constexpr std::int64_t fewest_blocks = 3;
+  constexpr std::int64_t fewest_rises = 5;
+  constexpr std::int64_t own_connections = 4;
+  const history& theirs = seen.baseline;
+  const history& own = seen.candidate;
+  const std::int64_t limit = (2 * found.baseline.peak) + clients_ + own_connections;
+  const bool has_excess = std::ranges::count_if(own.levels, [limit](std::int64_t n) {
+                            return n > limit;
+                          }) >= fewest_blocks;
+  // In an open loop, a pool may take many blocks to reach one connection for each client.
+  const bool may_be_filling =
+      !is_closed_loop_ && found.candidate.peak <= found.baseline.peak + clients_;
+  const bool keeps_rising = own.rising_blocks >= fewest_rises && own.growth >= own.rising_blocks &&
+                            2 * own.rising_blocks > own.later_blocks;
+  const bool baseline_rises =
+      theirs.later_blocks == 0 || 4 * theirs.rising_blocks > theirs.later_blocks;
+  const bool leaks = keeps_rising && !baseline_rises && !may_be_filling;
+  if (!leaks && !has_excess) return "";
+  const std::string peaks =
+      fmt::format("{}: the candidate had up to {} on the server, against the baseline's {}",
+                  found.name, found.candidate.peak, found.baseline.peak);
+  if (!leaks && 2 * own.rising_blocks <= own.later_blocks) return peaks;
+  return fmt::format("{}, and their number rose in {} of {} blocks after its first", peaks,
+                     own.rising_blocks, own.later_blocks);
+}
+
+std::vector<resource_comparison> resource_check::result() const {
+  std::vector<resource_comparison> all;
+  for (const auto& [name, seen] : resources_) {
+    if (seen.baseline.levels.empty() || seen.candidate.levels.empty()) continue;
+    resource_comparison found{name,
+                              {std::ranges::max(seen.baseline.levels), seen.baseline.growth},
+                              {std::ranges::max(seen.candidate.levels), seen.candidate.growth}};
+    found.failure = failure_of(found, seen);
+    all.push_back(std::move(found));
+  }
+  return all;
+}
+
+}  // namespace lockmark::gate

@@ -1,0 +1,63 @@
+// Compares the connections, subscriptions and watches that the two sides have on the server.
+//
+// Both sides may share a server, but only one is active in a block. The level of a process is
+// therefore the sum of the changes during its own blocks. The candidate fails for either of two
+// reasons:
+//
+//  * Excess. In three blocks, its level is more than twice the baseline's highest, plus one for
+//  each
+//    client.
+//  * A leak. Its level rises in most blocks after a process's first, and the baseline's does not.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "harness/report/read.hpp"
+
+namespace lockmark::gate {
+
+struct resource_comparison {
+  struct use {
+    std::int64_t peak = 0;    // the highest level of any process
+    std::int64_t growth = 0;  // during the blocks after each process's first, summed
+  };
+  std::string name;
+  use baseline{};
+  use candidate{};
+  std::string failure{};  // empty if the candidate passes
+};
+
+class resource_check {
+ public:
+  void see_baseline(const report::recorded_run& run) { see(run, false); }
+  void see_candidate(const report::recorded_run& run) { see(run, true); }
+
+  // The resources that the servers of both sides report.
+  std::vector<resource_comparison> result() const;
+
+ private:
+  struct history {
+    std::string process;
+    std::int64_t carried = 0;          // by that process from its earlier blocks
+    std::vector<std::int64_t> levels;  // the peak in each block
+    std::int64_t growth = 0;
+    std::int64_t later_blocks = 0;
+    std::int64_t rising_blocks = 0;
+  };
+  struct sides {
+    history baseline;
+    history candidate;
+  };
+
+  void see(const report::recorded_run& run, bool is_candidate);
+  std::string failure_of(const resource_comparison& found, const sides& seen) const;
+
+  std::map<std::string, sides> resources_;
+  std::int64_t clients_ = 0;  // of the candidate
+  bool is_closed_loop_ = true;
+};
+
+}  // namespace lockmark::gate

@@ -1,0 +1,85 @@
+#include "studies/gate/evidence/side_changes.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "harness/base/lists.hpp"
+#include "harness/report/text.hpp"
+#include "harness/report/wait_text.hpp"
+#include "harness/stats/median.hpp"
+
+namespace lockmark::gate {
+namespace {
+
+constexpr double notable_growth = 0.1;
+
+std::string from_to(double from_ns, double to_ns) {
+  const auto text = [](double ns) { return report::duration_text(std::llround(ns)); };
+  return fmt::format("from {} to {}", text(from_ns), text(to_ns));
+}
+
+}  // namespace
+
+void side_changes::side::see(const report::recorded_run& run) {
+  const report::json& waits = report::look(run.content, {"waits"});
+  if (report::look(waits, {"all"}).is_object()) {
+    const double mean_ns = report::real_of(report::look(waits, {"mean_ns"}));
+    for (const report::wait_part& p : report::wait_parts) {
+      wait_ns[p.name].push_back(mean_ns * report::real_of(report::look(waits, {"all", p.name})));
+    }
+  }
+  const report::json& release = report::look(run.content, {"durations", "release", "mean_ns"});
+  if (release.is_number()) release_ns.push_back(report::real_of(release));
+  const std::map<std::string, double> counted = report::commands_per_grant(run.content);
+  runs_with_commands += counted.empty() ? 0 : 1;
+  for (const auto& [name, per_grant] : counted) commands[name].push_back(per_grant);
+}
+
+double side_changes::side::usual_commands(const std::string& name) const {
+  std::vector<double> per_grant = found_in(commands, name);
+  per_grant.resize(runs_with_commands);
+  return stats::median(per_grant);
+}
+
+std::string side_changes::grown_part() const {
+  if (baseline_.wait_ns.empty() || candidate_.wait_ns.empty()) return "";
+  const auto from = [this](const auto& p) { return stats::median(baseline_.wait_ns.at(p.name)); };
+  const auto to = [this](const auto& p) { return stats::median(candidate_.wait_ns.at(p.name)); };
+  const auto growth = [&](const report::wait_part& p) { return to(p) - from(p); };
+  const report::wait_part& part = *std::ranges::max_element(report::wait_parts, {}, growth);
+  double whole_ns = 0;
+  for (const report::wait_part& p : report::wait_parts) whole_ns += from(p);
+  if (growth(part) <= notable_growth * whole_ns) return "";
+  return fmt::format("the mean wait {} (\"{}\") grew {}", part.phrase, part.name,
+                     from_to(from(part), to(part)));
+}
+
+std::string side_changes::slower_release() const {
+  constexpr double notable_ratio = 1.5;
+  if (baseline_.release_ns.empty() || candidate_.release_ns.empty()) return "";
+  const double from = stats::median(baseline_.release_ns),
+               to = stats::median(candidate_.release_ns);
+  return to > notable_ratio * from ? "the mean release time grew " + from_to(from, to) : "";
+}
+
+std::string side_changes::added_commands() const {
+  constexpr double least_per_grant = 0.5;
+  if (baseline_.runs_with_commands == 0) return "";
+  std::vector<std::string> added;
+  for (const auto& [name, values] : candidate_.commands) {
+    const double from = baseline_.usual_commands(name), to = candidate_.usual_commands(name);
+    if (to - from < std::max(least_per_grant, notable_growth * from)) continue;
+    added.push_back(fmt::format("{} from {:.1f} to {:.1f}", name, from, to));
+  }
+  return added.empty() ? "" : "the server ran more commands for each grant: " + joined(added);
+}
+
+std::vector<std::string> side_changes::texts() const {
+  std::vector<std::string> all{grown_part(), slower_release(), added_commands()};
+  std::erase(all, "");
+  return all;
+}
+
+}  // namespace lockmark::gate
