@@ -7,3 +7,5 @@ end_to_end_test(power_test SOURCES power_test.cpp USES lm_cli lm_conformance LAB
 end_to_end_test(known_systems_test SOURCES ../combinations/python_test.cpp LONG
   DEFINES SCRIPT="tests/verdict/known_systems_test.py" ARGUMENT="Quick" LABELS server)
 end_to_end_test(probe_server_test SOURCES probe_server_test.cpp USES lm_cli LABELS server LONG)
+end_to_end_test(known_causes_test SOURCES ../combinations/python_test.cpp LONG
+  DEFINES SCRIPT="tests/verdict/known_causes_test.py" ARGUMENT="Quick" LABELS server)
