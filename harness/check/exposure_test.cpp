@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <array>
 #include <cmath>
 #include <random>
 
@@ -144,7 +145,8 @@ TEST(exposure, a_semaphore_counts_while_others_have_all_places) {
 }
 
 TEST(exposure, who_excludes_nobody_has_no_chances) {
-  for (played p : {played{0}, played{1, 1}}) {
+  std::array cases{played{0}, played{1, 1}};
+  for (played& p : cases) {
     p.wants(0);
     p.gets(0);
     p.wants(1);

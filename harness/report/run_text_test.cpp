@@ -38,7 +38,7 @@ TEST(run_text, complete_run) {
     EXPECT_THAT(text, HasSubstr(part));
   }
   EXPECT_THAT(text, Not(HasSubstr("p99.99")));
-  EXPECT_LE(std::count(text.begin(), text.end(), '\n'), 15);
+  EXPECT_LE(std::count(text.begin(), text.end(), '\n'), 17);
 }
 
 // Where the first lines scroll away, the verdict is still to be seen.

@@ -198,7 +198,7 @@ TEST(a_call_after_the_load, that_throws_spoils_no_other) {
     EXPECT_GT(e.got->window_s(), 59);
     expect_left_nothing(e);
   }
-  const broken_run counted = run_on({"counters", "2"});
+  const broken_run counted = run_on({"counters", "3"});
   ASSERT_TRUE(counted.got.has_value());
   EXPECT_EQ(counted.got->how, ending::server_lost);
   EXPECT_THAT(counted.sentence, HasSubstr("after the load, the faulty lock's counters"));

@@ -9,6 +9,7 @@
 #include <sstream>
 
 #include "harness/base/errors.hpp"
+#include "harness/report/formats.hpp"
 #include "harness/report/output.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/sheet/sheet.hpp"
@@ -42,7 +43,6 @@ inline void expect_in_every_format(const output& result, const std::vector<std::
 // every format, or throw a usage_error that names the file "saved.json".
 inline void expect_survives_damage(const std::string& saved,
                                    const std::function<output(const std::string&)>& read) {
-  using json = nlohmann::ordered_json;
   const json odd = json::parse(R"([null, true, 0, -1, 1e300, "", "\u001b<script>", [], [1], {}])");
   const json whole = json::parse(saved);
   const json paths = whole.flatten();
