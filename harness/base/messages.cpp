@@ -27,14 +27,16 @@ constexpr std::array sentences{
              "them for less time",
              "热点键：客户端有 {} % 的时间在排队等待键。请增加键的数量或缩短持有时间"},
     sentence{"bottleneck_slow_acquire",
-             "slow calls: every acquire takes {}, even without other load, and a release takes {}",
-             "调用缓慢：即使没有其他负载，每次加锁也需要 {}，释放需要 {}"},
+             "slow calls: every acquire is slow. Even without other load it takes {}, and a "
+             "release takes {}",
+             "调用缓慢：每次加锁都很慢。即使没有其他负载也需要 {}，释放需要 {}"},
     sentence{"bottleneck_slow_release",
              "a slow release: it takes {}, even without other load, and an acquire takes {}",
              "释放缓慢：即使没有其他负载也需要 {}，而加锁需要 {}"},
     sentence{"bottleneck_late_wake",
-             "waiters wake late: after a release, the key stays free for {} on average",
-             "等待者唤醒过晚：释放之后，键平均空闲 {}"},
+             "late hand-offs: after a release, nobody gets the key for {} on average, although "
+             "clients wait for it",
+             "交接过晚：释放之后，虽有客户端等待，平均 {} 内无人获得该键"},
     sentence{"bottleneck_late_retry",
              "waiters retry late: after a release, the key stays free for {} on average. Shorten "
              "the job's retry delay",
@@ -68,6 +70,15 @@ constexpr std::array sentences{
              "unknown: acquiring a free key takes {} under this load and {} alone, but no resource "
              "that lockmark measures was saturated",
              "未知：在此负载下获取空闲键需要 {}，单独获取需要 {}，但 lockmark 测量的资源均未饱和"},
+    sentence{"bottleneck_unheld_keys",
+             "unknown: clients spent {} % of their time waiting for contended keys, but these were "
+             "hardly ever held. An acquire may return long after it has taken the lock",
+             "未知：客户端有 {} % 的时间在等待有争用的键，但这些键几乎未被持有。"
+             "加锁调用可能在取得锁很久之后才返回"},
+    sentence{"bottleneck_clients_slow_down",
+             "too few clients for this rate, but more may not help: an acquire takes {} under this "
+             "load and {} alone",
+             "客户端不足以达到该速率，但增加客户端未必有效：此负载下加锁需要 {}，单独加锁需要 {}"},
     sentence{"bottleneck_unserved",
              "unknown: {} of the clients got no lock at all, although keys were rarely contended",
              "未知：尽管键很少发生争用，仍有 {} 个客户端完全没有获得锁"},

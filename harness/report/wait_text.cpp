@@ -34,8 +34,10 @@ json wait_sentence(const json& waits) {
       fmt::format("{} on average: {}", shown_time(look(waits, {"mean_ns"})),
                   joined(parts, [&all](const wait_part& p) { return part_text(all, p); }));
   const json& slowest = look(waits, {"slowest"});
-  if (&largest_part(slowest) == &largest_part(all)) return text;
-  return text + "; for the slowest 1 %, " + part_text(slowest, largest_part(slowest));
+  const wait_part& main_part = largest_part(slowest);
+  const double more = real_of(look(slowest, {main_part.name})) - share(main_part);
+  if (&main_part == &largest_part(all) || more < 0.15) return text;
+  return text + "; for the slowest 1 %, " + part_text(slowest, main_part);
 }
 
 json commands_text(const json& content) {

@@ -39,6 +39,24 @@ bottleneck too_few_clients(const result& r) {
           .advice = {"bottleneck_clients", {fmt::format("{}", r.job.clients_in_all())}}};
 }
 
+bool calls_slow_each_other(const wait_analysis& waits) {
+  constexpr double tolerated_ratio = 1.5;
+  constexpr double tolerated_ns = 2e5;
+  const std::optional<double> lone_ns = waits.lone_acquire_ns();
+  return lone_ns && waits.loaded_acquire_ns() > (tolerated_ratio * *lone_ns) + tolerated_ns;
+}
+
+// The clients cannot deliver the rate. More of them may still find that the lock cannot take it.
+bottleneck too_few_for_rate(const result& r, const wait_analysis& waits) {
+  const double lone_ns = waits.lone_acquire_ns().value_or(0);
+  if (!calls_slow_each_other(waits) || lone_ns < static_cast<double>(slow_call.count())) {
+    return too_few_clients(r);
+  }
+  return {"clients",
+          {"bottleneck_clients_slow_down",
+           {rough_time(waits.loaded_acquire_ns()), rough_time(lone_ns)}}};
+}
+
 bool generator_is_busy(const result& r) {
   return std::ranges::any_of(r.verdict.reasons, [](const message& m) {
     return m.id.starts_with("busy_") || m.id == "throttled" || m.id == "near_floor" ||
@@ -77,8 +95,7 @@ bool has_room_for_clients(const result& r, const wait_analysis& waits) {
   const double calls_in_progress =
       waits.call_share() * waits.busy_ns() / static_cast<double>(r.window_ns);
   if (calls_in_progress < 1) return true;
-  const std::optional<double> lone_ns = waits.lone_acquire_ns();
-  if (lone_ns && waits.loaded_acquire_ns() <= 2 * *lone_ns) return true;
+  if (waits.lone_acquire_ns() && !calls_slow_each_other(waits)) return true;
   // The CPU use of an external client is unknown.
   return !r.client && server_cpu_share(r).value_or(1) < idle_cpu_share;
 }
@@ -114,7 +131,7 @@ bottleneck choose_bottleneck(const result& r, const wait_analysis& waits) {
   if (auto found = find_outage(r, waits.busy_ns())) return *found;
   if (auto found = find_logged_errors(r)) return *found;
   if (auto found = waits.hidden_pool()) return *found;
-  if (lacks_clients(r)) return too_few_clients(r);
+  if (lacks_clients(r)) return too_few_for_rate(r, waits);
   if (auto found = waits.late_wake_up()) return *found;
   if (waits.key_share() >= notable_wait_share) return waits.slow_call().value_or(waits.hot_key());
   if (auto found = saturated_resource(r, waits)) return *found;

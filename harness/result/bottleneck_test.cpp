@@ -95,6 +95,22 @@ TEST_F(busy_clients, of_an_external_library_get_no_advice_if_they_slow_each_othe
   EXPECT_EQ(advice(), "bottleneck_clients");
 }
 
+TEST_F(busy_clients, have_no_hot_key_if_it_is_hardly_ever_held) {
+  r.found.waits.add({1, {0, 1e4, 0, 1e7}}, 10'000'000, 8000);
+  r.found.waits.contended = 8000;
+  r.found.waits.handoffs = 80'000;
+  r.found.waits.handoff_ns = 8e10;
+  EXPECT_EQ(advice(), "bottleneck_unheld_keys");
+}
+
+TEST_F(busy_clients, get_no_promise_that_more_would_help_if_they_slow_each_other_down) {
+  r.verdict.saturated = true;
+  r.self.least_clients = 20;
+  r.found.waits.add({1, {0, 0, 0, 4e7}}, 40'000'000, 400);
+  r.probe = probe_finding{.lone_acquire = std::chrono::milliseconds{20}};
+  EXPECT_EQ(advice(), "bottleneck_clients_slow_down");
+}
+
 TEST_F(busy_clients, are_limited_by_deadlocks_only_if_these_affect_the_run) {
   r.grants_in_all = 8000;
   r.server = {{"innodb_deadlocks", 5}};

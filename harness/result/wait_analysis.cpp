@@ -37,11 +37,12 @@ bool releases_free_their_keys(const result& r) {
          n[counter::release_doubt] + n[counter::release_unavailable] == 0;
 }
 
-// Only a lock that refuses and is asked again is polled by lockmark.
-bool is_polled_by_job(const result& r) {
+// Whether lockmark retries the lock, with pauses that are long enough to leave such gaps.
+bool retries_explain(const result& r, double wait_ns, double gap_ns) {
   const tally& n = r.totals.counts;
-  return r.job.retry.kind != config::retry_policy::shape::none &&
-         n[counter::tries] > n.attempts() + (n.attempts() / 100);
+  if (r.job.retry.kind == config::retry_policy::shape::none) return false;
+  if (n[counter::tries] <= n.attempts() + (n.attempts() / 100)) return false;
+  return gap_ns <= 2 * wait_ns / static_cast<double>(n[counter::tries] - n.attempts());
 }
 
 }  // namespace
@@ -56,7 +57,7 @@ std::string key_name(const result& r, std::uint32_t key) {
 
 wait_analysis::wait_analysis(const result& r)
     : r_(r), profile_(r.found.waits), sums_(profile_.all()) {
-  constexpr double enough_attempts = 20;
+  constexpr double enough_attempts = 5;
   const bool is_sampled = r.found.coverage.is_partial() && sums_.attempts > 0;
   scale_ = is_sampled ? static_cast<double>(r.attempts()) / sums_.attempts : 1;
   wait_ns_ = sums_[part::held] + sums_[part::releasing] + sums_[part::free];
@@ -117,7 +118,8 @@ std::optional<bottleneck> wait_analysis::late_wake_up() const {
   const bool is_late = gap_ns >= std::max(shortest_gap_ns, 3 * call_ns);
   const bool matters = 3 * idle_handoff_ns() >= wait_ns_;
   if (!is_late || !matters || !releases_free_their_keys(r_)) return std::nullopt;
-  const char* const id = is_polled_by_job(r_) ? "bottleneck_late_retry" : "bottleneck_late_wake";
+  const char* const id = retries_explain(r_, scale_ * wait_ns_, gap_ns) ? "bottleneck_late_retry"
+                                                                        : "bottleneck_late_wake";
   return bottleneck{.kind = "late_wake", .advice = {id, {rough_time(gap_ns)}}};
 }
 
@@ -152,6 +154,8 @@ bottleneck wait_analysis::hot_key() const {
       sums_[part::held] + sums_[part::releasing] + profile_.blocked_in_pool_ns;
   const auto hottest = std::ranges::max_element(profile_.keys, {}, &waits::key_wait::blocked_ns);
   const std::string share = whole_percent(key_share());
+  // Shorter holds cannot help if there are hardly any.
+  if (10 * blocked_ns < wait_ns_) return {"unknown", {"bottleneck_unheld_keys", {share}}};
   if (hottest == profile_.keys.end() || 2 * static_cast<double>(hottest->blocked_ns) < blocked_ns) {
     return {.kind = "hot_key", .advice = {"bottleneck_hot_keys", {share}}};
   }

@@ -1,4 +1,4 @@
 lockmark_library(lm_waits OPTIMIZE O2 ALSO_IN_DEBUG
-  SOURCES coupling_meter.cpp profile.cpp profiler.cpp USES lm_check)
+  SOURCES coupling_meter.cpp profile.cpp profiler.cpp USES lm_check lm_stats)
 lockmark_test(waits_test SOURCES coupling_meter_test.cpp profiler_test.cpp
-  USES lm_waits lm_stats LABELS unit)
+  USES lm_waits LABELS unit)

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "harness/stats/random.hpp"
+
 namespace lockmark::waits {
 namespace {
 
@@ -10,6 +12,13 @@ constexpr std::int64_t widest_ns = coupling::width_ns(coupling::widths - 1);
 constexpr std::int64_t longest_control_ns = 2 * widest_ns;
 // Limits the work to 2,000 waits a second.
 constexpr std::size_t most_pending = 64;
+
+// A wait that is shorter than this is examined with a probability in proportion to its length, and
+// then counts as this long. The work therefore grows only with the logarithm of the run's length.
+double sampled_length_ns(const coupling& so_far) {
+  constexpr double examined_in_full = 400;
+  return so_far.long_wait_ns / examined_in_full;
+}
 
 }  // namespace
 
@@ -26,7 +35,11 @@ void coupling_meter::note_release(std::uint32_t client, std::int64_t at_ns) {
 void coupling_meter::note_wait(const long_wait& wait, double weight) {
   sums_.long_wait_ns += static_cast<double>(wait.length_ns) * weight;
   const bool was_listening = std::exchange(is_listening_, true);
-  if (was_listening && weight > 0 && pending_.size() < most_pending) pending_.push_back(wait);
+  if (!was_listening || weight == 0 || pending_.size() == most_pending) return;
+  stats::random_source chance(static_cast<std::uint64_t>(wait.granted_ns), wait.client);
+  if (chance.uniform01() * sampled_length_ns(sums_) < static_cast<double>(wait.length_ns)) {
+    pending_.push_back(wait);
+  }
 }
 
 void coupling_meter::examine(const long_wait& wait, coupling& into) const {
@@ -39,7 +52,7 @@ void coupling_meter::examine(const long_wait& wait, coupling& into) const {
   const auto until_grant = releases_until(wait.granted_ns);
   const std::int64_t control_ns = std::min(wait.length_ns, longest_control_ns);
   const auto during = until_grant - releases_until(wait.granted_ns - control_ns);
-  const auto weight = static_cast<double>(wait.length_ns);
+  const double weight = std::max(static_cast<double>(wait.length_ns), sampled_length_ns(into));
   for (std::size_t i = 0; i < coupling::widths; ++i) {
     const std::int64_t width_ns = coupling::width_ns(i);
     if (2 * width_ns > wait.length_ns) break;

@@ -62,16 +62,24 @@ std::string explain_call(const request_log& log, std::string_view call, duration
                      request_phrase(slowest), time_phrase(longest));
 }
 
-// Names what the waiter was doing for most of the time after the release.
-std::string explain_handoff(const request_log& log) {
+// Names the step that took most of the time after the release. `usual_ns`: the run's mean delay.
+std::string explain_handoff(const request_log& log, double usual_ns) {
   const std::string whole = "one hand-off took " + time_phrase(log.handoff_took);
+  if (4 * static_cast<double>(log.handoff_took.count()) < usual_ns) {
+    return whole + ", so it does not show the delay";
+  }
+  const auto release = std::ranges::find(log.handoff, "release", &timed_message::call);
+  if (release != log.handoff.end() && 2 * (release->sent - log.release_began) >= log.handoff_took) {
+    return fmt::format("{}, because the holder sent {} only {} after its release began", whole,
+                       request_phrase(*release), time_phrase(release->sent - log.release_began));
+  }
   time_point quiet_since = log.release_began;
   for (const timed_message& m : log.handoff) {
     if (m.call != "acquire") continue;
     const time_point begin = std::max(m.sent, log.release_began);
     const time_point end = m.sent + m.took.value_or(duration{});
     if (2 * (begin - quiet_since) >= log.handoff_took) {
-      return fmt::format("{}, and the waiter had no traffic for {} before {}", whole,
+      return fmt::format("{}, and the waiter woke late: it had no traffic for {} before {}", whole,
                          time_phrase(begin - quiet_since), request_phrase(m));
     }
     if (2 * (end - begin) >= log.handoff_took) {
@@ -86,7 +94,8 @@ std::string explain_handoff(const request_log& log) {
                      time_phrase(after_last));
 }
 
-std::string explain_log(const request_log& log, std::string_view kind) {
+std::string explain_log(const request_log& log, const run::result& r) {
+  const std::string_view kind = r.bottleneck ? r.bottleneck->kind : "";
   if (log.is_opaque)
     return "the traffic cannot be read, because it is encrypted or its protocol is unknown";
   if (log.lone.empty() && log.failure.empty()) {
@@ -96,7 +105,8 @@ std::string explain_log(const request_log& log, std::string_view kind) {
   if (log.lone.empty() || (kind == "late_wake" && log.handoff_took == duration{})) {
     return "the requests could not be recorded" + (log.failure.empty() ? "" : ": " + log.failure);
   }
-  if (kind == "late_wake") return explain_handoff(log);
+  if (kind == "late_wake")
+    return explain_handoff(log, r.found.waits.handoff_ns / std::max(1.0, r.found.waits.handoffs));
   if (kind == "slow_release") return explain_call(log, "release", log.release_took);
   return explain_call(log, "acquire", log.acquire_took);
 }
@@ -147,7 +157,7 @@ ordered_json record_requests(const catalogue& known, resolved_target& where, con
   const std::optional<request_log> found = log_of(known, where, r);
   const request_log log = found.value_or(request_log{});
   const std::string text =
-      found ? explain_log(log, r.bottleneck ? r.bottleneck->kind : "")
+      found ? explain_log(log, r)
             : "the traffic cannot be read, because the target has no TCP address";
   return {{"text", text},
           {"lone", log.is_opaque ? ordered_json::array() : messages_json(log.lone, log.lone_began)},

@@ -51,7 +51,9 @@ class Quick(Case):
         job = ["contended", "--clients", "4", "--hold", "20ms", "--set", "load.think=100ms", *CLIENT]
         _, kind, text = self.measure(*job, *cause("polls_rarely"))
         self.assertEqual(kind, "late_wake", text)
-        self.assertIn("the waiter had no traffic for", text)
+        self.assertIn("the waiter woke late", text)
+        self.assertRegex(self.measure(*job, *cause("lazy_release"))[2],
+                         r'the holder sent "EVAL .* after its release began')
         self.assertNotEqual(self.measure(*job)[1], "late_wake")
 
     def test_a_hidden_pool_is_found_and_its_advice_helps(self):

@@ -73,6 +73,9 @@ class SlowLock(lockmark.Adapter):
     def release(self, owner, call):
         if self.cause == "slow_release":
             time.sleep(0.05)
+        if self.cause == "lazy_release":
+            threading.Timer(0.1, self.redis, ("EVAL", RELEASE, "1", call.name, owner)).start()
+            return True
         released = self.redis("EVAL", RELEASE, "1", call.name, owner) == b":1\r\n"
         if local_lock := self.local_lock(call):
             local_lock.release()

@@ -1,9 +1,10 @@
 #include "studies/audit/stage/request_log.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 #include <memory>
-#include <tuple>
 #include <utility>
 
 #include "harness/base/redact.hpp"
@@ -147,21 +148,27 @@ task<void> log_and_clean_up(bench& on, duration rtt, request_log& log) {
 request_log log_requests(const subject& s, duration rtt, std::function<bool()> is_stopping) {
   constexpr std::uint32_t keys = 8;
   request_log log;
+  std::string key_prefix;
   const real_clock clock;
   loop l{clock};
   try {
     bench own(l, s, keys, 1);
+    key_prefix = fmt::format("{}lockmark:{}:", s.prefix, own.run_names().run);
     own.is_stopping = std::move(is_stopping);
     run_to_end(l, log_and_clean_up(own, rtt, log));
   } catch (const std::runtime_error& e) {
     log.failure = e.what();
   }
-  const auto hide_secrets = [&s](std::string& text) {
+  const auto clean = [&](std::string& text) {
+    for (auto at = text.find(key_prefix); !key_prefix.empty() && at != std::string::npos;
+         at = text.find(key_prefix, at)) {
+      text.erase(at, key_prefix.size());
+    }
     text = without_logins(without_secrets(text, s.secrets));
   };
-  hide_secrets(log.failure);
+  clean(log.failure);
   for (auto* messages : {&log.lone, &log.handoff}) {
-    for (timed_message& m : *messages) hide_secrets(m.text);
+    for (timed_message& m : *messages) clean(m.text);
   }
   return log;
 }

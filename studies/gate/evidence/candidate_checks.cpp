@@ -158,7 +158,7 @@ std::optional<std::string> candidate_checks::failure() const {
   if (errors_.decide() == decision::regression) return errors_text();
   if (losses_.decide() == decision::regression) return losses_text();
   for (const resource_comparison& resource : resources_.result()) {
-    if (!resource.failure.empty()) return resource.failure;
+    if (resource.how == decision::regression) return resource.why;
   }
   const auto failed = std::ranges::find_if(tallies_, &tally::has_failed);
   if (failed == tallies_.end()) return std::nullopt;
@@ -175,8 +175,7 @@ verdicts::ledger candidate_checks::obligations() const {
   record_comparison(errors_.decide(), "error_rate", errors_text(), all);
   record_comparison(losses_.decide(), "lost locks", losses_text(), all);
   for (const resource_comparison& resource : resources_.result()) {
-    if (resource.failure.empty()) continue;
-    record_comparison(decision::regression, resource.name.c_str(), resource.failure, all);
+    record_comparison(resource.how, resource.name.c_str(), resource.why, all);
   }
   all.add(of_lock_);
   for (const tally& t : tallies_) all.record(t.result(errors_.candidate()));

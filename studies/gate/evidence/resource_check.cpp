@@ -40,31 +40,41 @@ void resource_check::see(const report::recorded_run& run, bool is_candidate) {
   }
 }
 
-std::string resource_check::failure_of(const resource_comparison& found, const sides& seen) const {
-  constexpr std::int64_t fewest_blocks = 3;
+bool resource_check::history::keeps_rising() const {
   constexpr std::int64_t fewest_rises = 5;
+  return rising_blocks >= fewest_rises && growth >= rising_blocks &&
+         2 * rising_blocks > later_blocks;
+}
+
+void resource_check::judge(const sides& seen, resource_comparison& found) const {
+  constexpr std::int64_t fewest_blocks = 3;
   constexpr std::int64_t own_connections = 4;
   const history& theirs = seen.baseline;
   const history& own = seen.candidate;
   const std::int64_t limit = (2 * found.baseline.peak) + clients_ + own_connections;
-  const bool has_excess = std::ranges::count_if(own.levels, [limit](std::int64_t n) {
-                            return n > limit;
-                          }) >= fewest_blocks;
+  const auto is_excessive = [limit](std::int64_t level) { return level > limit; };
+  const bool has_excess = std::ranges::count_if(own.levels, is_excessive) >= fewest_blocks;
   // In an open loop, a pool may take many blocks to reach one connection for each client.
   const bool may_be_filling =
-      !is_closed_loop_ && found.candidate.peak <= found.baseline.peak + clients_;
-  const bool keeps_rising = own.rising_blocks >= fewest_rises && own.growth >= own.rising_blocks &&
-                            2 * own.rising_blocks > own.later_blocks;
-  const bool baseline_rises =
-      theirs.later_blocks == 0 || 4 * theirs.rising_blocks > theirs.later_blocks;
-  const bool leaks = keeps_rising && !baseline_rises && !may_be_filling;
-  if (!leaks && !has_excess) return "";
-  const std::string peaks =
-      fmt::format("{}: the candidate had up to {} on the server, against the baseline's {}",
-                  found.name, found.candidate.peak, found.baseline.peak);
-  if (!leaks && 2 * own.rising_blocks <= own.later_blocks) return peaks;
-  return fmt::format("{}, and their number rose in {} of {} blocks after its first", peaks,
-                     own.rising_blocks, own.later_blocks);
+      !is_closed_loop_ && found.candidate.peak <= clients_ + own_connections;
+  const bool rises = own.keeps_rising() && !may_be_filling;
+  const bool is_baseline_flat =
+      theirs.later_blocks > 0 && 4 * theirs.rising_blocks <= theirs.later_blocks;
+  if (!rises && !has_excess) return;
+
+  const std::string in_blocks = fmt::format("{} of {} blocks", own.rising_blocks, own.later_blocks);
+  if (!has_excess && !is_baseline_flat) {
+    found.how = decision::inconclusive;
+    found.why = fmt::format(
+        "{}: their number rose in {} of the candidate, and in {} of {} of the baseline, so either "
+        "side may leak them; the resources line of lockmark run shows the growth of one side",
+        found.name, in_blocks, theirs.rising_blocks, theirs.later_blocks);
+    return;
+  }
+  found.how = decision::regression;
+  found.why = fmt::format("{}: the candidate had up to {} on the server, against the baseline's {}",
+                          found.name, found.candidate.peak, found.baseline.peak);
+  if (rises) found.why += fmt::format(", and their number rose in {} after its first", in_blocks);
 }
 
 std::vector<resource_comparison> resource_check::result() const {
@@ -74,7 +84,7 @@ std::vector<resource_comparison> resource_check::result() const {
     resource_comparison found{name,
                               {std::ranges::max(seen.baseline.levels), seen.baseline.growth},
                               {std::ranges::max(seen.candidate.levels), seen.candidate.growth}};
-    found.failure = failure_of(found, seen);
+    judge(seen, found);
     all.push_back(std::move(found));
   }
   return all;

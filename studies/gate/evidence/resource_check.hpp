@@ -8,6 +8,9 @@
 //  each
 //    client.
 //  * A leak. Its level rises in most blocks after a process's first, and the baseline's does not.
+//
+// A process that leaks in the background also does so during the other side's blocks. If the level
+// rises in most blocks of both sides, the result is therefore inconclusive.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +19,7 @@
 #include <vector>
 
 #include "harness/report/read.hpp"
+#include "studies/gate/decision/decision.hpp"
 
 namespace lockmark::gate {
 
@@ -27,7 +31,8 @@ struct resource_comparison {
   std::string name;
   use baseline{};
   use candidate{};
-  std::string failure{};  // empty if the candidate passes
+  decision how = decision::pass;
+  std::string why{};  // empty for a pass
 };
 
 class resource_check {
@@ -46,6 +51,8 @@ class resource_check {
     std::int64_t growth = 0;
     std::int64_t later_blocks = 0;
     std::int64_t rising_blocks = 0;
+
+    bool keeps_rising() const;
   };
   struct sides {
     history baseline;
@@ -53,7 +60,7 @@ class resource_check {
   };
 
   void see(const report::recorded_run& run, bool is_candidate);
-  std::string failure_of(const resource_comparison& found, const sides& seen) const;
+  void judge(const sides& seen, resource_comparison& found) const;
 
   std::map<std::string, sides> resources_;
   std::int64_t clients_ = 0;  // of the candidate

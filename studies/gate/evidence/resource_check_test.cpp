@@ -29,18 +29,21 @@ std::string failure_with(connecting baseline, connecting candidate, const char* 
     check.see_baseline(run_of(baseline));
     check.see_candidate(run_of(candidate));
   }
-  return check.result().at(0).failure;
+  return check.result().at(0).why;
 }
 
-TEST(resource_check, allows_a_connection_for_each_client_and_equal_growth) {
+TEST(resource_check, allows_a_connection_for_each_client) {
   EXPECT_EQ(failure_with({.at_start = 2}, {.at_start = 8}), "");
-  EXPECT_EQ(failure_with({8, 3}, {8, 3}), "");
   EXPECT_EQ(failure_with({2, 0}, {2, 1}, "poisson"), "");
 }
 
 TEST(resource_check, fails_a_candidate_with_many_times_the_connections) {
   EXPECT_EQ(failure_with({.at_start = 8}, {.at_start = 240}),
             "connections: the candidate had up to 240 on the server, against the baseline's 8");
+}
+
+TEST(resource_check, cannot_tell_who_leaks_if_the_level_rises_in_all_blocks) {
+  EXPECT_THAT(failure_with({8, 3}, {8, 3}), testing::HasSubstr("either side may leak"));
 }
 
 TEST(resource_check, fails_a_slow_leak) {

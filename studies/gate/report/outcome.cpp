@@ -124,14 +124,13 @@ std::vector<report::sheet_cell> error_row(const outcome& o) {
 }
 
 std::vector<report::sheet_cell> resource_row(const resource_comparison& r) {
-  const decision how = r.failure.empty() ? decision::pass : decision::regression;
   return {{"peak_" + r.name},
           {fmt::to_string(r.baseline.peak)},
           {fmt::to_string(r.candidate.peak)},
           {fmt::format("{:+}", r.candidate.peak - r.baseline.peak)},
           {"n/a"},
           {"n/a"},
-          {std::string(name_of(how)), tone_of_decision(how)}};
+          {std::string(name_of(r.how)), tone_of_decision(r.how)}};
 }
 
 // "10 pairs in 75 s, seed 7", "10 runs against 12 stored runs in 40 s, seed 7"

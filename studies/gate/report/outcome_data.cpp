@@ -57,20 +57,10 @@ json resources_json(const std::vector<resource_comparison>& all) {
     list.push_back({{"name", r.name},
                     {"baseline", use_json(r.baseline)},
                     {"candidate", use_json(r.candidate)},
-                    {"failure", report::text_or_null(r.failure)}});
+                    {"verdict", name_of(r.how)},
+                    {"why", report::text_or_null(r.why)}});
   }
   return list;
-}
-
-resource_comparison resource_in(const json& j) {
-  const auto use_in = [](const json& side) -> resource_comparison::use {
-    const auto bounded = [](const json& n) {
-      return std::clamp<std::int64_t>(report::whole_number(n), INT32_MIN, INT32_MAX);
-    };
-    return {bounded(side.at("peak")), bounded(side.at("growth"))};
-  };
-  return {j.at("name"), use_in(j.at("baseline")), use_in(j.at("candidate")),
-          report::shown(j.at("failure"), "")};
 }
 
 json metric_json(const finding& f) {
@@ -153,6 +143,17 @@ std::optional<side_identity> identity_in(const json& j) {
       optional_text(j.at("client_version")),     j.at("partial")};
 }
 
+resource_comparison resource_in(const json& j, const std::string& file) {
+  const auto use_in = [](const json& side) -> resource_comparison::use {
+    const auto bounded = [](const json& n) {
+      return std::clamp<std::int64_t>(report::whole_number(n), INT32_MIN, INT32_MAX);
+    };
+    return {bounded(side.at("peak")), bounded(side.at("growth"))};
+  };
+  return {j.at("name"), use_in(j.at("baseline")), use_in(j.at("candidate")),
+          decision_in(j.at("verdict"), file), optional_text(j.at("why"))};
+}
+
 finding finding_in(const json& j, const std::string& file) {
   finding f;
   f.of = {j.at("name"), j.at("higher_is_better"), j.at("tolerated"), j.at("exact")};
@@ -206,7 +207,8 @@ outcome outcome_in(const json& j, const std::string& file) {
   o.baseline_errors = errors_of_side(report::look(j, {"errors", "baseline"}));
   o.candidate_errors = errors_of_side(report::look(j, {"errors", "candidate"}));
   // Both are missing before format 1.6.
-  for (const json& one : report::look(j, {"resources"})) o.resources.push_back(resource_in(one));
+  for (const json& one : report::look(j, {"resources"}))
+    o.resources.push_back(resource_in(one, file));
   for (const json& text : report::look(j, {"changes"}))
     o.changes.push_back(text.get<std::string>());
   // The other obligations follow from the fields above.
