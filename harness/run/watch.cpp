@@ -60,9 +60,9 @@ task<void> watch::count_on_server(resource_meter& resources) {
     } catch (const std::exception&) {
       continue;  // the run itself finds out whether its server is lost
     }
-    ++readings_;
     resources.see(after);
-    server_ = grown(server_before_, after);
+    // A short run would otherwise export mostly lockmark's own commands, which its result omits.
+    if (readings_++ > 0) server_ = grown(server_before_, after);
   }
 }
 

@@ -138,7 +138,11 @@ class SavedResults(unittest.TestCase):
     def test_resume_needs_only_the_folder_even_from_another_directory(self):
         folder = self.space.interrupt(*TABLE, "--repeats", "20", "--hold", "7ms", out="out")
         self.assertIn("has not finished", self.space.output("report", "out", "--format", "md"))
-        self.assertIn("<error", self.space.output("report", "out", "out", "--format", "junit"))
+        # An interrupted run is skipped, and is an error if it had not measured anything yet.
+        junit = ET.fromstring(self.space.output("report", "out", "out", "--format", "junit"))
+        self.assertEqual(int(junit.get("errors")) + int(junit.get("skipped")),
+                         int(junit.get("tests")))
+        self.assertNotEqual(junit.get("tests"), "0")
         repeats = len(self.space.index("out")["runs"]) + 1
         self.space.output("table", "--resume", ".", "--repeats", repeats, cwd=folder)
         self.assertIn("or more", self.refusal("table", "--resume", "out", "--repeats", "1"))

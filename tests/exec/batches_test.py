@@ -222,7 +222,7 @@ class Batches(unittest.TestCase):
     def test_hung_adapter_is_named_before_the_server(self):
         job = ("one_client", *ENDLESS, "--wait", "100ms", "--set", "give_up_after=1s")
         run = self.run_lock(*job, acquire="threading.Event().wait()")
-        self.assertRegex(run["run"]["why"], "^the lock client did not reply in time: it hangs")
+        self.assertRegex(run["run"]["why"], "^the lock client hangs, although its server")
 
     def test_interrupt_ends_a_slow_start(self):
         """The adapter itself presses Ctrl-C, and then never becomes ready."""

@@ -52,7 +52,7 @@ class Quick(Case):
         _, kind, text = self.measure(*job, *cause("polls_rarely"))
         self.assertEqual(kind, "late_wake", text)
         self.assertIn("the waiter woke late", text)
-        self.assertRegex(self.measure(*job, *cause("lazy_release"))[2],
+        self.assertRegex(self.measure(*job, *cause("lazy_release"), "--set", "probe=false")[2],
                          r'the holder sent "EVAL .* after its release began')
         self.assertNotEqual(self.measure(*job)[1], "late_wake")
 

@@ -73,16 +73,17 @@ std::shared_ptr<wiretap> tap(const party& who, duration rtt) {
   return made;
 }
 
+// A release that ends with an error is recorded too, because it may be the slow call.
 task<void> log_lone_cycle(party only, const wiretap& wire, request_log& log) {
   // Code that has just been loaded is slow.
   const time_point warm_at = only.on().in(300ms);
   for (int cycle = 0; cycle < 20 && only.on().l().now() < warm_at; ++cycle) {
     co_await only.take();
-    co_await only.give_up();
+    co_await only.release();
   }
   co_await only.take();
   const call_record acquire = only.last_call().record;
-  co_await only.give_up();
+  co_await only.release();
   const call_record release = only.last_call().record;
   log.lone_began = acquire.began;
   log.acquire_took = acquire.ended - acquire.began;
@@ -120,7 +121,7 @@ task<void> log_handoff(party waiter, const wiretap& its_wire, duration rtt, requ
   holders_wire->copy(log.release_began, s.l().now(), "release", log.handoff);
   its_wire.copy(log.release_began, granted, "acquire", log.handoff);
   std::ranges::stable_sort(log.handoff, {}, &timed_message::sent);
-  co_await waiter.give_up();
+  co_await waiter.release();
 }
 
 task<void> log_both(stage& s, duration rtt, request_log& log) {
