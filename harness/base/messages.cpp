@@ -26,6 +26,15 @@ constexpr std::array sentences{
              "hot keys: clients spent {} % of their time queuing for keys. Use more keys or hold "
              "them for less time",
              "热点键：客户端有 {} % 的时间在排队等待键。请增加键的数量或缩短持有时间"},
+    sentence{"bottleneck_full_keys",
+             "hot keys: they were held {} % of the time, so more clients would only wait. Use more "
+             "keys or hold them for less time",
+             "热点键：键有 {} % 的时间被持有，增加客户端只会增加等待。请增加键的数量或缩短持有时间"},
+    sentence{"bottleneck_slow_on_hot_key",
+             "slow calls on a hot key: clients spent {} % of their time queuing for keys. Even "
+             "without other load, an acquire takes {} and a release {}",
+             "热点键上的调用缓慢：客户端有 {} % 的时间在排队等待键。"
+             "即使没有其他负载，加锁也需要 {}，释放需要 {}"},
     sentence{"bottleneck_slow_acquire",
              "slow calls: every acquire is slow. Even without other load it takes {}, and a "
              "release takes {}",
@@ -72,9 +81,9 @@ constexpr std::array sentences{
              "未知：在此负载下获取空闲键需要 {}，单独获取需要 {}，但 lockmark 测量的资源均未饱和"},
     sentence{"bottleneck_unheld_keys",
              "unknown: clients spent {} % of their time waiting for contended keys, but these were "
-             "hardly ever held. An acquire may return long after it has taken the lock",
+             "hardly ever held. An acquire may return late, or a release take effect late",
              "未知：客户端有 {} % 的时间在等待有争用的键，但这些键几乎未被持有。"
-             "加锁调用可能在取得锁很久之后才返回"},
+             "加锁调用可能返回过晚，或释放生效过晚"},
     sentence{"bottleneck_clients_slow_down",
              "too few clients for this rate, but more may not help: an acquire takes {} under this "
              "load and {} alone",

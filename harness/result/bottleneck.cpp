@@ -14,6 +14,7 @@ namespace lockmark::run {
 namespace {
 
 constexpr double notable_wait_share = 0.25;
+constexpr double full_key_share = 0.9;
 constexpr double saturated_fsync_share = 0.7;
 
 std::optional<double> busiest_server_share(const result& r, std::string_view counter) {
@@ -125,15 +126,40 @@ bottleneck without_saturation(const result& r, const wait_analysis& waits) {
                      {rough_time(waits.loaded_acquire_ns()), rough_time(*lone_ns)}}};
 }
 
+// The share of the time in which all permits of all keys were in use. 0 if more clients bring more
+// keys, or if holders need not wait for each other.
+double key_utilization(const result& r) {
+  const stats::histogram& holds = r.totals[series::hold];
+  const bool excludes =
+      r.holders > 0 && r.job.read_share == 0 && !r.lock_has.has(feature::optimistic);
+  if (holds.empty() || !excludes || r.job.keys.is_private()) return 0;
+  const auto keys = static_cast<double>(r.job.keys.count(r.job.clients_in_all()));
+  return std::min(1.0, r.tps() * holds.mean_ns() / 1e9 / (keys * r.holders));
+}
+
+// Slow calls on a contended key delay all its waiters.
+bottleneck contended_keys(const wait_analysis& waits) {
+  std::optional<bottleneck> slow = waits.slow_call();
+  if (!slow) return waits.hot_key();
+  slow->advice = {
+      "bottleneck_slow_on_hot_key",
+      {whole_percent(waits.key_share()), rough_time(waits.lone_acquire_ns().value_or(0)),
+       rough_time(waits.lone_release_ns().value_or(0))}};
+  return *slow;
+}
+
 // Failures and hidden resources come first, because they look like contention for keys.
 bottleneck choose_bottleneck(const result& r, const wait_analysis& waits) {
   if (auto found = find_deadlocks(r)) return *found;
   if (auto found = find_outage(r, waits.busy_ns())) return *found;
   if (auto found = find_logged_errors(r)) return *found;
   if (auto found = waits.hidden_pool()) return *found;
-  if (lacks_clients(r)) return too_few_for_rate(r, waits);
+  const bool keys_are_full = key_utilization(r) >= full_key_share;
+  if (lacks_clients(r) && !keys_are_full) return too_few_for_rate(r, waits);
   if (auto found = waits.late_wake_up()) return *found;
-  if (waits.key_share() >= notable_wait_share) return waits.slow_call().value_or(waits.hot_key());
+  if (waits.key_share() >= notable_wait_share) return contended_keys(waits);
+  if (keys_are_full)
+    return {"hot_key", {"bottleneck_full_keys", {whole_percent(key_utilization(r))}}};
   if (auto found = saturated_resource(r, waits)) return *found;
   if (auto found = waits.slow_call()) return *found;
   return without_saturation(r, waits);

@@ -111,6 +111,19 @@ TEST_F(busy_clients, get_no_promise_that_more_would_help_if_they_slow_each_other
   EXPECT_EQ(advice(), "bottleneck_clients_slow_down");
 }
 
+TEST_F(busy_clients, wait_for_an_outage_if_a_fault_prolongs_one_hold) {
+  r.job = config::parse_job(
+      "load: {clients: 16}\nparticipants: 1\nstop: {duration: 3s}\nfaults: [{do: pause, who: "
+      "holder, at: 1s, for: 2s}]\n",
+      "job");
+  r.window_ns = 3'000'000'000;
+  r.found.longest_gap_ns = 2'000'000'000;
+  r.totals[series::hold].record(1'000'000, 8000);
+  r.totals[series::hold].record(2'000'000'000);
+  r.totals[series::service].record(2'000'000'000, 15);
+  EXPECT_EQ(advice(), "bottleneck_stall");
+}
+
 TEST_F(busy_clients, are_limited_by_deadlocks_only_if_these_affect_the_run) {
   r.grants_in_all = 8000;
   r.server = {{"innodb_deadlocks", 5}};

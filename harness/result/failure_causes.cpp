@@ -19,6 +19,13 @@ std::uint64_t failed_calls(const tally& n) {
   return n[counter::unavailable] + n[counter::doubt_deadline] + n[counter::doubt_lost];
 }
 
+// A fault that pauses a holder prolongs its hold.
+std::int64_t longest_ordinary_hold_ns(const result& r) {
+  const stats::histogram& holds = r.totals[series::hold];
+  if (r.job.faults.empty()) return holds.max_ns();
+  return std::min(holds.max_ns(), 10 * holds.value_at_quantile(0.5));
+}
+
 // "instance 0 client 3", or "5 clients".
 std::string clients_text(const result& r, const std::vector<std::uint32_t>& clients) {
   if (clients.size() != 1) return counted(clients.size(), "client");
@@ -111,7 +118,7 @@ std::optional<bottleneck> find_outage(const result& r, double busy_ns) {
   constexpr double notable_share = 0.25;
   const tally& n = r.totals.counts;
   const auto gap_ns = static_cast<double>(r.found.longest_gap_ns);
-  const double stall_ns = gap_ns - static_cast<double>(r.totals[series::hold].max_ns());
+  const double stall_ns = gap_ns - static_cast<double>(longest_ordinary_hold_ns(r));
   if (stall_ns < shortest_outage_ns) return std::nullopt;
   const auto outage = [gap_ns](const char* id) {
     return bottleneck{"outage", {id, {fmt::format("{:.1f}", gap_ns / 1e9)}}};

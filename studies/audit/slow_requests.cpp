@@ -48,12 +48,15 @@ std::string explain_call(const request_log& log, std::string_view call, duration
   std::erase_if(requests, [call](const timed_message& m) { return m.call != call || !m.took; });
   const std::string whole = fmt::format("of a lone {}'s {}", call, time_phrase(took));
   const duration in_requests = time_in_requests(requests);
-  if (2 * in_requests < took) {
+  if (requests.empty() || 2 * in_requests < took) {
     return fmt::format("requests take only {} {}; the rest is spent inside the client",
                        time_phrase(in_requests), whole);
   }
-  const timed_message& slowest = *std::ranges::max_element(requests, {}, &timed_message::took);
-  const duration longest = slowest.took.value_or(duration{});
+  // Requests that are pipelined behind a slow one take as long as it does.
+  const duration longest =
+      std::ranges::max(requests, {}, &timed_message::took).took.value_or(duration{});
+  const timed_message& slowest = *std::ranges::find_if(
+      requests, [longest](const timed_message& m) { return m.took >= longest * 19 / 20; });
   if (3 * longest >= 2 * in_requests) {
     return fmt::format("{} takes {} {}", request_phrase(slowest), time_phrase(longest), whole);
   }
@@ -141,6 +144,7 @@ std::optional<request_log> log_of(const catalogue& known, resolved_target& where
   config::job job = r.job;
   audit::subject s = audit_subject(known, where, job);
   if (s.in_process) return std::nullopt;
+  if (config::parse_target(s.target)->tls.on) return request_log{.is_opaque = true};
   s.new_run_id = new_run_id;
   if (s.hidden_servers.empty()) add_discovered_servers(r, s);
   return audit::log_requests(s, job.rtt, [] { return interrupts() > 0; });

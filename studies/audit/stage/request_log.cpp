@@ -52,7 +52,6 @@ class wiretap {
     const auto asked = unanswered_.extract({connection, exchange});
     if (asked.empty()) return;
     timed_message& request = seen_[asked.mapped()];
-    request.sent = std::max(request.sent, std::exchange(last_reply_[connection], at));
     request.took = at - request.sent;
   }
 
@@ -60,7 +59,6 @@ class wiretap {
   bool is_opaque_ = false;
   std::vector<timed_message> seen_;
   std::map<std::pair<std::uint64_t, std::uint64_t>, std::size_t> unanswered_;
-  std::map<std::uint64_t, time_point> last_reply_;  // by connection
 };
 
 std::shared_ptr<wiretap> tap(const party& who, duration rtt) {
@@ -74,13 +72,15 @@ std::shared_ptr<wiretap> tap(const party& who, duration rtt) {
 }
 
 // A release that ends with an error is recorded too, because it may be the slow call.
-task<void> log_lone_cycle(party only, const wiretap& wire, request_log& log) {
+task<void> log_lone_cycle(party only, const wiretap& wire, duration rtt, request_log& log) {
   // Code that has just been loaded is slow.
   const time_point warm_at = only.on().in(300ms);
   for (int cycle = 0; cycle < 20 && only.on().l().now() < warm_at; ++cycle) {
     co_await only.take();
     co_await only.release();
   }
+  // A release may send further requests after it has returned.
+  co_await only.on().l().sleep_for(20ms + 2 * rtt);
   co_await only.take();
   const call_record acquire = only.last_call().record;
   co_await only.release();
@@ -127,7 +127,7 @@ task<void> log_handoff(party waiter, const wiretap& its_wire, duration rtt, requ
 task<void> log_both(stage& s, duration rtt, request_log& log) {
   const party first = co_await s.join({.is_victim = true});
   const std::shared_ptr<wiretap> wire = tap(first, rtt);
-  co_await log_lone_cycle(first, *wire, log);
+  co_await log_lone_cycle(first, *wire, rtt, log);
   log.is_opaque = wire->is_opaque();
   const bool has_rival = s.holders() != 0 || s.about().has_writer();
   if (has_rival && !log.lone.empty() && !log.is_opaque)

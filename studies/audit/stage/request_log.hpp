@@ -15,21 +15,20 @@ struct timed_message {
   std::string text;
   bool is_notification = false;
   time_point sent{};
-  // Without the time behind earlier requests on its connection. Unset if it got no reply.
-  std::optional<duration> took{};
+  std::optional<duration> took{};  // unset if it got no reply
 };
 
 struct request_log {
-  std::string failure;     // why the log is missing or incomplete
+  std::string failure{};   // why the log is missing or incomplete
   bool is_opaque = false;  // the traffic is encrypted, or its protocol unknown
 
-  std::vector<timed_message> lone;
+  std::vector<timed_message> lone{};
   time_point lone_began{};
   duration acquire_took{};
   duration release_took{};
 
   // The holder's release, and the waiter's acquire from shortly before it.
-  std::vector<timed_message> handoff;
+  std::vector<timed_message> handoff{};
   time_point release_began{};
   duration handoff_took{};  // from then until the waiter's grant; 0 if it did not happen
 };
