@@ -265,8 +265,7 @@ TEST(bottleneck_advice, helps_when_it_is_followed) {
   expect_helpful(lock, "bottleneck_hot_keys", load + "hold: 5ms", "keys: uniform(4)",
                  "keys: uniform(100)");
   expect_helpful(lock, "bottleneck_hot_keys", load + "keys: uniform(4)", "hold: 5ms", "hold: 1ms");
-  const char* const semaphore = "memory/semaphore";
-  expect_helpful(semaphore, "bottleneck_full_keys", "load: {clients: 3}\nkeys: one", "hold: 30ms",
+  expect_helpful(lock, "bottleneck_full_keys", "load: {clients: 1}\nkeys: one", "hold: 30ms",
                  "hold: 10ms");
   expect_helpful(lock, "bottleneck_clients", "keys: own\nhold: 5ms", "load: {clients: 4}",
                  "load: {clients: 16}");
