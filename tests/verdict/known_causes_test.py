@@ -7,8 +7,7 @@ sys.path.insert(0, str(HERE.parent / "environments"))
 from support import BACKENDS, Case, main  # noqa: E402
 
 CLIENT = ["--on", "local:redis", "--client", HERE / "slow_lock.py"]
-BRIEF = ["--duration", "2s", "--set", "warmup=300ms", "--set", "floor=0s",
-         "--set", "stop.samples=0"]
+BRIEF = ["--set", "warmup=300ms", "--set", "floor=0s", "--set", "stop.samples=0"]
 MANY_KEYS = ["uncontended", "--set", "load.instances=1", "--clients", "16", "--keys", "unique",
              "--wait", "10s", "--set", "load.think=1ms", *CLIENT]
 
@@ -18,10 +17,10 @@ def cause(name):
 
 
 class Quick(Case):
-    def measure(self, *arguments):
+    def measure(self, *arguments, duration="2s"):
         """Returns the run, its bottleneck's kind, and the output without line breaks."""
         out = f"out{len(list(self.path.iterdir()))}"
-        done = self.call("run", *arguments, *BRIEF, "--out", out)
+        done = self.call("run", *arguments, *BRIEF, "--duration", duration, "--out", out)
         [run] = self.runs(out)
         return run, run["verdict"]["bottleneck"]["kind"], " ".join(done.text.split())
 
@@ -48,12 +47,13 @@ class Quick(Case):
         self.assertIn("the traffic cannot be read", text)
 
     def test_waiters_that_wake_late_are_told_from_a_hot_key(self):
-        job = ["contended", "--clients", "4", "--hold", "20ms", "--set", "load.think=100ms", *CLIENT]
-        _, kind, text = self.measure(*job, *cause("polls_rarely"))
+        job = ["contended", "--clients", "4", "--hold", "40ms", "--wait", "5s", *CLIENT,
+               "--set", "load.think=exponential(150ms)"]
+        _, kind, text = self.measure(*job, *cause("polls_rarely"), duration="6s")
         self.assertEqual(kind, "late_wake", text)
         self.assertIn("the waiter woke late", text)
-        self.assertRegex(self.measure(*job, *cause("lazy_release"), "--set", "probe=false")[2],
-                         r'the holder sent "EVAL .* after its release began')
+        _, _, text = self.measure(*job, *cause("lazy_release"), "--set", "probe=false", duration="4s")
+        self.assertRegex(text, r'the holder sent "EVAL .* after its release began')
         self.assertNotEqual(self.measure(*job)[1], "late_wake")
 
     def test_a_hidden_pool_is_found_and_its_advice_helps(self):

@@ -46,7 +46,7 @@ class SlowLock(lockmark.Adapter):
             time.sleep(0.05)
         elif self.cause == "random_delays" and random.random() < 0.3:
             time.sleep(random.uniform(0, 0.05))
-        elif self.cause == "leak" and number % 200 == 0:
+        elif self.cause == "leak" and number % 20 == 0:
             self.leaked.append(socket.create_connection(self.address))
         elif self.cause == "nested_pool" and number > 20:
             with self.pool:
@@ -67,7 +67,7 @@ class SlowLock(lockmark.Adapter):
         while self.redis("SET", call.name, owner, "PX", lease_ms, "NX") != b"+OK\r\n":
             if time.monotonic() > deadline:
                 return None
-            time.sleep(0.3 if self.cause == "polls_rarely" else 0.001)
+            time.sleep(0.5 if self.cause == "polls_rarely" else 0.001)
         return owner
 
     def release(self, owner, call):
