@@ -34,6 +34,28 @@ bool says(const sheet_section& section, const std::string& text) {
   });
 }
 
+bool has_cell_with(const sheet& s, const std::string& text) {
+  const auto has_text = [&text](const sheet_cell& c) { return c.text.find(text) != text.npos; };
+  const auto is_in_row = [&](const auto& cells) { return std::ranges::any_of(cells, has_text); };
+  for (const sheet_section& section : s.sections) {
+    for (const sheet_block& block : section.blocks) {
+      const auto* const table = std::get_if<sheet_table>(&block);
+      if (table != nullptr && std::ranges::any_of(table->rows, is_in_row)) return true;
+    }
+  }
+  return false;
+}
+
+// Leaves out the limits whose results the conclusion or a table already shows.
+void add_missing_limits(sheet& to) {
+  for (const auto& limit : to.verdict.obligations().only({verdicts::kind::limit}).all()) {
+    const std::string line = verdicts::sentence_of(limit);
+    const std::string result = text_of(limit.why);
+    if (says(to.conclusion, line) || (!result.empty() && has_cell_with(to, result))) continue;
+    to.conclusion.add({line, text_role::line});
+  }
+}
+
 void add_headline(sheet& to) {
   const verdicts::verdict& v = to.verdict;
   std::vector<sheet_block> lines;
@@ -75,6 +97,8 @@ void set_result(test_case& c, const verdicts::verdict& v, const std::string& mes
   c.grade = v.is();
   c.type = v.type();
   c.message = v.is_green() || message.empty() ? v.reason() : message;
+  // The case of a table's row starts as that of one of its runs.
+  std::erase_if(c.properties, [](const auto& property) { return property.first == "limit"; });
   for (std::string& line : limit_lines(v)) c.properties.emplace_back("limit", std::move(line));
 }
 
@@ -107,9 +131,7 @@ void add_verdict(sheet& to) {
   } else if (!to.verdict.is_green()) {
     add_headline(to);
   }
-  for (const std::string& line : limit_lines(to.verdict)) {
-    if (!says(to.conclusion, line)) to.conclusion.add({line, text_role::line});
-  }
+  add_missing_limits(to);
 }
 
 std::vector<std::string> limit_lines(const verdicts::verdict& v) {

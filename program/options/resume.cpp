@@ -54,8 +54,12 @@ struct option_value {
   bool is_path = false;
 
   std::string word() const { return name.empty() ? value : is_flag ? name : name + "=" + value; }
-  // Options with the same key replace each other. Each job key of --set is separate.
-  std::string key() const { return name == "--set" ? value.substr(0, value.find('=')) : name; }
+  // Options with the same key replace each other. Each job key of --set is separate, and so is each
+  // limit, because the saved runs were judged by all of them.
+  std::string key() const {
+    if (matches_any("--fail --require", name)) return word();
+    return name == "--set" ? value.substr(0, value.find('=')) : name;
+  }
   std::string saved_value() const {
     if (!matches_any(options_with_secrets, name)) return value;
     if (key() == "trace.columns") return value;  // "time=ts:ms,key=@lock" resembles a login
