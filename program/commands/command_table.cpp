@@ -34,8 +34,9 @@ void declare_table_depth(CLI::App& app, table_options& g) {
           ->check(CLI::IsMember({"topologies"}))
           ->excludes(quick, full);
   app.add_option("--sweep", g.sweep_text,
-                 "measure each lock at several values of a job key, such as clients=4,16,64, "
-                 "hold=1ms,5ms or rtt=0s,1ms")
+                 "measure each lock at several values of a job key, such as clients=4,16,64 or "
+                 "lease=3s,10s; each value gets its own verdict, and with --require the "
+                 "conclusion names the values that meet it")
       ->type_name("KEY=A,B,C")
       ->excludes(full, preset);
   app.add_option("--repeats,--repeat", g.repeats,
@@ -62,10 +63,12 @@ command_action table_command(CLI::App& app, const context& c) {
   declare_load_command(
       app, *g, how_many::several,
       "folder for the table files (Markdown, CSV and JSON), report.html and the run folders");
+  declare_limits(app, g->limits);
+  for (const char* limit : {"--fail", "--require"}) app.get_option(limit)->needs("--sweep");
   declare_table_outputs(app, *g);
   app.footer(
-      "Exit status (the first that applies to any row):\n"
-      "  1  a lock had a safety violation or was STUCK\n"
+      "Exit status (the first that applies to any row or value of a sweep):\n"
+      "  1  a lock had a safety violation, was STUCK, or missed a limit\n"
       "  2  usage error, or a server did not start or was unreachable\n"
       "  3  a run was interrupted or INVALID\n"
       "  0  success\n\n"
@@ -73,6 +76,7 @@ command_action table_command(CLI::App& app, const context& c) {
       "  lockmark table\n"
       "  lockmark table --on local:redis --locks redis/lua --client my_lock.py\n"
       "  lockmark table --on local:redis --sweep clients=4,16,64\n"
+      "  lockmark table --on local:redis --sweep hold=1ms,5ms --require 'p99<200ms'\n"
       "  lockmark table --on redis://10.0.0.1 --locks 'redis/*' --scenarios contended");
   return checked_action(app, *g, [c, g] { return run_table(c, *g); });
 }

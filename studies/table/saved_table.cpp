@@ -7,6 +7,7 @@
 #include "harness/base/glob.hpp"
 #include "harness/base/input_file.hpp"
 #include "harness/config/redaction.hpp"
+#include "studies/table/sweep_gaps.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -162,7 +163,7 @@ table_record read_table(const std::filesystem::path& folder) {
     table_record table =
         is_indexed ? table_in_index(index->details, file) : table_in_table_json(file);
     if (table.rows.empty()) throw usage_error("{}: the table has no rows", file.string());
-    return table;
+    return with_sweep_gaps(std::move(table));
   } catch (const table_json::exception&) {
     throw usage_error("{}: is damaged, or was not written by lockmark", file.string());
   }

@@ -11,6 +11,7 @@
 #include "runner/jobs/catalogue.hpp"
 #include "runner/jobs/client_option.hpp"
 #include "runner/jobs/job_template.hpp"
+#include "runner/jobs/limits.hpp"
 #include "studies/table/comparison/comparison.hpp"
 #include "studies/table/table_sweep.hpp"
 
@@ -22,6 +23,7 @@ struct table_options : command_options {
   std::string preset;  // "topologies" or empty
   std::string sweep_text;
   table_sweep sweep;                          // read from `sweep_text`
+  limit_texts limits;                         // only with a sweep
   std::uint64_t repeats = 0;                  // 0: as the depth has it
   std::vector<std::string> topologies;        // empty: those of the chosen depth
   std::vector<std::string> scenarios;         // empty: those of the chosen depth

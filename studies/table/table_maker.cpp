@@ -14,17 +14,30 @@
 #include "runner/servers/any_server.hpp"
 #include "studies/table/rows/closing.hpp"
 #include "studies/table/saved_table.hpp"
+#include "studies/table/sweep_gaps.hpp"
 #include "workloads/fault_catalogue.hpp"
 
 namespace lockmark::cli {
 namespace {
+
+// A sweep over an option shows no other options, but two versions of a client must stay apart.
+std::string implementation_of(const table_line& l) {
+  constexpr std::string_view version = "options.version=";
+  const auto sets_version = [&](const std::string& s) { return s.starts_with(version); };
+  const bool has_version = l.client != nullptr && l.point != nullptr &&
+                           std::ranges::any_of(l.client->options, sets_version) &&
+                           std::ranges::none_of(l.point->settings, sets_version);
+  if (!has_version) return std::string(l.lock->algorithm);
+  return fmt::format("{} [version={}]", l.lock->algorithm,
+                     l.client->name.substr(l.client->name.find('@') + 1));
+}
 
 recorded_row blank_row(const named_target& t, const table_line& l) {
   const bool is_file = l.client != nullptr && l.client->is_file();
   return {.lock_name = l.lock_name(),
           .lock = std::string(l.lock->name),
           .client_file = is_file ? l.client->name : "",
-          .implementation = std::string(l.lock->algorithm),
+          .implementation = implementation_of(l),
           .safety_class = std::string(name_of(l.lock->promises)),
           .scenario = l.title(),
           .target = t.name,
@@ -86,6 +99,7 @@ std::vector<table_line> table_maker::lines(const named_target& t, std::string_vi
 
 // Resolves the jobs and targets, and records them in the folder.
 void table_maker::plan() {
+  limits_ = read_limits(given_.limits);
   table_ = {.shape = given_.layout(),
             .repeats = given_.runs_a_row(),
             .fastest_first = given_.order == "speed",
@@ -256,7 +270,9 @@ bool table_maker::measure(active_row& row, std::uint64_t repetition) {
   }
   try {
     row.where->topology = row.target->name;
-    const executed done = runner_.measure(plan, *row.where);
+    run_request request;
+    request.limits = limits_;
+    const executed done = runner_.measure(plan, *row.where, std::move(request));
     row.record->add(repetition, done.written);
     if (!done.result.why.empty()) {
       runner_.say(fmt::format("lockmark: {}: {}", printable(plan.row), done.result.why));
@@ -291,7 +307,7 @@ void table_maker::fail(active_row& row, const std::string& why) {
 }
 
 void table_maker::save(bool has_ended) {
-  const report::comparison so_far = table_.comparison();
+  const report::comparison so_far = with_sweep_gaps(table_).comparison();
   const auto in = [&](language wanted) {
     report::output result = report::output_of(so_far, wanted, given_.wide);
     if (has_ended) return runner_.ended(std::move(result));
@@ -311,7 +327,7 @@ void table_maker::save(bool has_ended) {
 int table_maker::finish() {
   save(true);
   const language in = given_.language == "zh" ? language::chinese : language::english;
-  const report::output result = runner_.ended(table_.output(in, given_.wide));
+  const report::output result = runner_.ended(with_sweep_gaps(table_).output(in, given_.wide));
   runner_.save_report(result);
   const std::filesystem::path& out = runner_.folder().path();
   std::string next_steps = "\n";

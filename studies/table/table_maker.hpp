@@ -54,6 +54,7 @@ class table_maker {
   const table_options& given_;
   runner& runner_;
   series_progress& progress_;
+  std::vector<gate::threshold> limits_;  // of every run
   std::vector<named_target> targets_;
   inject::fault_needs needs_;  // of all scenarios, which share their servers
   table_record table_;

@@ -18,6 +18,10 @@ TEST(table_formats, show_the_same_numbers) {
   expect_python_test_passes("SameNumbers");
 }
 
+TEST(table_formats, give_each_value_of_a_sweep_its_verdict) {
+  expect_python_test_passes("SweepVerdicts");
+}
+
 TEST(table_formats, report_what_could_not_be_measured) {
   expect_python_test_passes("Failures");
 }

@@ -27,7 +27,7 @@ def markdown_rows(text):
 
 
 def html_rows(text):
-    rows = re.findall(r"<tr><th scope=row>.*", text.split("<details>")[0])
+    rows = re.findall(r"<tr><th scope=row>.*", re.split("<details>|Verdicts for", text)[0])
     return [[html.unescape(cell) for cell in re.findall(r"<t[hd] [^>]*>([^<]*)", row)]
             for row in rows]
 
@@ -109,6 +109,40 @@ class SameNumbers(TableTest):
             for cell, name in zip(cells, ("success_rate", "tps", "samples"), strict=False):
                 self.check(cell, rows, name, lock=f"{backend}/{lock}")
             self.assertGreaterEqual(int(cells[2]), 10_000)
+
+
+class SweepVerdicts(TableTest):
+    def words(self, *arguments):
+        done = subprocess.run([BINARY, *arguments], cwd=self.directory, capture_output=True,
+                              encoding="utf-8", check=False)
+        return " ".join(done.stdout.split())
+
+    def test_only_the_broken_value_fails(self):
+        done = self.table("--on", "memory:", "--locks", "faulty/lock", "--hold", "1ms",
+                          "--set", "stop.samples=100", "--repeats", "1",
+                          "--sweep", "options.two_holders=0,5",
+                          "--require", "errors<1", "--require", "violations<1")
+        self.assertEqual(done.returncode, 1, done.stderr)
+        rows = {row["sweep"][-1]: row for row in json.loads(self.read("table.json"))}
+        self.assertRegex(rows["5"]["headline"], "^NOT HELD")
+        self.assertNotEqual(rows["0"]["grade"], "fail")
+        answer = "faulty/lock, options.two_holders: 0 meets the requirements"
+        if not rows["0"]["valid"]:  # on a busy machine
+            answer = "cannot tell for 0, because a run is INVALID"
+        resumed = self.words("table", "--resume", "out", "--require", "errors<1",
+                             "--sweep", "options.two_holders=0,5,7")
+        for text in (" ".join(done.stdout.split()), resumed, self.words("report", "out"),
+                     self.words("report", "out", "--format", "html")):
+            self.assertIn(answer, text)
+            self.assertRegex(text, r"5( and 7)? (does|do|did) not( pass)? \(NOT HELD\)")
+        self.assertEqual([len(row["limits"]) for row in json.loads(self.read("table.json"))],
+                         [2, 2, 2])
+        self.assertEqual(self.words("report", "out", "--format", "junit").count("<failure"), 2)
+
+    def test_a_limit_needs_a_sweep(self):
+        done = self.table("--on", "memory:", "--require", "p99<1s")
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("--sweep", done.stderr)
 
 
 class Page(TableTest):

@@ -146,6 +146,7 @@ void fill_comparison(const comparison& c, bool wide, sheet& to) {
     for (sheet_table& table : parts.tables) tables.add_table(std::move(table));
     tables.add_all(parts.notes, text_role::note);
   }
+  for (sheet_table& table : parts.verdict_tables) to.sections.back().add_table(std::move(table));
   if (c.full && to.made_for != medium::terminal) {
     to.sections.push_back(tps_by_topology(c.rows, to.in));
   }

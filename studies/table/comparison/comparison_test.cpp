@@ -113,7 +113,7 @@ TEST(sweep, has_one_line_per_lock) {
   }
   const sheet s = sheet_of(c, language::english);
   EXPECT_THAT(texts_in(table_in(s).rows.at(1)),
-              ElementsAre("redis/redisson*", "800", "400", "200", "██▄▄▂▂", "held"));
+              ElementsAre("redis/redisson*", "800", "400", "200", "██▄▄▂▂"));
   const sheet page = sheet_of(c, language::english, medium::html);
   const auto& chart = std::get<sheet_chart>(page.sections.at(1).blocks.at(1));
   ASSERT_EQ(chart.series.size(), 2U);

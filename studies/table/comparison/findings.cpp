@@ -27,10 +27,6 @@ bool was_tested(const row* r) {
   return lock != verdicts::lock_state::not_tested && lock != verdicts::lock_state::unknown;
 }
 
-const char* semicolon(language in) {
-  return in == language::chinese ? "；" : "; ";
-}
-
 // The other reasons describe a run without casting doubt on it. They are in the details.
 bool needs_numbered_note(const row& r, const message& m) {
   if (r.valid && (is_generator_limit(m.id) || m.id == "peak_below_one_client")) return false;
@@ -55,6 +51,10 @@ std::string value_with_unit(const row& r, const figure& f) {
 
 std::string sentence_of(const message& m, language in) {
   return text_of(m, in) + (in == language::chinese ? "。" : ".");
+}
+
+const char* semicolon(language in) {
+  return in == language::chinese ? "；" : "; ";
 }
 
 std::vector<row_refs> rows_by_lock(const std::vector<row>& rows) {
@@ -245,13 +245,19 @@ void findings::add_list(const row_refs& rows, const char* id, layout_parts& to) 
   if (!rows.empty()) to.conclusion.push_back(sentence_of({id, {names(rows)}}, in_));
 }
 
-void findings::add_verdicts(layout_parts& to) const {
+void findings::add_safety(layout_parts& to) const {
   add_class_limits(to);
   add_unguaranteed(to);
+  if (failed_.empty() && !tested_.empty() && to.names_winners) {
+    to.conclusion.push_back(sentence_of({"table_held", {}}, in_));
+  }
+}
+
+void findings::add_verdicts(layout_parts& to) const {
+  add_safety(to);
   const std::vector<std::string> rest = std::exchange(to.conclusion, {});
   add_list(rows_where(rows_, has_violations), "closing_violated", to);
   add_list(rows_where(rows_, std::mem_fn(&row::stuck)), "closing_stuck", to);
-  const bool has_failures = !to.conclusion.empty();
   add_list(rows_where(rows_, std::mem_fn(&row::is_unmeasured)), "closing_unmeasured", to);
   add_list(rows_where(rows_, [](const row* r) { return lacks_runs(*r); }), "closing_lacks_runs",
            to);
@@ -261,9 +267,6 @@ void findings::add_verdicts(layout_parts& to) const {
                       }),
            "closing_invalid", to);
   to.conclusion.insert(to.conclusion.end(), rest.begin(), rest.end());
-  if (!has_failures && to.names_winners && !rows_where(rows_, was_tested).empty()) {
-    to.conclusion.push_back(sentence_of({"table_held", {}}, in_));
-  }
 }
 
 std::optional<double> coordinate(const row* r, std::string_view metric) {

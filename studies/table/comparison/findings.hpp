@@ -22,12 +22,15 @@ struct layout_parts {
   std::string title{};
   std::vector<sheet_table> tables{};
   std::vector<std::string> notes{};
+  std::vector<sheet_table> verdict_tables{};  // follow the notes, and are also shown with --wide
   std::vector<sheet_chart> charts{};
   std::vector<std::string> conclusion{};  // sentences
 };
 
 // Adds a full stop.
 std::string sentence_of(const message& m, language in);
+
+const char* semicolon(language in);
 
 // The rows of each lock and topology, in the order of their first row.
 std::vector<row_refs> rows_by_lock(const std::vector<row>& rows);
@@ -60,8 +63,9 @@ class findings {
   // Says what breaks each class that add_best() has named.
   void add_class_limits(layout_parts& to) const;
   void add_list(const row_refs& rows, const char* id, layout_parts& to) const;
-  // Lists the locks without a safety guarantee. Puts failures before the other sentences, or says
-  // at the end that there was no violation.
+  // Lists the locks without a safety guarantee, and says so if there was no violation.
+  void add_safety(layout_parts& to) const;
+  // The same, and puts the locks that failed or have no valid result before the other sentences.
   void add_verdicts(layout_parts& to) const;
 
  private:

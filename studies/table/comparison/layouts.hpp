@@ -9,5 +9,7 @@ namespace lockmark::report {
 void add_overview(const comparison& c, layout_parts& to);
 void add_topologies(const comparison& c, layout_parts& to);
 void add_sweep(const comparison& c, layout_parts& to);
+// A part of add_sweep().
+void add_sweep_verdicts(const comparison& c, const findings& found, layout_parts& to);
 
 }  // namespace lockmark::report

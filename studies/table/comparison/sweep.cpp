@@ -25,9 +25,10 @@ class sweep_layout {
     if (std::ranges::any_of(sweep_.rows, has_failed_attempts))
       add_metric("success_rate", "success rate");
     found_.add_notes(to_);
+    add_sweep_verdicts(sweep_, found_, to_);
     add_best_at(0);
     if (sweep_.sweep_values.size() > 1) add_best_at(sweep_.sweep_values.size() - 1);
-    found_.add_verdicts(to_);
+    found_.add_safety(to_);
   }
 
  private:
@@ -42,12 +43,10 @@ class sweep_layout {
 
   void add_metric(std::string_view metric, std::string_view english) {
     const std::string title = translated(english, to_.in);
-    const bool is_first = to_.tables.empty();
     sheet_table table{title, {{"", translated("lock", to_.in), false}}};
     for (const std::string& value : sweep_.sweep_values)
       table.columns.push_back({sweep_.sweep_key, value});
     table.columns.push_back({"", translated("trend", to_.in), false});
-    if (is_first) table.columns.push_back({"", translated("safety", to_.in), false});
     sheet_chart chart{title,
                       {sweep_.sweep_key, unit::number, sweep_.sweep_values},
                       {"", known_figure(metric).in}};
@@ -64,7 +63,6 @@ class sweep_layout {
           chart.series.back().points.push_back({static_cast<double>(i), y, cells.back().text});
       }
       cells.push_back({sparkline(heights)});
-      if (is_first) cells.push_back(found_.exclusion_cell(lock));
       table.rows.push_back(std::move(cells));
     }
     to_.tables.push_back(std::move(table));

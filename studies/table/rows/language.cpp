@@ -57,6 +57,8 @@ constexpr std::array phrases{
     phrase{"fairness", "公平性"},
     phrase{"1 client", "单客户端"},
     phrase{"trend", "趋势"},
+    phrase{"verdict", "判定"},
+    phrase{"reason", "原因"},
     phrase{"held", "保持互斥"},
     phrase{"NOT HELD", "未能互斥"},
     phrase{"not tested", "未检验"},

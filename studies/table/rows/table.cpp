@@ -126,6 +126,7 @@ std::string table_json(const std::vector<row>& rows, const verdicts::verdict& of
     set_fields(progress_and_error_fields(r), one);
     one["bound_metrics"] = bound_metrics(r);
     set_fields(setup_fields(r), one);
+    if (!r.sweep.empty()) one["limits"] = limit_lines(r.verdict());
     if (!r.runs.empty()) add_repeats(one, r);
     all.push_back(std::move(one));
   }
@@ -137,8 +138,16 @@ verdicts::ledger ledger_of_rows(const std::vector<row>& rows) {
   for (const row& r : rows) {
     const std::string scenario = r.scenario.empty() ? "" : " " + r.scenario;
     const std::string sweep = r.sweep.empty() ? "" : " at " + r.sweep;
-    all.add(r.obligations,
-            fmt::format("{}{}{} on {}", name_with_options(r), scenario, sweep, r.topology));
+    const std::string name =
+        fmt::format("{}{}{} on {}", name_with_options(r), scenario, sweep, r.topology);
+    for (verdicts::obligation o : r.obligations.all()) {
+      // A limit that one value of a sweep meets says nothing about the other values.
+      const bool is_limit_of_value = o.of == verdicts::kind::limit && !r.sweep.empty();
+      if (o.is != verdicts::state::proven || is_limit_of_value) {
+        o.subject = o.subject.empty() ? name : name + ", " + o.subject;
+      }
+      all.record(std::move(o));
+    }
   }
   return all;
 }

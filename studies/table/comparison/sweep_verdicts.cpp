@@ -1,0 +1,165 @@
+// The verdict of each value of `--sweep`: a table and a concluding sentence for each lock.
+#include <algorithm>
+#include <functional>
+#include <span>
+
+#include "harness/base/lists.hpp"
+#include "harness/report/verdict_view.hpp"
+#include "studies/table/comparison/layouts.hpp"
+#include "studies/table/rows/language.hpp"
+
+namespace lockmark::report {
+namespace {
+
+using verdicts::grade;
+using verdicts::kind;
+
+struct judged_value {
+  std::string value;
+  const row* result;
+  verdicts::verdict verdict;
+
+  bool passes() const { return verdict.is() >= grade::qualified; }
+  bool fails() const { return verdict.is() == grade::fail; }
+  bool is_open() const { return !passes() && !fails(); }
+  bool has_reservations() const { return verdict.is() == grade::qualified; }
+};
+
+using judged_values = std::vector<judged_value>;
+
+// In the order in which the user gave them.
+judged_values values_of(const comparison& c, const row_refs& lock) {
+  judged_values all;
+  for (const std::string& value : c.sweep_values) {
+    const auto found = std::ranges::find(lock, c.sweep_key + "=" + value, &row::sweep);
+    if (found != lock.end()) all.push_back({value, *found, (*found)->verdict()});
+  }
+  return all;
+}
+
+template <class Predicate>
+judged_values values_where(judged_values all, Predicate wanted) {
+  std::erase_if(all, std::not_fn(wanted));
+  return all;
+}
+
+// The values that share a text, such as the word of their verdict, in the order of the first.
+template <class Text>
+std::vector<std::pair<std::string, judged_values>> grouped_by(const judged_values& all, Text text) {
+  std::vector<std::pair<std::string, judged_values>> groups;
+  for (const std::string& shared : distinct(all, text)) {
+    groups.emplace_back(shared,
+                        values_where(all, [&](const auto& v) { return text(v) == shared; }));
+  }
+  return groups;
+}
+
+auto grouped_by_word(const judged_values& all, language in) {
+  return grouped_by(all, [in](const judged_value& v) { return v.verdict.word(in); });
+}
+
+// "3s, 10s and 30s". REQUIRES: at least one value.
+std::string value_list(const judged_values& all, language in) {
+  if (all.size() == 1) return all.front().value;
+  const std::string first = joined(std::span(all).first(all.size() - 1), &judged_value::value,
+                                   in == language::chinese ? "、" : ", ");
+  return text_of({"sweep_and", {first, all.back().value}}, in);
+}
+
+// The id of a message. REQUIRES: v.is_open().
+const char* why_open(const judged_value& v) {
+  if (v.verdict.is() == grade::error) return "sweep_open_error";
+  if (v.result->is_unmeasured()) return "sweep_not_run";
+  const verdicts::obligation& deciding = v.verdict.findings().front();
+  if (deciding.is == verdicts::state::refuted) return "sweep_open_invalid";
+  const bool is_limit = deciding.of == kind::limit && v.result->complete;
+  return is_limit ? "sweep_open_limit" : "sweep_open_unfinished";
+}
+
+// "10s and 30s meet the requirements (30s with reservations)"
+std::string meeting_clause(const judged_values& meeting, bool are_all, language in) {
+  const char* const id = meeting.size() == 1 ? "sweep_meets"
+                         : are_all           ? "sweep_all_meet"
+                                             : "sweep_meet";
+  std::string text = text_of({id, {value_list(meeting, in)}}, in);
+  const judged_values reserved = values_where(meeting, &judged_value::has_reservations);
+  if (reserved.empty()) return text;
+  if (reserved.size() == meeting.size()) return text_of({"sweep_reserved", {text}}, in);
+  return text_of({"sweep_some_reserved", {text, value_list(reserved, in)}}, in);
+}
+
+std::vector<std::string> requirement_clauses(const judged_values& all, language in) {
+  const judged_values meeting = values_where(all, &judged_value::passes);
+  const judged_values open = values_where(all, &judged_value::is_open);
+  std::vector<std::string> clauses{
+      meeting.empty() ? text_of({open.empty() ? "sweep_none_meets" : "sweep_none_known", {}}, in)
+                      : meeting_clause(meeting, meeting.size() == all.size(), in)};
+  for (const auto& [word, values] : grouped_by_word(values_where(all, &judged_value::fails), in)) {
+    const char* const id = meeting.empty()      ? "sweep_failed"
+                           : values.size() == 1 ? "sweep_does_not"
+                                                : "sweep_do_not";
+    clauses.push_back(text_of({id, {value_list(values, in), word}}, in));
+  }
+  const auto cause = [in](const judged_value& v) { return text_of({why_open(v), {}}, in); };
+  for (const auto& [why, values] : grouped_by(open, cause)) {
+    clauses.push_back(text_of({"sweep_cannot_tell", {value_list(values, in), why}}, in));
+  }
+  return clauses;
+}
+
+// "NOT HELD at 3s" and "PASS at 10s". Empty if all values pass alike.
+std::vector<std::string> verdict_clauses(const judged_values& all, language in) {
+  const auto groups = grouped_by_word(all, in);
+  if (groups.size() == 1 && all.front().passes()) return {};
+  std::vector<std::string> clauses;
+  clauses.reserve(groups.size());
+  for (const auto& [word, values] : groups) {
+    clauses.push_back(text_of({"sweep_word_at", {word, value_list(values, in)}}, in));
+  }
+  return clauses;
+}
+
+// The reason for the verdict, followed by the results of the other limits.
+std::string reason_text(const verdicts::verdict& v, language in) {
+  std::vector<std::string> parts;
+  if (!v.is_green()) parts.push_back(v.reason(in));
+  for (const verdicts::obligation& limit : v.obligations().only({kind::limit}).all()) {
+    parts.push_back(verdicts::sentence_of(limit, in));
+  }
+  return parts.empty() ? "-" : joined(distinct(parts), {}, semicolon(in));
+}
+
+sheet_table verdict_table(const std::string& lock, const std::string& key, const judged_values& all,
+                          const findings& found, language in) {
+  sheet_table table{text_of({"sweep_verdicts", {lock}}, in),
+                    {{"", key, false},
+                     {"", translated("safety", in), false},
+                     {"", translated("verdict", in), false},
+                     {"", translated("reason", in), false, true}}};
+  for (const judged_value& v : all) {
+    table.rows.push_back({{v.value},
+                          found.exclusion_cell({v.result}),
+                          {v.verdict.word(in), tone_of(v.verdict)},
+                          {reason_text(v.verdict, in)}});
+  }
+  return table;
+}
+
+}  // namespace
+
+void add_sweep_verdicts(const comparison& c, const findings& found, layout_parts& to) {
+  const bool has_limits = std::ranges::any_of(
+      c.rows, [](const row& r) { return !r.obligations.only({kind::limit}).all().empty(); });
+  for (const row_refs& lock : rows_by_lock(c.rows)) {
+    const std::string name = found.name(*lock.front());
+    const judged_values values = values_of(c, lock);
+    to.verdict_tables.push_back(verdict_table(name, c.sweep_key, values, found, to.in));
+    const std::vector<std::string> clauses =
+        has_limits ? requirement_clauses(values, to.in) : verdict_clauses(values, to.in);
+    if (clauses.empty()) continue;
+    to.conclusion.push_back(sentence_of(
+        {"sweep_answer", {name, c.sweep_key, joined(clauses, {}, semicolon(to.in))}}, to.in));
+  }
+}
+
+}  // namespace lockmark::report
