@@ -27,6 +27,10 @@ struct connection_mode {
   bool operator==(const connection_mode&) const = default;
 };
 
+// The pool from which a holder borrows a second connection for its work. The other pool is as large
+// as the lock's.
+enum class work_pool : std::uint8_t { none, same, other };
+
 // For each mode, the reason why a lock does not support it. An empty reason means that it does.
 struct connection_support {
   std::string_view per_client;

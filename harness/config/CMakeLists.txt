@@ -2,13 +2,13 @@ lockmark_library(lm_config OPTIMIZE O1
   SOURCES
     access.cpp call.cpp distribution.cpp job.cpp key_choice.cpp option.cpp
     parsed.cpp quantity.cpp redaction.cpp retry_policy.cpp settings.cpp target.cpp
-    connections.cpp pasted_yaml.cpp stages.cpp target_reader.cpp url.cpp
+    connections.cpp operations.cpp pasted_yaml.cpp stages.cpp target_reader.cpp url.cpp
   USES lm_base lm_time lm_schemes lm_faults fmt::fmt yaml-cpp)
 lockmark_test(config_test
   SOURCES
     access_test.cpp distribution_test.cpp job_test.cpp key_choice_test.cpp
     quantity_test.cpp redaction_test.cpp retry_policy_test.cpp target_test.cpp
-    settings_test.cpp stages_test.cpp url_test.cpp
+    operations_test.cpp settings_test.cpp stages_test.cpp url_test.cpp
   USES lm_config LABELS unit)
 lockmark_fuzz(target_fuzz SOURCES target_fuzz.cpp FUZZES lm_config)
 lockmark_fuzz(url_fuzz SOURCES url_fuzz.cpp FUZZES lm_config LONGEST 256)

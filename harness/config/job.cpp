@@ -9,6 +9,7 @@
 #include "harness/config/connections.hpp"
 #include "harness/config/job_file.hpp"
 #include "harness/config/load_limits.hpp"
+#include "harness/config/operations.hpp"
 #include "harness/config/redaction.hpp"
 
 namespace lockmark::config {
@@ -17,12 +18,6 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::size_t longest_prefix = 128;
-
-// An error about one key of a job whose values are each valid on their own.
-struct misfit {
-  std::string key;
-  std::string sentence;
-};
 
 // Names of real clients contain their version: exec/redisson_3.52.
 bool is_name(std::string_view text) {
@@ -113,6 +108,9 @@ std::optional<misfit> find_timeline_misfit(const job& j) {
     return misfit{"trace.file",
                   "cannot be combined with load.stages; use trace.speed to scale a trace"};
   }
+  if (j.burst > 0 && (!j.stages.empty() || !j.trace_file.empty())) {
+    return misfit{"load.burst", "cannot be combined with load.stages or a trace"};
+  }
   if (!j.stages.empty() && !j.arrives_by_rate()) {
     return misfit{"load.loop",
                   "must be open, poisson or partly_open, because load.stages sets an arrival rate"};
@@ -128,9 +126,23 @@ std::optional<misfit> find_timeline_misfit(const job& j) {
   return std::nullopt;
 }
 
-// Stages replace the stop conditions, and a trace replaces the loop.
+// A burst is measured from its first request to the end of its last, and none is dropped.
+void follow_burst(job& j) {
+  if (j.loop != loop_kind::poisson || !j.rate) j.loop = loop_kind::open;
+  j.think = {};
+  j.cycles = j.stop_owner_changes = 0;
+  j.warmup = j.stop_duration = 0ns;
+  j.stop_samples = j.burst;
+  j.stop_at_most = longest_duration;
+  j.backlog = std::max(j.backlog, j.burst);
+}
+
+// Stages replace the stop conditions, and a trace replaces the loop. A standby job has no warm-up,
+// because its only grant would fall into it.
 void follow_timeline(job& j) {
+  if (j.is_standby()) j.warmup = 0ns;
   if (!j.has_timeline()) return;
+  if (j.burst > 0 && j.stages.empty() && j.trace_file.empty()) return follow_burst(j);
   j.stop_samples = j.stop_owner_changes = 0;
   if (!j.trace_file.empty()) {
     j.loop = loop_kind::open;
@@ -161,8 +173,8 @@ std::optional<misfit> find_misfit(const job& j) {
   if (auto found = find_timeline_misfit(j)) return found;
   if (auto found = find_load_misfit(j)) return found;
   if (auto found = find_stop_misfit(j)) return found;
-  if (auto found = find_fault_problem(j.faults)) return misfit{found->key, found->sentence};
-  return std::nullopt;
+  if (auto found = find_attempt_misfit(j)) return found;
+  return find_fault_problem(j.faults);
 }
 
 // "key" -> where it was last set, in the form that begins an error: "file:12: " or "--set ".
@@ -232,8 +244,8 @@ option_table<job> load_keys() {
             "lock to test, written as backend/algorithm; if omitted, the target's default lock is "
             "used"),
     declare("workload", &job::workload, "auto",
-            "how clients use the lock; auto selects commit for optimistic locks and mutex for all "
-            "others"),
+            "how clients use the lock; auto selects commit for optimistic locks, transaction for "
+            "several keys or work, and otherwise mutex"),
     declare_group("options", &job::options,
                   "options specific to the selected lock, as shown by lockmark list"),
     declare("load.loop", &job::loop, "closed",
@@ -249,6 +261,10 @@ option_table<job> load_keys() {
             "number of load generator threads; 0 means one per core"),
     declare("load.rate", &job::rate, "none",
             "total arrival rate of attempts, or of sessions in a partly_open loop"),
+    declare("load.burst", &job::burst, "0", {0, 1'000'000},
+            "number of attempts that arrive at once, or at load.rate if that is set; a burst "
+            "replaces the warm-up and the stop conditions, and is measured until its last attempt "
+            "ends"),
     declare("load.cycles", &job::cycles, "0", {0, 1'000'000},
             "number of attempts per session in a partly_open loop"),
     declare("load.think", &job::think, "0s",
@@ -290,7 +306,19 @@ option_table<job> workload_keys() {
     declare("keys", &job::keys, "one",
             "how each attempt chooses its key: a single shared key (one), a separate key per "
             "client (own), a new key every time (unique), or a random key from a distribution"),
+    declare("keys_per_attempt", &job::keys_per_attempt, "1", {1, max_keys_per_attempt},
+            "number of different keys that an attempt acquires, one after the other, and then "
+            "holds together"),
+    declare("key_order", &job::key_order, "sorted",
+            "order in which an attempt acquires its keys; random orders can deadlock"),
     declare("hold", &job::hold, "0s", "time that a client holds the lock before releasing it"),
+    declare("work", &job::work, "none",
+            "whether a holder runs a query on a second connection, borrowed from the lock's pool "
+            "(same_pool) or from another of the same size (other_pool)"),
+    declare_group("operations", &job::operations,
+                  "named kinds of attempt, such as {checkout: {weight: 9, hold: 5ms}}; each needs "
+                  "a weight, and can set keys, key_set, keys_per_attempt, key_order, hold and "
+                  "wait"),
     declare("holder", &job::holder, "careless",
             "whether a holder stops working (careful) or continues (careless) once its lease may "
             "have expired or its session is lost"),
@@ -366,6 +394,14 @@ option_table<job> job_options() {
   return all;
 }
 
+bool job::is_standby() const {
+  if (arrives_by_rate() || has_timeline() || !operations.empty()) return false;
+  const bool has_minimum =
+      hold.kind == distribution::shape::constant || hold.kind == distribution::shape::uniform;
+  const duration length = stop_samples + stop_owner_changes > 0 ? stop_at_most : stop_duration;
+  return has_minimum && length > 0ns && hold.first > warmup + length;
+}
+
 stage_list stages_of(const job& staged) {
   return read_stages(staged.stages, staged.rate ? staged.rate->per_second() : 0);
 }
@@ -405,6 +441,13 @@ job job_file::resolve(const std::vector<std::string>& assignments) const {
     throw config_error(
         fmt::format("{}{}: {}", place_of(where, wrong->key, name_), wrong->key, wrong->sentence));
   }
+  for (const char* key : {"keys", "keys_per_attempt", "key_order", "hold", "wait"}) {
+    if (!is_assigned(key) || !all_operations_set(result, key)) continue;
+    throw config_error(
+        fmt::format("{0}: has no effect, because every operation sets its own; use --set "
+                    "operations.NAME.{0}=VALUE",
+                    key));
+  }
   return result;
 }
 
@@ -442,11 +485,11 @@ void check_job(const job& checked) {
 std::string print_job(const job& printed) {
   auto settings = write_all(the_options(), printed);
   // Releases that predate these keys can still read a job that does not use them.
-  std::erase(settings, std::pair<std::string, std::string>{"prefix", ""});
-  std::erase(settings, std::pair<std::string, std::string>{"connections", "auto"});
-  std::erase(settings, std::pair<std::string, std::string>{"probe", "true"});
-  std::erase(settings, std::pair<std::string, std::string>{"cooldown", "false"});
-  std::erase(settings, std::pair<std::string, std::string>{"trace.columns", ""});
+  for (const char* key : {"prefix", "connections", "probe", "cooldown", "trace.columns",
+                          "load.burst", "keys_per_attempt", "key_order", "work"}) {
+    const auto row = std::ranges::find(the_options(), key, &option<job>::name);
+    std::erase(settings, std::pair(row->name, row->fallback));
+  }
   std::erase_if(settings, [&](const auto& s) {
     return printed.trace_file.empty() && s.first.starts_with("trace.");
   });

@@ -54,6 +54,21 @@ struct text_form<holder_kind> : text_names<holder_kind, holder_names> {
   static constexpr std::string_view what = "careless or careful";
 };
 
+// The order in which an attempt takes its keys.
+enum class key_ordering : std::uint8_t { sorted, random };
+
+inline constexpr std::array<std::string_view, 2> key_ordering_names{"sorted", "random"};
+template <>
+struct text_form<key_ordering> : text_names<key_ordering, key_ordering_names> {
+  static constexpr std::string_view what = "sorted or random";
+};
+
+inline constexpr std::array<std::string_view, 3> work_pool_names{"none", "same_pool", "other_pool"};
+template <>
+struct text_form<work_pool> : text_names<work_pool, work_pool_names> {
+  static constexpr std::string_view what = "none, same_pool or other_pool";
+};
+
 // Meanings, units, defaults and bounds of the members are in job_options() (job.cpp). A job{} is
 // all zeros and not valid, so begin with default_job().
 struct job {
@@ -67,6 +82,7 @@ struct job {
   bool sizes_clients{};     // not a job key: an open loop may raise `clients` to deliver its rate
   std::uint64_t threads{};  // 0: one per core
   std::optional<config::rate> rate;
+  std::uint64_t burst{};   // 0: none
   std::uint64_t cycles{};  // 0: not given
   distribution think;
   std::uint64_t backlog{};
@@ -83,8 +99,13 @@ struct job {
   std::uint64_t participants{};  // processes that the instances live in; 0: this one
 
   std::string prefix;  // placed before every name on the server
+  // An operation can override the next four and `wait`, so read them from operations_of().
   key_choice keys;
+  std::uint64_t keys_per_attempt{};
+  key_ordering key_order{};
   distribution hold;
+  std::map<std::string, std::string> operations;  // "checkout.weight", "checkout.hold", ...
+  work_pool work{};
   holder_kind holder{};
   duration wait{};
   duration lease{};
@@ -115,8 +136,19 @@ struct job {
 
   std::uint64_t clients_in_all() const { return instances * clients; }
   bool arrives_by_rate() const { return loop != loop_kind::closed; }
-  // Whether stages or a trace determine when the measurement starts and ends.
-  bool has_timeline() const { return !stages.empty() || !trace_file.empty(); }
+  // Whether stages, a trace or a burst determine when the measurement starts and ends.
+  bool has_timeline() const { return !stages.empty() || !trace_file.empty() || burst > 0; }
+  // Whether every hold outlasts the run, so that the other clients can only stand by.
+  bool is_standby() const;
+
+  // Over all operations.
+  std::uint64_t key_count() const;
+  bool has_private_keys() const;
+  duration shortest_wait() const;
+  duration longest_wait() const;
+  // Whether an attempt may need several keys or a second connection.
+  bool has_steps() const;
+
   bool operator==(const job&) const = default;
 };
 
@@ -147,11 +179,12 @@ void apply_set(job& target, std::string_view assignment);
 // Throws config_error ("key: sentence") if options contradict each other, as parse_job does.
 void check_job(const job& checked);
 
-// The check of a job's faults while its file and lines are still known.
-struct fault_problem {
+// An error about one key of a job whose values are each valid on their own.
+struct misfit {
   std::string key;  // "faults.1.at"; may be a missing key
   std::string sentence;
 };
+using fault_problem = misfit;
 
 // `keys`: "1.do", "1.at", ... Nothing if faults::read_faults accepts them. Defined in
 // harness/faults/plan_reader.cpp.

@@ -25,6 +25,7 @@ arrivals::arrivals(const config::job& job, share mine, bool endless)
 std::optional<arrival> arrivals::next() {
   const std::uint64_t number = number_of(count_++, mine_);
   if (trace_) return next_traced(*trace_, number);
+  if (job_->burst > 0 && number >= job_->burst) return std::nullopt;
   const auto due = schedule_.next();
   if (!due) return std::nullopt;
   return arrival{.due = *due, .number = number, .key = {}, .hold = {}};

@@ -30,6 +30,10 @@ schedule schedule::constant(config::rate total, share mine) {
   return schedule{constant_arrivals{total, mine.worker, mine.workers}};
 }
 
+schedule schedule::at_once(share mine) {
+  return constant({.events = 1, .per = duration::zero()}, mine);
+}
+
 schedule schedule::poisson(config::rate total, share mine, std::uint64_t seed) {
   const double mean_gap_ns = 1e9 / total.per_second() * mine.workers;
   return schedule{poisson_arrivals{mean_gap_ns, 0.0, seeded(seed, mine.worker)}};
@@ -70,6 +74,7 @@ duration schedule::poisson_arrivals::next() {
 
 schedule schedule_of(const config::job& job, share mine) {
   if (!job.stages.empty()) return schedule::staged(job, mine);
+  if (!job.rate) return schedule::at_once(mine);
   return job.loop == config::loop_kind::open ? schedule::constant(*job.rate, mine)
                                              : schedule::poisson(*job.rate, mine, job.seed);
 }

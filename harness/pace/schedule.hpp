@@ -40,6 +40,9 @@ class schedule {
   // workers.
   static schedule constant(config::rate total, share mine);
 
+  // Any number of arrivals at 0, for a burst.
+  static schedule at_once(share mine);
+
   // Poisson arrivals. The workers' parts are independent Poisson processes of rate total / workers,
   // which add up to one of rate `total`; each is seeded with (seed, worker).
   static schedule poisson(config::rate total, share mine, std::uint64_t seed);
@@ -102,10 +105,11 @@ constexpr stats::random_source random_of_arrival(std::uint64_t seed, std::uint64
   return {seed, first + number};
 }
 
-// A worker's n-th key with `keys: unique`. Keys repeat only after config::max_keys attempts, and
-// then on the same worker.
-constexpr std::uint32_t unique_key(std::uint64_t n, share mine) {
-  return static_cast<std::uint32_t>(number_of(n % (config::max_keys / mine.workers), mine));
+// A worker's n-th key with `keys: unique`. Keys repeat only after `keys` attempts, and then on the
+// same worker.
+constexpr std::uint32_t unique_key(std::uint64_t n, share mine,
+                                   std::uint64_t keys = config::max_keys) {
+  return static_cast<std::uint32_t>(number_of(n % (keys / mine.workers), mine));
 }
 
 }  // namespace lockmark::pace
