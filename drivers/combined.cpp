@@ -14,6 +14,7 @@ class read_write_session final : public session {
   task<outcome<grant>> acquire(request r) override { return of(r).acquire(r); }
   task<outcome<grant>> renew(request r) override { return of(r).renew(r); }
   task<outcome<nothing>> release(request r) override { return of(r).release(r); }
+  task<outcome<nothing>> work(request r) override { return of(r).work(r); }
   bool alive() const override { return writer_->alive() && reader_->alive(); }
 
   // Both, even if one throws: connections that stay open would keep what they hold.

@@ -78,6 +78,10 @@ struct request {
   duration grace{};
   // A reader of the key, beside whom other readers may hold it; only for locks with readers.
   bool shared = false;
+  // A further key of the attempt whose earlier keys the client holds. A lock that belongs to a
+  // connection takes it on theirs. Those keys stay held if this one is granted or `busy`, but any
+  // other ending may drop them. So may the release of any key of the attempt.
+  bool joins = false;
 
   // The call ends by this time whatever the server does.
   time_point answer_by() const { return deadline + grace; }
@@ -146,6 +150,12 @@ class session {
   // first.
   virtual task<outcome<nothing>> release(request r) = 0;
 
+  // Runs a trivial query for a holder, on a connection that it borrows as instance::work says.
+  // `deadline`: none became free in time. REQUIRES: the session has a pool.
+  virtual task<outcome<nothing>> work(request) {
+    throw std::logic_error("work() was called on a session without a pool");
+  }
+
   // False once the server may have freed what this session holds (expired session, lost connection
   // of a session-bound lock). A later acquire may revive it.
   virtual bool alive() const = 0;
@@ -180,6 +190,7 @@ struct instance {
 
   std::uint32_t instances = 1;  // in the whole run
   connection_mode connections{};
+  work_pool work{};
   // Called on the session's loop with the time that each request waited for a pooled connection.
   std::function<void(duration waited)> on_pool_wait = [](duration) {};
   // Called when a request of this client starts and stops waiting for a pooled connection.
@@ -204,8 +215,15 @@ struct demand {
   std::uint64_t max_grants = 0;
   connection_mode connections{};
   features needs{};  // reentrant or shared, for a client that declares its features when it starts
+  work_pool work{};
 
   std::uint64_t clients_in_all() const { return std::uint64_t{instances} * clients; }
+  // Of each instance to each server, on a backend whose usual mode is per_client.
+  std::uint32_t client_connections() const {
+    const std::uint32_t for_locks = connections.connections_for(clients);
+    if (work == work_pool::same) return connections.connections_for(2 * clients);
+    return work == work_pool::other ? 2 * for_locks : for_locks;
+  }
 };
 
 // A problem that would spoil a run, found before it: one sentence with the problem and its remedy.

@@ -19,6 +19,7 @@ enum class refusal : std::uint8_t {
   not_owner,    // release or renew by a client that does not hold it (any more)
   conflict,     // optimistic locks: another client committed first
   unavailable,  // no server was reachable, or none answered; certainly not taken
+  deadlock,     // the server aborted the request to break a deadlock
 };
 
 // Unknown whether it happened.
@@ -34,6 +35,7 @@ constexpr std::string_view name_of(refusal r) {
     case refusal::not_owner: return "not owner";
     case refusal::conflict: return "conflict";
     case refusal::unavailable: return "unavailable";
+    case refusal::deadlock: return "deadlock";
   }
   return "?";
 }

@@ -226,6 +226,7 @@ class faulty_session final : public session {
     co_return lose(gone);
   }
 
+  task<outcome<nothing>> work(request r) override { return inside_->work(r); }
   bool alive() const override { return inside_->alive(); }
 
   task<void> close() override {

@@ -1,11 +1,14 @@
 // Helpers for the options of the locks on MySQL and PostgreSQL.
 #pragma once
 
+#include <algorithm>
 #include <charconv>
 #include <cstddef>
 #include <optional>
+#include <string>
 #include <string_view>
 
+#include "harness/base/words.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::sql {
@@ -16,6 +19,46 @@ inline constexpr connection_support connection_modes{
     .shared =
         "a SQL connection runs one statement at a time, and a waiting client would block all the "
         "others; use pool(N)"};
+
+inline constexpr lock_option rows_option{
+    .name = "rows",
+    .values = "existing, on_demand",
+    .preset = "existing",
+    .help =
+        "whether the row of each key exists before the run, or is inserted by the first client "
+        "that finds it missing",
+    .accepts = [](std::string_view v) { return is_one_of(v, "existing on_demand"); }};
+
+inline constexpr lock_option isolation_option{
+    .name = "isolation",
+    .values = "server, read_committed, repeatable_read, serializable",
+    .preset = "server",
+    .help = "the isolation level of the lock's transactions. 'server' keeps the server's default",
+    .accepts = [](std::string_view v) {
+      return is_one_of(v, "server read_committed repeatable_read serializable");
+    }};
+
+inline bool has_existing_rows(const option_values& options) {
+  const auto given = options.find("rows");
+  return given == options.end() || given->second == "existing";
+}
+
+// Throws usage_error if the lock does not wait, because an INSERT would.
+inline bool creates_rows(const option_values& options) {
+  if (has_existing_rows(options)) return false;
+  if (options.at("wait") == "yes") return true;
+  throw usage_error(
+      "options.rows: on_demand needs options.wait=yes, because an INSERT cannot skip a lock");
+}
+
+// "ISOLATION LEVEL read committed"; empty for the server's default.
+inline std::string isolation_clause(const option_values& options) {
+  const auto given = options.find("isolation");
+  if (given == options.end() || given->second == "server") return "";
+  std::string level = given->second;
+  std::ranges::replace(level, '_', ' ');
+  return "ISOLATION LEVEL " + level;
+}
 
 // "250ms" or "30s": above zero, at most a day.
 inline std::optional<duration> read_duration(std::string_view text) {

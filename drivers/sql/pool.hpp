@@ -1,8 +1,8 @@
 // The command connections of one session, reopened when broken. Each client has its own, unless the
 // job sets a pool size. Clients then share that many connections and wait for them in order.
 //
-// A client that holds several keys has one connection for each, because ending a transaction
-// releases all of its locks.
+// A client that holds unrelated keys has one connection for each, because ending a transaction
+// releases all of its locks. The keys of one attempt share a connection; see request::joins.
 #pragma once
 
 #include <algorithm>

@@ -15,14 +15,14 @@ constexpr duration server_lag = std::chrono::milliseconds{10};
 
 constexpr duration round_trip_limit = std::chrono::milliseconds{250};
 
-// MariaDB executes the first comment, and MySQL the second. A limit of 0 would mean none.
-std::string with_time_limit(std::string_view select, duration limit) {
+// MariaDB executes the first comment, and MySQL the second, but only for a SELECT. A limit of 0
+// would mean none.
+std::string with_time_limit(std::string_view sql, duration limit) {
   const auto ms = std::max<long>(1, std::chrono::ceil<std::chrono::milliseconds>(limit).count());
-  select.remove_prefix(std::string_view{"SELECT"}.size());
+  const std::size_t verb = sql.find(' ');
   return fmt::format(
-      "/*M! SET STATEMENT max_statement_time={}.{:03} FOR */ SELECT /*+ MAX_EXECUTION_TIME({}) "
-      "*/{}",
-      ms / 1000, ms % 1000, ms, select);
+      "/*M! SET STATEMENT max_statement_time={}.{:03} FOR */ {} /*+ MAX_EXECUTION_TIME({}) */{}",
+      ms / 1000, ms % 1000, sql.substr(0, verb), ms, sql.substr(verb));
 }
 
 }  // namespace

@@ -34,7 +34,7 @@ class killer {
   // Tags a new connection if possible. A proxy may close the connection instead.
   task<void> tag(connection& c, time_point deadline);
 
-  // Sends the SELECT and waits until the deadline. If the server itself ends the wait at about
+  // Sends the statement and waits until the deadline. If the server itself ends the wait at about
   // that time, at `server_limit`, this waits until shortly after it. Otherwise KILL QUERY or a time
   // limit ends the wait. If no reply proves that the server has stopped waiting, the connection is
   // cut.

@@ -97,6 +97,10 @@ task<answer> configure(connection& c, session_settings wanted, time_point deadli
   if (!reply.done()) reply = co_await set_one_by_one(c, wanted, std::move(assignments), deadline);
   // init_connect may have opened a transaction.
   if (reply.done() && c.in_transaction()) reply = co_await c.query("COMMIT", deadline);
+  if (reply.done() && !wanted.isolation.empty()) {
+    std::string sql = fmt::format("SET SESSION TRANSACTION {}", wanted.isolation);
+    reply = co_await c.query(std::move(sql), deadline);
+  }
   co_return reply;
 }
 

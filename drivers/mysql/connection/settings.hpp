@@ -1,8 +1,7 @@
 // The session variables that the driver sets on each connection, so that no result depends on the
 // server's defaults or on init_connect.
 //
-// The isolation level is left alone: every lock works at every level, and applications run at the
-// server's.
+// The isolation level is left alone unless the job chooses one: every lock works at every level.
 #pragma once
 
 #include "drivers/mysql/connection/connection.hpp"
@@ -16,6 +15,7 @@ struct session_settings {
   bool utc = true;
   // False keeps the server's timeouts, so that they can be read.
   bool override_timeouts = true;
+  std::string_view isolation{};  // as in layout; must outlive the connections
 };
 
 // Usually takes one statement. Variables that the server rejects are skipped, except autocommit.

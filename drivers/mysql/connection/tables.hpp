@@ -53,6 +53,7 @@ struct layout {
   // Only the run's keys are removed from it. Their names start with the run's prefix.
   std::string shared_table{};
   row_access uses{};
+  std::string isolation{};  // "ISOLATION LEVEL ..."; empty: the server's default
 };
 
 // The table of one lock in one run.
@@ -67,6 +68,7 @@ class table {
   const std::string& prefix() const { return prefix_; }
   const std::string& stem() const { return stem_; }
   row_access uses() const { return layout_.uses; }
+  const std::string& isolation() const { return layout_.isolation; }
 
   // Statements that together create the table. If the layout needs rows and the key space is small,
   // they also insert a row per key. Existing rows stay unchanged.

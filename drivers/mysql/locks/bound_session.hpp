@@ -27,8 +27,9 @@ class bound_session : public table_session {
  protected:
   // Takes the key by this connection; its owner has acquired it `depth` times already.
   virtual task<outcome<grant>> take(connection& c, request r, unsigned depth) = 0;
-  // Gives up one level; `depth` are left. Any ending but done means that the key was lost.
-  virtual task<outcome<nothing>> give(connection& c, request r, unsigned depth) = 0;
+  // Gives up one level. `is_last`: the connection holds nothing else. Any ending but done means
+  // that the key was lost.
+  virtual task<outcome<nothing>> give(connection& c, request r, bool is_last) = 0;
 
   killer killer_;
 
@@ -39,9 +40,13 @@ class bound_session : public table_session {
   };
   struct member {
     std::map<std::uint32_t, hold> holds;  // by key
+    connection* latest = nullptr;         // that took a key
     bool lost = false;                    // a connection broke that held a key
   };
   hold* find(request r);
+  task<outcome<grant>> join(request r);
+  bool is_intact(request r, connection& c);
+  void drop_holds_on(request r, connection& c);
 
   std::vector<member> members_;  // by client
 };

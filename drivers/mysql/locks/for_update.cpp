@@ -13,10 +13,14 @@
 // was taken. Waits of whole seconds end by themselves. MySQL has no WAIT clause and reads it as a
 // comment: there KILL ends every wait.
 //
+// With rows=on_demand, a row that the SELECT does not find is inserted in the same transaction. At
+// REPEATABLE READ, that SELECT has locked a gap, and the inserts of two clients can deadlock.
+//
 // A broken connection loses its lock: the server rolls back when it notices. Reentrancy is counted
 // here, per session. Galera nodes do not share row locks.
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <chrono>
 
 #include "drivers/mysql/connection/errors.hpp"
@@ -34,6 +38,7 @@ enum class patience { yes, nowait, skip_locked };
 struct variant {
   patience wait = patience::yes;
   bool indexed = true;
+  bool creates_rows = false;
 };
 
 variant read_variant(const option_values& options) {
@@ -41,7 +46,8 @@ variant read_variant(const option_values& options) {
   return {.wait = wait == "nowait"        ? patience::nowait
                   : wait == "skip_locked" ? patience::skip_locked
                                           : patience::yes,
-          .indexed = options.at("indexed") == "true"};
+          .indexed = options.at("indexed") == "true",
+          .creates_rows = sql::creates_rows(options)};
 }
 
 class for_update_session final : public bound_session {
@@ -50,7 +56,9 @@ class for_update_session final : public bound_session {
 
  private:
   task<outcome<grant>> take(connection& c, request r, unsigned depth) override;
-  task<outcome<nothing>> give(connection& c, request r, unsigned depth) override;
+  task<outcome<nothing>> give(connection& c, request r, bool is_last) override;
+  task<waited> lock_row(connection& c, request r);
+  task<waited> create_row(connection& c, request r);
   std::string statement(request r, std::int64_t seconds) const;
   task<outcome<grant>> roll_back(connection& c, request r, waited end);
 
@@ -68,12 +76,30 @@ std::string for_update_session::statement(request r, std::int64_t seconds) const
   return sql += fmt::format(" FOR UPDATE /*M! WAIT {} */", seconds);
 }
 
-task<outcome<grant>> for_update_session::take(connection& c, request r, unsigned depth) {
-  if (depth > 0) co_return grant{};
+task<waited> for_update_session::lock_row(connection& c, request r) {
   const time_point now = loop_.now();
   const auto seconds = std::chrono::ceil<std::chrono::seconds>(r.deadline - now);
-  std::string sql = statement(r, seconds.count());
-  waited end = co_await killer_.wait(c, std::move(sql), now + seconds, r);
+  return killer_.wait(c, statement(r, std::max<std::int64_t>(1, seconds.count())), now + seconds,
+                      r);
+}
+
+// Locks the new row again, so that the result has the same form as that of an existing one.
+task<waited> for_update_session::create_row(connection& c, request r) {
+  std::string sql =
+      fmt::format("INSERT INTO {} (name) VALUES ({})", rows_.name(), rows_.key(r.key));
+  waited end = co_await killer_.wait(c, std::move(sql), time_point::max(), r);
+  // A rollback after a lost race would drop the attempt's earlier keys.
+  const bool exists = end.said.done() || (r.joins && end.said.error == error_number::duplicate_key);
+  if (end.late || !exists) co_return end;
+  co_return co_await lock_row(c, r);
+}
+
+task<outcome<grant>> for_update_session::take(connection& c, request r, unsigned depth) {
+  if (depth > 0) co_return grant{};
+  waited end = co_await lock_row(c, r);
+  if (how_.creates_rows && !end.late && end.said.done() && end.said.empty()) {
+    end = co_await create_row(c, r);
+  }
   const answer& a = end.said;
   if (a.unknown) co_return in_doubt(a);
   const bool skipped = how_.wait == patience::skip_locked && a.empty();
@@ -101,7 +127,9 @@ task<outcome<grant>> for_update_session::roll_back(connection& c, request r, wai
     case error_number::interrupted: co_return refusal::deadline;
     // A Galera node reports an interrupted wait as a deadlock.
     case error_number::deadlock:
-      co_return loop_.now() >= r.deadline ? refusal::deadline : refusal::busy;
+      if (loop_.now() >= r.deadline) co_return refusal::deadline;
+      co_return r.joins || how_.creates_rows ? refusal::deadlock : refusal::busy;
+    case error_number::duplicate_key: co_return refusal::busy;  // another client created the row
     default: break;
   }
   if (is_permanent(locked.error)) {
@@ -111,8 +139,8 @@ task<outcome<grant>> for_update_session::roll_back(connection& c, request r, wai
   co_return unavailable(cause_of(locked));
 }
 
-task<outcome<nothing>> for_update_session::give(connection& c, request r, unsigned depth) {
-  if (depth > 0) co_return nothing{};
+task<outcome<nothing>> for_update_session::give(connection& c, request r, bool is_last) {
+  if (!is_last) co_return nothing{};
   const answer a = co_await c.query("COMMIT", r.answer_by());
   if (a.done()) co_return nothing{};
   c.drop();  // ends the transaction, whatever became of the COMMIT
@@ -145,19 +173,23 @@ lock_kind for_update() {
                    .preset = "true",
                    .help = "whether the row is looked up through an index. Without an index, "
                            "InnoDB locks every row in the table",
-                   .accepts = [](std::string_view v) { return is_one_of(v, "true false"); }}},
+                   .accepts = [](std::string_view v) { return is_one_of(v, "true false"); }},
+                  sql::rows_option,
+                  sql::isolation_option},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
         return std::make_unique<table_driver>(
             setup,
             layout{.suffix = "for_update",
                    .columns = ", plain VARBINARY(191) GENERATED ALWAYS AS (name) STORED",
-                   .uses = {.locks = true}},
+                   .rows_first = sql::has_existing_rows(setup.options),
+                   .uses = {.locks = true},
+                   .isolation = sql::isolation_clause(setup.options)},
             concerns{.row_locks = true, .one_server = true, .control_connections = true},
             [how = read_variant(setup.options)](const opening& o) {
               return std::make_unique<for_update_session>(o, how);
             });
       },
-      .needs_rows = [](const option_values&) { return true; },
+      .needs_rows = sql::has_existing_rows,
   };
 }
 

@@ -28,7 +28,7 @@ class get_lock_session final : public bound_session {
 
  private:
   task<outcome<grant>> take(connection& c, request r, unsigned depth) override;
-  task<outcome<nothing>> give(connection& c, request r, unsigned depth) override;
+  task<outcome<nothing>> give(connection& c, request r, bool is_last) override;
   outcome<grant> failed(connection& c, const answer& a) const;
   task<answer> unlock(connection& c, request r, time_point deadline);
 
@@ -52,6 +52,7 @@ task<outcome<grant>> get_lock_session::take(connection& c, request r, unsigned d
   if (!a.done() && !interrupted) {
     const outcome<grant> why = failed(c, a);
     if (end.late && why.refused(refusal::busy)) co_return refusal::deadline;
+    if (r.joins && why.refused(refusal::busy)) co_return refusal::deadlock;
     co_return why;
   }
   if (a.done()) {
@@ -86,7 +87,7 @@ task<answer> get_lock_session::unlock(connection& c, request r, time_point deadl
   return c.query(fmt::format("SELECT RELEASE_LOCK({})", lock_name(r)), deadline);
 }
 
-task<outcome<nothing>> get_lock_session::give(connection& c, request r, unsigned) {
+task<outcome<nothing>> get_lock_session::give(connection& c, request r, bool /*is_last*/) {
   const answer a = co_await unlock(c, r, r.answer_by());
   if (!a.done()) {
     c.drop();  // the server frees it when it notices

@@ -139,7 +139,7 @@ task<void> table_driver::see_it_everywhere(loop& l, time_point deadline) {
 }
 
 task<std::vector<finding>> table_driver::preflight(loop& l, demand load, time_point deadline) {
-  load.clients = load.connections.connections_for(load.clients);
+  load.clients = load.client_connections();
   preflight_result result = co_await inspect(l, *way_, table_, concerns_, load, deadline);
   if (result.balanced) lifecycle_.set_balanced();
   co_return std::move(result.findings);

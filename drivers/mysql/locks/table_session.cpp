@@ -4,8 +4,38 @@
 
 namespace lockmark::mysql {
 
+table_session::table_session(const opening& o)
+    : loop_(o.l),
+      rows_(o.rows),
+      id_(o.who.id),
+      pool_(o.l, connector{o.way, o.who, settings_for(o.rows)}, o.who) {
+  if (o.who.work != work_pool::other) return;
+  instance for_work = o.who;
+  for_work.on_login = nullptr;
+  work_pool_.emplace(o.l, connector{o.way, o.who}, for_work);
+}
+
+task<void> table_session::connect(time_point deadline) {
+  co_await pool_.fill(deadline);
+  if (work_pool_) co_await work_pool_->fill(deadline);
+}
+
+task<outcome<nothing>> table_session::work(request r) {
+  const outcome<answer> end =
+      co_await ask(work_pool_ ? *work_pool_ : pool_, r, "SELECT 1", "run a query inside the lock");
+  if (!end.done()) co_return end.without_value<nothing>();
+  co_return nothing{};
+}
+
+traffic table_session::sent() const {
+  traffic all = pool_.sent();
+  if (work_pool_) all += work_pool_->sent();
+  return all;
+}
+
 task<void> table_session::close() {
   pool_.quit();
+  if (work_pool_) work_pool_->quit();
   co_return;
 }
 
@@ -19,14 +49,15 @@ doubt table_session::in_doubt(const answer& failed) const {
   return failed.unknown.value_or(doubt::connection_lost);
 }
 
-task<outcome<answer>> table_session::ask(request r, std::string sql, std::string_view doing) {
+task<outcome<answer>> table_session::ask(sql::pool<connector>& from, request r, std::string sql,
+                                         std::string_view doing) {
   if (loop_.now() >= r.deadline) co_return unavailable(too_late_cause);
-  const outcome<connection*> lent = co_await pool_.borrow(r.client, r.deadline);
+  const outcome<connection*> lent = co_await from.borrow(r.client, r.deadline);
   if (!lent.done()) co_return lent.without_value<answer>();
   connection& c = *lent.value();
   answer a = co_await c.query(std::move(sql), r.answer_by());
   if (is_for_another_server(a.error)) c.drop();
-  pool_.give_back(r.client, c);
+  from.give_back(r.client, c);
   if (a.unknown) co_return in_doubt(a);
   if (a.done() || a.error == error_number::duplicate_key) co_return a;
   if (is_permanent(a.error)) throw no_server(sentence(c.where(), doing, a));

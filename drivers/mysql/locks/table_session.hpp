@@ -2,6 +2,7 @@
 // transaction of their own.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -20,30 +21,29 @@ struct opening {
 };
 
 inline session_settings settings_for(const table& rows) {
-  return {.transactional = rows.uses().locks, .utc = !rows.shared()};
+  return {.transactional = rows.uses().locks, .utc = !rows.shared(), .isolation = rows.isolation()};
 }
 
 class table_session : public session {
  public:
-  explicit table_session(const opening& o)
-      : loop_(o.l),
-        rows_(o.rows),
-        id_(o.who.id),
-        pool_(o.l, connector{o.way, o.who, settings_for(o.rows)}, o.who) {}
+  explicit table_session(const opening& o);
 
   // Opens one connection per client. Called once, first. Throws no_server.
-  virtual task<void> connect(time_point deadline) { return pool_.fill(deadline); }
+  virtual task<void> connect(time_point deadline);
 
   task<outcome<grant>> renew(request) override { co_return refusal::not_owner; }
+  task<outcome<nothing>> work(request r) override;
   bool alive() const override { return true; }  // rows outlive connections
   task<void> close() override;
-  traffic sent() const override { return pool_.sent(); }
+  traffic sent() const override;
 
  protected:
   // Executes one statement for the request's client. Done: the server did, or refused it as a
   // duplicate key. Refused: it certainly did not happen; `busy` if others were in its way.
   // Throws no_server ("cannot `doing`") if no later attempt can fare better.
-  task<outcome<answer>> ask(request r, std::string sql, std::string_view doing);
+  task<outcome<answer>> ask(request r, std::string sql, std::string_view doing) {
+    return ask(pool_, r, std::move(sql), doing);
+  }
 
   // The same for a change of rows: refused as `none` if there were no such rows, and as `busy` if
   // others were in its way.
@@ -61,6 +61,12 @@ class table_session : public session {
   const table& rows_;
   const std::string id_;
   sql::pool<connector> pool_;
+
+ private:
+  task<outcome<answer>> ask(sql::pool<connector>& from, request r, std::string sql,
+                            std::string_view doing);
+
+  std::optional<sql::pool<connector>> work_pool_;
 };
 
 }  // namespace lockmark::mysql

@@ -26,57 +26,87 @@ std::int64_t left_ms(duration left) {
 }  // namespace
 
 std::vector<const statement*> bound_lock::prepared() const {
+  if (!insert.sql.empty()) return {&begin, &lock, &insert, &commit, &rollback};
   if (in_transaction) return {&begin, &lock, &commit, &rollback};
   return {&lock, &unlock};
 }
 
 task<outcome<grant>> bound_session::acquire(request r) {
+  if (r.joins && loop_.now() >= r.deadline) co_return refusal::deadline;
   if (is_too_late(r)) co_return refusal::unavailable;
+  member& m = members_[r.client];
   hold* const held = find(r);
   if (held != nullptr && lock_.in_transaction) {
     ++held->depth;
     co_return grant{};
   }
-  connection* c = held != nullptr ? held->link : pool_.at_hand(r.client);
+  if (r.joins && (m.holds.empty() || !is_intact(r, *m.holds.back().link))) {
+    co_return refusal::unavailable;
+  }
+  connection* c = held != nullptr ? held->link
+                  : r.joins       ? m.holds.back().link
+                                  : pool_.at_hand(r.client);
   if (c == nullptr) {
     const outcome<connection*> lent = co_await pool_.borrow(r.client, r.deadline);
     if (!lent.done()) co_return lent.without_value<grant>();
     c = lent.value();
   }
-  send_lock(*c, r);
+  send(*c, r, lock_.lock, lock_.in_transaction && !r.joins);
   co_await c->ended(std::max(r.answer_by(), r.deadline + round_trip_limit));
-  const answer a = c->answered();
-  outcome<grant> end = a.done() ? lock_.judge(a) : failed(*c, a, r);
-  const bool may_be_taken = lock_.in_transaction || (!a.done() && held == nullptr);
+  answer a = c->answered();
+  if (!lock_.insert.sql.empty() && a.done() && a.empty()) a = co_await create_row(*c, r);
+  const outcome<grant> end = a.done() ? lock_.judge(a) : failed(*c, a, r);
+  if (!end.done()) {
+    co_return co_await clear_up(*c, r, end, lock_.in_transaction || (!a.done() && held == nullptr));
+  }
+  if (held == nullptr) {
+    m.holds.push_back({r.key, c, 1});
+    m.lost = false;
+  } else {
+    ++held->depth;
+  }
+  co_return end;
+}
+
+// The INSERT waits for a transaction that is inserting the same row, which then has to be locked.
+task<answer> bound_session::create_row(connection& c, request r) const {
+  answer a;
+  for (const statement* next : {&lock_.insert, &lock_.lock}) {
+    send(c, r, *next, false);
+    co_await c.ended(std::max(r.answer_by(), r.deadline + round_trip_limit));
+    a = c.answered();
+    if (!a.done() || !a.empty()) break;
+  }
+  co_return a;
+}
+
+// After an acquire that was not granted. A rollback also frees the attempt's earlier keys, so the
+// refusal must not invite a retry.
+task<outcome<grant>> bound_session::clear_up(connection& c, request r, outcome<grant> end,
+                                             bool may_be_taken) {
   if (end.refused() && may_be_taken) {
-    const bool undone = co_await undo(*c, r);
+    const bool undone = co_await undo(c, r);
     if (!undone && !lock_.in_transaction) end = doubt::connection_lost;
   }
-  if (end.done() && held == nullptr) {
-    members_[r.client].holds.push_back({r.key, c, 1});
-    members_[r.client].lost = false;
-  } else if (end.done()) {
-    ++held->depth;
-  } else if (held == nullptr) {
-    pool_.give_back(r.client, *c);
-  }
+  if (r.joins && lock_.in_transaction && end.refused(refusal::busy)) end = refusal::deadline;
+  if (lock_.in_transaction || !holds_any_on(r, c)) drop_holds_on(r, c);
   co_return end;
 }
 
 // A wait in the server is ended by the server itself at the request's deadline, rounded up to a
 // millisecond: the timeout is set beforehand, in the same round trip, unless it is right already.
-void bound_session::send_lock(connection& c, request r) const {
+void bound_session::send(connection& c, request r, const statement& what, bool begins) const {
   const std::string value = lock_.value_of(r.key);
-  const step lock = execution(lock_.lock, value);
+  const step lock = execution(what, value);
   const step begin = execution(lock_.begin);
   const std::int64_t needed = left_ms(r.deadline - loop_.now());
   const bool is_set = c.wait_limit_ms >= needed && c.wait_limit_ms <= needed + late_end.count();
-  if (!lock_.waits || is_set) return lock_.in_transaction ? c.send({begin, lock}) : c.send(lock);
+  if (!lock_.waits || is_set) return begins ? c.send({begin, lock}) : c.send(lock);
   // Of a session that is another's, too, only this transaction is touched.
   const statement set_limit{"", set_statement(c, lock_.wait_setting, std::to_string(needed))};
   const step limit = execution(set_limit);
   c.wait_limit_ms = c.is_pooled() ? 0 : needed;
-  lock_.in_transaction ? c.send({begin, limit, lock}) : c.send({limit, lock});
+  begins ? c.send({begin, limit, lock}) : c.send({limit, lock});
 }
 
 void bound_session::send_unlock(connection& c, request r, const statement& end_transaction) const {
@@ -93,6 +123,7 @@ outcome<grant> bound_session::failed(connection& c, const answer& a, request r) 
       a.sqlstate == state::lock_not_available ||
       (a.sqlstate == state::query_canceled && loop_.now() + late_end >= r.deadline);
   if (!a.unknown && timed_out && lock_.waits) return refusal::deadline;
+  if (!a.unknown && a.sqlstate == state::deadlock && r.joins) return refusal::deadlock;
   if (!a.unknown && is_conflict(a.sqlstate)) return refusal::busy;
   pool_.report(sentence(c.where(), "acquire a lock", a));
   if (a.unknown) return *a.unknown;
@@ -119,8 +150,10 @@ task<outcome<nothing>> bound_session::release(request r) {
   if (held == nullptr) co_return refusal::not_owner;
   connection& c = *held->link;
   const unsigned depth = --held->depth;
-  if (depth > 0 && lock_.in_transaction) co_return nothing{};
-  if (depth == 0) forget(r);
+  if (depth == 0)
+    std::erase_if(members_[r.client].holds, [&](const hold& h) { return h.key == r.key; });
+  const bool is_last = !holds_any_on(r, c);
+  if (!is_last && lock_.in_transaction) co_return nothing{};
   send_unlock(c, r, lock_.commit);
   co_await c.ended(r.answer_by());
   answer a = c.answered();
@@ -130,7 +163,7 @@ task<outcome<nothing>> bound_session::release(request r) {
     a = co_await c.query("ROLLBACK", r.answer_by());
   }
   const outcome<nothing> end = judge_release(c, a);
-  if (depth == 0) pool_.give_back(r.client, c);
+  if (is_last) pool_.give_back(r.client, c);
   if (!end.done()) members_[r.client].lost = true;
   co_return end;
 }
@@ -152,24 +185,31 @@ bool bound_session::alive() const {
   });
 }
 
-// The hold of the request's client on its key, if any. A hold whose connection has broken is lost:
-// it is noted, and its connection given back.
+// The hold of the request's client on its key, if any.
 bound_session::hold* bound_session::find(request r) {
   member& m = members_[r.client];
   const auto held = std::ranges::find(m.holds, r.key, &hold::key);
-  if (held == m.holds.end()) return nullptr;
-  if (!held->link->broken()) return &*held;
-  m.lost = true;
-  const std::string error = held->link->drop_broken();
-  pool_.report(fmt::format("{}: the connection of a lock holder was closed{}{}",
-                           held->link->where().shown(), error.empty() ? "" : ": ", error));
-  pool_.give_back(r.client, *held->link);
-  forget(r);
-  return nullptr;
+  return held != m.holds.end() && is_intact(r, *held->link) ? &*held : nullptr;
 }
 
-void bound_session::forget(request r) {
-  std::erase_if(members_[r.client].holds, [&](const hold& h) { return h.key == r.key; });
+// The holds on a broken connection are lost. They are noted, and the connection is given back.
+bool bound_session::is_intact(request r, connection& c) {
+  if (!c.broken()) return true;
+  members_[r.client].lost = true;
+  const std::string error = c.drop_broken();
+  pool_.report(fmt::format("{}: the connection of a lock holder was closed{}{}", c.where().shown(),
+                           error.empty() ? "" : ": ", error));
+  drop_holds_on(r, c);
+  return false;
+}
+
+bool bound_session::holds_any_on(request r, const connection& c) const {
+  return std::ranges::count(members_[r.client].holds, &c, &hold::link) > 0;
+}
+
+void bound_session::drop_holds_on(request r, connection& c) {
+  std::erase_if(members_[r.client].holds, [&](const hold& h) { return h.link == &c; });
+  pool_.give_back(r.client, c);
 }
 
 }  // namespace lockmark::postgres

@@ -14,6 +14,7 @@ namespace lockmark::postgres {
 struct bound_lock {
   statement lock;    // its value is the key's
   statement unlock;  // its value, too; answers whether there was a lock. Not of transactions
+  statement insert;  // of a row that `lock` did not find; returns it if it is new. May be empty
   std::function<std::string(std::uint32_t key)> value_of;
   // A hold is an open transaction, begun with the lock's statement and ended by COMMIT. How often
   // its owner has acquired it is counted here; otherwise the server counts.
@@ -53,8 +54,12 @@ class bound_session final : public lock_session {
   };
 
   hold* find(request r);
-  void forget(request r);
-  void send_lock(connection& c, request r) const;
+  bool is_intact(request r, connection& c);
+  bool holds_any_on(request r, const connection& c) const;
+  void drop_holds_on(request r, connection& c);
+  void send(connection& c, request r, const statement& what, bool begins) const;
+  task<answer> create_row(connection& c, request r) const;
+  task<outcome<grant>> clear_up(connection& c, request r, outcome<grant> end, bool may_be_taken);
   void send_unlock(connection& c, request r, const statement& end_transaction) const;
   outcome<grant> failed(connection& c, const answer& a, request r) const;
   task<bool> undo(connection& c, request r) const;

@@ -4,6 +4,8 @@
 //           in one round trip, under statement_timeout; or with NOWAIT or SKIP LOCKED
 // release   COMMIT
 //
+// With rows=on_demand, a row that the SELECT does not find is inserted in the same transaction.
+//
 // A locked row is written (its xmax), so a COMMIT waits for the disk, unless synchronous_commit is
 // off. Waiters do not queue strictly: who comes as the holder commits may be first. An attempt in
 // vain ends with a ROLLBACK.
@@ -46,6 +48,15 @@ std::shared_ptr<bound_lock> row_lock(const driver_setup& setup, const table& row
                                    how->waits ? ""
                                    : skips    ? " SKIP LOCKED"
                                               : " NOWAIT")};
+  if (sql::creates_rows(setup.options)) {
+    how->insert = {
+        "insert",
+        fmt::format("INSERT INTO {} (name) VALUES ($1) ON CONFLICT DO NOTHING RETURNING 1",
+                    rows.name())};
+  }
+  if (const std::string level = sql::isolation_clause(setup.options); !level.empty()) {
+    how->begin.sql += " " + level;
+  }
   how->judge = skips ? is_row_not_skipped : is_row_locked;
   return how;
 }
@@ -69,16 +80,20 @@ lock_kind for_update() {
                        "'nowait' and 'skip_locked' return immediately, using NOWAIT or SKIP LOCKED",
                    .accepts =
                        [](std::string_view v) { return is_one_of(v, "yes nowait skip_locked"); }},
-                  commit_option},
+                  commit_option,
+                  sql::rows_option,
+                  sql::isolation_option},
       .make = [](const driver_setup& setup) -> std::unique_ptr<driver> {
-        const layout how{.suffix = "for_update", .columns = ""};
+        const layout how{.suffix = "for_update",
+                         .columns = "",
+                         .rows_first = sql::has_existing_rows(setup.options)};
         const auto locks = row_lock(setup, table{setup.run_names, how});
         return std::make_unique<lock_driver>(
             setup, how, concerns{.transactions = true, .writes = true},
             greeting{.settings = writing_settings(setup.options), .prepared = locks->prepared()},
             [locks](const opening& o) { return std::make_unique<bound_session>(o, *locks); });
       },
-      .needs_rows = [](const option_values&) { return true; },
+      .needs_rows = sql::has_existing_rows,
   };
 }
 

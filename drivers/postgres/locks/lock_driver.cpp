@@ -100,7 +100,7 @@ task<std::unique_ptr<session>> lock_driver::open(loop& l, instance who, time_poi
 task<std::vector<finding>> lock_driver::preflight(loop& l, demand load, time_point deadline) {
   control_connection c{l, *way_, nullptr};
   co_await c.connect(deadline);
-  load.clients = load.connections.connections_for(load.clients);
+  load.clients = load.client_connections();
   run_check check{.l = l,
                   .control = c,
                   .way = *way_,

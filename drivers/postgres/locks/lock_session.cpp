@@ -10,10 +10,34 @@ lock_session::lock_session(const opening& o)
   for (std::uint32_t client = 0; client < o.who.clients; ++client) {
     owners_.push_back(owner_name(o.who.id, client));
   }
+  if (o.who.work != work_pool::other) return;
+  instance for_work = o.who;
+  for_work.on_login = nullptr;
+  work_pool_.emplace(o.l, connector{o.way, o.hello}, for_work);
+}
+
+task<void> lock_session::connect(time_point deadline) {
+  co_await pool_.fill(deadline);
+  if (work_pool_) co_await work_pool_->fill(deadline);
+}
+
+task<outcome<nothing>> lock_session::work(request r) {
+  static const statement query{"", "SELECT 1"};
+  const outcome<answer> end = co_await ask(work_pool_ ? *work_pool_ : pool_, r, execution(query),
+                                           "run a query inside the lock");
+  if (!end.done()) co_return end.without_value<nothing>();
+  co_return nothing{};
+}
+
+traffic lock_session::sent() const {
+  traffic all = pool_.sent();
+  if (work_pool_) all += work_pool_->sent();
+  return all;
 }
 
 task<void> lock_session::close() {
   pool_.quit();
+  if (work_pool_) work_pool_->quit();
   co_return;
 }
 
@@ -23,11 +47,12 @@ bool lock_session::is_too_late(request r) const {
   return true;
 }
 
-task<outcome<answer>> lock_session::ask(request r, step s, std::string_view doing) {
+task<outcome<answer>> lock_session::ask(sql::pool<connector>& from, request r, step s,
+                                        std::string_view doing) {
   if (is_too_late(r)) co_return refusal::unavailable;
-  connection* c = pool_.at_hand(r.client);
+  connection* c = from.at_hand(r.client);
   if (c == nullptr) {
-    const outcome<connection*> lent = co_await pool_.borrow(r.client, r.deadline);
+    const outcome<connection*> lent = co_await from.borrow(r.client, r.deadline);
     if (!lent.done()) co_return lent.without_value<answer>();
     c = lent.value();
   }
@@ -35,7 +60,7 @@ task<outcome<answer>> lock_session::ask(request r, step s, std::string_view doin
   co_await c->ended(r.answer_by());
   answer a = c->answered();
   if (is_for_another_server(a.sqlstate) || is_of_a_spoilt_session(a.sqlstate)) c->drop();
-  pool_.give_back(r.client, *c);
+  from.give_back(r.client, *c);
   if (a.done()) co_return outcome<answer>{std::move(a)};
   pool_.report(sentence(c->where(), doing, a));
   if (a.unknown) co_return *a.unknown;

@@ -2,6 +2,7 @@
 // each a transaction of their own.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,18 +25,21 @@ class lock_session : public session {
   explicit lock_session(const opening& o);
 
   // Opens one connection per client. Called once, first. Throws no_server.
-  virtual task<void> connect(time_point deadline) { return pool_.fill(deadline); }
+  virtual task<void> connect(time_point deadline);
 
   task<outcome<grant>> renew(request) override { co_return refusal::not_owner; }
+  task<outcome<nothing>> work(request r) override;
   bool alive() const override { return true; }  // rows outlive connections
   task<void> close() override;
-  traffic sent() const override { return pool_.sent(); }
+  traffic sent() const override;
 
  protected:
   // Executes one statement for the request's client. Done: the server did. Refused: it certainly
   // did not happen; `busy` if others were in its way. Throws no_server ("cannot `doing`") if no
   // later attempt can fare better. The step's values must stay until the end.
-  task<outcome<answer>> ask(request r, step s, std::string_view doing);
+  task<outcome<answer>> ask(request r, step s, std::string_view doing) {
+    return ask(pool_, r, s, doing);
+  }
 
   // The same for a change of rows: refused as `none` if there were no such rows, as unavailable if
   // others were in its way.
@@ -56,6 +60,9 @@ class lock_session : public session {
   sql::pool<connector> pool_;
 
  private:
+  task<outcome<answer>> ask(sql::pool<connector>& from, request r, step s, std::string_view doing);
+
+  std::optional<sql::pool<connector>> work_pool_;
   std::vector<std::string> owners_;  // by client
   std::vector<std::string> names_;   // by client
 };

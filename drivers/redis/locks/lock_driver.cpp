@@ -114,8 +114,7 @@ class redis_driver final : public driver {
   std::vector<std::string> permissions() const override { return {acl_command(recipe_, run_)}; }
 
   std::uint64_t connections(const demand& load) const override {
-    std::uint64_t each =
-        std::uint64_t{load.connections.connections_for(load.clients)} + recipe_.connections_beside;
+    std::uint64_t each = std::uint64_t{load.client_connections()} + recipe_.connections_beside;
     if (recipe_.watchdog_batch > 0 && watched(run_.options)) {
       each +=
           watchdog::connections_for(load.clients, batch_at(run_.places[0], recipe_.watchdog_batch));

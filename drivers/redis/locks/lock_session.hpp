@@ -11,6 +11,7 @@
 #include <deque>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <set>
 #include <stdexcept>
 #include <string>
@@ -96,6 +97,10 @@ class lock_session : public session {
         if (!pools_.empty()) c.borrow_from(pools_.back(), i);
       }
     }
+    if (who.work == work_pool::other) work_pool_.emplace(l, servers_of(0), sent_, who);
+    for (std::uint32_t i = 0; work_pool_ && i < who.clients; ++i) {
+      workers_.emplace_back(l, servers_of(0), sent_).borrow_from(*work_pool_, i);
+    }
     for (std::uint32_t i = 0; i < who.clients; ++i) {
       owners_.push_back(fmt::format("{}:{}", who.id, i + 1));
     }
@@ -125,6 +130,12 @@ class lock_session : public session {
     throw std::logic_error("renew() was called on a lock without a lease");
     co_return refusal::not_owner;
   }
+  task<outcome<nothing>> work(request r) override {
+    connection& c = work_pool_ ? workers_[r.client] : client(r);
+    const outcome<reply> said = co_await c.command(r, "PING");
+    if (!said.done()) co_return said.without_value<nothing>();
+    co_return nothing{};
+  }
   bool alive() const override { return true; }  // no hold depends on a connection
   task<void> close() override {
     if (sentinels_) co_await sentinels_->remove(servers_of(0));
@@ -134,6 +145,7 @@ class lock_session : public session {
     }
     for (multiplexers& shared : shared_) co_await shared.close();
     for (connection_pool& pool : pools_) co_await pool.close();
+    if (work_pool_) co_await work_pool_->close();
   }
   traffic sent() const override { return sent_; }
 
@@ -194,6 +206,8 @@ class lock_session : public session {
   std::vector<std::vector<std::unique_ptr<connection>>> clients_;  // by place, by client
   std::deque<multiplexers> shared_;                                // by place, or empty
   std::deque<connection_pool> pools_;                              // by place, or empty
+  std::optional<connection_pool> work_pool_;                       // connects when it is used
+  std::deque<connection> workers_;             // by client, if there is such a pool
   std::shared_ptr<sentinel_watch> sentinels_;  // under Sentinel, while connected
   mutable std::string name_;
   mutable std::uint32_t named_key_ = 0;

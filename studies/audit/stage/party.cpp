@@ -83,6 +83,7 @@ reply reply_of(const outcome<grant>& ending) {
   if (ending.done()) return reply::success;
   if (ending.in_doubt()) return reply::error;
   switch (ending.why_refused()) {
+    case refusal::deadlock:
     case refusal::busy: return reply::busy;
     case refusal::deadline: return reply::timed_out;
     case refusal::not_owner: return reply::not_owner;
