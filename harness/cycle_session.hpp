@@ -28,6 +28,7 @@ struct planned_cycle {
   duration hold{};
   duration wait{};
   bool shared = false;
+  std::uint8_t operation = 0;  // not sent to the client
 };
 
 // What happens to the cycles that were sent earlier.

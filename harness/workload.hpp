@@ -10,21 +10,17 @@
 #include <string_view>
 
 #include "harness/driver.hpp"
+#include "harness/plan.hpp"
 
 namespace lockmark {
-
-// The parameters of one attempt.
-struct plan {
-  std::uint32_t key = 0;
-  duration hold{};          // length of the critical section; zero: none
-  duration wait{};          // from the first try until it gives up
-  std::uint32_t depth = 1;  // how many times a reentrant lock is taken
-  bool shared = false;      // a reader's
-};
 
 // One simulated thread, during one attempt. Each call below reports a fact that the harness
 // records; the order is ask -> answered -> (retry -> ask -> answered)... -> hold -> giving_back ->
 // gave_back.
+//
+// A workload with steps repeats ask -> answered for each of todo().keys, and then reports its work,
+// if any. The attempt is granted with the last of these steps. Whether or not it gets that far, it
+// repeats giving_back -> gave_back while it has keys.
 class client {
  public:
   virtual const plan& todo() const = 0;
@@ -38,6 +34,10 @@ class client {
   // policy. False: no further try fits before the deadline, or none makes sense.
   virtual task<bool> retry() = 0;
 
+  // The request for session::work(), and its outcome. True: the query ran.
+  virtual request working() = 0;
+  virtual bool worked(const outcome<nothing>& answer) = 0;
+
   // Spends todo().hold in the critical section, renewing the lease if the job asks for it.
   virtual task<void> hold() = 0;
 
@@ -45,9 +45,10 @@ class client {
   virtual request nested() = 0;
   virtual void broke(std::string_view what) = 0;  // a broken promise of the lock
 
-  // The request that gives the key up; the hold ends here.
+  // The request that gives up the key that was taken last. The holds of all keys end here.
   virtual request giving_back() = 0;
   virtual void gave_back(const outcome<nothing>& answer) = 0;
+  virtual bool has_keys() const = 0;
 
   // Optimistic locks: reports what was read (true: go on), returns the request that commits it,
   // then reports the outcome (true: committed).
@@ -72,6 +73,7 @@ struct workload_kind {
   features needs;    // refused at start when the lock lacks one of these
   features opposes;  // or has one of these
   std::unique_ptr<workload> (*make)();
+  bool has_steps = false;  // see `client`; a job with several keys or work needs such a workload
 };
 
 }  // namespace lockmark

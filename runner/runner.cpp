@@ -96,7 +96,7 @@ void runner::check(config::job job, const std::string& target) const {
   if (uses_agents(given_.agents)) job.participants = 1;  // the clients need no memory here
   const bool is_natural = job.workload == "auto";
   run::check_fit(job, lock,
-                 known.workload(is_natural ? known.natural_workload(lock) : job.workload));
+                 known.workload(is_natural ? known.natural_workload(lock, job) : job.workload));
 }
 
 void runner::start() {

@@ -151,7 +151,7 @@ void agent_run::start(const local_inputs& inputs) {
       .prepares_client = inputs.has_new_adapter};
   pool_ = std::make_unique<run::process_worker_pool>(clock_, who);
   if (a.checks_locally()) local_.emplace(who, pool_->measured(), clock_);
-  keys_ = job.keys.count(job.clients_in_all());
+  keys_ = job.key_count();
   if (inputs.has_new_adapter) build_deadline_ = clock_.now() + adapter_build_within;
   pool_->start();
 }

@@ -45,7 +45,7 @@ agent_worker_pool::agent_worker_pool(const real_clock& clock, std::vector<agent_
   shape_ = {static_cast<std::uint32_t>(who.job.participants),
             static_cast<std::uint32_t>(who.job.instances),
             static_cast<std::uint32_t>(who.job.clients),
-            who.job.keys.count(who.job.clients_in_all()),
+            who.job.key_count(),
             who.lock.has.has(feature::optimistic),
             who.notes_answers};
   members_.resize(shape_.participants);

@@ -11,10 +11,12 @@ using check::event_kind;
 
 constexpr std::uint32_t kinds = 15;  // the lowest four bits
 constexpr std::uint32_t lasted = 16, shared = 32, cut = 64, guarded = 128;
+constexpr unsigned step_shift = 8, operation_shift = 16;
 
 std::uint32_t kind_of(const event& e) {
   return static_cast<std::uint32_t>(e.kind) | (e.lasted ? lasted : 0) | (e.shared ? shared : 0) |
-         (e.cut ? cut : 0) | (e.guarded ? guarded : 0);
+         (e.cut ? cut : 0) | (e.guarded ? guarded : 0) | (std::uint32_t{e.step} << step_shift) |
+         (std::uint32_t{e.operation} << operation_shift);
 }
 
 // Few events have one. REQUIRES: the other columns are complete.
@@ -63,7 +65,7 @@ std::vector<event> read_events(const wire::Events& from,
   for (int i = 0; i < size; ++i) {
     at += static_cast<std::uint64_t>(from.after_ns(i));
     const std::uint32_t kind = from.kind(i);
-    if ((kind & kinds) > static_cast<std::uint32_t>(event_kind::pooled)) {
+    if ((kind & kinds) > static_cast<std::uint32_t>(event_kind::settled)) {
       throw std::runtime_error("an event has an unknown type");
     }
     event e;
@@ -77,6 +79,8 @@ std::vector<event> read_events(const wire::Events& from,
     e.shared = (kind & shared) != 0;
     e.cut = (kind & cut) != 0;
     e.guarded = (kind & guarded) != 0;
+    e.step = static_cast<std::uint8_t>(kind >> step_shift);
+    e.operation = static_cast<std::uint8_t>(kind >> operation_shift);
     if (has_pipes) e.pipe_ns = from.pipe_ns(i);
     all.push_back(e);
   }

@@ -11,7 +11,7 @@ constexpr duration local_slice = std::chrono::milliseconds{80};
 constexpr std::size_t max_reported_dirty_keys = 500'000;
 
 bool has_large_key_space(const config::job& job) {
-  return job.keys.count(job.clients_in_all()) > small_key_space;
+  return job.key_count() > small_key_space;
 }
 
 std::vector<check::journal*> addresses_of(std::deque<check::journal>& journals) {
@@ -29,10 +29,11 @@ run::history_checker::shape local_shape(const run::process_pool_setup& who, key_
 
 }  // namespace
 
-// The coordinator needs every event to analyze faults, stages, commits and the guarded register,
-// and to clean up after a lock that leaves data for each key.
+// The coordinator needs every event to analyze faults, stages, bursts, mixes, steps, commits and
+// the guarded register, and to clean up after a lock that leaves data for each key.
 bool can_check_locally(const run::process_pool_setup& who) {
-  return who.job.keys.is_private() && who.job.faults.empty() && who.job.stages.empty() &&
+  return who.job.has_private_keys() && who.job.faults.empty() && who.job.stages.empty() &&
+         who.job.burst == 0 && who.job.operations.empty() && !who.workload.has_steps &&
          who.job.guard == config::guard_kind::none && !who.notes_answers && !who.paced &&
          !who.lock.has.has(feature::optimistic) &&
          !(who.lock.leaves_data && has_large_key_space(who.job));

@@ -238,7 +238,7 @@ run::result parts::merge(
   a.shape = {told.participants(),
              static_cast<std::uint32_t>(a.job.instances),
              static_cast<std::uint32_t>(a.job.clients),
-             a.job.keys.count(clients),
+             a.job.key_count(),
              lock.has.has(feature::optimistic),
              told.notes_answers()};
   for (part& p : a.parts) replay(p, a.shape);

@@ -120,13 +120,13 @@ void grant_log::ended(const event& e) {
 void grant_log::granted(const event& e) {
   key_demand& k = keys_[e.key];
   --k.waiters;
-  last_of_client_[e.client] = grants_.size();
+  last_of_seat_[seat_of(e, steps_)] = grants_.size();
   grants_.push_back({e.at_ns, e.client, e.key, k.wanted_ns});
   k.wanted_ns = k.waiters > 0 ? e.at_ns : never;
 }
 
 void grant_log::released(const event& e) {
-  const std::size_t last = last_of_client_[e.client];
+  const std::size_t last = last_of_seat_[seat_of(e, steps_)];
   if (last != none) grants_[last].released_ns = e.at_ns;
 }
 

@@ -34,7 +34,9 @@ struct unserved_key {
 // afterwards: 40 bytes each. Events in order of time. One thread.
 class grant_log {
  public:
-  grant_log(std::size_t keys, std::size_t clients) : keys_(keys), last_of_client_(clients, none) {}
+  // `steps`: the most keys of one attempt.
+  grant_log(std::size_t keys, std::size_t clients, std::uint32_t steps = 1)
+      : steps_(steps), keys_(keys), last_of_seat_(clients * steps, none) {}
 
   void began(const event& e);
   void ended(const event& e);
@@ -59,8 +61,9 @@ class grant_log {
     std::uint32_t waiters = 0;
   };
 
+  std::uint32_t steps_;
   key_map<key_demand> keys_;
-  std::vector<std::size_t> last_of_client_;  // its last grant: where in grants_
+  std::vector<std::size_t> last_of_seat_;  // its last grant: where in grants_
   std::vector<grant_stamp> grants_;
 };
 

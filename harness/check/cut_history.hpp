@@ -39,15 +39,24 @@ class cut_history {
     std::uint32_t client = 0;
     std::uint32_t key = 0;
     doing what = doing::nothing;
+    std::uint8_t step = 0;
   };
-  state& state_of(std::uint32_t client);
+  struct client_state {
+    state latest;
+    std::vector<state> earlier;  // the other keys of an attempt with steps
+    bool is_unsettled = false;
+    std::int64_t asked_ns = 0;  // for the latest key
+  };
+  static event event_of(const state& s, event_kind kind, std::int64_t at_ns);
+  void end(const state& s, std::int64_t at_ns, std::vector<event>& ends) const;
+  client_state& state_of(std::uint32_t client);
 
   const std::uint32_t processes_;
   const std::uint32_t clients_;
   const bool optimistic_;
   const bool notes_answers_;
   std::int64_t last_ns_ = 0;
-  std::vector<state> states_;  // indexed by the client's position within this process
+  std::vector<client_state> states_;  // indexed by the client's position within this process
 };
 
 }  // namespace lockmark::check

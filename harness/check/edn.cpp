@@ -30,6 +30,7 @@ void edn_history::append(const event& e, std::string& to) {
     case event_kind::refused:
     case event_kind::narrowed:
     case event_kind::pooled:
+    case event_kind::settled:
     case event_kind::promised: break;
   }
 }

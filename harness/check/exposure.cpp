@@ -57,6 +57,7 @@ void exposure::refused(const event& e) {
   switch (static_cast<refusal>(e.token)) {
     case refusal::conflict: ++chances_; return;
     case refusal::busy:
+    case refusal::deadlock:
     case refusal::deadline:
       if (looks_) count_answer(e);
       return;

@@ -4,10 +4,10 @@ namespace lockmark::check {
 
 void guard_replay::see(const event& e) {
   const access now{.at_ns = e.at_ns, .token = fenced_ ? e.token : 0, .client = e.client};
-  if (e.kind == event_kind::granted) reads_[e.client] = now;
+  if (e.kind == event_kind::granted) reads_[seat_of(e, steps_)] = now;
   if (!e.guarded) return;
   key_state& key = keys_[e.key];
-  if (e.kind == event_kind::released) return write(key, now);
+  if (e.kind == event_kind::released) return write(key, reads_[seat_of(e, steps_)], now);
   see_token(key, now);
   if (now.token != 0) key.last_shown = now;
 }
@@ -26,7 +26,7 @@ bool guard_replay::see_token(key_state& key, const access& now) {
   return stale;
 }
 
-void guard_replay::write(key_state& key, const access& now) {
+void guard_replay::write(key_state& key, const access& read, const access& now) {
   ++counts_.writes;
   const bool stale = see_token(key, now);
   const bool is_decided = stale || now.token == key.highest.token;
@@ -37,7 +37,6 @@ void guard_replay::write(key_state& key, const access& now) {
     ++counts_.misjudged_without_order;
   }
   // If each holder read before the other one wrote, the later write loses an update.
-  const access& read = reads_[now.client];
   if (key.written && key.last_write.client != now.client &&
       certainly_before(read, key.last_write) && certainly_before(key.read_of_last_write, now)) {
     ++counts_.lost_updates;

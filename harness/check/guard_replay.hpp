@@ -17,8 +17,10 @@ namespace lockmark::check {
 class guard_replay {
  public:
   // `clocks` may be null, and otherwise must outlive this.
-  guard_replay(std::size_t clients, bool fenced, const clock_errors* clocks)
-      : fenced_(fenced), clocks_(clocks), reads_(clients) {}
+  // `steps`: the most keys of one attempt.
+  guard_replay(std::size_t clients, bool fenced, const clock_errors* clocks,
+               std::uint32_t steps = 1)
+      : fenced_(fenced), steps_(steps), clocks_(clocks), reads_(clients * steps) {}
 
   // The next event, in order of time.
   void see(const event& e);
@@ -40,11 +42,12 @@ class guard_replay {
 
   bool certainly_before(const access& first, const access& second) const;
   bool see_token(key_state& key, const access& now);
-  void write(key_state& key, const access& now);
+  void write(key_state& key, const access& read, const access& now);
 
   bool fenced_;
+  std::uint32_t steps_;
   const clock_errors* clocks_;
-  std::vector<access> reads_;  // the latest of each client
+  std::vector<access> reads_;  // the latest of each seat
   std::unordered_map<std::uint32_t, key_state> keys_;
   guard_counts counts_;
 };

@@ -26,6 +26,7 @@ enum class event_kind : std::uint8_t {
   promised,   // the holder will leave the resource alone from a time on; token = that time, in ns
   narrowed,   // its source leaves out more keys from now on; token = the limit (key_sample.hpp)
   pooled,     // token = 1: the attempt starts to wait for a pooled connection; 0: it stops
+  settled,    // an attempt with steps has all it needs, or has failed; token = the answer
 };
 
 // How a call ended; the token of some events.
@@ -39,13 +40,38 @@ struct event {
   event_kind kind = event_kind::began;
   // Of a release: the client's loop turned since the grant, so that the answers of others could be
   // read during the hold.
-  bool lasted = false;
+  bool lasted : 1 = false;
   // Of a reader's attempt: beside its hold, other readers may hold the key.
-  bool shared = false;
-  bool cut : 1 = false;       // of an end: the client's process died before it
-  bool guarded : 1 = false;   // of a grant or a release: the holder accessed the guarded register
-  std::uint32_t pipe_ns = 0;  // of a grant: taken out of its response
+  bool shared : 1 = false;
+  bool cut : 1 = false;      // of an end: the client's process died before it
+  bool guarded : 1 = false;  // of a grant or a release: the holder accessed the guarded register
+  // 0 if the attempt has no steps. Otherwise the position of the key among the attempt's, from 1,
+  // and `granted` and `ended` concern only that key. Of `settled`: the number of keys asked for.
+  std::uint8_t step = 0;
+  std::uint8_t operation = 0;
+  std::uint32_t pipe_ns = 0;  // of a grant or `settled`: taken out of its response
+
+  bool begins_attempt() const { return kind == event_kind::began && step <= 1; }
+  bool decides_attempt() const {
+    if (step != 0) return kind == event_kind::settled;
+    return kind == event_kind::granted || kind == event_kind::committed ||
+           kind == event_kind::ended;
+  }
+  // REQUIRES: decides_attempt().
+  bool grants_attempt() const {
+    return step != 0 ? static_cast<answer>(token) == answer::done : kind != event_kind::ended;
+  }
+  // Whether the client neither waits nor holds from here on.
+  bool ends_attempt() const {
+    return step <= 1 && (kind == event_kind::released || kind == event_kind::died ||
+                         kind == event_kind::ended || kind == event_kind::committed);
+  }
 };
+
+// Numbers the keys that the clients of a run can use at the same time, `steps` for each client.
+inline std::size_t seat_of(const event& e, std::uint32_t steps) {
+  return (std::size_t{e.client} * steps) + (e.step > 0 ? e.step - 1U : 0U);
+}
 
 class event_writer;  // event_ring.hpp
 

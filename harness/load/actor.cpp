@@ -12,11 +12,15 @@ using namespace std::chrono_literals;
 // A client without a reachable server must not hammer the network.
 constexpr duration least_pause_when_unavailable = 10ms;
 
+// An attempt whose key was granted at the last moment may still try for its next one.
+constexpr duration time_for_a_try = 10ms;
+
 // How often a careful holder asks whether its session lives.
 constexpr duration look_at_session = 10ms;
 
 counter counter_of(refusal r) {
   switch (r) {
+    case refusal::deadlock:
     case refusal::busy: return counter::refused_busy;
     case refusal::conflict: return counter::refused_conflict;
     case refusal::unavailable: return counter::unavailable;
@@ -24,6 +28,11 @@ counter counter_of(refusal r) {
     case refusal::not_owner: break;
   }
   return counter::refused_deadline;
+}
+
+std::uint32_t clamped_ns(duration d) {
+  constexpr std::int64_t most_ns = std::numeric_limits<std::uint32_t>::max();
+  return static_cast<std::uint32_t>(std::min<std::int64_t>(d.count(), most_ns));
 }
 
 // Adapters receive the wait time in whole milliseconds, and libraries round it further.
@@ -38,32 +47,20 @@ actor::actor(const stage& s, session& lock, std::uint32_t number, std::uint32_t 
       lock_(lock),
       number_(number),
       within_(within),
-      notes_answers_(s.notes_answers || s.job.arrives_by_rate() || !s.job.think.always_zero()),
+      notes_answers_(s.notes_answers || s.job.arrives_by_rate() || !s.job.think.always_zero() ||
+                     s.has_steps),
       random_(s.job.seed, number),
       wake_(s.where) {}
 
-plan actor::draw_plan(stats::random_source& from) {
-  plan drawn;
-  drawn.key = stage_.job.keys.kind == config::key_choice::shape::unique
-                  ? pace::unique_key(stage_.unique_keys++, stage_.mine)
-                  : static_cast<std::uint32_t>(stage_.keys(from, number_));
-  drawn.hold = stage_.job.hold.sample(from);
-  drawn.wait = stage_.job.wait;
-  drawn.depth = static_cast<std::uint32_t>(stage_.job.reentrancy);
-  // Not drawn without need, so that all else is drawn as before.
-  const double read_share = stage_.job.read_share;
-  drawn.shared = read_share > 0 && from.uniform01() < read_share;
-  return drawn;
-}
-
 plan actor::draw(std::optional<std::uint64_t> arrival) {
-  if (!arrival) return draw_plan(random_);
+  if (!arrival) return stage_.mix.draw(random_, number_, keys_);
   auto its = pace::random_of_arrival(stage_.job.seed, *arrival);
-  return draw_plan(its);
+  return stage_.mix.draw(its, number_, keys_);
 }
 
 void actor::begin(time_point intended, lateness why, std::optional<std::uint64_t> arrival) {
   plan_ = draw(arrival);
+  if (stage_.has_steps) logged_.keys = plan_.keys = keys_;
   reset_attempt(intended, why);
 }
 
@@ -93,7 +90,8 @@ void actor::reset_attempt(time_point intended, lateness why) {
   if (counted_) gauges::add(stage_.gauges.awaited, 1);
   in_attempt_ = true;
   in_no_call();
-  started_ = false;
+  started_ = lost_a_key_ = false;
+  pipe_ = {};
   ending_ = ending::open;
   failures_ = 0;
 }
@@ -109,15 +107,27 @@ void actor::give_up() {
   if (!in_attempt_) return;
   const time_point now = current_time();
   stage_.log.abandon(logged_);
-  if (holding_) note_release(now, false);
   if (ending_ != ending::granted) missed(doubt::connection_lost);
-  if (stage_.lock_has.has(feature::optimistic)) note(check::event_kind::doubtful, now, token_);
+  if (holding_) end_holds(now, false);
+  for (; step_ > 0 && !held_.empty(); held_.pop_back()) {
+    check::event unanswered = event_of(check::event_kind::answered, now, held_.back());
+    unanswered.token = static_cast<std::uint64_t>(check::answer::in_doubt);
+    stage_.log.note(logged_, unanswered);
+  }
+  held_.clear();
+  if (stage_.lock_has.has(feature::optimistic)) note(check::event_kind::doubtful, now, version_);
   finish(now);
   in_attempt_ = false;
 }
 
 void actor::waits_for_pool(bool is_waiting) {
-  if (in_flight_ && !holding_) note(check::event_kind::pooled, current_time(), is_waiting ? 1 : 0);
+  if (!waiting_ && !working_) return;
+  const time_point now = current_time();
+  note(check::event_kind::pooled, now, is_waiting ? 1 : 0);
+  const time_point since = std::exchange(in_pool_since_, now);
+  if (!working_ || is_waiting) return;
+  stage_.recorder.current().work_pool_wait_ns +=
+      static_cast<std::uint64_t>(stage_.window.overlap_ns(to_ns(since), to_ns(now)));
 }
 
 void actor::count_failed_time(time_point since) {
@@ -135,24 +145,28 @@ void actor::hurry() {
   wake_.set();
 }
 
+inline check::event actor::event_of(check::event_kind kind, time_point at,
+                                    std::uint64_t token) const {
+  return {.at_ns = to_ns(at),
+          .token = token,
+          .key = plan_.key,
+          .client = number_,
+          .kind = kind,
+          .shared = plan_.shared,
+          .step = step_,
+          .operation = plan_.operation};
+}
+
+inline check::event actor::event_of(check::event_kind kind, time_point at,
+                                    const held_key& of) const {
+  check::event e = event_of(kind, at, of.token);
+  e.key = of.key;
+  e.step = of.step;
+  return e;
+}
+
 void actor::note(check::event_kind kind, time_point at, std::uint64_t token) {
-  stage_.log.note(logged_, {to_ns(at), token, plan_.key, number_, kind, false, plan_.shared});
-}
-
-void actor::note_grant(duration pipe, bool guarded) {
-  check::event e{to_ns(granted_), token_, plan_.key, number_, check::event_kind::granted};
-  e.shared = plan_.shared;
-  e.guarded = guarded;
-  constexpr std::int64_t most_ns = std::numeric_limits<std::uint32_t>::max();
-  e.pipe_ns = static_cast<std::uint32_t>(std::min<std::int64_t>(pipe.count(), most_ns));
-  stage_.log.note(logged_, e);
-}
-
-void actor::note_release(time_point at, bool guarded) {
-  const bool lasted = stage_.replayed == nullptr ? stage_.where.turn() != turn_of_grant_
-                                                 : plan_.hold > duration::zero();
-  stage_.log.note(logged_, {to_ns(at), token_, plan_.key, number_, check::event_kind::released,
-                            lasted, plan_.shared, false, guarded});
+  stage_.log.note(logged_, event_of(kind, at, token));
 }
 
 void actor::note(check::event_kind kind, time_point at, check::answer how) {
@@ -160,8 +174,8 @@ void actor::note(check::event_kind kind, time_point at, check::answer how) {
 }
 
 // For a call that does not wait for other clients: it only needs an answer.
-request actor::prompt_request(time_point now) {
-  return due_by({plan_.key, within_, stage_.job.lease, now + stage_.job.command_timeout, {}});
+request actor::prompt_request(std::uint32_t key, time_point now) {
+  return due_by({key, within_, stage_.job.lease, now + stage_.job.command_timeout, {}});
 }
 
 request actor::make_request(time_point deadline) {
@@ -177,38 +191,85 @@ request actor::due_by(request r) {
 
 request actor::ask() {
   count(counter::tries);
-  if (started_) return make_request(sent_ + plan_.wait);
-  started_ = true;
+  if (!started_) {
+    start();
+  } else if (!waiting_) {
+    ask_for_next_key();
+  } else if (step_ > 1) {
+    asked_ = current_time();
+  }
+  request r = make_request(step_ > 1 ? std::max(sent_ + plan_.wait, current_time() + time_for_a_try)
+                                     : sent_ + plan_.wait);
+  r.joins = step_ > 1;
+  return r;
+}
+
+inline void actor::start() {
+  started_ = waiting_ = in_flight_ = true;
+  step_ = plan_.keys.empty() ? 0 : 1;
   sent_ = current_time();
   if (why_late_ == lateness::queue) {
     record(series::queue_lag, sent_ - intended_);
   } else {
     record(series::timer_lag, stage_.replayed == nullptr ? sent_ - intended_ : sent_late_);
   }
-  in_flight_ = true;
   gauges::add(stage_.gauges.in_flight, 1);
   note(check::event_kind::began, sent_,
        static_cast<std::uint64_t>(to_ns(sent_) - to_ns(intended_)));
-  return make_request(sent_ + plan_.wait);
+}
+
+void actor::ask_for_next_key() {
+  waiting_ = true;
+  plan_.key = plan_.keys[step_++];
+  asked_ = granted_;
+  note(check::event_kind::began, asked_);
 }
 
 bool actor::answered(const outcome<grant>& answer) {
-  if (answer.done()) {
-    granted_ = current_time();
-    token_ = answer.value().token;
-    lease_ends_ = answer.value().valid_until;
-    got_it(granted_, answer.value().pipe);
-    if (answer.value().pipe_unknown) record(series::pipe, duration::zero());
-    turn_of_grant_ = stage_.where.turn();
-    holding_ = true;
-    gauges::add(stage_.gauges.holding, 1);
-    const bool reads = stage_.guard != nullptr && !must_stop(granted_);
-    note_grant(answer.value().pipe, reads);
-    promise(granted_);
-    if (reads) had_read_ = stage_.guard->read(plan_.key, token_);
-    return true;
-  }
-  return missed(answer);
+  if (!answer.done()) return missed(answer);
+  granted_ = current_time();
+  pipe_ += answer.value().pipe;
+  const bool is_ready = step_ == plan_.keys.size() && !plan_.works;
+  if (is_ready) got_it(granted_, pipe_);
+  if (is_ready && answer.value().pipe_unknown) record(series::pipe, duration::zero());
+  take_key(answer.value());
+  if (is_ready && step_ > 0) settle(granted_, check::answer::done);
+  return true;
+}
+
+inline void actor::take_key(const grant& g) {
+  waiting_ = false;
+  failures_ = 0;
+  if (!std::exchange(holding_, true)) gauges::add(stage_.gauges.holding, 1);
+  held_key& taken = held_.emplace_back(
+      held_key{plan_.key, step_, g.token, stage_.where.turn(), 0, g.valid_until});
+  const bool reads = stage_.guard != nullptr && !must_stop(granted_);
+  check::event e = event_of(check::event_kind::granted, granted_, g.token);
+  e.guarded = reads;
+  e.pipe_ns = clamped_ns(g.pipe);
+  stage_.log.note(logged_, e);
+  promise(taken, granted_);
+  if (reads) taken.had_read = stage_.guard->read(taken.key, taken.token);
+}
+
+void actor::settle(time_point at, check::answer how) {
+  check::event e = event_of(check::event_kind::settled, at, static_cast<std::uint64_t>(how));
+  e.pipe_ns = clamped_ns(pipe_);
+  stage_.log.note(logged_, e);
+}
+
+request actor::working() {
+  working_ = true;
+  return make_request(current_time() + plan_.wait);
+}
+
+bool actor::worked(const outcome<nothing>& answer) {
+  working_ = false;
+  if (!answer.done()) return missed(answer, "query inside the lock");
+  granted_ = current_time();
+  got_it(granted_, pipe_);
+  settle(granted_, check::answer::done);
+  return true;
 }
 
 void actor::got_it(time_point at, duration pipe) {
@@ -216,9 +277,14 @@ void actor::got_it(time_point at, duration pipe) {
   reached(at);
   if (counted_) gauges::add(stage_.gauges.awaited, -1);
   gauges::add(stage_.gauges.granted, 1);
-  count(counter::granted);
+  if (!counted_) return;
+  stage_.count_ending(counter::granted, plan_.operation);
   record(series::response, at - intended_ - pipe);
   record(series::service, at - sent_ - pipe);
+  if (stage_.mix.is_mixed()) {
+    operation_totals& totals = stage_.recorder.current().of_operation(plan_.operation);
+    totals.response.record((at - intended_ - pipe).count());
+  }
   if (pipe > duration::zero()) record(series::pipe, pipe);
 }
 
@@ -235,7 +301,8 @@ void actor::missed(refusal r) {
   } else {
     reached(now);
   }
-  note(check::event_kind::refused, now, static_cast<std::uint64_t>(r));
+  if (r == refusal::deadlock && counted_) ++stage_.recorder.current().deadlock_victims;
+  if (waiting_) note(check::event_kind::refused, now, static_cast<std::uint64_t>(r));
 }
 
 void actor::missed(doubt d) {
@@ -260,6 +327,8 @@ bool actor::count_error(std::string_view call, const outcome<nothing>& answer) {
 task<bool> actor::retry() {
   in_no_call();
   if (ending_ != ending::refused || refusal_ == refusal::deadline || hurry_) co_return false;
+  // After any other refusal, the attempt may have lost its earlier keys.
+  if (refusal_ == refusal::deadlock || (holding_ && refusal_ != refusal::busy)) co_return false;
   auto pause = stage_.job.retry.next_pause(failures_, random_);
   if (refusal_ == refusal::unavailable) {
     pause = std::max(pause.value_or(0ns), least_pause_when_unavailable);
@@ -282,7 +351,8 @@ task<void> actor::hold() {
   const time_point until = current_time() + plan_.hold;
   const bool renews = stage_.job.renew && stage_.lock_has.has(feature::renewable);
   const bool looks = stage_.job.holder == config::holder_kind::careful;
-  time_point renew_at = current_time() + stage_.job.lease / 3;
+  // The first key's lease has been running while the attempt waited for the others.
+  time_point renew_at = (step_ > 0 ? sent_ : current_time()) + stage_.job.lease / 3;
   in_no_call();
   while (!hurry_) {
     const time_point now = current_time();
@@ -292,25 +362,25 @@ task<void> actor::hold() {
       break;
     }
     if (renews && now >= renew_at) {
-      co_await renew(renew_at);
+      for (held_key& each : held_) co_await renew(each, renew_at);
       renew_at = current_time() + stage_.job.lease / 3;
       continue;
     }
     time_point next = renews ? std::min(until, renew_at) : until;
-    if (looks) next = std::min(next, std::min(lease_ends_, now + look_at_session));
+    if (looks) next = std::min(next, std::min(first_lease_end(), now + look_at_session));
     co_await pause_until(next);
   }
 }
 
-task<void> actor::renew(time_point due) {
-  const request r = prompt_request(current_time());
+task<void> actor::renew(held_key& of, time_point due) {
+  const request r = prompt_request(of.key, current_time());
   const auto answer = co_await lock_.renew(r);
   const time_point now = current_time();
   count(answer.done() ? counter::renewals : counter::renewals_lost);
-  if (now > lease_ends_) count(counter::renewals_late);
+  if (now > of.lease_ends) count(counter::renewals_late);
   if (answer.done()) {
-    lease_ends_ = answer.value().valid_until;
-    promise(now);
+    of.lease_ends = answer.value().valid_until;
+    promise(of, now);
   } else if (count_error("renewal", answer.without_value<nothing>()) && counted_) {
     ++stage_.recorder.errors().failed_renewals;
   }
@@ -322,15 +392,21 @@ task<void> actor::renew(time_point due) {
 // does next: here that is one turn of the loop.
 bool actor::must_stop(time_point now) const {
   if (stage_.job.holder == config::holder_kind::careless) return false;
-  return now >= lease_ends_ || !lock_.alive();
+  return now >= first_lease_end() || !lock_.alive();
+}
+
+time_point actor::first_lease_end() const {
+  return std::ranges::min(held_, {}, &held_key::lease_ends).lease_ends;
 }
 
 // A careful holder that is stopped, and goes on when its lease is over, has not held the key
 // meanwhile: it knew beforehand when to end.
-void actor::promise(time_point at) {
+void actor::promise(const held_key& of, time_point at) {
   if (stage_.job.holder == config::holder_kind::careless) return;
-  if (lease_ends_ == time_point::max()) return;
-  note(check::event_kind::promised, at, static_cast<std::uint64_t>(to_ns(lease_ends_)));
+  if (of.lease_ends == time_point::max()) return;
+  check::event e = event_of(check::event_kind::promised, at, of);
+  e.token = static_cast<std::uint64_t>(to_ns(of.lease_ends));
+  stage_.log.note(logged_, e);
 }
 
 request actor::nested() {
@@ -343,12 +419,45 @@ void actor::broke(std::string_view) {
 
 request actor::giving_back() {
   release_sent_ = current_time();
-  const bool writes = stage_.guard != nullptr && !must_stop(release_sent_);
-  if (writes) stage_.guard->write(plan_.key, token_, had_read_);
-  record(series::hold, release_sent_ - granted_);
-  note_release(release_sent_, writes);
+  if (holding_) end_holds(release_sent_, true);
+  return prompt_request(held_.back().key, release_sent_);
+}
+
+// All holds end before the first release is sent, because a commit frees every key at once.
+//
+// A server that aborts a transaction frees its keys before the client hears of it. An attempt that
+// fails has done no work under its keys, so their holds end when its last request was sent.
+inline void actor::end_holds(time_point at, bool is_orderly) {
+  const bool was_granted = ending_ == ending::granted;
+  const bool lacks_a_key = waiting_;
+  if (!was_granted) end_wait(at);
+  const bool writes = was_granted && is_orderly && stage_.guard != nullptr && !must_stop(at);
+  if (was_granted && is_orderly) record(series::hold, at - granted_);
+  for (const held_key& each : held_) {
+    if (writes) stage_.guard->write(each.key, each.token, each.had_read);
+    if (lacks_a_key) {
+      const bool is_careful = stage_.job.holder == config::holder_kind::careful;
+      check::event cut = event_of(check::event_kind::promised, at, each);
+      cut.token = static_cast<std::uint64_t>(
+          to_ns(is_careful ? std::min(asked_, each.lease_ends) : asked_));
+      stage_.log.note(logged_, cut);
+    }
+    check::event e = event_of(check::event_kind::released, at, each);
+    e.lasted = stage_.replayed == nullptr ? stage_.where.turn() != each.turn_of_grant
+                                          : plan_.hold > duration::zero();
+    e.guarded = writes;
+    stage_.log.note(logged_, e);
+  }
   leave();
-  return prompt_request(release_sent_);
+}
+
+// Notes that the attempt has failed.
+void actor::end_wait(time_point at) {
+  const check::answer how =
+      ending_ == ending::refused ? check::answer::refused : check::answer::in_doubt;
+  working_ = false;
+  if (std::exchange(waiting_, false)) note(check::event_kind::ended, at, how);
+  if (step_ > 0) settle(at, how);
 }
 
 // In a closed loop without think time, the client's next attempt begins as its release ends. The
@@ -361,29 +470,39 @@ bool actor::next_event_marks(time_point release_end) const {
 
 void actor::gave_back(const outcome<nothing>& answer) {
   const time_point now = current_time();
+  const bool was_granted = ending_ == ending::granted;
+  // The server may have dropped the keys of an attempt that failed.
+  const bool is_done = answer.done() || (!was_granted && answer.refused(refusal::not_owner));
   record(series::release, now - release_sent_);
+  if (!is_done) count_release(answer);
+  if (!is_done || !next_event_marks(now)) {
+    check::event e = event_of(check::event_kind::answered, now, held_.back());
+    e.token = static_cast<std::uint64_t>(is_done            ? check::answer::done
+                                         : answer.refused() ? check::answer::refused
+                                                            : check::answer::in_doubt);
+    stage_.log.note(logged_, e);
+  }
+  held_.pop_back();
+  if (was_granted && held_.empty()) finish(now);
+}
+
+// Of a release that was not done. An attempt counts once, however many of its keys it has lost.
+void actor::count_release(const outcome<nothing>& answer) {
+  count_error("release", answer);
   if (answer.in_doubt()) {
     count(counter::release_doubt);
     if (answer.why_in_doubt() == doubt::deadline) count_failed_time(release_sent_);
   } else if (answer.refused(refusal::unavailable) || answer.refused(refusal::deadline)) {
     count(counter::release_unavailable);
     count_failed_time(release_sent_);
-  } else if (answer.refused()) {
+  } else if (!std::exchange(lost_a_key_, true)) {
     count(counter::release_not_owner);
   }
-  if (!answer.done() || !next_event_marks(now)) {
-    count_error("release", answer);
-    note(check::event_kind::answered, now,
-         answer.done()      ? check::answer::done
-         : answer.refused() ? check::answer::refused
-                            : check::answer::in_doubt);
-  }
-  finish(now);
 }
 
 bool actor::read(const outcome<grant>& answer) {
   if (answer.done()) {
-    token_ = answer.value().token;
+    version_ = answer.value().token;
     granted_ = current_time();
     return true;
   }
@@ -393,7 +512,7 @@ bool actor::read(const outcome<grant>& answer) {
 request actor::committing() {
   release_sent_ = current_time();
   record(series::hold, release_sent_ - granted_);
-  return prompt_request(release_sent_);
+  return prompt_request(plan_.key, release_sent_);
 }
 
 bool actor::committed(const outcome<nothing>& answer) {
@@ -401,11 +520,12 @@ bool actor::committed(const outcome<nothing>& answer) {
   if (answer.done()) {
     record(series::release, now - release_sent_);
     got_it(now);
-    note(check::event_kind::committed, now, token_);
+    note(check::event_kind::committed, now, version_);
+    waiting_ = false;
     finish(now);
     return true;
   }
-  if (answer.in_doubt()) note(check::event_kind::doubtful, now, token_);
+  if (answer.in_doubt()) note(check::event_kind::doubtful, now, version_);
   return missed(answer, "commit");
 }
 
@@ -423,15 +543,12 @@ void actor::finish(time_point at) {
   if (counted_) gauges::add(stage_.gauges.counted, 1);
   if (ending_ == ending::granted) return;
   if (counted_) gauges::add(stage_.gauges.awaited, -1);
-  if (started_) {
-    const bool certain = ending_ == ending::refused;
-    note(check::event_kind::ended, at, certain ? check::answer::refused : check::answer::in_doubt);
-  }
+  if (waiting_) end_wait(at);
   const counter how = ending_ == ending::refused
                           ? counter_of(refused_early_ ? refusal::busy : refusal_)
                       : doubt_ == doubt::deadline ? counter::doubt_deadline
                                                   : counter::doubt_lost;
-  count(how);
+  if (counted_) stage_.count_ending(how, plan_.operation);
   if (started_ && (how == counter::unavailable || how == counter::doubt_deadline)) {
     count_failed_time(sent_);
   }

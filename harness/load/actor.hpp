@@ -6,16 +6,16 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "harness/async/signal.hpp"
 #include "harness/check/guard.hpp"
 #include "harness/check/history.hpp"
 #include "harness/config/job.hpp"
-#include "harness/config/key_choice.hpp"
 #include "harness/measure/attempt_log.hpp"
 #include "harness/measure/phases.hpp"
 #include "harness/measure/recorder.hpp"
-#include "harness/pace/schedule.hpp"
+#include "harness/pace/attempt_mix.hpp"
 #include "harness/stats/random.hpp"
 #include "harness/workload.hpp"
 
@@ -25,7 +25,7 @@ namespace lockmark::run {
 struct stage {
   loop& where;
   const config::job& job;
-  const config::key_sampler& keys;
+  pace::attempt_mix& mix;
   const workload& what;
   features lock_has;
   const run::window& window;
@@ -35,9 +35,15 @@ struct stage {
   bool notes_answers = false;     // of all confirmed releases, for a history of the run
   check::guard* guard = nullptr;  // the resource that holders read and write; null: none
   pace::share mine{};
-  mutable std::uint64_t unique_keys = 0;  // used so far by this worker
+  bool has_steps = false;  // the workload
   // The time of the event that is being replayed (cycle_replay.hpp); null: actors read the clock.
   const time_point* replayed = nullptr;
+
+  // Counts how a counted attempt or arrival ended, in the totals and for its operation.
+  void count_ending(counter how, std::uint8_t operation) const {
+    recorder.count(how);
+    if (mix.is_mixed()) ++recorder.current().of_operation(operation).counts[how];
+  }
 };
 
 // The cause of an attempt's lateness: the harness's timer, or no free client.
@@ -93,11 +99,14 @@ class actor final : public client {
   request ask() override;
   bool answered(const outcome<grant>& answer) override;
   task<bool> retry() override;
+  request working() override;
+  bool worked(const outcome<nothing>& answer) override;
   task<void> hold() override;
   request nested() override;
   void broke(std::string_view what) override;
   request giving_back() override;
   void gave_back(const outcome<nothing>& answer) override;
+  bool has_keys() const override { return !held_.empty(); }
   bool read(const outcome<grant>& answer) override;
   request committing() override;
   bool committed(const outcome<nothing>& answer) override;
@@ -105,19 +114,35 @@ class actor final : public client {
  private:
   enum class ending : std::uint8_t { open, granted, refused, doubt };
 
+  struct held_key {
+    std::uint32_t key = 0;
+    std::uint8_t step = 0;
+    std::uint64_t token = 0;
+    std::uint64_t turn_of_grant = 0;  // of the loop
+    std::uint64_t had_read = 0;       // in the guarded register
+    time_point lease_ends{};          // at the earliest
+  };
+
   time_point current_time() const {
     return stage_.replayed == nullptr ? stage_.where.now() : *stage_.replayed;
   }
-  plan draw_plan(stats::random_source& from);
   void reset_attempt(time_point intended, lateness why);
+  void start();
+  void ask_for_next_key();
+  check::event event_of(check::event_kind kind, time_point at, std::uint64_t token) const;
+  check::event event_of(check::event_kind kind, time_point at, const held_key& of) const;
   void note(check::event_kind kind, time_point at, std::uint64_t token = 0);
   void note(check::event_kind kind, time_point at, check::answer how);
-  void note_grant(duration pipe, bool guarded);
-  void note_release(time_point at, bool guarded);
+  void take_key(const grant& g);
+  void settle(time_point at, check::answer how);
+  void end_wait(time_point at);
+  void end_holds(time_point at, bool is_orderly);
+  void count_release(const outcome<nothing>& answer);
   bool next_event_marks(time_point release_end) const;
-  void promise(time_point at);
+  void promise(const held_key& of, time_point at);
+  time_point first_lease_end() const;
   bool must_stop(time_point now) const;
-  task<void> renew(time_point due);
+  task<void> renew(held_key& of, time_point due);
   void got_it(time_point at, duration pipe = {});
   void missed(refusal r);
   void missed(doubt d);
@@ -133,7 +158,7 @@ class actor final : public client {
   void leave();
   void finish(time_point at);
   request make_request(time_point deadline);
-  request prompt_request(time_point now);
+  request prompt_request(std::uint32_t key, time_point now);
   request due_by(request r);
   void in_no_call() { due_ = time_point::max(); }
   void record(series s, duration d) {
@@ -157,6 +182,7 @@ class actor final : public client {
   stats::random_source random_;
   signal wake_;
   plan plan_;
+  std::vector<std::uint32_t> keys_;  // of the attempt that was drawn last
   attempt_log::client logged_;
 
   // Of the attempt in progress.
@@ -166,20 +192,23 @@ class actor final : public client {
   bool counted_ = false;
   bool started_ = false;
   bool in_flight_ = false;  // between the first try and the end or the release
+  bool waiting_ = false;    // for a key
+  bool working_ = false;    // on the second connection, or waiting for it
   bool holding_ = false;
+  bool lost_a_key_ = false;
+  std::uint8_t step_ = 0;       // as in check::event
+  std::vector<held_key> held_;  // in the order of taking them, until each release has ended
   bool hurry_ = false;
   bool refused_early_ = false;  // the last try reported a timeout long before it was due
   ending ending_ = ending::open;
   refusal refusal_ = refusal::busy;
   doubt doubt_ = doubt::deadline;
   std::uint32_t failures_ = 0;
-  std::uint64_t token_ = 0;
-  std::uint64_t turn_of_grant_ = 0;  // of the loop
-  std::uint64_t had_read_ = 0;       // in the guarded register
+  std::uint64_t version_ = 0;        // that an optimistic lock has read
+  duration pipe_{};                  // of all grants
   std::uint64_t driver_errors_ = 0;  // of the worker, when the current call began
-  time_point intended_, sent_, granted_, release_sent_, finished_;
+  time_point intended_, sent_, asked_, granted_, release_sent_, finished_, in_pool_since_;
   time_point due_ = time_point::max();
-  time_point lease_ends_ = time_point::max();  // at the earliest
 };
 
 }  // namespace lockmark::run

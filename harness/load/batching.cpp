@@ -37,6 +37,9 @@ std::vector<duration> sorted_pauses(const config::retry_policy& policy, std::uin
 }  // namespace
 
 std::string_view key_that_needs_calls(const config::job& job) {
+  if (job.has_steps()) return job.work == work_pool::none ? "keys_per_attempt" : "work";
+  // An adapter runs only the cycle of the mutex workload by itself.
+  if (job.workload != "auto" && job.workload != "mutex") return "workload";
   if (!job.faults.empty()) return "faults";
   if (job.renew) return "renew";
   if (job.reentrancy > 1) return "reentrancy";

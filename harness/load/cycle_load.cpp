@@ -120,7 +120,8 @@ planned_cycle cycle_load::cycle_of(const plan& drawn) {
           .key = drawn.key,
           .hold = drawn.hold,
           .wait = drawn.wait,
-          .shared = drawn.shared};
+          .shared = drawn.shared,
+          .operation = drawn.operation};
 }
 
 // The draws are in the same order as in a closed loop with a built-in lock.
@@ -178,7 +179,7 @@ void cycle_load::plan_arrivals_until(schedule& ahead, time_point horizon) {
     const time_point due = ahead.next_due();
     if (due > horizon) return;
     const bool is_dropped = replay_.backlog() >= stage_.job.backlog;
-    replay_.arrives(due, is_dropped);
+    replay_.arrives(due, is_dropped, stage_.mix.operation_of(next.number));
     if (!is_dropped) {
       planned_cycle cycle = cycle_of(actors_.front()->draw(next.number));
       cycle.due = due;

@@ -17,8 +17,8 @@ cycle_replay::cycle_replay(const stage& s, const std::vector<actor*>& actors, ti
   for (std::size_t i = 0; i < actors.size(); ++i) clients_[i].who = actors[i];
 }
 
-void cycle_replay::arrives(time_point due, bool is_dropped) {
-  arrivals_.push_back({due, is_dropped});
+void cycle_replay::arrives(time_point due, bool is_dropped, std::uint8_t operation) {
+  arrivals_.push_back({due, is_dropped, operation});
 }
 
 void cycle_replay::sent(std::size_t session, const planned_cycle& cycle, time_point at,
@@ -122,8 +122,8 @@ void cycle_replay::start(client_state& c, const cycle_event& e) {
   const time_point intended = std::min(now_, is_open ? cycle.due : after_thinking);
   const bool was_queued = is_open && c.free_at > intended && c.free_at > found.sent;
   const duration sent_late = found.sent - (is_open ? std::max(intended, found.sendable) : intended);
-  c.who->begin_planned({cycle.key, cycle.hold, cycle.wait, 1, cycle.shared}, intended,
-                       was_queued ? lateness::queue : lateness::timer,
+  c.who->begin_planned({cycle.key, cycle.hold, cycle.wait, 1, cycle.shared, cycle.operation},
+                       intended, was_queued ? lateness::queue : lateness::timer,
                        std::max(sent_late, duration{}));
   c.in_doubt_from = external_reply_limit(c.who->ask());
   c.at = step::acquiring;
@@ -142,10 +142,10 @@ void cycle_replay::resume_after_late_grant(client_state& c) {
 }
 
 void cycle_replay::skip(std::uint64_t id) {
-  const time_point due = waiting_.extract(id).mapped().cycle.due;
+  const planned_cycle cycle = waiting_.extract(id).mapped().cycle;
   ++taken_;
-  if (!stage_.job.arrives_by_rate() || !stage_.window.contains(to_ns(due))) return;
-  stage_.recorder.count(skipped_as_);
+  if (!stage_.job.arrives_by_rate() || !stage_.window.contains(to_ns(cycle.due))) return;
+  stage_.count_ending(skipped_as_, cycle.operation);
 }
 
 void cycle_replay::leave(client_state& c, step next) {
@@ -194,7 +194,7 @@ void cycle_replay::count_arrivals(time_point until) {
     arrived_ += next.is_dropped ? 0 : 1;
     if (!stage_.window.contains(to_ns(next.due))) continue;
     stage_.recorder.count_scheduled();
-    if (next.is_dropped) stage_.recorder.count(counter::dropped);
+    if (next.is_dropped) stage_.count_ending(counter::dropped, next.operation);
   }
 }
 

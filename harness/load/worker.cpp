@@ -31,13 +31,14 @@ constexpr std::size_t most_unread_intervals = 8;
 // A ring also needs space for the last events of the attempts that are in progress.
 std::size_t room_for_events(const worker_setup& c, share mine, const check::event_writer* ring) {
   if (ring == nullptr) return std::max<std::size_t>(1, c.backlog_events / mine.workers);
-  const std::size_t reserved = 4 * c.job.clients_in_all() / mine.workers;
+  const std::size_t each = c.has_steps ? 6 * config::most_keys_per_attempt(c.job) + 4 : 4;
+  const std::size_t reserved = each * c.job.clients_in_all() / mine.workers;
   return ring->capacity() - std::min(reserved, ring->capacity() / 2);
 }
 
 attempt_log::shape log_shape(const worker_setup& c, std::size_t room) {
-  return {.keys = c.job.keys.count(c.job.clients_in_all()),
-          .hot_keys = hot_keys_of(c.job.keys),
+  return {.keys = c.job.key_count(),
+          .hot_keys = hot_keys_of(c.job),
           .clients = c.job.clients_in_all(),
           .room = room,
           .all_keys_dirty = c.leaves_data || !c.job.faults.empty(),
@@ -61,7 +62,7 @@ std::size_t overdue_clients_of(const std::vector<std::unique_ptr<session>>& sess
 
 // A library may block its whole process for one call.
 duration patience_for_reports(const worker_setup& c) {
-  return c.job.wait + c.job.command_timeout + c.stuck_after;
+  return c.job.longest_wait() + c.job.command_timeout + c.stuck_after;
 }
 
 }  // namespace
@@ -81,8 +82,9 @@ worker::worker(loop& l, const worker_setup& c, share mine, outlets out)
       gauges_(out.gauges != nullptr ? *out.gauges : own_gauges_),
       journal_(out.events),
       log_(journal_, c.window, log_shape(c, room_for_events(c, mine, out.events))),
-      stage_{l,       c.job,     c.keys, c.what,          c.lock_has, c.window,
-             gauges_, recorder_, log_,   c.notes_answers, c.guard,    mine},
+      mix_(c.job, mine),
+      stage_{l,    c.job,           mix_,    c.what, c.lock_has, c.window, gauges_, recorder_,
+             log_, c.notes_answers, c.guard, mine,   c.has_steps},
       go_(l),
       close_(l) {}
 
@@ -147,7 +149,8 @@ void worker::hurry() {
 
 void worker::hurry_clients() {
   for (const due& waits : backlog_) {
-    if (setup_.window.contains(to_ns(waits.intended))) recorder_.count(counter::in_flight_at_end);
+    if (!setup_.window.contains(to_ns(waits.intended))) continue;
+    stage_.count_ending(counter::in_flight_at_end, mix_.operation_of(waits.what.number));
   }
   backlog_.clear();
   for (const auto& s : slots_) s->who.hurry();
@@ -262,6 +265,7 @@ task<void> worker::open_session(std::size_t n) {
   who.on_error = [this](std::string_view text) { recorder_.driver_error(text); };
   who.instances = static_cast<std::uint32_t>(setup_.job.instances);
   who.connections = setup_.job.connections;
+  who.work = setup_.job.work;
   who.on_pool_wait = [this](duration waited) {
     if (setup_.window.contains(to_ns(loop_.now())))
       recorder_.record(series::pool_wait, waited.count());
@@ -417,7 +421,7 @@ void worker::assign(time_point intended, const pace::arrival& what) {
   } else if (backlog_.size() < setup_.job.backlog) {
     backlog_.push_back({intended, lateness::queue, what});
   } else if (setup_.window.contains(to_ns(intended))) {
-    recorder_.count(counter::dropped);
+    stage_.count_ending(counter::dropped, mix_.operation_of(what.number));
   }
 }
 

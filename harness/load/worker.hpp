@@ -25,7 +25,6 @@ inline constexpr duration interval_length = std::chrono::milliseconds{500};
 // The worker's view of the run. Everything must outlive the worker.
 struct worker_setup {
   const config::job& job;
-  const config::key_sampler& keys;
   const workload& what;
   driver& behind;
   features lock_has;
@@ -39,6 +38,7 @@ struct worker_setup {
   // Time for a server to answer each connection.
   duration login_within = std::chrono::seconds{5};
   bool leaves_data = false;  // see lock_kind
+  bool has_steps = false;    // see workload_kind
   // The number of unread events that all worker threads may keep together.
   std::size_t backlog_events = check::default_backlog_events;
 };
@@ -129,6 +129,7 @@ class worker {
   run::recorder recorder_;
   check::journal journal_;
   attempt_log log_;
+  pace::attempt_mix mix_;
   stage stage_;
 
   // Of this worker's n-th session.

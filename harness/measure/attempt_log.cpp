@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "harness/base/key_space.hpp"
+#include "harness/config/operations.hpp"
 #include "harness/stats/fairness.hpp"
 
 namespace lockmark::run {
@@ -19,8 +20,9 @@ constexpr unsigned group_bits = 8;
 
 }  // namespace
 
-std::uint64_t hot_keys_of(const config::key_choice& keys) {
+std::uint64_t hot_keys_of(const config::job& job) {
   using enum config::key_choice::shape;
+  const config::key_choice keys = config::operations_of(job).front().keys;
   if (keys.kind == zipf) return std::min(keys.keys, hottest_of_zipf);
   if (keys.kind != hotspot) return 0;
   return keys.hot_share > keys.hot_keys ? keys.hot_count() : 0;
@@ -47,7 +49,9 @@ void attempt_log::narrow(const check::event& next) {
 }
 
 void attempt_log::abandon(const client& c) {
-  if (!c.checked) may_have_used(c.key);
+  if (c.checked) return;
+  may_have_used(c.key);
+  for (const std::uint32_t key : c.keys) may_have_used(key);
 }
 
 void attempt_log::may_have_used(std::uint32_t key) {
@@ -56,19 +60,16 @@ void attempt_log::may_have_used(std::uint32_t key) {
 
 // The same bookkeeping as history_checker::count().
 void attempt_log::count(client& c, const check::event& e) {
-  using enum check::event_kind;
   if (shape_.keys > small_key_space && makes_key_dirty(e, shape_.all_keys_dirty)) {
     totals_.dirty_keys.push_back(e.key);
   }
-  if (e.kind == began) {
+  if (e.begins_attempt()) {
     c.key = e.key;
     c.began_ns = e.at_ns;
     c.due_ns = e.at_ns - static_cast<std::int64_t>(e.token);
   }
-  if (e.kind == granted || e.kind == committed || e.kind == ended) {
-    count_outcome(c, e, e.kind != ended);
-  }
-  if (e.kind == released || e.kind == committed || e.kind == ended) count_in_flight(c, e.at_ns);
+  if (e.decides_attempt()) count_outcome(c, e, e.grants_attempt());
+  if (e.ends_attempt()) count_in_flight(c, e.at_ns);
 }
 
 void attempt_log::count_outcome(client& c, const check::event& e, bool granted) {

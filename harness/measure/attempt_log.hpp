@@ -6,14 +6,16 @@
 // whenever the other sources follow.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <unordered_map>
 #include <vector>
 
 #include "harness/check/history.hpp"
 #include "harness/check/key_sample.hpp"
-#include "harness/config/key_choice.hpp"
+#include "harness/config/job.hpp"
 #include "harness/measure/phases.hpp"
 #include "harness/measure/unchecked_attempts.hpp"
 #include "harness/stats/histogram.hpp"
@@ -21,7 +23,7 @@
 namespace lockmark::run {
 
 // The key numbers below the result are the hottest ones.
-std::uint64_t hot_keys_of(const config::key_choice& keys);
+std::uint64_t hot_keys_of(const config::job& job);
 
 // Whether a key of a large key space needs cleaning up after this event. `always`: even after a
 // confirmed release.
@@ -43,6 +45,7 @@ class attempt_log {
     bool checked = true;  // its latest attempt
     bool has_totals = false;
     std::uint32_t key = 0;
+    std::span<const std::uint32_t> keys;  // of its latest attempt, if that has steps
     std::int64_t due_ns = 0;
     std::int64_t began_ns = 0;
     std::int64_t granted = 0;
@@ -58,7 +61,7 @@ class attempt_log {
   void start();
 
   void note(client& c, const check::event& e) {
-    if (e.kind == check::event_kind::began) c.checked = admits(e);
+    if (e.begins_attempt()) c.checked = admits(e) || keeps_any(c.keys);
     if (!c.checked) [[unlikely]] {
       return count(c, e);
     }
@@ -86,6 +89,9 @@ class attempt_log {
       narrow(e);
     }
     return sample_.keeps(e.key);
+  }
+  bool keeps_any(std::span<const std::uint32_t> keys) const {
+    return std::ranges::any_of(keys, [this](std::uint32_t key) { return sample_.keeps(key); });
   }
   void narrow(const check::event& next);
   void count(client& c, const check::event& e);

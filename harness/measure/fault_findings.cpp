@@ -70,6 +70,8 @@ void widen(faults::prediction& p, duration asked) {
 std::optional<faults::prediction> predict_as_declared(const faults::fault_plan& plan, features lock,
                                                       config::job job, std::optional<duration> held,
                                                       const description& server) {
+  // The theory covers one key and one hold time.
+  if (job.has_steps() || !job.operations.empty()) return std::nullopt;
   const declared_client client = declared_in(server);
   if (client.lists_features) lock = client.has;
   if (client.has_watchdog) {
@@ -108,7 +110,7 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
     held.push_back(held_by_then(i, found, job));
     disruptions.push_back(
         {to_ns(i.began), i.participant.has_value(), is_process ? i.lasted.count() : 0,
-         held.back() ? std::optional{held.back()->key} : std::nullopt, job.keys.is_private()});
+         held.back() ? std::optional{held.back()->key} : std::nullopt, job.has_private_keys()});
   }
   const auto after = check::find_aftermath(disruptions, found.grant_stamps, found.unserved,
                                            stamps_of(found.overlaps), end_ns);
@@ -123,6 +125,9 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
     f.at_s = static_cast<double>(disruptions[n].at_ns - start_ns) / 1e9;
     f.for_s = std::chrono::duration<double>(i.lasted).count();
     f.recovery_ns = after[n].recovery_ns;
+    // The end of the run frees the key of a standby job, unless its holder has died.
+    const bool is_too_late = disruptions[n].at_ns + f.recovery_ns.value_or(0) >= end_ns;
+    if (job.is_standby() && is_too_late && !(held[n] && found.orphaned > 0)) f.recovery_ns.reset();
     f.keys = after[n].keys;
     f.keys_never = after[n].keys_never;
     f.violations = after[n].violations;

@@ -29,15 +29,18 @@ history_checker::history_checker(const shape& s, const window& w)
       tokens_(s.keys, s.clients, s.mixes_readers ? 0 : s.holders, s.clocks),
       updates_(s.keys),
       handoffs_(s.keys, s.clocks != nullptr),
-      waits_({s.keys, s.clients, s.clients_per_instance, s.holders, s.mixes_readers}),
+      waits_({s.keys, s.clients, s.clients_per_instance, s.holders, s.mixes_readers, s.steps,
+              s.operations}),
       blocked_(s.keys, s.clients),
       fairness_(s.keys),
       attempts_(s.clients),
+      uses_(s.clients * s.steps),
       outcomes_(s.clients) {
   if (s.keys > std::max(check::max_dense_keys, s.clients))
     idle_.emplace(std::max(idle_keys_kept, s.clients));
   found_.grants_by_client.resize(s.clients);
-  if (s.keeps_grants) log_.emplace(s.keys, s.clients);
+  if (s.keeps_grants) log_.emplace(s.keys, s.clients, s.steps);
+  if (s.steps > 1) graph_.emplace(s.clients, s.holders, s.least_deadlock_ns);
 }
 
 // Periods are cut at the window's edges, even without an event near them.
@@ -50,6 +53,7 @@ void history_checker::cross_edges(std::int64_t at_ns) {
     gaps_.begin(start_ns);
     exclusion_.window_begins(start_ns);
     waits_.window_began();
+    if (graph_) found_.deadlocks = graph_->found();
   }
   if (in_window_ && at_ns >= end_ns) {
     in_window_ = false;
@@ -91,27 +95,32 @@ bool history_checker::see(const event& e) {
     narrow(e.token);
     return false;
   }
+  if (e.step > shape_.steps || e.operation >= shape_.operations) return false;  // a damaged record
   const bool checked = sample_.keeps(e.key);
-  if (e.kind == event_kind::began) {
+  if (e.kind == event_kind::began) use_of(e) = {.key = e.key, .step = e.step, .waiting = checked};
+  if (e.begins_attempt()) {
     attempts_[e.client] = {.began_ns = e.at_ns,
                            .due_ns = e.at_ns - static_cast<std::int64_t>(e.token),
                            .open = true,
-                           .key = e.key,
                            .began_checked = checked};
     if (!checked) waits_.release_ended(e);
   }
-  if (checked) check_event(e);
+  if (e.kind == event_kind::settled) {
+    waits_.settled(e);
+  } else if (checked) {
+    check_event(e);
+  }
   count(e, checked);
-  return attempts_[e.client].began_checked;
+  return e.step == 0 ? attempts_[e.client].began_checked : checked;
 }
 
 void history_checker::narrow(std::uint64_t limit) {
   if (limit >= sample_.limit()) return;
   const check::key_sample before = sample_;
   if (!sample_.narrow(limit)) return;
-  for (std::uint32_t client = 0; client < attempts_.size(); ++client) {
-    const attempt& a = attempts_[client];
-    if ((a.open || a.holding) && before.keeps(a.key) && !sample_.keeps(a.key)) drop_attempt(client);
+  for (std::size_t seat = 0; seat < uses_.size(); ++seat) {
+    const key_use& use = uses_[seat];
+    if ((use.waiting || use.holding) && !sample_.keeps(use.key)) drop(seat);
   }
   droppings_.push_back({seen_until_ns_, before.size() - sample_.size()});
   run::coverage& covered = found_.coverage;
@@ -127,16 +136,25 @@ void history_checker::narrow(std::uint64_t limit) {
   }
 }
 
-// Ends an attempt for the checks. A hold has lasted at least until now, so an overlap that has
-// already begun is still reported.
-void history_checker::drop_attempt(std::uint32_t client) {
-  const attempt& a = attempts_[client];
-  const event last{.at_ns = seen_until_ns_,
-                   .key = a.key,
-                   .client = client,
-                   .kind = a.holding ? event_kind::released : event_kind::ended};
+// The event that ends the wait or the hold of a seat.
+event history_checker::last_event(std::size_t seat, std::int64_t at_ns) const {
+  const key_use& use = uses_[seat];
+  return {.at_ns = at_ns,
+          .key = use.key,
+          .client = static_cast<std::uint32_t>(seat / shape_.steps),
+          .kind = use.holding ? event_kind::released : event_kind::ended,
+          .step = use.step};
+}
+
+// Ends the use of a key for the checks. A hold has lasted at least until now, so an overlap that
+// has already begun is still reported.
+void history_checker::drop(std::size_t seat) {
+  event last = last_event(seat, seen_until_ns_);
+  last.cut = true;
+  uses_[seat].waiting = uses_[seat].holding = false;
   if (idle_) idle_->see(last);
-  if (a.holding) {
+  if (graph_) graph_->see(last);
+  if (last.kind == event_kind::released) {
     exposure_.released(last);
     exclusion_.released(last);
     handoffs_.released(last);
@@ -161,6 +179,7 @@ void history_checker::check_event(const event& e) {
     idle_->see(e);
   }
   blocked_.see(e, past_window_);
+  if (graph_) graph_->see(e);
   switch (e.kind) {
     case event_kind::began: return began(e);
     case event_kind::ended: return ended(e);
@@ -168,15 +187,17 @@ void history_checker::check_event(const event& e) {
     case event_kind::released: return released(e);
     case event_kind::died: return died(e);
     case event_kind::committed:
+      use_of(e).waiting = false;
       updates_.committed(e);
       exposure_.ended(e);
       waits_.ended(e, weight_of(e));
       return check_grant(e);
     case event_kind::doubtful: return updates_.doubtful(e);
-    case event_kind::answered: return tokens_.release_unconfirmed(e, attempts_[e.client].token);
+    case event_kind::answered: return tokens_.release_unconfirmed(e, use_of(e).token);
     case event_kind::refused: return refused(e);
     case event_kind::promised: return exclusion_.promised(e);
     case event_kind::pooled:
+    case event_kind::settled:
     case event_kind::narrowed: return;
   }
 }
@@ -187,20 +208,15 @@ void history_checker::count(const event& e, bool checked) {
   if (shape_.dirty != nullptr && makes_key_dirty(e, shape_.all_keys_dirty)) {
     shape_.dirty->add(e.key);
   }
-  switch (e.kind) {
-    case event_kind::began: return change_in_flight(e.at_ns, +1);
-    case event_kind::granted:
-      attempts_[e.client].holding = true;
-      count_outcome(e);
-      return count_grant(e, checked);
-    case event_kind::committed: count_grant(e, checked); [[fallthrough]];
-    case event_kind::ended: count_outcome(e); return change_in_flight(e.at_ns, -1);
-    case event_kind::died: ++found_.orphaned; [[fallthrough]];
-    case event_kind::released:
-      attempts_[e.client].holding = false;
-      return change_in_flight(e.at_ns, -1);
-    default: return;
+  if (e.begins_attempt()) return change_in_flight(e.at_ns, +1);
+  if (e.decides_attempt()) {
+    count_outcome(e);
+    if (e.grants_attempt()) count_grant(e, checked);
   }
+  if (!e.ends_attempt()) return;
+  if (e.kind == event_kind::died) ++found_.orphaned;
+  found_.last_end_ns = e.at_ns;
+  change_in_flight(e.at_ns, -1);
 }
 
 void history_checker::add(const unchecked_attempts& totals) {
@@ -228,6 +244,7 @@ void history_checker::began(const event& e) {
 }
 
 void history_checker::ended(const event& e) {
+  use_of(e).waiting = false;
   handoffs_.ended(e);
   waits_.ended(e, weight_of(e));
   exposure_.ended(e);
@@ -253,11 +270,11 @@ void history_checker::count_outcome(const event& e) {
   a.open = false;
   if (!counted) return;
   const std::int64_t took_ns = e.at_ns - a.due_ns - e.pipe_ns;
-  report(a, took_ns, e.kind != event_kind::ended);
-  if (e.kind == event_kind::ended) {
-    outcomes_.not_granted(e.client, took_ns);
-  } else {
+  report(a, took_ns, e.grants_attempt());
+  if (e.grants_attempt()) {
     outcomes_.granted(e.client, took_ns);
+  } else {
+    outcomes_.not_granted(e.client, took_ns);
   }
 }
 
@@ -273,7 +290,7 @@ bool history_checker::counts(std::uint32_t client) const {
 }
 
 void history_checker::granted(const event& e) {
-  attempts_[e.client].token = e.token;
+  use_of(e) = {.token = e.token, .key = e.key, .step = e.step, .holding = true};
   exposure_.granted(e);
   exclusion_.granted(e);
   waits_.granted(e, weight_of(e));
@@ -290,6 +307,7 @@ void history_checker::granted(const event& e) {
 }
 
 void history_checker::released(const event& e) {
+  use_of(e).holding = false;
   if (log_) log_->released(e);
   exposure_.released(e);
   exclusion_.released(e);
@@ -299,6 +317,7 @@ void history_checker::released(const event& e) {
 
 // The hold ends with its client, though the server may keep the lock until the lease expires.
 void history_checker::died(const event& e) {
+  use_of(e).holding = false;
   exposure_.released(e);
   exclusion_.released(e);
   handoffs_.died(e);
@@ -336,6 +355,22 @@ void history_checker::change_in_flight(std::int64_t at_ns, int by) {
   in_flight_ += by;
 }
 
+void history_checker::end_open_attempts(std::int64_t end_ns) {
+  for (std::size_t seat = 0; seat < uses_.size(); ++seat) {
+    // The last release may have been cut short.
+    if (shape_.dirty != nullptr) shape_.dirty->add(uses_[seat].key);
+    if (!uses_[seat].waiting) continue;
+    const event last = last_event(seat, end_ns);
+    waits_.ended(last, weight_of(last));
+  }
+  for (std::uint32_t client = 0; client < attempts_.size(); ++client) {
+    const attempt& a = attempts_[client];
+    if (!a.open || !window_.contains(a.due_ns)) continue;
+    outcomes_.not_granted(client, end_ns - a.due_ns);
+    report(a, end_ns - a.due_ns, false);
+  }
+}
+
 void history_checker::finish(std::int64_t end_ns) {
   integrate_until(end_ns);
   exclusion_.finish(end_ns);
@@ -350,16 +385,7 @@ void history_checker::finish(std::int64_t end_ns) {
     seen_until_ns_ = end_ns;
     end_of_window(end_ns);
   }
-  for (std::uint32_t client = 0; client < attempts_.size(); ++client) {
-    const attempt& a = attempts_[client];
-    // The last release may have been cut short.
-    if (shape_.dirty != nullptr) shape_.dirty->add(a.key);
-    if (!a.open || !window_.contains(a.due_ns)) continue;
-    outcomes_.not_granted(client, end_ns - a.due_ns);
-    report(a, end_ns - a.due_ns, false);
-    const event last{.at_ns = end_ns, .key = a.key, .client = client, .kind = event_kind::ended};
-    waits_.ended(last, weight_of(last));
-  }
+  end_open_attempts(end_ns);
   const std::int64_t length_ns = window_.end_ns.load() - window_.start_ns.load();
   found_.clients = outcomes_.summarised({length_ns, found_.grants_by_client, shape_.wait_ns});
   if (window_.end_ns.load() != window::never && length_ns > 0) {
@@ -407,6 +433,10 @@ findings history_checker::result(std::int64_t added_until_ns) const {
   f.first_holds = exclusion_.log().first();
   f.violation_holds = exclusion_.log().at_violation();
   f.waits = waits_.result();
+  if (graph_) {
+    f.deadlocks = graph_->found();
+    f.deadlocks.cycles -= found_.deadlocks.cycles;  // those of the warm-up
+  }
   f.stale_tokens = tokens_.stale();
   f.lost_updates = updates_.found();
   f.transfers = exclusion_.transfers();

@@ -34,6 +34,7 @@
 #include "harness/stats/fairness.hpp"
 #include "harness/stats/histogram.hpp"
 #include "harness/waits/profiler.hpp"
+#include "harness/waits/wait_graph.hpp"
 
 namespace lockmark::run {
 
@@ -74,6 +75,9 @@ struct findings {
   double clients_in_flight = 0;  // mean, from the stamps; 0 without a finished window
   double in_flight_area_ns = 0;  // its integral over the window so far
   waits::profile waits;
+
+  waits::deadlocks deadlocks;    // in the whole history
+  std::int64_t last_end_ns = 0;  // of any attempt with events
 };
 
 class history_checker {
@@ -95,10 +99,15 @@ class history_checker {
     key_set* dirty = nullptr;
     bool all_keys_dirty = false;  // even after a confirmed release
     std::function<void(const finished_attempt&)> on_attempt{};
+
+    std::uint32_t steps = 1;  // the most keys of one attempt
+    std::size_t operations = 1;
+    std::int64_t least_deadlock_ns = 0;  // see wait_graph
   };
   history_checker(const shape& s, const window& w);
 
-  // The next event, in order of time. Returns whether its attempt began on a checked key.
+  // The next event, in order of time. Returns whether its attempt began on a checked key, or for
+  // an attempt with steps, whether its key is checked.
   bool see(const check::event& e);
   // Attempts that have no events, at any time before finish().
   void add(const unchecked_attempts& totals);
@@ -129,7 +138,7 @@ class history_checker {
   void died(const check::event& e);
   void refused(const check::event& e);
   void check_grant(const check::event& e);
-  void drop_attempt(std::uint32_t client);
+  void drop(std::size_t seat);
   void count(const check::event& e, bool checked);
   double weight_of(const check::event& e) const;
   void count_outcome(const check::event& e);
@@ -147,11 +156,20 @@ class history_checker {
     std::int64_t began_ns = 0;
     std::int64_t due_ns = 0;  // its intended start
     bool open = false;
-    std::uint64_t token = 0;  // of its grant
-    std::uint32_t key = 0;
-    bool holding = false;
     bool began_checked = true;
   };
+  // A client's latest use of a key in one step of its attempts.
+  struct key_use {
+    std::uint64_t token = 0;  // of its grant
+    std::uint32_t key = 0;
+    std::uint8_t step = 0;
+    bool waiting = false;
+    bool holding = false;
+  };
+  key_use& use_of(const check::event& e) { return uses_[check::seat_of(e, shape_.steps)]; }
+  check::event last_event(std::size_t seat, std::int64_t at_ns) const;
+  void end_open_attempts(std::int64_t end_ns);
+
   struct dropping {
     std::int64_t at_ns = 0;
     std::uint64_t keys = 0;
@@ -171,8 +189,10 @@ class history_checker {
   check::blocked_keys blocked_;
   std::optional<check::grant_log> log_;
   check::key_map<std::optional<stats::key_fairness>> fairness_;
-  std::optional<check::idle_keys> idle_;  // only for many keys
-  std::vector<attempt> attempts_;         // the latest of each client
+  std::optional<check::idle_keys> idle_;    // only for many keys
+  std::vector<attempt> attempts_;           // the latest of each client
+  std::vector<key_use> uses_;               // by seat
+  std::optional<waits::wait_graph> graph_;  // only if attempts take several keys
   stats::client_outcomes outcomes_;
   gap_finder gaps_;
   findings found_;

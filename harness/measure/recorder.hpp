@@ -50,23 +50,43 @@ struct freeze {
 // Shorter stalls are hiccups. A busy machine has some of a tenth of a second.
 inline constexpr duration least_freeze = std::chrono::milliseconds{100};
 
+// The counted attempts of one operation of a mix.
+struct operation_totals {
+  stats::histogram response;
+  tally counts;  // only how attempts ended, and `dropped`
+};
+
 struct interval {
   std::int64_t start_ns = 0;
   std::int64_t end_ns = 0;
   std::array<stats::histogram, series_names.size()> durations;
   tally counts;
   std::uint64_t scheduled = 0;  // open loop: arrivals that became due, including dropped ones
-  traffic sent;  // during the interval, for any attempt
+  traffic sent;                 // during the interval, for any attempt
   std::vector<freeze> freezes;
-  error_counts errors;  // during the interval, for any attempt
-  unchecked_attempts unchecked;  // for the checker; merge() leaves it out
+  error_counts errors;                       // during the interval, for any attempt
+  std::vector<operation_totals> operations;  // only of a mix; those at the end may be missing
+  std::uint64_t deadlock_victims = 0;        // attempts that the server aborted
+  std::uint64_t work_pool_wait_ns = 0;       // of holders, for their second connection
+  unchecked_attempts unchecked;              // for the checker; merge() leaves it out
 
   stats::histogram& operator[](series s) { return durations[static_cast<std::size_t>(s)]; }
   const stats::histogram& operator[](series s) const {
     return durations[static_cast<std::size_t>(s)];
   }
 
+  operation_totals& of_operation(std::size_t n) {
+    if (n >= operations.size()) operations.resize(n + 1);
+    return operations[n];
+  }
+
   void merge(const interval& other) {
+    for (std::size_t n = 0; n < other.operations.size(); ++n) {
+      of_operation(n).response.merge(other.operations[n].response);
+      operations[n].counts += other.operations[n].counts;
+    }
+    deadlock_victims += other.deadlock_victims;
+    work_pool_wait_ns += other.work_pool_wait_ns;
     for (std::size_t i = 0; i < durations.size(); ++i) durations[i].merge(other.durations[i]);
     counts += other.counts;
     scheduled += other.scheduled;
@@ -82,6 +102,11 @@ struct interval {
   }
   void reset() {
     for (stats::histogram& h : durations) h.reset();
+    for (operation_totals& each : operations) {
+      each.response.reset();
+      each.counts = tally{};
+    }
+    deadlock_victims = work_pool_wait_ns = 0;
     counts = tally{};
     scheduled = 0;
     sent = traffic{};
@@ -106,6 +131,7 @@ class recorder {
   void count_scheduled() { ++current_->scheduled; }
   void sent(const traffic& meanwhile) { current_->sent += meanwhile; }
   void set_unchecked(unchecked_attempts totals) { current_->unchecked = std::move(totals); }
+  interval& current() { return *current_; }
   error_counts& errors() { return current_->errors; }
   void driver_error(std::string_view text) {
     ++driver_errors_;

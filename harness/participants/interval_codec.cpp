@@ -3,6 +3,7 @@
 #include <stdexcept>
 
 #include "harness/base/byte_reader.hpp"
+#include "harness/config/load_limits.hpp"
 
 namespace lockmark::run {
 namespace {
@@ -177,6 +178,26 @@ void pass_unchecked(Bytes& bytes, Unchecked& u) {
   pass_list(bytes, u.dirty_keys, numbers);
 }
 
+template <class Bytes, class Interval>
+void pass_steps_and_operations(Bytes& bytes, Interval& i) {
+  bytes.pass(i.deadlock_victims);
+  bytes.pass(i.work_pool_wait_ns);
+  std::uint64_t operations = i.operations.size();
+  bytes.pass(operations);
+  if constexpr (!std::is_const_v<Interval>) {
+    if (operations > config::max_operations) {
+      throw std::runtime_error("a participant's measurement record has too many operations");
+    }
+    if (operations > 0) i.of_operation(operations - 1);
+  }
+  for (std::size_t n = 0; n < operations; ++n) {
+    pass(bytes, i.operations[n].response);
+    for (std::size_t c = 0; c <= static_cast<std::size_t>(counter::dropped); ++c) {
+      bytes.pass(i.operations[n].counts[static_cast<counter>(c)]);
+    }
+  }
+}
+
 // The same numbers in the same order, for both directions.
 template <class Bytes, class Interval>
 void pass_all(Bytes& bytes, Interval& i) {
@@ -207,7 +228,10 @@ static_assert(sizeof(traffic) == 8 * sizeof(std::uint64_t), "a number of traffic
 std::string encode(const interval& whole) {
   interval_encoder out;
   pass_all(out, whole);
-  if (!whole.unchecked.empty()) pass_unchecked(out, whole.unchecked);
+  const bool has_more =
+      !whole.operations.empty() || whole.deadlock_victims > 0 || whole.work_pool_wait_ns > 0;
+  if (has_more || !whole.unchecked.empty()) pass_unchecked(out, whole.unchecked);
+  if (has_more) pass_steps_and_operations(out, whole);
   return out.take();
 }
 
@@ -215,6 +239,7 @@ void decode(std::string_view bytes, interval& into) {
   interval_decoder in(bytes);
   pass_all(in, into);
   if (!in.at_end()) pass_unchecked(in, into.unchecked);
+  if (!in.at_end()) pass_steps_and_operations(in, into);
   if (!in.at_end())
     throw std::runtime_error("a participant's measurement record has unexpected trailing data");
 }

@@ -154,11 +154,9 @@ void work_as(const assignment& a, const outfitter& equip, std::byte* common_memo
   }
   const equipment with = equip(a);
   const auto what = with.workload.make();
-  const config::key_sampler keys(a.job.keys, a.job.clients_in_all());
   check::guard guard(a.common.guarded(common_memory), with.lock.has.has(feature::fencing_token));
   const bool guarded = a.common.registers > 0;
   worker_setup roles{a.job,
-                     keys,
                      *what,
                      *with.behind,
                      with.lock.has,
@@ -168,6 +166,7 @@ void work_as(const assignment& a, const outfitter& equip, std::byte* common_memo
                      guarded ? &guard : nullptr,
                      std::string(with.lock.name)};
   roles.leaves_data = with.lock.leaves_data;
+  roles.has_steps = with.workload.has_steps;
   check::event_writer events(own.events, a.own.event_room(own_memory));
   const real_clock clock;
   loop l{clock};
@@ -186,8 +185,7 @@ void work_as(const assignment& a, const outfitter& equip, std::byte* common_memo
 
 // Only lockmark passes these descriptors, in this order.
 bool was_started_by_lockmark() {
-  struct stat control {
-  }, common{}, own{};
+  struct stat control{}, common{}, own{};
   return fstat(control_fd, &control) == 0 && fstat(common_memory_fd, &common) == 0 &&
          fstat(own_memory_fd, &own) == 0 && S_ISSOCK(control.st_mode) && S_ISREG(common.st_mode) &&
          S_ISREG(own.st_mode);

@@ -23,7 +23,7 @@ constexpr duration kill_after = 10s;
 
 common_layout common_layout_for(const config::job& job) {
   const bool guarded = job.guard != config::guard_kind::none;
-  return {guarded ? job.keys.count(job.clients_in_all()) : 0};
+  return {guarded ? job.key_count() : 0};
 }
 
 }  // namespace

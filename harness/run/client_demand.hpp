@@ -24,4 +24,7 @@ double busy_clients(const arrival_load& load, duration latency);
 // Enough clients for random bursts of arrivals as well.
 std::uint64_t clients_with_headroom(double busy);
 
+// The load of a mix during its longest holds, for which all other arrivals may have to wait.
+arrival_load load_behind_long_holds(const config::job& job);
+
 }  // namespace lockmark::run

@@ -6,10 +6,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "harness/config/operations.hpp"
 #include "harness/faults/injector.hpp"
 #include "harness/housekeeping/survey.hpp"
 #include "harness/load/batching.hpp"
 #include "harness/measure/logged_errors.hpp"
+#include "harness/run/demand.hpp"
 #include "harness/stats/stationarity.hpp"
 #include "harness/trace/key_census.hpp"
 
@@ -30,7 +32,7 @@ constexpr int longest_warmup = 3;
 
 // Some backends remove each key with a request of its own.
 duration wipe_timeout(const config::job& job) {
-  const auto keys = static_cast<std::int64_t>(job.keys.count(job.clients_in_all()));
+  const auto keys = static_cast<std::int64_t>(job.key_count());
   return cleaning_within + std::min<duration>(keys / 2000 * 1s, 5min);
 }
 
@@ -42,6 +44,28 @@ std::vector<std::uint32_t> hottest_keys(const trace::summary& replayed, const co
   }
   return keys;
 }
+
+// Ends a burst whose last attempts will never be reported, as after the death of a participant.
+class burst_watch {
+ public:
+  burst_watch(const config::job& job, time_point start) : progress_at_(start) {
+    if (job.burst == 0) return;
+    const demand load = demand_of(job);
+    const auto arrivals = std::chrono::duration<double>(job.rate ? 20 / job.rate->per_second() : 0);
+    patience_ = 2 * (load.wait + load.longest_hold + job.command_timeout) + job.give_up_after +
+                std::chrono::duration_cast<duration>(arrivals);
+  }
+
+  bool has_stalled(time_point now, std::int64_t finished) {
+    if (std::exchange(finished_, finished) != finished) progress_at_ = now;
+    return now - progress_at_ > patience_;
+  }
+
+ private:
+  duration patience_ = duration::max();
+  time_point progress_at_;
+  std::int64_t finished_ = 0;
+};
 
 std::optional<cpu_meter> cpu_meter_for(const setup& s, const worker_pool& workers) {
   if (!s.servers) return std::nullopt;
@@ -65,7 +89,7 @@ run_controller::run_controller(const setup& s, loop& l, worker_pool& workers, wi
       calls_(l, std::string(s.lock.name), s.stuck_after),
       faults_(l, faults::read_faults(s.job.faults), s.injector),
       housekeeper_(l, s.make_admin ? s.make_admin(l) : nullptr),
-      stages_(config::stages_of(s.job).stages, s.job.wait),
+      stages_(config::stages_of(s.job).stages, s.job.shortest_wait()),
       cpu_meter_(cpu_meter_for(s, workers)) {
   start_collecting();
 }
@@ -76,7 +100,7 @@ void run_controller::start_collecting() {
   collector::event_sink events;
   if (job_.guard != config::guard_kind::none && pool_.guard() == nullptr) {
     guard_replay_.emplace(job_.clients_in_all(), setup_.lock.has.has(feature::fencing_token),
-                          pool_.clocks());
+                          pool_.clocks(), config::most_keys_per_attempt(job_));
   }
   if (setup_.on_event || guard_replay_) {
     events = [this](const check::event& e) {
@@ -192,9 +216,10 @@ bool run_controller::must_stop_warming_up() const {
          !housekeeper_.stop_reason().empty();
 }
 
-// At least as long as requested, and then until the throughput has settled. Stages and traces have
-// a fixed timeline, so their window is announced before the load starts. The same goes for a job
-// on agents that has no warm-up, because its load would otherwise start before its window.
+// At least as long as requested, and then until the throughput has settled. Stages, traces, bursts
+// and standby jobs have a fixed timeline, so their window is announced before the load starts. The
+// same goes for a job on agents that has no warm-up, because its load would otherwise start before
+// its window.
 task<void> run_controller::warm_up(result& r) {
   load_began_ = true;
   went_ = loop_.now() + pool_.notice();
@@ -204,7 +229,8 @@ task<void> run_controller::warm_up(result& r) {
   housekeeper_.restart_round_count();
   if (setup_.pacer != nullptr) set_rate(setup_.pacer->warmup_rate());
   const bool starts_at_once = job_.warmup == duration{} && pool_.notice() > duration{};
-  const bool is_fixed = (job_.has_timeline() || starts_at_once) && setup_.pacer == nullptr;
+  const bool is_fixed =
+      (job_.has_timeline() || job_.is_standby() || starts_at_once) && setup_.pacer == nullptr;
   if (is_fixed) open_window(r, went_ + job_.warmup, true);
   pool_.go(went_);
   std::vector<double> rates;
@@ -285,7 +311,9 @@ task<void> run_controller::measure(result& r) {
   r.window_start_ns = to_ns(start);
   r.how = ending::complete;
   faults_.begin(start, start + job_.stop_at_most);
-  while (!enough(loop_.now() + pool_.notice()) && !must_end(r) && follow_pacer(r)) {
+  burst_watch burst(job_, start);
+  while (!enough(loop_.now() + pool_.notice()) && !must_end(r) && follow_pacer(r) &&
+         !burst.has_stalled(loop_.now(), collector_->sum(&gauges::counted))) {
     co_await next_tick();
     // A late sample was taken just after some thread gave up its core: not at random.
     if (loop_.now() - tick_at_ < punctual) collector_->sample_in_flight();
@@ -327,7 +355,8 @@ task<void> run_controller::end_window(result& r) {
 // If the load ended with the window, the longest waits would be cut short.
 task<void> run_controller::cool_down(const result& r) {
   const time_point since = loop_.now();
-  while (r.how == ending::complete && interrupts() == 0 && loop_.now() - since < job_.wait &&
+  const duration longest = job_.is_standby() ? duration{} : job_.longest_wait();
+  while (r.how == ending::complete && interrupts() == 0 && loop_.now() - since < longest &&
          collector_->sum(&gauges::awaited) > 0) {
     co_await next_tick();
     run_tick(phase::draining, since);
@@ -406,7 +435,9 @@ bool run_controller::enough(time_point now) const {
 task<void> run_controller::drain(result& r) {
   if (window_.end_ns.load() == window::never) co_await end_window(r);
   const time_point since = loop_.now();
-  const duration patience = job_.wait + job_.command_timeout;
+  // A second connection has a wait of its own.
+  const duration patience =
+      (job_.work == work_pool::none ? 1 : 2) * job_.longest_wait() + job_.command_timeout;
   awake_time draining(since);
   bool hurried = false;
   while (!pool_.all_quiet() || !faults_.over()) {
@@ -416,9 +447,11 @@ task<void> run_controller::drain(result& r) {
     // The last reports of agents wait behind the backlog.
     if (collector_->is_full()) hurry_checker(since);
     const duration waited = draining.passed(loop_.now());
-    // The attempts that remain of a paced run are of no interest.
-    if (!hurried &&
-        (waited > patience || interrupts() > 1 || setup_.pacer != nullptr || pool_.failure())) {
+    // The attempts that remain of a paced run are of no interest, and a standby job's hold never
+    // ends by itself.
+    const bool is_pointless =
+        setup_.pacer != nullptr || (job_.is_standby() && collector_->sum(&gauges::holding) > 0);
+    if (!hurried && (waited > patience || interrupts() > 1 || is_pointless || pool_.failure())) {
       pool_.hurry();
       hurried = true;
     }

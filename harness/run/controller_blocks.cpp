@@ -50,7 +50,7 @@ task<void> run_controller::rewind(result& r) {
     if (const auto why = pool_.failure()) std::rethrow_exception(why);
     co_await loop_.sleep_for(poll_for_rewind_every);
   }
-  stages_ = stage_meter(config::stages_of(job_).stages, job_.wait);
+  stages_ = stage_meter(config::stages_of(job_).stages, job_.shortest_wait());
   start_collecting();
   server_before_ = co_await read_counters(cleaning_within);
   resources_ = resource_meter(server_before_);

@@ -1,5 +1,5 @@
 // The end of a run: the server's counts, the sessions, the wiping, and the conclusions.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "harness/faults/injector.hpp"
 #include "harness/housekeeping/survey.hpp"
@@ -27,6 +27,16 @@ config::job with_presets(config::job j, const lock_kind& lock) {
     j.options.emplace(std::string{o.name}, std::string{o.preset});
   }
   return j;
+}
+
+// The controller notices the end of a burst only at its next look.
+void end_with_burst(result& r) {
+  if (r.attempts() < r.job.burst) {
+    r.shortfalls.push_back(
+        {"burst_unfinished", {fmt::to_string(r.attempts()), fmt::to_string(r.job.burst)}});
+  } else if (!r.found.coverage.is_partial() && r.found.last_end_ns > r.window_start_ns) {
+    r.window_ns = std::min(r.window_ns, r.found.last_end_ns - r.window_start_ns);
+  }
 }
 
 }  // namespace
@@ -236,6 +246,7 @@ void run_controller::draw_conclusions(result& r) {
   }
   if (!faults_.failure().empty()) r.end_as(ending::failed, faults_.failure());
   collector_->fill(r);
+  if (job_.burst > 0 && !was_cut) end_with_burst(r);
   r.stages = stages_.results(duration{r.window_ns});
   r.totals.errors.redact(setup_.secrets);
   r.resources = resources_.result();

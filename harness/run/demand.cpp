@@ -4,6 +4,7 @@
 #include <cmath>
 #include <limits>
 
+#include "harness/config/operations.hpp"
 #include "harness/run/client_demand.hpp"
 #include "harness/run/run_job.hpp"
 
@@ -28,26 +29,46 @@ double mean_seconds(const config::distribution& d) {
   return to_seconds(d.first) * std::exp(d.sigma * d.sigma / 2);
 }
 
+double mean_hold_s(const config::job& job) {
+  double mean = 0;
+  for (const config::operation& o : config::operations_of(job))
+    mean += o.share * mean_seconds(o.hold);
+  return mean;
+}
+
+// An attempt keeps its first key while it waits for its further steps.
+duration longest_hold_of(const config::job& job) {
+  duration longest{};
+  for (const config::operation& o : config::operations_of(job)) {
+    const int waits = (o.keys_per_attempt > 1 ? 1 : 0) + (job.work != work_pool::none ? 1 : 0);
+    longest = std::max(longest, longest_of(o.hold) + waits * o.wait);
+  }
+  return job.is_standby() ? std::min(longest, job.stop_duration + job.wait) : longest;
+}
+
 // Grants per second on an infinitely fast server.
 double highest_rate(const config::job& job) {
   const auto per = [](std::uint64_t count, double seconds) {
     return seconds > 0 ? static_cast<double>(count) / seconds : unlimited;
   };
   const std::uint64_t clients = job.clients_in_all();
-  const double hold = mean_seconds(job.hold);
-  const double by_keys = job.read_share > 0 ? unlimited : per(job.keys.count(clients), hold);
+  const double hold = mean_hold_s(job);
+  const bool may_overlap = job.read_share > 0 || !job.operations.empty();
+  const double by_keys = may_overlap ? unlimited : per(job.key_count(), hold);
   const double by_clients =
       job.arrives_by_rate() ? offered_per_s(job) : per(clients, hold + mean_seconds(job.think));
   return std::min(by_keys, by_clients);
 }
 
 std::uint64_t max_grants_of(const config::job& job) {
+  const std::uint32_t keys_each = config::most_keys_per_attempt(job);
+  if (job.burst > 0) return job.burst * keys_each;
   const double rate = highest_rate(job);
   if (rate == unlimited) return 0;
   const auto counted = static_cast<double>(std::max(job.stop_samples, job.stop_owner_changes));
   const double measured = std::min(std::max(counted, rate * to_seconds(job.stop_duration)),
                                    rate * to_seconds(job.stop_at_most));
-  const double grants = std::ceil(measured + (rate * to_seconds(job.warmup)));
+  const double grants = std::ceil(measured + (rate * to_seconds(job.warmup))) * keys_each;
   return grants < 1e18 ? static_cast<std::uint64_t>(grants) : 0;
 }
 
@@ -59,11 +80,20 @@ arrival_load arrival_load_of(const config::job& job, std::uint32_t holders) {
     per_s = std::max({per_s, s.from_per_s, s.to_per_s});
   }
   const auto cycles = static_cast<double>(std::max<std::uint64_t>(1, job.cycles));
-  const bool excludes = holders > 0 && job.read_share == 0 && !job.keys.is_private();
+  const bool excludes = holders > 0 && job.read_share == 0 && !job.has_private_keys();
   return {.attempts_per_s = per_s * cycles,
-          .hold_s = mean_seconds(job.hold),
+          .hold_s = mean_hold_s(job),
           .think_s = mean_seconds(job.think) * (cycles - 1) / cycles,
-          .most_holds = excludes ? static_cast<double>(job.keys.keys) * holders : unlimited};
+          .most_holds = excludes ? static_cast<double>(job.key_count()) * holders : unlimited};
+}
+
+// Two such holds often follow each other.
+arrival_load load_behind_long_holds(const config::job& job) {
+  arrival_load load = arrival_load_of(job, 0);
+  for (const config::operation& o : config::operations_of(job)) {
+    load.hold_s = std::max(load.hold_s, std::min(2 * mean_seconds(o.hold), to_seconds(job.longest_wait())));
+  }
+  return load;
 }
 
 double busy_clients(const arrival_load& load, duration latency) {
@@ -82,13 +112,14 @@ demand demand_of(const config::job& job) {
           .clients = static_cast<std::uint32_t>(job.clients),
           .lease = job.lease,
           .session_timeout = job.session_timeout,
-          .wait = job.wait,
-          .longest_hold = longest_of(job.hold),
+          .wait = job.longest_wait(),
+          .longest_hold = longest_hold_of(job),
           .longest_think = longest_of(job.think),
           .max_grants = max_grants_of(job),
           .connections = job.connections,
           .needs = (job.reentrancy > 1 ? features{feature::reentrant} : features{}) |
-                   (job.read_share > 0 ? features{feature::shared} : features{})};
+                   (job.read_share > 0 ? features{feature::shared} : features{}),
+          .work = job.work};
 }
 
 }  // namespace lockmark::run

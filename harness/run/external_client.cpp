@@ -20,7 +20,7 @@ double mean_clients_in(const result& r, series phase) {
 double pipe_share(const result& r) {
   const double in_pipe = mean_clients_in(r, series::pipe);
   const auto clients = static_cast<double>(r.job.clients_in_all());
-  const double places = static_cast<double>(r.job.keys.count(r.job.clients_in_all())) * r.holders;
+  const double places = static_cast<double>(r.job.key_count()) * r.holders;
   const bool excludes = r.holders > 0 && r.job.read_share == 0;
   return std::min(1.0, std::max(2 * in_pipe / clients, excludes ? in_pipe / places : 0));
 }

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "harness/config/connections.hpp"
+#include "harness/config/operations.hpp"
 #include "harness/measure/cgroup.hpp"
 #include "harness/run/run_job.hpp"
 
@@ -14,7 +15,7 @@ namespace {
 
 std::uint64_t usable_memory() {
   std::uint64_t bytes = control_groups().memory_limit().value_or(UINT64_MAX);
-  struct sysinfo machine {};
+  struct sysinfo machine{};
   if (sysinfo(&machine) == 0) {
     const std::uint64_t unit = machine.mem_unit;
     bytes = std::min(bytes, unit * machine.totalram) + unit * machine.totalswap;
@@ -30,16 +31,32 @@ std::uint64_t usable_memory() {
 // Participants may run on other machines, so their clients do not count. Only a guard needs memory
 // for every key.
 void check_memory(const config::job& job) {
-  const std::uint64_t keys = job.keys.count(job.clients_in_all());
+  const std::uint64_t keys = job.key_count();
   const std::uint64_t needed =
       (job.guard == config::guard_kind::none ? 0 : sizeof(check::guarded_register) * keys) +
-      (job.participants > 0 ? 0 : 2000 * job.clients_in_all());
+      (job.participants > 0 ? 0 : 2000 * job.clients_in_all()) +
+      200 * job.clients_in_all() * (config::most_keys_per_attempt(job) - 1);
   const std::uint64_t usable = usable_memory();
   if (needed <= usable) return;
   throw usage_error(
       "the job needs at least {} MiB of memory (keys: {}, clients: {}), but the limit on this host "
       "is {} MiB; use fewer keys or clients",
       needed >> 20, keys, job.clients_in_all(), usable >> 20);
+}
+
+void check_steps(const config::job& job, const lock_kind& lock, const workload_kind& workload) {
+  if (workload.has_steps && job.reentrancy > 1) {
+    throw usage_error("reentrancy: workload {} does not acquire a key twice", workload.name);
+  }
+  if (!job.has_steps()) return;
+  const char* const key = job.work == work_pool::none ? "keys_per_attempt" : "work";
+  if (lock.has.has(feature::optimistic)) {
+    throw usage_error("{}: {} is optimistic and holds nothing; choose another lock", key,
+                      lock.name);
+  }
+  if (workload.has_steps) return;
+  throw usage_error("{}: workload {} takes one key and does nothing else; use workload: auto", key,
+                    workload.name);
 }
 
 }  // namespace
@@ -59,7 +76,11 @@ std::uint32_t workers_for(const config::job& job) {
 }
 
 void check_fit(const config::job& job, const lock_kind& lock, const workload_kind& workload) {
-  if (job.guard != config::guard_kind::none && job.keys.kind == config::key_choice::shape::unique) {
+  const auto is_unique = [](const config::operation& o) {
+    return o.keys.kind == config::key_choice::shape::unique;
+  };
+  if (job.guard != config::guard_kind::none &&
+      std::ranges::any_of(config::operations_of(job), is_unique)) {
     throw usage_error(
         "guard: register cannot be used with unique keys, because no two clients share a key");
   }
@@ -68,6 +89,7 @@ void check_fit(const config::job& job, const lock_kind& lock, const workload_kin
     throw usage_error("connections: {} does not support {}, because {}", lock.name,
                       config::print_connections(job.connections), reason);
   }
+  check_steps(job, lock, workload);
   const features missing = workload.needs.without(lock.has);
   if (!missing.empty()) {
     throw usage_error("workload {} needs features that lock {} does not have: {}", workload.name,

@@ -23,7 +23,7 @@ void check_guard(const config::job& job, const lock_kind& lock, std::uint32_t ho
 }
 
 own_guard::own_guard(const config::job& job, const lock_kind& lock, std::uint32_t holders)
-    : registers_(job.guard == config::guard_kind::none ? 0 : job.keys.count(job.clients_in_all())) {
+    : registers_(job.guard == config::guard_kind::none ? 0 : job.key_count()) {
   check_guard(job, lock, holders);
   if (!registers_.empty()) guard_.emplace(registers_, lock.has.has(feature::fencing_token));
 }

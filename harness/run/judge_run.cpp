@@ -5,6 +5,7 @@
 #include <limits>
 #include <numeric>
 
+#include "harness/config/operations.hpp"
 #include "harness/result/error_verdict.hpp"
 #include "harness/result/shortfalls.hpp"
 #include "harness/run/client_demand.hpp"
@@ -53,6 +54,7 @@ double requested_per_s(const result& r) {
   if (replayed_whole_trace(r)) {
     return static_cast<double>(r.trace->rows) / r.window_s() * (1 - r.absent_share);
   }
+  if (r.job.burst > 0) return static_cast<double>(r.job.burst) / r.window_s();
   if (r.paced || r.trace) return static_cast<double>(r.totals.scheduled) / r.window_s();
   double per_s = offered_per_s(r.job);
   if (!r.stages.empty()) {
@@ -142,10 +144,15 @@ std::optional<message> result::untested() const {
   if (lock_has.has(feature::optimistic)) return because("no_conflict");
   if (job.clients_in_all() == 1) return because("one_client");
   if (holders == 0) return because("shared");
-  if (job.keys.kind == config::key_choice::shape::own) return because("own_keys");
-  if (job.keys.kind == config::key_choice::shape::unique) return because("unique_keys");
+  const std::vector<config::operation> mix = config::operations_of(job);
+  if (job.has_private_keys()) {
+    return because(mix.front().keys.kind == config::key_choice::shape::own ? "own_keys"
+                                                                           : "unique_keys");
+  }
   if (grants_in_all == 0) return because("no_grant");
-  const bool never_holds = found.lasting_holds == 0 && job.hold.always_zero();
+  const bool never_holds =
+      found.lasting_holds == 0 &&
+      std::ranges::all_of(mix, &config::distribution::always_zero, &config::operation::hold);
   if (found.coverage.is_partial() && !never_holds) return because("overload");
   return because(found.lasting_holds == 0 ? "no_hold" : "no_meeting");
 }
@@ -169,6 +176,7 @@ stability stability_of(const std::vector<timeline_point>& timeline) {
 
 std::vector<message> result::starvation() const {
   std::vector<message> all;
+  if (job.is_standby() || job.burst > 0) return all;  // each client makes about one attempt
   if (found.clients.never_granted > 0) {
     all.push_back({"never_granted",
                    {fmt::format("{}", found.clients.attempted),

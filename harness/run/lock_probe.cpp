@@ -17,7 +17,7 @@ namespace {
 using namespace std::chrono_literals;
 
 std::uint32_t probed_key(const config::job& job) {
-  return static_cast<std::uint32_t>(job.keys.count(job.clients_in_all()) - 1);
+  return static_cast<std::uint32_t>(job.key_count() - 1);
 }
 
 class lock_probe {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "harness/config/operations.hpp"
 #include "harness/load/thread_worker_pool.hpp"
 #include "harness/result/freezes.hpp"
 #include "harness/run/controller.hpp"
@@ -13,13 +14,15 @@
 namespace lockmark::run {
 namespace {
 
-worker_setup worker_setup_for(const setup& s, const config::key_sampler& keys, const workload& what,
-                              const window& measured, check::guard* guard) {
+worker_setup worker_setup_for(const setup& s, const workload& what, const window& measured,
+                              check::guard* guard) {
   const bool notes_answers = static_cast<bool>(s.on_event);
-  worker_setup roles{s.job,        keys,     what,          s.behind, s.lock.has,
-                     measured,     s.run_id, notes_answers, guard,    std::string(s.lock.name),
+  worker_setup roles{s.job,         what,     s.behind,
+                     s.lock.has,    measured, s.run_id,
+                     notes_answers, guard,    std::string(s.lock.name),
                      s.stuck_after};
   roles.leaves_data = s.lock.leaves_data;
+  roles.has_steps = s.workload.has_steps;
   roles.backlog_events = s.backlog_events;
   return roles;
 }
@@ -40,15 +43,20 @@ void end_with(const result&, const std::string& sentence) {
 history_checker::shape shape_of(const checked& what) {
   const std::size_t clients = what.job.clients_in_all();
   history_checker::shape shape;
-  shape.keys = what.job.keys.count(clients);
-  shape.hot_keys = hot_keys_of(what.job.keys);
+  shape.keys = what.job.key_count();
+  shape.hot_keys = hot_keys_of(what.job);
   shape.clients = clients;
   shape.clients_per_instance = static_cast<std::uint32_t>(what.job.clients);
-  shape.competitors = what.job.keys.is_private() ? 1 : clients;
+  shape.competitors = what.job.has_private_keys() ? 1 : clients;
   shape.lock_has = what.lock.has;
   shape.holders = what.holders;
   shape.clocks = what.clocks;
-  shape.wait_ns = what.job.wait.count();
+  shape.wait_ns = what.job.shortest_wait().count();
+  shape.steps = config::most_keys_per_attempt(what.job);
+  shape.operations = config::operations_of(what.job).size();
+  // Longer than a refusal takes to arrive.
+  const duration prompt = std::chrono::milliseconds{20} + 2 * (what.job.rtt + what.job.rtt_jitter);
+  shape.least_deadlock_ns = std::min(prompt, what.job.shortest_wait() / 2).count();
   shape.mixes_readers = what.job.read_share > 0;
   shape.keeps_grants = !what.job.faults.empty();
   // A failover can undo a confirmed release.
@@ -82,10 +90,9 @@ result blank_result(const setup& s) {
 result run_job(const setup& s, const real_clock& clock) {
   check_fit(s.job, s.lock, s.workload);
   const auto what = s.workload.make();
-  const config::key_sampler keys(s.job.keys, s.job.clients_in_all());
   window own_window;
   own_guard guard(s.job, s.lock, s.holders);
-  const worker_setup roles = worker_setup_for(s, keys, *what, own_window, guard.get());
+  const worker_setup roles = worker_setup_for(s, *what, own_window, guard.get());
   result r = blank_result(s);
   r.host = describe_host();
   loop l{clock};
@@ -132,10 +139,9 @@ result run_job(const setup& s, const real_clock& clock) {
 result run_job_simulated(const setup& s, simulated_clock& clock) {
   check_fit(s.job, s.lock, s.workload);
   const auto what = s.workload.make();
-  const config::key_sampler keys(s.job.keys, s.job.clients_in_all());
   window measured;
   own_guard guard(s.job, s.lock, s.holders);
-  const worker_setup roles = worker_setup_for(s, keys, *what, measured, guard.get());
+  const worker_setup roles = worker_setup_for(s, *what, measured, guard.get());
   result r = blank_result(s);
   loop l{clock};
   thread_worker_pool workers(l, roles);

@@ -125,6 +125,10 @@ struct profile {
   // The `queued` time in a pool during which the key was not available anyway.
   double blocked_in_pool_ns = 0;
   waits::coupling coupling;
+  // The keys that attempts asked for after their first one. `contended` counts each key.
+  double further_keys = 0;
+  // For a mix: the time that all waiters together spent behind the holders of each operation.
+  std::vector<double> held_by_operation_ns;
 
   std::vector<key_wait> keys;        // those with the most waiting, in that order
   std::optional<slow_attempt> slow;  // within 10 % of the longest wait

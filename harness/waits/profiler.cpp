@@ -34,10 +34,12 @@ profiler::profiler(const shape& s)
     : shape_(s),
       permits_(s.holders == 0 ? UINT32_MAX : s.holders),
       keys_(s.keys),
-      clients_(s.clients),
-      coupling_(s.clients_per_process) {}
+      clients_(s.clients * s.steps),
+      coupling_(s.clients_per_process) {
+  if (s.operations > 1) profile_.held_by_operation_ns.resize(s.operations);
+}
 
-inline void profiler::advance(key_state& k, std::int64_t at_ns) const {
+inline void profiler::advance(key_state& k, std::int64_t at_ns) {
   const std::int64_t passed_ns = at_ns - k.read_ns;
   if (passed_ns <= 0) return;
   k.read_ns = at_ns;
@@ -48,10 +50,13 @@ inline void profiler::advance(key_state& k, std::int64_t at_ns) const {
   };
   run(k.for_writers);
   if (shape_.mixes_readers && (!k.is_read || k.waiting_writers > 0)) run(k.for_readers);
+  if (shape_.operations > 1 && in_window_ && k.holders >= permits_) {
+    profile_.held_by_operation_ns[k.operation] += static_cast<double>(passed_ns) * k.waiters;
+  }
 }
 
 // Assigns the client's time since its last reading to the parts.
-inline void profiler::catch_up(client_state& c, std::int64_t at_ns) const {
+inline void profiler::catch_up(client_state& c, std::int64_t at_ns) {
   advance(*c.key, at_ns);
   const std::int64_t passed_ns = at_ns - c.read_ns;
   const std::int64_t held_ns = c.watches().held_ns - c.reading.held_ns;
@@ -69,7 +74,7 @@ inline void profiler::catch_up(client_state& c, std::int64_t at_ns) const {
 }
 
 void profiler::began(const event& e) {
-  client_state& c = clients_[e.client];
+  client_state& c = state_of(e);
   // A client that starts its next attempt at once does not report the end of its release.
   if (c.now == step::releasing) end_release(c, e.at_ns);
   key_state& k = keys_[e.key];
@@ -88,10 +93,18 @@ void profiler::began(const event& e) {
   c.its.key = e.key;
   ++k.waiters;
   k.waiting_writers += c.is_reader ? 0 : 1;
+  if (e.step == 0) return;
+  stepped_.resize(shape_.clients);
+  if (e.step == 1) stepped_[e.client] = {.due_ns = c.due_ns};
 }
 
 void profiler::pool_changed(const event& e) {
-  client_state& c = clients_[e.client];
+  client_state& c = state_of(e);
+  if (c.now == step::holding && e.step > 0) {
+    stepped_attempt& a = stepped_[e.client];
+    const std::int64_t since_ns = std::exchange(a.pool_since_ns, e.at_ns);
+    if (e.token == 0) a.parts[part::queued] += static_cast<double>(e.at_ns - since_ns);
+  }
   if (c.now != step::waiting) return;
   catch_up(c, e.at_ns);
   if (e.token != 0) {
@@ -102,14 +115,14 @@ void profiler::pool_changed(const event& e) {
 }
 
 void profiler::conflicted(const event& e) {
-  client_state& c = clients_[e.client];
+  client_state& c = state_of(e);
   if (c.now != step::waiting) return;
   catch_up(c, e.at_ns);
   c[part::held] += std::exchange(c[part::free], 0);
 }
 
 void profiler::granted(const event& e, double weight) {
-  client_state& c = clients_[e.client];
+  client_state& c = state_of(e);
   if (c.now != step::waiting) return;
   key_state& k = *c.key;
   const std::int64_t active_since_ns = c.read_ns;
@@ -117,17 +130,19 @@ void profiler::granted(const event& e, double weight) {
   const std::int64_t free_since_ns = std::max(active_since_ns, c.reading.stopped_ns);
   // An unfair pool can keep a client waiting from the warm-up until the load has ended.
   const double coupling_weight = weight == 0 && is_past_warmup_ ? 1 : weight;
-  coupling_.granted(e.client, e.at_ns, e.at_ns - free_since_ns, coupling_weight);
+  // The keys of one attempt are released together, which would look like a hidden pool.
+  if (e.step == 0) coupling_.granted(e.client, e.at_ns, e.at_ns - free_since_ns, coupling_weight);
   c.now = step::holding;
   c.its = {.key = e.key, .client = e.client, .granted_ns = e.at_ns};
   ++k.holders;
   ++k.grants;
   k.releasers = 0;
   k.is_read = c.is_reader;
+  k.operation = e.operation;
 }
 
 void profiler::ended(const event& e, double weight) {
-  client_state& c = clients_[e.client];
+  client_state& c = state_of(e);
   if (c.now != step::waiting) return;
   end_wait(c, e, weight);
   const bool has_no_answer = e.kind == check::event_kind::ended && is_in_doubt(e);
@@ -147,7 +162,11 @@ void profiler::end_wait(client_state& c, const event& e, double weight) {
   c[part::free] -= pipe_ns;
   split parts{.attempts = 1};
   for (const part p : all_parts) parts[p] = static_cast<double>(c[p]);
-  profile_.add(parts, e.at_ns - c.due_ns - pipe_ns, weight);
+  if (e.step == 0) {
+    profile_.add(parts, e.at_ns - c.due_ns - pipe_ns, weight);
+  } else {
+    add_step(e, parts, weight);
+  }
 
   const std::int64_t wait_ns = e.at_ns - c.began_ns - pipe_ns;
   const std::int64_t blocked_ns = c[part::held] + c[part::releasing] + c.blocked_in_pool_ns;
@@ -164,6 +183,25 @@ void profiler::end_wait(client_state& c, const event& e, double weight) {
     slow_from_ns_ = wait_ns + (wait_ns / 10);
     keep_as_slow(c, e, parts);
   }
+}
+
+// If only a sample of the keys is checked, an attempt is seen whole only if all its keys are in it.
+void profiler::add_step(const event& e, const split& parts, double weight) {
+  stepped_attempt& a = stepped_[e.client];
+  ++a.steps;
+  a.weight *= weight;
+  for (const part p : all_parts) a.parts[p] += parts[p];
+  if (e.step > 1) profile_.further_keys += weight;
+}
+
+// The time that no step accounts for is that of the query on the second connection.
+void profiler::settled(const event& e) {
+  stepped_.resize(shape_.clients);
+  stepped_attempt a = std::exchange(stepped_[e.client], {});
+  if (a.steps != e.step || e.cut) return;
+  const std::int64_t response_ns = e.at_ns - a.due_ns - e.pipe_ns;
+  a.parts[part::free] += std::max(0.0, static_cast<double>(response_ns) - a.parts.total_ns());
+  profile_.add(a.parts, response_ns, a.weight);
 }
 
 void profiler::keep_as_slow(const client_state& c, const event& e, const split& parts) {
@@ -189,7 +227,7 @@ void profiler::keep_as_slow(const client_state& c, const event& e, const split& 
 }
 
 void profiler::released(const event& e) {
-  client_state& c = clients_[e.client];
+  client_state& c = state_of(e);
   if (c.now != step::holding) return;
   key_state& k = *c.key;
   advance(k, e.at_ns);
@@ -201,7 +239,7 @@ void profiler::released(const event& e) {
 }
 
 void profiler::release_ended(const event& e) {
-  client_state& c = clients_[e.client];
+  client_state& c = state_of(e);
   if (c.now != step::releasing) return;
   end_release(c, e.at_ns);
   if (e.kind == check::event_kind::answered && is_in_doubt(e)) c.unanswered = step::releasing;
@@ -234,9 +272,11 @@ void profiler::forget(std::uint32_t key) {
 }
 
 void profiler::window_ended() {
+  in_window_ = false;
   std::map<std::uint32_t, key_queue> queues;
-  for (std::uint32_t number = 0; number < clients_.size(); ++number) {
-    const client_state& c = clients_[number];
+  for (std::uint32_t seat = 0; seat < clients_.size(); ++seat) {
+    const client_state& c = clients_[seat];
+    const std::uint32_t number = seat / shape_.steps;
     // A call that hangs has been counted as in doubt, but its client is still in it.
     const step doing = c.now == step::idle ? c.unanswered : c.now;
     if (doing == step::idle) continue;

@@ -8,6 +8,9 @@
 // which run for writers, and for other readers only while a writer waits. A release counts until it
 // returns or the key is granted again. An optimistic attempt counts as `held` until its last
 // conflict.
+//
+// An attempt with steps waits for each of its keys in this way, and its parts are the sums. Its
+// wait for a second connection is `queued`.
 #pragma once
 
 #include <cstdint>
@@ -28,6 +31,8 @@ class profiler {
     std::uint32_t clients_per_process = 1;
     std::uint32_t holders = 1;   // of a key at once; 0: any number
     bool mixes_readers = false;  // with writers
+    std::uint32_t steps = 1;     // the most keys of one attempt
+    std::size_t operations = 1;
   };
   explicit profiler(const shape& s);
 
@@ -39,12 +44,13 @@ class profiler {
   void granted(const check::event& e, double weight);
   // For an attempt that ended without holding the key.
   void ended(const check::event& e, double weight);
+  void settled(const check::event& e);
   void released(const check::event& e);
   void release_ended(const check::event& e);
 
   // Discards the state of a key that has no attempt or hold in progress.
   void forget(std::uint32_t key);
-  void window_began() { is_past_warmup_ = true; }
+  void window_began() { is_past_warmup_ = in_window_ = true; }
   // Records who holds and awaits which key.
   void window_ended();
 
@@ -64,7 +70,8 @@ class profiler {
     std::uint32_t releasers = 0;
     std::uint32_t grants = 0;
     std::uint32_t waiting_writers = 0;
-    bool is_read = false;  // its latest grant went to a reader
+    bool is_read = false;        // its latest grant went to a reader
+    std::uint8_t operation = 0;  // of that grant
     stopwatches for_writers;
     stopwatches for_readers;
     key_wait waited;
@@ -72,6 +79,7 @@ class profiler {
 
   enum class step : std::uint8_t { idle, waiting, holding, releasing };
 
+  // One for each seat.
   struct client_state {
     step now = step::idle;
     step unanswered = step::idle;  // the step in which its last call ended in doubt
@@ -91,8 +99,21 @@ class profiler {
     const stopwatches& watches() const { return is_reader ? key->for_readers : key->for_writers; }
   };
 
-  void advance(key_state& k, std::int64_t at_ns) const;
-  void catch_up(client_state& c, std::int64_t at_ns) const;
+  // The sums of an attempt with steps.
+  struct stepped_attempt {
+    std::int64_t due_ns = 0;
+    std::int64_t pool_since_ns = 0;  // of its wait for a second connection
+    std::uint32_t steps = 0;
+    double weight = 1;
+    split parts{.attempts = 1};
+  };
+
+  client_state& state_of(const check::event& e) {
+    return clients_[check::seat_of(e, shape_.steps)];
+  }
+  void advance(key_state& k, std::int64_t at_ns);
+  void catch_up(client_state& c, std::int64_t at_ns);
+  void add_step(const check::event& e, const split& parts, double weight);
   void end_wait(client_state& c, const check::event& e, double weight);
   void keep_as_slow(const client_state& c, const check::event& e, const split& parts);
   void end_release(client_state& c, std::int64_t at_ns);
@@ -101,11 +122,13 @@ class profiler {
   const std::uint32_t permits_;
   check::key_map<key_state> keys_;
   std::vector<client_state> clients_;
-  std::vector<turn> awaited_turns_;  // a ring of finished turns for which somebody waited
+  std::vector<stepped_attempt> stepped_;  // by client; grows when needed
+  std::vector<turn> awaited_turns_;       // a ring of finished turns for which somebody waited
   std::size_t turns_kept_ = 0;
   std::vector<key_wait> forgotten_;  // those with the most waiting
   std::int64_t slow_from_ns_ = -1;   // a longer wait replaces the slow attempt
   bool is_past_warmup_ = false;
+  bool in_window_ = false;
   coupling_meter coupling_;
   profile profile_;
 };

@@ -27,6 +27,9 @@ config::job latency_job(const config::job& of) {
   job.rate.reset();
   job.stages.clear();
   job.trace_file.clear();
+  job.operations.clear();
+  job.burst = 0;
+  job.keys_per_attempt = 1;
   job.faults.clear();
   job.keys = {.kind = config::key_choice::shape::own};
   job.hold = job.think = {};
@@ -83,7 +86,7 @@ expected_load expected_load_of(const catalogue& known, const resolved_target& wh
   if (lock.has.has(feature::optimistic)) holders = 0;
   if (job.trace_file.empty()) {
     const run::arrival_load load = run::arrival_load_of(job, holders);
-    return {load, load};
+    return {load, job.operations.empty() ? load : run::load_behind_long_holds(job)};
   }
   const trace::summary summary = attach_trace(job, false);
   if (summary.mean_hold) job.hold = {.first = *summary.mean_hold};
@@ -106,11 +109,26 @@ std::string load_phrase(const run::arrival_load& load, duration latency) {
                      report::duration_text(latency.count()));
 }
 
+// Every request of a burst may be waiting at the same time.
+client_choice size_for_burst(config::job& job) {
+  const std::uint64_t wanted = std::min(job.burst, most_raised_clients);
+  if (job.sizes_clients && wanted > job.clients_in_all()) {
+    job.clients = (wanted + job.instances - 1) / job.instances;
+    if (wanted == job.burst)
+      return {true, fmt::format("using {} clients for the burst", job.clients_in_all())};
+  }
+  if (job.clients_in_all() >= job.burst) return {};
+  return {false, fmt::format("warning: the burst has {} requests but only {} clients, so requests "
+                             "may queue before their timeout starts; use --clients {}",
+                             job.burst, job.clients_in_all(), job.burst)};
+}
+
 }  // namespace
 
 client_choice size_clients(const catalogue& known, resolved_target& where, run_request& request) {
   config::job& job = request.job;
   if (!job.arrives_by_rate() || request.pacer != nullptr) return {};
+  if (job.burst > 0) return size_for_burst(job);
   const expected_load load = expected_load_of(known, where, job);
   const bool is_external = backend_of(lock_for(known, where, job).name) == "exec";
   // Each process of an external client has its own queue of arrivals, and needs its own headroom.
@@ -131,8 +149,10 @@ client_choice size_clients(const catalogue& known, resolved_target& where, run_r
   if (job.sizes_clients && std::min(wanted, most_raised_clients) > job.clients_in_all()) {
     const std::uint64_t all = std::clamp(wanted, fewest_raised_clients, most_raised_clients);
     job.clients = (all + job.instances - 1) / job.instances;
-    choice = {true, fmt::format("using {} clients for {}", job.clients_in_all(),
-                                load_phrase(load.in_bursts, idle))};
+    choice = {
+        true,
+        fmt::format("using {} clients for {}", job.clients_in_all(),
+                    load_phrase(job.operations.empty() ? load.in_bursts : load.sustained, idle))};
   }
   if (fixed_suffice(idle)) return choice;
   choice.note = fmt::format(

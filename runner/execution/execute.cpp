@@ -9,6 +9,7 @@
 
 #include "deploy/inject/local_injector.hpp"
 #include "drivers/combined.hpp"
+#include "harness/config/operations.hpp"
 #include "harness/config/redaction.hpp"
 #include "harness/run/guarding.hpp"
 #include "runner/agents/agents.hpp"
@@ -17,6 +18,7 @@
 #include "runner/execution/recorded_execution.hpp"
 #include "runner/execution/traces.hpp"
 #include "runner/execution/verdict_setup.hpp"
+#include "runner/jobs/limits.hpp"
 #include "runner/servers/admins.hpp"
 #include "runner/servers/any_server.hpp"
 #include "runner/servers/probe_memory.hpp"
@@ -148,6 +150,11 @@ void check_history(const lock_kind& lock, const config::job& job) {
         "--history cannot be used with read_share, because the history format supports only "
         "exclusive locks");
   }
+  if (config::most_keys_per_attempt(job) > 1) {
+    throw usage_error(
+        "--history cannot be used with keys_per_attempt, because the history format cannot show "
+        "that a server has aborted an attempt and freed its keys");
+  }
   if (!lock.has.has(feature::optimistic)) return;
   throw usage_error(
       "--history cannot be used with {}, because an optimistic lock has no acquire and release "
@@ -166,18 +173,20 @@ std::uint32_t checked_holders(const run_request& e, const lock_kind& lock,
 }
 
 void check_rows(const lock_kind& lock, const config::job& job) {
-  if (job.keys.count(job.clients_in_all()) <= config::max_keys_with_rows) return;
+  if (job.key_count() <= config::max_keys_with_rows) return;
   throw usage_error(
       "keys: {} needs an existing row for each key, so it supports at most {} keys and not {}; use "
       "fewer keys or a lock that needs no rows",
-      lock.name, config::max_keys_with_rows, config::print_key_choice(job.keys));
+      lock.name, config::max_keys_with_rows,
+      job.operations.empty() ? config::print_key_choice(job.keys)
+                             : std::to_string(job.key_count()));
 }
 
 // Resolves what the job leaves open, and checks that it fits the lock.
 struct resolved_job {
   resolved_job(const catalogue& known, const resolved_target& where, run_request& e)
       : lock(lock_for(known, where, e.job)),
-        workload(known.workload(e.job.workload == "auto" ? known.natural_workload(lock)
+        workload(known.workload(e.job.workload == "auto" ? known.natural_workload(lock, e.job)
                                                          : e.job.workload)),
         options(lock_options(lock, e.job)),
         needs_rows(lock.needs_rows != nullptr && lock.needs_rows(options)) {
@@ -235,6 +244,7 @@ void check_for_agents(const resolved_target& where) {
 
 executed execute(const catalogue& known, resolved_target& where, run_request e) {
   refuse_hidden(e.job);
+  check_limit_operations(e.limits, e.job);
   const auto [lock, workload, options, needs_rows, trace, holders] = resolved_job(known, where, e);
 
   const real_clock clock;

@@ -57,7 +57,7 @@ std::optional<std::string> accepted_spelling(const lock_option& option, const st
 
 }  // namespace
 
-catalogue::catalogue() : workloads_{workloads::mutex(), workloads::commit()} {
+catalogue::catalogue() : workloads_(workloads::all()) {
   for (const backend& b : backends::all) std::ranges::move(b.locks(), std::back_inserter(locks_));
   for (const auto& kinds :
        {exec::kinds(), memory::kinds(), memory::shared_kinds(), faulty::kinds()}) {
@@ -126,8 +126,13 @@ const workload_kind& catalogue::workload(std::string_view name) const {
   return find(workloads_, "workload", name);
 }
 
-std::string_view catalogue::natural_workload(const lock_kind& lock) const {
-  return lock.has.has(feature::optimistic) ? "commit" : "mutex";
+std::string_view catalogue::natural_workload(const lock_kind& lock, const config::job& job) const {
+  const bool needs_steps = job.has_steps() && !lock.has.has(feature::optimistic);
+  const auto fits = [&](const workload_kind& w) {
+    return w.needs.without(lock.has).empty() && w.opposes.without(lock.has) == w.opposes &&
+           (w.has_steps || !needs_steps);
+  };
+  return std::ranges::find_if(workloads_, fits)->name;
 }
 
 std::string_view catalogue::usual_lock(std::string_view form, const config::job& job) const {

@@ -28,7 +28,7 @@ class catalogue {
   const workload_kind& workload(std::string_view name) const;
 
   // The meaning of the job's `workload: auto` for a lock.
-  std::string_view natural_workload(const lock_kind& lock) const;
+  std::string_view natural_workload(const lock_kind& lock, const config::job& job) const;
 
   // The default lock on servers of this form for a job that names none: the usual one that has the
   // features the job needs.

@@ -48,7 +48,7 @@ run::result run_apart(const apart& what) {
   config::job job = config::parse_job(what.job, "test.yaml");
   job.lock = what.lock;
   const lock_kind& lock = known.lock(job.lock);
-  const workload_kind& workload = known.workload(known.natural_workload(lock));
+  const workload_kind& workload = known.workload(known.natural_workload(lock, job));
   const auto options = lock_options(lock, job);
   const std::string run_id = fmt::format("test{}", getpid());
   const real_clock clock;

@@ -57,7 +57,7 @@ std::optional<played> play(const catalogue& known, const std::string& target, co
   if (!job.faults.empty()) return std::nullopt;
   // Where no client meets another, nothing can be let through wrongly.
   if (job.keys.kind == config::key_choice::shape::own || job.clients_in_all() == 1) return {};
-  if (job.workload == "auto") job.workload = known.natural_workload(base);
+  if (job.workload == "auto") job.workload = known.natural_workload(base, job);
   const workload_kind& workload = known.workload(job.workload);
   try {
     const lock_kind& lock = known.lock_for(job);
