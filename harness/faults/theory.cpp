@@ -65,7 +65,7 @@ prediction swept(duration age, duration held) {
 // True if the holder of one key blocks no other client: each has its own key, and the lock does not
 // lock all rows for want of an index.
 bool concerns_nobody_else(const config::job& job) {
-  return job.keys.is_private() && found_in(job.options, "indexed") != "false";
+  return job.has_private_keys() && found_in(job.options, "indexed") != "false";
 }
 
 // The lock is free again when the server has noticed that its client is gone.

@@ -9,6 +9,7 @@
 #include "harness/config/quantity.hpp"
 #include "harness/report/figures.hpp"
 #include "harness/report/formats.hpp"
+#include "harness/report/operations.hpp"
 #include "harness/stats/confidence.hpp"
 
 namespace lockmark::gate {
@@ -75,10 +76,20 @@ config::parsed<threshold> parse_threshold(std::string_view text, bool required) 
                : or_equal ? comparison::at_most
                           : comparison::below;
   if (required) t.fails_if = opposite(t.fails_if);
+  if (const auto dot = t.figure.find('.');
+      dot != std::string::npos && dot > 0 && report::find_figure(t.figure) == nullptr &&
+      report::find_figure(t.figure.substr(dot + 1)) != nullptr) {
+    t.operation = t.figure.substr(0, dot);
+    t.figure.erase(0, dot + 1);
+  }
   const report::figure* const f = report::find_figure(t.figure);
   if (f == nullptr) {
     return config::expected(fmt::format("one of {} before the operator", report::figure_names()),
                             t.figure);
+  }
+  if (!t.operation.empty() && !report::is_kept_by_operation(*f)) {
+    return config::expected(
+        "success_rate, tps, samples, max or a percentile after an operation's name", t.metric());
   }
   const auto limit = parse_limit(f->in, std::string_view(t.text).substr(at + (or_equal ? 2 : 1)));
   if (!limit) return limit.error();
@@ -90,15 +101,18 @@ std::optional<std::string> broken_by(const threshold& t, const report::recorded_
   const report::figure& f = report::known_figure(t.figure);
   const report::reading r = report::read_figure(f, run.content);
   if (r.too_few) {
-    throw usage_error("{} {}: {} needs {} attempts, but {} had {}", t.option(), t.text, t.figure,
-                      stats::samples_needed(f.q), is_of_all(f) ? "the run" : "the worst client",
+    throw usage_error("{} {}: {} needs {} attempts, but {} had {}", t.option(), t.text, t.metric(),
+                      stats::samples_needed(f.q),
+                      !t.operation.empty() ? t.operation
+                      : is_of_all(f)       ? "the run"
+                                           : "the worst client",
                       *r.too_few);
   }
   if (!r.value) {
     throw usage_error(
         "{} {}: the run did not report {}, because that metric has too few samples or does not "
         "apply to this job and lock",
-        t.option(), t.text, t.figure);
+        t.option(), t.text, t.metric());
   }
   // A censored value breaks every upper limit it can be compared with: the time-out that censored
   // it shows that no wait may be longer.
@@ -108,7 +122,7 @@ std::optional<std::string> broken_by(const threshold& t, const report::recorded_
   const bool quotes_error =
       !error.empty() && (t.figure.starts_with("error") || r.censored || f.in == unit::share);
   return fmt::format(
-      "{} was {}{}, which {} {}{}", t.figure, r.censored ? "> " : "",
+      "{} was {}{}, which {} {}{}", t.metric(), r.censored ? "> " : "",
       report::value_text(f, *r.value),
       t.required ? "does not meet the requirement" : "meets the failure condition", t.text,
       quotes_error ? "; most common error: " + report::shown(report::look(error.front(), {"text"}))
@@ -116,7 +130,7 @@ std::optional<std::string> broken_by(const threshold& t, const report::recorded_
 }
 
 bool is_lost(const threshold& t, const run::live_view& so_far) {
-  if (!t.is_upper()) return false;
+  if (!t.is_upper() || !t.operation.empty()) return false;
   if (t.figure == "violations") {
     const std::uint64_t found =
         std::max(so_far.found.certain_violations, so_far.found.stale_tokens);
@@ -125,7 +139,7 @@ bool is_lost(const threshold& t, const run::live_view& so_far) {
   const report::figure& f = report::known_figure(t.figure);
   if (!is_of_all(f)) return false;
   const stats::attempts all =
-      so_far.totals.all_attempts(run::series::response, so_far.known.job.wait);
+      so_far.totals.all_attempts(run::series::response, so_far.known.job.shortest_wait());
   const auto n = static_cast<double>(all.count());
   if (!stats::is_supported(f.q, all.count())) return false;
   const double low = f.q - 5 * std::sqrt(f.q * (1 - f.q) / n);

@@ -4,6 +4,7 @@
 //                                        tps, success_rate, handoff_p50, handoff_p99,
 //                                        commands, round_trips (per acquire), violations,
 //                                        errors, error_rate
+//                                        OPERATION.FIGURE for one operation of a mix
 //                             operator:  > >= < <=
 //                             value:     a duration for times ("20ms"), "100/s" for tps, "99.9%"
 //                                        for success_rate and error_rate, else a number
@@ -26,12 +27,15 @@ struct threshold {
   std::string text;  // as given, without blanks
   std::string figure;
   comparison fails_if = comparison::above;
-  double limit = 0;       // nanoseconds, per second, a share of 1, or a number
-  bool required = false;  // the text says what has to hold, not what fails
+  double limit = 0;         // nanoseconds, per second, a share of 1, or a number
+  bool required = false;    // the text says what has to hold, not what fails
+  std::string operation{};  // empty: all attempts
 
   std::string_view option() const { return required ? "--require" : "--fail"; }
   // "--require p99<20ms"
   std::string name() const { return std::string(option()) + " " + text; }
+  // "p99" or "checkout.p99"
+  std::string metric() const { return operation.empty() ? figure : operation + "." + figure; }
   bool is_upper() const {
     return fails_if == comparison::above || fails_if == comparison::at_least;
   }

@@ -1,6 +1,7 @@
 #include "harness/limits/threshold_check.hpp"
 
 #include "harness/report/formats.hpp"
+#include "harness/report/operations.hpp"
 #include "harness/report/row.hpp"
 
 namespace lockmark::gate {
@@ -76,9 +77,11 @@ bool has_enough_calls(const threshold& limit, std::uint64_t calls) {
   return limit.limit <= 0 || limit.limit * static_cast<double>(calls) >= 1;
 }
 
-verdicts::obligation check_limit(const threshold& limit, const report::recorded_run& run,
+verdicts::obligation check_limit(const threshold& limit, const report::recorded_run& whole,
                                  bool trusts_timings) {
   using verdicts::state;
+  const report::recorded_run run =
+      limit.operation.empty() ? whole : report::operation_of(whole, limit.operation);
   const report::row summary = report::row_of(run);
   const report::figure& f = report::known_figure(limit.figure);
   const std::optional<double> value = summary[f.name].value;
@@ -100,7 +103,8 @@ verdicts::obligation check_limit(const threshold& limit, const report::recorded_
     return result(state::refuted, *broken + note);
   }
   if (!summary.valid && !summary.only_noise) return result(state::unknown, invalid);
-  const std::string was = fmt::format("{} was {}", f.name, report::cell_text(f, summary[f.name]));
+  const std::string was =
+      fmt::format("{} was {}", limit.metric(), report::cell_text(f, summary[f.name]));
   if (broken || (!summary.valid && !is_met_despite_noise(limit, f, measured, run.content))) {
     return result(state::unknown,
                   fmt::format("{} was not confirmed ({}), and host noise may be the cause; measure "

@@ -50,7 +50,7 @@ void add_acquires(family_builder& p, const moment& m) {
   const std::uint64_t in_doubt = counts[counter::doubt_deadline] + counts[counter::doubt_lost] +
                                  counts[counter::in_flight_at_end];
   const std::uint64_t refused = counts.not_granted() - in_doubt;
-  const std::int64_t wait_ns = m.known.job.wait.count();
+  const std::int64_t wait_ns = m.known.job.shortest_wait().count();
   for (const auto& [phase, s] :
        {std::pair("response", series::response), std::pair("service", series::service)}) {
     p.add({{"phase", phase}, {"outcome", "granted"}}, m.totals[s]);

@@ -1,6 +1,7 @@
 lockmark_library(lm_report OPTIMIZE Og
   SOURCES cause.cpp caveats.cpp cross_check.cpp escape.cpp figures.cpp formats.cpp hold_bars.cpp
-    junit.cpp load_text.cpp markdown.cpp names.cpp output.cpp provenance.cpp ranking.cpp read.cpp
+    junit.cpp load_text.cpp markdown.cpp names.cpp operations.cpp output.cpp
+    provenance.cpp ranking.cpp read.cpp
     record.cpp row.cpp run_brief.cpp run_text.cpp text.cpp timeline.cpp verdict_view.cpp
     wait_text.cpp wrap.cpp
     sheet/chart.cpp sheet/sheet_html.cpp sheet/sheet_markdown.cpp sheet/sheet_terminal.cpp

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "harness/report/formats.hpp"
+#include "harness/report/operations.hpp"
 #include "harness/report/text.hpp"
 
 namespace lockmark::report {
@@ -51,13 +52,49 @@ json stage_data(const json& stage) {
   return data;
 }
 
+json operation_data(const operation_row& o) {
+  const auto cell = [](const char* figure, const reading& r) {
+    return cell_text(known_figure(figure), r);
+  };
+  json data{{"name", o.name},
+            {"attempts", cell("samples", o.samples)},
+            {"success", cell("success_rate", o.success_rate)},
+            {"granted", o.tps.value ? cell("tps", o.tps) + "/s" : "-"},
+            {"p50", cell("p50", o.p50)},
+            {"p99", cell("p99", o.p99)}};
+  std::string text = fmt::format("{}: {} of {} granted", o.name,
+                                 cell("success_rate", o.success_rate), cell("samples", o.samples));
+  if (o.p50.value) text += ", p50 " + cell("p50", o.p50);
+  if (o.p99.value) text += ", p99 " + cell("p99", o.p99);
+  data["text"] = text;
+  return data;
+}
+
+json burst_text(const json& burst) {
+  if (!burst.is_object()) return {};
+  const json& rate = burst.at("per_s");
+  const json& length = burst.at("length_ns");
+  return fmt::format("{} requests {}; {}", burst.at("requests").dump(),
+                     rate.is_null() ? "at once" : "at " + rate_text(rate.get<double>()) + "/s",
+                     length.is_null() ? "not all of them ended"
+                                      : "the last one ended after " + shown_time(length));
+}
+
 }  // namespace
 
 json load_data(const json& content) {
   json data{{"limited_by", optional_field(content, "/verdict/bottleneck/text")},
             {"replayed", optional_field(content, "/trace")},
             {"stage_lines", json::array()},
+            {"operation_lines", json::array()},
+            {"burst_text", burst_text(optional_field(content, "/burst"))},
+            {"takeover_text", optional_field(content, "/standby/text")},
+            {"deadlock_text", optional_field(content, "/deadlocks/text")},
             {"pool_wait", nullptr}};
+  for (const operation_row& o : operation_rows(content)) {
+    data["operation_lines"].push_back(operation_data(o));
+    data["operation_lines"].back()["first"] = data["operation_lines"].size() == 1;
+  }
   if (json& trace = data["replayed"]; trace.is_object()) {
     json hottest = json::array();
     for (const json& key : trace.at("hottest_keys")) {

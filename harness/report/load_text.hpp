@@ -1,12 +1,13 @@
-// Describes the load of a run: its stages, trace, connection pool and bottleneck.
+// Describes the load of a run: its stages, operations, trace, connection pool and bottleneck.
 #pragma once
 
 #include <nlohmann/json.hpp>
 
 namespace lockmark::report {
 
-// Returns an object for the templates, with the members `limited_by`, `replayed`, `stage_lines`
-// and `pool_wait`. Each is null or empty if the run.json in `content` has no such data.
+// Returns an object for the templates, with the members `limited_by`, `replayed`, `stage_lines`,
+// `operation_lines`, `burst_text`, `takeover_text`, `deadlock_text` and `pool_wait`. Each is null
+// or empty if the run.json in `content` has no such data.
 nlohmann::ordered_json load_data(const nlohmann::ordered_json& content);
 
 }  // namespace lockmark::report

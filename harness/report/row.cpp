@@ -7,6 +7,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/report/cause.hpp"
+#include "harness/report/operations.hpp"
 #include "harness/report/text.hpp"
 #include "harness/verdict/run_ledger.hpp"
 
@@ -69,6 +70,7 @@ std::optional<message> contention_of(const json& content) {
   const json& idle = handoff.at("idle_while_wanted_share");
   const bool one_client = run.at("instances") == 1 && run.at("clients_per_instance") == 1;
   if (run.at("loop") != "closed" || run.at("keys") != 1 || one_client) return std::nullopt;
+  if (content.value("standby", json()).is_object()) return std::nullopt;
   if (!held.is_number() || !idle.is_number() || held > mostly_held) return std::nullopt;
   const bool by_handoffs = idle > (1 - held.get<double>()) / 2;
   return message{by_handoffs ? "held_less_by_handoffs" : "held_less_by_demand",
@@ -243,6 +245,7 @@ std::uint64_t token_findings(const json& content) {
 row row_of(const recorded_run& run) {
   row r = from_content(run, read_row);
   r.run = run.name;
+  r.operations = from_content(run, operation_rows);
   return r;
 }
 

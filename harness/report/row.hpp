@@ -28,6 +28,12 @@ struct interval {
   bool operator==(const interval&) const = default;
 };
 
+// One operation of a mixed job.
+struct operation_row {
+  std::string name;
+  reading samples, success_rate, tps, p50, p99;
+};
+
 struct row {
   std::string run;                // the folder's name
   std::vector<std::string> runs;  // of several that were made one row; else empty
@@ -66,6 +72,7 @@ struct row {
   bool is_of_broken_lock = false;  // set by cross_check()
   bool only_stale_tokens = false;  // there are violations, and none of them is an overlap
   std::vector<reading> values = std::vector<reading>(figures().size());  // as figures() has them
+  std::vector<operation_row> operations;                                 // of `run`
   // Of a row of several runs, in the same order; empty: of one run.
   std::vector<std::optional<interval>> intervals;
   // 1 plus the number of rows that are faster beyond their intervals; unset: not ranked.

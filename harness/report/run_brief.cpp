@@ -95,15 +95,25 @@ bool has_notable_log(const json& content) {
          look(content, {"verdict", "bottleneck", "kind"}) == "errors";
 }
 
-std::vector<run_line> usual_lines(const json& content, const row& r,
-                                  const std::vector<run_line>& full, const std::string& histogram) {
+std::vector<run_line> timing_lines(const row& r, const std::vector<run_line>& full,
+                                   const std::string& histogram) {
   std::vector<run_line> lines;
+  // A standby job makes one long attempt for each client.
+  copy_lines(full, "takeover", "takeover", lines);
+  if (!lines.empty()) return lines;
+  copy_lines(full, "burst", "burst", lines);
   copy_lines(full, "rate", "throughput", lines);
   copy_lines(full, "success", "success", lines);
   lines.push_back({"latency", latency_text(r)});
   if (!histogram.empty()) lines.push_back({"", histogram});
-  copy_lines(full, "stages", "stages", lines);
-  for (const char* label : {"wait", "bottleneck", "hang", "requests"}) {
+  for (const char* label : {"operations", "stages", "wait"}) copy_lines(full, label, label, lines);
+  return lines;
+}
+
+std::vector<run_line> usual_lines(const json& content, const row& r,
+                                  const std::vector<run_line>& full, const std::string& histogram) {
+  std::vector<run_line> lines = timing_lines(r, full, histogram);
+  for (const char* label : {"bottleneck", "deadlock", "hang", "requests"}) {
     copy_lines(full, label, label, lines);
   }
   if (needs_commands(content)) copy_lines(full, "commands", "commands", lines);

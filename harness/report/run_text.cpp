@@ -213,7 +213,8 @@ std::vector<run_line> lines_of(const json& data, const row& r) {
     if (l.label == "verdict") l.shade = tone_of_lock(v);
     if (l.label == "figures" && !r.valid) l.shade = tone::doubtful;
     if (l.label == "progress" || l.label == "errors") l.shade = tone::doubtful;
-    if (l.label == "checked" || l.label == "hang") l.shade = tone::doubtful;
+    if (l.label == "checked" || l.label == "hang" || l.label == "deadlock")
+      l.shade = tone::doubtful;
     if (l.label == "violation") l.shade = tone::bad;
   }
   return lines;

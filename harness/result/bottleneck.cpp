@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <array>
 
+#include "harness/config/operations.hpp"
+#include "harness/result/deadlocks.hpp"
 #include "harness/result/failure_causes.hpp"
 #include "harness/result/phrases.hpp"
 #include "harness/result/result.hpp"
@@ -132,9 +134,10 @@ double key_utilization(const result& r) {
   const stats::histogram& holds = r.totals[series::hold];
   const bool excludes =
       r.holders > 0 && r.job.read_share == 0 && !r.lock_has.has(feature::optimistic);
-  if (holds.empty() || !excludes || r.job.keys.is_private()) return 0;
-  const auto keys = static_cast<double>(r.job.keys.count(r.job.clients_in_all()));
-  return std::min(1.0, r.tps() * holds.mean_ns() / 1e9 / (keys * r.holders));
+  if (holds.empty() || !excludes || r.job.has_private_keys()) return 0;
+  const auto keys = static_cast<double>(r.job.key_count());
+  return std::min(1.0, r.tps() * config::mean_keys_per_attempt(r.job) * holds.mean_ns() / 1e9 /
+                           (keys * r.holders));
 }
 
 // Slow calls on a contended key delay all its waiters.
@@ -150,7 +153,8 @@ bottleneck contended_keys(const wait_analysis& waits) {
 
 // Failures and hidden resources come first, because they look like contention for keys.
 bottleneck choose_bottleneck(const result& r, const wait_analysis& waits) {
-  if (auto found = find_deadlocks(r)) return *found;
+  if (auto found = find_starved_holders(r)) return *found;
+  if (auto found = find_deadlocks(r, waits.busy_ns())) return *found;
   if (auto found = find_outage(r, waits.busy_ns())) return *found;
   if (auto found = find_logged_errors(r)) return *found;
   if (auto found = waits.hidden_pool()) return *found;
@@ -173,7 +177,7 @@ bool starvation_explains(const result& r, const bottleneck& found) {
   const bool mostly_holds = total_ns(r, series::hold) > 2 * total_ns(r, series::release);
   if (found.kind == "hot_key") return !mostly_holds;
   if (found.kind == "clients") return !mostly_holds && !r.job.arrives_by_rate();
-  if (found.kind == "pool") return r.job.rtt == duration{};
+  if (found.advice.id == "bottleneck_pool") return r.job.rtt == duration{};
   if (found.advice.id == "bottleneck_late_wake") {
     return r.found.waits.handoff_ns < longest_wait_for_core_ns * r.found.waits.handoffs;
   }
@@ -207,10 +211,11 @@ std::optional<double> server_fsync_share(const result& r) {
 std::optional<bottleneck> find_bottleneck(const result& r) {
   if (r.window_ns <= 0) return std::nullopt;
   if (auto hang = find_hang(r)) return hang;
+  if (r.job.is_standby()) return std::nullopt;
   if (r.totals.counts.answered() == 0) {
     // The clients may have spent the whole window on the backlog of the warm-up.
     if (r.grants_in_all > 0 && lacks_clients(r)) return too_few_clients(r);
-    return find_deadlocks(r);
+    return find_deadlocks(r, 0);
   }
   const wait_analysis waits(r);
   bottleneck found = choose_bottleneck(r, waits);

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "harness/base/lists.hpp"
-#include "harness/base/strings.hpp"
 #include "harness/external_session.hpp"
 #include "harness/result/phrases.hpp"
 #include "harness/result/wait_analysis.hpp"
@@ -82,20 +81,6 @@ std::optional<bottleneck> find_hang(const result& r) {
   return bottleneck{.kind = "hang", .advice = {"bottleneck_hang", {}}};
 }
 
-// A shared server also counts the deadlocks of other programs, so the run must show an effect.
-std::optional<bottleneck> find_deadlocks(const result& r) {
-  std::uint64_t deadlocks = 0;
-  for (const auto& [name, count] : r.server) deadlocks += name.ends_with("deadlocks") ? count : 0;
-  const auto names_one = [](const error_counts::entry& e) {
-    return lower_case(e.text).find("deadlock") != std::string::npos;
-  };
-  const bool was_noticed = std::ranges::any_of(r.totals.errors.texts, names_one) ||
-                           std::ranges::any_of(r.logged_errors.texts, names_one);
-  const bool are_frequent = deadlocks >= fewest_errors && 100 * deadlocks >= r.grants_in_all;
-  if (!are_frequent && (deadlocks == 0 || !was_noticed)) return std::nullopt;
-  return bottleneck{"deadlock", {"bottleneck_deadlocks", {fmt::to_string(deadlocks)}}};
-}
-
 // Timeouts behind a holder need no further explanation, even if the library logs each of them.
 std::optional<bottleneck> find_logged_errors(const result& r) {
   if (r.logged_errors.texts.empty() || !r.job.faults.empty()) return std::nullopt;
@@ -119,7 +104,7 @@ std::optional<bottleneck> find_outage(const result& r, double busy_ns) {
   const tally& n = r.totals.counts;
   const auto gap_ns = static_cast<double>(r.found.longest_gap_ns);
   const double stall_ns = gap_ns - static_cast<double>(longest_ordinary_hold_ns(r));
-  if (stall_ns < shortest_outage_ns) return std::nullopt;
+  if (stall_ns < shortest_outage_ns || r.job.is_standby()) return std::nullopt;
   const auto outage = [gap_ns](const char* id) {
     return bottleneck{"outage", {id, {fmt::format("{:.1f}", gap_ns / 1e9)}}};
   };
@@ -128,7 +113,7 @@ std::optional<bottleneck> find_outage(const result& r, double busy_ns) {
 
   // Failures that are spread over the run are errors, not an outage.
   const double failed_ns =
-      static_cast<double>(failed_calls(n)) * static_cast<double>(r.job.wait.count());
+      static_cast<double>(failed_calls(n)) * static_cast<double>(r.job.shortest_wait().count());
   const bool is_long = 10 * gap_ns >= static_cast<double>(r.window_ns) || gap_ns >= 1e9;
   if (is_long && failed_calls(n) > 0 && failed_ns >= notable_share * busy_ns)
     return outage(no_reply);

@@ -1,4 +1,4 @@
-// Causes of a slow run that show as failures: hangs, deadlocks, logged errors and outages.
+// Causes of a slow run that show as failures: hangs, logged errors and outages.
 #pragma once
 
 #include <optional>
@@ -15,7 +15,6 @@ message describe_hang(const result& r);
 
 // Each returns nothing unless the evidence shows this cause.
 std::optional<bottleneck> find_hang(const result& r);
-std::optional<bottleneck> find_deadlocks(const result& r);
 std::optional<bottleneck> find_logged_errors(const result& r);
 // `busy_ns`: see wait_analysis.
 std::optional<bottleneck> find_outage(const result& r, double busy_ns);

@@ -94,7 +94,7 @@ void run_folder::put(const std::string& name, Write write) {
 }
 
 run_folder::run_folder(fs::path path, const config::job& job)
-    : path_(std::move(path)), wait_(job.wait) {
+    : path_(std::move(path)), wait_(job.shortest_wait()) {
   create_empty(path_);
   try {
     write_whole("job.yaml", config::print_job(config::redacted(job)));

@@ -45,6 +45,16 @@ json fairness_section(const result& r);
 json hosts_section(const result& r);
 json provenance_section(const result& r);
 
+// Defined in result_json.cpp. A mean that includes censored attempts is a lower bound as well.
+json over_all_attempts(const stats::attempts& all, const stats::interval_bootstrap& series,
+                       std::uint64_t seed);
+
+// Defined in attempts_json.cpp.
+json operations_section(const result& r);
+json burst_section(const result& r);
+json standby_section(const result& r);
+json deadlocks_section(const result& r);
+
 // Defined in load_json.cpp.
 json bottleneck_section(const result& r);
 json stages_section(const result& r);

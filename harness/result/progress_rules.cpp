@@ -84,9 +84,9 @@ duration progress_rules::allowance(const check::suspect_key& k) const {
   if (!k.abandoned || !has_.has(feature::lease) || has_.has(feature::session_bound)) return expiry_;
   if (has_.has(feature::fair)) {
     const auto waiters = std::min<std::uint64_t>(run_.job.clients_in_all(), 10'000);
-    return expiry_ + run_.job.wait * static_cast<std::int64_t>(waiters);
+    return expiry_ + run_.job.longest_wait() * static_cast<std::int64_t>(waiters);
   }
-  return has_.has(feature::server_wait) ? std::max(expiry_, 2 * run_.job.wait) : expiry_;
+  return has_.has(feature::server_wait) ? std::max(expiry_, 2 * run_.job.longest_wait()) : expiry_;
 }
 
 time_point progress_rules::due(const check::suspect_key& k) const {

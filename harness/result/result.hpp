@@ -202,7 +202,9 @@ struct result {
     const auto all = static_cast<double>(totals.counts.due());
     return all > 0 ? static_cast<double>(totals.counts[counter::granted]) / all : 0;
   }
-  stats::attempts responses() const { return totals.all_attempts(series::response, job.wait); }
+  stats::attempts responses() const {
+    return totals.all_attempts(series::response, job.shortest_wait());
+  }
   // Whether the lock has answered at all.
   bool answered() const { return grants_in_all > 0 || totals.counts.answered() > 0; }
   // Why the verdict could not have been another one; none: a violation was found, or there were

@@ -17,7 +17,7 @@ namespace {
 constexpr std::array<double, 6> quantiles{0.5, 0.9, 0.95, 0.99, 0.999, 0.9999};
 
 std::size_t keys_of(const result& r) {
-  return r.job.keys.count(r.job.clients_in_all());
+  return r.job.key_count();
 }
 
 // The row of exec/lock lists what a client may have. On an unknown server, none of that is assumed.
@@ -43,7 +43,7 @@ json run_section(const result& r) {
   j["clients_per_instance"] = r.job.clients;
   j["keys"] = keys_of(r);
   j["connections"] = config::print_connections(r.job.connections);
-  j["wait_ns"] = r.job.wait.count();
+  j["wait_ns"] = r.job.shortest_wait().count();
   j["lease_ns"] = r.job.lease.count();
   j["rtt_ns"] = r.job.rtt.count();
   j["rtt_jitter_ns"] = r.job.rtt_jitter.count();
@@ -148,32 +148,6 @@ json estimate_json(double q, std::int64_t n, bool supported, const stats::quanti
           {"high_ns", supported ? time_ns(interval.high) : json()}};
 }
 
-// Over all attempts. A mean that includes censored attempts is a lower bound as well.
-json over_all_attempts(const stats::attempts& all, const stats::interval_bootstrap& series,
-                       std::uint64_t seed) {
-  json j;
-  const std::int64_t n = all.count();
-  const bool censored = all.censored > 0;
-  j["n"] = n;
-  j["granted"] = all.granted.count();
-  j["not_granted"] = all.censored;
-  if (n == 0) {
-    j["mean_ns"] = j["max_ns"] = json();
-  } else {
-    const double sum = static_cast<double>(all.granted.sum_ns()) +
-                       static_cast<double>(all.censored) * static_cast<double>(all.limit_ns);
-    j["mean_ns"] = time_ns(std::llround(sum / static_cast<double>(n)), censored);
-    const std::int64_t max_ns = all.granted.max_ns();
-    j["max_ns"] = time_ns(censored ? std::max(max_ns, all.limit_ns) : max_ns, censored);
-  }
-  json list = json::array();
-  for (const auto& e : stats::estimate_quantiles(all, series, quantiles, seed)) {
-    list.push_back(estimate_json(e.q, e.n, e.supported, e.value, e.interval));
-  }
-  j["quantiles"] = std::move(list);
-  return j;
-}
-
 // The longest time in the window without a grant: the cost of a failover.
 json gap_section(const result& r) {
   const bool known =
@@ -183,7 +157,7 @@ json gap_section(const result& r) {
 }
 
 json quantiles_section(const result& r) {
-  const stats::attempts services = r.totals.all_attempts(series::service, r.job.wait);
+  const stats::attempts services = r.totals.all_attempts(series::service, r.job.shortest_wait());
   json j;
   j["response"] = over_all_attempts(r.responses(), r.bootstrap, r.job.seed);
   j["service"] = over_all_attempts(services, stats::interval_bootstrap{}, r.job.seed);
@@ -398,9 +372,34 @@ verdicts::ledger open_limits(const result& r) {
 
 }  // namespace
 
+json over_all_attempts(const stats::attempts& all, const stats::interval_bootstrap& series,
+                       std::uint64_t seed) {
+  json j;
+  const std::int64_t n = all.count();
+  const bool censored = all.censored > 0;
+  j["n"] = n;
+  j["granted"] = all.granted.count();
+  j["not_granted"] = all.censored;
+  if (n == 0) {
+    j["mean_ns"] = j["max_ns"] = json();
+  } else {
+    const double sum = static_cast<double>(all.granted.sum_ns()) +
+                       static_cast<double>(all.censored) * static_cast<double>(all.limit_ns);
+    j["mean_ns"] = time_ns(std::llround(sum / static_cast<double>(n)), censored);
+    const std::int64_t max_ns = all.granted.max_ns();
+    j["max_ns"] = time_ns(censored ? std::max(max_ns, all.limit_ns) : max_ns, censored);
+  }
+  json list = json::array();
+  for (const auto& e : stats::estimate_quantiles(all, series, quantiles, seed)) {
+    list.push_back(estimate_json(e.q, e.n, e.supported, e.value, e.interval));
+  }
+  j["quantiles"] = std::move(list);
+  return j;
+}
+
 json to_json(const result& r) {
   json j;
-  j["schema_version"] = "1.18";
+  j["schema_version"] = "1.19";
   j["run"] = run_section(r);
   j["verdict"] = verdict_section(r);
   j["counts"] = counts_section(r);
@@ -413,6 +412,10 @@ json to_json(const result& r) {
   j["cluster"] = cluster_section(r);
   j["stages"] = stages_section(r);
   j["trace"] = trace_section(r);
+  j["operations"] = operations_section(r);
+  j["burst"] = burst_section(r);
+  j["standby"] = standby_section(r);
+  j["deadlocks"] = deadlocks_section(r);
   j["quantiles"] = quantiles_section(r);
   j["durations"] = durations_section(r);
   j["waits"] = waits_section(r);

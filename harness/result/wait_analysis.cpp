@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <numeric>
 
+#include "harness/config/operations.hpp"
 #include "harness/result/phrases.hpp"
 
 namespace lockmark::run {
@@ -38,11 +40,25 @@ bool releases_free_their_keys(const result& r) {
 }
 
 // Whether lockmark retries the lock, with pauses that are long enough to leave such gaps.
-bool retries_explain(const result& r, double wait_ns, double gap_ns) {
-  const tally& n = r.totals.counts;
+bool retries_explain(const result& r, double first_tries, double wait_ns, double gap_ns) {
   if (r.job.retry.kind == config::retry_policy::shape::none) return false;
-  if (n[counter::tries] <= n.attempts() + (n.attempts() / 100)) return false;
-  return gap_ns <= 2 * wait_ns / static_cast<double>(n[counter::tries] - n.attempts());
+  const double retries = static_cast<double>(r.totals.counts[counter::tries]) - first_tries;
+  return 100 * retries > first_tries && gap_ns <= 2 * wait_ns / retries;
+}
+
+// An operation of a mix that keeps others waiting far more than its share of the attempts explains.
+std::optional<message> long_operation(const result& r) {
+  const std::vector<double>& held_ns = r.found.waits.held_by_operation_ns;
+  const double all_ns = std::accumulate(held_ns.begin(), held_ns.end(), 0.0);
+  if (all_ns <= 0) return std::nullopt;
+  const std::vector<config::operation> mix = config::operations_of(r.job);
+  for (std::size_t n = 0; n < held_ns.size(); ++n) {
+    const double share = held_ns[n] / all_ns;
+    if (share < 0.4 || share < 3 * mix[n].share) continue;
+    return message{"bottleneck_long_operation",
+                   {mix[n].name, fmt::format("{:.2g}", 100 * mix[n].share), whole_percent(share)}};
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -66,7 +82,7 @@ wait_analysis::wait_analysis(const result& r)
       std::max((scale_ * sums_.total_ns()) - backlog_ns, sum_ns(r, series::service));
   busy_ns_ = std::max(1.0, acquires_ns + sum_ns(r, series::hold) + sum_ns(r, series::release));
 
-  const double uncontended = sums_.attempts - profile_.contended;
+  const double uncontended = sums_.attempts + profile_.further_keys - profile_.contended;
   loaded_acquire_ns_ =
       uncontended >= enough_attempts || (uncontended > 0 && profile_.contended == 0)
           ? (sums_[part::free] - profile_.handoff_ns) / uncontended
@@ -118,8 +134,10 @@ std::optional<bottleneck> wait_analysis::late_wake_up() const {
   const bool is_late = gap_ns >= std::max(shortest_gap_ns, 3 * call_ns);
   const bool matters = 3 * (profile_.handoff_ns - (profile_.contended * call_ns)) >= wait_ns_;
   if (!is_late || !matters || !releases_free_their_keys(r_)) return std::nullopt;
-  const char* const id = retries_explain(r_, scale_ * wait_ns_, gap_ns) ? "bottleneck_late_retry"
-                                                                        : "bottleneck_late_wake";
+  const double first_tries = static_cast<double>(r_.attempts()) + (scale_ * profile_.further_keys);
+  const char* const id = retries_explain(r_, first_tries, scale_ * wait_ns_, gap_ns)
+                             ? "bottleneck_late_retry"
+                             : "bottleneck_late_wake";
   return bottleneck{.kind = "late_wake", .advice = {id, {rough_time(gap_ns)}}};
 }
 
@@ -131,8 +149,8 @@ std::optional<bottleneck> wait_analysis::slow_call() const {
   const auto explains = [](double lone, double loaded) {
     return lone >= slow_call_ns && loaded <= 3 * lone && lone <= 3 * loaded;
   };
-  const double free_ns =
-      sums_[part::free] / (sums_.attempts - profile_.contended + profile_.handoffs);
+  const double free_ns = sums_[part::free] / (sums_.attempts + profile_.further_keys -
+                                              profile_.contended + profile_.handoffs);
   const double release_ns = median_ns(r_, series::release);
   const std::string acquire = rough_time(*lone_acquire_ns_),
                     release = rough_time(*lone_release_ns_);
@@ -156,6 +174,7 @@ bottleneck wait_analysis::hot_key() const {
   const std::string share = whole_percent(key_share());
   // Shorter holds cannot help if there are hardly any.
   if (10 * blocked_ns < wait_ns_) return {"unknown", {"bottleneck_unheld_keys", {share}}};
+  if (auto blamed = long_operation(r_)) return {.kind = "hot_key", .advice = std::move(*blamed)};
   if (hottest == profile_.keys.end() || 2 * static_cast<double>(hottest->blocked_ns) < blocked_ns) {
     return {.kind = "hot_key", .advice = {"bottleneck_hot_keys", {share}}};
   }

@@ -115,7 +115,9 @@ class run_evidence {
     const double gap_s = static_cast<double>(gap_ns) / 1e9;
     const bool has_failures = count("/counts/attempts") > count("/counts/granted");
     const bool is_explained =
-        !at("/faults").empty() || 2 * count("/durations/hold/max_ns") > gap_ns;
+        !at("/faults").empty() || 2 * count("/durations/hold/max_ns") > gap_ns ||
+        !at("/deadlocks").is_null() ||
+        at("/verdict/bottleneck/message/id") == "bottleneck_second_connection";
     if (!is_complete() || !has_failures || is_explained || gap_s < 1) return std::nullopt;
     return gap_s;
   }
@@ -129,6 +131,8 @@ class run_evidence {
                      .why = saved_message(worst)});
     } else if (at("/verdict/progress/state") == "stuck") {
       found_.refute(kind::progress, "a key could not be acquired although no client held it");
+    } else if (at("/standby/holder_died") == true && at("/standby/takeover_ns").is_null()) {
+      found_.leave_open(kind::progress, {"verdict_no_takeover", {}});
     } else if (is_complete() && count("/counts/granted") == 0) {
       found_.leave_open(kind::progress, "no attempt was granted");
     } else if (const std::optional<double> gap_s = unexplained_gap_s()) {
@@ -189,8 +193,23 @@ class run_evidence {
         at("/faults"), [](const auto& fault) { return fault.value("kind", "") != "kill_holder"; });
     if (const auto lost = lost_locks(); lost && !may_lose_locks)
       found_.refute(kind::advisory, *lost);
-    if (!at("/faults").empty()) return;
+    if (!at("/deadlocks").is_null()) found_.refute(kind::advisory, {"verdict_deadlocks", {}});
+    if (!at("/faults").empty() || !at("/standby").is_null()) return;
     if (const auto unserved = unserved_clients()) found_.refute(kind::advisory, *unserved);
+    for (const auto& operation : at("/operations")) read_operation(operation);
+  }
+
+  // A rare operation can fail every time and barely lower the total.
+  void read_operation(const nlohmann::ordered_json& operation) {
+    const std::string name = operation.at("name");
+    const auto& success = operation.at("success_rate");
+    if (success.is_null()) {
+      found_.leave_open(kind::advisory, {"verdict_absent_operation", {name}});
+    } else if (success < least_usual_success) {
+      const double percent = std::floor(100 * success.get<double>());
+      found_.refute(kind::advisory,
+                    {"verdict_few_of_operation", {name, fmt::format("{:.0f}", percent)}});
+    }
   }
 
   std::optional<message> lost_locks() const {

@@ -94,8 +94,11 @@ int measure_run(const context& c, const run_options& g, runner& runs, const plan
                                  ? usual_target(c.known, plan.job)
                                  : target_for(g.required_target(), is_own_client(plan.job.lock));
   runs.check(plan.job, target);
-  if (!g.load.duration.empty() && !plan.job.stages.empty()) {
-    print_message("lockmark: warning: --duration has no effect, because the job's stages set it");
+  check_limit_operations(limits, plan.job);
+  if (!g.load.duration.empty() && (!plan.job.stages.empty() || plan.job.burst > 0)) {
+    print_message(
+        fmt::format("lockmark: warning: --duration has no effect, because the job's {} it",
+                    plan.job.burst > 0 ? "burst sets" : "stages set"));
   }
 
   run_request request;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "harness/config/connections.hpp"
+#include "harness/config/operations.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -42,6 +43,11 @@ std::string describe_stages(const job& j) {
 }
 
 std::string load_of(const job& j) {
+  if (j.burst > 0) {
+    return fmt::format("A burst of {} requests {}, with {}.", j.burst,
+                       j.rate ? "at " + config::print_rate(*j.rate) : "at once",
+                       j.sizes_clients ? "a client for each" : clients_of(j));
+  }
   if (!j.trace_file.empty())
     return fmt::format("Replay of {} at {:g} times its recorded speed, with {}.", j.trace_file,
                        j.trace_speed, clients_of(j));
@@ -73,23 +79,33 @@ std::string load_of(const job& j) {
   return "";
 }
 
-std::string keys_of(const job& j) {
-  const std::string keys = config::print_key_choice(j.keys);
+std::string keys_of(const job& j, const config::operation& o) {
+  const std::string keys = config::print_key_choice(o.keys);
+  const std::string set = o.key_set.empty() ? "" : " in the key set " + o.key_set;
+  if (o.keys_per_attempt > 1) {
+    return fmt::format("Each attempt draws {} keys from {}{}, and takes them in {} order.",
+                       o.keys_per_attempt, keys, set,
+                       config::text_form<config::key_ordering>::print(o.key_order));
+  }
   if (!j.trace_file.empty()) return "Each key in the trace is mapped to a key of the run.";
   if (keys == "unique") return "Each attempt uses a new key.";
-  if (keys == "one") return "All clients compete for the same key.";
+  if (keys == "one") return fmt::format("All clients compete for the same key{}.", set);
   if (keys == "own") return "Each client uses a different key.";
-  return fmt::format("Each attempt draws its key from {}.", keys);
+  return fmt::format("Each attempt draws its key from {}{}.", keys, set);
 }
 
-std::string attempt_of(const job& j) {
-  const std::string hold = config::print_distribution(j.hold);
-  std::string text = j.hold.always_zero() ? "A client releases the lock as soon as it is granted"
+std::string attempt_of(const job& j, const config::operation& o) {
+  const std::string hold = config::print_distribution(o.hold);
+  std::string text = o.hold.always_zero() ? "A client releases the lock as soon as it is granted"
                                           : fmt::format("A client holds the lock for {}", hold);
   if (!j.trace_file.empty()) text += ", unless the trace has a hold time for the request";
+  if (j.work != work_pool::none) {
+    text += fmt::format(", after a query on a second connection from {} pool",
+                        j.work == work_pool::same ? "the same" : "another");
+  }
   text += fmt::format(
       ". An attempt times out after {}. If the lock uses a lease, the lease lasts {}{}",
-      print_duration(j.wait), print_duration(j.lease), j.renew ? " and is renewed" : "");
+      print_duration(o.wait), print_duration(j.lease), j.renew ? " and is renewed" : "");
   if (j.read_share > 0)
     text += fmt::format(". {:g} % of attempts take the read lock", 100 * j.read_share);
   return text;
@@ -130,6 +146,7 @@ std::string measurement_of(const job& j) {
 
 std::string time_of(const job& j) {
   if (!j.trace_file.empty()) return "The run lasts as long as the replay.";
+  if (j.burst > 0) return "The run lasts until the last request has ended.";
   std::vector<std::string> parts;
   if (j.floor.count() > 0) {
     parts.push_back(fmt::format("{} to measure lockmark's own overhead", print_duration(j.floor)));
@@ -157,8 +174,12 @@ std::string explained(const named_job& named, const std::string& idea) {
   std::string text = fmt::format("{}{}{}\n", named.name, idea.empty() ? "" : ": ", idea);
   if (!j.lock.empty()) text += fmt::format("lock     {}\n", j.lock);
   text += fmt::format("load     {}\n", load_of(j));
-  text += fmt::format("keys     {}\n", keys_of(j));
-  text += fmt::format("attempt  {}.\n", attempt_of(j));
+  for (const config::operation& o : config::operations_of(j)) {
+    if (!o.name.empty())
+      text += fmt::format("mix      {} makes {:.3g} % of the attempts.\n", o.name, 100 * o.share);
+    text += fmt::format("keys     {}\n", keys_of(j, o));
+    text += fmt::format("attempt  {}.\n", attempt_of(j, o));
+  }
   for (const std::string& fault : faults_of(j)) text += fmt::format("fault    {}\n", fault);
   return text + fmt::format("time     {}\n", time_of(j));
 }

@@ -6,6 +6,7 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/config/operations.hpp"
 #include "harness/limits/threshold_check.hpp"
 #include "harness/report/row.hpp"
 #include "harness/run/client_demand.hpp"
@@ -52,6 +53,12 @@ std::vector<gate::threshold> read_limits(const limit_texts& texts) {
     }
   }
   return all;
+}
+
+void check_limit_operations(const std::vector<gate::threshold>& limits, const config::job& job) {
+  for (const gate::threshold& limit : limits) {
+    if (!limit.operation.empty()) config::check_operation(job, limit.operation, limit.name());
+  }
 }
 
 void judge_limits(const std::vector<gate::threshold>& limits, const run::result& r,

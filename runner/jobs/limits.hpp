@@ -18,6 +18,9 @@ struct limit_texts {
 // Throws usage_error that begins with the option.
 std::vector<gate::threshold> read_limits(const limit_texts& texts);
 
+// Throws usage_error if a limit names an operation that the job does not have.
+void check_limit_operations(const std::vector<gate::threshold>& limits, const config::job& job);
+
 // Judges the limits, and adds them and the verdict that follows to `content`, the run.json of `r`.
 // `ended_early`: the run was stopped because it seemed unable to meet a limit.
 void judge_limits(const std::vector<gate::threshold>& limits, const run::result& r,

@@ -15,7 +15,7 @@ std::string new_run_id() {
 }
 
 names names_of(const config::job& job, const std::string& run_id) {
-  return {run_id, key_space::numbered(job.keys.count(job.clients_in_all())), job.prefix};
+  return {run_id, key_space::numbered(job.key_count()), job.prefix};
 }
 
 }  // namespace lockmark::cli

@@ -1,0 +1,88 @@
+// The sections of run.json about special kinds of attempt: mixes, bursts, standby and deadlocks.
+#include "harness/config/operations.hpp"
+#include "harness/result/deadlocks.hpp"
+#include "harness/result/json_values.hpp"
+#include "harness/result/phrases.hpp"
+#include "harness/result/wait_analysis.hpp"
+
+namespace lockmark::run {
+namespace {
+
+json operation_json(const result& r, const config::operation& o, const operation_totals& totals) {
+  const tally& n = totals.counts;
+  json counts{{"attempts", n.attempts()}};
+  for (std::size_t c = 0; c <= static_cast<std::size_t>(counter::dropped); ++c) {
+    counts[std::string(counter_names[c])] = n[static_cast<counter>(c)];
+  }
+  const auto granted = static_cast<double>(n[counter::granted]);
+  const stats::attempts responses{
+      totals.response, static_cast<std::int64_t>(n.due() - n[counter::granted]), o.wait.count()};
+  return {{"name", o.name},
+          {"share", o.share},
+          {"keys_per_attempt", o.keys_per_attempt},
+          {"wait_ns", o.wait.count()},
+          {"counts", std::move(counts)},
+          {"success_rate", ratio(granted, static_cast<double>(n.due()))},
+          {"tps", ratio(granted, r.window_s())},
+          {"samples", n.attempts()},
+          {"response", over_all_attempts(responses, stats::interval_bootstrap{}, r.job.seed)}};
+}
+
+std::string standby_text(const result& r, const std::optional<std::int64_t>& takeover_ns) {
+  if (r.faults.empty()) {
+    return "none, because no fault stopped the holder; add one such as {do: kill, who: holder, at: "
+           "2s}";
+  }
+  if (takeover_ns) {
+    return fmt::format("a standby got the lock {} after the fault",
+                       rough_time(static_cast<double>(*takeover_ns)));
+  }
+  const std::string left = rough_time(1e9 * (r.window_s() - r.faults.front().at_s));
+  return fmt::format("no standby got the lock in the {} after the {}", left,
+                     r.found.orphaned > 0 ? "holder died" : "fault, which the holder survived");
+}
+
+}  // namespace
+
+json operations_section(const result& r) {
+  json all = json::array();
+  if (r.job.operations.empty()) return all;
+  const operation_totals none;
+  for (const config::operation& o : config::operations_of(r.job)) {
+    const std::size_t n = all.size();
+    all.push_back(
+        operation_json(r, o, n < r.totals.operations.size() ? r.totals.operations[n] : none));
+  }
+  return all;
+}
+
+json burst_section(const result& r) {
+  if (r.job.burst == 0) return {};
+  const bool has_ended = r.how == ending::complete && r.attempts() == r.job.burst;
+  return {{"requests", r.job.burst},
+          {"per_s", r.job.rate ? number(r.job.rate->per_second()) : json()},
+          {"length_ns", has_ended ? json(r.window_ns) : json()}};
+}
+
+json standby_section(const result& r) {
+  if (!r.job.is_standby() || r.window_ns <= 0) return {};
+  const auto takeover_ns = r.faults.empty() ? std::nullopt : r.faults.front().recovery_ns;
+  return {{"takeover_ns", takeover_ns ? json(*takeover_ns) : json()},
+          {"holder_died", r.found.orphaned > 0},
+          {"text", standby_text(r, takeover_ns)}};
+}
+
+json deadlocks_section(const result& r) {
+  if (deadlocks_of(r) == 0) return {};
+  json cycle = json::array();
+  for (const waits::deadlock::member& m : r.found.deadlocks.shortest.members) {
+    cycle.push_back(
+        {{"client", m.client}, {"holds", key_name(r, m.holds)}, {"awaits", key_name(r, m.awaits)}});
+  }
+  return {{"cycles", r.found.deadlocks.cycles},
+          {"aborted_attempts", r.totals.deadlock_victims},
+          {"cycle", std::move(cycle)},
+          {"text", describe_deadlocks(r)}};
+}
+
+}  // namespace lockmark::run

@@ -1,0 +1,98 @@
+#include "harness/result/deadlocks.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
+#include "harness/result/phrases.hpp"
+#include "harness/result/wait_analysis.hpp"
+
+namespace lockmark::run {
+namespace {
+
+std::string cycle_text(const result& r, const waits::deadlock& cycle) {
+  constexpr std::size_t most_shown = 4;
+  std::vector<std::string> steps;
+  for (const waits::deadlock::member& m : cycle.members) {
+    if (steps.size() == most_shown) {
+      steps.push_back(fmt::format("and so on, through {} clients", cycle.members.size()));
+      break;
+    }
+    steps.push_back(fmt::format("client {} held {} and waited for {}", m.client,
+                                key_name(r, m.holds), key_name(r, m.awaits)));
+  }
+  return joined(steps, {}, "; ");
+}
+
+// A shared server also counts the deadlocks of other programs, so the run must show an effect.
+std::optional<bottleneck> counted_by_server(const result& r) {
+  constexpr std::uint64_t fewest = 3;
+  std::uint64_t deadlocks = 0;
+  for (const auto& [name, count] : r.server) deadlocks += name.ends_with("deadlocks") ? count : 0;
+  const auto names_one = [](const error_counts::entry& e) {
+    return lower_case(e.text).find("deadlock") != std::string::npos;
+  };
+  const bool was_noticed = std::ranges::any_of(r.totals.errors.texts, names_one) ||
+                           std::ranges::any_of(r.logged_errors.texts, names_one);
+  const bool are_frequent = deadlocks >= fewest && 100 * deadlocks >= r.grants_in_all;
+  if (!are_frequent && (deadlocks == 0 || !was_noticed)) return std::nullopt;
+  return bottleneck{"deadlock", {"bottleneck_deadlocks", {fmt::to_string(deadlocks)}}};
+}
+
+}  // namespace
+
+std::uint64_t deadlocks_of(const result& r) {
+  return std::max(r.found.deadlocks.cycles, r.totals.deadlock_victims);
+}
+
+std::string describe_deadlocks(const result& r) {
+  const waits::deadlocks& found = r.found.deadlocks;
+  const std::string aborted =
+      fmt::format("the server aborted {}", counted(r.totals.deadlock_victims, "attempt"));
+  if (found.cycles > 0) {
+    return fmt::format("{}{}. For example, {}. Take the keys in sorted order (key_order: sorted)",
+                       counted(found.cycles, "cycle"),
+                       r.totals.deadlock_victims > 0 ? ", and " + aborted : "",
+                       cycle_text(r, found.shortest));
+  }
+  if (found_in(r.job.options, "rows") != "on_demand") {
+    return aborted +
+           ", although no clients waited for each other's keys, so it locks more than those";
+  }
+  if (found_in(r.job.options, "isolation") == "read_committed") {
+    return aborted +
+           " while clients inserted the same missing row. Create the rows first "
+           "(options.rows: existing)";
+  }
+  return aborted +
+         ". Reading a missing row locks the gap around it, which blocks other inserts. "
+         "Use options.isolation: read_committed, or create the rows first";
+}
+
+// A cycle keeps at least two clients waiting until one of them gives up.
+std::optional<bottleneck> find_deadlocks(const result& r, double busy_ns) {
+  const std::uint64_t deadlocks = deadlocks_of(r);
+  if (deadlocks == 0) return counted_by_server(r);
+  const std::uint64_t timed_out = std::min(deadlocks, r.totals.counts[counter::refused_deadline]);
+  const double lost_ns =
+      2 * static_cast<double>(timed_out) * static_cast<double>(r.job.shortest_wait().count());
+  if (100 * deadlocks < r.attempts() && 10 * lost_ns < busy_ns) return std::nullopt;
+  return bottleneck{"deadlock", {"bottleneck_deadlocked", {fmt::to_string(deadlocks)}}};
+}
+
+// The wait for the second connection matters once it outweighs the time that the job means to hold
+// its keys.
+std::optional<bottleneck> find_starved_holders(const result& r) {
+  const auto waited_ns = static_cast<double>(r.totals.work_pool_wait_ns);
+  const auto held_ns = static_cast<double>(r.totals[series::hold].sum_ns());
+  const bool is_notable = waited_ns > held_ns && 10 * waited_ns > static_cast<double>(r.window_ns);
+  if (r.job.work != work_pool::same || !is_notable) return std::nullopt;
+  return bottleneck{"pool",
+                    {"bottleneck_second_connection",
+                     {whole_percent(waited_ns / (waited_ns + held_ns)),
+                      fmt::to_string(r.job.connections.pool_size)}}};
+}
+
+}  // namespace lockmark::run
