@@ -9,7 +9,9 @@
 
 #include "harness/base/files.hpp"
 #include "harness/base/input_file.hpp"
+#include "harness/base/lists.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/config/operations.hpp"
 #include "harness/config/quantity.hpp"
 #include "harness/config/redaction.hpp"
 #include "harness/result/result_json.hpp"
@@ -64,7 +66,34 @@ bool suits_short_blocks(const gate_options& g, const gate_plan& plan) {
   });
 }
 
+// The job without what only one side sets.
+config::job common_job(const gate_options& g, const gate_plan& plan) {
+  config::job job = plan.job.draft();
+  for (const std::string& setting : plan.job.assignments(g, {})) config::apply_set(job, setting);
+  return job;
+}
+
+// The attempts that a block needs for the limits and metrics that name an operation.
+int samples_for_operations(const gate_options& g, const gate_plan& plan) {
+  const config::job job = common_job(g, plan);
+  double most = 0;
+  const auto need = [&](const std::string& operation, const std::string& metric,
+                        const std::string& where) {
+    if (operation.empty()) return;
+    const int of_its_own =
+        metric.find("p9") == std::string::npos ? samples_for_median : samples_for_p99;
+    most = std::max(most, 1.5 * of_its_own / config::check_operation(job, operation, where).share);
+  };
+  for (const gate::threshold& limit : plan.limits)
+    need(limit.operation, limit.figure, limit.name());
+  for (const std::string& name : g.compared)
+    need(std::string(gate::operation_in(name)), name, "--metrics");
+  return static_cast<int>(std::min(most, 1e9));
+}
+
 std::vector<std::string> stop_settings(const gate_options& g, const gate_plan& plan) {
+  const int for_operations = samples_for_operations(g, plan);
+  if (g.block.empty() && common_job(g, plan).is_standby()) return {};
   if (!g.block.empty()) {
     const auto block = config::parse_duration(g.block);
     if (!block) throw usage_error("--block: {}", block.error().sentence);
@@ -91,23 +120,25 @@ std::vector<std::string> stop_settings(const gate_options& g, const gate_plan& p
   if (needs_more && !g.quick) length = 6s;
   // A block that ends before its faults do is INVALID.
   if (injects_faults(g, plan.job)) length = std::max<duration>(6s, plan.job.draft().stop_duration);
-  return {fmt::format("stop.samples={}", needs_p99 ? samples_for_p99 : samples_for_median),
+  return {fmt::format("stop.samples={}",
+                      std::max(for_operations, needs_p99 ? samples_for_p99 : samples_for_median)),
           "stop.duration=" + config::print_duration(length),
           "stop.at_most=" + config::print_duration(std::max<duration>(18s, length))};
 }
 
-void check_metric(const char* option, const std::string& name) {
-  const auto known = gate::known_metrics(true);
+void check_metric(const char* option, const std::string& name, const config::job& job) {
+  const auto known = gate::metrics_of(job, true);
   if (std::ranges::find(known, name, &gate::metric::name) != known.end()) return;
   throw usage_error("{}: unknown metric {}; choose from {}", option, config::in_quotes(name),
-                    gate::known_metric_names());
+                    joined(known, &gate::metric::name));
 }
 
-std::map<std::string, double> tolerances(const std::vector<std::string>& texts) {
+std::map<std::string, double> tolerances(const std::vector<std::string>& texts,
+                                         const config::job& job) {
   std::map<std::string, double> all;
   for (const std::string& text : texts) {
     const auto equals = std::min(text.find('='), text.size());
-    check_metric("--tolerate", text.substr(0, equals));
+    check_metric("--tolerate", text.substr(0, equals), job);
     std::string share = text.substr(std::min(equals + 1, text.size()));
     if (share.ends_with('%')) share.pop_back();
     const auto percent = config::parse_number(share);
@@ -187,13 +218,15 @@ gate_plan plan_of(gate_options& g) {
   if (plan.has_short_blocks) read_sides();
   add_cooldown(plan);
   choose_processes(g, plan);
+  const config::job job = plan.job.resolve({}, {.defaults = plan.candidate.set});
   for (const std::string& name : g.compared) {
-    check_metric("--metrics", name);
+    check_metric("--metrics", name, job);
     plan.metrics.push_back({name});
   }
   // The p99 of one second is mostly noise, and rests on few attempts.
-  if (g.quick && g.compared.empty()) plan.left_out = {"acquire_p99"};
-  plan.tolerated = tolerances(g.tolerated);
+  const bool is_small_burst = job.burst > 0 && job.burst < samples_for_p99;
+  if ((g.quick || is_small_burst) && g.compared.empty()) plan.left_out = {"acquire_p99"};
+  plan.tolerated = tolerances(g.tolerated, job);
   plan.seed = seed_option(g).value_or(std::random_device{}());
   return plan;
 }

@@ -4,7 +4,7 @@ lockmark_library(lm_table OPTIMIZE Og
     comparison/findings.cpp comparison/overview.cpp comparison/side_by_side.cpp
     comparison/sweep.cpp comparison/sweep_verdicts.cpp
     comparison/topologies.cpp rows/closing.cpp rows/columns.cpp rows/footnotes.cpp rows/language.cpp
-    rows/pull_request.cpp rows/table.cpp
+    rows/operations.cpp rows/pull_request.cpp rows/table.cpp
   USES lm_runner)
 lockmark_test(table_unit_test
   SOURCES sweep_test.cpp table_lines_test.cpp comparison/comparison_test.cpp

@@ -122,12 +122,13 @@ report::layout table_options::layout() const {
   if (!preset.empty()) return report::layout::topologies;
   if (!sweep_text.empty()) return report::layout::sweep;
   // Other clients, keys or rates would contradict the headings of the overview.
-  const bool reshapes_jobs = !load.clients.empty() || !load.keys.empty() || !load.rate.empty() ||
-                             !load.stages.empty() ||
-                             std::ranges::any_of(set, [](const std::string& s) {
-                               return s.starts_with("keys=") || s.starts_with("load.clients=") ||
-                                      s.starts_with("load.instances=");
-                             });
+  const bool reshapes_jobs =
+      !load.clients.empty() || !load.keys.empty() || !load.rate.empty() || !load.stages.empty() ||
+      std::ranges::any_of(set, [](const std::string& s) {
+        return s.starts_with("keys=") || s.starts_with("load.clients=") ||
+               s.starts_with("load.instances=") || s.starts_with("load.burst=") ||
+               s.starts_with("keys_per_attempt=") || s.starts_with("operations.");
+      });
   return full || !scenarios.empty() || reshapes_jobs ? report::layout::by_scenario
                                                      : report::layout::overview;
 }

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "harness/base/lists.hpp"
+#include "harness/config/operations.hpp"
 #include "harness/report/text.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "harness/run/run_job.hpp"
@@ -32,16 +33,30 @@ std::vector<message> workload_clauses(const config::job& job, const std::string&
   }
   if (!job.trace_file.empty()) {
     add("trace.file", "load_trace", {});
+  } else if (!job.operations.empty()) {
+    add("operations", "load_operations",
+        {joined(config::operations_of(job), &config::operation::name)});
+    if (job.arrives_by_rate() && job.rate)
+      add("rate", "load_rate", {report::rate_text(run::offered_per_s(job))});
   } else {
     const bool has_one_key = job.keys.kind == config::key_choice::shape::one;
     add("keys", has_one_key ? "load_one_key" : "load_keys", {config::print_key_choice(job.keys)});
-    if (job.arrives_by_rate())
+    if (job.keys_per_attempt > 1) {
+      add("keys_per_attempt", "load_keys_per_attempt", {std::to_string(job.keys_per_attempt)});
+      add("key_order", "load_key_order",
+          {config::text_form<config::key_ordering>::print(job.key_order)});
+    }
+    if (run::offered_per_s(job) > 0)
       add("rate", job.stages.empty() ? "load_rate" : "load_stages",
           {report::rate_text(run::offered_per_s(job))});
     add("hold", "load_hold", {config::print_distribution(job.hold)});
   }
   if (!job.think.always_zero()) add("think", "load_think", {config::print_distribution(job.think)});
-  if (clients > 1) add("wait", "load_wait", {config::print_duration(job.wait)});
+  if (job.burst > 0) add("burst", "load_burst", {std::to_string(job.burst)});
+  if (job.work != work_pool::none)
+    add("work", "load_work", {config::text_form<work_pool>::print(job.work)});
+  if (clients > 1 && job.operations.empty())
+    add("wait", "load_wait", {config::print_duration(job.wait)});
   if (job.rtt > duration::zero()) add("rtt", "load_rtt", {config::print_duration(job.rtt)});
   if (!job.faults.empty()) add("faults", "load_faults", {});
   if (!swept.empty()) add("", "load_swept", {swept});

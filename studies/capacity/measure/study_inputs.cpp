@@ -45,6 +45,21 @@ void check_study(const config::job& job, const std::string& name, const settings
     throw usage_error("job {}: a capacity search cannot inject faults; remove them from the job",
                       name);
   }
+  // The queueing model has one key for each request, and one distribution of hold times.
+  for (const auto& [key, is_set] :
+       {std::pair{"operations", !job.operations.empty()},
+        std::pair{"keys_per_attempt", job.keys_per_attempt > 1},
+        std::pair{"work", job.work != work_pool::none}, std::pair{"load.burst", job.burst > 0}}) {
+    if (!is_set) continue;
+    throw usage_error(
+        "job {}: a capacity search cannot model {}; to test chosen loads instead, use lockmark "
+        "table "
+        "with --sweep {} and --require",
+        name, key,
+        job.burst > 0 ? "load.burst=100,1000"
+        : job.rate    ? "load.rate=100/s,200/s"
+                      : "load.clients=4,16");
+  }
   for (const objective& o : s.objectives) {
     if (o.limit_ns < job.wait.count()) continue;
     throw usage_error(

@@ -103,7 +103,7 @@ void gate_bench::start(used_side& side) {
   if (plan_.in_process) return;
   side.process = std::make_unique<side_process>(gate_run_request{
       side.what, plan_.job_argument, side.where->url, runner_.folder().path(), plan_.agents});
-  // Stages and traces begin with their process.
+  // Stages, traces and bursts begin with their process.
   if (side.job.job.has_timeline()) side.process->restart_for_each_block();
 }
 
@@ -175,7 +175,11 @@ std::string gate_bench::flaw_of(const report::recorded_run& run, const used_side
     if (session_) {
       gate::block_of(metrics_, run, who);
     } else {
-      gate::measured_by(candidates_for_comparison(), false, run, who);
+      std::vector<gate::metric> needed = candidates_for_comparison();
+      std::erase_if(needed, [](const gate::metric& m) {
+        return !m.is_required && !gate::operation_in(m.name).empty();
+      });
+      gate::measured_by(needed, false, run, who);
     }
   } catch (const usage_error& e) {
     return e.what();

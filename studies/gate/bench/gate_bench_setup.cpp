@@ -5,7 +5,9 @@
 #include <fstream>
 
 #include "harness/base/lists.hpp"
+#include "harness/report/operations.hpp"
 #include "harness/report/row.hpp"
+#include "harness/stats/confidence.hpp"
 #include "harness/stats/median.hpp"
 #include "studies/gate/bench/gate_bench.hpp"
 #include "studies/gate/decision/latencies.hpp"
@@ -33,6 +35,28 @@ gate::side_identity identity_of_stored(const std::vector<stored_run>& all) {
   return first;
 }
 
+// The number of an operation's attempts varies from block to block, so a metric needs twice as many
+// as its minimum.
+void drop_rare_operations(std::vector<gate::metric>& metrics,
+                          std::initializer_list<const report::recorded_run*> runs,
+                          std::vector<std::string>& notes) {
+  std::vector<std::string> dropped;
+  std::erase_if(metrics, [&](const gate::metric& m) {
+    const std::string_view operation = gate::operation_in(m.name);
+    if (operation.empty() || m.is_required) return false;
+    const auto needed = 2 * stats::samples_needed(std::max(0.5, gate::figure_of(m.name).q));
+    const bool is_rare = std::ranges::any_of(runs, [&](const report::recorded_run* run) {
+      return report::operation_of(*run, operation).content.at("samples") < needed;
+    });
+    if (is_rare) dropped.push_back(m.name);
+    return is_rare;
+  });
+  if (dropped.empty()) return;
+  notes.push_back(fmt::format(
+      "not compared, because a block has too few such attempts: {}; use longer blocks (--block)",
+      joined(dropped)));
+}
+
 }  // namespace
 
 // A pooled metric follows its typical metric, unless the user names it.
@@ -43,12 +67,13 @@ std::vector<gate::metric> gate_bench::candidates_for_comparison() const {
     return std::ranges::count(plan_.metrics, name, &gate::metric::name) > 0;
   };
   std::vector<gate::metric> all;
-  for (gate::metric& m : gate::known_metrics(alone)) {
+  for (gate::metric& m : gate::metrics_of(candidate_.job.job, alone)) {
     const std::string typical(gate::typical_name(m.name));
     m.is_required = is_named(m.name);
     if (!plan_.metrics.empty() && !m.is_required && !is_named(typical)) continue;
-    if (std::ranges::count(plan_.left_out, typical) > 0) continue;
-    for (const std::string& name : {typical, m.name}) {
+    const std::string bare = typical.substr(typical.find('.') + 1);
+    if (std::ranges::count(plan_.left_out, bare) > 0) continue;
+    for (const std::string& name : {bare, typical, m.name}) {
       if (plan_.tolerated.contains(name)) m.tolerated = plan_.tolerated.at(name);
     }
     m.shares_server = plan_.stored.empty() && baseline_.what.target == candidate_.what.target;
@@ -60,8 +85,16 @@ std::vector<gate::metric> gate_bench::candidates_for_comparison() const {
 void gate_bench::choose_metrics(const report::recorded_run& baseline,
                                 const report::recorded_run& candidate) {
   const bool by_name = !plan_.metrics.empty();
-  metrics_ = gate::measured_by(candidates_for_comparison(), by_name, candidate, "the candidate");
+  metrics_ = candidates_for_comparison();
+  drop_rare_operations(metrics_, {&baseline, &candidate}, notes_);
+  metrics_ = gate::measured_by(metrics_, by_name, candidate, "the candidate");
   metrics_ = gate::measured_by(metrics_, by_name, baseline, "the baseline");
+  if (metrics_.empty()) {
+    throw usage_error(
+        "nothing to compare: the job's holds outlast its runs, so it needs a fault that starts a "
+        "takeover");
+  }
+  if (candidate_.job.job.is_standby()) return;
   const auto lacks_latencies = [](const stored_run& one) {
     return gate::read_latencies(one.run, one.folder).empty();
   };

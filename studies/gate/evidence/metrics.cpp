@@ -8,8 +8,10 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/config/operations.hpp"
 #include "harness/report/caveats.hpp"
 #include "harness/report/formats.hpp"
+#include "harness/report/operations.hpp"
 #include "harness/report/text.hpp"
 #include "harness/stats/confidence.hpp"
 #include "studies/gate/decision/counts.hpp"
@@ -38,6 +40,16 @@ constexpr std::array pooled_metrics{
     pooled_metric{"pooled_p99", "acquire_p99", summary_kind::pooled_tail},
     pooled_metric{"total_throughput", "throughput", summary_kind::total}};
 
+constexpr std::array metrics_by_operation{"acquire_p50", "acquire_p99", "success_rate"};
+constexpr std::string_view takeover_name = "recovery";
+constexpr double tolerated_of_takeover = 0.10;
+
+// The run as a metric sees it.
+report::recorded_run scoped(std::string_view metric, const report::recorded_run& run) {
+  const std::string_view operation = operation_in(metric);
+  return operation.empty() ? run : report::operation_of(run, operation);
+}
+
 // Stand-ins for zero, so that a ratio exists: half an event, or one nanosecond.
 double least_of(const report::figure& f, const json& content) {
   if (f.in == report::unit::share) return 0.5 / content.at("samples").get<double>();
@@ -45,8 +57,9 @@ double least_of(const report::figure& f, const json& content) {
   return 1;
 }
 
-optional_number read(std::string_view metric, const report::recorded_run& run,
+optional_number read(std::string_view metric, const report::recorded_run& whole,
                      std::string_view who) {
+  const report::recorded_run run = scoped(metric, whole);
   const report::figure& f = figure_of(metric);
   const report::reading r = report::read_figure(f, run.content);
   if (r.too_few) {
@@ -111,7 +124,7 @@ value_doubt doubt_of(const metric& m, const report::recorded_run& run, pairing h
   }
   if (d.may_be_better)
     d.why = fmt::format("was limited by the load generator ({})", reasons_of(run));
-  const report::reading r = report::read_figure(f, run.content);
+  const report::reading r = report::read_figure(f, scoped(m.name, run).content);
   d.may_be_worse = r.censored;
   if (r.censored) {
     d.why = fmt::format("has only a lower bound ({}), because too many attempts were not granted",
@@ -146,12 +159,45 @@ std::vector<metric> known_metrics(bool counts_are_exact) {
   return all;
 }
 
+std::string_view operation_in(std::string_view metric) {
+  const std::size_t dot = metric.find('.');
+  return dot == std::string_view::npos ? "" : metric.substr(0, dot);
+}
+
+std::optional<metric> metric_named(std::string_view name) {
+  if (name == takeover_name)
+    return metric{.name = std::string(name), .tolerated = tolerated_of_takeover};
+  const std::string_view operation = operation_in(name);
+  const std::string_view bare = name.substr(operation.empty() ? 0 : operation.size() + 1);
+  if (!operation.empty() && std::ranges::count(metrics_by_operation, bare) == 0)
+    return std::nullopt;
+  for (metric& m : known_metrics(true)) {
+    if (m.name != bare) continue;
+    m.name = name;
+    return m;
+  }
+  return std::nullopt;
+}
+
+// A standby job has too few attempts for any other metric.
+std::vector<metric> metrics_of(const config::job& job, bool counts_are_exact) {
+  if (job.is_standby()) return {*metric_named(takeover_name)};
+  std::vector<metric> all = known_metrics(counts_are_exact);
+  if (job.operations.empty()) return all;
+  for (const config::operation& o : config::operations_of(job)) {
+    for (const char* name : metrics_by_operation) all.push_back(*metric_named(o.name + "." + name));
+  }
+  return all;
+}
+
 std::string_view typical_name(std::string_view metric) {
   const auto* const pooled = std::ranges::find(pooled_metrics, metric, &pooled_metric::name);
   return pooled == pooled_metrics.end() ? metric : pooled->typical;
 }
 
 const report::figure& figure_of(std::string_view metric) {
+  if (metric == takeover_name) return report::known_figure(takeover_name);
+  metric.remove_prefix(metric.find('.') + 1);
   return *std::ranges::find(report::figures(), typical_name(metric),
                             [](const report::figure& f) { return f.gate.name; });
 }
@@ -161,8 +207,9 @@ std::string known_metric_names() {
 }
 
 bool nobody_waits(const config::job& job) {
-  const bool alone = job.keys.is_private() || job.clients_in_all() == 1;
-  return alone && !job.renew && job.faults.empty();
+  const bool alone = job.has_private_keys() || job.clients_in_all() == 1;
+  // The cost of a mix depends on which operations were drawn.
+  return alone && !job.renew && job.faults.empty() && job.operations.empty();
 }
 
 std::optional<double> value_of(std::string_view metric, const report::recorded_run& run,

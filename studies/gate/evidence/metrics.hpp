@@ -18,11 +18,21 @@ namespace lockmark::gate {
 // chance decides how often a client asks.
 std::vector<metric> known_metrics(bool counts_are_exact);
 
+// A metric that only some jobs have: "recovery" after a fault, or one of an operation, such as
+// "checkout.acquire_p99". Also finds the known metrics.
+std::optional<metric> metric_named(std::string_view name);
+
+// "checkout" of "checkout.acquire_p99"; empty for a metric of all attempts.
+std::string_view operation_in(std::string_view metric);
+
+// The metrics of a job, in display order.
+std::vector<metric> metrics_of(const config::job& job, bool counts_are_exact);
+
 // The metric whose blocks a pooled metric combines: "acquire_p99" for "pooled_p99". Any other name
 // is returned unchanged.
 std::string_view typical_name(std::string_view metric);
 
-// REQUIRES: the name of a known metric.
+// REQUIRES: metric_named() finds it.
 const report::figure& figure_of(std::string_view metric);
 
 // "acquire_p50, acquire_p99, ..."

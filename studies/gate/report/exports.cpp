@@ -25,7 +25,7 @@ std::string otava_field(std::string text) {
 }
 
 bool is_latency(const metric& m) {
-  return m.name.ends_with("_p50") || m.name.ends_with("_p99");
+  return m.name.ends_with("_p50") || m.name.ends_with("_p99") || m.name == "recovery";
 }
 
 // Bencher rejects a parameter of more than 64 bytes.

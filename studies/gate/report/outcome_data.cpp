@@ -157,9 +157,8 @@ resource_comparison resource_in(const json& j, const std::string& file) {
 finding finding_in(const json& j, const std::string& file) {
   finding f;
   f.of = {j.at("name"), j.at("higher_is_better"), j.at("tolerated"), j.at("exact")};
-  const std::vector<metric> known = known_metrics(true);
-  const auto same = std::ranges::find(known, f.of.name, &metric::name);
-  if (same == known.end()) report::refuse_result(file, "unknown metric " + f.of.name);
+  const std::optional<metric> same = metric_named(f.of.name);
+  if (!same) report::refuse_result(file, "unknown metric " + f.of.name);
   f.of.summary = same->summary;
   f.how = decision_in(j.at("verdict"), file);
   f.why = optional_text(j.at("why"));

@@ -147,6 +147,7 @@ void fill_comparison(const comparison& c, bool wide, sheet& to) {
     tables.add_all(parts.notes, text_role::note);
   }
   for (sheet_table& table : parts.verdict_tables) to.sections.back().add_table(std::move(table));
+  add_operations(c.rows, to);
   if (c.full && to.made_for != medium::terminal) {
     to.sections.push_back(tps_by_topology(c.rows, to.in));
   }

@@ -24,6 +24,8 @@ class sweep_layout {
     };
     if (std::ranges::any_of(sweep_.rows, has_failed_attempts))
       add_metric("success_rate", "success rate");
+    const auto has_fault = [](const row& r) { return r["recovery"].value.has_value(); };
+    if (std::ranges::any_of(sweep_.rows, has_fault)) add_metric("recovery", "next grant");
     found_.add_notes(to_);
     add_sweep_verdicts(sweep_, found_, to_);
     add_best_at(0);

@@ -92,6 +92,17 @@ void add_json(json& one, const row& r, bool of_verdict) {
   }
 }
 
+json operation_json(const operation_row& o) {
+  const auto value = [](const char* name, const reading& r) {
+    return value_json(known_figure(name), r);
+  };
+  return {{"name", o.name},
+          {"success_rate", value("success_rate", o.success_rate)},
+          {"tps", value("tps", o.tps)},
+          {"samples", value("samples", o.samples)},
+          {"acquire_ns", {{"p50", value("p50", o.p50)}, {"p99", value("p99", o.p99)}}}};
+}
+
 void add_repeats(json& one, const row& r) {
   one["runs"] = r.runs;
   one["rank"] = r.rank ? json(*r.rank) : json();
@@ -128,6 +139,7 @@ std::string table_json(const std::vector<row>& rows, const verdicts::verdict& of
     set_fields(setup_fields(r), one);
     if (!r.sweep.empty()) one["limits"] = limit_lines(r.verdict());
     if (!r.runs.empty()) add_repeats(one, r);
+    for (const operation_row& o : r.operations) one["operations"].push_back(operation_json(o));
     all.push_back(std::move(one));
   }
   return json_document(std::move(all), of_command);
@@ -169,6 +181,7 @@ output output_of_runs(const std::vector<row>& ranked_rows, language in, bool wid
       fill_comment(*rows, to);
     } else {
       to.sections.push_back(metrics_section(*rows, to.made_for, in, wide));
+      add_operations(*rows, to);
     }
   };
   return {.fill = fill,

@@ -26,6 +26,9 @@ output output_of_runs(const std::vector<row>& ranked_rows, language in, bool wid
 sheet_section metrics_section(const std::vector<row>& rows, medium made_for, language in,
                               bool wide);
 
+// Adds a table with a line for each operation, if any row is of a mixed job.
+void add_operations(const std::vector<row>& rows, sheet& to);
+
 // TPS by lock and topology, with one table per scenario.
 sheet_section tps_by_topology(const std::vector<row>& rows, language in);
 

@@ -1,0 +1,49 @@
+// The operations of mixed jobs, as a table below that of the totals.
+#include <algorithm>
+
+#include "harness/base/lists.hpp"
+#include "studies/table/rows/columns.hpp"
+#include "studies/table/rows/table.hpp"
+
+namespace lockmark::report {
+
+void add_operations(const std::vector<row>& rows, sheet& to) {
+  const auto head = [&to](const char* english) { return translated(english, to.in); };
+  sheet_table table{head("Operations"),
+                    {{"", head("lock"), false},
+                     {"", head("operation"), false},
+                     {"", head("samples")},
+                     {"", head("success")},
+                     {"", "TPS"},
+                     {"", "p50"},
+                     {"", "p99"}},
+                    2};
+  const bool names_topology = distinct(rows, &row::topology).size() > 1;
+  const bool names_scenario = distinct(rows, &row::scenario).size() > 1;
+  for (const row& r : rows) {
+    std::string lock = name_with_options(r);
+    if (names_topology) lock += ", " + r.topology;
+    if (names_scenario) lock += ", " + r.scenario;
+    if (!r.sweep.empty()) lock += ", " + r.sweep;
+    if (!r.valid) lock += " (" + head("INVALID") + ")";
+    for (const operation_row& o : r.operations) {
+      const auto cell = [&r](const char* name, const reading& value) {
+        return sheet_cell{cell_text(known_figure(name), value, r.is_bound(known_figure(name)))};
+      };
+      table.rows.push_back({{lock},
+                            {o.name},
+                            cell("samples", o.samples),
+                            cell("success_rate", o.success_rate),
+                            cell("tps", o.tps),
+                            cell("p50", o.p50),
+                            cell("p99", o.p99)});
+    }
+  }
+  if (table.rows.empty()) return;
+  sheet_section& section = to.add_section();
+  section.add_table(std::move(table));
+  if (std::ranges::none_of(rows, [](const row& r) { return r.runs.size() > 1; })) return;
+  section.add({head("The operations are those of the median run."), text_role::note});
+}
+
+}  // namespace lockmark::report
