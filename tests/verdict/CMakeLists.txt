@@ -9,3 +9,5 @@ end_to_end_test(known_systems_test SOURCES ../combinations/python_test.cpp LONG
 end_to_end_test(probe_server_test SOURCES probe_server_test.cpp USES lm_cli LABELS server LONG)
 end_to_end_test(known_causes_test SOURCES ../combinations/python_test.cpp LONG
   DEFINES SCRIPT="tests/verdict/known_causes_test.py" ARGUMENT="Quick" LABELS server)
+end_to_end_test(workloads_test SOURCES ../combinations/python_test.cpp LONG
+  DEFINES SCRIPT="tests/verdict/workloads_test.py" ARGUMENT="Quick" LABELS server)

@@ -1,0 +1,123 @@
+"""The problems of docs/application-workloads.md appear on real servers, and go with their fixes."""
+import sys
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parent / "environments"))
+from support import Case, Servers, main  # noqa: E402
+
+BRIEF = ["--set", "warmup=0s", "--set", "floor=0s"]
+# With two keys, opposite orders meet almost at once.
+TRANSFER = ["transfer", "--keys", "uniform(2)", "--clients", "4", "--set", "guard=register"]
+SORTED = ["--set", "key_order=sorted", "--wait", "10s"]
+
+
+class Quick(Case):
+    def measure(self, *arguments, duration="1s"):
+        """Returns the run, and the output without line breaks."""
+        out = f"out{len(list(self.path.iterdir()))}"
+        length = ["--duration", duration] if duration else []
+        done = self.call("run", *arguments, *BRIEF, *length, "--out", out)
+        self.assertEqual(len(self.runs(out)), 1, done.text)
+        [run] = self.runs(out)
+        self.assertTrue(run["run"]["complete"], done.text)
+        self.assertEqual(run["verdict"]["violations"], 0, done.text)
+        return run, done.text
+
+    def check_transfer(self, *target):
+        run, text = self.measure(*TRANSFER, *target, "--wait", "500ms")
+        self.assertGreater(run["deadlocks"]["cycles"], 0, text)
+        self.assertRegex(text, r"held k(\d) and waited for k(\d); client \d held k\2 and waited")
+        self.assertEqual(run["verdict"]["progress"]["state"], "ok", text)
+        fixed, text = self.measure(*TRANSFER, *target, *SORTED, duration="300ms")
+        self.assertIsNone(fixed["deadlocks"], text)
+        self.assertEqual(fixed["success_rate"], 1, text)
+        return run
+
+    def test_random_orders_deadlock_on_every_backend(self):
+        for backend in ("redis", "zookeeper", "etcd"):
+            with self.subTest(backend), Servers(backend) as servers:
+                self.check_transfer("--on", servers.url)
+
+    def test_a_sql_server_sees_the_deadlock_because_keys_share_a_connection(self):
+        for topology, locks in (("mysql", ("for_update", "get_lock")),
+                                ("postgres?deadlock_timeout=20ms", ("for_update", "advisory"))):
+            with Servers(topology) as servers:
+                for lock in locks:
+                    with self.subTest(lock):
+                        name = f"{topology.partition('?')[0]}/{lock}"
+                        run = self.check_transfer("--on", servers.url, "--lock", name)
+                        self.assertGreater(run["deadlocks"]["aborted_attempts"], 0)
+                        self.assertEqual(run["verdict"]["errors"]["total"], 0)
+
+    def test_an_unchanged_adapter_and_agents_take_several_keys(self):
+        with Servers("redis") as servers:
+            self.check_transfer("--on", servers.url, "--client", HERE / "slow_lock.py")
+            run, text = self.measure("mixed", "--on", servers.url, "--agents", "2")
+            self.assertEqual(sum(o["samples"] for o in run["operations"]), run["samples"], text)
+
+    def test_a_second_connection_from_the_same_pool_starves_the_holder(self):
+        for backend in ("postgres", "mysql"):
+            with self.subTest(backend), Servers(backend) as servers:
+                job = ["contended", "--on", servers.url, "--set", "load.instances=1",
+                       "--clients", "8", "--connections", "pool(4)"]
+                run, text = self.measure(*job, "--set", "work=same_pool", "--wait", "500ms")
+                self.assertIn("Take it from another pool", text)
+                self.assertLess(run["success_rate"], 0.9)
+                fixed, text = self.measure(*job, "--set", "work=other_pool", "--wait", "10s")
+                self.assertEqual(fixed["success_rate"], 1, text)
+
+    def test_rows_on_demand_deadlock_only_with_gap_locks(self):
+        job = ["uncontended", "--set", "options.rows=on_demand", "--wait", "10s"]
+        with Servers("mysql") as servers:
+            mysql = [*job, "--on", servers.url, "--lock", "mysql/for_update", "--keys", "unique"]
+            run, text = self.measure(*mysql)
+            self.assertEqual(run["verdict"]["bottleneck"]["kind"], "deadlock", text)
+            self.assertEqual(run["verdict"]["errors"]["total"], 0, text)
+            fixed, text = self.measure(*mysql, "--set", "options.isolation=read_committed")
+            self.assertEqual(fixed["success_rate"], 1, text)
+        run, text = self.measure(*job, "--on", "local:postgres", "--lock", "postgres/for_update",
+                                 "--keys", "uniform(20)", "--hold", "5ms",
+                                 "--set", "options.isolation=repeatable_read")
+        self.assertEqual(run["success_rate"], 1, text)
+        self.assertTrue(run["verdict"]["held"], text)
+
+    def test_a_burst_gets_its_clients_and_is_drained(self):
+        run, text = self.measure("flash_sale", "--on", "local:redis", "--wait", "60s",
+                                 "--hold", "2ms", duration=None)
+        self.assertEqual(run["counts"]["granted"], 200, text)
+        self.assertEqual(run["run"]["instances"] * run["run"]["clients_per_instance"], 200)
+        self.assertGreaterEqual(run["burst"]["length_ns"], 400_000_000)
+
+    def test_a_standby_takes_over_when_the_lease_ends(self):
+        run, text = self.measure("standby", "--on", "local:redis", "--lease", "3s",
+                                 "--set", "faults.1.at=500ms", duration="5s")
+        self.assertIn("a standby got the lock", text)
+        self.assertGreater(run["standby"]["takeover_ns"], 1e9)
+
+    def test_limits_cover_each_operation(self):
+        job = ["run", "mixed", "--on", "memory:", *BRIEF, "--duration", "1s",
+               "--set", "operations.batch.weight=10", "--set", "operations.batch.hold=5ms"]
+        done = self.call(*job, "--require", "batch.samples>100")
+        self.assertRegex(done.text, r"batch.samples (was|>100 was not confirmed)")
+        self.assertNotEqual(done.returncode, 0, done.text)
+        done = self.call(*job, "--require", "checkout.success_rate>50%")
+        self.assertIn("checkout.success_rate>50% was met", done.text)
+
+    def test_a_job_that_cannot_run_is_refused_before_any_load(self):
+        for arguments, expected in (
+                (["run", "mixed", "--require", "chekout.p99<1s"], 'unknown operation "chekout"'),
+                (["gate", "mixed", "--candidate", "seed=2", "--fail", "x.p99>1s"], "unknown operation"),
+                (["run", "mixed", "--set", "operations.batch.weight=0"], "must be above 0"),
+                (["run", "transfer", "--keys", "one"], "cannot take 2 different keys"),
+                (["run", "transfer", "--set", "workload=mutex"], "takes one key"),
+                (["run", "transfer", "--lock", "memory/optimistic"], "is optimistic"),
+                (["capacity", "mixed", "--slo", "p99<20ms"], "cannot model operations")):
+            done = self.call(*arguments, "--on", "memory:", "--out", "out")
+            self.assertEqual(done.returncode, 2, done.text)
+            self.assertIn(expected, done.text)
+        self.assertEqual(self.runs("out"), [])
+
+
+if __name__ == "__main__":
+    main()
