@@ -91,7 +91,8 @@ arrival_load arrival_load_of(const config::job& job, std::uint32_t holders) {
 arrival_load load_behind_long_holds(const config::job& job) {
   arrival_load load = arrival_load_of(job, 0);
   for (const config::operation& o : config::operations_of(job)) {
-    load.hold_s = std::max(load.hold_s, std::min(2 * mean_seconds(o.hold), to_seconds(job.longest_wait())));
+    load.hold_s =
+        std::max(load.hold_s, std::min(2 * mean_seconds(o.hold), to_seconds(job.longest_wait())));
   }
   return load;
 }
