@@ -112,6 +112,8 @@ update_folder() {
     logged make_client >>"$log"
     [ "$status" -eq 0 ] || explain_failure
     echo "$title $version" >"$to/version"
+    # lockmark refuses a library option that is not in this list, which the adapter would ignore.
+    inputs | grep -aoE '"[a-z_]+"' | sort -u >"$to/words"
     echo "$fingerprint" >"$to/fingerprint"
     rm -rf "$folder"
     mv "$to" "$folder"

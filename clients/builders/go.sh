@@ -23,6 +23,14 @@ use_etcd_3_4() {
   module=go.etcd.io/etcd
 }
 
+# Removes the options that this version of redsync lacks. The adapter then refuses them.
+drop_missing_options() {
+  local library
+  library=$(go list -m -f '{{.Dir}}' "$module")
+  grep -q 'func WithFailFast' "$library"/*.go || rm fail_fast.go
+  grep -q 'func WithTimeoutFactor' "$library"/*.go || rm timeout_factor.go
+}
+
 build_other_version() {
   local module_version=$version tags=
   copy "$here/go/$name" "$to/source"
@@ -37,6 +45,7 @@ build_other_version() {
   then
     tags=goredis8
   fi
+  if [ "$name" = redsync ]; then drop_missing_options; fi
   go build -mod=mod -tags "$tags" -o "$to/$name" . ||
     fail "the adapter does not compile against $title $version"
   [ "$(go list -mod=mod -m -f '{{.Version}}' "$module")" = "v$module_version" ] ||

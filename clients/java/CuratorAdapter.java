@@ -47,7 +47,9 @@ public final class CuratorAdapter extends Adapter<Object> {
         .connectString(String.join(",", setup.hosts))
         .sessionTimeoutMs((int) setup.sessionTimeout.toMillis())
         .connectionTimeoutMs(connectMillis)
-        .retryPolicy(new ExponentialBackoffRetry(1000, 3));
+        .retryPolicy(new ExponentialBackoffRetry(
+            number("base_sleep", 1000), number("max_retries", 3),
+            number("max_sleep", Integer.MAX_VALUE)));
     if (!setup.password.isEmpty()) {
       String login = setup.user + ":" + setup.password;
       builder.authorization("digest", login.getBytes(StandardCharsets.UTF_8));
@@ -66,6 +68,11 @@ public final class CuratorAdapter extends Adapter<Object> {
     if (Set.of("mutex", "read", "write").contains(kind)) setup.features.add("reentrant");
     if (kind.equals("mutex")) setup.features.add("fair");
     if (kind.equals("write")) setup.features.add("shared mode");
+  }
+
+  // A count, or a duration in milliseconds.
+  private int number(String option, int preset) {
+    return Integer.parseInt(setup.option(option, String.valueOf(preset)).replace("ms", ""));
   }
 
   @Override

@@ -24,6 +24,7 @@ final class RedissonConfig {
     Config config = file.isEmpty() ? preset(setup) : load(file);
     BaseConfig<?> servers = serversOf(config);
     setAddresses(servers, setup);
+    new RedissonOptions(setup).applyTo(config, servers);
     // Redisson 4 logs a warning for some of these setters, so call them only if necessary.
     boolean anonymous =
         (setup.user + setup.password + setup.sentinelUser + setup.sentinelPassword).isEmpty();

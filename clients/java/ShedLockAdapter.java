@@ -56,10 +56,14 @@ public final class ShedLockAdapter extends Adapter<SimpleLock> {
     setup.version = "ShedLock " + versionOf(JdbcTemplateLockProvider.class);
   }
 
+  private int poolSize() {
+    return Integer.parseInt(setup.option("pool_size", String.valueOf(Math.max(1, setup.clients))));
+  }
+
   private void useMySql(String hosts) throws Exception {
     MariaDbPoolDataSource mariadb = new MariaDbPoolDataSource();
     mariadb.setUrl("jdbc:mariadb://" + hosts + "?minPoolSize=1&maxPoolSize="
-        + Math.max(1, setup.clients)
+        + poolSize()
         + "&connectTimeout=" + Math.max(500, setup.connectTimeout.toMillis()));
     mariadb.setUser(setup.user);
     mariadb.setPassword(setup.password);
@@ -86,7 +90,7 @@ public final class ShedLockAdapter extends Adapter<SimpleLock> {
     config.setUsername(setup.user);
     config.setPassword(setup.password);
     config.setMinimumIdle(1);
-    config.setMaximumPoolSize(Math.max(1, setup.clients));
+    config.setMaximumPoolSize(poolSize());
     config.setConnectionTimeout(Math.max(500, setup.connectTimeout.toMillis()));
     pool = new HikariDataSource(config);
     execute("CREATE TABLE IF NOT EXISTS " + table + "(name text COLLATE \"C\" PRIMARY KEY,"

@@ -1,7 +1,8 @@
-// Spring Integration's RedisLockRegistry with Lettuce's default settings. The process has one
-// registry, as an application does, so its clients queue for a local lock before they ask Redis.
+// Spring Integration's RedisLockRegistry with Lettuce. The process has one registry, as an
+// application does, so its clients queue for a local lock before they ask Redis.
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.time.Duration;
 import java.util.ConcurrentModificationException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -26,13 +27,15 @@ public final class SpringAdapter extends Adapter<SpringAdapter.Hold> {
   public static void main(String[] args) { new SpringAdapter().run(); }
 
   @Override
-  public void connect(Setup setup) {
+  public void connect(Setup setup) throws ReflectiveOperationException {
     String type = setup.option("type", "spin");
     var server = new RedisStandaloneConfiguration(setup.host, setup.port);
     if (!setup.path.isEmpty()) server.setDatabase(Integer.parseInt(setup.path));
     if (!setup.user.isEmpty()) server.setUsername(setup.user);
     if (!setup.password.isEmpty()) server.setPassword(setup.password);
     var client = LettuceClientConfiguration.builder();
+    String timeout = setup.option("command_timeout", "");
+    if (!timeout.isEmpty()) client.commandTimeout(duration(timeout));
     if (setup.tls) {
       var tls = client.useSsl();
       if (!setup.tlsVerify) tls.disablePeerVerification();
@@ -50,13 +53,31 @@ public final class SpringAdapter extends Adapter<SpringAdapter.Hold> {
     }
   }
 
-  private RedisLockRegistry registry(Setup setup, String type) {
+  private RedisLockRegistry registry(Setup setup, String type) throws ReflectiveOperationException {
     // The registry puts a colon between its name and the key.
     String name = setup.prefix.substring(0, setup.prefix.length() - 1);
     var registry = new RedisLockRegistry(connections, name, setup.lease.toMillis());
     registry.setRedisLockType(
         type.equals("pubsub") ? RedisLockType.PUB_SUB_LOCK : RedisLockType.SPIN_LOCK);
+    String capacity = setup.option("cache_capacity", "");
+    if (!capacity.isEmpty()) registry.setCacheCapacity(Integer.parseInt(capacity));
+    String idle = setup.option("idle_between_tries", "");
+    if (!idle.isEmpty()) setIdleBetweenTries(registry, duration(idle));
     return registry;
+  }
+
+  private static void setIdleBetweenTries(RedisLockRegistry registry, Duration idle)
+      throws ReflectiveOperationException {
+    try {
+      registry.getClass().getMethod("setIdleBetweenTries", Duration.class).invoke(registry, idle);
+    } catch (NoSuchMethodException olderVersion) {
+      throw new IllegalArgumentException("options.idle_between_tries: this version of Spring "
+          + "Integration has no setIdleBetweenTries; remove the option, or use spring@7.2.1");
+    }
+  }
+
+  private static Duration duration(String millis) {
+    return Duration.ofMillis(Long.parseLong(millis.replace("ms", "")));
   }
 
   @Override

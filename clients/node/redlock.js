@@ -122,6 +122,21 @@ async function checkAttempts() {
   }
 }
 
+// lockmark has checked the values, and gives durations in milliseconds, as in "200ms".
+function settingsIn(options) {
+  const names = {
+    retryCount: "retry_count",
+    retryDelay: "retry_delay",
+    retryJitter: "retry_jitter",
+    driftFactor: "drift_factor",
+  };
+  const settings = ownRetries ? {} : { retryCount: 0 };
+  for (const [setting, option] of Object.entries(names)) {
+    if (options[option]) settings[setting] = parseFloat(options[option]);
+  }
+  return settings;
+}
+
 function granted(lock, call) {
   call.handle = lock;
   call.valid = lock.expiration - Date.now();
@@ -132,8 +147,9 @@ lockmark.run({
   async connect(setup) {
     ownRetries = setup.options.retries !== "off";
     nodes = setup.hosts.map((address) => connectTo(address, setup));
-    AcquireAttempt = attemptsOn(new Redlock(nodes, { retryCount: ownRetries ? UNLIMITED : 0 }));
-    OtherAttempt = attemptsOn(new Redlock(nodes, ownRetries ? {} : { retryCount: 0 }));
+    const settings = settingsIn(setup.options);
+    AcquireAttempt = attemptsOn(new Redlock(nodes, { retryCount: UNLIMITED, ...settings }));
+    OtherAttempt = attemptsOn(new Redlock(nodes, settings));
     await checkAttempts();
     await reachMajority(setup);
     setup.version = `node-redlock ${versionOf("redlock")}, ioredis ${versionOf("ioredis")}`;

@@ -22,6 +22,22 @@ class CuratorsLock(Lock):
     _NODE_NAME = "-lock-"
 
 
+def retry_options(setup: lockmark.Setup) -> dict[str, object]:
+    """Lock.acquire has a private retry policy, so these apply to reconnects and releases."""
+    tries, delay, longest = map(setup.options.get, ("max_tries", "retry_delay", "retry_max_delay"))
+    if not (tries or delay or longest):
+        return {}
+    # The fallbacks are the defaults of KazooClient, which differ from those of KazooRetry.
+    pauses = {
+        "delay": int(delay[:-2]) / 1000 if delay else 0.1,
+        "max_delay": int(longest[:-2]) / 1000 if longest else 3600,
+    }
+    return {
+        "connection_retry": {"max_tries": None, **pauses},
+        "command_retry": {"max_tries": int(tries) if tries else None, **pauses},
+    }
+
+
 class Kazoo(lockmark.Adapter):
     def connect(self, setup: lockmark.Setup) -> None:
         self.setup = setup
@@ -32,6 +48,7 @@ class Kazoo(lockmark.Adapter):
             hosts=",".join(setup.hosts) + setup.path,
             timeout=max(1.0, setup.session_timeout),
             auth_data=login if setup.password else None,
+            **retry_options(setup),
         )
         if setup.options.get("nodes") != "kazoo":
             self.check_node_names()

@@ -2,7 +2,7 @@ find_package(OpenSSL REQUIRED)
 lockmark_library(lm_exec OPTIMIZE O2
   SOURCES exec.cpp driver.cpp session.cpp link.cpp wire.cpp wire_read.cpp child.cpp
     adapter_access.cpp adapter_log.cpp adapter_output.cpp call_failures.cpp cycle_wire.cpp
-    cycles.cpp handshake_warnings.cpp plain_report.cpp
+    cycles.cpp handshake_warnings.cpp library_options.cpp plain_report.cpp
   USES lm_fingerprint lm_async lm_base lm_config fmt::fmt nlohmann_json::nlohmann_json)
 lockmark_library(lm_fingerprint OPTIMIZE Og
   SOURCES sources/adapter_dependencies.cpp sources/adapter_files.cpp sources/code_digest.cpp
@@ -25,7 +25,7 @@ lockmark_generated(lm_fingerprint scripts ${CMAKE_CURRENT_BINARY_DIR}/generated/
 
 lockmark_test_library(lm_exec_readme SOURCES testing/readme.cpp USES fmt::fmt)
 lockmark_test(exec_unit_test SOURCES wire_test.cpp link_test.cpp session_test.cpp driver_test.cpp
-    adapter_mistakes_test.cpp cycle_wire_test.cpp
+    adapter_mistakes_test.cpp cycle_wire_test.cpp library_options_test.cpp
   USES lm_exec lm_exec_readme LABELS unit threaded)
 lockmark_test(exec_fingerprint_test SOURCES sources/adapter_dependencies_test.cpp
     sources/fingerprint_test.cpp

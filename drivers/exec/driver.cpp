@@ -10,6 +10,7 @@
 
 #include "drivers/backends.hpp"
 #include "drivers/exec/handshake_warnings.hpp"
+#include "drivers/exec/library_options.hpp"
 #include "drivers/exec/session.hpp"
 #include "harness/async/credentials.hpp"
 #include "harness/base/redact.hpp"
@@ -222,6 +223,9 @@ task<std::vector<finding>> exec_driver::preflight(loop&, demand load, time_point
   std::vector<finding> found;
   for (const std::string& text : warnings_) {
     found.push_back({false, fmt::format("{}: {}", name(), text)});
+  }
+  if (const auto warning = retries_cut_short(what_.lock, setup_.options, load.wait)) {
+    found.push_back({false, *warning});
   }
   if (!what_.may_have.empty() && !missing.empty()) {
     found.push_back(

@@ -8,6 +8,7 @@
 #include "drivers/backends.hpp"
 #include "drivers/exec/adapter_access.hpp"
 #include "drivers/exec/driver.hpp"
+#include "drivers/exec/library_options.hpp"
 #include "drivers/exec/sources/fingerprint.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
@@ -201,11 +202,14 @@ constexpr real_client spring_registry{"spring", "redis rediss", true};
 template <const real_client& client>
 std::unique_ptr<driver> make_real(const driver_setup& setup) {
   check_file(setup.options, "config");
-  recipe what{.lock = fmt::format("exec/{}", client.name),
+  const std::string lock = fmt::format("exec/{}", client.name);
+  check_library_options(lock, setup.options);
+  recipe what{.lock = lock,
               .argv = {find_adapter(client.name, found_in(setup.options, "version"))},
               .schemes = words_in(client.schemes, " "),
               .has = {}};
   what.has_public_argv = true;
+  check_adapter_knows(lock, setup.options, what.argv.front());
   check_adapter_access(what.lock, setup.target, client.has_tls);
   return make_driver(setup, std::move(what));
 }
@@ -468,6 +472,7 @@ std::vector<lock_kind> kinds() {
   };
   for (lock_kind& lock : all) {
     lock.leaves_data = true;
+    for (const lock_option& o : library_options(lock.name)) lock.options.push_back(o);
     if (!lock.takes_any_option) lock.options.push_back(version_option);
   }
   return with_connections(

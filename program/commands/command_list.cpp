@@ -4,7 +4,9 @@
 #include <nlohmann/json.hpp>
 #include <ranges>
 
+#include "drivers/exec/library_options.hpp"
 #include "harness/base/glob.hpp"
+#include "harness/base/lists.hpp"
 #include "program/options/commands.hpp"
 #include "program/options/declare.hpp"
 #include "runner/console/wrap.hpp"
@@ -100,7 +102,21 @@ void print_markdown(const std::vector<const lock_kind*>& locks) {
   }
 }
 
-void print_text(const std::vector<const lock_kind*>& locks) {
+// The list of all locks only names the options of their libraries.
+void print_options(const lock_kind& lock, bool is_selection) {
+  const auto brief = is_selection ? std::vector<lock_option>{} : exec::library_options(lock.name);
+  for (const lock_option& o : lock.options) {
+    if (std::ranges::count(brief, o.name, &lock_option::name) > 0) continue;
+    const std::string preset = o.preset.empty() ? "" : fmt::format("; default {}", o.preset);
+    print_columns(
+        fmt::format("{:<25}    options.{}: {} ({}{})\n", "", o.name, o.help, o.values, preset));
+  }
+  if (brief.empty()) return;
+  print_columns(fmt::format("{:<25}    library options: {} (see lockmark list {})\n", "",
+                            joined(brief, &lock_option::name), lock.name));
+}
+
+void print_text(const std::vector<const lock_kind*>& locks, bool is_selection) {
   for (const lock_kind* lock : locks) {
     print_columns(fmt::format("{:<25}  {}\n", lock->name, lock->summary));
     print_columns(fmt::format("{:<25}    runs on: {}; safety: {}; features: {}\n", "",
@@ -110,10 +126,7 @@ void print_text(const std::vector<const lock_kind*>& locks) {
           fmt::format("{:<25}    acquire and release take {} commands in {} round trips\n", "",
                       lock->cost.commands, lock->cost.round_trips));
     }
-    for (const lock_option& o : lock->options) {
-      print_columns(fmt::format("{:<25}    options.{}: {} ({}; default {})\n", "", o.name, o.help,
-                                o.values, o.preset));
-    }
+    print_options(*lock, is_selection);
   }
 }
 
@@ -133,7 +146,7 @@ command_action list_command(CLI::App& app, const context& c) {
     } else if (g->format == "md") {
       print_markdown(locks);
     } else {
-      print_text(locks);
+      print_text(locks, !g->locks.empty());
       if (locks.size() < known.locks().size()) return 0;
       fmt::print("\nWorkloads:\n");
       for (const workload_kind& w : known.workloads())

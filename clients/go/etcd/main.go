@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"reflect"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
@@ -45,8 +46,12 @@ func (l *library) connect(setup *lockmark.Setup) (err error) {
 		return errors.New("cannot read the fencing token from Mutex.IsOwner in " + setup.Version +
 			"; use etcd@3.7.0 or earlier")
 	}
+	// An option that is not set gives zero, which is the library's default.
+	pingAfter, _ := time.ParseDuration(setup.Options["keepalive_time"])
+	pingTimeout, _ := time.ParseDuration(setup.Options["keepalive_timeout"])
 	l.etcd, err = clientv3.New(clientv3.Config{Endpoints: setup.Hosts,
-		Username: setup.User, Password: setup.Password, DialTimeout: setup.ConnectTimeout})
+		Username: setup.User, Password: setup.Password, DialTimeout: setup.ConnectTimeout,
+		DialKeepAliveTime: pingAfter, DialKeepAliveTimeout: pingTimeout})
 	if err != nil {
 		return err
 	}

@@ -1,5 +1,6 @@
 // go-pglock's session-level advisory locks. The process has one sql.DB, and each client has one
-// connection per key, as the library requires.
+// connection per key, as the library requires. With the option pool_size, a client returns its
+// connection to the pool after each hold.
 package main
 
 import (
@@ -8,7 +9,9 @@ import (
 	"errors"
 	"hash/fnv"
 	"net/url"
+	"strconv"
 	"sync"
+	"time"
 
 	"github.com/allisson/go-pglock/v3"
 	_ "github.com/lib/pq"
@@ -28,9 +31,10 @@ type connection struct {
 }
 
 type library struct {
-	setup *lockmark.Setup
-	db    *sql.DB
-	locks sync.Map // the *connection of each place, held or not
+	setup    *lockmark.Setup
+	db       *sql.DB
+	locks    sync.Map // the *connection of each place, held or not
+	isPooled bool
 }
 
 // idOf is the number that postgres/advisory locks for this key: see advisory_id() in
@@ -59,6 +63,11 @@ func (l *library) connect(setup *lockmark.Setup) (err error) {
 	// The library's Close returns the connection to the pool with its locks. Without idle
 	// connections, the pool closes it.
 	l.db.SetMaxIdleConns(-1)
+	if size, err := strconv.Atoi(setup.Options["pool_size"]); err == nil {
+		l.isPooled = true
+		l.db.SetMaxOpenConns(size)
+		l.db.SetMaxIdleConns(size)
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), setup.ConnectTimeout)
 	defer cancel()
 	return l.db.PingContext(ctx)
@@ -69,7 +78,8 @@ func (l *library) lockOf(ctx context.Context, call *lockmark.Call) (*connection,
 		return lock.(*connection), nil
 	}
 	lock, err := pglock.NewLock(ctx, idOf(l.setup.Prefix, l.setup.Run, call.Key), l.db)
-	if errors.Is(err, context.Canceled) {
+	isPoolBusy := l.isPooled && errors.Is(err, context.DeadlineExceeded)
+	if isPoolBusy || errors.Is(err, context.Canceled) {
 		return nil, err
 	} else if err != nil {
 		return nil, lockmark.Refused("unavailable")
@@ -81,10 +91,21 @@ func (l *library) lockOf(ctx context.Context, call *lockmark.Call) (*connection,
 
 // discard closes a lock whose connection is no longer usable, which ends its holds.
 func (l *library) discard(lock *connection, call *lockmark.Call) {
+	if l.isPooled {
+		// A connection that still works returns to the pool, so it must not keep any grant.
+		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+		defer cancel()
+		for left := len(lock.holds) + 1; left > 0 && lock.Unlock(ctx) == nil; left-- {
+		}
+	}
 	for _, hold := range lock.holds {
 		hold.Lost()
 	}
 	lock.holds = nil
+	l.close(lock, call)
+}
+
+func (l *library) close(lock *connection, call *lockmark.Call) {
 	lock.Close()
 	at := place{call.Client, call.Key}
 	if current, _ := l.locks.Load(at); current == lock {
@@ -96,7 +117,9 @@ func (l *library) acquire(ctx context.Context, call *lockmark.Call) (lockmark.Ha
 	ctx, cancel := context.WithTimeout(ctx, call.Wait)
 	defer cancel()
 	lock, err := l.lockOf(ctx, call)
-	if err != nil {
+	if errors.Is(err, context.DeadlineExceeded) {
+		return nil, nil // the pool had no free connection
+	} else if err != nil {
 		return nil, err
 	}
 	// lib/pq closes the connection when the context ends, even if it then reports success.
@@ -121,6 +144,8 @@ func (l *library) release(ctx context.Context, h lockmark.Handle, c *lockmark.Ca
 	err := lock.Unlock(ctx)
 	if err != nil || ctx.Err() != nil {
 		l.discard(lock, c)
+	} else if l.isPooled && len(lock.holds) == 0 {
+		l.close(lock, c)
 	}
 	if errors.Is(err, sql.ErrConnDone) {
 		return false, nil // an earlier call closed the connection

@@ -28,14 +28,16 @@ type library struct {
 	nodes      []*redisClient
 	locks      *redsync.Redsync
 	ownRetries bool
+	tries      int
+	options    []redsync.Option
 }
 
-func (l *library) connect(setup *lockmark.Setup) error {
+func (l *library) connect(setup *lockmark.Setup) (err error) {
 	db, _ := strconv.Atoi(setup.Path)
 	var pools []redsyncredis.Pool
 	for _, address := range setup.Hosts {
 		options := &redisOptions{Addr: address, Username: setup.User, Password: setup.Password,
-			DB: db, PoolSize: setup.Clients + 1}
+			DB: db, PoolSize: numberOr(setup.Options["pool_size"], setup.Clients+1)}
 		if setup.TLS {
 			options.TLSConfig = &tls.Config{InsecureSkipVerify: !setup.TLSVerify}
 		}
@@ -47,6 +49,10 @@ func (l *library) connect(setup *lockmark.Setup) error {
 	l.ownRetries = setup.Options["retries"] != "off"
 	setup.Version = "redsync " + lockmark.ModuleVersion("github.com/go-redsync/redsync/v4") +
 		", go-redis " + lockmark.ModuleVersion(redisModule)
+	l.tries = numberOr(setup.Options["tries"], math.MaxInt32)
+	if l.options, err = chosenOptions(setup); err != nil {
+		return err
+	}
 	_, setup.Features["validity"] = any(&redsync.Mutex{}).(expiring)
 	setup.Features["cancel"] = true
 	setup.Features["server-side wait"] = l.ownRetries
@@ -94,9 +100,10 @@ func (l *library) acquire(ctx context.Context, call *lockmark.Call) (lockmark.Ha
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, call.Wait)
 		defer cancel()
-		tries = math.MaxInt32
+		tries = l.tries
 	}
-	mutex := l.locks.NewMutex(call.Name, redsync.WithExpiry(call.Lease), redsync.WithTries(tries))
+	options := []redsync.Option{redsync.WithExpiry(call.Lease), redsync.WithTries(tries)}
+	mutex := l.locks.NewMutex(call.Name, append(options, l.options...)...)
 	if err := mutex.LockContext(ctx); err != nil {
 		if ctx.Err() != nil && errors.Is(err, ctx.Err()) {
 			return nil, nil
