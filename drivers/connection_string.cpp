@@ -199,7 +199,10 @@ config::parsed<translation> translate(std::string_view text) {
     const auto colon = std::min(text.find(':'), text.size());
     const std::string url = lower_case(text.substr(0, colon)).append(text.substr(colon));
     if (url.starts_with("tcp://")) return any_server(url);
-    if (const auto target = as_target_url(url)) return translation{url, *target};
+    if (const auto target = as_target_url(url)) {
+      // The settings of local servers are part of their name, so they need one spelling and order.
+      return translation{target->scheme == "local" ? target->redacted() : url, *target};
+    }
     if (text.size() > longest_string) throw usage_error("is longer than {} bytes", longest_string);
     if (text.find('\0') != text.npos) throw usage_error("contains a NUL byte");
     return from_foreign_syntax(text);

@@ -17,6 +17,7 @@
 #include "deploy/local/directory.hpp"
 #include "deploy/local/keeper.hpp"
 #include "deploy/local/process.hpp"
+#include "deploy/local/server_settings.hpp"
 
 namespace lockmark::local {
 namespace {
@@ -145,8 +146,13 @@ cluster cluster::start(const topology& what, options with) {
   running->name = what.name;
   keepers.reset();
   cluster result{std::move(running)};  // from here on its destructor cleans up
-  if (with.between) result.state_->put_between(with.between);
-  result.state_->receive();
+  try {
+    if (with.between) result.state_->put_between(with.between);
+    result.state_->receive();
+  } catch (const start_error& error) {
+    throw blame_settings(what.name, error);
+  }
+  confirm_settings(result.info());
   return result;
 }
 

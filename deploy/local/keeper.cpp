@@ -18,6 +18,7 @@
 
 #include "deploy/local/error.hpp"
 #include "deploy/local/keeper_process.hpp"
+#include "deploy/local/server_settings.hpp"
 #include "harness/base/syscalls.hpp"
 
 namespace lockmark::local {
@@ -53,7 +54,7 @@ keeper::keeper(topology what, options with, unique_fd& control)
       ports_(with_.port),
       control_(control),
       signals_(watch_signals()),
-      directory_(topology_.name) {}
+      directory_(without_settings(topology_.name)) {}
 
 // Every exit calls stop_all() first: when the owner gets a report, nothing is left running.
 void keeper::run() {

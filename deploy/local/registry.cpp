@@ -14,6 +14,7 @@
 
 #include "deploy/local/directory.hpp"
 #include "deploy/local/process.hpp"
+#include "deploy/local/server_settings.hpp"
 #include "harness/base/files.hpp"
 
 namespace lockmark::local {
@@ -64,7 +65,7 @@ fs::path registry::default_directory() {
 }
 
 registry::registry(fs::path state_directory) : directory_(std::move(state_directory)) {
-  struct stat status {};
+  struct stat status{};
   if (mkdir(directory_.c_str(), 0700) != 0 && errno != EEXIST) {
     throw start_error(fmt::format("cannot create the directory {}: {}", directory_.string(),
                                   std::strerror(errno)));
@@ -98,7 +99,9 @@ std::vector<cluster_info> registry::down(std::string_view name) {
   const unique_fd held = lock();
   std::vector<cluster_info> stopped = living();
   if (!name.empty()) {
-    std::erase_if(stopped, [&](const cluster_info& each) { return each.topology != name; });
+    std::erase_if(stopped, [&](const cluster_info& each) {
+      return each.topology != name && without_settings(each.topology) != name;
+    });
     if (stopped.empty()) throw start_error(fmt::format("{} is not running", name));
   }
   for (const cluster_info& each : stopped) {
@@ -140,7 +143,10 @@ std::vector<cluster_info> registry::living() {
 }
 
 fs::path registry::file(std::string_view topology) const {
-  return directory_ / fmt::format("{}.json", topology);
+  const std::string_view plain = without_settings(topology);
+  if (plain == topology) return directory_ / fmt::format("{}.json", topology);
+  // Settings can be longer than a file name.
+  return directory_ / fmt::format("{}-{:x}.json", plain, std::hash<std::string_view>{}(topology));
 }
 
 // One command at a time; held until the descriptor is closed.

@@ -9,6 +9,7 @@
 namespace lockmark::local {
 
 struct server_counter;  // state_counts.hpp
+struct setting_rules;   // server_settings.hpp
 
 // The local servers of one backend.
 struct server_kind {
@@ -28,6 +29,7 @@ struct server_kind {
   // For its topologies of several servers. See roles.hpp.
   bool elects_leader = false;
   bool can_partition = false;
+  const setting_rules* settings = nullptr;  // null: its servers take no settings
 };
 
 // Empty if the topology belongs to no backend. drivers/local_servers.cpp defines this function and

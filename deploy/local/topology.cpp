@@ -5,6 +5,7 @@
 #include <random>
 
 #include "deploy/local/error.hpp"
+#include "deploy/local/server_settings.hpp"
 #include "deploy/local/servers.hpp"
 #include "deploy/local/versions.hpp"
 #include "harness/base/lists.hpp"
@@ -12,6 +13,9 @@
 namespace lockmark::local {
 
 topology find_topology(std::string_view name) {
+  if (const auto plain = without_settings(name); plain != name) {
+    return with_settings(find_topology(plain), name);
+  }
   if (name.find('@') != name.npos) return topology_of_version(name, servers_folder());
   const std::vector<topology> all = topologies();
   const auto found = std::ranges::find(all, name, &topology::name);

@@ -9,6 +9,7 @@
 #include <sstream>
 
 #include "deploy/local/error.hpp"
+#include "deploy/local/server_settings.hpp"
 #include "deploy/local/servers.hpp"
 #include "deploy/local/settings.hpp"
 #include "harness/base/lists.hpp"
@@ -29,6 +30,7 @@ struct parts {
   std::string product, form, version;
 
   explicit parts(std::string_view name) {
+    name = without_settings(name);
     const std::size_t at = std::min(name.find('@'), name.size());
     if (at < name.size()) version = name.substr(at + 1);
     name = name.substr(0, at);

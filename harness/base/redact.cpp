@@ -104,7 +104,8 @@ bool names_a_secret(std::string_view name) {
   }
   std::string lower(name);
   std::ranges::transform(lower, lower.begin(), [](unsigned char c) { return std::tolower(c); });
-  for (const char* word : {"pass", "pwd", "secret", "token", "credential", "apikey", "api_key"}) {
+  for (const char* word : {"pass", "pwd", "secret", "token", "credential", "apikey", "api_key",
+                           "masterauth", "primaryauth"}) {
     if (lower.find(word) != std::string::npos) return true;
   }
   return false;

@@ -2,11 +2,12 @@ lockmark_library(lm_config OPTIMIZE O1
   SOURCES
     access.cpp call.cpp distribution.cpp job.cpp key_choice.cpp option.cpp
     parsed.cpp quantity.cpp redaction.cpp retry_policy.cpp settings.cpp target.cpp
-    connections.cpp operations.cpp pasted_yaml.cpp stages.cpp target_reader.cpp url.cpp
+    connections.cpp local_settings.cpp operations.cpp pasted_yaml.cpp stages.cpp target_reader.cpp
+    url.cpp
   USES lm_base lm_time lm_schemes lm_faults fmt::fmt yaml-cpp)
 lockmark_test(config_test
   SOURCES
-    access_test.cpp distribution_test.cpp job_test.cpp key_choice_test.cpp
+    access_test.cpp distribution_test.cpp job_test.cpp key_choice_test.cpp local_settings_test.cpp
     quantity_test.cpp redaction_test.cpp retry_policy_test.cpp target_test.cpp
     operations_test.cpp settings_test.cpp stages_test.cpp url_test.cpp
   USES lm_config LABELS unit)

@@ -4,6 +4,7 @@
 
 #include "harness/base/redact.hpp"
 #include "harness/base/url_text.hpp"
+#include "harness/config/local_settings.hpp"
 #include "harness/config/scheme.hpp"
 
 namespace lockmark::config {
@@ -70,9 +71,10 @@ std::string shown_authority(const target& t, const part_printer& printer) {
 
 // Network targets have only known names. Of others, a value is shown only if it is plain text.
 std::string shown_query(const target& t, const part_printer& printer) {
+  const std::string_view plain_marks = t.scheme == "local" ? setting_marks : unreserved;
   std::string text;
   for (const auto& [name, value] : t.query) {
-    const bool known = !t.hosts.empty() || all_of(value, unreserved);
+    const bool known = !t.hosts.empty() || all_of(value, plain_marks);
     const bool secret = names_a_secret(name) || !known;
     // The file "secret.txt" may well contain the password "secret".
     const bool is_source = !t.hosts.empty() && name == "password-file";

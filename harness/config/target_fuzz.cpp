@@ -35,6 +35,13 @@ void check_shown(const target& t, bool once) {
       t.password.size() >= 4 && t.password.find_first_of("*@:,/?=&") == t.path.npos;
   assert(!one_part || t.scheme == "exec" || behind.find(t.password) == behind.npos);
   const auto again = parse_target(shown);
+  // --resume reads the settings of local servers back from the shown form.
+  if (t.scheme == "local") {
+    assert(again && again->query == t.query);
+    for (const auto& [name, value] : t.query) {
+      assert((name + value).find_first_of("\n\r/\\'\"$;#") == std::string::npos);
+    }
+  }
   // A target with a password, or text that could be one, is shown in part only.
   const bool hides = !t.password.empty() || shown.find("***") != shown.npos;
   if (t.scheme == "exec" || !t.query.empty() || hides) return;

@@ -8,6 +8,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/url_text.hpp"
+#include "harness/config/local_settings.hpp"
 #include "harness/config/scheme.hpp"
 
 namespace lockmark::config {
@@ -102,6 +103,9 @@ parsed<target> parse_local(const scheme& rule, std::string_view rest) {
   }
   const auto parameters = split_query(query.value_or(""));
   if (!parameters) return parameters.error();
+  for (const auto& [name, value] : *parameters) {
+    if (auto wrong = needs_name ? setting_problem(name, value) : std::nullopt) return *wrong;
+  }
   target result;
   result.scheme = rule.name;
   result.path = rest;

@@ -52,7 +52,7 @@ provenance read_section(const json& section, const std::string& default_product)
 provenance provenance_of_run(const json& content) {
   const std::string topology = known_text(look(content, {"run", "topology"}));
   provenance p =
-      read_section(look(content, {"provenance"}), topology.substr(0, topology.find('-')));
+      read_section(look(content, {"provenance"}), topology.substr(0, topology.find_first_of("-?")));
   p.started_utc = known_text(look(content, {"run", "started_utc"}));
   const json hosts = look(content, {"hosts"});
   p.relayed = hosts.is_array() && std::ranges::any_of(hosts, [](const json& host) {

@@ -7,6 +7,7 @@
 #include "deploy/local/versions.hpp"
 #include "harness/base/lists.hpp"
 #include "program/options/commands.hpp"
+#include "runner/servers/resolved_target.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -43,7 +44,8 @@ command_action up_command(CLI::App& app, const context&) {
   };
   const auto g = std::make_shared<up_options>();
   app.add_option("topology", g->topology,
-                 "topology to start, such as redis or zookeeper-3, optionally followed by @VERSION")
+                 "topology to start, such as redis or zookeeper-3, optionally followed by @VERSION "
+                 "and ?SETTING=VALUE")
       ->type_name("SERVERS")
       ->required();
   app.footer(known_topologies());
@@ -54,7 +56,7 @@ command_action up_command(CLI::App& app, const context&) {
   return [g] {
     local::options with;
     if (g->port != 0) with.port = g->port;
-    print(local::registry().up(g->topology, with));
+    print(local::registry().up(local_name_of(g->topology), with));
     return 0;
   };
 }
@@ -63,7 +65,7 @@ command_action down_command(CLI::App& app, const context&) {
   const auto topology = std::make_shared<std::string>();
   app.add_option("topology", *topology, "topology to stop (default: all)")->type_name("SERVERS");
   return [topology] {
-    const auto stopped = local::registry().down(*topology);
+    const auto stopped = local::registry().down(local_name_of(*topology));
     for (const local::cluster_info& c : stopped) fmt::print("{} stopped\n", c.topology);
     if (stopped.empty()) fmt::print("no local servers were running\n");
     return 0;

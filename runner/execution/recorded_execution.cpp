@@ -25,7 +25,8 @@ constexpr int later_warmup_divisor = 5;
 
 class recorded_execution {
  public:
-  recorded_execution(const run_request& e, run::setup& s) : request_(e), setup_(s) {
+  recorded_execution(const run_request& e, run::setup& s, const description& settings)
+      : request_(e), setup_(s), settings_(settings) {
     open_folder();
     s.on_interval = [this](const run::interval& i, std::int64_t at_ns) { folder_->add(i, at_ns); };
     if (e.history) keep_history();
@@ -133,9 +134,17 @@ class recorded_execution {
     }
   }
 
+  void add_settings(description& servers) const {
+    for (const auto& setting : settings_) {
+      std::erase_if(servers, [&](const auto& fact) { return fact.first == setting.first; });
+      servers.push_back(setting);
+    }
+  }
+
   // Returns the contents of run.json, even if the file could not be written.
   nlohmann::ordered_json write(run::result& measured) {
     remove_plan();
+    add_settings(measured.server_is);
     try {
       return folder_->finish(measured);
     } catch (const run::write_error& e) {
@@ -161,6 +170,7 @@ class recorded_execution {
 
   const run_request& request_;
   run::setup& setup_;
+  const description& settings_;
   std::unique_ptr<run::run_folder> folder_;
   bool begun_ = false;  // the folder contains more than the job
   bool sent_to_gate_ = false;
@@ -177,8 +187,9 @@ std::filesystem::path run_folder_of(const run_request& e, const std::string& run
   return e.runs / name;
 }
 
-executed run_and_record(const run_request& e, run::setup& s, const real_clock& clock) {
-  return recorded_execution(e, s).run(clock);
+executed run_and_record(const run_request& e, run::setup& s, const description& settings,
+                        const real_clock& clock) {
+  return recorded_execution(e, s, settings).run(clock);
 }
 
 }  // namespace lockmark::cli

@@ -8,7 +8,9 @@ namespace lockmark::cli {
 // The folder of a run, or of its first block.
 std::filesystem::path run_folder_of(const run_request& e, const std::string& run_id);
 
-// Adds the callbacks that write the folder to `s`. Throws as execute() does.
-executed run_and_record(const run_request& e, run::setup& s, const real_clock& clock);
+// Adds the callbacks that write the folder to `s`. `settings` are added to the description of the
+// servers, and replace facts of the same name. Throws as execute() does.
+executed run_and_record(const run_request& e, run::setup& s, const description& settings,
+                        const real_clock& clock);
 
 }  // namespace lockmark::cli

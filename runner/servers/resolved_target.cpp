@@ -2,8 +2,11 @@
 
 #include <fmt/core.h>
 
+#include <cstdlib>
+
 #include "deploy/local/registry.hpp"
 #include "deploy/local/roles.hpp"
+#include "deploy/local/server_settings.hpp"
 #include "deploy/local/versions.hpp"
 #include "drivers/connection_string.hpp"
 #include "harness/base/errors.hpp"
@@ -30,6 +33,8 @@ std::string topology_of(const config::target& t) {
   return form_of(t);
 }
 
+constexpr const char* local_name_variable = "LOCKMARK_GATE_SERVERS";
+
 connection_string::translation parse(const std::string& text) {
   const auto parsed = connection_string::translate(text);
   if (!parsed) throw usage_error("--on: the target {}", parsed.error().sentence);
@@ -52,24 +57,51 @@ resolved_target at(const std::string& url, const std::string& topology) {
 // PGSSLMODE and the like are meant for the user's own servers.
 resolved_target at_local(const std::string& url, const std::string& topology) {
   resolved_target p = at(url, topology);
+  p.local_name = topology;
   if (p.form.starts_with("postgres") && !local::postgres_variables().empty()) {
     p.url += url.find('?') == url.npos ? "?environment=ignore" : "&environment=ignore";
   }
   return p;
 }
 
+// A gate starts local servers itself, and gives its runs only their URL.
+resolved_target at_url(const std::string& url) {
+  const char* const inherited = std::getenv(local_name_variable);
+  const std::string local_name = inherited == nullptr ? "" : inherited;
+  resolved_target p = at(url, local_name);
+  p.local_name = local_name;
+  return p;
+}
+
+std::string local_name_in(const connection_string::translation& given) {
+  return given.url.substr(given.url.find(':') + 1);
+}
+
 }  // namespace
+
+std::string local_name_of(const std::string& topology) {
+  if (local::without_settings(topology) == topology) return topology;
+  const auto given = connection_string::translate("local:" + topology);
+  if (!given) throw usage_error("the topology {}", given.error().sentence);
+  return local_name_in(*given);
+}
+
+std::vector<std::string> settings_environment(const resolved_target& where) {
+  if (local::settings_in(where.local_name).empty()) return {};
+  return {fmt::format("{}={}", local_name_variable, where.local_name)};
+}
 
 resolved_target resolve_target(const std::string& target, const inject::fault_needs& needs,
                                local::options with) {
   const connection_string::translation given = parse(target);
   for (const std::string& note : given.notes) fmt::print(stderr, "note: {}\n", note);
   const config::target& wanted = given.target;
-  if (wanted.scheme != "local") return at(given.url, "");
+  if (wanted.scheme != "local") return at_url(given.url);
+  const std::string name = local_name_in(given);
   const bool parts = needs.links || (needs.partition && local::can_partition(wanted.path));
   for (const local::cluster_info& up : local::registry().status()) {
-    const bool fits = up.topology == wanted.path && !needs.own_servers && !parts;
-    if (fits) return at_local(up.target, wanted.path);
+    const bool fits = up.topology == name && !needs.own_servers && !parts;
+    if (fits) return at_local(up.target, name);
   }
   with.keeps_data = needs.kept_data;
   if (needs.clock_shim) with.clock_shim = inject::clock_shim_path();
@@ -78,16 +110,18 @@ resolved_target resolve_target(const std::string& target, const inject::fault_ne
     between = std::make_unique<inject::server_links>();
     inject::put_between(*between, with);
   }
-  local::cluster own = local::cluster::start(wanted.path, with);
-  resolved_target p = at_local(own.target(), wanted.path);
+  local::cluster own = local::cluster::start(name, with);
+  resolved_target p = at_local(own.target(), name);
   p.between = std::move(between);
   p.own = std::move(own);
   return p;
 }
 
 std::string expected_form(const std::string& target) {
-  const config::target wanted = parse(target).target;
+  const connection_string::translation given = parse(target);
+  const config::target& wanted = given.target;
   if (wanted.scheme != "local") return form_of(wanted);
+  local::check_settings(local_name_in(given));
   constexpr std::string_view tls = "-tls";
   const std::string kind = local::kind_of(wanted.path);
   const bool secured = kind.ends_with(tls);

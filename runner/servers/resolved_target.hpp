@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "deploy/inject/local_injector.hpp"
 #include "deploy/inject/server_links.hpp"
@@ -20,6 +21,8 @@ struct resolved_target {
   // Between those servers, and outlives them: null if no fault cuts links between them.
   std::unique_ptr<inject::server_links> between;
   std::optional<local::cluster> own;  // servers with the lifetime of this target
+  // Of local servers, with their settings: "redis?appendonly=yes". Empty for other targets.
+  std::string local_name;
 };
 
 // Reads "redis://...", "memory:", ... ; starts the servers of "local:NAME", unless `lockmark up`
@@ -29,6 +32,13 @@ resolved_target resolve_target(const std::string& target, const inject::fault_ne
                                local::options with = {});
 
 // The form that resolve_target will return, as far as the name tells; starts nothing.
+// Throws local::start_error for a server setting that lockmark refuses.
 std::string expected_form(const std::string& target);
+
+// The local_name of "local:TOPOLOGY", whose settings may be in any order. Throws usage_error.
+std::string local_name_of(const std::string& topology);
+
+// The variables that tell another lockmark process the settings of the servers at `where.url`.
+std::vector<std::string> settings_environment(const resolved_target& where);
 
 }  // namespace lockmark::cli

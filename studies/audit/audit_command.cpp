@@ -83,7 +83,8 @@ std::string rerun_command(const context& c, const audit_options& g, const std::s
     command += fmt::format(" {} {}", option, shell_word(value));
   };
   if (g.target().starts_with("local:")) {
-    command += " --on " + g.target();
+    const bool has_settings = g.target().find('?') != std::string::npos;
+    command += " --on " + (has_settings ? shell_word(g.target()) : g.target());
   } else {
     add("--on", target_to_rerun(target));
   }

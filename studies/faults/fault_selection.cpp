@@ -40,8 +40,8 @@ std::vector<fault_target> fault_targets(const fault_request& wanted) {
   for (const std::string& given : wanted.targets) {
     const std::string target = target_for(given, has_only_own_clients(wanted));
     fault_target t{config::redacted_argument(target), target, expected_form(target)};
-    if (t.is_local()) t.name = target.substr(target.find(':') + 1);
-    if (t.is_local()) t.topology = t.name.substr(0, t.name.find('@'));
+    if (t.is_local()) t.name = local_name_of(target.substr(target.find(':') + 1));
+    if (t.is_local()) t.topology = t.name.substr(0, t.name.find_first_of("@?"));
     all.push_back(std::move(t));
   }
   for (const local::topology& t : local::topologies()) {

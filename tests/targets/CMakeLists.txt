@@ -1,1 +1,2 @@
 end_to_end_test(pasted_targets_test SOURCES pasted_targets_test.cpp LABELS server)
+end_to_end_test(server_settings_cli_test SOURCES server_settings_cli_test.cpp LABELS server)

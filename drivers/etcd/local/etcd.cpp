@@ -138,7 +138,8 @@ server_kind etcd_servers() {
           .count = count_etcd,
           .with_followers = "etcd-*",
           .leads = etcd_leads,
-          .elects_leader = true};
+          .elects_leader = true,
+          .settings = &etcd_setting_rules};
 }
 
 }  // namespace lockmark::local

@@ -12,4 +12,6 @@ probe etcd_probe();  // of its health, for which it reads from a majority
 // An etcd without its settings.
 server_spec etcd_server(site& where, std::string name);
 
+extern const setting_rules etcd_setting_rules;  // etcd_settings.cpp
+
 }  // namespace lockmark::local

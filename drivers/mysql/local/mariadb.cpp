@@ -162,7 +162,8 @@ server_kind mysql_servers() {
           .leads = mariadb_leads,
           .replicated = "mysql-replicated",
           .fail_over = mariadb_fail_over,
-          .replicate = mariadb_replicate};
+          .replicate = mariadb_replicate,
+          .settings = &mariadb_setting_rules};
 }
 
 }  // namespace lockmark::local

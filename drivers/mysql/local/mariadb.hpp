@@ -48,4 +48,6 @@ std::vector<std::string> mariadb_client(const site& where, const server_spec& se
 promotion mariadb_fail_over(const cluster_info& cluster, std::string_view key);
 bool mariadb_replicate(const cluster_info& cluster, const server_info& server, bool flows);
 
+extern const setting_rules mariadb_setting_rules;  // mariadb_settings.cpp
+
 }  // namespace lockmark::local

@@ -199,7 +199,8 @@ server_kind postgres_servers() {
       .leads = postgres_leads,
       .replicated = "postgres-replicated",
       .fail_over = postgres_fail_over,
-      .replicate = postgres_replicate};
+      .replicate = postgres_replicate,
+      .settings = &postgres_setting_rules};
 }
 
 }  // namespace lockmark::local

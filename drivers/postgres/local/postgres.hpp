@@ -55,4 +55,6 @@ command make_accounts(const site& where, const server_spec& server);
 promotion postgres_fail_over(const cluster_info& cluster, std::string_view key);
 bool postgres_replicate(const cluster_info& cluster, const server_info& server, bool flows);
 
+extern const setting_rules postgres_setting_rules;  // postgres_settings.cpp
+
 }  // namespace lockmark::local

@@ -102,7 +102,8 @@ server_kind redis_servers() {
       .leads = redis_leads,
       .replicated = "redis-sentinel redis-cluster",
       .fail_over = redis_fail_over,
-      .replicate = redis_replicate};
+      .replicate = redis_replicate,
+      .settings = &redis_setting_rules};
 }
 
 }  // namespace lockmark::local

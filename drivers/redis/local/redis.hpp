@@ -23,4 +23,6 @@ command redis_command(site& where, std::string purpose, int port, std::vector<st
 promotion redis_fail_over(const cluster_info& cluster, std::string_view key);
 bool redis_replicate(const cluster_info& cluster, const server_info& server, bool flows);
 
+extern const setting_rules redis_setting_rules;  // redis_settings.cpp
+
 }  // namespace lockmark::local

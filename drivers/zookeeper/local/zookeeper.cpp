@@ -176,7 +176,8 @@ server_kind zookeeper_servers() {
           .with_followers = "zookeeper-[0-9]*",
           .leads = zookeeper_leads,
           .elects_leader = true,
-          .can_partition = true};
+          .can_partition = true,
+          .settings = &zookeeper_setting_rules};
 }
 
 }  // namespace lockmark::local

@@ -8,4 +8,6 @@ namespace lockmark::local {
 // srvr; ready once it reports its mode, which needs a quorum.
 probe zookeeper_probe(std::string tls_folder = "");
 
+extern const setting_rules zookeeper_setting_rules;  // zookeeper_settings.cpp
+
 }  // namespace lockmark::local

@@ -101,8 +101,9 @@ void gate_bench::start(used_side& side) {
   (&side == &candidate_ ? outcome_.candidate : outcome_.baseline) =
       side_text(side.what, planned_name(side.job.job), *side.where);
   if (plan_.in_process) return;
-  side.process = std::make_unique<side_process>(gate_run_request{
-      side.what, plan_.job_argument, side.where->url, runner_.folder().path(), plan_.agents});
+  side.process = std::make_unique<side_process>(
+      gate_run_request{side.what, plan_.job_argument, side.where->url, runner_.folder().path(),
+                       plan_.agents, settings_environment(*side.where)});
   // Stages, traces and bursts begin with their process.
   if (side.job.job.has_timeline()) side.process->restart_for_each_block();
 }

@@ -109,7 +109,8 @@ local::launch launch_of(const gate_run_request& e, const private_job& job,
   what.argv.insert(what.argv.end(), e.arguments.begin(), e.arguments.end());
   what.working_directory = std::filesystem::current_path();
   what.log = log;
-  if (!target.variable.empty()) what.environment = {target.variable};
+  what.environment = e.environment;
+  if (!target.variable.empty()) what.environment.push_back(target.variable);
   return what;
 }
 

@@ -25,10 +25,11 @@ struct run_failure : std::runtime_error {
 
 struct gate_run_request {
   gate_side side;
-  std::string job;                     // as named by the user
-  std::string url;                     // with its password
-  std::filesystem::path runs;          // the parent of the run folder
-  std::vector<std::string> arguments;  // more of them
+  std::string job;                         // as named by the user
+  std::string url;                         // with its password
+  std::filesystem::path runs;              // the parent of the run folder
+  std::vector<std::string> arguments;      // more of them
+  std::vector<std::string> environment{};  // "NAME=VALUE"
 };
 
 class private_job;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "deploy/local/server_settings.hpp"
 #include "harness/base/errors.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/redact.hpp"
@@ -136,7 +137,9 @@ std::string side_text(const gate_side& side, const std::string& lock,
   for (const std::string& word : words_of(side.own)) {
     if (!word.starts_with("lock=")) rest += fmt::format(", {}", word);
   }
-  return fmt::format("{} on {}{}", lock, where.redacted, rest);
+  const bool has_settings = !local::settings_in(where.local_name).empty();
+  return fmt::format("{} on {}{}", lock,
+                     has_settings ? "local:" + where.local_name : where.redacted, rest);
 }
 
 open_url without_password(const std::string& url, bool to_this_lockmark) {
