@@ -60,14 +60,31 @@ public final class ShedLockAdapter extends Adapter<SimpleLock> {
     return Integer.parseInt(setup.option("pool_size", String.valueOf(Math.max(1, setup.clients))));
   }
 
-  private void useMySql(String hosts) throws Exception {
+  private long connectMillis() { return Math.max(500, setup.connectTimeout.toMillis()); }
+
+  private DataSource driverPool(String url) throws Exception {
     MariaDbPoolDataSource mariadb = new MariaDbPoolDataSource();
-    mariadb.setUrl("jdbc:mariadb://" + hosts + "?minPoolSize=1&maxPoolSize="
-        + poolSize()
-        + "&connectTimeout=" + Math.max(500, setup.connectTimeout.toMillis()));
+    mariadb.setUrl(url + "&minPoolSize=1&maxPoolSize=" + poolSize());
     mariadb.setUser(setup.user);
     mariadb.setPassword(setup.password);
-    pool = mariadb;
+    return mariadb;
+  }
+
+  private DataSource hikariPool(String url) {
+    HikariConfig config = new HikariConfig();
+    config.setJdbcUrl(url);
+    config.setUsername(setup.user);
+    config.setPassword(setup.password);
+    config.setMinimumIdle(1);
+    config.setMaximumPoolSize(poolSize());
+    config.setConnectionTimeout(connectMillis());
+    return new HikariDataSource(config);
+  }
+
+  private void useMySql(String hosts) throws Exception {
+    String url = "jdbc:mariadb://" + hosts + "?connectTimeout=" + connectMillis();
+    // The driver's own pool stalls if clients have to wait for its connections.
+    pool = setup.option("pool_size", "").isEmpty() ? driverPool(url) : hikariPool(url);
     execute("CREATE TABLE IF NOT EXISTS " + table + "(name VARCHAR(64) NOT NULL PRIMARY KEY,"
         + " lock_until TIMESTAMP(3) NOT NULL,"
         + " locked_at TIMESTAMP(3) NOT NULL DEFAULT CURRENT_TIMESTAMP(3),"
@@ -85,14 +102,7 @@ public final class ShedLockAdapter extends Adapter<SimpleLock> {
   // which is this program's. The token column belongs to postgres/lease_row.
   private void usePostgres(String hosts) throws Exception {
     TimeZone.setDefault(TimeZone.getTimeZone("UTC"));
-    HikariConfig config = new HikariConfig();
-    config.setJdbcUrl("jdbc:postgresql://" + hosts + "?targetServerType=primary");
-    config.setUsername(setup.user);
-    config.setPassword(setup.password);
-    config.setMinimumIdle(1);
-    config.setMaximumPoolSize(poolSize());
-    config.setConnectionTimeout(Math.max(500, setup.connectTimeout.toMillis()));
-    pool = new HikariDataSource(config);
+    pool = hikariPool("jdbc:postgresql://" + hosts + "?targetServerType=primary");
     execute("CREATE TABLE IF NOT EXISTS " + table + "(name text COLLATE \"C\" PRIMARY KEY,"
         + " lock_until timestamptz NOT NULL, locked_at timestamptz NOT NULL,"
         + " locked_by text NOT NULL, token bigint NOT NULL DEFAULT 0)");

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/report/cause.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/load_text.hpp"
@@ -152,6 +153,23 @@ json excerpt(const json& content, const char* path, std::size_t first) {
   return some;
 }
 
+// The end of the setup line: the options of a shipped client and the settings of local servers.
+std::string chosen_settings(const json& content, const row& r) {
+  std::vector<std::string> options, settings;
+  const json& provenance = content.at("provenance");
+  for (const auto& [name, value] : provenance.at("lock_options").items()) {
+    const bool is_shipped = r.is_external() && !r.is_own_client();
+    if (is_shipped && name != "version") options.push_back(name + "=" + shown(value));
+  }
+  for (const auto& [key, value] : provenance.at("server").items()) {
+    std::string_view name = key;
+    if (!take_prefix(name, "server.setting.")) continue;
+    settings.push_back(fmt::format("{}={}", name, shown(value)));
+  }
+  return (options.empty() ? "" : "; client options: " + joined(options)) +
+         (settings.empty() ? "" : "; server settings: " + joined(settings));
+}
+
 // The content, and what its lines say beyond it.
 json data_of(const json& content, const row& r) {
   constexpr std::size_t examples_shown = 3;
@@ -185,7 +203,7 @@ json data_of(const json& content, const row& r) {
   data["examples"] = std::move(examples);
   if (content.contains("marks") && !content.at("marks").empty()) data["marks"][0]["first"] = true;
   data["safety_is"] = r.declares_safety() ? r.safety_class : "the client declares no safety class";
-  data["origin"] = joined(provenance_lines(r.origin), {}, "; ");
+  data["origin"] = joined(provenance_lines(r.origin), {}, "; ") + chosen_settings(content, r);
   data["cause"] = fault_at_violation(content);
   data["success"] = success_text(content, r);
   data["rate"] = rate_text_of(content, r);

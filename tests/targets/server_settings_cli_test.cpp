@@ -27,6 +27,7 @@ TEST_F(server_settings, are_applied_and_recorded) {
   const ended result =
       load({"run", "one_client", "--on", "local:redis?appendonly=yes&appendfsync=always"});
   ASSERT_THAT(result.status, testing::AnyOf(0, 3)) << result.err;
+  EXPECT_THAT(result.out, HasSubstr("appendfsync=always"));
   const nlohmann::json saved = read_json(only_folder(dir_ / "out") / "run.json");
   EXPECT_EQ(saved.at("run").at("topology"), "redis?appendfsync=always&appendonly=yes");
   const nlohmann::json& server = saved.at("provenance").at("server");
