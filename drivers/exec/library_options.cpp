@@ -11,7 +11,6 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/base/whole_number.hpp"
-#include "harness/config/quantity.hpp"
 
 namespace lockmark::exec {
 namespace {
@@ -156,6 +155,16 @@ constexpr auto polling_libraries = std::to_array<polling>({
     {"exec/spring", "", 0, "idle_between_tries", 100ms},
 });
 
+std::optional<duration> milliseconds_in(std::string_view value) {
+  const auto number = whole_number<std::uint32_t>(value.substr(0, value.find("ms")));
+  if (!number) return std::nullopt;
+  return std::chrono::milliseconds{*number};
+}
+
+std::string text_of(duration time) {
+  return time % 1s == 0s ? fmt::format("{}s", time / 1s) : fmt::format("{}ms", time / 1ms);
+}
+
 std::vector<library_option> options_in_use(std::string_view lock, const option_values& options) {
   std::vector<library_option> used;
   for (const library_option& o : all_options) {
@@ -207,9 +216,9 @@ std::optional<std::string> retries_cut_short(std::string_view lock, const option
   const auto library = std::ranges::find(polling_libraries, lock, &polling::lock);
   if (library == polling_libraries.end()) return std::nullopt;
   const auto limit = whole_number<std::uint32_t>(found_in(options, library->limit));
-  const auto chosen_pause = config::parse_duration(found_in(options, library->pause));
+  const auto chosen_pause = milliseconds_in(found_in(options, library->pause));
   if (!limit && !chosen_pause) return std::nullopt;
-  const duration pause = chosen_pause ? *chosen_pause : library->usual_pause;
+  const duration pause = chosen_pause.value_or(library->usual_pause);
   const std::uint32_t retries = limit ? *limit - library->first_try : 1;
   const duration needed = pause * retries;
   if (retries == 0 || needed < wait) return std::nullopt;
@@ -217,8 +226,8 @@ std::optional<std::string> retries_cut_short(std::string_view lock, const option
   return fmt::format(
       "options.{}={} needs about {} for {}, but the job's wait ends each acquire after {}; raise "
       "wait to measure this setting",
-      name, found_in(options, name), config::print_duration(needed),
-      limit ? "its retries" : "one retry", config::print_duration(wait));
+      name, found_in(options, name), text_of(needed), limit ? "its retries" : "one retry",
+      text_of(wait));
 }
 
 }  // namespace lockmark::exec
