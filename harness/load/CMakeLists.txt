@@ -1,3 +1,4 @@
 lockmark_library(lm_load OPTIMIZE O2 ALSO_IN_DEBUG
-  SOURCES actor.cpp batching.cpp cycle_load.cpp cycle_replay.cpp thread_worker_pool.cpp worker.cpp
+  SOURCES actor.cpp actor_holds.cpp batching.cpp cycle_load.cpp cycle_replay.cpp
+    thread_worker_pool.cpp worker.cpp
   USES lm_async lm_measure lm_pace)
