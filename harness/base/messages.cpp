@@ -59,6 +59,23 @@ constexpr std::array sentences{
              "死锁：服务器在运行期间报告了 {} 次"},
     sentence{"bottleneck_deadlocked", "deadlocks: clients blocked each other {} times",
              "死锁：客户端相互阻塞了 {} 次"},
+    sentence{"bottleneck_gap_locks",
+             "probably deadlocks: {} % of the attempts timed out while inserting rows that nobody "
+             "held. Use options.isolation: read_committed, or create the rows first",
+             "可能是死锁：{} % 的尝试在插入无人持有的行时超时。请使用 options.isolation: "
+             "read_committed，或预先创建这些行"},
+    sentence{"bottleneck_unindexed",
+             "a table scan: without an index, each client locks every row. Use "
+             "options.indexed: true",
+             "全表扫描：没有索引时，每个客户端都会锁住所有行。请使用 options.indexed: true"},
+    sentence{"bottleneck_gave_up",
+             "hot keys: {} % of the attempts gave up before their timeout because a key was taken. "
+             "Let the lock wait for its keys, or use more keys",
+             "热点键：{} % 的尝试因某个键被占用而在超时前放弃。请让锁等待这些键，或增加键的数量"},
+    sentence{"bottleneck_timed_out_on_free_keys",
+             "unknown: attempts timed out although their keys mostly had no holder. A release may "
+             "not free its key",
+             "未知：尽管键在大部分时间里没有持有者，尝试仍然超时。释放操作可能没有真正释放键"},
     sentence{"bottleneck_second_connection",
              "the connection pool: holders spent {} % of their time waiting for a second "
              "connection, because other clients were using all {}. Take it from another pool "
@@ -68,7 +85,8 @@ constexpr std::array sentences{
     sentence{"bottleneck_long_operation",
              "long holds: {} makes {} % of the attempts but causes {} % of the waiting behind "
              "holders. Shorten its holds, or give it its own keys",
-             "长时间持有：{} 只占尝试的 {} %，却造成了 {} % 的排队等待。请缩短其持有时间，或让它使用独立的键"},
+             "长时间持有：{} 只占尝试的 {} %，却造成了 {} % 的排队等待。"
+             "请缩短其持有时间，或让它使用独立的键"},
     sentence{"bottleneck_logged",
              "errors inside the client: {} % of the attempts failed, and its log names a cause",
              "客户端内部错误：{} % 的尝试失败，其日志给出了原因"},
@@ -136,8 +154,19 @@ constexpr std::array sentences{
     sentence{"too_few_clients",
              "the load was not delivered: {} clients are too few for {}/s; use --clients {}",
              "负载未达到：{} 个客户端不足以发出每秒 {} 次尝试；请使用 --clients {}"},
-    sentence{"burst_unfinished", "the load was not delivered: only {} of the burst's {} requests ended",
+    sentence{"burst_unfinished",
+             "the load was not delivered: only {} of the burst's {} requests ended",
              "负载未达到：突发请求中只有 {}/{} 个结束"},
+    sentence{"no_takeover_yet",
+             "no standby took over in the {} after the holder died; if the lock expires, run for "
+             "longer (--duration)",
+             "持有者终止后 {} 内没有备用进程接管；如果该锁会过期，请延长运行时间（--duration）"},
+    sentence{"no_standby", "no client was waiting for the dead holder's key; use keys: one",
+             "没有客户端在等待已终止持有者的键；请使用 keys: one"},
+    sentence{"stuck_standby",
+             "STUCK: no standby took over in the {} after the holder died, although the lock "
+             "should have been free after {}",
+             "卡死：持有者终止后 {} 内没有备用进程接管，而该锁应在 {} 后释放"},
     sentence{"generator_fell_behind",
              "the load was not delivered: the load generator did not complete {} % of the attempts",
              "负载未达到：压测程序未完成 {} % 的尝试"},
@@ -392,9 +421,8 @@ constexpr std::array sentences{
     sentence{"verdict_deadlocks", "clients deadlocked", "客户端发生了死锁"},
     sentence{"verdict_few_of_operation", "operation {} was granted in only {} % of its attempts",
              "操作 {} 只有 {} % 的尝试获得了锁"},
-    sentence{"verdict_absent_operation", "operation {} made no attempt", "操作 {} 没有发起任何尝试"},
-    sentence{"verdict_no_takeover", "no standby took over after the holder died",
-             "持有者终止后没有备用进程接管"},
+    sentence{"verdict_absent_operation", "operation {} made no attempt",
+             "操作 {} 没有发起任何尝试"},
     sentence{"verdict_lost_locks", "{} of {} locks in one run were no longer held at their release",
              "一次运行中有 {}/{} 个锁在释放时已不再持有"},
     sentence{"verdict_lost_renewals", "{} of {} renewals in one run found the lock no longer held",

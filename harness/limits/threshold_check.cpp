@@ -48,7 +48,8 @@ std::optional<double> best_without_noise(const report::figure& f, double value,
   if ((f.q > 0 && lost > 1 - f.q) || (f.name == "max" && lost > 0)) {
     return std::numeric_limits<double>::infinity();
   }
-  if (f.name == "max" || f.name == "longest_gap") return value - longest_stall_ns(content);
+  if (f.name == "max" || f.name == "longest_gap" || f.name == "recovery")
+    return value - longest_stall_ns(content);
   return std::nullopt;
 }
 
@@ -69,6 +70,24 @@ bool is_met_despite_noise(const threshold& limit, const report::figure& f, doubl
   const bool is_time = f.in == report::unit::time;
   const double ipc_ns = is_time ? number_in_run(content, {"durations", "pipe", "max_ns"}) : 0;
   return limits_the_bad_side(limit, f) && !limit.is_broken_by(value + ipc_ns);
+}
+
+// The run may have ended before the lock recovered, or there may have been nothing to take over.
+std::optional<std::string> why_recovery_is_open(const threshold& limit, const report::row& summary,
+                                                const report::json& content) {
+  if (limit.figure != "recovery") return std::nullopt;
+  const report::reading& seen = summary["recovery"];
+  if (const auto& standby = report::look(content, {"standby", "text"});
+      !seen.value && standby.is_string()) {
+    return fmt::format("{} cannot be judged (takeover: {})", limit.name(),
+                       standby.get<std::string>());
+  }
+  if (!seen.censored || !limit.is_upper() || limit.is_broken_by(seen.value.value_or(0)) ||
+      summary.stuck())
+    return std::nullopt;
+  return fmt::format(
+      "{} cannot be judged, because recovery was {} when the run ended; run for longer",
+      limit.name(), summary.cell("recovery"));
 }
 
 }  // namespace
@@ -92,6 +111,9 @@ verdicts::obligation check_limit(const threshold& limit, const report::recorded_
   if (!summary.complete) return result(state::unknown, "the run did not finish");
   const char* const invalid = "the limits cannot pass, because the run is INVALID";
   if (!value && !trusts_timings) return result(state::unknown, invalid);
+
+  if (const auto why = why_recovery_is_open(limit, summary, run.content))
+    return result(state::unknown, *why);
 
   const std::optional<std::string> broken = broken_by(limit, run);
   const double measured = value.value_or(0);

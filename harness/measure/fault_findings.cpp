@@ -81,6 +81,32 @@ std::optional<faults::prediction> predict_as_declared(const faults::fault_plan& 
   return faults::predict(plan, lock, job, held, faults::session_settings_of(server));
 }
 
+// A standby job recovers when a waiting client has got each key that the fault's victims held. The
+// end of the run frees the keys of holders that are alive, so later grants of those do not count.
+void find_takeover(const faults::infliction& i, const findings& found, const config::job& job,
+                   std::int64_t end_ns, fault_finding& f) {
+  const std::int64_t at_ns = to_ns(i.began);
+  const auto& grants = found.grant_stamps;
+  const auto later = std::ranges::upper_bound(grants, at_ns, {}, &check::grant_stamp::at_ns);
+  std::int64_t last_ns = at_ns;
+  f.keys = f.keys_never = 0;
+  for (const check::grant_stamp& held : std::ranges::subrange(grants.begin(), later)) {
+    if (held.released_ns <= at_ns || (i.participant && !was_hit(i, held.client, job))) continue;
+    const auto next = std::ranges::find(later, grants.end(), held.key, &check::grant_stamp::key);
+    const bool is_awaited =
+        next != grants.end() ||
+        std::ranges::count(found.unserved, held.key, &check::unserved_key::key) > 0;
+    if (!is_awaited) continue;
+    ++f.keys;
+    if (next != grants.end() && next->at_ns < std::max(end_ns, held.released_ns)) {
+      last_ns = std::max(last_ns, next->at_ns);
+    } else {
+      ++f.keys_never;
+    }
+  }
+  f.recovery_ns = f.keys > 0 && f.keys_never == 0 ? std::optional{last_ns - at_ns} : std::nullopt;
+}
+
 // Whether the checked keys show how the lock recovered.
 bool is_observed(const check::disruption& d, const check::aftermath& a, const coverage& covered) {
   if (!covered.is_partial()) return true;
@@ -125,11 +151,9 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
     f.at_s = static_cast<double>(disruptions[n].at_ns - start_ns) / 1e9;
     f.for_s = std::chrono::duration<double>(i.lasted).count();
     f.recovery_ns = after[n].recovery_ns;
-    // The end of the run frees the key of a standby job, unless its holder has died.
-    const bool is_too_late = disruptions[n].at_ns + f.recovery_ns.value_or(0) >= end_ns;
-    if (job.is_standby() && is_too_late && !(held[n] && found.orphaned > 0)) f.recovery_ns.reset();
     f.keys = after[n].keys;
     f.keys_never = after[n].keys_never;
+    if (job.is_standby()) find_takeover(i, found, job, end_ns, f);
     f.violations = after[n].violations;
     f.violations_among_others = among_others(i, found, job, disruptions[n].at_ns, until_ns);
     std::optional<duration> held_for;

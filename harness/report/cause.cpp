@@ -46,7 +46,9 @@ std::string cause_in(const json& content) {
   const json* last = nullptr;
   for (const json& fault : faults) {
     const double from_s = fault.at("at_s").get<double>();
-    if (meet({from_s, from_s + fault.at("for_s").get<double>()}, overlap)) {
+    // The start of a fault is recorded only roughly.
+    const bool came_first = from_s <= overlap.from_s + 0.1;
+    if (came_first && meet({from_s, from_s + fault.at("for_s").get<double>()}, overlap)) {
       return fmt::format("The first violation occurred at {:.2f} s, during a fault {}",
                          overlap.from_s, named(fault));
     }

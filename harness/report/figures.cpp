@@ -70,6 +70,9 @@ reading recovery(const json& content) {
   if (!content.contains("faults") || content.at("faults").empty()) return {};
   const json& fault = content.at("faults").front();
   if (const json& took = fault.at("recovery_ns"); !took.is_null()) return {took.get<double>()};
+  // A standby job has nothing to recover from unless a holder died whose key was awaited.
+  const json& holder_died = look_up(content, "/standby/holder_died", true);
+  if (holder_died == false || (holder_died == true && fault.at("keys") == 0)) return {};
   const double seen_s =
       content.at("run").at("window_s").get<double>() - fault.at("at_s").get<double>();
   return {.value = seen_s * 1e9, .censored = true};

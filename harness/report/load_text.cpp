@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "harness/base/strings.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/operations.hpp"
 #include "harness/report/text.hpp"
@@ -74,7 +75,7 @@ json burst_text(const json& burst) {
   if (!burst.is_object()) return {};
   const json& rate = burst.at("per_s");
   const json& length = burst.at("length_ns");
-  return fmt::format("{} requests {}; {}", burst.at("requests").dump(),
+  return fmt::format("{} {}; {}", counted(count_of(burst.at("requests")), "request"),
                      rate.is_null() ? "at once" : "at " + rate_text(rate.get<double>()) + "/s",
                      length.is_null() ? "not all of them ended"
                                       : "the last one ended after " + shown_time(length));

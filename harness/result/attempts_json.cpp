@@ -2,7 +2,7 @@
 #include "harness/config/operations.hpp"
 #include "harness/result/deadlocks.hpp"
 #include "harness/result/json_values.hpp"
-#include "harness/result/phrases.hpp"
+#include "harness/result/standby.hpp"
 #include "harness/result/wait_analysis.hpp"
 
 namespace lockmark::run {
@@ -26,20 +26,6 @@ json operation_json(const result& r, const config::operation& o, const operation
           {"tps", ratio(granted, r.window_s())},
           {"samples", n.attempts()},
           {"response", over_all_attempts(responses, stats::interval_bootstrap{}, r.job.seed)}};
-}
-
-std::string standby_text(const result& r, const std::optional<std::int64_t>& takeover_ns) {
-  if (r.faults.empty()) {
-    return "none, because no fault stopped the holder; add one such as {do: kill, who: holder, at: "
-           "2s}";
-  }
-  if (takeover_ns) {
-    return fmt::format("a standby got the lock {} after the fault",
-                       rough_time(static_cast<double>(*takeover_ns)));
-  }
-  const std::string left = rough_time(1e9 * (r.window_s() - r.faults.front().at_s));
-  return fmt::format("no standby got the lock in the {} after the {}", left,
-                     r.found.orphaned > 0 ? "holder died" : "fault, which the holder survived");
 }
 
 }  // namespace
@@ -69,7 +55,7 @@ json standby_section(const result& r) {
   const auto takeover_ns = r.faults.empty() ? std::nullopt : r.faults.front().recovery_ns;
   return {{"takeover_ns", takeover_ns ? json(*takeover_ns) : json()},
           {"holder_died", r.found.orphaned > 0},
-          {"text", standby_text(r, takeover_ns)}};
+          {"text", describe_takeover(r)}};
 }
 
 json deadlocks_section(const result& r) {

@@ -8,6 +8,7 @@
 #include "harness/config/operations.hpp"
 #include "harness/result/error_verdict.hpp"
 #include "harness/result/shortfalls.hpp"
+#include "harness/result/standby.hpp"
 #include "harness/run/client_demand.hpp"
 #include "harness/run/external_client.hpp"
 #include "harness/run/run_job.hpp"
@@ -46,6 +47,16 @@ void note_caps(result& r) {
     note(fmt::format("stop.at_most ended the run after {} of the {} attempts in stop.samples",
                      r.attempts(), r.job.stop_samples));
   }
+}
+
+// An attempt does not renew its first keys while it waits for the next.
+void note_long_waits(result& r) {
+  if (r.violations() == 0 || !r.job.has_steps() || !r.lock_has.has(feature::lease)) return;
+  if (r.totals[series::service].max_ns() < r.job.lease.count()) return;
+  r.preflight.push_back(fmt::format(
+      "some attempts waited for longer than the lease of {}, so their first keys may have expired; "
+      "keep wait well below lease",
+      config::print_duration(r.job.lease)));
 }
 
 // The mean rate that the job requested for the part of it that ran.
@@ -207,8 +218,10 @@ void judge_run(result& r, double cores) {
     r.verdict.valid = r.verdict.bound = r.verdict.only_noise = false;
     r.verdict.reasons.insert(r.verdict.reasons.begin(), nothing_measured(r));
   }
+  judge_takeover(r);
   apply_shortfalls(r);
   note_caps(r);
+  note_long_waits(r);
 }
 
 }  // namespace lockmark::run

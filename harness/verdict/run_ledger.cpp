@@ -131,8 +131,6 @@ class run_evidence {
                      .why = saved_message(worst)});
     } else if (at("/verdict/progress/state") == "stuck") {
       found_.refute(kind::progress, "a key could not be acquired although no client held it");
-    } else if (at("/standby/holder_died") == true && at("/standby/takeover_ns").is_null()) {
-      found_.leave_open(kind::progress, {"verdict_no_takeover", {}});
     } else if (is_complete() && count("/counts/granted") == 0) {
       found_.leave_open(kind::progress, "no attempt was granted");
     } else if (const std::optional<double> gap_s = unexplained_gap_s()) {

@@ -15,3 +15,4 @@ retry: jittered(1ms, 20ms)
 warmup: 1s
 stop:
   duration: 8s
+  at_most: 12s
