@@ -312,7 +312,10 @@ task<bool> actor::retry() {
   } else {
     co_await stage_.where.yield();
   }
-  co_return true;
+  // A late timer must not turn a timeout into a request that is too late to send.
+  if (current_time() < sent_ + plan_.wait) co_return true;
+  if (refusal_ == refusal::busy) refusal_ = refusal::deadline;
+  co_return false;
 }
 
 bool actor::read(const outcome<grant>& answer) {

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "harness/base/lists.hpp"
+
 namespace lockmark::run {
 namespace {
 
@@ -60,7 +62,11 @@ void check_locks_were_held(result& r) {
   constexpr std::uint64_t fewest_losses = 10;
   const tally& n = r.totals.counts;
   const std::uint64_t lost = n[counter::release_not_owner];
-  const bool may_have_expired = 2 * r.totals[series::hold].max_ns() > r.job.lease.count();
+  // The lease of an attempt's first key also runs during its further steps.
+  const std::int64_t steps_ns = r.job.has_steps() ? r.totals[series::service].max_ns() : 0;
+  const bool may_have_expired =
+      2 * (steps_ns + r.totals[series::hold].max_ns()) > r.job.lease.count();
+  if (found_in(r.job.options, "isolation") == "serializable") return;  // commits may fail
   if (lost < fewest_losses || 2 * lost < n[counter::granted] || may_have_expired) return;
   if (!r.job.faults.empty() || r.violations() > 0) return;
   r.shortfalls.push_back(

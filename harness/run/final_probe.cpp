@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "harness/async/scope.hpp"
 #include "harness/result/progress_rules.hpp"
@@ -54,6 +55,7 @@ class final_probe {
   task<void> probe_all();
   task<void> probe_keys(session& lock, std::uint32_t client);
   task<bool> probe_key(session& lock, std::uint32_t client, check::suspect_key k);
+  task<void> confirm_one_by_one(session& lock);
   task<void> confirm_server_answers();
   bool is_blocked(const outcome<grant>& answer, const check::suspect_key& k) const;
   void notice_stall();
@@ -127,11 +129,33 @@ task<void> final_probe::probe_all() {
   std::exception_ptr failure;
   try {
     co_await probing.join();
+    if (clients > 1 && !setup_.external) co_await confirm_one_by_one(*lock);
   } catch (...) {
     failure = std::current_exception();
   }
   co_await lock->close();
   if (failure) std::rethrow_exception(failure);
+}
+
+// Probes of different keys can block each other, as InnoDB's gap locks do.
+task<void> final_probe::confirm_one_by_one(session& lock) {
+  const config::job& job = setup_.job;
+  const std::vector<check::suspect_key> refused = std::exchange(overdue_, {});
+  for (const check::suspect_key& k : refused) {
+    request r{k.key,
+              0,
+              job.lease,
+              loop_.now() + min_probe_slice + latency_,
+              job.command_timeout,
+              job.read_share >= 1};
+    const auto answer = co_await lock.acquire(r);
+    if (!answer.done()) {
+      overdue_.push_back(k);
+      continue;
+    }
+    r.deadline = loop_.now() + job.command_timeout;
+    [[maybe_unused]] const auto released = co_await lock.release(r);
+  }
 }
 
 // Some client libraries report an outage as a timeout. A new connection tells the two apart.

@@ -170,6 +170,11 @@ task<outcome<nothing>> bound_session::release(request r) {
 
 // A connection without an answer is cut: the server then frees the lock when it notices.
 outcome<nothing> bound_session::judge_release(connection& c, const answer& a) const {
+  // A serializable transaction can be rolled back at its COMMIT.
+  if (!a.unknown && lock_.in_transaction && is_conflict(a.sqlstate)) {
+    c.wait_limit_ms = 0;
+    return refusal::not_owner;
+  }
   if (!a.done()) {
     pool_.report(sentence(c.where(), "release a lock", a));
     c.drop();
