@@ -232,7 +232,8 @@ TEST(job, says_what_is_wrong_with_set) {
   EXPECT_EQ(set_error_of("=5"), "--set: expected KEY=VALUE, not '=5'");
   EXPECT_EQ(set_error_of("load=5"),
             "--set load: expected a group of keys (load.loop, load.instances, load.clients, "
-            "load.threads, load.rate, load.cycles, load.think, load.backlog, load.stages.*), not a "
+            "load.threads, load.rate, load.burst, load.cycles, load.think, load.backlog, "
+            "load.stages.*), not a "
             "single value");
   EXPECT_EQ(set_error_of("options.=5"),
             "--set options.: is an unknown key; the nearest known key is options.*");
@@ -315,8 +316,9 @@ TEST(shipped_jobs, are_valid_and_explained) {
     const job j = load_job(path);
     EXPECT_TRUE(j.lock.empty()) << path;
     EXPECT_EQ(parse_job(print_job(j), "printed"), j) << path;
-    // No job runs long by accident; "soak" is meant to.
-    EXPECT_TRUE(j.stop_at_most <= 15s || entry.path().stem() == "soak") << path;
+    // No job runs long by accident; "soak" is meant to, and a burst ends with its timeouts.
+    EXPECT_TRUE((j.burst > 0 ? j.wait : j.stop_at_most) <= 15s || entry.path().stem() == "soak")
+        << path;
     std::ifstream file{path};
     std::string line;
     std::getline(file, line);
@@ -326,7 +328,8 @@ TEST(shipped_jobs, are_valid_and_explained) {
       "contended",  "herd",       "hot_lock", "hotspot",     "long_hold_renewed",
       "one_client", "open_rate",  "outage",   "partly_open", "read_mostly",
       "reentrant",  "short_wait", "soak",     "uncontended", "many_keys",
-      "replay",     "spike",      "peak",     "short_hold"};
+      "replay",     "spike",      "peak",     "short_hold",  "transfer",
+      "mixed",      "flash_sale", "standby"};
   EXPECT_EQ(names, expected);
 }
 

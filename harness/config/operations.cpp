@@ -120,11 +120,13 @@ std::optional<misfit> find_keys_misfit(const job& j, const operation& o) {
                   fmt::format("the operations together have more than {} keys", max_keys)};
   }
   if (o.keys_per_attempt == 1) return std::nullopt;
-  if (o.keys_per_attempt > o.keys.keys) {
+  const bool only_hot = o.keys.kind == key_choice::shape::hotspot && o.keys.hot_share == 1;
+  const std::uint64_t offered = only_hot ? o.keys.hot_count() : o.keys.keys;
+  if (o.keys_per_attempt > offered) {
     return wrong(fmt::format(
         "an attempt cannot take {} different keys, because {}: {} offers it only {}; use more "
         "keys, such as uniform({})",
-        o.keys_per_attempt, source_of(j, o, "keys"), print_key_choice(o.keys), o.keys.keys,
+        o.keys_per_attempt, source_of(j, o, "keys"), print_key_choice(o.keys), offered,
         5 * o.keys_per_attempt));
   }
   if (j.reentrancy > 1) return wrong("cannot be combined with reentrancy");

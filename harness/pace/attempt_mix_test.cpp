@@ -13,7 +13,7 @@ config::job job_of_mix(const std::string& yaml) {
 }
 
 TEST(attempt_mix, draws_different_keys_from_any_distribution) {
-  for (const std::string keys : {"uniform(5)", "zipf(5, 10)", "hotspot(5, 1, 100%)", "unique"}) {
+  for (const std::string keys : {"uniform(5)", "zipf(5, 10)", "hotspot(5, 1, 99.99%)", "unique"}) {
     const config::job job = job_of_mix("keys_per_attempt: 5\nkeys: " + keys);
     attempt_mix mix(job, {});
     stats::random_source random(1);

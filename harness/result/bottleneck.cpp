@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "harness/base/lists.hpp"
 #include "harness/config/operations.hpp"
 #include "harness/result/deadlocks.hpp"
 #include "harness/result/failure_causes.hpp"
@@ -151,12 +152,32 @@ bottleneck contended_keys(const wait_analysis& waits) {
   return *slow;
 }
 
+// An attempt that a later key turns away loses its earlier ones, so faster retries would not help.
+std::optional<bottleneck> refused_further_keys(const result& r) {
+  const std::uint64_t refused = r.totals.counts[counter::refused_busy];
+  if (r.found.waits.further_keys <= 0 || r.found.waits.contended <= 0 ||
+      10 * refused < r.attempts())
+    return std::nullopt;
+  const double share = static_cast<double>(refused) / static_cast<double>(r.attempts());
+  return bottleneck{"hot_key", {"bottleneck_gave_up", {whole_percent(share)}}};
+}
+
+std::optional<bottleneck> unindexed_rows(const result& r) {
+  if (found_in(r.job.options, "indexed") != "false" || r.client || r.job.key_count() == 1)
+    return std::nullopt;
+  if (total_ns(r, series::service) < 2 * (total_ns(r, series::hold) + total_ns(r, series::release)))
+    return std::nullopt;
+  return bottleneck{"hot_key", {"bottleneck_unindexed", {}}};
+}
+
 // Failures and hidden resources come first, because they look like contention for keys.
 bottleneck choose_bottleneck(const result& r, const wait_analysis& waits) {
   if (auto found = find_starved_holders(r)) return *found;
   if (auto found = find_deadlocks(r, waits.busy_ns())) return *found;
   if (auto found = find_outage(r, waits.busy_ns())) return *found;
   if (auto found = find_logged_errors(r)) return *found;
+  if (auto found = refused_further_keys(r)) return *found;
+  if (auto found = unindexed_rows(r)) return *found;
   if (auto found = waits.hidden_pool()) return *found;
   const bool keys_are_full = key_utilization(r) >= full_key_share;
   if (lacks_clients(r) && !keys_are_full) return too_few_for_rate(r, waits);

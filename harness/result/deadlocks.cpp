@@ -6,6 +6,7 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
+#include "harness/config/operations.hpp"
 #include "harness/result/phrases.hpp"
 #include "harness/result/wait_analysis.hpp"
 
@@ -24,6 +25,29 @@ std::string cycle_text(const result& r, const waits::deadlock& cycle) {
                                 key_name(r, m.holds), key_name(r, m.awaits)));
   }
   return joined(steps, {}, "; ");
+}
+
+// "key_order: sorted", or the settings of the operations that override it.
+std::string orders_to_change(const config::job& job) {
+  std::vector<std::string> keys;
+  for (const config::operation& o : config::operations_of(job)) {
+    if (o.keys_per_attempt == 1 || o.key_order == config::key_ordering::sorted) continue;
+    const std::string own = o.name + ".key_order";
+    keys.push_back((job.operations.contains(own) ? "operations." + own : "key_order") + ": sorted");
+  }
+  return keys.empty() ? "key_order: sorted" : joined(distinct(keys));
+}
+
+// A server that does not detect deadlocks lets the inserts time out.
+std::optional<bottleneck> blocked_inserts(const result& r) {
+  const bool may_lock_gaps = found_in(r.job.options, "rows") == "on_demand" &&
+                             found_in(r.job.options, "isolation") != "read_committed";
+  const std::uint64_t timed_out = r.totals.counts[counter::refused_deadline];
+  if (!may_lock_gaps || timed_out == 0 || 100 * timed_out < r.attempts()) return std::nullopt;
+  if (!r.job.faults.empty() || r.found.waits.all().share(waits::part::free) < 0.5)
+    return std::nullopt;
+  const double share = static_cast<double>(timed_out) / static_cast<double>(r.attempts());
+  return bottleneck{"deadlock", {"bottleneck_gap_locks", {whole_percent(share)}}};
 }
 
 // A shared server also counts the deadlocks of other programs, so the run must show an effect.
@@ -52,10 +76,10 @@ std::string describe_deadlocks(const result& r) {
   const std::string aborted =
       fmt::format("the server aborted {}", counted(r.totals.deadlock_victims, "attempt"));
   if (found.cycles > 0) {
-    return fmt::format("{}{}. For example, {}. Take the keys in sorted order (key_order: sorted)",
+    return fmt::format("{}{}. For example, {}. Take the keys in sorted order ({})",
                        counted(found.cycles, "cycle"),
                        r.totals.deadlock_victims > 0 ? ", and " + aborted : "",
-                       cycle_text(r, found.shortest));
+                       cycle_text(r, found.shortest), orders_to_change(r.job));
   }
   if (found_in(r.job.options, "rows") != "on_demand") {
     return aborted +
@@ -74,7 +98,10 @@ std::string describe_deadlocks(const result& r) {
 // A cycle keeps at least two clients waiting until one of them gives up.
 std::optional<bottleneck> find_deadlocks(const result& r, double busy_ns) {
   const std::uint64_t deadlocks = deadlocks_of(r);
-  if (deadlocks == 0) return counted_by_server(r);
+  if (deadlocks == 0) {
+    std::optional<bottleneck> reported = counted_by_server(r);
+    return reported ? reported : blocked_inserts(r);
+  }
   const std::uint64_t timed_out = std::min(deadlocks, r.totals.counts[counter::refused_deadline]);
   const double lost_ns =
       2 * static_cast<double>(timed_out) * static_cast<double>(r.job.shortest_wait().count());

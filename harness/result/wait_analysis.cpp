@@ -46,17 +46,32 @@ bool retries_explain(const result& r, double first_tries, double wait_ns, double
   return 100 * retries > first_tries && gap_ns <= 2 * wait_ns / retries;
 }
 
-// An operation of a mix that keeps others waiting far more than its share of the attempts explains.
+// An operation of a mix that keeps other operations waiting, far more than its share of the
+// attempts explains.
 std::optional<message> long_operation(const result& r) {
   const std::vector<double>& held_ns = r.found.waits.held_by_operation_ns;
   const double all_ns = std::accumulate(held_ns.begin(), held_ns.end(), 0.0);
   if (all_ns <= 0) return std::nullopt;
   const std::vector<config::operation> mix = config::operations_of(r.job);
-  for (std::size_t n = 0; n < held_ns.size(); ++n) {
-    const double share = held_ns[n] / all_ns;
-    if (share < 0.4 || share < 3 * mix[n].share) continue;
-    return message{"bottleneck_long_operation",
-                   {mix[n].name, fmt::format("{:.2g}", 100 * mix[n].share), whole_percent(share)}};
+  const std::vector<operation_totals>& totals = r.totals.operations;
+  const auto waited_ns = [&](std::size_t n) {
+    const auto timeouts = static_cast<double>(totals[n].counts[counter::refused_deadline]);
+    return static_cast<double>(totals[n].response.sum_ns()) +
+           (timeouts * static_cast<double>(mix[n].wait.count()));
+  };
+  for (std::size_t n = 0; n < std::min(totals.size(), mix.size()); ++n) {
+    const double of_waits = held_ns[n] / all_ns;
+    const double of_attempts =
+        static_cast<double>(totals[n].counts.attempts()) / static_cast<double>(r.attempts());
+    if (of_waits < 0.4 || of_waits < 3 * of_attempts) continue;
+    double others_ns = 0;
+    for (std::size_t other = 0; other < std::min(totals.size(), mix.size()); ++other) {
+      if (other != n && mix[other].first_key == mix[n].first_key) others_ns += waited_ns(other);
+    }
+    if (2 * others_ns < waited_ns(n)) continue;
+    return message{
+        "bottleneck_long_operation",
+        {mix[n].name, fmt::format("{:.2g}", 100 * of_attempts), whole_percent(of_waits)}};
   }
   return std::nullopt;
 }
@@ -174,6 +189,11 @@ bottleneck wait_analysis::hot_key() const {
   const std::string share = whole_percent(key_share());
   // Shorter holds cannot help if there are hardly any.
   if (10 * blocked_ns < wait_ns_) return {"unknown", {"bottleneck_unheld_keys", {share}}};
+  const bool many_time_out = 100 * r_.totals.counts[counter::refused_deadline] >= r_.attempts();
+  if (many_time_out && r_.job.faults.empty() && 3 * sums_[part::free] > 2 * wait_ns_ &&
+      r_.progress.suspects > 0) {
+    return {"unknown", {"bottleneck_timed_out_on_free_keys", {}}};
+  }
   if (auto blamed = long_operation(r_)) return {.kind = "hot_key", .advice = std::move(*blamed)};
   if (hottest == profile_.keys.end() || 2 * static_cast<double>(hottest->blocked_ns) < blocked_ns) {
     return {.kind = "hot_key", .advice = {"bottleneck_hot_keys", {share}}};

@@ -130,13 +130,14 @@ TEST(several_keys, an_adapter_that_runs_cycles_gets_every_key) {
 TEST(mixed_operations, a_long_one_is_blamed_until_it_has_its_own_keys) {
   const result shared = run_shipped("mixed", {"load.clients=32"});
   expect_consistent_books(shared);
-  EXPECT_THAT(text_of(shared.bottleneck->advice), HasSubstr("batch makes 2 % of the attempts"));
+  EXPECT_THAT(text_of(shared.bottleneck->advice), HasSubstr("long holds: batch makes"));
 
   const result apart = run_shipped("mixed", {"load.clients=32", "operations.batch.key_set=b"});
   const auto checkout_p99 = [](const result& r) {
     return r.totals.operations.at(1).response.value_at_quantile(0.99);
   };
   EXPECT_GT(checkout_p99(shared), 20 * checkout_p99(apart));
+  EXPECT_NE(apart.bottleneck->advice.id, "bottleneck_long_operation");
 }
 
 TEST(mixed_operations, add_up_to_the_total_even_in_overload) {
@@ -146,7 +147,7 @@ TEST(mixed_operations, add_up_to_the_total_even_in_overload) {
                                   "load.backlog=1000", "stop.duration=2s"},
                                  how);
     ASSERT_GT(r.totals.counts[counter::dropped], 0U);
-    tally sum = r.totals.operations.at(0).counts;
+    auto sum = r.totals.operations.at(0).counts;
     EXPECT_NEAR(static_cast<double>(sum.due()), 200, 50);
     sum += r.totals.operations.at(1).counts;
     for (const counter c : {counter::granted, counter::dropped, counter::in_flight_at_end}) {

@@ -181,6 +181,8 @@ std::string explained(const named_job& named, const std::string& idea) {
     text += fmt::format("attempt  {}.\n", attempt_of(j, o));
   }
   for (const std::string& fault : faults_of(j)) text += fmt::format("fault    {}\n", fault);
+  if (j.is_standby())
+    text += "standby  The hold outlasts the run, which measures the time to take over.\n";
   return text + fmt::format("time     {}\n", time_of(j));
 }
 

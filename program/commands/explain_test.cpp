@@ -54,7 +54,8 @@ TEST(explained_job, says_the_faults) {
 TEST(explained_job, is_any_that_is_shipped) {
   for (const auto& [name, yaml] : workloads::shipped_jobs()) {
     const std::string text = explanation_of(name, {"stop.at_most=1h"});
-    EXPECT_THAT(text, AllOf(HasSubstr("\nload     "), HasSubstr(". The total is "))) << name;
+    const char* const length = name == "flash_sale" ? "until the last request" : ". The total is ";
+    EXPECT_THAT(text, AllOf(HasSubstr("\nload     "), HasSubstr(length))) << name;
     EXPECT_FALSE(idea_of(std::string(yaml)).empty()) << name;
   }
 }

@@ -76,11 +76,22 @@ class Quick(Case):
             self.assertEqual(run["verdict"]["errors"]["total"], 0, text)
             fixed, text = self.measure(*mysql, "--set", "options.isolation=read_committed")
             self.assertEqual(fixed["success_rate"], 1, text)
-        run, text = self.measure(*job, "--on", "local:postgres", "--lock", "postgres/for_update",
-                                 "--keys", "uniform(20)", "--hold", "5ms",
-                                 "--set", "options.isolation=repeatable_read")
-        self.assertEqual(run["success_rate"], 1, text)
-        self.assertTrue(run["verdict"]["held"], text)
+        with Servers("postgres") as servers:
+            postgres = [*job, "--on", servers.url, "--lock", "postgres/for_update"]
+            run, text = self.measure(*postgres, "--keys", "uniform(20)", "--hold", "5ms",
+                                     "--set", "options.isolation=repeatable_read")
+            self.assertEqual(run["success_rate"], 1, text)
+            self.assertTrue(run["verdict"]["held"], text)
+            run, text = self.measure(*postgres, "--keys", "unique",
+                                     "--set", "options.isolation=serializable")
+            self.assertEqual(run["verdict"]["errors"]["total"], 0, text)
+
+    def test_undetected_gap_lock_deadlocks_are_no_stuck_lock(self):
+        run, text = self.measure("uncontended", "--on", "local:mysql?innodb_deadlock_detect=OFF",
+                                 "--lock", "mysql/for_update", "--set", "options.rows=on_demand",
+                                 "--keys", "unique", "--wait", "300ms")
+        self.assertFalse(run["verdict"]["stuck"], text)
+        self.assertIn("options.isolation: read_committed", text)
 
     def test_a_burst_gets_its_clients_and_is_drained(self):
         run, text = self.measure("flash_sale", "--on", "local:redis", "--wait", "60s",
@@ -94,6 +105,17 @@ class Quick(Case):
                                  "--set", "faults.1.at=500ms", duration="5s")
         self.assertIn("a standby got the lock", text)
         self.assertGreater(run["standby"]["takeover_ns"], 1e9)
+
+    def test_a_standby_that_has_not_taken_over_is_never_green(self):
+        job = ["run", "standby", "--on", "local:redis", *BRIEF, "--set", "faults.1.at=500ms",
+               "--duration", "1500ms", "--wait", "1s", "--lease", "60s"]
+        # The healthy holder of the other key releases it when the run ends.
+        shards = ["--keys", "uniform(2)", "--set", "load.instances=4", "--set", "participants=4"]
+        for more, status in ((["--require", "recovery<30s"], 3), (["--require", "recovery<1ms"], 1),
+                             ([*shards, "--require", "recovery<30s"], 3)):
+            done = self.call(*job, *more)
+            self.assertEqual(done.returncode, status, done.text)
+            self.assertNotIn("a standby got the lock", done.text)
 
     def test_limits_cover_each_operation(self):
         job = ["run", "mixed", "--on", "memory:", *BRIEF, "--duration", "1s",

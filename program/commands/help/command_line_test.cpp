@@ -87,7 +87,7 @@ TEST_F(command_line_test, knows_the_keys_of_a_job) {
   EXPECT_THAT(values("renew"), ElementsAre("true", "false"));
   EXPECT_THAT(values("hold"), IsEmpty());
   EXPECT_THAT(values("lock"), AllOf(Contains("redis/lua"), Contains("memory/lock")));
-  EXPECT_THAT(values("workload"), ElementsAre("auto", "mutex", "commit"));
+  EXPECT_THAT(values("workload"), ElementsAre("auto", "mutex", "commit", "transaction"));
   EXPECT_THAT(values("options.watchdog"), ElementsAre("true", "false"));
   EXPECT_THAT(texts(all_["keys"], "name"), Not(Contains("options.*")));
 }
