@@ -15,12 +15,13 @@ std::int64_t as_it_is(std::int64_t ns) {
 bool same(const event& a, const event& b) {
   return a.at_ns == b.at_ns && a.token == b.token && a.key == b.key && a.client == b.client &&
          a.kind == b.kind && a.lasted == b.lasted && a.shared == b.shared && a.cut == b.cut &&
-         a.guarded == b.guarded && a.pipe_ns == b.pipe_ns;
+         a.guarded == b.guarded && a.step == b.step && a.operation == b.operation &&
+         a.pipe_ns == b.pipe_ns;
 }
 
 std::vector<event> some_of_each_kind() {
   std::vector<event> all;
-  for (std::uint8_t k = 0; k <= static_cast<std::uint8_t>(event_kind::narrowed); ++k) {
+  for (std::uint8_t k = 0; k <= static_cast<std::uint8_t>(event_kind::settled); ++k) {
     event e;
     e.at_ns = 5'000'000'000'000 + 40 * (k / 2);
     e.token = ~std::uint64_t{0} - k;
@@ -31,6 +32,8 @@ std::vector<event> some_of_each_kind() {
     e.shared = k % 3 == 1;
     e.cut = k % 5 == 1;
     e.guarded = k % 4 == 0;
+    e.step = static_cast<std::uint8_t>(2 * k);
+    e.operation = k;
     e.pipe_ns = 100U * k;
     all.push_back(e);
   }

@@ -55,6 +55,22 @@ TEST(cut_history, ends_attempts_and_holds) {
   EXPECT_TRUE(ends[1].cut) << "nobody's failure";
 }
 
+TEST(cut_history, ends_every_step_of_an_attempt) {
+  cut_history h(processes, clients, false);
+  h.see({.at_ns = 10, .key = 4, .kind = began, .step = 1});
+  h.see({.at_ns = 11, .token = 77, .key = 4, .kind = granted, .step = 1});
+  h.see({.at_ns = 11, .key = 5, .kind = began, .step = 2});
+  const auto ends = h.ends_at(20);
+  const auto is = [](event_kind kind, std::uint32_t key) {
+    return testing::AllOf(testing::Field(&event::kind, kind), testing::Field(&event::key, key));
+  };
+  ASSERT_THAT(ends,
+              testing::ElementsAre(is(ended, 5), is(settled, 5), is(promised, 4), is(died, 4)));
+  EXPECT_EQ(ends[2].token, 11U) << "the server may have aborted the attempt since then";
+  EXPECT_EQ(std::ranges::count_if(ends, &event::decides_attempt), 1);
+  EXPECT_EQ(std::ranges::count_if(ends, &event::ends_attempt), 1);
+}
+
 TEST(cut_history, is_over_when_everybody_has_released) {
   cut_history h(processes, clients, false);
   h.see({10, 0, 0, 0, began});

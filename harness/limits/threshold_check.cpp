@@ -83,7 +83,7 @@ std::optional<std::string> why_recovery_is_open(const threshold& limit, const re
                        standby.get<std::string>());
   }
   if (!seen.censored || !limit.is_upper() || limit.is_broken_by(seen.value.value_or(0)) ||
-      summary.stuck())
+      summary.stuck() || summary.progress == "expected")
     return std::nullopt;
   return fmt::format(
       "{} cannot be judged, because recovery was {} when the run ended; run for longer",

@@ -71,6 +71,20 @@ TEST(interval_codec, is_exact) {
   }
 }
 
+TEST(interval_codec, carries_operations_and_deadlocks) {
+  interval sent, got;
+  sent.of_operation(2).response.record(12'345);
+  sent.of_operation(2).counts[counter::dropped] = 7;
+  sent.deadlock_victims = 3;
+  sent.work_pool_wait_ns = 99;
+  decode(encode(sent), got);
+  ASSERT_EQ(got.operations.size(), 3U);
+  EXPECT_TRUE(got.operations[2].response == sent.operations[2].response);
+  EXPECT_EQ(got.operations[2].counts[counter::dropped], 7U);
+  EXPECT_EQ(got.deadlock_victims, 3U);
+  EXPECT_EQ(got.work_pool_wait_ns, 99U);
+}
+
 TEST(interval_codec, refuses_what_is_cut_short) {
   std::mt19937_64 rng(4);
   const std::string bytes = encode(random_interval(rng));

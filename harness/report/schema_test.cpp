@@ -127,6 +127,20 @@ TEST(run_schema, accepts_a_complete_run) {
   EXPECT_THAT(run_schema().complaints(run::to_json(s.r)), IsEmpty());
 }
 
+TEST(run_schema, accepts_mixes_deadlocks_bursts_and_standby) {
+  run::sample_run s;
+  run::result standby = s.r;
+  standby.job.loop = config::loop_kind::closed;
+  standby.job.hold.first = std::chrono::hours{24};
+  ASSERT_TRUE(run::to_json(standby)["standby"].is_object());
+  EXPECT_THAT(run_schema().complaints(run::to_json(standby)), IsEmpty());
+
+  s.r.job.operations = {{"pay.weight", "1"}};
+  s.r.job.burst = 10;
+  s.r.found.deadlocks = {1, {0, {{0, 1, 2}, {1, 2, 1}}}};
+  EXPECT_THAT(run_schema().complaints(run::to_json(s.r)), IsEmpty());
+}
+
 // Almost everything unknown; still running; optimistic; an open loop.
 TEST(run_schema, accepts_what_is_unknown) {
   run::sample_run s;

@@ -36,6 +36,7 @@ void judge_takeover(result& r) {
   if (!r.job.is_standby() || r.how != ending::complete || r.faults.empty()) return;
   const fault_finding& f = r.faults.front();
   if (f.recovery_ns || r.found.orphaned == 0 || r.violations() > 0) return;
+  if (r.progress.state() >= progress_state::expected) return;  // the final probe has explained it
   if (f.keys == 0) return r.shortfalls.push_back({"no_standby", {}});
 
   // A library that polls may take a while to notice that the lock is free.

@@ -143,9 +143,11 @@ std::optional<bottleneck> wait_analysis::late_wake_up() const {
   constexpr double shortest_gap_ns = 2e6;
   if (profile_.handoffs <= 0 || r_.lock_has.has(feature::optimistic)) return std::nullopt;
   const double gap_ns = profile_.handoff_ns / profile_.handoffs;
-  // Not the mean of uncontended acquires, because they wait too if a release takes effect late.
-  const double call_ns = std::max({lone_acquire_ns_.value_or(0), median_ns(r_, series::release),
-                                   static_cast<double>(r_.totals[series::service].min_ns())});
+  // Not the mean of uncontended acquires, because they wait too if a release takes effect late. If
+  // no lone call was timed, even the fastest acquire may have waited.
+  const auto fastest_ns = static_cast<double>(r_.totals[series::service].min_ns());
+  const double call_ns = std::max(lone_acquire_ns_ ? std::max(*lone_acquire_ns_, fastest_ns) : 0,
+                                  median_ns(r_, series::release));
   const bool is_late = gap_ns >= std::max(shortest_gap_ns, 3 * call_ns);
   const bool matters = 3 * (profile_.handoff_ns - (profile_.contended * call_ns)) >= wait_ns_;
   if (!is_late || !matters || !releases_free_their_keys(r_)) return std::nullopt;

@@ -23,7 +23,9 @@ class overloaded_run {
       : lock_(find_lock(lock)),
         job_(config::parse_job(yaml, "test.yaml")),
         behind_(make_driver()),
-        workload_(lock_.has.has(feature::optimistic) ? workloads::commit() : workloads::mutex()),
+        workload_(lock_.has.has(feature::optimistic) ? workloads::commit()
+                  : job_.has_steps()                 ? workloads::transaction()
+                                                     : workloads::mutex()),
         given{.job = job_,
               .lock = lock_,
               .behind = *behind_,
@@ -92,6 +94,21 @@ TEST(overload, a_correct_lock_holds_and_every_attempt_still_counts) {
     EXPECT_EQ(some.at(field), all.at(field)) << same;
   }
   EXPECT_GT(some["handoff"]["held_share"], all["handoff"]["held_share"]);
+}
+
+TEST(overload, attempts_with_several_keys_all_count) {
+  const std::string job = overload_job("zipf(100, 0.5)", "keys_per_attempt: 3\nguard: register\n");
+  const result whole = overloaded_run("memory/lock", job, ample_backlog).simulated();
+  const result part = overloaded_run("memory/lock", job, 3000).simulated();
+  ASSERT_TRUE(part.found.coverage.is_partial());
+  EXPECT_EQ(part.violations(), 0U);
+  EXPECT_TRUE(part.found.suspects.empty());
+  const auto all = to_json(whole), some = to_json(part);
+  for (const char* same : {"/tps", "/counts", "/quantiles", "/harness/littles_law", "/deadlocks",
+                           "/fairness/grants_per_client"}) {
+    const nlohmann::ordered_json::json_pointer field(same);
+    EXPECT_EQ(some.at(field), all.at(field)) << same;
+  }
 }
 
 TEST(overload, a_broken_lock_is_caught_on_the_remaining_keys) {

@@ -157,6 +157,14 @@ TEST(mixed_operations, add_up_to_the_total_even_in_overload) {
   }
 }
 
+TEST(mixed_operations, one_that_always_fails_is_a_reservation) {
+  const result r =
+      run_shipped("mixed", {"load.clients=64", "load.rate=1500/s", "operations.batch.weight=0.5",
+                            "operations.batch.hold=1ms", "operations.batch.wait=1us"});
+  EXPECT_GT(r.success_rate(), 0.98);
+  EXPECT_THAT(to_json(r)["conclusion"].dump(), HasSubstr("verdict_few_of_operation"));
+}
+
 TEST(bursts, are_measured_until_the_last_request_ends) {
   for (const behind_job how : {behind_job::memory, behind_job::adapter}) {
     const result patient = run_shipped("flash_sale", {"load.clients=50", "wait=10s"}, how);

@@ -4,7 +4,7 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "environments"))
-from support import Case, Servers, main  # noqa: E402
+from support import LOCKMARK, Case, Servers, main  # noqa: E402
 
 BRIEF = ["--set", "warmup=0s", "--set", "floor=0s"]
 # With two keys, opposite orders meet almost at once.
@@ -53,7 +53,8 @@ class Quick(Case):
     def test_an_unchanged_adapter_and_agents_take_several_keys(self):
         with Servers("redis") as servers:
             self.check_transfer("--on", servers.url, "--client", HERE / "slow_lock.py")
-            run, text = self.measure("mixed", "--on", servers.url, "--agents", "2")
+            run, text = self.measure("mixed", "--on", servers.url, "--agents", "2",
+                                     "--launch", f"{LOCKMARK} agent & {LOCKMARK} agent; wait")
             self.assertEqual(sum(o["samples"] for o in run["operations"]), run["samples"], text)
 
     def test_a_second_connection_from_the_same_pool_starves_the_holder(self):
@@ -128,7 +129,7 @@ class Quick(Case):
 
     def test_a_job_that_cannot_run_is_refused_before_any_load(self):
         for arguments, expected in (
-                (["run", "mixed", "--require", "chekout.p99<1s"], 'unknown operation "chekout"'),
+                (["run", "mixed", "--require", "chekout.p99<1s"], "unknown operation 'chekout'"),
                 (["gate", "mixed", "--candidate", "seed=2", "--fail", "x.p99>1s"], "unknown operation"),
                 (["run", "mixed", "--set", "operations.batch.weight=0"], "must be above 0"),
                 (["run", "transfer", "--keys", "one"], "cannot take 2 different keys"),

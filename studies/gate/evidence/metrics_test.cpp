@@ -39,6 +39,21 @@ TEST(gate_metrics, are_read_from_a_run) {
   EXPECT_TRUE(b.control);
 }
 
+TEST(gate_metrics, of_an_operation_are_read_from_its_own_attempts) {
+  run::result r = run::sample_run{}.r;
+  r.job.operations = {{"pay.weight", "1"}};
+  run::operation_totals& pay = r.totals.of_operation(0);
+  pay.response.record(1000, 750);
+  pay.counts[run::counter::granted] = 750;
+  pay.counts[run::counter::refused_deadline] = 250;
+  const report::recorded_run run{"first", run::to_json(r)};
+  EXPECT_EQ(value_of("pay.success_rate", run, ""), 0.75);
+  EXPECT_EQ(value_of("pay.acquire_p50", run, ""), 1000);
+  EXPECT_EQ(metrics_of(r.job, false).size(), known_metrics(false).size() + 3);
+  EXPECT_TRUE(metric_named("pay.success_rate")->higher_is_better);
+  EXPECT_FALSE(metric_named("pay.handoff_p50"));
+}
+
 TEST(gate_metrics, that_the_run_lacks_are_left_out_unless_asked_for) {
   auto run = sample();
   run.content["handoff"]["transfer"] = nullptr;
