@@ -197,7 +197,7 @@ executed runner::execute_with_enough_clients(resolved_target& where, run_request
   } catch (const usage_error& e) {
     if (!choice.was_raised || std::string_view(e.what()).find("fewer") == std::string::npos) throw;
     throw usage_error(
-        "{}. The rate needs {} clients, which can share connections with --connections "
+        "{}. The load needs {} clients, which can share connections with --connections "
         "'pool(SIZE)'",
         e.what(), clients);
   }

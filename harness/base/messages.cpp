@@ -57,7 +57,7 @@ constexpr std::array sentences{
              "请扩大该池，或使用更多实例"},
     sentence{"bottleneck_deadlocks", "deadlocks: the server reported {} during the run",
              "死锁：服务器在运行期间报告了 {} 次"},
-    sentence{"bottleneck_deadlocked", "deadlocks: clients blocked each other {} times",
+    sentence{"bottleneck_deadlocked", "deadlocks: the run had {}",
              "死锁：客户端相互阻塞了 {} 次"},
     sentence{"bottleneck_gap_locks",
              "probably deadlocks: {} % of the attempts timed out while inserting rows that nobody "
@@ -134,6 +134,7 @@ constexpr std::array sentences{
              "压测程序，其 CPU 时间已耗尽"},
     sentence{"bottleneck_starved", "this machine: other programs used CPU time that the run needed",
              "本机：其他程序占用了本次运行所需的 CPU 时间"},
+    sentence{"bottleneck_kept_up", "none: the lock kept up with this load", "无：该锁能跟上此负载"},
     sentence{"bottleneck_none",
              "none: the lock kept up with the offered load. lockmark capacity finds its limit",
              "无：锁跟得上所施加的负载。可用 lockmark capacity 找出其上限"},

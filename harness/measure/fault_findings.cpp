@@ -81,26 +81,37 @@ std::optional<faults::prediction> predict_as_declared(const faults::fault_plan& 
   return faults::predict(plan, lock, job, held, faults::session_settings_of(server));
 }
 
-// A standby job recovers when a waiting client has got each key that the fault's victims held. The
-// end of the run frees the keys of holders that are alive, so later grants of those do not count.
+// The holds that were open at this time, and whose keys nobody else had taken since.
+std::vector<check::grant_stamp> holds_at(std::int64_t at_ns, const findings& found) {
+  std::vector<check::grant_stamp> open;
+  for (const check::grant_stamp& g : found.grant_stamps) {
+    if (g.at_ns > at_ns) break;
+    std::erase_if(open, [&](const check::grant_stamp& earlier) { return earlier.key == g.key; });
+    if (g.released_ns > at_ns) open.push_back(g);
+  }
+  return open;
+}
+
+// A standby job recovers when a waiting client has got each key that the fault's victims held. A
+// dead holder's keys are due whenever that happens. A holder that survives may keep its keys, so
+// only a takeover before the next fault, or before the end of the run, is this fault's effect.
 void find_takeover(const faults::infliction& i, const findings& found, const config::job& job,
-                   std::int64_t end_ns, fault_finding& f) {
+                   std::int64_t until_ns, fault_finding& f) {
   const std::int64_t at_ns = to_ns(i.began);
+  const bool is_lethal = i.participant && i.kind.starts_with("kill");
   const auto& grants = found.grant_stamps;
   const auto later = std::ranges::upper_bound(grants, at_ns, {}, &check::grant_stamp::at_ns);
   std::int64_t last_ns = at_ns;
   f.keys = f.keys_never = 0;
-  for (const check::grant_stamp& held : std::ranges::subrange(grants.begin(), later)) {
-    if (held.released_ns <= at_ns || (i.participant && !was_hit(i, held.client, job))) continue;
+  for (const check::grant_stamp& held : holds_at(at_ns, found)) {
+    if (i.participant && !was_hit(i, held.client, job)) continue;
     const auto next = std::ranges::find(later, grants.end(), held.key, &check::grant_stamp::key);
-    const bool is_awaited =
-        next != grants.end() ||
-        std::ranges::count(found.unserved, held.key, &check::unserved_key::key) > 0;
-    if (!is_awaited) continue;
-    ++f.keys;
-    if (next != grants.end() && next->at_ns < std::max(end_ns, held.released_ns)) {
+    if (next != grants.end() && (is_lethal || next->at_ns < until_ns)) {
+      ++f.keys;
       last_ns = std::max(last_ns, next->at_ns);
-    } else {
+    } else if (is_lethal &&
+               std::ranges::count(found.unserved, held.key, &check::unserved_key::key) > 0) {
+      ++f.keys;
       ++f.keys_never;
     }
   }
@@ -153,7 +164,7 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
     f.recovery_ns = after[n].recovery_ns;
     f.keys = after[n].keys;
     f.keys_never = after[n].keys_never;
-    if (job.is_standby()) find_takeover(i, found, job, end_ns, f);
+    if (job.is_standby()) find_takeover(i, found, job, until_ns, f);
     f.violations = after[n].violations;
     f.violations_among_others = among_others(i, found, job, disruptions[n].at_ns, until_ns);
     std::optional<duration> held_for;

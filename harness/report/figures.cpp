@@ -65,14 +65,16 @@ reading error_rate(const json& content) {
   return {static_cast<double>(calls.failed) / static_cast<double>(calls.all)};
 }
 
-// After the first fault of the run; without a further grant, longer than the run saw.
+// After the first fault of the run; without a further grant, longer than the run saw. For a standby
+// job, the slowest takeover.
 reading recovery(const json& content) {
+  if (look_up(content, "/standby", true).is_object()) {
+    const auto takeover = time_of(content.at("standby").at("takeover_ns"));
+    return takeover ? reading{static_cast<double>(takeover->ns), takeover->censored} : reading{};
+  }
   if (!content.contains("faults") || content.at("faults").empty()) return {};
   const json& fault = content.at("faults").front();
   if (const json& took = fault.at("recovery_ns"); !took.is_null()) return {took.get<double>()};
-  // A standby job has nothing to recover from unless a holder died whose key was awaited.
-  const json& holder_died = look_up(content, "/standby/holder_died", true);
-  if (holder_died == false || (holder_died == true && fault.at("keys") == 0)) return {};
   const double seen_s =
       content.at("run").at("window_s").get<double>() - fault.at("at_s").get<double>();
   return {.value = seen_s * 1e9, .censored = true};

@@ -1,4 +1,6 @@
 // The sections of run.json about special kinds of attempt: mixes, bursts, standby and deadlocks.
+#include <algorithm>
+
 #include "harness/config/operations.hpp"
 #include "harness/result/deadlocks.hpp"
 #include "harness/result/json_values.hpp"
@@ -44,7 +46,8 @@ json operations_section(const result& r) {
 
 json burst_section(const result& r) {
   if (r.job.burst == 0) return {};
-  const bool has_ended = r.how == ending::complete && r.attempts() == r.job.burst;
+  const bool has_ended = r.how == ending::complete &&
+                         std::ranges::count(r.shortfalls, "burst_unfinished", &message::id) == 0;
   return {{"requests", r.job.burst},
           {"per_s", r.job.rate ? number(r.job.rate->per_second()) : json()},
           {"length_ns", has_ended ? json(r.window_ns) : json()}};
@@ -52,8 +55,8 @@ json burst_section(const result& r) {
 
 json standby_section(const result& r) {
   if (!r.job.is_standby() || r.window_ns <= 0) return {};
-  const auto takeover_ns = r.faults.empty() ? std::nullopt : r.faults.front().recovery_ns;
-  return {{"takeover_ns", takeover_ns ? json(*takeover_ns) : json()},
+  const std::optional<stats::quantile_ns> takeover = slowest_takeover(r);
+  return {{"takeover_ns", takeover ? time_ns(*takeover) : json()},
           {"holder_died", r.found.orphaned > 0},
           {"text", describe_takeover(r)}};
 }

@@ -114,7 +114,11 @@ bottleneck without_saturation(const result& r, const wait_analysis& waits) {
     return {.kind = has_kept_up ? "none" : "unknown",
             .advice = {"bottleneck_not_granted", {whole_percent(failed_share)}}};
   }
-  if (has_kept_up) return {.kind = "none", .advice = {"bottleneck_none", {}}};
+  if (has_kept_up) {
+    const bool can_be_searched = !r.job.has_steps() && r.job.operations.empty() && r.job.burst == 0;
+    return {.kind = "none",
+            .advice = {can_be_searched ? "bottleneck_none" : "bottleneck_kept_up", {}}};
+  }
   if (const std::size_t unserved = unserved_clients(r); unserved > 0) {
     return {"unknown", {"bottleneck_unserved", {fmt::to_string(unserved)}}};
   }
@@ -198,7 +202,7 @@ bool starvation_explains(const result& r, const bottleneck& found) {
   const bool mostly_holds = total_ns(r, series::hold) > 2 * total_ns(r, series::release);
   if (found.kind == "hot_key") return !mostly_holds;
   if (found.kind == "clients") return !mostly_holds && !r.job.arrives_by_rate();
-  if (found.advice.id == "bottleneck_pool") return r.job.rtt == duration{};
+  if (found.advice.id == "bottleneck_pool") return r.job.rtt == duration{} && !mostly_holds;
   if (found.advice.id == "bottleneck_late_wake") {
     return r.found.waits.handoff_ns < longest_wait_for_core_ns * r.found.waits.handoffs;
   }

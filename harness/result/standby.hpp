@@ -1,13 +1,18 @@
 // The outcome of a job whose holds outlast the run.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "harness/result/result.hpp"
 
 namespace lockmark::run {
 
-// Says whether and when a standby took over after the first fault. REQUIRES: a standby job.
+// The slowest takeover, or how long a dead holder's key had been awaited when the run ended.
+// Nothing if no fault led to either.
+std::optional<stats::quantile_ns> slowest_takeover(const result& r);
+
+// Says whether and when a standby took over. REQUIRES: a standby job.
 std::string describe_takeover(const result& r);
 
 // If a holder died and nobody took over, the run has either found a stuck lock or ended too soon.

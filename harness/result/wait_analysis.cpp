@@ -197,7 +197,9 @@ bottleneck wait_analysis::hot_key() const {
     return {"unknown", {"bottleneck_timed_out_on_free_keys", {}}};
   }
   if (auto blamed = long_operation(r_)) return {.kind = "hot_key", .advice = std::move(*blamed)};
-  if (hottest == profile_.keys.end() || 2 * static_cast<double>(hottest->blocked_ns) < blocked_ns) {
+  // Attempts with several keys queue for the first one, however popular it is.
+  if (profile_.further_keys > 0 || hottest == profile_.keys.end() ||
+      2 * static_cast<double>(hottest->blocked_ns) < blocked_ns) {
     return {.kind = "hot_key", .advice = {"bottleneck_hot_keys", {share}}};
   }
   return {.kind = "hot_key", .advice = {"bottleneck_hot_key", {share, key_name(r_, hottest->key)}}};

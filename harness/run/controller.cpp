@@ -51,18 +51,23 @@ class burst_watch {
   burst_watch(const config::job& job, time_point start) : progress_at_(start) {
     if (job.burst == 0) return;
     const demand load = demand_of(job);
-    const auto arrivals = std::chrono::duration<double>(job.rate ? 20 / job.rate->per_second() : 0);
+    const auto between_arrivals = std::chrono::duration_cast<duration>(
+        std::chrono::duration<double>(job.rate ? 20 / job.rate->per_second() : 0));
     patience_ = 2 * (load.wait + load.longest_hold + job.command_timeout) + job.give_up_after +
-                std::chrono::duration_cast<duration>(arrivals);
+                between_arrivals;
+    patience_when_idle_ = job.faults.empty() ? patience_ : 2s + between_arrivals;
   }
 
-  bool has_stalled(time_point now, std::int64_t finished) {
+  bool has_stalled(time_point now, const collector& seen) {
+    const std::int64_t finished = seen.sum(&gauges::counted);
     if (std::exchange(finished_, finished) != finished) progress_at_ = now;
-    return now - progress_at_ > patience_;
+    const bool is_idle = finished > 0 && seen.sum(&gauges::in_flight) == 0;
+    return now - progress_at_ > (is_idle ? patience_when_idle_ : patience_);
   }
 
  private:
   duration patience_ = duration::max();
+  duration patience_when_idle_ = duration::max();
   time_point progress_at_;
   std::int64_t finished_ = 0;
 };
@@ -313,7 +318,7 @@ task<void> run_controller::measure(result& r) {
   faults_.begin(start, start + job_.stop_at_most);
   burst_watch burst(job_, start);
   while (!enough(loop_.now() + pool_.notice()) && !must_end(r) && follow_pacer(r) &&
-         !burst.has_stalled(loop_.now(), collector_->sum(&gauges::counted))) {
+         !burst.has_stalled(loop_.now(), *collector_)) {
     co_await next_tick();
     // A late sample was taken just after some thread gave up its core: not at random.
     if (loop_.now() - tick_at_ < punctual) collector_->sample_in_flight();

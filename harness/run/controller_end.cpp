@@ -29,13 +29,22 @@ config::job with_presets(config::job j, const lock_kind& lock) {
   return j;
 }
 
-// The controller notices the end of a burst only at its next look.
+// The controller notices the end of a burst only some time later, which is no part of the window.
 void end_with_burst(result& r) {
-  if (r.attempts() < r.job.burst) {
-    r.shortfalls.push_back(
+  const bool lost_some_on_purpose = !r.job.faults.empty() && r.absent_share > 0;
+  if (r.attempts() < r.job.burst && !lost_some_on_purpose) {
+    return r.shortfalls.push_back(
         {"burst_unfinished", {fmt::to_string(r.attempts()), fmt::to_string(r.job.burst)}});
-  } else if (!r.found.coverage.is_partial() && r.found.last_end_ns > r.window_start_ns) {
-    r.window_ns = std::min(r.window_ns, r.found.last_end_ns - r.window_start_ns);
+  }
+  findings& found = r.found;
+  if (found.coverage.is_partial() || found.last_end_ns <= r.window_start_ns) return;
+  r.window_ns = std::min(r.window_ns, found.last_end_ns - r.window_start_ns);
+  found.longest_gap_ns = 0;
+  for (gap& g : found.gaps) {
+    g.length_ns = std::clamp<std::int64_t>(found.last_end_ns - g.began_ns, 0, g.length_ns);
+    if (g.length_ns <= found.longest_gap_ns) continue;
+    found.longest_gap_ns = g.length_ns;
+    found.gap_began_ns = g.began_ns;
   }
 }
 
@@ -246,7 +255,6 @@ void run_controller::draw_conclusions(result& r) {
   }
   if (!faults_.failure().empty()) r.end_as(ending::failed, faults_.failure());
   collector_->fill(r);
-  if (job_.burst > 0 && !was_cut) end_with_burst(r);
   r.stages = stages_.results(duration{r.window_ns});
   r.totals.errors.redact(setup_.secrets);
   r.resources = resources_.result();
@@ -260,6 +268,7 @@ void run_controller::draw_conclusions(result& r) {
   if (pool_.guard() != nullptr) r.found.guard = pool_.guard()->counts();
   if (guard_replay_) r.found.guard = guard_replay_->counts();
   pool_.tell(r);
+  if (job_.burst > 0 && !was_cut) end_with_burst(r);
   warn_of_unknown_keys(r);
   check_locks_were_held(r);
   judge_freezes(r, faults_.all());

@@ -65,7 +65,8 @@ double requested_per_s(const result& r) {
   if (replayed_whole_trace(r)) {
     return static_cast<double>(r.trace->rows) / r.window_s() * (1 - r.absent_share);
   }
-  if (r.job.burst > 0) return static_cast<double>(r.job.burst) / r.window_s();
+  // The controller checks that a burst is complete.
+  if (r.job.burst > 0) return static_cast<double>(r.attempts()) / r.window_s();
   if (r.paced || r.trace) return static_cast<double>(r.totals.scheduled) / r.window_s();
   double per_s = offered_per_s(r.job);
   if (!r.stages.empty()) {

@@ -74,6 +74,10 @@ result run_shipped(const char* name, std::vector<std::string> set,
                            clock);
 }
 
+std::string advice_of(const result& r) {
+  return r.bottleneck ? text_of(r.bottleneck->advice) : "";
+}
+
 void expect_consistent_books(const result& r) {
   const waits::split all = r.found.waits.all();
   EXPECT_EQ(r.violations(), 0U);
@@ -89,14 +93,14 @@ TEST(several_keys, deadlock_in_random_order_and_not_in_sorted_order) {
     expect_consistent_books(random);
     EXPECT_GT(random.found.deadlocks.cycles, 0U);
     EXPECT_LT(random.success_rate(), 0.95);
-    EXPECT_EQ(random.bottleneck->kind, "deadlock");
+    EXPECT_EQ(to_json(random)["verdict"]["bottleneck"]["kind"], "deadlock");
     EXPECT_THAT(to_json(random)["deadlocks"]["text"].get<std::string>(), HasSubstr("sorted"));
 
     const result sorted = run_shipped("transfer", {lock, "guard=register", "key_order=sorted"});
     expect_consistent_books(sorted);
     EXPECT_TRUE(to_json(sorted)["deadlocks"].is_null());
     EXPECT_GT(sorted.tps(), 5 * random.tps());
-    EXPECT_GE(sorted.found.guard->writes, 2 * sorted.found.grants);
+    EXPECT_GE(to_json(sorted)["safety"]["guard"]["writes"], 2 * sorted.found.grants);
   }
 }
 
@@ -130,14 +134,14 @@ TEST(several_keys, an_adapter_that_runs_cycles_gets_every_key) {
 TEST(mixed_operations, a_long_one_is_blamed_until_it_has_its_own_keys) {
   const result shared = run_shipped("mixed", {"load.clients=32"});
   expect_consistent_books(shared);
-  EXPECT_THAT(text_of(shared.bottleneck->advice), HasSubstr("long holds: batch makes"));
+  EXPECT_THAT(advice_of(shared), HasSubstr("long holds: batch makes"));
 
   const result apart = run_shipped("mixed", {"load.clients=32", "operations.batch.key_set=b"});
   const auto checkout_p99 = [](const result& r) {
     return r.totals.operations.at(1).response.value_at_quantile(0.99);
   };
   EXPECT_GT(checkout_p99(shared), 20 * checkout_p99(apart));
-  EXPECT_NE(apart.bottleneck->advice.id, "bottleneck_long_operation");
+  EXPECT_THAT(advice_of(apart), testing::Not(HasSubstr("long holds")));
 }
 
 TEST(mixed_operations, add_up_to_the_total_even_in_overload) {

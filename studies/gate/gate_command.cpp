@@ -95,6 +95,10 @@ std::vector<std::string> stop_settings(const gate_options& g, const gate_plan& p
   const int for_operations = samples_for_operations(g, plan);
   if (g.block.empty() && common_job(g, plan).is_standby()) return {};
   if (!g.block.empty()) {
+    if (common_job(g, plan).burst > 0) {
+      throw usage_error(
+          "--block: each block of this job is one burst; for longer blocks, raise load.burst");
+    }
     const auto block = config::parse_duration(g.block);
     if (!block) throw usage_error("--block: {}", block.error().sentence);
     if (*block < 500ms) throw usage_error("--block: must be at least 500ms");

@@ -101,11 +101,32 @@ class Quick(Case):
         self.assertEqual(run["run"]["instances"] * run["run"]["clients_per_instance"], 200)
         self.assertGreaterEqual(run["burst"]["length_ns"], 400_000_000)
 
+    def test_a_burst_ends_without_the_requests_of_a_killed_participant(self):
+        kill = ["participants=4", "faults.1.do=kill", "faults.1.who=holder", "faults.1.at=200ms"]
+        run, text = self.measure("flash_sale", "--on", "local:redis", "--wait", "60s",
+                                 "--lease", "1s", "--set", "load.burst=100",
+                                 *(word for each in kill for word in ("--set", each)),
+                                 duration=None)
+        self.assertFalse(run["verdict"]["incomplete"], text)
+        self.assertLess(run["samples"], 100, text)
+        self.assertLessEqual(run["longest_gap"]["length_ns"], run["burst"]["length_ns"])
+
     def test_a_standby_takes_over_when_the_lease_ends(self):
         run, text = self.measure("standby", "--on", "local:redis", "--lease", "3s",
                                  "--set", "faults.1.at=500ms", duration="5s")
         self.assertIn("a standby got the lock", text)
         self.assertGreater(run["standby"]["takeover_ns"], 1e9)
+
+    def test_the_takeover_belongs_to_the_fault_that_caused_it(self):
+        harmless = ["do=delay", "who=servers", "by=1ms", "for=100ms", "at=100ms"]
+        faults = [f"faults.1.{each}" for each in harmless]
+        faults += ["faults.2.do=kill", "faults.2.who=holder", "faults.2.at=1s"]
+        run, text = self.measure("standby", "--on", "local:redis", "--lease", "3s",
+                                 *(word for each in faults for word in ("--set", each)),
+                                 duration="5s")
+        self.assertEqual([each["recovery_ns"] for each in run["faults"]],
+                         [None, run["standby"]["takeover_ns"]], text)
+        self.assertRegex(text, r"after the fault at 1\.\d s")
 
     def test_a_standby_that_has_not_taken_over_is_never_green(self):
         job = ["run", "standby", "--on", "local:redis", *BRIEF, "--set", "faults.1.at=500ms",

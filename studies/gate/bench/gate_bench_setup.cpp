@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "harness/base/lists.hpp"
+#include "harness/report/formats.hpp"
 #include "harness/report/operations.hpp"
 #include "harness/report/row.hpp"
 #include "harness/stats/confidence.hpp"
@@ -90,9 +91,12 @@ void gate_bench::choose_metrics(const report::recorded_run& baseline,
   metrics_ = gate::measured_by(metrics_, by_name, candidate, "the candidate");
   metrics_ = gate::measured_by(metrics_, by_name, baseline, "the baseline");
   if (metrics_.empty()) {
+    const auto takeover = [](const report::recorded_run& run) {
+      return report::shown(report::look(run.content, {"standby", "text"}));
+    };
     throw usage_error(
-        "nothing to compare: the job's holds outlast its runs, so it needs a fault that starts a "
-        "takeover");
+        "cannot compare the takeovers of this standby job; baseline: {}; candidate: {}",
+        takeover(baseline), takeover(candidate));
   }
   if (candidate_.job.job.is_standby()) return;
   const auto lacks_latencies = [](const stored_run& one) {
