@@ -161,12 +161,12 @@ TEST(mixed_operations, add_up_to_the_total_even_in_overload) {
   }
 }
 
-TEST(mixed_operations, one_that_always_fails_is_a_reservation) {
+TEST(mixed_operations, one_that_mostly_fails_is_a_reservation) {
   const result r =
       run_shipped("mixed", {"load.clients=64", "load.rate=1500/s", "operations.batch.weight=0.5",
                             "operations.batch.hold=1ms", "operations.batch.wait=1us"});
   EXPECT_GT(r.success_rate(), 0.98);
-  EXPECT_THAT(to_json(r)["conclusion"].dump(), HasSubstr("verdict_few_of_operation"));
+  EXPECT_THAT(to_json(r)["conclusion"].dump(), HasSubstr("operation batch was granted in only"));
 }
 
 TEST(bursts, are_measured_until_the_last_request_ends) {
