@@ -134,6 +134,9 @@ constexpr std::array sentences{
              "压测程序，其 CPU 时间已耗尽"},
     sentence{"bottleneck_starved", "this machine: other programs used CPU time that the run needed",
              "本机：其他程序占用了本次运行所需的 CPU 时间"},
+    sentence{"bottleneck_burst_with_fault",
+             "unknown: the injected fault may have delayed the burst. Compare a run without it",
+             "未知：注入的故障可能拖慢了这次突发。请与没有故障的运行对比"},
     sentence{"bottleneck_kept_up", "none: the lock kept up with this load", "无：该锁能跟上此负载"},
     sentence{"bottleneck_none",
              "none: the lock kept up with the offered load. lockmark capacity finds its limit",
@@ -159,9 +162,9 @@ constexpr std::array sentences{
              "the load was not delivered: only {} of the burst's {} requests ended",
              "负载未达到：突发请求中只有 {}/{} 个结束"},
     sentence{"no_takeover_yet",
-             "no standby took over in the {} after the holder died; if the lock expires, run for "
+             "no standby took over in the {} after the fault; if the lock expires, run for "
              "longer (--duration)",
-             "持有者终止后 {} 内没有备用进程接管；如果该锁会过期，请延长运行时间（--duration）"},
+             "故障发生后 {} 内没有备用进程接管；如果该锁会过期，请延长运行时间（--duration）"},
     sentence{"no_standby", "no client was waiting for the dead holder's key; use keys: one",
              "没有客户端在等待已终止持有者的键；请使用 keys: one"},
     sentence{"stuck_standby",

@@ -94,7 +94,8 @@ std::vector<check::grant_stamp> holds_at(std::int64_t at_ns, const findings& fou
 
 // A standby job recovers when a waiting client has got each key that the fault's victims held. A
 // dead holder's keys are due whenever that happens. A holder that survives may keep its keys, so
-// only a takeover before the next fault, or before the end of the run, is this fault's effect.
+// only a takeover before the next fault, or before the end of the run, is this fault's effect. If
+// it gets a key back itself, that key counts in `keys` but there is no recovery.
 void find_takeover(const faults::infliction& i, const findings& found, const config::job& job,
                    std::int64_t until_ns, fault_finding& f) {
   const std::int64_t at_ns = to_ns(i.began);
@@ -102,6 +103,7 @@ void find_takeover(const faults::infliction& i, const findings& found, const con
   const auto& grants = found.grant_stamps;
   const auto later = std::ranges::upper_bound(grants, at_ns, {}, &check::grant_stamp::at_ns);
   std::int64_t last_ns = at_ns;
+  bool was_regained = false;
   f.keys = f.keys_never = 0;
   for (const check::grant_stamp& held : holds_at(at_ns, found)) {
     if (i.participant && !was_hit(i, held.client, job)) continue;
@@ -109,13 +111,15 @@ void find_takeover(const faults::infliction& i, const findings& found, const con
     if (next != grants.end() && (is_lethal || next->at_ns < until_ns)) {
       ++f.keys;
       last_ns = std::max(last_ns, next->at_ns);
+      was_regained |= next->client == held.client || was_hit(i, next->client, job);
     } else if (is_lethal &&
                std::ranges::count(found.unserved, held.key, &check::unserved_key::key) > 0) {
       ++f.keys;
       ++f.keys_never;
     }
   }
-  f.recovery_ns = f.keys > 0 && f.keys_never == 0 ? std::optional{last_ns - at_ns} : std::nullopt;
+  f.recovery_ns = f.keys > 0 && f.keys_never == 0 && !was_regained ? std::optional{last_ns - at_ns}
+                                                                   : std::nullopt;
 }
 
 // Whether the checked keys show how the lock recovered.

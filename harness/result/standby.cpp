@@ -16,13 +16,28 @@ double ns_after(const fault_finding& f, const result& r) {
   return 1e9 * (r.window_s() - f.at_s);
 }
 
-// Null if no fault took a key from its holder.
+// Whether a holder that survived has lost its lock, without anybody taking it.
+bool has_unclaimed_loss(const result& r) {
+  const tally& n = r.totals.counts;
+  const std::uint64_t lost =
+      r.found.orphaned + std::max(n[counter::release_not_owner], n[counter::holds_stopped]);
+  std::uint64_t claimed = 0;
+  for (const fault_finding& f : r.faults) claimed += f.keys;
+  return lost > std::max(claimed, r.found.orphaned) && r.violations() == 0;
+}
+
+// The fault after which the lock stayed without a holder, or else the one with the slowest
+// takeover. Null if there is neither.
 const fault_finding* worst_fault(const result& r) {
-  const auto severity = [](const fault_finding& f) {
-    return std::pair(f.keys_never > 0, f.recovery_ns.value_or(0));
-  };
-  const auto worst = std::ranges::max_element(r.faults, {}, severity);
-  return worst == r.faults.end() || worst->keys == 0 ? nullptr : &*worst;
+  const fault_finding* worst = nullptr;
+  for (const fault_finding& f : r.faults) {
+    if (f.keys_never > 0) return &f;
+    if (f.recovery_ns && (worst == nullptr || f.recovery_ns > worst->recovery_ns)) worst = &f;
+  }
+  if (!has_unclaimed_loss(r)) return worst;
+  const auto unclaimed =
+      std::ranges::find(r.faults.rbegin(), r.faults.rend(), 0U, &fault_finding::keys);
+  return unclaimed == r.faults.rend() || r.job.clients_in_all() == 1 ? worst : &*unclaimed;
 }
 
 }  // namespace
@@ -42,14 +57,17 @@ std::string describe_takeover(const result& r) {
   if (r.faults.empty()) return "none, because the run ended before its fault";
   const fault_finding* const f = worst_fault(r);
   if (f == nullptr) {
+    const auto moved_keys = [](const fault_finding& each) { return each.keys > 0; };
+    if (std::ranges::any_of(r.faults, moved_keys))
+      return "none, because the holder got the lock again before any standby did";
     return r.found.orphaned > 0 ? "none, because no client was waiting for the dead holder's key"
                                 : "none, because the holder kept the lock";
   }
   const std::string fault =
       r.faults.size() == 1 ? "the fault" : fmt::format("the fault at {:.1f} s", f->at_s);
   if (!f->recovery_ns) {
-    return fmt::format("no standby got the lock in the {} after {}, which killed the holder",
-                       rough_time(ns_after(*f, r)), fault);
+    return fmt::format("no standby got the lock in the {} after {}, although the holder {}",
+                       rough_time(ns_after(*f, r)), fault, f->keys_never > 0 ? "died" : "lost it");
   }
   return fmt::format("a standby got the lock {} after {}",
                      rough_time(static_cast<double>(*f->recovery_ns)), fault);
@@ -57,10 +75,11 @@ std::string describe_takeover(const result& r) {
 
 void judge_takeover(result& r) {
   if (!r.job.is_standby() || r.how != ending::complete) return;
-  if (r.found.orphaned == 0 || r.violations() > 0) return;
+  if (r.violations() > 0) return;
   if (r.progress.state() >= progress_state::expected) return;  // the final probe has explained it
   const fault_finding* const worst = worst_fault(r);
-  if (worst == nullptr) return r.shortfalls.push_back({"no_standby", {}});
+  if (worst == nullptr && r.found.orphaned > 0) r.shortfalls.push_back({"no_standby", {}});
+  if (worst == nullptr) return;
   const fault_finding& f = *worst;
   if (f.recovery_ns) return;
 
@@ -68,7 +87,8 @@ void judge_takeover(result& r) {
   const duration slack = std::chrono::seconds{2} + r.job.retry.least + r.job.retry.greatest;
   const duration waited{static_cast<std::int64_t>(ns_after(f, r))};
   const std::optional<duration> expected = f.predicted ? f.predicted->most : std::nullopt;
-  if (!expected || waited <= 2 * *expected + slack || r.found.unserved.empty()) {
+  if (f.keys_never == 0 || !expected || waited <= 2 * *expected + slack ||
+      r.found.unserved.empty()) {
     return r.shortfalls.push_back({"no_takeover_yet", {rough_time(ns_after(f, r))}});
   }
   const message why{

@@ -50,9 +50,15 @@ class Quick(Case):
                         self.assertGreater(run["deadlocks"]["aborted_attempts"], 0)
                         self.assertEqual(run["verdict"]["errors"]["total"], 0)
 
-    def test_an_unchanged_adapter_and_agents_take_several_keys(self):
+    def test_adapters_pools_and_agents_take_several_keys(self):
         with Servers("redis") as servers:
             self.check_transfer("--on", servers.url, "--client", HERE / "slow_lock.py")
+            for pool in ("same_pool", "other_pool"):
+                run, text = self.measure(*TRANSFER, *SORTED, "--on", servers.url, "--connections",
+                                         "pool(1)", "--set", f"work={pool}", duration="300ms")
+                self.assertEqual(run["success_rate"], 1, text)
+                pings = run["cost_per_acquire"]["server"]["cmd.ping"]
+                self.assertGreater(pings, run["samples"] / 2)
             run, text = self.measure("mixed", "--on", servers.url, "--agents", "2",
                                      "--launch", f"{LOCKMARK} agent & {LOCKMARK} agent; wait")
             self.assertEqual(sum(o["samples"] for o in run["operations"]), run["samples"], text)
@@ -127,6 +133,18 @@ class Quick(Case):
         self.assertEqual([each["recovery_ns"] for each in run["faults"]],
                          [None, run["standby"]["takeover_ns"]], text)
         self.assertRegex(text, r"after the fault at 1\.\d s")
+
+    def test_a_lost_lock_that_no_standby_takes_is_no_takeover(self):
+        # The standby tries once, and then not again within the run.
+        job = ["run", "standby", "--on", "local:redis", *BRIEF, "--duration", "4s",
+               "--lease", "600ms", "--wait", "1m", "--require", "recovery<30s"]
+        for each in ("retry=fixed(5s)", "faults.1.do=pause", "faults.1.at=500ms", "faults.1.for=1s"):
+            job += ["--set", each]
+        for holder, expected in (("careless", "although the holder lost it"),
+                                 ("careful", "the holder got the lock again")):
+            done = self.call(*job, "--set", f"holder={holder}")
+            self.assertEqual(done.returncode, 3, done.text)
+            self.assertIn(expected, done.text)
 
     def test_a_standby_that_has_not_taken_over_is_never_green(self):
         job = ["run", "standby", "--on", "local:redis", *BRIEF, "--set", "faults.1.at=500ms",
