@@ -15,7 +15,7 @@ struct sentence {
 };
 
 // clang-format off
-constexpr std::array sentences{
+constexpr auto sentences = std::to_array<sentence>({
     sentence{"incomplete", "incomplete", "未完成"},
     sentence{"incomplete_because", "incomplete: {}", "未完成：{}"},
     sentence{"bottleneck_hot_key",
@@ -596,7 +596,7 @@ constexpr std::array sentences{
              "the runs overlap, a side has only one run, or a value is INVALID or only a bound",
              "变化指从 A 到 B。“?”表示该变化可能出于偶然：各次运行的区间重叠、"
              "某一方只有一次运行，或数值无效或仅为界限"},
-};
+});
 // clang-format on
 
 std::string filled(std::string_view pattern, const std::vector<std::string>& values) {
