@@ -159,10 +159,11 @@ class Quick(Case):
 
     def test_limits_cover_each_operation(self):
         job = ["run", "mixed", "--on", "memory:", *BRIEF, "--duration", "1s",
+               "--set", "load.loop=closed", "--set", "load.rate=none", "--clients", "4",
                "--set", "operations.batch.weight=10", "--set", "operations.batch.hold=5ms"]
-        done = self.call(*job, "--require", "batch.samples>100")
-        self.assertRegex(done.text, r"batch.samples (was|>100 was not confirmed)")
-        self.assertNotEqual(done.returncode, 0, done.text)
+        done = self.call(*job, "--require", "batch.samples>100000")
+        self.assertIn("FAILED: batch.samples was", done.text)
+        self.assertEqual(done.returncode, 1, done.text)
         done = self.call(*job, "--require", "checkout.success_rate>50%")
         self.assertIn("checkout.success_rate>50% was met", done.text)
 
