@@ -86,18 +86,17 @@ void judge_takeover(result& r) {
   // A library that polls may take a while to notice that the lock is free.
   const duration slack = std::chrono::seconds{2} + r.job.retry.least + r.job.retry.greatest;
   const duration waited{static_cast<std::int64_t>(ns_after(f, r))};
-  const std::optional<duration> expected = f.predicted ? f.predicted->most : std::nullopt;
-  if (f.keys_never == 0 || !expected || waited <= 2 * *expected + slack ||
-      r.found.unserved.empty()) {
+  const duration expected = f.predicted ? f.predicted->most.value_or(waited) : waited;
+  if (f.keys_never == 0 || waited <= 2 * expected + slack || r.found.unserved.empty()) {
     return r.shortfalls.push_back({"no_takeover_yet", {rough_time(ns_after(f, r))}});
   }
   const message why{
       "stuck_standby",
-      {rough_time(ns_after(f, r)), rough_time(static_cast<double>(expected->count()))}};
+      {rough_time(ns_after(f, r)), rough_time(static_cast<double>(expected.count()))}};
   add_finding(r.progress, {.key = r.found.unserved.front().key,
                            .state = progress_state::stuck,
                            .blocked_ns = waited.count(),
-                           .allowed_ns = expected->count(),
+                           .allowed_ns = expected.count(),
                            .summary = why});
 }
 
