@@ -40,6 +40,9 @@ function(share_headers name kind level)
     add_library(${owner} OBJECT EXCLUDE_FROM_ALL ${lm_empty_source})
     target_link_libraries(${owner} PRIVATE lm_flags ${ARGN})
     target_compile_options(${owner} PRIVATE ${level})
+    # With timestamps in it, ccache could reuse neither the header nor the objects that depend on it.
+    target_compile_options(${owner} PRIVATE
+      "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
     target_precompile_headers(${owner} PRIVATE ${lm_${kind}_headers})
   endif()
   target_precompile_headers(${name} REUSE_FROM ${owner})

@@ -164,8 +164,9 @@ configure() {
 build() {
   local preset=$1
   shift
-  # These settings let ccache handle precompiled headers, and share objects between checkouts.
-  local -x CCACHE_BASEDIR=$PWD CCACHE_NOHASHDIR=1
+  # These settings let ccache handle precompiled headers, and share objects between checkouts. The
+  # locale is part of its key, so every caller must have the same one.
+  local -x CCACHE_BASEDIR=$PWD CCACHE_NOHASHDIR=1 LANG=C.UTF-8 LC_ALL=C.UTF-8
   local -x CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
   local command=(cmake --build --preset "$preset" --parallel "$(nproc)")
   if [ $# -gt 0 ]; then command+=(--target "$@"); fi

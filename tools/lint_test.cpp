@@ -39,7 +39,9 @@ class lint : public testing::Test {
 
   // Programs inherit the test's working directory, which is the real source tree.
   ended shell(const std::string& command) const {
-    return program({"/usr/bin/env", "-C", root_.path(), "/bin/sh", "-c", command}, root_.path())
+    const std::string cache = "XDG_CACHE_HOME=" + (root_ / "build/cache").string();
+    return program({"/usr/bin/env", "-C", root_.path(), cache, "/bin/sh", "-c", command},
+                   root_.path())
         .wait(std::chrono::minutes{10});
   }
 
@@ -91,6 +93,18 @@ TEST_F(lint, checks_headers_that_include_each_other) {
   expect_clean();
   write("inner.hpp", "#pragma once\ninline int* pointer = 0;\n");
   expect_failure_of("clang-tidy");
+}
+
+TEST_F(lint, another_checkout_reuses_what_passed_but_checks_what_changed) {
+  write("code.cpp", "int* pointer = nullptr;\n");
+  expect_clean();
+  shell(
+      "mkdir -p build/other/build && cp -r .[cg]* C* code.cpp old.sh tools dashboards build/other "
+      "&& cp -P build/linters build/other/build");
+  EXPECT_EQ(shell("cd build/other && tools/lint code.cpp").status, 0);
+  EXPECT_EQ(shell("find build/cache/lockmark -type f | wc -l").out, "1\n");
+  write("build/other/code.cpp", "int* pointer = 0;\n");
+  EXPECT_EQ(shell("cd build/other && tools/lint code.cpp").status, 1);
 }
 
 TEST_F(lint, tests_are_linted_but_need_no_types) {

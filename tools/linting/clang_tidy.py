@@ -1,4 +1,4 @@
-"""Runs clang-tidy in batches, and skips batches that have not changed since they passed."""
+"""Runs clang-tidy in batches, and skips batches that have already passed in any checkout."""
 
 import hashlib
 import json
@@ -15,7 +15,6 @@ from .process import passes, require
 CLANG_TIDY = "clang-tidy-22"
 COMPILER = "clang++-22"
 BUILD = Path("build/lint")
-PASSED = BUILD / "passed"
 # Precompiled for the batches of tests, which include most of them. Other batches gain nothing.
 LIBRARY_HEADERS = Path("tools/linting/library_headers.hpp")
 PRECOMPILED = BUILD / "library_headers.pch"
@@ -30,6 +29,16 @@ def _configure() -> dict[Path, str]:
         require("ninja", "-C", BUILD, *generated)
     entries = json.loads((BUILD / "compile_commands.json").read_text())
     return {Path(os.path.relpath(entry["file"])): entry["command"] for entry in entries}
+
+
+def _passed_folder() -> Path:
+    """Return the folder that has a marker for each batch that this clang-tidy has passed."""
+    home = os.environ.get("HOME")
+    cache = os.environ.get("XDG_CACHE_HOME") or (f"{home}/.cache" if home else BUILD)
+    version = hashlib.sha256(require(CLANG_TIDY, "--version").encode()).hexdigest()[:16]
+    folder = Path(cache, "lockmark", "clang-tidy", version)
+    folder.mkdir(parents=True, exist_ok=True)
+    return folder
 
 
 def _precompile(compile_command: str) -> None:
@@ -71,7 +80,7 @@ def _batches(files: list[Path], commands: dict[Path, str]) -> list[list[Path]]:
     return sorted(groups.values(), key=len, reverse=True)
 
 
-def _check(batch: list[Path], selected: list[Path], compile_command: str) -> bool:
+def _check(batch: list[Path], selected: list[Path], compile_command: str, passed: Path) -> bool:
     inputs = sorted(_with_includes(batch))
     reported = "|".join(re.escape(str(file)) for file in inputs if file in selected)
     command = [
@@ -85,10 +94,10 @@ def _check(batch: list[Path], selected: list[Path], compile_command: str) -> boo
     if _is_test_batch(inputs):
         precompiled = ("-O0", "-include-pch", PRECOMPILED.resolve())
         command += [f"--extra-arg={word}" for word in precompiled]
-    digest = hashlib.sha256(repr((command, compile_command)).encode())
-    for file in [Path(".clang-tidy"), *inputs]:
+    digest = hashlib.sha256(repr((command, compile_command)).replace(os.getcwd(), ".").encode())
+    for file in [Path(".clang-tidy"), LIBRARY_HEADERS, *inputs]:
         digest.update(file.read_bytes())
-    marker = PASSED / digest.hexdigest()
+    marker = passed / digest.hexdigest()
     if not marker.exists() and passes(*command):
         marker.touch()
     return marker.exists()
@@ -96,11 +105,13 @@ def _check(batch: list[Path], selected: list[Path], compile_command: str) -> boo
 
 def clang_tidy(files: list[Path]) -> bool:
     commands = _configure()
-    _precompile(commands[Path("harness/time/clock.cpp")])
-    PASSED.mkdir(exist_ok=True)
+    batches = _batches(files, commands)
+    if any(_is_test_batch(sorted(_with_includes(batch))) for batch in batches):
+        _precompile(commands[Path("harness/time/clock.cpp")])
+    passed = _passed_folder()
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         checks = [
-            pool.submit(_check, batch, files, commands.get(batch[0], ""))
-            for batch in _batches(files, commands)
+            pool.submit(_check, batch, files, commands.get(batch[0], ""), passed)
+            for batch in batches
         ]
     return all(check.result() for check in checks)
