@@ -48,6 +48,32 @@ bool is_of_all(const report::figure& f) {
   return f.path == report::known_figure("p50").path;
 }
 
+// A censored value breaks every upper limit it can be compared with: the time-out that censored
+// it shows that no wait may be longer.
+bool breaks(const threshold& t, const report::reading& r) {
+  return r.value && (r.censored ? t.is_upper() : t.is_broken_by(*r.value));
+}
+
+std::string failure_clause(const threshold& t) {
+  return fmt::format("which {} {}",
+                     t.required ? "does not meet the requirement" : "meets the failure condition",
+                     t.text);
+}
+
+// A percentile is at least as high as every lower one, and those need fewer samples.
+std::optional<std::string> broken_by_lower_percentile(const threshold& t, const report::figure& f,
+                                                      const report::recorded_run& run) {
+  if (!t.is_upper()) return std::nullopt;
+  for (const report::figure& lower : report::figures()) {
+    if (lower.path != f.path || lower.q <= 0 || lower.q >= f.q) continue;
+    const report::reading r = report::read_figure(lower, run.content);
+    if (!breaks(t, r)) continue;
+    return fmt::format("{} was at least its {} of {}, {}", t.metric(), lower.name,
+                       report::cell_text(lower, r), failure_clause(t));
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 bool threshold::is_broken_by(double value) const {
@@ -101,6 +127,7 @@ std::optional<std::string> broken_by(const threshold& t, const report::recorded_
   const report::figure& f = report::known_figure(t.figure);
   const report::reading r = report::read_figure(f, run.content);
   if (r.too_few) {
+    if (auto failure = broken_by_lower_percentile(t, f, run)) return failure;
     throw usage_error("{} {}: {} needs {} attempts, but {} had {}", t.option(), t.text, t.metric(),
                       stats::samples_needed(f.q),
                       !t.operation.empty() ? t.operation
@@ -114,17 +141,13 @@ std::optional<std::string> broken_by(const threshold& t, const report::recorded_
         "apply to this job and lock",
         t.option(), t.text, t.metric());
   }
-  // A censored value breaks every upper limit it can be compared with: the time-out that censored
-  // it shows that no wait may be longer.
-  const bool broken = r.censored ? t.is_upper() : t.is_broken_by(*r.value);
-  if (!broken) return std::nullopt;
+  if (!breaks(t, r)) return std::nullopt;
   const auto& error = report::look(run.content, {"verdict", "errors", "texts"});
   const bool quotes_error =
       !error.empty() && (t.figure.starts_with("error") || r.censored || f.in == unit::share);
   return fmt::format(
-      "{} was {}{}, which {} {}{}", t.metric(), r.censored ? "> " : "",
-      report::value_text(f, *r.value),
-      t.required ? "does not meet the requirement" : "meets the failure condition", t.text,
+      "{} was {}{}, {}{}", t.metric(), r.censored ? "> " : "", report::value_text(f, *r.value),
+      failure_clause(t),
       quotes_error ? "; most common error: " + report::shown(report::look(error.front(), {"text"}))
                    : "");
 }

@@ -88,6 +88,17 @@ TEST(threshold, needs_enough_attempts) {
   }
 }
 
+TEST(threshold, needs_no_more_attempts_if_a_lower_percentile_breaks_it) {
+  report::recorded_run run = with_p99(nullptr, false);
+  for (auto& entry : run.content["quantiles"]["response"]["quantiles"]) {
+    if (entry["q"] < 0.99) entry["value_ns"] = entry["q"] == 0.5 ? 10'000'000 : 30'000'000;
+  }
+  EXPECT_EQ(broken_by(of("p99>20ms"), run),
+            "p99 was at least its p90 of 30.0 ms, which meets the failure condition p99>20ms");
+  EXPECT_THROW(broken_by(of("p99>30ms"), run), usage_error);
+  EXPECT_THROW(broken_by(of("p99<20ms"), run), usage_error);
+}
+
 // That of the worst client needs enough of its own, and is not lost before the run's end: of all
 // attempts together nothing follows for a client.
 TEST(threshold, may_be_of_the_worst_client) {
