@@ -1,6 +1,9 @@
 // The end of a run: the server's counts, the sessions, the wiping, and the conclusions.
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <cmath>
+
 #include "harness/faults/injector.hpp"
 #include "harness/housekeeping/survey.hpp"
 #include "harness/load/batching.hpp"
@@ -27,6 +30,36 @@ config::job with_presets(config::job j, const lock_kind& lock) {
     j.options.emplace(std::string{o.name}, std::string{o.preset});
   }
   return j;
+}
+
+// Attempts that never left the backlog have no events. They are the newest ones, so they belong to
+// the last stage that began any and to the stages after it, in proportion to what those lack.
+void count_backlog(stage_meter& meter, const result& r) {
+  const std::vector<stage_result> stages = meter.results(duration{r.window_ns});
+  auto unseen = static_cast<double>(r.attempts());
+  for (const stage_result& s : stages) unseen -= static_cast<double>(s.attempts);
+  unseen = std::min(unseen, static_cast<double>(r.totals.counts[counter::in_flight_at_end]));
+
+  std::vector<std::pair<duration, double>> lacking_at;
+  double lacking = 0;
+  for (const stage_result& s : stages) {
+    const config::load_stage& load = s.offered;
+    const double offered = (load.from_per_s + load.to_per_s) / 2 * to_seconds(load.length);
+    if (offered <= 0) continue;
+    if (s.attempts > 0) {
+      lacking_at.clear();
+      lacking = 0;
+    }
+    const double seen = static_cast<double>(s.attempts) + static_cast<double>(s.dropped);
+    lacking_at.emplace_back(load.start + load.length - 1ns, std::max(1.0, offered - seen));
+    lacking += lacking_at.back().second;
+  }
+  for (const auto& [end, its_lack] : lacking_at) {
+    const std::int64_t count = std::llround(unseen * its_lack / lacking);
+    if (count > 0) meter.see({.due_ns = end.count(), .count = count});
+    unseen -= static_cast<double>(count);
+    lacking -= its_lack;
+  }
 }
 
 // The controller notices the end of a burst only some time later, which is no part of the window.
@@ -255,6 +288,7 @@ void run_controller::draw_conclusions(result& r) {
   }
   if (!faults_.failure().empty()) r.end_as(ending::failed, faults_.failure());
   collector_->fill(r);
+  if (!job_.stages.empty()) count_backlog(stages_, r);
   r.stages = stages_.results(duration{r.window_ns});
   r.totals.errors.redact(setup_.secrets);
   r.resources = resources_.result();

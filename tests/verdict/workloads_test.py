@@ -117,6 +117,16 @@ class Quick(Case):
         self.assertLess(run["samples"], 100, text)
         self.assertLessEqual(run["longest_gap"]["length_ns"], run["burst"]["length_ns"])
 
+    def test_a_stage_counts_the_attempts_that_never_left_the_backlog(self):
+        stages = ["300ms:10/s", "0s:1000/s", "300ms:1000/s", "0s:500/s", "300ms:500/s"]
+        self.call("run", "contended", "--on", "memory:", "--clients", "1", "--hold", "20ms",
+                  "--wait", "100ms", "--rate", "10/s", *BRIEF, "--out", "out",
+                  *(word for each in stages for word in ("--stage", each)))
+        [run] = self.runs("out")
+        self.assertEqual(sum(stage["attempts"] for stage in run["stages"]), run["samples"])
+        self.assertLess(run["stages"][1]["success_rate"], 0.7)
+        self.assertEqual(run["stages"][2]["success_rate"], 0)
+
     def test_a_standby_takes_over_when_the_lease_ends(self):
         run, text = self.measure("standby", "--on", "local:redis", "--lease", "3s",
                                  "--set", "faults.1.at=500ms", duration="5s")
