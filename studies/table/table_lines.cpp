@@ -198,8 +198,10 @@ std::vector<std::string> scenarios_of(const table_options& g) {
 }
 
 config::job user_job(const table_options& g, const std::string& scenario) {
-  // A job may leave its length to the table.
-  return g.job(scenario).resolve(g, {.defaults = {"stop.duration=1s"}});
+  // A job may leave its length to the table, and a setting that it needs to the sweep.
+  job_changes changes{.defaults = {"stop.duration=1s"}};
+  if (g.sweep.key == "connections") changes.overrides = g.sweep.points.front().settings;
+  return g.job(scenario).resolve(g, changes);
 }
 
 std::vector<table_line> lines_on(const catalogue& known, const table_options& g,
