@@ -364,9 +364,9 @@ constexpr auto sentences = std::to_array<sentence>({
              "for a forgotten await",
              "获取锁的耗时中位数为 {} ns，不足以向服务器发送一次请求；请检查是否遗漏了 await"},
     sentence{"stuck",
-             "STUCK: key {} could not be acquired for {} s although no client held it (lease or "
-             "session expiry should take at most {} s)",
-             "卡死：键 {} 无人持有，却有 {} s 无法获取（租约或会话最多可解释 {} s）"},
+             "STUCK: key {} could not be acquired for {} s although no client held it (a lease, "
+             "session or abandoned wait should expire within {} s)",
+             "卡死：键 {} 无人持有，却有 {} s 无法获取（租约、会话或已放弃的等待最多可解释 {} s）"},
     sentence{"stuck_reentered",
              "STUCK: key {} stayed locked after its release; for {} s only its last owner could "
              "acquire it (lease or session expiry should take at most {} s)",
@@ -425,8 +425,8 @@ constexpr auto sentences = std::to_array<sentence>({
     sentence{"verdict_deadlocks", "clients deadlocked", "客户端发生了死锁"},
     sentence{"verdict_few_of_operation", "operation {} was granted in only {} % of its attempts",
              "操作 {} 只有 {} % 的尝试获得了锁"},
-    sentence{"verdict_absent_operation", "operation {} made no attempt",
-             "操作 {} 没有发起任何尝试"},
+    sentence{"verdict_absent_operation", "operation {} made no attempt in one run",
+             "操作 {} 在一次运行中没有发起任何尝试"},
     sentence{"verdict_lost_locks", "{} of {} locks in one run were no longer held at their release",
              "一次运行中有 {}/{} 个锁在释放时已不再持有"},
     sentence{"verdict_lost_renewals", "{} of {} renewals in one run found the lock no longer held",

@@ -6,6 +6,7 @@
 #include <numeric>
 
 #include "harness/config/operations.hpp"
+#include "harness/result/deadlocks.hpp"
 #include "harness/result/error_verdict.hpp"
 #include "harness/result/shortfalls.hpp"
 #include "harness/result/standby.hpp"
@@ -113,7 +114,10 @@ void measure_delivery(result& r) {
 // Why there is nothing to judge, for a run whose lock answered no attempt in the window.
 std::string nothing_measured(const result& r) {
   const tally& counts = r.totals.counts;
-  if (r.attempts() == 0) return "nothing was measured: no attempt finished";
+  if (r.attempts() == 0) {
+    return deadlocks_of(r) > 0 ? "nothing was measured: no attempt finished, because of a deadlock"
+                               : "nothing was measured: no attempt finished";
+  }
   std::string text = fmt::format(
       "nothing was measured: none of the {} attempts was granted or refused", r.attempts());
   const auto add = [&text](std::uint64_t n, std::string_view what) {

@@ -168,7 +168,10 @@ class run_evidence {
   }
 
   message why_spoiled(kind of) const {
-    if (of == kind::load_delivered || of == kind::calls_answered) return first_reason();
+    // A busy machine does not explain a run without any attempt.
+    if (of == kind::load_delivered || of == kind::calls_answered || count("/samples") == 0) {
+      return first_reason();
+    }
     if (const auto starved = reason("starved")) return *starved;
     if (of == kind::valid_timings) return first_reason();
     return {at("/verdict/valid") == true ? "verdict_bound" : "verdict_noisy", {}};
