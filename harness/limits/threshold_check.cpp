@@ -72,19 +72,37 @@ bool is_met_despite_noise(const threshold& limit, const report::figure& f, doubl
   return limits_the_bad_side(limit, f) && !limit.is_broken_by(value + ipc_ns);
 }
 
+// A takeover is fastest if the fault comes just before a renewal. Returns why another time for the
+// fault could break a limit that the run met.
+std::optional<std::string> why_takeover_may_be_slower(const threshold& limit,
+                                                      const report::json& content) {
+  for (const report::json& fault : report::look(content, {"faults"})) {
+    const report::json& most_ns = report::look(fault, {"predicted", "most_ns"});
+    const bool followed_theory = !fault.at("recovery_ns").is_null() && fault.at("agrees") == true;
+    if (!followed_theory || most_ns.is_null() || most_ns.get<double>() <= limit.limit) continue;
+    return fmt::format(
+        "{} was met, but with a fault at another moment, a takeover can take {}: {}", limit.name(),
+        report::value_text(report::known_figure(limit.figure), most_ns.get<double>()),
+        report::shown(fault.at("predicted").at("why")));
+  }
+  return std::nullopt;
+}
+
 // The run may have ended before the lock recovered, or there may have been nothing to take over.
 std::optional<std::string> why_recovery_is_open(const threshold& limit, const report::row& summary,
                                                 const report::json& content) {
   if (limit.figure != "recovery") return std::nullopt;
   const report::reading& seen = summary["recovery"];
-  if (const auto& standby = report::look(content, {"standby", "text"});
-      !seen.value && standby.is_string()) {
+  const bool is_met = seen.value && limit.is_upper() && !limit.is_broken_by(*seen.value);
+  const bool is_cut_short =
+      is_met && seen.censored && !summary.stuck() && summary.progress != "expected";
+  if (const auto& standby = report::look(content, {"standby", "text"}); standby.is_string()) {
+    if (is_met && !seen.censored) return why_takeover_may_be_slower(limit, content);
+    if (seen.value && !is_cut_short) return std::nullopt;
     return fmt::format("{} cannot be judged (takeover: {})", limit.name(),
                        standby.get<std::string>());
   }
-  if (!seen.censored || !limit.is_upper() || limit.is_broken_by(seen.value.value_or(0)) ||
-      summary.stuck() || summary.progress == "expected")
-    return std::nullopt;
+  if (!is_cut_short) return std::nullopt;
   return fmt::format(
       "{} cannot be judged, because recovery was {} when the run ended; run for longer",
       limit.name(), summary.cell("recovery"));
@@ -94,6 +112,14 @@ std::optional<std::string> why_recovery_is_open(const threshold& limit, const re
 
 bool has_enough_calls(const threshold& limit, std::uint64_t calls) {
   return limit.limit <= 0 || limit.limit * static_cast<double>(calls) >= 1;
+}
+
+std::uint64_t attempts_to_meet(const threshold& limit) {
+  const bool applies =
+      !limit.operation.empty() && limit.figure == "success_rate" && !limit.is_upper();
+  return applies && limit.limit < 1
+             ? static_cast<std::uint64_t>(std::llround(1 / (1 - limit.limit)))
+             : 0;
 }
 
 verdicts::obligation check_limit(const threshold& limit, const report::recorded_run& whole,
@@ -141,6 +167,10 @@ verdicts::obligation check_limit(const threshold& limit, const report::recorded_
       f.name == "error_rate" && !has_enough_calls(limit, calls)) {
     return result(state::unknown, fmt::format("{} needs {:.0f} calls, but the run had {}",
                                               limit.name(), std::ceil(1 / limit.limit), calls));
+  }
+  if (const std::uint64_t needed = attempts_to_meet(limit); summary.samples() < needed) {
+    return result(state::unknown, fmt::format("{} needs {} attempts, but {} had {}", limit.name(),
+                                              needed, limit.operation, summary.samples()));
   }
   return result(state::proven, fmt::format("{} was met ({})", limit.name(), was));
 }

@@ -92,10 +92,23 @@ std::vector<check::grant_stamp> holds_at(std::int64_t at_ns, const findings& fou
   return open;
 }
 
+// A takeover before this time is the effect of fault `n`. That is the start of the next fault, not
+// counting those that begin while this one keeps a client from working.
+std::int64_t answerable_until(const std::vector<faults::infliction>& all, std::size_t n,
+                              const faults::fault_plan& plan, std::int64_t end_ns) {
+  const faults::infliction& own = all[n];
+  const bool disables = own.participant && plan.what->on_client() != faults::client_effect::none;
+  for (std::size_t later = n + 1; later < all.size(); ++later) {
+    const bool is_over = own.over && all[later].began >= own.began + own.lasted;
+    if (!disables || is_over) return to_ns(all[later].began);
+  }
+  return end_ns;
+}
+
 // A standby job recovers when a waiting client has got each key that the fault's victims held. A
 // dead holder's keys are due whenever that happens. A holder that survives may keep its keys, so
-// only a takeover before the next fault, or before the end of the run, is this fault's effect. If
-// it gets a key back itself, that key counts in `keys` but there is no recovery.
+// only a takeover before `until_ns` is this fault's effect. If it gets a key back itself, that key
+// counts in `keys` but there is no recovery.
 void find_takeover(const faults::infliction& i, const findings& found, const config::job& job,
                    std::int64_t until_ns, fault_finding& f) {
   const std::int64_t at_ns = to_ns(i.began);
@@ -168,7 +181,9 @@ std::vector<fault_finding> judge_faults(const std::vector<faults::infliction>& i
     f.recovery_ns = after[n].recovery_ns;
     f.keys = after[n].keys;
     f.keys_never = after[n].keys_never;
-    if (job.is_standby()) find_takeover(i, found, job, until_ns, f);
+    if (job.is_standby()) {
+      find_takeover(i, found, job, answerable_until(inflicted, n, plans.at(i.plan), end_ns), f);
+    }
     f.violations = after[n].violations;
     f.violations_among_others = among_others(i, found, job, disruptions[n].at_ns, until_ns);
     std::optional<duration> held_for;

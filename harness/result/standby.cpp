@@ -40,9 +40,35 @@ const fault_finding* worst_fault(const result& r) {
   return unclaimed == r.faults.rend() || r.job.clients_in_all() == 1 ? worst : &*unclaimed;
 }
 
+// The longest pause of a holder that no standby took over from, if it was longer than every
+// takeover. It is a lower bound of the time that a takeover from a hung holder needs.
+const fault_finding* unanswered_pause(const result& r) {
+  const fault_finding* const worst = worst_fault(r);
+  const bool nobody_waited = r.found.chances == 0;
+  if (nobody_waited || (worst != nullptr && !worst->recovery_ns)) return nullptr;
+  double longest_s =
+      worst == nullptr ? 0 : static_cast<double>(worst->recovery_ns.value_or(0)) / 1e9;
+  const fault_finding* longest = nullptr;
+  for (const fault_finding& f : r.faults) {
+    const bool hit_a_holder =
+        f.kind == "pause_holder" || (f.kind == "pause_participant" && f.keys > 0);
+    if (!hit_a_holder || f.recovery_ns || f.for_s <= longest_s) continue;
+    longest = &f;
+    longest_s = f.for_s;
+  }
+  return longest;
+}
+
+std::string name_of(const fault_finding& f, const result& r) {
+  return r.faults.size() == 1 ? "the fault" : fmt::format("the fault at {:.1f} s", f.at_s);
+}
+
 }  // namespace
 
 std::optional<stats::quantile_ns> slowest_takeover(const result& r) {
+  if (const fault_finding* const pause = unanswered_pause(r)) {
+    return stats::quantile_ns{std::llround(1e9 * pause->for_s), true};
+  }
   const fault_finding* const f = worst_fault(r);
   if (f == nullptr) return std::nullopt;
   return stats::quantile_ns{f->recovery_ns.value_or(std::llround(ns_after(*f, r))),
@@ -55,6 +81,11 @@ std::string describe_takeover(const result& r) {
            "2s}";
   }
   if (r.faults.empty()) return "none, because the run ended before its fault";
+  if (const fault_finding* const pause = unanswered_pause(r)) {
+    return fmt::format("none in the {} for which {} paused the holder, and the holder {}",
+                       rough_time(1e9 * pause->for_s), name_of(*pause, r),
+                       pause->keys > 0 ? "got the lock again" : "kept the lock");
+  }
   const fault_finding* const f = worst_fault(r);
   if (f == nullptr) {
     const auto moved_keys = [](const fault_finding& each) { return each.keys > 0; };
@@ -63,8 +94,7 @@ std::string describe_takeover(const result& r) {
     return r.found.orphaned > 0 ? "none, because no client was waiting for the dead holder's key"
                                 : "none, because the holder kept the lock";
   }
-  const std::string fault =
-      r.faults.size() == 1 ? "the fault" : fmt::format("the fault at {:.1f} s", f->at_s);
+  const std::string fault = name_of(*f, r);
   if (!f->recovery_ns) {
     return fmt::format("no standby got the lock in the {} after {}, although the holder {}",
                        rough_time(ns_after(*f, r)), fault, f->keys_never > 0 ? "died" : "lost it");

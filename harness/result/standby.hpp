@@ -8,8 +8,8 @@
 
 namespace lockmark::run {
 
-// The slowest takeover, or how long a dead holder's key had been awaited when the run ended.
-// Nothing if no fault led to either.
+// The slowest takeover, or as a lower bound, how long standbys waited in vain for a dead or paused
+// holder's key. Nothing if no fault led to either.
 std::optional<stats::quantile_ns> slowest_takeover(const result& r);
 
 // Says whether and when a standby took over. REQUIRES: a standby job.

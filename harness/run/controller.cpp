@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "harness/config/operations.hpp"
@@ -43,6 +44,19 @@ std::vector<std::uint32_t> hottest_keys(const trace::summary& replayed, const co
     keys.push_back(trace::fold_key(key.number, job.keys.keys));
   }
   return keys;
+}
+
+// The time of a takeover depends on when the holder last renewed. So that runs with different seeds
+// cover the whole renewal period, the seed moves a standby job's faults earlier by a part of it.
+std::vector<faults::fault_plan> timed_faults(const config::job& job) {
+  std::vector<faults::fault_plan> plans = faults::read_faults(job.faults);
+  if (!job.is_standby() || plans.empty()) return plans;
+  // Multiples of the square root of 2, modulo 1, are evenly spread. The default seed gives 0.
+  const double part = std::ldexp(static_cast<double>((job.seed - 1) * 0x6A09E667F3BCC909U), -64);
+  const duration first = std::ranges::min(plans, {}, &faults::fault_plan::at).at;
+  const duration period = std::min(job.lease / 3, first * 3 / 4);
+  for (auto& plan : plans) plan.at -= std::chrono::duration_cast<duration>(part * period);
+  return plans;
 }
 
 // Ends a burst whose last attempts will never be reported, as after the death of a participant.
@@ -92,7 +106,7 @@ run_controller::run_controller(const setup& s, loop& l, worker_pool& workers, wi
       on_stuck_(std::move(on_stuck)),
       blocks_(std::move(blocks)),
       calls_(l, std::string(s.lock.name), s.stuck_after),
-      faults_(l, faults::read_faults(s.job.faults), s.injector),
+      faults_(l, timed_faults(s.job), s.injector),
       housekeeper_(l, s.make_admin ? s.make_admin(l) : nullptr),
       stages_(config::stages_of(s.job).stages, s.job.shortest_wait()),
       cpu_meter_(cpu_meter_for(s, workers)) {

@@ -14,6 +14,7 @@
 #include "harness/config/operations.hpp"
 #include "harness/config/quantity.hpp"
 #include "harness/config/redaction.hpp"
+#include "harness/limits/threshold_check.hpp"
 #include "harness/result/result_json.hpp"
 #include "runner/console/output_file.hpp"
 #include "runner/jobs/limits.hpp"
@@ -78,14 +79,14 @@ int samples_for_operations(const gate_options& g, const gate_plan& plan) {
   const config::job job = common_job(g, plan);
   double most = 0;
   const auto need = [&](const std::string& operation, const std::string& metric,
-                        const std::string& where) {
+                        const std::string& where, std::uint64_t at_least = 0) {
     if (operation.empty()) return;
-    const int of_its_own =
-        metric.find("p9") == std::string::npos ? samples_for_median : samples_for_p99;
+    const int usual = metric.find("p9") == std::string::npos ? samples_for_median : samples_for_p99;
+    const double of_its_own = std::max<double>(usual, static_cast<double>(at_least));
     most = std::max(most, 1.5 * of_its_own / config::check_operation(job, operation, where).share);
   };
   for (const gate::threshold& limit : plan.limits)
-    need(limit.operation, limit.figure, limit.name());
+    need(limit.operation, limit.figure, limit.name(), gate::attempts_to_meet(limit));
   for (const std::string& name : g.compared)
     need(std::string(gate::operation_in(name)), name, "--metrics");
   return static_cast<int>(std::min(most, 1e9));

@@ -144,6 +144,45 @@ class Quick(Case):
                          [None, run["standby"]["takeover_ns"]], text)
         self.assertRegex(text, r"after the fault at 1\.\d s")
 
+    def standby(self, target, *faults, more=()):
+        settings = [f"faults.{n}.{key}" for n, fault in enumerate(faults, 1) for key in fault.split()]
+        return self.call("run", "standby", "--on", target, *BRIEF, *more,
+                         *(word for each in settings for word in ("--set", each)))
+
+    def test_a_later_fault_does_not_restart_the_takeover_clock(self):
+        done = self.standby("local:redis", "do=pause at=500ms for=4s", "do=kill who=holder at=2s",
+                            more=["--duration", "5s", "--require", "recovery<1600ms"])
+        self.assertEqual(done.returncode, 1, done.text)
+        self.assertRegex(done.text, r"after the fault at 0\.\d s")
+
+    def test_a_fast_takeover_does_not_hide_a_pause_without_one(self):
+        three = ["--set", "load.instances=3", "--set", "participants=3", "--set", "renew=false"]
+        done = self.standby("local:postgres", "at=300ms", "do=pause who=holder at=1500ms for=2s",
+                            more=[*three, "--duration", "4s", "--require", "recovery<1500ms"])
+        self.assertEqual(done.returncode, 1, done.text)
+        self.assertIn("paused the holder, and the holder kept the lock", done.text)
+
+    def test_a_takeover_is_not_green_for_a_lucky_moment_of_the_fault(self):
+        # The first renewal would be due after 2 s, so the takeover takes about 5 s.
+        done = self.standby("local:redis", "at=1s",
+                            more=["--lease", "6s", "--duration", "7s", "--require", "recovery<5.9s"])
+        self.assertEqual(done.returncode, 3, done.text)
+        self.assertIn("a takeover can take 6.0 s", done.text)
+
+    def test_the_seed_moves_the_fault_within_the_renewal_period(self):
+        # The third seed moves it by 0.83 of the 1.5 s that this job allows.
+        self.standby("local:redis", "at=2s", more=["--lease", "1m", "--duration", "2500ms",
+                                                   "--seed", "3", "--out", "out"])
+        [run] = self.runs("out")
+        self.assertGreater(run["faults"][0]["at_s"], 0.75)
+        self.assertLess(run["faults"][0]["at_s"], 2)
+
+    def test_a_total_deadlock_is_the_reason_that_nothing_was_measured(self):
+        done = self.call("run", *TRANSFER, "--on", "local:redis", "--wait", "5s", "--set",
+                         "warmup=1s", "--set", "floor=0s", "--duration", "300ms")
+        self.assertIn("INVALID: nothing was measured: no attempt finished, because of a deadlock",
+                      done.text)
+
     def test_a_lost_lock_that_no_standby_takes_is_no_takeover(self):
         # The standby tries once, and then not again within the run.
         job = ["run", "standby", "--on", "local:redis", *BRIEF, "--duration", "4s",
@@ -176,6 +215,8 @@ class Quick(Case):
         self.assertEqual(done.returncode, 1, done.text)
         done = self.call(*job, "--require", "checkout.success_rate>50%")
         self.assertIn("checkout.success_rate>50% was met", done.text)
+        done = self.call(*job, "--require", "batch.success_rate>99.999%")
+        self.assertIn("needs 100000 attempts, but batch had", done.text)
 
     def test_a_job_that_cannot_run_is_refused_before_any_load(self):
         for arguments, expected in (
