@@ -120,11 +120,14 @@ std::vector<std::string> verdict_clauses(const judged_values& all, language in) 
 }
 
 // The reason for the verdict, followed by the results of the other limits.
-std::string reason_text(const verdicts::verdict& v, language in) {
+std::string reason_text(const judged_value& value, language in) {
+  const verdicts::verdict& v = value.verdict;
   std::vector<std::string> parts;
   if (!v.is_green()) parts.push_back(v.reason(in));
   for (const verdicts::obligation& limit : v.obligations().only({kind::limit}).all()) {
-    parts.push_back(verdicts::sentence_of(limit, in));
+    const std::string text = verdicts::sentence_of(limit, in);
+    const bool is_of_first = limit.is == verdicts::state::proven && value.result->runs.size() > 1;
+    parts.push_back(is_of_first ? text_of({"sweep_first_run", {text}}, in) : text);
   }
   return parts.empty() ? "-" : joined(distinct(parts), {}, semicolon(in));
 }
@@ -140,7 +143,7 @@ sheet_table verdict_table(const std::string& lock, const std::string& key, const
     table.rows.push_back({{v.value},
                           found.exclusion_cell({v.result}),
                           {v.verdict.word(in), tone_of(v.verdict)},
-                          {reason_text(v.verdict, in)}});
+                          {reason_text(v, in)}});
   }
   return table;
 }
