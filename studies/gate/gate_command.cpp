@@ -74,26 +74,33 @@ config::job common_job(const gate_options& g, const gate_plan& plan) {
   return job;
 }
 
-// The attempts that a block needs for the limits and metrics that name an operation.
-int samples_for_operations(const gate_options& g, const gate_plan& plan) {
+// The attempts that a block needs for limits on a success rate, and for the limits and metrics that
+// name an operation.
+int samples_for_checks(const gate_options& g, const gate_plan& plan) {
   const config::job job = common_job(g, plan);
   double most = 0;
-  const auto need = [&](const std::string& operation, const std::string& metric,
-                        const std::string& where, std::uint64_t at_least = 0) {
-    if (operation.empty()) return;
-    const int usual = metric.find("p9") == std::string::npos ? samples_for_median : samples_for_p99;
-    const double of_its_own = std::max<double>(usual, static_cast<double>(at_least));
-    most = std::max(most, 1.5 * of_its_own / config::check_operation(job, operation, where).share);
+  const auto need = [&](const std::string& operation, double of_its_own, const std::string& where) {
+    const double share =
+        operation.empty() ? 1 : config::check_operation(job, operation, where).share;
+    most = std::max(most, 1.5 * of_its_own / share);
   };
-  for (const gate::threshold& limit : plan.limits)
-    need(limit.operation, limit.figure, limit.name(), gate::attempts_to_meet(limit));
+  const auto need_for_metric = [&](const std::string& operation, const std::string& metric,
+                                   const std::string& where) {
+    const bool is_tail = metric.find("p9") != std::string::npos;
+    if (!operation.empty()) need(operation, is_tail ? samples_for_p99 : samples_for_median, where);
+  };
+  for (const gate::threshold& limit : plan.limits) {
+    need_for_metric(limit.operation, limit.figure, limit.name());
+    const auto in_all_blocks = static_cast<double>(gate::attempts_to_meet(limit));
+    need(limit.operation, in_all_blocks / gate::first_rounds, limit.name());
+  }
   for (const std::string& name : g.compared)
-    need(std::string(gate::operation_in(name)), name, "--metrics");
+    need_for_metric(std::string(gate::operation_in(name)), name, "--metrics");
   return static_cast<int>(std::min(most, 1e9));
 }
 
 std::vector<std::string> stop_settings(const gate_options& g, const gate_plan& plan) {
-  const int for_operations = samples_for_operations(g, plan);
+  const int for_checks = samples_for_checks(g, plan);
   if (g.block.empty() && common_job(g, plan).is_standby()) return {};
   if (!g.block.empty()) {
     if (common_job(g, plan).burst > 0) {
@@ -126,7 +133,7 @@ std::vector<std::string> stop_settings(const gate_options& g, const gate_plan& p
   // A block that ends before its faults do is INVALID.
   if (injects_faults(g, plan.job)) length = std::max<duration>(6s, plan.job.draft().stop_duration);
   return {fmt::format("stop.samples={}",
-                      std::max(for_operations, needs_p99 ? samples_for_p99 : samples_for_median)),
+                      std::max(for_checks, needs_p99 ? samples_for_p99 : samples_for_median)),
           "stop.duration=" + config::print_duration(length),
           "stop.at_most=" + config::print_duration(std::max<duration>(18s, length))};
 }

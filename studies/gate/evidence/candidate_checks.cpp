@@ -2,6 +2,7 @@
 
 #include "harness/limits/threshold_check.hpp"
 #include "harness/report/formats.hpp"
+#include "harness/report/operations.hpp"
 #include "harness/report/row.hpp"
 #include "studies/gate/decision/session.hpp"
 
@@ -17,6 +18,10 @@ bool covers_all_calls(const threshold& limit) {
   return limit.figure == "error_rate";
 }
 
+bool covers_all_attempts(const threshold& limit) {
+  return limit.figure == "success_rate" && !limit.is_upper();
+}
+
 error_count errors_in(const report::row& summary, const report::recorded_run& run) {
   const report::call_counts calls = report::calls_of(run.content);
   return {calls.failed, calls.all, summary.top_error, summary.top_error_count};
@@ -29,6 +34,12 @@ error_count losses_in(const report::recorded_run& run) {
   };
   return {count("release_not_owner") + count("renewals_lost"),
           count("granted") + count("renewals") + count("renewals_lost")};
+}
+
+// REQUIRES: at least one attempt.
+double share_granted(const error_count& attempts) {
+  return static_cast<double>(attempts.calls - attempts.failed) /
+         static_cast<double>(attempts.calls);
 }
 
 std::string against(const error_count& baseline) {
@@ -89,7 +100,11 @@ void candidate_checks::end_pair(const report::recorded_run& candidate) {
   for (tally& t : tallies_) {
     // For every limit, this finds a metric that the job does not have.
     const verdicts::obligation found = check_limit(t.limit, candidate, is_valid);
-    if (!covers_every_block(t.limit)) t.count(found);
+    if (covers_all_attempts(t.limit)) {
+      t.count_attempts(found, candidate);
+    } else if (!covers_every_block(t.limit)) {
+      t.count(found);
+    }
   }
 }
 
@@ -103,6 +118,20 @@ void candidate_checks::tally::count(const verdicts::obligation& of_block) {
     ++open;
     last_open = text_of(of_block.why);
   }
+}
+
+// One block may be too short for the limit, because the total decides whether there were enough.
+void candidate_checks::tally::count_attempts(verdicts::obligation of_block,
+                                             const report::recorded_run& run) {
+  const report::json counts =
+      (limit.operation.empty() ? run : report::operation_of(run, limit.operation))
+          .content.at("counts");
+  const auto count_of = [&counts](const char* name) { return report::count_of(counts.at(name)); };
+  const std::uint64_t due = count_of("attempts") + count_of("dropped");
+  const error_count own{due - count_of("granted"), due};
+  if (due > 0 && !limit.is_broken_by(share_granted(own))) of_block.is = verdicts::state::proven;
+  if (of_block.is != verdicts::state::unknown) attempts.add(own);
+  count(of_block);
 }
 
 bool candidate_checks::tally::has_failed() const {
@@ -129,12 +158,21 @@ verdicts::obligation candidate_checks::tally::result(const error_count& errors) 
     if (has_enough_calls(limit, errors.calls)) return with(state::proven, text);
     return with(state::unknown, text + ", but these are too few calls to show such a rate");
   }
+  if (attempts.calls > 0) {
+    const std::string text = fmt::format("{} of the candidate's {} attempts were granted",
+                                         attempts.calls - attempts.failed, attempts.calls);
+    if (limit.is_broken_by(share_granted(attempts))) return with(state::refuted, text);
+    if (attempts.calls < attempts_to_meet(limit))
+      return with(state::unknown, text + ", but these are too few to show such a rate");
+  }
   // One test of mutual exclusion is enough, as it is without a limit.
   const bool needs_all = covers_every_block(limit) && limit.figure != "violations";
   const bool is_met = met > 0 && (needs_all ? met == blocks : 2 * met >= blocks);
   const std::string count = fmt::format("{} of {} candidate runs met this limit", met, blocks);
   if (is_met) return with(state::proven, count);
   if (needs_all && open > 0) return with(state::unknown, "in one run, " + last_open);
+  if (open > 0 && limit.figure == "recovery")
+    return with(state::unknown, "in one run, " + last_open);
   const char* const lack = limit.figure == "violations" ? "tested mutual exclusion" : "were valid";
   return with(state::unknown, fmt::format("only {}, and too few {} to fail it", count, lack));
 }

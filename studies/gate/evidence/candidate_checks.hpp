@@ -3,7 +3,7 @@
 //
 // A limit on a maximum or a count covers every block, even one that is discarded, and a limit on
 // the error rate covers all of them together. Any other limit is broken if more than half of the
-// candidate's valid blocks break it, and at least six do.
+// candidate's valid blocks break it, and at least six do. A success rate must also hold in total.
 #pragma once
 
 #include <optional>
@@ -47,8 +47,10 @@ class candidate_checks {
     std::size_t open = 0;
     std::string last_broken{};
     std::string last_open{};
+    error_count attempts{};  // for a success rate: those of the blocks that noise did not spoil
 
     void count(const verdicts::obligation& of_block);
+    void count_attempts(verdicts::obligation of_block, const report::recorded_run& run);
     bool has_failed() const;
     verdicts::obligation result(const error_count& errors) const;
   };

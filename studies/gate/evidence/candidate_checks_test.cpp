@@ -72,6 +72,28 @@ TEST(check_limit, counts_retried_errors_and_needs_enough_calls) {
   EXPECT_EQ(on_noisy_host("error_rate<0.001%", block_without_failures()), state::unknown);
 }
 
+TEST(check_limit, needs_enough_attempts_for_a_success_rate) {
+  EXPECT_EQ(on_noisy_host("success_rate>=99.9%", block_without_failures()), state::proven);
+  EXPECT_EQ(on_noisy_host("success_rate>=99.99%", block_without_failures()), state::unknown);
+}
+
+TEST(candidate_checks, judge_a_success_rate_over_all_blocks) {
+  const auto after_ten_blocks = [](const char* limit, std::uint64_t refused_in_the_first) {
+    candidate_checks checks({*parse_threshold(limit, true)});
+    for (int block = 0; block < 10; ++block) {
+      run::result r = block_without_failures();
+      r.totals.counts[run::counter::refused_busy] = block == 0 ? refused_in_the_first : 0;
+      checks.end_pair(as_saved(r));
+    }
+    return checks.obligations().only({verdicts::kind::limit}).all().front().is;
+  };
+  EXPECT_EQ(after_ten_blocks("success_rate>=99.9%", 5), state::proven);
+  EXPECT_EQ(after_ten_blocks("success_rate>=99.9%", 20), state::refuted);
+  EXPECT_EQ(after_ten_blocks("success_rate>=100%", 1), state::refuted);
+  EXPECT_EQ(after_ten_blocks("success_rate>=99.99%", 0), state::proven);
+  EXPECT_EQ(after_ten_blocks("success_rate>=99.999%", 0), state::unknown);
+}
+
 TEST(candidate_checks, fail_a_candidate_that_loses_locks) {
   candidate_checks checks({});
   run::result losing = block_without_failures();
