@@ -1,5 +1,6 @@
 #include "harness/limits/threshold_check.hpp"
 
+#include "harness/config/job.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/operations.hpp"
 #include "harness/report/row.hpp"
@@ -72,18 +73,30 @@ bool is_met_despite_noise(const threshold& limit, const report::figure& f, doubl
   return limits_the_bad_side(limit, f) && !limit.is_broken_by(value + ipc_ns);
 }
 
-// A takeover is fastest if the fault comes just before a renewal. Returns why another time for the
-// fault could break a limit that the run met.
+// The longest pause between two tries of a waiting client; 0 if none had to try again.
+double longest_retry_pause_ns(const report::json& content) {
+  const double tries = number_in_run(content, {"counts", "tries"});
+  if (tries <= number_in_run(content, {"counts", "attempts"})) return 0;
+  const std::string job = report::shown(report::look(content, {"provenance", "job"}));
+  const config::retry_policy retry = config::parse_job(job, "the run's job").retry;
+  return static_cast<double>(std::max(retry.least, retry.greatest).count());
+}
+
+// A takeover is fastest if the fault comes just before a renewal, and the lock expires just before
+// a retry. Returns why another time for the fault could break a limit that the run met.
 std::optional<std::string> why_takeover_may_be_slower(const threshold& limit,
                                                       const report::json& content) {
+  const double pause_ns = longest_retry_pause_ns(content);
   for (const report::json& fault : report::look(content, {"faults"})) {
     const report::json& most_ns = report::look(fault, {"predicted", "most_ns"});
-    const bool followed_theory = !fault.at("recovery_ns").is_null() && fault.at("agrees") == true;
-    if (!followed_theory || most_ns.is_null() || most_ns.get<double>() <= limit.limit) continue;
+    if (fault.at("recovery_ns").is_null() || most_ns.is_null()) continue;
+    const bool beat_theory = fault.at("agrees") == false && fault.at("recovery_ns") < most_ns;
+    const double slowest_ns = most_ns.get<double>() + pause_ns;
+    if (beat_theory || slowest_ns <= limit.limit) continue;
     return fmt::format(
-        "{} was met, but with a fault at another moment, a takeover can take {}: {}", limit.name(),
-        report::value_text(report::known_figure(limit.figure), most_ns.get<double>()),
-        report::shown(fault.at("predicted").at("why")));
+        "{} was met, but with a fault at another moment, a takeover can take {}: {}{}",
+        limit.name(), report::value_text(report::known_figure(limit.figure), slowest_ns),
+        report::shown(fault.at("predicted").at("why")), pause_ns > 0 ? ", plus a retry pause" : "");
   }
   return std::nullopt;
 }
@@ -115,11 +128,8 @@ bool has_enough_calls(const threshold& limit, std::uint64_t calls) {
 }
 
 std::uint64_t attempts_to_meet(const threshold& limit) {
-  const bool applies =
-      !limit.operation.empty() && limit.figure == "success_rate" && !limit.is_upper();
-  return applies && limit.limit < 1
-             ? static_cast<std::uint64_t>(std::llround(1 / (1 - limit.limit)))
-             : 0;
+  if (limit.figure != "success_rate" || limit.is_upper() || limit.limit >= 1) return 0;
+  return static_cast<std::uint64_t>(std::llround(1 / (1 - limit.limit)));
 }
 
 verdicts::obligation check_limit(const threshold& limit, const report::recorded_run& whole,
@@ -168,9 +178,13 @@ verdicts::obligation check_limit(const threshold& limit, const report::recorded_
     return result(state::unknown, fmt::format("{} needs {:.0f} calls, but the run had {}",
                                               limit.name(), std::ceil(1 / limit.limit), calls));
   }
-  if (const std::uint64_t needed = attempts_to_meet(limit); summary.samples() < needed) {
-    return result(state::unknown, fmt::format("{} needs {} attempts, but {} had {}", limit.name(),
-                                              needed, limit.operation, summary.samples()));
+  // A burst is no sample: the limit is about its own attempts.
+  const bool is_burst = report::look(run.content, {"burst"}).is_object();
+  if (const auto needed = attempts_to_meet(limit); !is_burst && summary.samples() < needed) {
+    return result(
+        state::unknown,
+        fmt::format("{} needs {} attempts, but {} had {}", limit.name(), needed,
+                    limit.operation.empty() ? "the run" : limit.operation, summary.samples()));
   }
   return result(state::proven, fmt::format("{} was met ({})", limit.name(), was));
 }

@@ -17,8 +17,8 @@ verdicts::obligation check_limit(const threshold& limit, const report::recorded_
 // Whether a single error in this many calls would meet a limit on the error rate.
 bool has_enough_calls(const threshold& limit, std::uint64_t calls);
 
-// The attempts of an operation among which a single failure would meet a limit on its success rate.
-// 0 for other limits.
+// The attempts among which a single failure would meet a limit on the success rate. 0 for other
+// limits.
 std::uint64_t attempts_to_meet(const threshold& limit);
 
 }  // namespace lockmark::gate

@@ -40,19 +40,24 @@ const fault_finding* worst_fault(const result& r) {
   return unclaimed == r.faults.rend() || r.job.clients_in_all() == 1 ? worst : &*unclaimed;
 }
 
-// The longest pause of a holder that no standby took over from, if it was longer than every
-// takeover. It is a lower bound of the time that a takeover from a hung holder needs.
-const fault_finding* unanswered_pause(const result& r) {
+// Whether a holder survived the fault, but could not use its lock meanwhile.
+bool disabled_a_holder(const fault_finding& f) {
+  const auto is_kind = [&f](std::string_view kind) { return f.kind.starts_with(kind); };
+  if (!is_kind("pause_") && !is_kind("stall_") && !is_kind("cut_")) return false;
+  return f.kind.ends_with("_holder") || (f.kind.ends_with("_participant") && f.keys > 0);
+}
+
+// The longest such fault that no standby took over from, if it was longer than every takeover. Its
+// length is a lower bound of the time that a takeover needs.
+const fault_finding* unanswered_fault(const result& r) {
   const fault_finding* const worst = worst_fault(r);
   const bool nobody_waited = r.found.chances == 0;
   if (nobody_waited || (worst != nullptr && !worst->recovery_ns)) return nullptr;
-  double longest_s =
-      worst == nullptr ? 0 : static_cast<double>(worst->recovery_ns.value_or(0)) / 1e9;
+  const std::int64_t slowest_ns = worst == nullptr ? 0 : worst->recovery_ns.value_or(0);
+  double longest_s = static_cast<double>(slowest_ns) / 1e9;
   const fault_finding* longest = nullptr;
   for (const fault_finding& f : r.faults) {
-    const bool hit_a_holder =
-        f.kind == "pause_holder" || (f.kind == "pause_participant" && f.keys > 0);
-    if (!hit_a_holder || f.recovery_ns || f.for_s <= longest_s) continue;
+    if (!disabled_a_holder(f) || f.recovery_ns || f.for_s <= longest_s) continue;
     longest = &f;
     longest_s = f.for_s;
   }
@@ -66,8 +71,8 @@ std::string name_of(const fault_finding& f, const result& r) {
 }  // namespace
 
 std::optional<stats::quantile_ns> slowest_takeover(const result& r) {
-  if (const fault_finding* const pause = unanswered_pause(r)) {
-    return stats::quantile_ns{std::llround(1e9 * pause->for_s), true};
+  if (const fault_finding* const outage = unanswered_fault(r)) {
+    return stats::quantile_ns{std::llround(1e9 * outage->for_s), true};
   }
   const fault_finding* const f = worst_fault(r);
   if (f == nullptr) return std::nullopt;
@@ -81,10 +86,10 @@ std::string describe_takeover(const result& r) {
            "2s}";
   }
   if (r.faults.empty()) return "none, because the run ended before its fault";
-  if (const fault_finding* const pause = unanswered_pause(r)) {
-    return fmt::format("none in the {} for which {} paused the holder, and the holder {}",
-                       rough_time(1e9 * pause->for_s), name_of(*pause, r),
-                       pause->keys > 0 ? "got the lock again" : "kept the lock");
+  if (const fault_finding* const outage = unanswered_fault(r)) {
+    return fmt::format("none in the {} for which {} lasted, and the holder {}",
+                       rough_time(1e9 * outage->for_s), name_of(*outage, r),
+                       outage->keys > 0 ? "got the lock again" : "kept the lock");
   }
   const fault_finding* const f = worst_fault(r);
   if (f == nullptr) {

@@ -8,7 +8,7 @@
 
 namespace lockmark::run {
 
-// The slowest takeover, or as a lower bound, how long standbys waited in vain for a dead or paused
+// The slowest takeover, or as a lower bound, how long standbys waited in vain for a dead or silent
 // holder's key. Nothing if no fault led to either.
 std::optional<stats::quantile_ns> slowest_takeover(const result& r);
 

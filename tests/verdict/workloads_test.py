@@ -155,19 +155,20 @@ class Quick(Case):
         self.assertEqual(done.returncode, 1, done.text)
         self.assertRegex(done.text, r"after the fault at 0\.\d s")
 
-    def test_a_fast_takeover_does_not_hide_a_pause_without_one(self):
+    def test_a_fast_takeover_does_not_hide_a_fault_without_one(self):
         three = ["--set", "load.instances=3", "--set", "participants=3", "--set", "renew=false"]
-        done = self.standby("local:postgres", "at=300ms", "do=pause who=holder at=1500ms for=2s",
-                            more=[*three, "--duration", "4s", "--require", "recovery<1500ms"])
-        self.assertEqual(done.returncode, 1, done.text)
-        self.assertIn("paused the holder, and the holder kept the lock", done.text)
+        for kind in ("pause", "stall"):
+            done = self.standby("local:postgres", "at=300ms", f"do={kind} who=holder at=1500ms for=2s",
+                                more=[*three, "--duration", "4s", "--require", "recovery<1500ms"])
+            self.assertEqual(done.returncode, 1, done.text)
+            self.assertIn("lasted, and the holder kept the lock", done.text)
 
     def test_a_takeover_is_not_green_for_a_lucky_moment_of_the_fault(self):
         # The first renewal would be due after 2 s, so the takeover takes about 5 s.
         done = self.standby("local:redis", "at=1s",
                             more=["--lease", "6s", "--duration", "7s", "--require", "recovery<5.9s"])
         self.assertEqual(done.returncode, 3, done.text)
-        self.assertIn("a takeover can take 6.0 s", done.text)
+        self.assertIn("a takeover can take 6.1 s", done.text)
 
     def test_the_seed_moves_the_fault_within_the_renewal_period(self):
         # The third seed moves it by 0.83 of the 1.5 s that this job allows.
