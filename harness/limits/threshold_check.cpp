@@ -25,10 +25,17 @@ double share_lost_without_noise(const report::json& content) {
          std::max(1.0, count("attempts") + count("dropped"));
 }
 
-double longest_stall_ns(const report::json& content) {
-  return std::max({number_in_run(content, {"durations", "hiccup", "max_ns"}),
-                   number_in_run(content, {"durations", "timer_lag", "max_ns"}),
-                   number_in_run(content, {"durations", "loop_lag", "max_ns"})});
+// The most that the host can have added to one attempt. An attempt may span every marked stall, and
+// then wait behind the backlog of the longest.
+double stall_allowance_ns(const report::json& content) {
+  double marked_s = 0;
+  for (const report::json& mark : report::look(content, {"marks"})) {
+    if (mark.value("kind", "").ends_with("stood_still")) marked_s += number_in_run(mark, {"for_s"});
+  }
+  const double longest_ns = std::max({number_in_run(content, {"durations", "hiccup", "max_ns"}),
+                                      number_in_run(content, {"durations", "timer_lag", "max_ns"}),
+                                      number_in_run(content, {"durations", "loop_lag", "max_ns"})});
+  return (1e9 * marked_s) + longest_ns;
 }
 
 // The best value that a quiet host could have given. Nothing if noise could explain any value.
@@ -50,7 +57,7 @@ std::optional<double> best_without_noise(const report::figure& f, double value,
     return std::numeric_limits<double>::infinity();
   }
   if (f.name == "max" || f.name == "longest_gap" || f.name == "recovery")
-    return value - longest_stall_ns(content);
+    return value - stall_allowance_ns(content);
   return std::nullopt;
 }
 

@@ -58,6 +58,18 @@ TEST(check_limit, noise_excuses_a_slow_run_but_no_refusal_or_error) {
   }
 }
 
+TEST(check_limit, allows_for_every_stall_that_one_attempt_may_have_spanned) {
+  run::result r = block_without_failures();
+  r.totals[run::series::response].record(680'000'000);
+  r.hiccup.record(480'000'000);
+  EXPECT_EQ(on_noisy_host("max<100ms", r), state::refuted);
+  r.marks = {{0.6, 0.48, "lockmark_stood_still", "", false},
+             {1.1, 0.15, "lockmark_stood_still", "", false}};
+  EXPECT_EQ(on_noisy_host("max<100ms", r), state::unknown);
+  r.totals[run::series::response].record(2'000'000'000);
+  EXPECT_EQ(on_noisy_host("max<100ms", r), state::refuted);
+}
+
 TEST(check_limit, counts_errors) {
   for (const char* limit : {"errors<1", "error_rate<0.1%"}) {
     EXPECT_EQ(on_noisy_host(limit, block_without_failures()), state::proven);
