@@ -153,7 +153,8 @@ verdicts::obligation check_limit(const threshold& limit, const report::recorded_
   };
   if (!summary.complete) return result(state::unknown, "the run did not finish");
   const char* const invalid = "the limits cannot pass, because the run is INVALID";
-  if (!value && !trusts_timings) return result(state::unknown, invalid);
+  // Whatever made the run INVALID may also have kept it from measuring the metric.
+  if (!value && !(trusts_timings && summary.valid)) return result(state::unknown, invalid);
 
   if (const auto why = why_recovery_is_open(limit, summary, run.content))
     return result(state::unknown, *why);

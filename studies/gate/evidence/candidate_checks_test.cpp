@@ -70,6 +70,12 @@ TEST(check_limit, allows_for_every_stall_that_one_attempt_may_have_spanned) {
   EXPECT_EQ(on_noisy_host("max<100ms", r), state::refuted);
 }
 
+TEST(check_limit, too_few_samples_are_no_usage_error_in_an_invalid_run) {
+  run::result r = block_without_failures();
+  r.verdict = {.reasons = {message{"an attempt hung"}}};
+  EXPECT_EQ(check_limit(*parse_threshold("p99.99<1s", true), as_saved(r), true).is, state::unknown);
+}
+
 TEST(check_limit, counts_errors) {
   for (const char* limit : {"errors<1", "error_rate<0.1%"}) {
     EXPECT_EQ(on_noisy_host(limit, block_without_failures()), state::proven);
