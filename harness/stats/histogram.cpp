@@ -132,7 +132,7 @@ std::int64_t histogram::lowest_at(std::size_t index) const {
 }
 
 void histogram::add_at_index(std::size_t index, std::int64_t count) {
-  if (index >= counts_.size() || count < 0) {
+  if (index >= counts_.size() || count < 0 || count > INT64_MAX - count_) {
     throw std::invalid_argument(
         fmt::format("invalid index {} or count {} for a histogram with {} counters", index, count,
                     counts_.size()));
@@ -146,7 +146,15 @@ void histogram::add_at_index(std::size_t index, std::int64_t count) {
   max_ns_ = std::max(max_ns_, highest_at(index));
 }
 
+// The minimum and the maximum bound every loop over the counters, so they must match them.
 void histogram::set_exact(const exact& e) {
+  const bool matches = !empty() && e.min_ns >= 0 && e.min_ns <= e.max_ns &&
+                       index_of(e.min_ns) == index_of(min_ns_) &&
+                       index_of(e.max_ns) == index_of(max_ns_);
+  if (!matches) {
+    throw std::invalid_argument(fmt::format(
+        "a histogram's minimum {} and maximum {} do not match its counters", e.min_ns, e.max_ns));
+  }
   min_ns_ = e.min_ns;
   max_ns_ = e.max_ns;
   sum_ns_ = e.sum_ns;

@@ -165,5 +165,16 @@ TEST(histogram, refuses_unlike_layouts) {
   EXPECT_THROW(h.add_at_index(h.counts().size(), 1), std::invalid_argument);
 }
 
+TEST(histogram, refuses_statistics_that_do_not_match_its_counters) {
+  histogram h;
+  EXPECT_THROW(h.set_exact({.min_ns = 1, .max_ns = 1}), std::invalid_argument);
+  h.record(1'000'000);
+  EXPECT_THROW(h.set_exact({.min_ns = 1'000'000, .max_ns = INT64_MAX}), std::invalid_argument);
+  EXPECT_THROW(h.set_exact({.min_ns = -1, .max_ns = 1'000'000}), std::invalid_argument);
+  EXPECT_THROW(h.add_at_index(0, INT64_MAX), std::invalid_argument);
+  h.set_exact({.min_ns = 1'000'000, .max_ns = 1'000'001});
+  EXPECT_EQ(h.max_ns(), 1'000'001);
+}
+
 }  // namespace
 }  // namespace lockmark::stats
