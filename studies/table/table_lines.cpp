@@ -198,10 +198,16 @@ std::vector<std::string> scenarios_of(const table_options& g) {
 }
 
 config::job user_job(const table_options& g, const std::string& scenario) {
-  // A job may leave its length to the table, and a setting that it needs to the sweep.
+  // A job may leave its length to the table.
   job_changes changes{.defaults = {"stop.duration=1s"}};
-  if (g.sweep.key == "connections") changes.overrides = g.sweep.points.front().settings;
-  return g.job(scenario).resolve(g, changes);
+  try {
+    return g.job(scenario).resolve(g, changes);
+  } catch (const std::runtime_error&) {
+    // It may also be complete only with a value of the sweep.
+    if (g.sweep.points.empty()) throw;
+    changes.overrides = g.sweep.points.front().settings;
+    return g.job(scenario).resolve(g, changes);
+  }
 }
 
 std::vector<table_line> lines_on(const catalogue& known, const table_options& g,

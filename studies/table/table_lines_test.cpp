@@ -230,6 +230,16 @@ TEST(table_sweep, of_clients_keeps_the_instances_that_the_user_set) {
   EXPECT_THROW(read_sweep("clients=8,9", job_template("contended"), given), usage_error);
 }
 
+TEST(table_sweep, changes_the_recorded_job_only_if_the_job_needs_a_value) {
+  table_options given;
+  given.sweep = read_sweep("connections=pool(4),pool(16)", job_template("contended"), given);
+  EXPECT_FALSE(user_job(given, "contended").connections.is_pool());
+  given.set = {"work=same_pool"};
+  EXPECT_TRUE(user_job(given, "contended").connections.is_pool());
+  given.sweep = {};
+  EXPECT_THROW(user_job(given, "contended"), std::runtime_error);
+}
+
 TEST(table_sweep, reads_back_any_list_and_refuses_a_damaged_one) {
   stats::random_source random(3);
   for (int i = 0; i < 100; ++i) {
