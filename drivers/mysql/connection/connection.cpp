@@ -6,16 +6,23 @@
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
+#include <utility>
 
 #include "drivers/mysql/connection/errors.hpp"
 #include "drivers/mysql/connection/limits.hpp"
 #include "harness/async/credentials.hpp"
+#include "harness/async/fd_watch.hpp"
 #include "harness/async/resolver.hpp"
 
 namespace lockmark::mysql {
 namespace {
 
 constexpr unsigned access_denied = 1045;
+// A reply this recent shows that the connection is open, as reliably as asking the kernel would.
+constexpr duration recent_reply = std::chrono::microseconds{500};
+
+static_assert(fd_watch::readable == socket_watch::readable &&
+              fd_watch::writable == socket_watch::writable);
 
 // 2004: this machine has no sockets of the address's family.
 bool is_unreachable(unsigned error) {
@@ -24,7 +31,7 @@ bool is_unreachable(unsigned error) {
 
 }  // namespace
 
-connection::connection(loop& l, traffic& sent) : loop_(l), sent_(sent) {}
+connection::connection(loop& l, traffic& sent) : loop_(l), sent_(sent), has_events_(l) {}
 
 connection::~connection() {
   drop();
@@ -74,13 +81,9 @@ task<connect_failure> connection::log_in(time_point connect_by, time_point deadl
   connect_failure failure;
   bool has_connected = false;
   while (!wanted_.over) {
-    // A new watch each time, because the library may close the socket.
-    const int fd = client_->socket();
-    if (fd >= 0) watch_ = std::make_unique<fd_watch>(loop_, fd);
-    has_connected = has_connected || is_connected(fd);
+    has_connected = has_connected || is_connected(client_->socket());
     const time_point limit = has_connected ? deadline : connect_by;
-    const std::optional<unsigned> happened = co_await wait(limit);
-    watch_.reset();
+    const std::optional<unsigned> happened = co_await wait_during_login(limit);
     if (!happened) {
       failure.error = has_connected ? connect_failure::timed_out : connect_failure::silent_address;
       drop();
@@ -98,7 +101,7 @@ task<connect_failure> connection::log_in(time_point connect_by, time_point deadl
     drop();
     co_return failure;
   }
-  watch_ = std::make_unique<fd_watch>(loop_, client_->socket());
+  watch_.emplace(loop_, client_->socket(), static_cast<socket_watch::listener&>(*this));
   co_return failure;
 }
 
@@ -112,19 +115,37 @@ connect_failure connection::login_failure() const {
   return {error != 0 ? error : connect_failure::nonsense, quotable(client_->text(), 500)};
 }
 
-// The events that the client waited for; none of them: it wants to go on without. Nothing: `until`
-// came first.
-task<std::optional<unsigned>> connection::wait(time_point until) {
-  time_point again = time_point::max();
-  if (wanted_.at_most) again = loop_.now() + *wanted_.at_most;
+// When the client wants to be called again, even without an event.
+time_point connection::retry_time() const {
+  return wanted_.at_most ? loop_.now() + *wanted_.at_most : time_point::max();
+}
+
+// Returns the events that happened, 0 at the retry time, or nothing if `until` came first.
+task<std::optional<unsigned>> connection::wait_during_login(time_point until) {
+  const time_point again = retry_time();
   unsigned events = 0;
-  if (watch_ != nullptr) {
-    events = co_await watch_->wait(wanted_.events, std::min(until, again));
+  if (const int fd = client_->socket(); fd >= 0) {
+    // A new watch each time, because the library may close the socket.
+    fd_watch watch(loop_, fd);
+    events = co_await watch.wait(wanted_.events, std::min(until, again));
   } else {
     co_await loop_.sleep_until(std::min(until, again));
   }
   if (events == 0 && again >= until) co_return std::nullopt;
   co_return events;
+}
+
+void connection::stirred(unsigned events) {
+  events_ |= events;
+  has_events_.set();
+}
+
+// The watch reports each change only once, so input that the client left unread is noted here.
+void connection::resume_call(unsigned events) {
+  events_ = 0;
+  wanted_ = client_->go_on(events);
+  settle();
+  if (phase_ != phase::finished && has_input()) events_ = socket_watch::readable;
 }
 
 void connection::send(std::string sql) {
@@ -187,42 +208,59 @@ void connection::keep_row() {
 void connection::end_answer() {
   if (client_ != nullptr) client_->forget_rows();
   count_bytes();
+  answered_at_ = loop_.now();
   phase_ = phase::finished;
 }
 
 task<bool> connection::answered(time_point until) {
   while (phase_ != phase::finished) {
-    const std::optional<unsigned> happened = co_await wait(until);
-    if (!happened) co_return false;
-    wanted_ = client_->go_on(*happened);
-    settle();
+    const time_point again = retry_time();
+    bool has_woken = true;
+    while (has_woken && (events_ & wanted_.events) == 0) {
+      has_events_.clear();
+      has_woken = co_await has_events_.wait_until(std::min(until, again));
+    }
+    if (!has_woken && again >= until) co_return false;
+    resume_call(events_ & wanted_.events);
+    if (phase_ != phase::finished && loop_.now() >= until) co_return false;
   }
   co_return true;
 }
 
-task<answer> connection::take(time_point deadline) {
-  const bool in_time = co_await answered(deadline);
-  if (!in_time) {
+answer connection::take_now() {
+  if (phase_ != phase::finished) {
     drop();
     answer_.unknown = doubt::deadline;
   }
   phase_ = phase::idle;
   answer_.asked = std::move(sql_);
   if (!nonsense_.empty()) throw no_server(nonsense(answer_, nonsense_));
-  co_return std::move(answer_);
+  return std::move(answer_);
+}
+
+task<answer> connection::take(time_point deadline) {
+  if (phase_ != phase::finished) co_await answered(deadline);
+  co_return take_now();
 }
 
 task<answer> connection::query(std::string sql, time_point deadline) {
   send(std::move(sql));
-  co_return co_await take(deadline);
+  co_await answered(deadline);
+  co_return take_now();
+}
+
+// Whether bytes, or the end of the connection, can be read.
+bool connection::has_input() const {
+  char byte = 0;
+  return recv(client_->socket(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) >= 0 ||
+         (errno != EAGAIN && errno != EWOULDBLOCK && errno != EINTR);
 }
 
 // Between two statements a server sends nothing unless it closes the connection.
 bool connection::broken() const {
   if (client_ == nullptr) return true;
-  char byte = 0;
-  return recv(client_->socket(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) >= 0 ||
-         (errno != EAGAIN && errno != EWOULDBLOCK && errno != EINTR);
+  const bool is_quiet = (events_ & socket_watch::readable) == 0;
+  return !(is_quiet && loop_.now() < answered_at_ + recent_reply) && has_input();
 }
 
 unsigned long connection::id() const {
@@ -241,6 +279,8 @@ void connection::drop() {
   watch_.reset();
   client_.reset();
   wanted_ = {};
+  events_ = 0;
+  answered_at_ = {};
   phase_ = phase::idle;
 }
 

@@ -12,7 +12,8 @@
 
 #include "drivers/mysql/connection/answer.hpp"
 #include "drivers/mysql/connection/client.hpp"
-#include "harness/async/fd_watch.hpp"
+#include "harness/async/signal.hpp"
+#include "harness/async/socket_watch.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::mysql {
@@ -29,7 +30,7 @@ struct connect_failure {
   bool awaits_password = false;  // refused, but a rotated password may still arrive
 };
 
-class connection {
+class connection final : private socket_watch::listener {
  public:
   // `sent` must outlive the connection.
   connection(loop& l, traffic& sent);
@@ -55,8 +56,8 @@ class connection {
   task<bool> answered(time_point until);
   task<answer> take(time_point deadline);
 
-  // Whether the server is known to have ended the idle connection. One system call. REQUIRES: no
-  // statement in progress.
+  // Whether the server is known to have ended the idle connection. REQUIRES: no statement in
+  // progress.
   bool broken() const;
 
   // The server's number of this connection, for KILL. REQUIRES: connected.
@@ -82,7 +83,12 @@ class connection {
                                        const std::string& password, time_point deadline);
   task<connect_failure> log_in(time_point connect_by, time_point deadline);
   connect_failure login_failure() const;
-  task<std::optional<unsigned>> wait(time_point until);
+  task<std::optional<unsigned>> wait_during_login(time_point until);
+  time_point retry_time() const;
+  void stirred(unsigned events) override;
+  void resume_call(unsigned events);
+  bool has_input() const;
+  answer take_now();
   void settle();
   void fail();
   void fetch();
@@ -93,8 +99,11 @@ class connection {
   loop& loop_;
   const endpoint* where_ = nullptr;
   traffic& sent_;
-  std::unique_ptr<client> client_;  // none: not connected
-  std::unique_ptr<fd_watch> watch_;
+  std::unique_ptr<client> client_;     // none: not connected
+  std::optional<socket_watch> watch_;  // once logged in
+  signal has_events_;
+  unsigned events_ = 0;  // not yet passed to the client
+  time_point answered_at_;
   std::string sql_;  // the client reads it until the query is sent
   answer answer_;
   phase phase_ = phase::idle;

@@ -10,8 +10,9 @@
 // (a comment for MariaDB hides the fraction; KILL QUERY ends the wait in time) and 64 characters,
 // and takes names that differ only in case for the same. MySQL's deadlocks between user locks are
 // error 3058.
-#include <fmt/core.h>
+#include <fmt/compile.h>
 
+#include <algorithm>
 #include <chrono>
 
 #include "drivers/mysql/connection/errors.hpp"
@@ -38,10 +39,12 @@ class get_lock_session final : public bound_session {
 };
 
 task<outcome<grant>> get_lock_session::take(connection& c, request r, unsigned depth) {
-  const std::chrono::duration<double> left = r.deadline - loop_.now();
-  const auto seconds = std::chrono::ceil<std::chrono::seconds>(left);
-  std::string sql = fmt::format("SELECT GET_LOCK({}, /*M! {:.6f} + 0 * */ {}), @@global.read_only",
-                                lock_name(r), left.count(), seconds.count());
+  const duration left = std::max(duration{}, r.deadline - loop_.now());
+  const std::int64_t us = std::chrono::ceil<std::chrono::microseconds>(left).count();
+  std::string sql =
+      fmt::format(FMT_COMPILE("SELECT GET_LOCK({}, /*M! {}.{:06} + 0 * */ {}), @@global.read_only"),
+                  lock_name(r), us / 1'000'000, us % 1'000'000,
+                  std::chrono::ceil<std::chrono::seconds>(left).count());
   const waited end = co_await killer_.wait(c, std::move(sql), r.deadline, r);
   const answer& a = end.said;
   // An interruption can arrive after GET_LOCK has succeeded, so the lock is released to be sure.
@@ -84,7 +87,7 @@ outcome<grant> get_lock_session::failed(connection& c, const answer& a) const {
 }
 
 task<answer> get_lock_session::unlock(connection& c, request r, time_point deadline) {
-  return c.query(fmt::format("SELECT RELEASE_LOCK({})", lock_name(r)), deadline);
+  return c.query(fmt::format(FMT_COMPILE("SELECT RELEASE_LOCK({})"), lock_name(r)), deadline);
 }
 
 task<outcome<nothing>> get_lock_session::give(connection& c, request r, bool /*is_last*/) {

@@ -1,6 +1,6 @@
 #include "drivers/postgres/connection/tables.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
@@ -172,7 +172,7 @@ std::int64_t advisory_id(std::string_view run, std::string_view key, std::string
 }
 
 std::string advisory_value(const names& run, std::uint32_t key) {
-  return fmt::format("{}", advisory_id(run.run, run.keys.name(key), run.prefix));
+  return fmt::format_int(advisory_id(run.run, run.keys.name(key), run.prefix)).str();
 }
 
 }  // namespace lockmark::postgres
