@@ -75,6 +75,37 @@ ratio_head() {
   echo '|---|---|---|---|---|'
 }
 
+# measure_cpu JOB TARGET [--set KEY=VALUE]...: sets $lm_rate and $lm_cpu (us per cycle).
+measure_cpu() {
+  run "$@"
+  [ "$(value violations)" = 0 ] || die "the run detected a safety violation"
+  lm_rate=$(value tps)
+  lm_cpu=$(calc 4 "$(value cpu_cores_used) * 1e6 / $lm_rate")
+}
+
+# compare_cpu PEER PAIRS PEER_FUNCTION LOCKMARK_FUNCTION: prints the throughput and CPU time of each
+# pair of runs, and their ratios. The first function sets $peer_rate and $peer_cpu.
+# shellcheck disable=SC2016,SC2154  # $1 and so on are for awk
+compare_cpu() {
+  local peer=$1 i
+  echo "| pair | $peer cycles/s | lockmark cycles/s | ratio | $peer CPU us/cycle | lockmark CPU us/cycle | ratio |"
+  echo '|---|---|---|---|---|---|---|'
+  for ((i = 1; i <= $2; ++i)); do
+    "$3"
+    "$4"
+    echo "$peer_rate $lm_rate $peer_cpu $lm_cpu" >>"$work/pairs"
+    printf '| %d | %.0f | %.0f | %.3f | %.3f | %.3f | %.3f |\n' "$i" "$peer_rate" "$lm_rate" \
+      "$(calc 4 "$lm_rate / $peer_rate")" "$peer_cpu" "$lm_cpu" "$(calc 4 "$lm_cpu / $peer_cpu")"
+  done
+  column() { awk "{ print $1 }" "$work/pairs"; }
+  printf '| median | %.0f | %.0f | %.3f | %.3f | %.3f | %.3f |\n\n' \
+    "$(column '$1' | median)" "$(column '$2' | median)" "$(column '$2 / $1' | median)" \
+    "$(column '$3' | median)" "$(column '$4' | median)" "$(column '$4 / $3' | median)"
+  ratio_head "lockmark / $peer"
+  column '$2 / $1' | ratio_row 'cycles/s'
+  column '$4 / $3' | ratio_row 'client CPU per cycle'
+}
+
 # environment [VERSION...]: where and with what this was measured.
 environment() {
   local revision dirty=''

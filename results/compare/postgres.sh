@@ -43,20 +43,14 @@ pgbench_of() {
   pb_used=$(calc 4 "$user + $system")
 }
 
-# pgbench_run: sets $pb_rate, $pb_cpu (us per cycle).
+# pgbench_run: sets $peer_rate and $peer_cpu (us per cycle).
 pgbench_run() {
   pgbench_of -T "$seconds"
-  pb_rate=$(sed -n 's/^tps = \([0-9.]*\).*/\1/p' "$work/pb" | tail -n 1)
-  pb_cpu=$(calc 4 "($pb_used - $start) * 1e6 / $pb_cycles")
+  peer_rate=$(sed -n 's/^tps = \([0-9.]*\).*/\1/p' "$work/pb" | tail -n 1)
+  peer_cpu=$(calc 4 "($pb_used - $start) * 1e6 / $pb_cycles")
 }
 
-# lockmark_run: sets $lm_rate, $lm_cpu.
-lockmark_run() {
-  run postgres.yaml "$target" --set "stop.duration=${seconds}s"
-  [ "$(value violations)" = 0 ] || die "the run detected a safety violation"
-  lm_rate=$(value tps)
-  lm_cpu=$(calc 4 "$(value cpu_cores_used) * 1e6 / $lm_rate")
-}
+lockmark_run() { measure_cpu postgres.yaml "$target" --set "stop.duration=${seconds}s"; }
 
 echo '# lockmark compared with pgbench'
 echo
@@ -71,19 +65,4 @@ echo "pgbench: \`pgbench -n -M prepared -c 10 -j 1 -T $seconds -f cycle.sql\` ($
 echo
 sed 's/^/    /' "$work/cycle.sql"
 echo
-echo '| pair | pgbench cycles/s | lockmark cycles/s | ratio | pgbench CPU us/cycle | lockmark CPU us/cycle | ratio |'
-echo '|---|---|---|---|---|---|---|'
-for ((i = 1; i <= pairs; ++i)); do
-  pgbench_run
-  lockmark_run
-  echo "$pb_rate $lm_rate $pb_cpu $lm_cpu" >>"$work/pairs"
-  printf '| %d | %.0f | %.0f | %.3f | %.3f | %.3f | %.3f |\n' "$i" "$pb_rate" "$lm_rate" \
-    "$(calc 4 "$lm_rate / $pb_rate")" "$pb_cpu" "$lm_cpu" "$(calc 4 "$lm_cpu / $pb_cpu")"
-done
-column() { awk "{ print $1 }" "$work/pairs"; }
-printf '| median | %.0f | %.0f | %.3f | %.3f | %.3f | %.3f |\n\n' \
-  "$(column '$1' | median)" "$(column '$2' | median)" "$(column '$2 / $1' | median)" \
-  "$(column '$3' | median)" "$(column '$4' | median)" "$(column '$4 / $3' | median)"
-ratio_head 'lockmark / pgbench'
-column '$2 / $1' | ratio_row 'cycles/s'
-column '$4 / $3' | ratio_row 'client CPU per cycle'
+compare_cpu pgbench "$pairs" pgbench_run lockmark_run
