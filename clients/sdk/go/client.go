@@ -17,6 +17,7 @@ type client struct {
 	number  int
 	alarm   *alarm
 	handles map[place][]Handle
+	spare   []Handle // an empty list for the next grant
 
 	// The latest release. The handle is nil before the first one.
 	releasedAt place
@@ -132,10 +133,11 @@ func (c *client) acquire(call *Call, at place) error {
 	case err != nil:
 		return err
 	case !isNothing(handle):
-		if !c.isReentrant {
-			delete(c.handles, at)
+		held := c.handles[at]
+		if held == nil || !c.isReentrant {
+			held, c.spare = c.spare, nil
 		}
-		c.handles[at] = append(c.handles[at], handle)
+		c.handles[at] = append(held, handle)
 		return nil
 	case call.ctx.Err() != nil:
 		return Refused("cancelled")
@@ -173,6 +175,7 @@ func (c *client) release(call *Call, at place) error {
 	if held := c.handles[at]; len(held) > 1 {
 		c.handles[at] = held[:len(held)-1]
 	} else {
+		c.spare = held[:0]
 		delete(c.handles, at)
 	}
 	return ifOwned(owned)

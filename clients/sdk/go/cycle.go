@@ -11,7 +11,7 @@ const minUnavailablePause = int64(10 * time.Millisecond)
 
 // runCycle runs c.next, and records its events.
 func (c *client) runCycle() {
-	call := c.plannedCall(opAcquire, c.setup.Prefix+c.next.key)
+	call := c.plannedCall(opAcquire, c.nextName())
 	call.Wait, call.Grace = milliseconds(c.next.waitMs, 0), c.plan.grace
 	start := now()
 	deadline := start + int64(call.Wait)
@@ -35,6 +35,15 @@ func (c *client) runCycle() {
 		call.Wait, call.Grace = remaining(deadline), c.plan.grace
 	}
 	c.plan.timer.ringDue(c.lastEnd)
+}
+
+// nextName allocates only if the key differs from that of the client's previous cycle.
+func (c *client) nextName() string {
+	prefix := c.setup.Prefix
+	if c.lastName == "" || c.lastName[len(prefix):] != c.next.key {
+		c.lastName = prefix + c.next.key
+	}
+	return c.lastName
 }
 
 // Each call is a new value, because an adapter may keep it.

@@ -24,13 +24,14 @@ type plan struct {
 
 // schedule is a client's part of the plan. The session's mutex guards it.
 type schedule struct {
-	queue   []cycle
-	isIdle  bool // the client is free, and its queue is empty
-	hasNext bool // the client is free, and waits to start next
-	next    cycle
-	due     int64
-	lastEnd int64 // the client writes this without the mutex, but only during a cycle
-	hurried int32 // atomic
+	queue    []cycle
+	isIdle   bool // the client is free, and its queue is empty
+	hasNext  bool // the client is free, and waits to start next
+	next     cycle
+	due      int64
+	lastName string // of the latest cycle; only the client uses it
+	lastEnd  int64  // the client writes this without the mutex, but only during a cycle
+	hurried  int32  // atomic
 }
 
 func newPlan(r *request, clients []*client) (*plan, error) {
