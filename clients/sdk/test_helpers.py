@@ -39,6 +39,7 @@ class Cases:
         ready = self.adapter().ready
         ready["features"].sort()
         self.assertEqual(ready.pop("unread_options", []), [])
+        self.assertIs(ready.pop("wipes"), True)
         features = ["cancel", "lease", "renewable", "server-side wait"]
         expected = dict(ready=True, protocol=2, features=features, version="lease 30000")
         self.assertEqual(ready, {**expected, "label": "memory"})

@@ -52,8 +52,9 @@ class exec_driver final : public driver {
   driver_setup setup_;
   recipe what_;
   config::target server_;
-  // prepare() failed: no client has reached a server, so there is nothing to wipe.
-  bool never_ready_ = false;
+  // False if prepare() failed, so that no client has reached a server, or if the adapter does not
+  // wipe.
+  bool needs_wipe_ = true;
   features declared_;                         // in the handshake of prepare()
   std::vector<std::string> warnings_;         // about that handshake
   std::atomic<bool> needs_key_list_ = false;  // the adapter is known to speak only version 1
@@ -202,6 +203,7 @@ task<description> exec_driver::prepare(loop& l, time_point deadline) {
                          quoted_line(title_without_secrets(ready.label, known_secrets(server))));
     }
     declared_ = named_by(ready);
+    needs_wipe_ = ready.wipes;
     // On an unknown server, nothing is assumed about an adapter that declares no features.
     if (!ready.features.empty() || server_.scheme == "tcp") {
       about.emplace_back("client.features", features_text(ready, *client));
@@ -211,7 +213,7 @@ task<description> exec_driver::prepare(loop& l, time_point deadline) {
     if (!what_.may_have.empty()) warnings_ = handshake_warnings(ready, setup_.options, what_.argv);
   } catch (...) {
     failure = std::current_exception();
-    never_ready_ = true;
+    needs_wipe_ = false;
   }
   co_await client->end();
   if (failure) std::rethrow_exception(failure);
@@ -244,7 +246,7 @@ task<void> exec_driver::request_wipe(link& client, std::uint64_t id, std::string
 }
 
 task<void> exec_driver::wipe(loop& l, time_point deadline) {
-  if (never_ready_) co_return;
+  if (!needs_wipe_) co_return;
   const config::target server = co_await with_current_passwords(l, deadline);
   auto client = start(l, server, "wipe");
   std::exception_ptr failure;

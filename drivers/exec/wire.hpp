@@ -104,6 +104,7 @@ struct answer {
   std::vector<std::string> features{};  // ready
   description about{};                  // ready
   std::string label{};                  // ready
+  bool wipes = true;                    // ready
   bool alive = true;                    // alive
   std::uint64_t client = 0;             // lost
   std::uint64_t key = 0;                // lost

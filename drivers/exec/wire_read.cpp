@@ -229,6 +229,7 @@ answer read_ready(const json& j) {
   if (j.contains("label") && j.at("label").is_string()) a.label = j.at("label").get<std::string>();
   if (j.contains("features")) a.features = texts_of(j, "features");
   if (j.contains("unread_options")) a.unread_options = texts_of(j, "unread_options");
+  if (j.contains("wipes")) a.wipes = flag_of(j, "wipes");
   if (j.contains("about")) {
     if (!j.at("about").is_object()) refuse("about", j.at("about"), "an object with string values");
     for (const auto& [name, value] : j.at("about").items()) {

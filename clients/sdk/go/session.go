@@ -100,7 +100,7 @@ func (s *session) connect() (err error) {
 		}
 	}
 	sort.Strings(features)
-	send(ready{true, s.setup.protocol, features, s.setup.Version, s.setup.Label})
+	send(ready{true, s.setup.protocol, features, s.setup.Version, s.setup.Label, s.adapter.Wipe != nil})
 	return nil
 }
 

@@ -37,6 +37,7 @@ type ready struct {
 	Features []string `json:"features"`
 	Version  string   `json:"version,omitempty"`
 	Label    string   `json:"label,omitempty"`
+	Wipes    bool     `json:"wipes"`
 }
 
 // result is how a call ended.

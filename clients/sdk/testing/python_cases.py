@@ -97,6 +97,10 @@ class Errors(WithSource):
         (failed,) = [m["failed"] for m in (lock.read(), lock.read()) if "failed" in m]
         self.assertRegex(failed, r"(?s)^release: .*never awaited.*line 3")
 
+    def test_an_adapter_without_wipe_says_so(self):
+        self.assertIs(self.adapter("pass").ready["wipes"], False)
+        self.assertIs(self.adapter("def wipe(self, names): pass").ready["wipes"], True)
+
     def test_unread_options(self):
         for code, unread in (
             ("options['a'], options.get('b'), 'x' in options, len(options)", ["c"]),

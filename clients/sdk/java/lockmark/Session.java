@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -64,6 +65,8 @@ final class Session<H> {
     Message ready = new Message().put("ready", true).put("protocol", protocol);
     if (!setup.version.isEmpty()) ready.put("version", setup.version);
     if (!setup.label.isEmpty()) ready.put("label", setup.label);
+    var wipe = adapter.getClass().getMethod("wipe", List.class);
+    ready.put("wipes", wipe.getDeclaringClass() != Adapter.class);
     ready.put("features", setup.features).put("unread_options", setup.unreadOptions).send();
   }
 

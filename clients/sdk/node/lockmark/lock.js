@@ -55,6 +55,7 @@ class Lock {
       version: setup.version || undefined,
       label: setup.label || undefined,
       unread_options: [...unread],
+      wipes: Boolean(adapter.wipe),
     });
   }
 

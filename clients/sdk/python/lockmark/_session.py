@@ -107,6 +107,7 @@ class Session:
         ready.update((name, value) for name, value in names.items() if value)
         if isinstance(self._options, Options):
             ready["unread_options"] = sorted(self._options.unread)
+        ready["wipes"] = getattr(self.adapter.wipe, "__func__", None) is not Adapter.wipe
         send(ready)
 
     def client(self, number: int) -> Client:
