@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <nlohmann/json.hpp>
 #include <vector>
 
@@ -61,8 +62,10 @@ void check_agent_code(const exec::client_choice& choice, const client_code& expe
 std::optional<exec::client_snapshot> inspect_client(const config::job& job,
                                                     const std::string& target) {
   const auto is_interrupted = [] { return interrupts() > 0; };
-  auto found = exec::inspect_client(choice_of(job.lock, job.options, target),
-                                    {.may_rebuild = true, .is_cancelled = is_interrupted});
+  const char* const memo = std::getenv(dependency_memo_variable);
+  auto found = exec::inspect_client(
+      choice_of(job.lock, job.options, target),
+      {.may_rebuild = true, .is_cancelled = is_interrupted, .memo = memo == nullptr ? "" : memo});
   if (is_interrupted()) found.reset();
   return found;
 }

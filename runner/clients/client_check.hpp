@@ -13,6 +13,10 @@
 
 namespace lockmark::cli {
 
+// A gate sets this to the `memo` file of a side (fingerprint.hpp), because it restarts that side
+// for each round.
+inline constexpr const char* dependency_memo_variable = "LOCKMARK_GATE_DEPENDENCIES";
+
 // The code of the job's external client on the coordinator, or nothing for a built-in lock.
 // `target` matters only if it is a command. Nothing after an interrupt either, which ends the run
 // before its load. Throws usage_error.

@@ -12,8 +12,10 @@
 
 #include "drivers/exec/sources/adapter_files.hpp"
 #include "drivers/exec/sources/library_files.hpp"
+#include "drivers/exec/sources/sha256.hpp"
 #include "harness/base/child_process.hpp"
 #include "harness/base/errors.hpp"
+#include "harness/base/files.hpp"
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 
@@ -35,11 +37,28 @@ std::string contents_of(int descriptor) {
   }
 }
 
+// The first line of a memo. It is a digest, because a user's command may contain a secret.
+std::string memo_heading(const word_list& command) {
+  return sha256_of_text(joined(command, {}, "\n")) + "\n";
+}
+
+void save_memo(const path& file, const std::string& text) {
+  try {
+    write_whole_file(file, text);
+  } catch (const file_error&) {
+    return;  // the next process runs the script again
+  }
+}
+
 // Runs a script of clients/. Its errors are dropped, because starting the client repeats them.
 dependency_list list_dependencies(const word_list& command, const std::string& client,
                                   const inspection_options& options) {
   constexpr std::chrono::milliseconds step{100};
   constexpr std::chrono::minutes limit{3};
+  const std::string heading = memo_heading(command);
+  if (const std::string memo = readable_text(options.memo); memo.starts_with(heading)) {
+    return parse_dependency_list(memo.substr(heading.size()));
+  }
   const unique_fd output{memfd_create("dependencies", MFD_CLOEXEC)};
   if (!output) return {.dependencies = {}, .gaps = {unlisted_gap}};
   const child_options start{.program = command.front(),
@@ -59,7 +78,9 @@ dependency_list list_dependencies(const word_list& command, const std::string& c
         client, limit.count());
   }
   const bool has_failed = script.wait() != 0;
-  dependency_list list = parse_dependency_list(contents_of(output.get()));
+  const std::string text = contents_of(output.get());
+  if (!has_failed && !options.memo.empty()) save_memo(options.memo, heading + text);
+  dependency_list list = parse_dependency_list(text);
   if (has_failed) list.gaps.emplace_back(unlisted_gap);
   return list;
 }

@@ -25,6 +25,9 @@ struct inspection_options {
   // process of a run may do this.
   bool may_rebuild = false;
   std::function<bool()> is_cancelled{};
+  // If set, this file keeps the list of dependencies for later processes with the same client and
+  // sources. They still hash the files in that list.
+  std::filesystem::path memo{};
 };
 
 // Installs and compiles an adapter file if necessary. If that fails or is cancelled, the
