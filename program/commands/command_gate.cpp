@@ -29,8 +29,9 @@ void declare_sides(CLI::App& app, gate_options& g) {
 }
 
 void declare_depth(CLI::App& app, gate_options& g) {
-  auto* const quick = app.add_flag(
-      "--quick", g.quick, "skip acquire_p99 and pooled_p99, so that slow jobs need shorter blocks");
+  auto* const quick = app.add_flag("--quick", g.quick,
+                                   "skip acquire_p99 and pooled_p99, so that slow jobs need "
+                                   "shorter blocks, and take fewer pairs");
   app.add_flag("--full", g.full,
                "measure each block until it has enough attempts for acquire_p99 (the default)")
       ->excludes(quick);

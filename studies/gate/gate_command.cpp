@@ -36,6 +36,7 @@ using namespace std::chrono_literals;
 // A few more than a p50 or a p99 needs.
 constexpr int samples_for_median = 24;
 constexpr int samples_for_p99 = 370;
+constexpr duration short_block = 200ms;
 
 bool compares_p99(const gate_options& g) {
   return g.compared.empty() ? !g.quick
@@ -116,9 +117,12 @@ std::vector<std::string> stop_settings(const gate_options& g, const gate_plan& p
   // Percentiles are comparable only between runs of similar length.
   if (!plan.stored.empty() && !g.quick) {
     const config::job stored = job_of_stored_run(plan.stored.front().run);
+    // The first blocks of a gate's candidate have a shorter limit.
+    const duration at_most =
+        std::max(stored.stop_at_most, job_of_stored_run(plan.stored.back().run).stop_at_most);
     return {fmt::format("stop.samples={}", stored.stop_samples),
             "stop.duration=" + config::print_duration(stored.stop_duration),
-            "stop.at_most=" + config::print_duration(stored.stop_at_most)};
+            "stop.at_most=" + config::print_duration(at_most)};
   }
   bool needs_p99 = compares_p99(g);
   // A short block could lack the samples for a rare percentile.
@@ -128,7 +132,7 @@ std::vector<std::string> stop_settings(const gate_options& g, const gate_plan& p
     needs_p99 = needs_p99 || is_tail;
     needs_more = needs_more || (is_tail && limit.figure.size() > std::string_view("p99").size());
   }
-  duration length = plan.has_short_blocks ? 250ms : 1000ms;
+  duration length = plan.has_short_blocks ? short_block : 1s;
   if (needs_more && !g.quick) length = 6s;
   // A block that ends before its faults do is INVALID.
   if (injects_faults(g, plan.job)) length = std::max<duration>(6s, plan.job.draft().stop_duration);
@@ -174,6 +178,15 @@ void add_cooldown(gate_plan& plan) {
   }
 }
 
+// Short blocks have no queues to fill. A candidate must warm up as the stored runs did.
+duration warmup_of(const gate_options& g, const gate_plan& plan) {
+  const duration stored_block = plan.stored.empty()
+                                    ? duration::max()
+                                    : job_of_stored_run(plan.stored.front().run).stop_duration;
+  if (plan.has_short_blocks || stored_block == short_block) return short_block;
+  return g.quick || stored_block < 500ms ? 500ms : 1000ms;
+}
+
 // The settings of both sides. The seed is not among them, because each pair has its own.
 std::vector<std::string> common_settings(const gate_options& g, const gate_plan& plan) {
   command_options without_seed = static_cast<const command_options&>(g);
@@ -181,12 +194,8 @@ std::vector<std::string> common_settings(const gate_options& g, const gate_plan&
   job_changes changes{.defaults = stop_settings(g, plan)};
   // A trace would replace the length that --block sets.
   if (!g.block.empty() && !g.load.trace.empty()) without_seed.load.duration = g.block;
-  // A candidate must warm up as the stored runs did.
-  const bool is_brief =
-      g.quick || plan.has_short_blocks ||
-      (!plan.stored.empty() && job_of_stored_run(plan.stored.front().run).stop_duration < 500ms);
   changes.defaults.insert(changes.defaults.end(),
-                          {is_brief ? "warmup=500ms" : "warmup=1s", "floor=50ms"});
+                          {"warmup=" + config::print_duration(warmup_of(g, plan)), "floor=50ms"});
   std::ranges::copy(g.lock_settings(), std::back_inserter(changes.defaults));
   return plan.job.assignments(without_seed, changes);
 }
@@ -215,6 +224,7 @@ gate_plan plan_of(gate_options& g) {
   gate_side common;
   common.program = this_lockmark;
   common.target = g.target();
+  plan.is_quick = g.quick;
   plan.limits = read_limits(g.limits);
   plan.stored = read_stored_baseline(g.against);
   plan.job_argument = g.job.empty() ? replay_job : g.job;

@@ -53,6 +53,17 @@ TEST_F(gated_project, a_slower_client_fails_and_both_clients_restart_for_each_ro
   EXPECT_GE(starts_of("candidate"), session.at("rounds"));
 }
 
+// The candidate makes two attempts in a second, and a median needs more.
+TEST_F(gated_project, a_client_that_cannot_fill_its_blocks_is_a_regression) {
+  const ended e =
+      shell(fmt::format("{} {} {} --set stop.at_most=1s", short_gate + std::string("--quick"),
+                        client("baseline", "0"), client("candidate", "0.5")));
+  EXPECT_EQ(e.status, 1) << e.out << e.err;
+  EXPECT_THAT(e.out, AllOf(HasSubstr("acquire_p50: worse by at least"),
+                           HasSubstr("too slow to fill"), HasSubstr("stopped early")));
+  EXPECT_LE(read_json(only_folder(dir_ / "runs") / "gate.json").at("rounds"), 5);
+}
+
 // The adapter from the manual, and a copy that sends a PING before each acquire.
 TEST_F(gated_project, an_added_round_trip_fails_in_a_few_pairs_of_one_process) {
   const ended e = shell(fmt::format(
@@ -122,7 +133,7 @@ TEST_F(gated_project, blocks_are_long_enough_for_the_faults_of_a_job) {
                     job));
     return read_text(dir_ / "arguments");
   };
-  EXPECT_THAT(arguments_for("one_client"), HasSubstr("stop.duration=250ms"));
+  EXPECT_THAT(arguments_for("one_client"), HasSubstr("stop.duration=200ms"));
   EXPECT_THAT(arguments_for("contended"), HasSubstr("stop.duration=1s"));
   EXPECT_THAT(arguments_for("faults/holder_killed"), HasSubstr("stop.duration=10s"));
   EXPECT_THAT(arguments_for("outage --quick"), HasSubstr("stop.duration=8s"));

@@ -59,7 +59,10 @@ gate_bench::gate_bench(gate_plan plan, runner& runs)
     baseline_ = checked_side(plan_.baseline);
   } else {
     check_stored_baseline(plan_.stored, candidate_.job.job);
-    for (const stored_run& one : plan_.stored) checks_.see_baseline(one.run);
+    for (const stored_run& one : plan_.stored) {
+      checks_.see_baseline(one.run);
+      baseline_pace_.see(one.run);
+    }
     checks_.set_baseline_stored();
     outcome_.baseline = "stored runs";
   }
@@ -227,13 +230,31 @@ bool gate_bench::ends_session(const report::recorded_run& run, used_side& side) 
 }
 
 // Errors that spoil the candidate's runs are its own only if the baseline has less than half as
-// many. Runs the baseline if it has not run yet.
-bool gate_bench::has_errors_of_its_own() {
+// many.
+bool gate_bench::has_errors_of_its_own() const {
   if (baseline_failed_) return true;
   const gate::error_rates& errors = checks_.errors();
-  if (errors.baseline().calls == 0 && plan_.stored.empty()) checks_.see_baseline(run(baseline_, 0));
   if (errors.baseline().failed == 0) return errors.baseline().calls > 0;
   return 2 * errors.baseline().rate() < errors.candidate().rate();
+}
+
+bool gate_bench::may_be_far_slower() const {
+  return !session_ || session_->is_far_worse_so_far();
+}
+
+// See slow_candidate.hpp. Once the sides have been close, a slow block is more likely to be noise,
+// and both sides are treated alike. A repetition gets the job's full time.
+report::recorded_run gate_bench::run_candidate(std::uint64_t attempt) {
+  if (side_process* const process = candidate_.process.get()) {
+    const bool is_limited = attempt == 0 && may_be_far_slower();
+    process->limit_blocks(is_limited ? baseline_pace_.block_limit(candidate_.job.job)
+                                     : std::nullopt);
+  }
+  report::recorded_run done = run(candidate_, attempt);
+  if (!may_be_far_slower() || !baseline_pace_.outpaces(done)) return done;
+  const std::string flaw = flaw_of(done, candidate_);
+  if (flaw.empty() || flaw.starts_with("INVALID")) return done;
+  return gate::with_bounded_percentiles(std::move(done));
 }
 
 // A run that is unusable is repeated up to twice, and so is a bound that is compared with stored
@@ -246,7 +267,7 @@ std::optional<report::recorded_run> gate_bench::valid_run(used_side& side) {
   std::string flaw;
   std::optional<report::recorded_run> usable;
   for (std::uint64_t attempt = 0; attempt < most_attempts; ++attempt) {
-    report::recorded_run done = run(side, attempt);
+    report::recorded_run done = is_candidate ? run_candidate(attempt) : run(side, attempt);
     is_candidate ? checks_.see_candidate(done) : checks_.see_baseline(done);
     if (ends_session(done, side)) return std::nullopt;
     const report::row summary = report::row_of(done);
@@ -264,6 +285,7 @@ std::optional<report::recorded_run> gate_bench::valid_run(used_side& side) {
   }
   if (usable) {
     log_.add_used(*usable);
+    if (!is_candidate) baseline_pace_.see(*usable);
     return usable;
   }
   if (!session_ && !flaw.starts_with("INVALID")) throw usage_error(flaw);

@@ -18,6 +18,7 @@
 #include "studies/gate/evidence/block_log.hpp"
 #include "studies/gate/evidence/candidate_checks.hpp"
 #include "studies/gate/evidence/metrics.hpp"
+#include "studies/gate/evidence/slow_candidate.hpp"
 #include "studies/gate/report/outcome.hpp"
 
 namespace lockmark::cli {
@@ -36,6 +37,7 @@ struct gate_plan {
   std::vector<gate::threshold> limits{};
   std::uint64_t seed = 0;  // of the order of the sides, and of the load
   bool has_short_blocks = false;
+  bool is_quick = false;
 };
 
 class gate_bench {
@@ -62,12 +64,14 @@ class gate_bench {
   bool can_replay(std::size_t pair);
   void restart_if_round_ended();
   void take_pair();
-  bool has_errors_of_its_own();
+  bool has_errors_of_its_own() const;
   void check_candidate_alone();
   void take_run();
   std::string place_text(std::size_t pair) const;
   report::recorded_run run(const used_side& side, std::uint64_t attempt);
   std::string flaw_of(const report::recorded_run& run, const used_side& side) const;
+  bool may_be_far_slower() const;
+  report::recorded_run run_candidate(std::uint64_t attempt);
   std::optional<report::recorded_run> valid_run(used_side& side);
   bool ends_session(const report::recorded_run& run, used_side& side);
   void end_pair(const report::recorded_run& candidate);
@@ -99,6 +103,7 @@ class gate_bench {
   std::optional<std::string> spoiled_;
   gate::candidate_checks checks_;
   std::vector<double> stored_medians_;  // by metric
+  gate::baseline_pace baseline_pace_;
   gate::block_log log_;
   gate_progress progress_;
   std::vector<std::string> notes_;

@@ -145,6 +145,7 @@ void gate_bench::begin_session(const report::recorded_run& baseline,
   if (!plan_.stored.empty()) return begin_with_stored(candidate);
   outcome_.baseline = side_text(baseline_.what, report::name_of_lock(baseline), *baseline_.where);
   session_.emplace(metrics_);
+  if (plan_.is_quick) session_->prefer_speed();
   if (pairing() == gate::pairing::paired_executables) session_->distrust_control();
 }
 

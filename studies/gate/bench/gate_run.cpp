@@ -10,7 +10,10 @@
 #include "deploy/local/error.hpp"
 #include "deploy/local/process.hpp"
 #include "harness/base/files.hpp"
+#include "harness/config/quantity.hpp"
 #include "harness/config/redaction.hpp"
+#include "harness/report/formats.hpp"
+#include "runner/clients/client_check.hpp"
 #include "runner/execution/execute.hpp"
 
 namespace lockmark::cli {
@@ -44,6 +47,11 @@ std::string last_error(const std::string& log) {
     }
   }
   return found;
+}
+
+void remove_if_present(const std::filesystem::path& file) {
+  std::error_code ignored;
+  std::filesystem::remove(file, ignored);
 }
 
 // A side may be an older lockmark, which refuses the keys that were added since.
@@ -118,10 +126,14 @@ local::launch launch_of(const gate_run_request& e, const private_job& job,
 
 side_process::side_process(gate_run_request request)
     : request_(std::move(request)),
-      log_(request_.runs / fmt::format("{}.log", request_.side.name)) {}
+      log_(request_.runs / fmt::format("{}.log", request_.side.name)),
+      dependency_memo_(request_.runs / fmt::format(".{}-dependencies", request_.side.name)) {
+  remove_if_present(dependency_memo_);  // left by a session that was killed
+}
 
 side_process::~side_process() {
   stop();
+  remove_if_present(dependency_memo_);
 }
 
 void side_process::restart_for_each_block() {
@@ -129,13 +141,21 @@ void side_process::restart_for_each_block() {
   stop();
 }
 
+void side_process::limit_blocks(std::optional<duration> longest) {
+  if (!longest && was_cut_short_) stop();
+  longest_block_ = longest;
+}
+
 void side_process::start(std::uint64_t seed) {
   std::filesystem::remove(log_);
   std::vector<std::string> set{fmt::format("seed={}", seed)};
   set.insert(set.end(), request_.side.set.begin(), request_.side.set.end());
+  if (longest_block_) set.push_back("stop.at_most=" + config::print_duration(*longest_block_));
   job_ = std::make_unique<private_job>(request_, set);
   local::launch what = launch_of(request_, *job_, log_);
   if (probe_.is_final) what.environment.push_back(probe_variable(*probe_.finding));
+  what.environment.push_back(
+      fmt::format("{}={}", dependency_memo_variable, dependency_memo_.string()));
   auto [ours, theirs] = gate_channel::create();
   if (offers_channel_) {
     what.input = theirs.descriptor();
@@ -149,10 +169,13 @@ void side_process::start(std::uint64_t seed) {
   channel_ = std::move(ours);
   interrupts_passed_on_ = 0;
   is_first_block_ = true;
+  limit_of_process_ = longest_block_;
 }
 
 report::recorded_run side_process::read_block(const std::string& folder) {
   report::recorded_run block = report::read_run(folder);
+  const double window_s = report::real_of(report::look(block.content, {"run", "window_s"}));
+  was_cut_short_ = limit_of_process_ && window_s >= to_seconds(*limit_of_process_);
   const auto found = probe_of(block);
   if (std::exchange(is_first_block_, false) && found) probe_.add(*found);
   return block;
@@ -165,8 +188,7 @@ void side_process::stop() {
   reap({});
   const std::string warning = last_after(readable_text(log_), "lockmark: ");
   if (!warning.empty()) fmt::print(stderr, "lockmark: the {}: {}\n", request_.side.name, warning);
-  std::error_code ignored;
-  std::filesystem::remove(log_, ignored);
+  remove_if_present(log_);
 }
 
 void side_process::pass_on_interrupts() {

@@ -49,6 +49,9 @@ class side_process {
   // Known after the first block.
   bool can_stay_running() const { return can_stay_running_; }
   void restart_for_each_block();
+  // Overrides the job's stop.at_most from the next process on. A block that a limit has cut short
+  // makes the process restart as soon as the limit is removed.
+  void limit_blocks(std::optional<duration> longest);
   // Tells the process to end, without waiting for it.
   void begin_stop() { channel_.reset(); }
   // Ends the process. The next block starts a new one.
@@ -62,12 +65,16 @@ class side_process {
 
   gate_run_request request_;
   std::filesystem::path log_;
+  std::filesystem::path dependency_memo_;
+  std::optional<duration> longest_block_;
+  std::optional<duration> limit_of_process_;
   std::unique_ptr<private_job> job_;
   std::optional<gate_channel> channel_;
   child_process child_;         // its pid is 0 between processes
   run::probe_record probe_;     // of the earlier processes
   bool is_first_block_ = true;  // of this process
   int interrupts_passed_on_ = 0;
+  bool was_cut_short_ = false;  // the latest block, by that limit
   bool offers_channel_ = true;
   bool can_stay_running_ = false;
 };

@@ -7,6 +7,7 @@
 #include "harness/stats/median.hpp"
 #include "harness/stats/random.hpp"
 #include "studies/gate/decision/counts.hpp"
+#include "studies/gate/decision/large_effects.hpp"
 
 namespace lockmark::gate {
 namespace {
@@ -73,6 +74,7 @@ std::string order_of_sides(std::uint64_t seed, std::size_t pairs) {
   stats::random_source random(seed, stream);
   std::string all;
   while (all.size() < pairs) all += random.below(2) == 0 ? 'b' : 'c';
+  if (!all.empty()) all.front() = 'b';
   return all;
 }
 
@@ -113,9 +115,21 @@ void session::after_block() {
   const block& latest = all_.candidate.back().back();
   ++pairs_;
   seconds_ += latest.seconds;
+  if (is_far_worse_) look_for_large_effect();
   is_round_open_ = !is_round_full();
-  settled_ = latest.violations > 0 || is_settled();
+  settled_ = latest.violations > 0 || large_effect_ || is_settled();
   if (!is_round_open_ && all_.is_paired) seems_worse_ = seems_worse();
+}
+
+void session::look_for_large_effect() {
+  const bool can_fail = all_.is_paired || stored_runs_ >= least_stored;
+  is_far_worse_ = false;
+  for (std::size_t index = 0; index < metrics_.size(); ++index) {
+    is_far_worse_ = is_far_worse_ || has_wide_gap(metrics_[index], index, all_);
+    if (can_fail && !large_effect_ && is_large_effect_proven(metrics_[index], index, all_)) {
+      large_effect_ = index;
+    }
+  }
 }
 
 // Confirming a plain regression takes a number of rounds, however many pairs they have.
@@ -150,8 +164,11 @@ bool session::is_round_full() const {
   // Only the pooled metrics need many more pairs than rounds.
   if (!has_pooled_metric() || blocks.back().process.empty()) return true;
   if (blocks.size() >= most_pairs_in_round || rounds() > most_rounds) return true;
+  if (blocks.size() >= most_pairs_in_round / 2 && (seems_worse_ || is_far_worse_)) return true;
+  if (prefers_speed_ && rounds() <= first_rounds &&
+      blocks.size() * first_rounds >= enough_for_pooled.pairs)
+    return true;
   if (all_.is_paired) {
-    if (blocks.size() >= most_pairs_in_round / 2 && seems_worse_) return true;
     return std::min(seconds_in(blocks), seconds_in(all_.baseline.back())) >= round_seconds;
   }
   const bool stored_are_single = all_.baseline.size() == stored_runs_;
@@ -255,12 +272,14 @@ decision session::pooled_decision(const metric& m, std::size_t index, double err
 }
 
 decision session::timing_decision(const metric& m, std::size_t index) const {
+  // The session fails anyway, so naming the other metrics with a wide gap adds no false alarm.
+  if (large_effect_ && has_wide_gap(m, index, all_)) return decision::regression;
   if (!is_look()) return decision::inconclusive;
   // Two servers can have different amounts of other traffic.
   if (m.is_counted_by_server && !m.shares_server) return decision::inconclusive;
   const auto tests = std::ranges::count_if(
       metrics_, [](const metric& one) { return !one.exact || one.is_counted_by_server; });
-  const double error = most_false_alarms / static_cast<double>(tests);
+  const double error = (most_false_alarms - large_effect_alarms) / static_cast<double>(tests);
   if (m.is_pooled()) return pooled_decision(m, index, error);
   const std::unique_ptr<shift_test> test = test_of(m, index);
   if (is_worse(m, *test, error)) return regression_or_warning(*test, error);

@@ -6,6 +6,8 @@
 // last round, it is INCONCLUSIVE. Without a real difference, at most 0.3 % of sessions report a
 // regression, over all metrics and all looks together.
 //
+// A candidate that is far worse in every block fails after a few rounds (large_effects.hpp).
+//
 // Stored runs are not paired. They are compared after every tenth round of the candidate, and any
 // change in the environment since they were made is attributed to the candidate.
 //
@@ -38,6 +40,7 @@ inline constexpr double calm = 0.05;
 inline constexpr double disturbance_level = 0.01;
 
 // Which side of each pair runs first: 'b' or 'c'. The sequential test needs a fair coin per pair.
+// Only the first pair always begins with the baseline, which shows how long a block should take.
 std::string order_of_sides(std::uint64_t seed, std::size_t pairs);
 
 // The reported result of a metric. The two bounds of `shown` hold together with 95 %.
@@ -51,6 +54,7 @@ struct finding {
   bool suspicious = false;  // the estimate exceeds the tolerance
   assessment shown;
   bool is_change_known = true;   // false if both sides were only bounds in every pair
+  bool is_cut_short = false;     // undecided, because something else ended the session
   std::optional<rarity> missed;  // of a pooled metric
 };
 
@@ -76,7 +80,12 @@ class session {
   // control is no sign of a slower machine.
   void distrust_control() { trusts_control_ = false; }
 
+  // Takes no more pairs in the first rounds than a PASS needs.
+  void prefer_speed() { prefers_speed_ = true; }
+
   bool wants_more() const;
+  // Whether some metric was far worse for the candidate in every block so far.
+  bool is_far_worse_so_far() const { return is_far_worse_; }
   std::size_t pairs() const { return pairs_; }
 
   // REQUIRES: wants_more(); as many values as metrics, each above 0.
@@ -104,6 +113,7 @@ class session {
   bool has_pooled_metric() const;
   bool is_round_full() const;
   void after_block();
+  void look_for_large_effect();
   bool seems_worse() const;
   bool seems_slow_at_times() const;
   bool is_look() const;
@@ -131,6 +141,7 @@ class session {
   void add_finding(std::size_t index, conclusion& c) const;
   std::optional<assessment> control(bool& differs) const;
   void judge(conclusion& c, bool disturbed) const;
+  void explain_early_stop(conclusion& c) const;
 
   std::vector<metric> metrics_;
   samples all_;
@@ -140,6 +151,9 @@ class session {
   std::size_t stored_processes_ = 0;
   bool is_round_open_ = false;
   bool seems_worse_ = false;  // after the last complete round
+  bool is_far_worse_ = true;
+  std::optional<std::size_t> large_effect_;  // the metric that proved one
+  bool prefers_speed_ = false;
   bool trusts_control_ = true;
   bool settled_ = false;
   std::optional<std::string> spoiled_;

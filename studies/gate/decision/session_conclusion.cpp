@@ -8,6 +8,7 @@
 #include "harness/base/lists.hpp"
 #include "harness/base/strings.hpp"
 #include "harness/stats/median.hpp"
+#include "studies/gate/decision/large_effects.hpp"
 #include "studies/gate/decision/session.hpp"
 
 namespace lockmark::gate {
@@ -20,6 +21,11 @@ std::string percent(double share) {
 // The size of a worsening, as the table's change column shows it.
 std::string size_text(const metric& m, double effect) {
   return percent(std::abs(change_of(m, effect)));
+}
+
+// "80" or "2.5"
+std::string factor_text(double factor) {
+  return fmt::format("{:.{}f}", factor, factor < 10 ? 1 : 0);
 }
 
 // The logarithm of each round's control, if it has one.
@@ -120,14 +126,17 @@ std::string session::why_undecided(const finding& f, std::size_t index) const {
 std::string session::why_worse(const finding& f, std::size_t index) const {
   const bool at_least =
       std::ranges::any_of(pair_differences(f.of, index, all_), &difference::may_be_higher);
-  std::string why =
-      fmt::format("worse by {}{}", at_least ? "at least " : "", size_text(f.of, f.shown.effect));
+  const bool is_manifold = f.shown.effect >= 2;
+  std::string why = fmt::format("worse by {}{}", at_least ? "at least " : "",
+                                is_manifold ? "a factor of " + factor_text(1 + f.shown.effect)
+                                            : size_text(f.of, f.shown.effect));
   // The tolerance applies to the ratio of the worse value to the better one.
-  if (f.of.higher_is_better) {
+  if (f.of.higher_is_better && !is_manifold) {
     why += fmt::format(" (the baseline is {} higher)", percent(f.shown.effect));
   }
   why += fmt::format(", which exceeds the tolerance of {}", percent(f.of.tolerated));
-  if (f.of.is_pooled() && !count_slow_blocks(f.of, index, all_).is_balanced(true)) {
+  if (f.of.is_pooled() && !large_effect_ &&
+      !count_slow_blocks(f.of, index, all_).is_balanced(true)) {
     why += "; " + slow_blocks_text(f.of, index);
   }
   return why;
@@ -245,6 +254,21 @@ void session::judge(conclusion& c, bool disturbed) const {
   }
 }
 
+void session::explain_early_stop(conclusion& c) const {
+  if (large_effect_) {
+    const metric& m = metrics_[*large_effect_];
+    c.notes.push_back(
+        fmt::format("the gate stopped early, because {} was at least {} times worse in every block "
+                    "of the candidate than in any of the baseline",
+                    m.name, factor_text(gap_between_sides(m, *large_effect_, all_))));
+  }
+  for (finding& f : c.metrics) {
+    if (f.how != decision::inconclusive) continue;
+    f.is_cut_short = true;
+    f.why = fmt::format("not decided, because the gate stopped early, after {}", runs_text(pairs_));
+  }
+}
+
 conclusion session::conclude() const {
   conclusion c;
   c.pairs = pairs_;
@@ -279,6 +303,7 @@ conclusion session::conclude() const {
     }
   }
   judge(c, differs && trusts_control_);
+  if (c.how == decision::regression && pairs_ > 0 && !is_last()) explain_early_stop(c);
   return c;
 }
 

@@ -120,8 +120,8 @@ TEST(gate_power, says_when_it_could_not_have_seen_anything) {
   EXPECT_EQ(noisy.count(decision::pass, many / 4), 0);
 }
 
-// Blocks of 250 ms, of 1 s, and long ones that each have their own process.
-constexpr double block_lengths[] = {0.25, 1, 2.5};
+// Blocks of 200 ms, of 1 s, and long ones that each have their own process.
+constexpr double block_lengths[] = {0.2, 1, 2.5};
 
 void record_verdicts(const std::string& name, const std::vector<conclusion>& all) {
   const auto count = [&all](decision d) { return std::ranges::count(all, d, &conclusion::how); };
@@ -170,8 +170,38 @@ TEST(gate_alarms, are_rare_if_processes_with_the_same_code_differ_lastingly) {
   EXPECT_LE(stored.count(decision::regression, many / 2, 43), allowed / 2);
 }
 
+// Half of the blocks or processes is the worst case for a test that stops early.
+TEST(gate_alarms, are_rare_with_bursts_that_slow_one_side_tenfold) {
+  for (const double seconds : block_lengths) {
+    for (const double share : {0.1, 0.5}) {
+      for (double simulation::* kind :
+           {&simulation::burst_share, &simulation::lasting_burst_share}) {
+        simulation s = whole_gate(0.05, seconds);
+        s.lasting = 0.05;
+        s.*kind = share;
+        const std::vector<conclusion> all = s.sessions(many, 44);
+        record_verdicts(
+            fmt::format("bursts in {} of the {}, blocks of {} s", share,
+                        kind == &simulation::burst_share ? "blocks" : "processes", seconds),
+            all);
+        EXPECT_LE(std::ranges::count(all, decision::regression, &conclusion::how), allowed);
+      }
+    }
+  }
+}
+
+TEST(gate_intermittent, slowdown_rarely_passes_a_quick_gate) {
+  constexpr int sessions = 1'000;
+  simulation s = whole_gate(0.05, 0.2);
+  s.is_quick = true;
+  s.slow_share = 0.12;
+  const std::vector<conclusion> all = s.sessions(sessions, 45);
+  record_verdicts("0.12 of blocks with --quick", all);
+  EXPECT_LE(std::ranges::count(all, decision::pass, &conclusion::how), twentieth(sessions));
+}
+
 TEST(gate_power, passes_equal_sides_on_a_machine_that_stalls) {
-  simulation s = whole_gate(0.18, 0.25);
+  simulation s = whole_gate(0.18, 0.2);
   std::erase_if(s.metrics, [](const metric& m) { return m.name == "success_rate"; });
   s.stall_share = 0.15;
   EXPECT_GE(s.count(decision::pass, many / 4), many / 4 * 95 / 100);

@@ -43,6 +43,72 @@ TEST(gate_power, stops_as_soon_as_it_knows) {
   EXPECT_LE(c.pairs, 13U);
 }
 
+simulation worse_in(const std::string& name, double effect) {
+  simulation s = whole_gate(0.05, 0.2);
+  for (const metric& m : s.metrics) s.effects.push_back(m.name == name ? effect : 0);
+  return s;
+}
+
+const finding& finding_of(const conclusion& c, const std::string& name) {
+  return *std::ranges::find(c.metrics, name, [](const finding& f) { return f.of.name; });
+}
+
+TEST(gate_large_effect, of_the_throughput_needs_three_rounds_and_leaves_other_metrics_open) {
+  random_source random(1);
+  const conclusion c = worse_in("throughput", 99).run(random);
+  EXPECT_EQ(c.how, decision::regression);
+  EXPECT_EQ(c.rounds, 3U);
+  EXPECT_EQ(c.pairs, 5U);
+  EXPECT_EQ(finding_of(c, "total_throughput").how, decision::regression);
+  EXPECT_THAT(c.notes, Contains(HasSubstr("stopped early, because throughput was at least")));
+  EXPECT_TRUE(finding_of(c, "acquire_p50").is_cut_short);
+  EXPECT_EQ(finding_of(c, "acquire_p50").why,
+            "not decided, because the gate stopped early, after 5 pairs");
+}
+
+TEST(gate_large_effect, of_a_percentile_or_within_reach_of_noise_needs_five_rounds) {
+  random_source random(1);
+  for (const simulation& s : {worse_in("acquire_p50", 99), worse_in("throughput", 9)}) {
+    const conclusion c = s.run(random);
+    EXPECT_EQ(c.how, decision::regression);
+    EXPECT_EQ(c.rounds, 5U);
+  }
+}
+
+TEST(gate_large_effect, respects_the_tolerance) {
+  random_source random(1);
+  simulation s{normal(0.02), 0, {3}};
+  s.metrics = {{.name = "acquire_p50", .tolerated = 4}};
+  EXPECT_EQ(s.run(random).how, decision::pass);
+}
+
+TEST(gate_large_effect, cannot_rest_on_a_bound_or_on_few_stored_runs) {
+  random_source random(1);
+  simulation s = worse_in("throughput", 99);
+  session of(s.metrics);
+  for (int i = 0; i < 8; ++i) {
+    pair p = s.one_pair(random);
+    p.candidate.doubts.assign(s.metrics.size(), {.may_be_better = true, .why = "was limited"});
+    of.add(p);
+    of.end_round();
+  }
+  EXPECT_TRUE(of.wants_more());
+  s.stored = least_stored - 1;
+  EXPECT_EQ(s.run(random).how, decision::warning);
+  s.stored = least_stored;
+  EXPECT_EQ(s.run(random).pairs, 5U);
+}
+
+TEST(gate_power, takes_fewer_pairs_if_it_should_be_quick) {
+  random_source random(1);
+  simulation s = whole_gate(0.01, 0.2);
+  EXPECT_EQ(s.run(random).pairs, 40U);
+  s.is_quick = true;
+  const conclusion c = s.run(random);
+  EXPECT_EQ(c.how, decision::pass);
+  EXPECT_EQ(c.pairs, 30U);
+}
+
 // A small regression is not passed merely because it is smaller than the detectable size.
 TEST(gate_power, finds_a_tenth_more_on_a_quiet_machine) {
   EXPECT_EQ((simulation{normal(0.02), 0, {0.10}}).count(decision::regression, 100), 100);

@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "studies/gate/evidence/metrics.hpp"
+#include "studies/gate/evidence/slow_candidate.hpp"
 
 namespace lockmark::gate {
 
@@ -14,6 +15,7 @@ void block_log::add_used(const report::recorded_run& run) {
   if (has_only_noise(run)) ++noisy_;
   if (run.content.at("verdict").at("valid") == false) ++invalid_;
   if (has_slow_pipe(run)) ++slow_pipe_;
+  if (has_bounded_percentiles(run)) ++unfilled_;
 }
 
 void block_log::add_discarded(bool of_candidate, const std::string& flaw, bool may_be_the_lock) {
@@ -35,6 +37,12 @@ void block_log::amend(conclusion& c) const {
     c.notes.push_back(fmt::format(
         "the client's IPC overhead was high in {} of {} blocks, where it counts as acquire time",
         slow_pipe_, used_));
+  }
+  if (unfilled_ > 0) {
+    c.notes.push_back(
+        fmt::format("the candidate was too slow to fill {} of its blocks, so a percentile that "
+                    "lacked attempts is only a lower bound",
+                    unfilled_));
   }
   const auto& [baseline, candidate] = discarded_;
   for (const discarded* side : {&baseline, &candidate}) {

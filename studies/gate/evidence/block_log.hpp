@@ -31,6 +31,7 @@ class block_log {
   std::size_t noisy_ = 0;
   std::size_t invalid_ = 0;
   std::size_t slow_pipe_ = 0;
+  std::size_t unfilled_ = 0;
   std::array<discarded, 2> discarded_;  // of the baseline and of the candidate
 };
 

@@ -15,6 +15,7 @@
 #include "harness/report/text.hpp"
 #include "harness/stats/confidence.hpp"
 #include "studies/gate/decision/counts.hpp"
+#include "studies/gate/evidence/slow_candidate.hpp"
 
 namespace lockmark::gate {
 namespace {
@@ -127,8 +128,9 @@ value_doubt doubt_of(const metric& m, const report::recorded_run& run, pairing h
   const report::reading r = report::read_figure(f, scoped(m.name, run).content);
   d.may_be_worse = r.censored;
   if (r.censored) {
-    d.why = fmt::format("has only a lower bound ({}), because too many attempts were not granted",
-                        report::cell_text(f, r));
+    d.why = fmt::format("has only a lower bound ({}), because {}", report::cell_text(f, r),
+                        has_bounded_percentiles(run) ? "it was too slow to make enough attempts"
+                                                     : "too many attempts were not granted");
   }
   return d;
 }

@@ -166,7 +166,7 @@ report::sheet_table findings_table(const outcome& o) {
                              {"", "detectable"},
                              {"", "verdict", false}}};
   for (const finding& f : c.metrics) {
-    const std::string verdict(name_of(f.how));
+    const std::string verdict(f.is_cut_short ? "stopped early" : name_of(f.how));
     table.rows.push_back({{f.of.name},
                           {value_text(f.of.name, f.baseline)},
                           {value_text(f.of.name, f.candidate)},

@@ -77,6 +77,7 @@ json metric_json(const finding& f) {
   j["suspicious"] = f.suspicious;
   j["assessment"] = assessment_json(f.shown);
   j["change_known"] = f.is_change_known;
+  j["stopped_early"] = f.is_cut_short;
   j["could_miss"] = f.missed ? json{{"factor", f.missed->factor},
                                     {"share_of_blocks", f.missed->share_of_blocks},
                                     {"share_of_processes", f.missed->share_of_processes}}
@@ -168,6 +169,7 @@ finding finding_in(const json& j, const std::string& file) {
   f.suspicious = j.at("suspicious");
   f.shown = assessment_in(j.at("assessment"));
   f.is_change_known = report::look(j, {"change_known"}) != false;
+  f.is_cut_short = report::is_true(report::look(j, {"stopped_early"}));
   if (const json& missed = report::look(j, {"could_miss"}); !missed.is_null()) {
     f.missed = {missed.at("factor"), missed.at("share_of_blocks"), missed.at("share_of_processes")};
   }
@@ -247,7 +249,7 @@ json outcome_json(const outcome& o, const verdicts::verdict& v) {
         {{"baseline", baseline.empty() ? json() : json(baseline)}, {"candidate", candidate}});
   }
   json j;
-  j["schema_version"] = "1.6";
+  j["schema_version"] = "1.7";
   j["verdict"] = verdict_of(o, v);
   j["exit_status"] = v.exit_status();
   j["reasons"] = o.found.reasons;

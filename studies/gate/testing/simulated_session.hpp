@@ -55,6 +55,10 @@ struct simulation {
   // A slow block has ten times the p99 and half the throughput.
   double slow_share = 0;   // of the candidate's blocks
   double stall_share = 0;  // of the blocks of both sides
+  // A burst of noise makes every timing of a block ten times worse, on either side.
+  double burst_share = 0;          // of the blocks
+  double lasting_burst_share = 0;  // of the processes, in all their blocks
+  bool is_quick = false;
 
   // The runs of one session, in order of time.
   struct runs {
@@ -62,10 +66,15 @@ struct simulation {
     std::size_t made = 0;
     std::size_t processes = 0;
     std::array<double, 2> offsets{};  // of the baseline's and the candidate's process
+    std::array<double, 2> bursts{};
 
     void restart(const simulation& s, stats::random_source& random) {
       ++processes;
       if (s.lasting > 0) offsets = {random.normal(0, s.lasting), random.normal(0, s.lasting)};
+      for (double& burst : bursts) {
+        if (s.lasting_burst_share > 0)
+          burst = random.uniform01() < s.lasting_burst_share ? std::log(10) : 0;
+      }
     }
 
     block next(const simulation& s, stats::random_source& random, bool candidate) {
@@ -76,11 +85,12 @@ struct simulation {
       const double drifted = s.of.drift * static_cast<double>(made++) / 60;
       const auto happens = [&](double share) { return share > 0 && random.uniform01() < share; };
       const bool is_slow = happens(s.stall_share) || (candidate && happens(s.slow_share));
+      const double burst = happens(s.burst_share) ? std::log(10) : bursts.at(candidate ? 1 : 0);
       double p99 = 100, throughput = 100;
       for (std::size_t m = 0; m < s.metrics.size(); ++m) {
         const metric& one = s.metrics[m];
         double worse = s.shared * common + (1 - s.shared) * s.of.next(random, last[m]) + drifted +
-                       offsets.at(candidate ? 1 : 0);
+                       offsets.at(candidate ? 1 : 0) + burst;
         if (one.exact) worse = 0;
         if (candidate && m < s.effects.size()) worse += std::log1p(s.effects[m]);
         double value = 100 * std::exp(one.higher_is_better ? -worse : worse);
@@ -105,6 +115,7 @@ struct simulation {
       before.push_back(all.next(*this, random, false));
     }
     session s(metrics, before);
+    if (is_quick) s.prefer_speed();
     const std::string order = order_of_sides(random.next(), most_pairs);
     while (s.wants_more()) {
       if (!s.is_round_open()) all.restart(*this, random);

@@ -1,0 +1,76 @@
+#include "studies/gate/evidence/slow_candidate.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+
+#include "harness/report/formats.hpp"
+
+namespace lockmark::gate {
+namespace {
+
+constexpr const char* bounded_mark = "has_bounded_percentiles";
+
+double window_s(const report::recorded_run& run) {
+  return std::max(1e-9, report::real_of(report::look(run.content, {"run", "window_s"})));
+}
+
+double attempts_per_s(const report::recorded_run& run) {
+  return report::real_of(report::look(run.content, {"samples"})) / window_s(run);
+}
+
+void bound_percentiles(report::json& response) {
+  const report::json& mean = report::look(response, {"mean_ns"});
+  report::json bound;
+  if (mean.is_number()) bound = fmt::format("> {:.0f}", mean.get<double>());
+  for (report::json& percentile : response.at("quantiles")) {
+    if (percentile.at("supported") == true) {
+      const report::json& value = percentile.at("value_ns");
+      bound = value.is_number() ? report::json("> " + value.dump()) : value;
+    } else if (!bound.is_null()) {
+      percentile["supported"] = true;
+      percentile["value_ns"] = percentile["low_ns"] = percentile["high_ns"] = bound;
+    }
+  }
+}
+
+}  // namespace
+
+void baseline_pace::see(const report::recorded_run& of_baseline) {
+  longest_s_ = std::max(longest_s_, window_s(of_baseline));
+  lowest_per_s_ = std::min(lowest_per_s_, attempts_per_s(of_baseline));
+}
+
+std::optional<duration> baseline_pace::block_limit(const config::job& job) const {
+  constexpr double longest_share = 3;  // of the baseline's longest block
+  constexpr double shortest_limit_s = 1;
+  // The first pair decides which operations can be compared, so it must have all their attempts.
+  const bool needs_whole_blocks =
+      job.has_timeline() || !job.faults.empty() || !job.operations.empty();
+  if (longest_s_ <= 0 || needs_whole_blocks) return std::nullopt;
+  const double limit_s = std::max(shortest_limit_s, longest_share * longest_s_);
+  const duration limit = std::max<duration>(
+      job.stop_duration, std::chrono::milliseconds{std::llround(std::min(1e9, 1e3 * limit_s))});
+  return limit < job.stop_at_most ? std::optional(limit) : std::nullopt;
+}
+
+bool baseline_pace::outpaces(const report::recorded_run& of_candidate) const {
+  return longest_s_ > 0 && 2 * attempts_per_s(of_candidate) < lowest_per_s_;
+}
+
+report::recorded_run with_bounded_percentiles(report::recorded_run run) {
+  bound_percentiles(run.content.at("quantiles").at("response"));
+  if (run.content.contains("operations")) {
+    for (report::json& operation : run.content.at("operations"))
+      bound_percentiles(operation.at("response"));
+  }
+  run.content[bounded_mark] = true;
+  return run;
+}
+
+bool has_bounded_percentiles(const report::recorded_run& run) {
+  return run.content.contains(bounded_mark);
+}
+
+}  // namespace lockmark::gate

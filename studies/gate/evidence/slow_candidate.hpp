@@ -1,0 +1,38 @@
+// Keeps a candidate that is far slower than the baseline from holding up the gate.
+//
+// A block lasts until it has enough attempts for its percentiles, which can take such a candidate a
+// hundred times longer. Its blocks are therefore cut short. A percentile that then lacks attempts
+// counts as a lower bound, which can show a regression but cannot pass.
+#pragma once
+
+#include <cmath>
+#include <optional>
+
+#include "harness/config/job.hpp"
+#include "harness/report/read.hpp"
+
+namespace lockmark::gate {
+
+class baseline_pace {
+ public:
+  void see(const report::recorded_run& of_baseline);
+
+  // The time after which a block of the candidate, which has this job, may end. Nothing if the
+  // job's own limit should apply.
+  std::optional<duration> block_limit(const config::job& job) const;
+  // Whether the run made less than half as many attempts per second as any run of the baseline.
+  bool outpaces(const report::recorded_run& of_candidate) const;
+
+ private:
+  double longest_s_ = 0;
+  double lowest_per_s_ = HUGE_VAL;
+};
+
+// Replaces each acquire percentile that lacks attempts with a lower bound: the highest percentile
+// below it that is known, or else the mean.
+report::recorded_run with_bounded_percentiles(report::recorded_run run);
+
+// Whether the run comes from with_bounded_percentiles().
+bool has_bounded_percentiles(const report::recorded_run& run);
+
+}  // namespace lockmark::gate
