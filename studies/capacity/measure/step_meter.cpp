@@ -21,6 +21,17 @@ std::int64_t settling_ns(const probe& step, const std::vector<objective>& object
   return std::min(usual_ns, (step.phase == search_phase::confirm ? 5 : 20) * limit_ns);
 }
 
+// The time at which a dropped attempt was due is unknown, so they are spread over the step.
+void add_as_late(std::int64_t attempts, stretches& run) {
+  std::int64_t parts_left = std::ssize(run.parts);
+  for (stretch& part : run.parts) {
+    const std::int64_t own = attempts / parts_left--;
+    part.attempts += own;
+    part.late += own;
+    attempts -= own;
+  }
+}
+
 double share_above(const stats::histogram& h, std::int64_t ns) {
   if (h.empty() || ns >= h.max_ns()) return 0;
   return 1 - (static_cast<double>(h.count_at_or_below(ns)) / static_cast<double>(h.count()));
@@ -61,6 +72,10 @@ void step_meter::see_grant(const run::finished_attempt& attempt) {
     const std::int64_t excess_ns = stalled_ns - objectives_[i].limit_ns;
     if (excess_ns > 0) stalls_s_[i].push_back(static_cast<double>(excess_ns) / 1e9);
   }
+  if (stalled_ns > std::ranges::min(objectives_, {}, &objective::limit_ns).limit_ns) {
+    stalls_.push_back({.end_s = static_cast<double>(end_ns) / 1e9,
+                       .length_s = static_cast<double>(stalled_ns) / 1e9});
+  }
 }
 
 void step_meter::see(const run::finished_attempt& attempt) {
@@ -93,9 +108,9 @@ void step_meter::see(const run::interval& measured, std::int64_t at_ns) {
     loop_lag_.merge(measured[run::series::loop_lag]);
   }
   const std::int64_t middle_ns = at_ns + ((measured.end_ns - measured.start_ns) / 2);
-  if (middle_ns < from_ns_ || middle_ns >= stop_ns_) return;
-  // The pause after a step drops the backlog, which says nothing about the step.
-  if (end_ns < stop_ns_) seen_.dropped += measured.counts[run::counter::dropped];
+  if (middle_ns < from_ns_) return;
+  (end_ns < stop_ns_ ? seen_.dropped : left_in_backlog_) += measured.counts[run::counter::dropped];
+  if (middle_ns >= stop_ns_) return;
   tries_ += measured.counts[run::counter::tries];
   answers_ += measured.counts.answered();
   seen_.hold.merge(measured[run::series::hold]);
@@ -103,7 +118,8 @@ void step_meter::see(const run::interval& measured, std::int64_t at_ns) {
 }
 
 bool step_meter::awaits_interval() const {
-  if (!intervals_until_ns_ || *intervals_until_ns_ >= stop_ns_) return false;
+  constexpr std::int64_t backlog_dropped_ns = 50'000'000;  // after the end of the step
+  if (!intervals_until_ns_ || *intervals_until_ns_ >= stop_ns_ + backlog_dropped_ns) return false;
   const auto attempts = static_cast<double>(responses_.count() + failed_);
   for (std::size_t i = 0; i < objectives_.size(); ++i) {
     if (static_cast<double>(late_[i]) > objectives_[i].allowed() * attempts) return true;
@@ -149,6 +165,16 @@ bool step_meter::is_overloaded() const {
   return at_end > (1.5 * std::ranges::min(queue)) + std::sqrt(attempts);
 }
 
+// Even a stable queue has attempts that the pause drops. They count only after an overload, or if
+// there are too many to have been granted in time.
+std::uint64_t step_meter::dropped() const {
+  const std::int64_t limit_ns = std::ranges::max(objectives_, {}, &objective::limit_ns).limit_ns;
+  const double within_limit = step_.rate_per_s * static_cast<double>(limit_ns) / 1e9;
+  const bool is_too_many = static_cast<double>(left_in_backlog_) > (2 * within_limit) + 10;
+  return seen_.dropped +
+         (seen_.dropped > 0 || is_too_many || is_overloaded() ? left_in_backlog_ : 0);
+}
+
 // A step with few late attempts says little about how they cluster. The attempts beyond the step's
 // own percentile show that at any rate, if there are enough of them to form a cluster.
 double step_meter::worth_of_tail(double quantile, stretches run) const {
@@ -165,8 +191,14 @@ double step_meter::worth_of_tail(double quantile, stretches run) const {
 
 observation step_meter::observed() const {
   observation o = seen_;
-  for (stretches& run : o.against) run.parts.resize(complete_parts());
-  const stats::attempts all{.granted = responses_, .censored = failed_, .limit_ns = wait_ns_};
+  o.dropped = dropped();
+  const auto never_begun = static_cast<std::int64_t>(o.dropped);
+  for (stretches& run : o.against) {
+    run.parts.resize(complete_parts());
+    add_as_late(never_begun, run);
+  }
+  const stats::attempts all{
+      .granted = responses_, .censored = failed_ + never_begun, .limit_ns = wait_ns_};
   o.quantiles = stats::estimate_quantiles(all, {}, observed_quantiles(objectives_), 1);
   o.granted_per_s = static_cast<double>(grants_) * 1e9 /
                     static_cast<double>(std::max<std::int64_t>(1, stop_ns_ - from_ns_));
@@ -178,6 +210,13 @@ observation step_meter::observed() const {
     return timer_lag_.value_at_quantile(goal.quantile) > goal.limit_ns / 2;
   });
   return o;
+}
+
+double step_meter::service_s() const {
+  constexpr std::int64_t fewest_grants = 15;
+  constexpr double without_queuing = 0.05;  // a share of the attempts, even near the limit
+  if (responses_.count() < fewest_grants || is_overloaded()) return 0;
+  return static_cast<double>(responses_.value_at_quantile(without_queuing)) / 1e9;
 }
 
 step_noise step_meter::noise() const {

@@ -37,10 +37,14 @@ class step_meter {
   // `steal_share`: of the host's CPU time during the step.
   probe_result result(const observation& o, double steal_share = 0) const;
   step_noise noise() const;
+  // As in `probed`.
+  double service_s() const;
+  const std::vector<stall>& stalls() const { return stalls_; }
 
  private:
   std::size_t complete_parts() const;
   bool is_overloaded() const;
+  std::uint64_t dropped() const;
   bool is_disturbed(const probe_result& r, double steal_share) const;
   void see_grant(const run::finished_attempt& attempt);
   double worth_of_tail(double quantile, stretches run) const;
@@ -61,6 +65,8 @@ class step_meter {
   std::uint64_t tries_ = 0;
   std::uint64_t answers_ = 0;                  // in the same intervals as the tries
   std::vector<std::vector<double>> stalls_s_;  // per objective
+  std::vector<stall> stalls_;
+  std::uint64_t left_in_backlog_ = 0;  // dropped at the end of the step, or by the pause after it
   std::int64_t last_grant_ns_;
   std::optional<std::int64_t> intervals_until_ns_;
   std::int64_t grants_ = 0;  // during the step, whenever they were due

@@ -32,7 +32,7 @@ TEST(step_meter, detects_a_growing_queue_before_it_reaches_the_limit) {
   EXPECT_EQ(judge(growing), outcome::fails);
 }
 
-TEST(step_meter, ignores_arrivals_that_the_pause_after_it_drops) {
+TEST(step_meter, ignores_a_few_arrivals_that_the_pause_drops_unless_it_dropped_others) {
   step_meter meter({.rate_per_s = 1000, .length_s = 4}, 0, {p99_within_20_ms}, 1'000'000'000);
   run::interval half_second;
   half_second.end_ns = 500'000'000;
@@ -40,7 +40,22 @@ TEST(step_meter, ignores_arrivals_that_the_pause_after_it_drops) {
   meter.see(half_second, 3'600'000'000);
   EXPECT_EQ(meter.observed().dropped, 0U);
   meter.see(half_second, 2'000'000'000);
-  EXPECT_EQ(meter.observed().dropped, 7U);
+  EXPECT_EQ(meter.observed().dropped, 14U);
+}
+
+// Two in five attempts begin. The others are still in the backlog when the step ends.
+TEST(step_meter, counts_the_backlog_of_an_overloaded_step_as_failed) {
+  step_meter meter({.rate_per_s = 500, .length_s = 4}, 0, {p99_within_20_ms}, 1'000'000'000);
+  for (std::int64_t ms = 400; ms < 2000; ms += 2)
+    meter.see({.due_ns = ms * 1'000'000, .took_ns = ms * 1'500'000, .granted = true});
+  run::interval half_second;
+  half_second.end_ns = 500'000'000;
+  half_second.counts[run::counter::dropped] = 1200;
+  meter.see(half_second, 4'000'000'000);
+  const probe_result r = meter.result(meter.observed());
+  EXPECT_EQ(r.dropped, 1200U);
+  EXPECT_DOUBLE_EQ(r.granted_share, 0.4);
+  EXPECT_EQ(r.objectives[0].late.attempts, 2000);
 }
 
 TEST(step_meter, does_not_mistake_a_stall_or_a_slow_network_for_overload) {

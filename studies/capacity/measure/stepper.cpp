@@ -26,6 +26,7 @@ stepper::stepper(rate_search& search, std::vector<objective> objectives, std::in
       step_(search.next().value_or(probe{})) {}
 
 std::optional<double> stepper::rate(std::int64_t now_ns, bool idle) {
+  if (on_start_) std::exchange(on_start_, {})();
   if (!meter_) {
     const std::optional<probe> next = search_->next();
     if (!next) return std::nullopt;
@@ -63,6 +64,8 @@ void stepper::report(const step_meter& meter, std::int64_t now_ns) {
   p.quantiles = o.quantiles;
   p.mean_wait_s = bound_mean_wait_s({o.against.data(), 1}, doubt_shown);
   p.granted_per_s = o.granted_per_s;
+  p.service_s = meter.service_s();
+  p.stalls = meter.stalls();
   p.harness_to_blame = p.found.disturbed && !lies_within(p.found);
   on_step_(std::move(p), std::move(o));
 }

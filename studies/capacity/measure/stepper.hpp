@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "harness/measure/host.hpp"
@@ -23,7 +24,10 @@ class stepper final : public run::pacer {
   stepper(rate_search& search, std::vector<objective> objectives, std::int64_t wait_ns,
           listener on_step, host_sampler sample_host = {});
 
-  double warmup_rate() const override { return step_.rate_per_s; }
+  // `f` is called once the run is ready, before its first step.
+  void on_start(std::function<void()> f) { on_start_ = std::move(f); }
+
+  double warmup_rate() const override { return search_->warmup_per_s(); }
   std::optional<double> rate(std::int64_t now_ns, bool idle) override;
   void see(const run::finished_attempt& attempt) override;
   void see(const run::interval& measured, std::int64_t at_ns) override;
@@ -35,6 +39,7 @@ class stepper final : public run::pacer {
   std::vector<objective> objectives_;
   std::int64_t wait_ns_;
   listener on_step_;
+  std::function<void()> on_start_;
   host_sampler sample_host_;
   run::host_sample host_before_;
   probe step_;

@@ -30,6 +30,7 @@ struct observation {
   double commands_per_grant = 0;  // 0: unknown
   double tries_per_grant = 1;
   bool server_was_saturated = false;  // by the server's own counters
+  bool lacked_cores = false;          // more processes would have found no idle core
   bool valid = false;                 // false: partly distorted by the harness
   std::string bottleneck;             // its kind, as in run.json
   std::string advice;                 // what to change about the bottleneck

@@ -17,6 +17,12 @@ struct step_noise {
   std::optional<double> steal_share{};  // of the CPU time; nothing if it is unknown
 };
 
+// A time longer than a latency limit in which attempts waited and none was granted.
+struct stall {
+  double end_s = 0;  // since the search began
+  double length_s = 0;
+};
+
 struct probed {
   probe what;
   outcome verdict = outcome::unclear;
@@ -27,6 +33,9 @@ struct probed {
   bool pool_was_used_up = false;  // all clients were busy at some time
   bool harness_to_blame = false;  // it missed an objective, and `noise` is enough to explain that
   step_noise noise;
+  // The time of an acquire that did not queue. 0 if the step had too few of them.
+  double service_s = 0;
+  std::vector<stall> stalls;
   std::vector<std::string> runs;
 };
 

@@ -24,6 +24,7 @@ constexpr int fewest_refinements = 6;
 constexpr double tight_interval = 0.06;
 constexpr double reference_budget_s = 120;
 // Shares of the budget. The confirmation gets more than the least if it needs more attempts.
+constexpr double trying_wanted = 0.2;
 constexpr double least_confirming = 0.4;
 constexpr double most_confirming = 0.7;
 constexpr double confirming_enough = 0.25;  // of `enough_per_s`, if the blocks leave no doubt
@@ -65,7 +66,50 @@ rate_search::rate_search(std::vector<objective> objectives, double guess_per_s,
   floor_per_s_ = std::min(guess_per_s_ / 20, std::max(guess_per_s_ / 50, 3 * sparse_per_s));
   if (limits_.enough_per_s > 0)
     enough_per_s_ = three_digits_up(std::max(limits_.enough_per_s, 2 * sparse_per_s));
-  try_next(search_phase::ramp, first_share * guess_per_s_);
+  start_with_wanted();
+  if (!next_) try_next(search_phase::ramp, first_share * guess_per_s_);
+}
+
+double rate_search::warmup_per_s() const {
+  const double first_ramp_per_s = three_digits(first_share * guess_per_s_);
+  return next_ ? std::min(next_->rate_per_s, first_ramp_per_s) : first_ramp_per_s;
+}
+
+void rate_search::set_budget(double budget_s) {
+  limits_.budget_s = budget_s;
+  if (next_) next_->length_s = std::min(next_->length_s, std::max(left_s(), shortest_step_s));
+}
+
+// A rate too low to collect enough attempts is raised. One far above the guess would only overload
+// the server.
+void rate_search::start_with_wanted() {
+  constexpr double spare_attempts = 1.35;
+  constexpr double far_above = 4;
+  const double wanted = limits_.wanted_per_s;
+  if (wanted <= 0 || wanted > std::min(far_above * guess_per_s_, limits_.ceiling_per_s)) return;
+  const double attempts = spare_attempts * attempts_needed_;
+  const double usual_s = trying_wanted * limits_.budget_s;
+  const double length_s = std::clamp(attempts / wanted, usual_s, 1.75 * usual_s);
+  const double lowest_per_s = attempts / length_s;
+  if (lowest_per_s > std::max(1.001 * wanted, guess_per_s_ / 2)) return;
+  wanted_.emplace(three_digits_up(std::max(wanted, 0.999 * lowest_per_s)));
+  try_next(search_phase::confirm, wanted_->rate_per_s(), length_s / confirmation::fewest_blocks);
+}
+
+void rate_search::try_wanted(const probe& last, const probe_result& r) {
+  if (!wanted_) return;
+  wanted_->add(r);
+  const double rate = last.rate_per_s;
+  const auto blocks_left = static_cast<double>(confirmation::fewest_blocks - wanted_->blocks());
+  if (wanted_->is_lost(blocks_left * rate * last.length_s)) {
+    has_met_wanted_ = false;
+    try_next(search_phase::ramp, first_share * guess_per_s_);
+  } else if (blocks_left > 0) {
+    try_next(search_phase::confirm, rate, last.length_s);
+  } else {
+    has_met_wanted_ = anything_held_ = true;
+    try_next(search_phase::ramp, std::max(first_share * guess_per_s_, ramp_factor * rate));
+  }
 }
 
 outcome rate_search::tell(const probe_result& r, double took_s) {
@@ -76,7 +120,9 @@ outcome rate_search::tell(const probe_result& r, double took_s) {
   for (std::size_t i = 0; i < evidence_.size(); ++i) evidence_[i].add(evidence_of(done, r, i));
   const bool is_block = done.phase == search_phase::confirm;
   if (is_block && confirmation_) confirmation_->add(r);
-  if (is_confirming_) {
+  if (wanted_ && !has_met_wanted_.has_value()) {
+    try_wanted(done, r);
+  } else if (is_confirming_) {
     confirm(done);
   } else if (done.phase == search_phase::ramp) {
     ramp(done, r);

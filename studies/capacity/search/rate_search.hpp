@@ -1,7 +1,8 @@
 // Searches for the highest rate that meets the objectives, within a time budget. It chooses each
 // step of the load and is told the result; it runs nothing itself.
 //
-// The search has three phases:
+// The search has these phases:
+//   wanted   blocks at the wanted rate, if there is one, until it has held or clearly failed
 //   ramp     short steps at rising rates, until an objective is clearly broken
 //   refine   steps around the estimated limit, or at low rates if there may be no limit
 //   confirm  several blocks at the rate to be reported, with other steps between them
@@ -31,6 +32,8 @@ struct search_limits {
   double ceiling_per_s = HUGE_VAL;
   // False if the arrival rate changes within a step, as it does in a trace.
   bool has_steady_arrivals = true;
+  // This rate is tried first. It counts as confirmed if the rest of the search agrees. 0: none.
+  double wanted_per_s = 0;
 };
 
 class rate_search {
@@ -40,11 +43,20 @@ class rate_search {
   // `guess_per_s` is the approximate throughput of the saturated lock.
   rate_search(std::vector<objective> objectives, double guess_per_s, search_limits limits);
 
+  // A warm-up at the wanted rate could leave a queue behind.
+  double warmup_per_s() const;
   // Nothing once the search has ended.
   std::optional<probe> next() const { return next_; }
   // `took_s` includes the pause after the step. Returns the outcome of this step alone. A block of
   // the confirmation passes if lies_within() is true.
   outcome tell(const probe_result& r, double took_s);
+
+  // The budget includes the time that was spent already.
+  void set_budget(double budget_s);
+
+  // Whether the blocks at the wanted rate met the objectives. Nothing before they have ended, or if
+  // there are none.
+  std::optional<bool> has_met_wanted() const { return has_met_wanted_; }
 
   // Valid at any time; a search that was interrupted has confirmed nothing.
   search_conclusion conclusion() const;
@@ -54,6 +66,8 @@ class rate_search {
   step_sample evidence_of(const probe& step, const probe_result& r, std::size_t objective) const;
 
   // Choosing the next step, in rate_search.cpp.
+  void start_with_wanted();
+  void try_wanted(const probe& last, const probe_result& r);
   void ramp(const probe& last, const probe_result& r);
   bool descend(double from_per_s, const probe_result& r);
   void refine();
@@ -72,6 +86,7 @@ class rate_search {
   // Drawing conclusions, in rate_search_conclusion.cpp.
   const objective_evidence& tightest() const;
   double chance_of_no_limit() const;
+  const confirmation* best_confirmation() const;
   double floor_steps_per_s() const { return 2 * floor_per_s_; }
   bool floor_breaks(const objective_evidence& e, double floor_doubt) const;
   bool suspects_floor() const;
@@ -88,6 +103,8 @@ class rate_search {
   double floor_per_s_ = 0;  // a rate so low that the load should hardly delay any attempt
   std::vector<objective_evidence> evidence_;  // one per objective
   std::optional<probe> next_;
+  std::optional<confirmation> wanted_;
+  std::optional<bool> has_met_wanted_;
   std::optional<confirmation> confirmation_;  // the latest one
   double chosen_from_per_s_ = 0;              // the estimate when that confirmation began
   double failed_per_s_ = HUGE_VAL;            // the rate of the last abandoned confirmation

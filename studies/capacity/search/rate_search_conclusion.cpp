@@ -63,20 +63,31 @@ bool rate_search::is_hopeless() const {
   });
 }
 
+// The wanted rate needs the same margin as any other, and the later steps must not contradict it.
+const confirmation* rate_search::best_confirmation() const {
+  const confirmation* const near_limit = is_confirmed_ && confirmation_ ? &*confirmation_ : nullptr;
+  if (next_ || !wanted_ || !holds(*wanted_)) return near_limit;
+  const double rate = wanted_->rate_per_s();
+  const bool has_margin = rate <= operating_share * tightest().estimate_per_s();
+  const bool is_higher = near_limit == nullptr || rate > near_limit->rate_per_s();
+  return has_margin && is_higher ? &*wanted_ : near_limit;
+}
+
 search_conclusion rate_search::conclusion() const {
   search_conclusion c;
   c.attempts_needed = std::llround(attempts_needed_);
   c.floor.high = 1;
   if (evidence_.front().steps().empty()) return c;
   if (confirmation_) c.confirmation_attempts = confirmation_->attempts();
-  if (is_confirmed_ && confirmation_) {
+  if (const confirmation* const blocks = best_confirmation()) {
     c.ending = search_ending::confirmed;
-    c.confirmed_per_s = confirmation_->rate_per_s();
+    c.confirmed_per_s = blocks->rate_per_s();
+    c.confirmation_attempts = blocks->attempts();
   }
   conclude_floor(c);
   if (c.ending == search_ending::no_rate) return c;
   conclude_limit(c);
-  if (!is_confirmed_) explain_failure(c);
+  if (!c.confirmed_per_s) explain_failure(c);
   return c;
 }
 
@@ -86,7 +97,7 @@ void rate_search::conclude_floor(search_conclusion& c) const {
     const objective_evidence& e = evidence_[i];
     bounds floor = bound_floor(e.steps(), floor_steps_per_s(), interval_tail);
     const bounds stalled = bound_stalled_share(e.steps(), e.low_per_s(), interval_tail);
-    const bool breaks = !is_confirmed_ && !next_ && floor.low > e.allowed();
+    const bool breaks = !c.confirmed_per_s && !next_ && floor.low > e.allowed();
     if (!breaks && (confirmation_ || floor.high >= 1)) {
       const double low_per_s = confirmation_ ? confirmation_->rate_per_s() : e.estimate_per_s();
       floor = bound_floor(e.steps(), low_per_s, interval_tail);
@@ -114,7 +125,8 @@ void rate_search::conclude_limit(search_conclusion& c) const {
   }
   if (c.confirmed_per_s) {
     // If the rate was derived from the estimate, the confirmation changes only the interval.
-    const bool was_derived = *c.confirmed_per_s >= 0.99 * operating_share * chosen_from_per_s_;
+    const bool was_derived = confirmation_ && c.confirmed_per_s == confirmation_->rate_per_s() &&
+                             *c.confirmed_per_s >= 0.99 * operating_share * chosen_from_per_s_;
     limit->estimate = std::max(was_derived ? chosen_from_per_s_ : limit->estimate,
                                *c.confirmed_per_s / operating_share);
   }

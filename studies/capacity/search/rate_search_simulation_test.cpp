@@ -27,6 +27,7 @@ struct known_lock {
   double budget_s = 120;
   double guess_factor = 1;
   bool has_known_ceiling = false;  // as if the holds alone occupied the key
+  double wanted_per_s = 0;
   int searches = 100;
   double lowest_median_share = 0;  // of the true limit, for the planned rate
   double most_confirmed = 0.05;    // share of the searches, if no rate meets the objective
@@ -68,6 +69,7 @@ search_conclusion search_on(const known_lock& lock, int number) {
   const double guess =
       lock.guess_factor * lock.behavior.most_per_s() * (0.7 + (0.04 * (number % 10)));
   search_limits limits{.budget_s = lock.budget_s, .step_s = 4, .longest_step_s = 300};
+  limits.wanted_per_s = lock.wanted_per_s;
   if (lock.has_known_ceiling) limits.ceiling_per_s = lock.behavior.most_per_s();
   rate_search search({lock.goal()}, guess, limits);
   stepper steps(search, {lock.goal()}, std::llround(lock.behavior.wait_s * 1e9),
@@ -214,6 +216,29 @@ const known_lock hopeless_locks[] = {
 
 INSTANTIATE_TEST_SUITE_P(locks, rate_search_without_a_limit, testing::ValuesIn(hopeless_locks),
                          name_of_lock);
+
+// The share of searches that confirm at least the wanted rate.
+double share_of_yes(known_lock lock, double wanted_per_s) {
+  lock.wanted_per_s = wanted_per_s;
+  int yes = 0;
+  for (int i = 0; i < lock.searches; ++i)
+    yes += search_on(lock, i).confirmed_per_s >= wanted_per_s ? 1 : 0;
+  fmt::print("| `{}` | {:.3g}/s | {} of {} |\n", lock.name(), wanted_per_s, yes, lock.searches);
+  return static_cast<double>(yes) / lock.searches;
+}
+
+TEST(rate_search_for_a_wanted_rate, confirms_it_only_well_below_the_limit) {
+  for (const known_lock& lock : {known_locks[0], known_locks[1], known_locks[8]}) {
+    EXPECT_GE(share_of_yes(lock, 0.4 * true_limit(lock)), 0.75);
+    EXPECT_LE(share_of_yes(lock, 1.02 * true_limit(lock)), 0.05);
+  }
+}
+
+TEST(rate_search_for_a_wanted_rate, is_not_misled_by_a_quiet_start) {
+  for (const known_lock& lock : {hopeless_locks[0], hopeless_locks[2], hopeless_locks[5]}) {
+    EXPECT_LE(share_of_yes(lock, 100), lock.most_confirmed);
+  }
+}
 
 TEST(rate_search_budget, confirms_a_rate_with_the_budget_that_it_asked_for) {
   constexpr int searches = 80;

@@ -23,6 +23,7 @@ struct stall_behavior {
   // The frequency swings by this share of its mean, with a period of `period_s`.
   double drift = 0;
   double period_s = 90;
+  bool is_regular = false;  // single stalls of exactly this length and distance
 };
 
 struct lock_behavior {
@@ -36,6 +37,7 @@ struct lock_behavior {
   stall_behavior stalls{};
   // Like a cgroup's CPU quota: a server with one key works for this share of each 100 ms.
   double quota = 1;
+  double growth_per_grant_s = 0;  // of `constant_s` and `latency_s`
 
   double most_per_s() const {
     return static_cast<double>(keys) * quota / (constant_s + exponential_s);
@@ -103,6 +105,12 @@ class simulated_lock {
 
   void plan_stall(double after_s) {
     const stall_behavior& s = behavior_.stalls;
+    if (s.is_regular) {
+      const double end_s =
+          after_s > 0 ? after_s + s.every_s : s.length_s + (s.every_s * random_.uniform01());
+      stalls_.emplace_back(end_s - s.length_s, end_s);
+      return;
+    }
     double from_s = after_s;
     if (++in_cluster_ < s.cluster && after_s > 0) {
       from_s = after_s + random_.exponential(4 * s.length_s);
@@ -157,6 +165,8 @@ class simulated_lock {
         free_s =
             start_s + behavior_.constant_s + (behavior_.exponential_s * random_.exponential(1));
         worked_s_ += free_s - start_s;
+        behavior_.constant_s += behavior_.growth_per_grant_s;
+        behavior_.latency_s += behavior_.growth_per_grant_s;
       }
     }
     events_.push(e);

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cmath>
 #include <cstdint>
 #include <vector>
 
@@ -33,6 +34,12 @@ struct simulated_runs {
   stall_behavior stalls{};
   double offered_share = 1;                  // of the rate that a search asks for
   std::int64_t drops_from_tick = INT64_MAX;  // of each search, which then loses arrivals
+  double server_per_s = 20'000;
+  double process_per_s = HUGE_VAL;  // the limit of each instance
+  double growth_per_grant_s = 0;    // of the service time, during a search
+  bool lacks_cores = false;
+  double overhead_s = 1;  // of each run
+  double elapsed_s = 0;
 
   observation run(const config::job& job, const std::vector<objective>& objectives,
                   run::pacer* pacer) {
@@ -50,13 +57,18 @@ struct simulated_runs {
     }
     const bool own_keys = job.keys.kind == config::key_choice::shape::own;
     o.commands_per_grant = 2;
+    o.lacked_cores = lacks_cores;
+    elapsed_s += overhead_s + to_seconds(job.warmup);
     if (pacer != nullptr) {
       follow(*pacer, job);
       return o;
     }
     const double length_s = std::chrono::duration<double>(job.stop_duration).count();
+    elapsed_s += length_s;
     const bool open = job.arrives_by_rate();
-    const double rate = open ? job.rate->per_second() : own_keys ? 5000 : saturated_per_s(job);
+    const double rate = open       ? job.rate->per_second()
+                        : own_keys ? 5000 / slowed_by_
+                                   : saturated_per_s(job);
     if (!open && job.clients_in_all() > most_clients) throw usage_error("too many connections");
     o.bottleneck = job.keys.keys > 1 ? "clients" : "hot_key";
     arrive(o, rate, length_s, open, objectives);
@@ -65,21 +77,27 @@ struct simulated_runs {
   }
 
  private:
-  // With several keys, the clients or a server that grants 20,000/s are the limit.
-  static double saturated_per_s(const config::job& job) {
+  // With several keys, the clients, their processes or the server are the limit.
+  double saturated_per_s(const config::job& job) const {
     const auto busy = static_cast<double>(
         std::min(job.clients_in_all(), std::max<std::uint64_t>(1, job.keys.keys)));
-    return std::min(20'000.0, busy / (hold_s + capacity::handoff_s));
+    return std::min({server_per_s, process_per_s * static_cast<double>(job.instances),
+                     busy / (hold_s + capacity::handoff_s)});
   }
 
-  void follow(run::pacer& pacer, const config::job& job) const {
-    simulated_lock lock({.constant_s = 1 / saturated_per_s(job), .stalls = stalls}, job.seed);
+  void follow(run::pacer& pacer, const config::job& job) {
+    simulated_lock lock({.constant_s = 1 / saturated_per_s(job),
+                         .stalls = stalls,
+                         .growth_per_grant_s = growth_per_grant_s},
+                        job.seed);
     run::interval second;
     second[run::series::hold].record(static_cast<std::int64_t>(hold_s * 1e9), 1000);
     second[run::series::release].record(200'000, 1000);
     for (std::int64_t ticks = 0;; ++ticks) {
       const auto rate = pacer.rate(ticks * 10'000'000, true);
       if (!rate) return;
+      elapsed_s += 0.01;
+      slowed_by_ += 0.01 * *rate * growth_per_grant_s * saturated_per_s(job);
       lock.tick(offered_share * *rate, [&pacer](const run::finished_attempt& a) { pacer.see(a); });
       if (ticks == drops_from_tick) second.counts[run::counter::dropped] = 1;
       if (ticks % 100 == 0) pacer.see(second, ticks * 10'000'000);
@@ -89,7 +107,7 @@ struct simulated_runs {
   void arrive(observation& o, double rate, double length_s, bool open,
               const std::vector<objective>& objectives) {
     constexpr double part_s = 0.5;
-    const auto parts = static_cast<std::size_t>(length_s / part_s);
+    const auto parts = static_cast<std::size_t>(std::max(1.0, length_s / part_s));
     for (std::size_t k = 0; k < objectives.size(); ++k) {
       o.against.push_back({std::vector<stretch>(parts), part_s});
     }
@@ -110,6 +128,8 @@ struct simulated_runs {
     }
     o.quantiles = stats::estimate_quantiles({all, 0, 0}, {}, observed_quantiles(objectives), 1);
   }
+
+  double slowed_by_ = 1;
 };
 
 inline config::job open_job() {
