@@ -37,8 +37,8 @@ void declare_sweep(CLI::App& app, capacity_options& g) {
       ->check(CLI::Range(1, 100))
       ->capture_default_str();
   declare(app, "--cell", g.cell, "TIME",
-          "length of each sweep run, at least 4s; the calibration runs before the search take half "
-          "as long");
+          "length of each sweep run, at least 4s; the calibration runs before the search take at "
+          "most half as long");
 }
 
 void declare_capacity_options(CLI::App& app, capacity_options& g) {
@@ -61,9 +61,10 @@ void declare_capacity_options(CLI::App& app, capacity_options& g) {
           "longest pause or failover that a lock holder has to survive, such as a garbage "
           "collection; the planned lease or session timeout covers it");
   declare(app, "--budget", g.budget, "TIME",
-          "time to spend on the search for each lock, at least five times --probe; a longer search "
-          "gives a narrower interval (default: 2m, divided among several locks, but at least 40s "
-          "each)");
+          "time to spend on each lock, including the calibration but not the sweep, and at least "
+          "five times --probe; a longer search gives a narrower interval (default: 2m for the "
+          "search itself, divided among several locks but at least 40s each, plus the time that "
+          "the other runs need)");
   declare(
       app, "--probe", g.probe, "TIME",
       "usual length of a step near the limit, at least 4s; steps of the initial ramp are shorter");

@@ -2,13 +2,14 @@ lockmark_library(lm_capacity_search OPTIMIZE O1 ALSO_IN_DEBUG
   SOURCES search/confirmation.cpp search/edge_estimate.cpp search/evidence.cpp
     search/floor_estimate.cpp search/objective.cpp search/objective_evidence.cpp search/probe.cpp
     search/rate_search.cpp search/rate_search_conclusion.cpp model/deployment.cpp
-    model/key_demand.cpp model/key_limit.cpp model/observed.cpp model/queue_model.cpp
-    model/trace_bursts.cpp model/trace_queues.cpp model/usl.cpp measure/step_meter.cpp
-    measure/stepper.cpp
+    model/instability.cpp model/key_demand.cpp model/key_limit.cpp model/observed.cpp
+    model/queue_model.cpp model/trace_bursts.cpp model/trace_queues.cpp model/usl.cpp
+    measure/step_meter.cpp measure/stepper.cpp
   USES lm_config lm_measure lm_report lm_run lm_stats lm_trace)
 lockmark_library(lm_capacity OPTIMIZE Og
   SOURCES capacity_command.cpp capacity_options.cpp capacity_rows.cpp capacity_runs.cpp
-    answer/answer.cpp answer/plan.cpp answer/plan_timeouts.cpp answer/words.cpp measure/study.cpp
+    answer/answer.cpp answer/diagnosis.cpp answer/plan.cpp answer/plan_timeouts.cpp
+    answer/words.cpp measure/study.cpp measure/study_budget.cpp
     measure/study_calibration.cpp measure/study_inputs.cpp measure/study_replay.cpp
     measure/study_sweep.cpp report/json_text.cpp report/prometheus.cpp report/report_chart.cpp
     report/report_comparison.cpp report/report_json.cpp report/report_ledger.cpp

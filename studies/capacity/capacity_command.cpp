@@ -80,6 +80,7 @@ class capacity_command_run {
     }
     const std::vector<bool> is_done = reuse_complete_studies();
     announce_overloaded_keys(all);
+    announce_time(all, is_done);
     for (std::size_t i = 0; i < rows_.size(); ++i) {
       if (i > 0 && rows_[i].target != rows_[i - 1].target) runner_.stop_servers();
       if (!is_done[i]) study_row(i, all[i]);
@@ -163,6 +164,21 @@ class capacity_command_run {
     runner_.say("Measuring what the keys and servers sustain, to complete the plan. Ctrl-C stops.");
   }
 
+  void announce_time(const std::vector<capacity::findings>& all, const std::vector<bool>& is_done) {
+    double studies_s = 0;
+    double sweeps_s = 0;
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      if (is_done[i]) continue;
+      studies_s += capacity::study_time_s(all[i], settings_);
+      sweeps_s += capacity::sweep_time_s(settings_);
+    }
+    if (studies_s <= 0) return;
+    const std::string sweep =
+        sweeps_s > 0 ? fmt::format(", and the sweep up to {} more", capacity::time_text(sweeps_s))
+                     : "";
+    runner_.say(fmt::format("The search takes up to {}{}.", capacity::time_text(studies_s), sweep));
+  }
+
   // Rendering a page would delay the collector, so a search saves only the data.
   void save(const report::output& result, bool with_markdown) {
     runner_.save("capacity.json", report::render(result, "json"));
@@ -190,6 +206,10 @@ class capacity_command_run {
 
   void measure(std::size_t index, capacity::findings& found, std::optional<capacity_runs>& made) {
     capacity_row& row = rows_[index];
+    const real_clock clock;
+    capacity::settings settings = settings_;
+    settings.elapsed_s = [&clock, began = clock.now()] { return to_seconds(clock.now() - began); };
+    settings.say = [this](const std::string& sentence) { runner_.say(sentence); };
     if (rows_.size() > 1) runner_.say("\n" + printable(row.label));
     resolved_target& where = runner_.servers(row.target, inject::needs_of(row.job.job));
     found.what = subject_of(context_.known, where, row.job);
@@ -199,7 +219,7 @@ class capacity_command_run {
     if (found.what.in_memory) runner_.say("lockmark: " + found.notes.front());
     capacity_runs& runs = made.emplace(runner_, where, row.job.name, settings_.objectives);
     capacity::study study(
-        found, row.job.job, settings_,
+        found, row.job.job, std::move(settings),
         [&runs](const config::job& job, const std::string& title, run::pacer* pacer) {
           return runs.make(job, title, pacer);
         },
@@ -234,6 +254,8 @@ class capacity_command_run {
     } catch (const client_hung& end) {
       found.search = {};
       found.server_search.reset();
+      found.slows_down.reset();
+      found.stalls.reset();
       found.model.clear();
       found.plan.clear();
       end_early(end, end.status);

@@ -34,6 +34,7 @@ void set_budget(capacity::settings& s, const capacity_options& g, std::size_t ro
     return;
   }
   s.budget = value_of("--budget", config::parse_duration(g.budget));
+  s.is_budget_total = true;
   if (s.budget < fewest_steps * s.probe) {
     throw usage_error("--budget: must be at least {} for steps of {}, not {}",
                       config::print_duration(fewest_steps * s.probe), g.probe, g.budget);

@@ -27,6 +27,19 @@ capacity::stretches stretches_of(const run::result& r, std::int64_t late_after_n
   return all;
 }
 
+// Other programs do not matter as long as the run's own threads seldom need a core. For agents,
+// only the time that their tasks waited for one is known.
+bool lacked_cores(const run::result& r) {
+  constexpr double busy_share = 0.75;
+  constexpr double waiting_share = 0.3;
+  const run::self_measurement& self = r.self;
+  if (r.bottleneck && r.bottleneck->advice.id == "bottleneck_generator") return true;
+  if (!r.hosts.empty() || !self.run_queue_cores)
+    return self.cpu_waiting.value_or(0) > waiting_share;
+  return self.sharing.run_cores + *self.run_queue_cores >= busy_share * self.sharing.cores ||
+         *self.run_queue_cores >= 1.5;
+}
+
 std::string percentile_text(const stats::quantile_estimate& q) {
   if (!q.supported) return "";
   return fmt::format(", {} {}", capacity::quantile_name(q.q),
@@ -66,6 +79,7 @@ capacity::observation observe(const run::result& r, const std::string& folder,
     o.advice = text_of(r.bottleneck->advice);
     o.server_was_saturated = r.bottleneck->advice.id.starts_with("bottleneck_server_");
   }
+  o.lacked_cores = lacked_cores(r);
   o.reasons = texts_of(r.verdict.reasons);
   return o;
 }
@@ -76,6 +90,7 @@ void capacity_runs::show_step(const capacity::probed& step) {
     latency =
         fmt::format(", {} late", capacity::percent_text(step.found.objectives.front().late.share));
   }
+  if (step.found.dropped > 0) latency += fmt::format(", {} dropped", step.found.dropped);
   const auto lag_ns = std::llround(1e9 * step.noise.timer_lag_s);
   runner_.say(fmt::format(
       "{:<7} {:>7}/s: {}/s granted{}, host lag {}{}", name_of(step.what.phase),

@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "harness/run/client_demand.hpp"
+#include "studies/capacity/answer/diagnosis.hpp"
 #include "studies/capacity/answer/words.hpp"
 #include "studies/capacity/model/deployment.hpp"
 
@@ -58,8 +59,7 @@ std::string fix_for(const findings& f, limit_cause cause, double wanted_per_s) {
       return fmt::format("Use {} clients (--clients), each with access to a connection.",
                          clients_text(f, wanted_per_s));
     case limit_cause::external_client:
-      return "Check the CPU use of the client's processes and of the server. If the client is "
-             "busy, add processes with --set load.instances=N.";
+      return process_fix((f.server_search ? *f.server_search : f.search).saturated, wanted_per_s);
     case limit_cause::load_generator:
       return f.what.in_memory ? "Measure a real server." : quieter_host;
     case limit_cause::connections:
@@ -199,15 +199,23 @@ answer answer_above_limit(const findings& f, const deployment& d, const rate_int
                       full.refused_clients, full.refusal));
       break;
     case limit_cause::external_client:
-      say(false, fmt::format("The limit is {}, but it may be that of the client's processes rather "
-                             "than the server.",
-                             at));
+      if (full.has_shown(process_test::result::client_limits) &&
+          has_cause_of_full_load(f.search, limit.estimate)) {
+        say(true, fmt::format("The client's processes limit it to {}.", at));
+      } else {
+        say(false, fmt::format("The limit is {}, but it may be that of the client's processes "
+                               "rather than the server.",
+                               at));
+      }
       break;
     case limit_cause::load_generator:
       say(false, fmt::format("The load generator or its host limited the search to {}.", at));
       break;
     case limit_cause::unknown:
     case limit_cause::server: say(true, fmt::format("The server's limit is {}.", at)); break;
+  }
+  if (cause == limit_cause::server || cause == limit_cause::external_client) {
+    a.reason = followed_by(a.reason, process_test_text(full));
   }
   if (a.is == verdict::unknown && cause == limit_cause::key) {
     a.reason += " The load generator or its host disturbed the search, so the limit may be higher.";
@@ -220,8 +228,12 @@ answer answer_above_limit(const findings& f, const deployment& d, const rate_int
 std::optional<answer> answer_from_full_load(const findings& f, const deployment& d) {
   constexpr double far_too_low = 2;
   const full_load& full = f.search.saturated;
-  if (!full.server_was_saturated || full.bottleneck != "server" ||
-      d.wanted_per_s < far_too_low * full.per_s.value) {
+  const bool most_clients_queued =
+      full.per_s.value * cycle_s(f) < 0.4 * static_cast<double>(full.clients);
+  const bool was_saturated =
+      (full.server_was_saturated && full.bottleneck == "server") ||
+      (full.has_shown(process_test::result::server_limits) && most_clients_queued);
+  if (!was_saturated || d.wanted_per_s < far_too_low * full.per_s.value) {
     return std::nullopt;
   }
   return answer{verdict::no, "server",
@@ -240,7 +252,8 @@ answer answer_from_search(const findings& f, const deployment& d) {
     return answer_within_confirmed_rate(f, d, *confirmed);
   }
   const std::optional<answer> unconfirmed = why_unconfirmed(f);
-  if (unconfirmed && f.search.ended_as(search_ending::no_rate)) return *unconfirmed;
+  if (unconfirmed && (unconfirmed->is == verdict::no || f.search.ended_as(search_ending::no_rate)))
+    return *unconfirmed;
   const std::optional<rate_interval> limit = f.search.limit();
   if (limit && d.wanted_per_s > limit->high) {
     answer a = answer_above_limit(f, d, *limit);
@@ -281,6 +294,10 @@ std::string name_of(verdict v) {
 std::optional<answer> why_unconfirmed(const findings& f) {
   if (!f.search.conclusion || f.search.confirmed_per_s()) return std::nullopt;
   const search_conclusion& c = *f.search.conclusion;
+  const bool has_floor = c.ending == search_ending::no_rate && !c.blames_host;
+  const std::optional<answer> unstable = answer_from_instability(f);
+  if (unstable && (unstable->is == verdict::no || !has_floor)) return unstable;
+  const std::string stalls = f.stalls ? stalls_text(*f.stalls) : "";
   const objective& goal = f.objectives.at(c.floor_objective);
   const std::string floor = fmt::format(
       "{}, {} of the requests (95 % interval: {} to {}) fail or take longer than {}, and "
@@ -305,9 +322,14 @@ std::optional<answer> why_unconfirmed(const findings& f) {
              quieter_host}};
   }
   if (c.ending == search_ending::no_rate) {
-    return answer{verdict::no, "floor", fmt::format("No rate meets the objective: {}.", floor),
+    return answer{verdict::no, "floor",
+                  followed_by(fmt::format("No rate meets the objective: {}.", floor), stalls),
                   "More servers or keys would not help. Relax the objective, or remove the stalls "
                   "or the latency of the server and the network."};
+  }
+  if (f.stalls) {
+    return answer{verdict::unknown, "unsteady", "No rate was confirmed. " + stalls,
+                  "Use a longer --budget to find out how often that happens."};
   }
   return answer{verdict::unknown, "unsteady",
                 fmt::format("No rate was confirmed, because the latency varied too much{}.",

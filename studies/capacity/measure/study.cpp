@@ -4,12 +4,12 @@
 
 #include <algorithm>
 #include <cmath>
-#include <iterator>
-#include <numeric>
+#include <utility>
 
-#include "harness/base/errors.hpp"
 #include "harness/run/client_demand.hpp"
+#include "studies/capacity/answer/diagnosis.hpp"
 #include "studies/capacity/answer/plan.hpp"
+#include "studies/capacity/answer/words.hpp"
 #include "studies/capacity/model/deployment.hpp"
 #include "studies/capacity/model/observed.hpp"
 #include "studies/capacity/model/trace_bursts.hpp"
@@ -20,7 +20,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::uint64_t largest_backlog = 1'000'000;
-constexpr double shortest_budget_s = 20;
+constexpr double shortest_search_s = 4;
 
 // A block that offered less than its rate proves nothing about that rate.
 bool was_delivered(const std::vector<const probed*>& blocks) {
@@ -55,32 +55,10 @@ void keep_confirmation(std::vector<observation> seen, bool is_trace, search_find
   search.conclusion->blames_host = true;
 }
 
-// Whether the steps that the host did not disturb had stalls, or late attempts near this rate, that
-// come anywhere near the allowed share.
-bool may_fail_at(double rate_per_s, const search_findings& search) {
-  constexpr double safe_part = 0.25;
-  const std::size_t objectives =
-      search.probes.empty() ? 0 : search.probes[0].found.objectives.size();
-  for (std::size_t i = 0; i < objectives; ++i) {
-    double stalled_beyond_s = 0;
-    double late_beyond = 0;
-    for (const probed& step : search.probes) {
-      if (step.found.disturbed) continue;
-      const probe_result::against& o = step.found.objectives[i];
-      const auto attempts = static_cast<double>(o.late.attempts);
-      stalled_beyond_s += std::reduce(o.stalls_s.begin(), o.stalls_s.end()) -
-                          (safe_part * o.allowed * attempts / step.what.rate_per_s);
-      if (step.what.rate_per_s <= 1.5 * rate_per_s)
-        late_beyond += attempts * (o.late.share - o.allowed);
-    }
-    if (stalled_beyond_s > 0 || late_beyond > 0) return true;
-  }
-  return false;
-}
-
 // Even the slowest steps of a search can be too fast for a key that is held for long.
 void discount_floor_of_keys(const findings& f, search_findings& search) {
-  if (!search.conclusion || !search.ended_as(search_ending::no_rate)) return;
+  if (&search != &f.search || !search.conclusion || !search.ended_as(search_ending::no_rate))
+    return;
   double lowest_per_s = HUGE_VAL;
   for (const probed& step : search.probes)
     lowest_per_s = std::min(lowest_per_s, step.what.rate_per_s);
@@ -92,6 +70,14 @@ void discount_floor_of_keys(const findings& f, search_findings& search) {
       budget_per_confirmation * static_cast<double>(search.conclusion->attempts_needed) / key_limit;
 }
 
+std::string first_answer(double rate_per_s, bool has_met) {
+  return fmt::format(
+      "{} {}", per_second_text(rate_per_s),
+      has_met ? "meets the objective so far. The rest of the search looks for the limit and for "
+                "rare stalls."
+              : "missed the objective. The rest of the search looks for the limit and its cause.");
+}
+
 }  // namespace
 
 study::study(findings& found, config::job job, settings s, runner run, listener grown)
@@ -100,7 +86,8 @@ study::study(findings& found, config::job job, settings s, runner run, listener 
       searched_(job_),
       run_(std::move(run)),
       grown_(std::move(grown)),
-      found_(found) {
+      found_(found),
+      total_s_(study_time_s(found, settings_)) {
   job_.stages.clear();
   searched_.stages.clear();
 }
@@ -139,30 +126,17 @@ double study::attempts_needed() const {
 // No two runs share a seed, because a run with the same arrivals is not independent evidence.
 observation study::run(config::job job, const std::string& title, run::pacer* pacer) {
   job.seed = job_.seed + made_++;
-  return run_(job, title, pacer);
+  const double before_s = left_s();
+  observation seen = run_(job, title, pacer);
+  if (pacer == nullptr) {
+    run_overhead_s_ =
+        std::max(0.0, before_s - left_s() - to_seconds(job.warmup + job.stop_duration));
+  }
+  return seen;
 }
 
-// The confirmation alone should collect enough attempts for the percentiles.
-double study::budget_s() const {
-  constexpr double budget_per_confirmation = 5;
-  const double rate = std::max(1e-9, found_.base->crowded_per_s.value);
-  const double needed_s = budget_per_confirmation * attempts_needed() / rate;
-  double usual_s = to_seconds(settings_.budget);
-  const double allowed_s = std::max(usual_s, to_seconds(settings_.longest_budget));
-  // If the keys have already decided the answer, time is better spent on the server's search.
-  if (find_overload(found_.demand, found_.wanted_per_s.value_or(0))) {
-    constexpr double plenty = 30;
-    const double plenty_s =
-        plenty * attempts_needed() / key_limit_per_s(found_.demand, overhead_of(found_));
-    usual_s = std::min(usual_s, std::max({shortest_budget_s, 0.6 * usual_s, plenty_s}));
-    if (needed_s > allowed_s) return usual_s;
-  }
-  if (needed_s <= allowed_s) return std::max(usual_s, needed_s);
-  const auto most = std::ranges::max_element(settings_.objectives, {}, &objective::quantile);
-  throw usage_error(
-      "--slo {}: too few samples. The objective needs {:.0f} attempts in a step, but the lock "
-      "completes only about {:.3g}/s. Use --budget {:.0f}m or more, or choose a lower percentile",
-      print_objective(*most), attempts_needed(), rate, std::ceil(1.1 * needed_s / 60));
+void study::say(const std::string& sentence) const {
+  if (settings_.say) settings_.say(sentence);
 }
 
 void study::find_rate() {
@@ -176,10 +150,15 @@ void study::find_rate() {
   }
   config::job job = searched_;
   job.clients = job_.clients;
-  search(job, guess_per_s, {.budget_s = budget_s(), .ceiling_per_s = key_ceiling_per_s(found_)},
-         found_.search);
-  discount_floor_of_keys(found_, found_.search);
-  confirm_wanted_rate(job, guess_per_s);
+  // A part of a trace says little about its rate, so a trace is checked by a replay instead.
+  const search_limits limits{.budget_s = choose_search_time(),
+                             .ceiling_per_s = key_ceiling_per_s(found_),
+                             .wanted_per_s = found_.trace ? 0 : found_.wanted_per_s.value_or(0)};
+  left_after_calibration_s_ = left_s();
+  search(
+      job, guess_per_s, limits, [this](bool may_miss) { return time_after_first_search(may_miss); },
+      found_.search);
+  look_for_instability();
   check_whole_trace(job);
   const std::optional<double> confirmed = found_.search.confirmed_per_s();
   if (found_.trace && !job.trace_file.empty() && confirmed && found_.wanted_per_s) {
@@ -198,48 +177,50 @@ void study::find_rate() {
   grown_(nullptr);
 }
 
-// A failed confirmation near the limit says nothing about a much lower wanted rate. Stalls that
-// might break the objective at any rate get no second chance, because a short search can miss them.
-void study::confirm_wanted_rate(const config::job& like, double guess_per_s) {
-  search_findings& first = found_.search;
-  if (!found_.wanted_per_s || !first.conclusion || first.confirmed_per_s()) return;
-  search_conclusion& c = *first.conclusion;
-  const bool had_enough_attempts =
-      static_cast<double>(c.confirmation_attempts) >= attempts_needed();
-  if (c.ending == search_ending::no_rate ||
-      (c.ending != search_ending::unsteady && !had_enough_attempts))
-    return;
-  const double wanted = *found_.wanted_per_s;
-  if (2 * wanted > (c.limit ? c.limit->estimate : guess_per_s) || may_fail_at(wanted, first))
-    return;
-  search_findings second;
-  second.saturated = first.saturated;
-  search(like, std::min(guess_per_s, 4 * wanted),
-         {.budget_s = to_seconds(settings_.budget),
-          .enough_per_s = wanted,
-          .ceiling_per_s = key_ceiling_per_s(found_)},
-         second);
-  std::ranges::move(second.probes, std::back_inserter(first.probes));
-  if (second.confirmed_per_s() < wanted) return;
-  c.ending = search_ending::confirmed;
-  c.confirmed_per_s = second.confirmed_per_s();
-  c.needed_budget_s = 0;
-  first.run = second.run;
-  first.confirming = std::move(second.confirming);
-  first.mean_wait_s = second.mean_wait_s;
-  found_.notes.emplace_back(
-      "The confirmation near the limit failed, so only the wanted rate was confirmed.");
+// A rate that the server sustained a minute ago says nothing about one that keeps getting slower.
+void study::look_for_instability() {
+  constexpr double holds_in_a_stall = 15;
+  constexpr double clear_loss = 0.8;
+  search_findings& search = found_.search;
+  const double longest_hold_s =
+      std::max(holds_in_a_stall * found_.demand.mean_hold_s, 2 * found_.demand.longest_hold_s);
+  found_.stalls = find_stalls(search.probes, longest_hold_s);
+  if (found_.stalls && found_.stalls->period_s && search.confirmed_per_s()) {
+    found_.notes.push_back(stalls_text(*found_.stalls));
+  }
+  const std::optional<service_growth> growth = find_service_growth(search.probes);
+  if (!growth || !found_.base || !search.conclusion) return;
+  // Nothing counts as confirmed if the study is interrupted during this run.
+  search_conclusion c = *std::exchange(search.conclusion, std::nullopt);
+  const observation again = run_without_contention("one key per client, again");
+  const double before_per_s = found_.base->server_per_s.value;
+  if (again.granted_per_s < clear_loss * before_per_s) {
+    found_.slows_down = {.service = *growth,
+                         .before_per_s = before_per_s,
+                         .after_per_s = again.granted_per_s,
+                         .run = again.run};
+    if (c.confirmed_per_s) c.ending = search_ending::unsteady;
+    c.confirmed_per_s.reset();
+    search.confirming.clear();
+  }
+  search.conclusion = c;
 }
 
 void study::find_server_rate() {
   constexpr std::uint64_t keys_without_contention = 1'000'000;
-  constexpr double share_of_budget = 0.5;
   const double wanted = found_.wanted_per_s.value_or(0);
   const bool is_hidden_by_keys =
       keys_may_limit(found_) || find_overload(found_.demand, wanted).has_value();
   if (wanted <= found_.search.confirmed_per_s().value_or(0) || !found_.base || !is_hidden_by_keys ||
       (!found_.trace && job_.keys.kind == config::key_choice::shape::uniform &&
        job_.keys.keys >= keys_without_contention)) {
+    return;
+  }
+  const double least_s =
+      to_seconds(calibration_length() + job_.warmup) + (2 * run_overhead_s_) + shortest_search_s;
+  if (left_s() < least_s) {
+    found_.notes.emplace_back(
+        "There was no time to measure the server without contention. Use a longer --budget.");
     return;
   }
   config::job job = job_;
@@ -254,8 +235,9 @@ void study::find_server_rate() {
   const std::uint64_t most = clients_for(enough_per_s / operating_share);
   const std::uint64_t first = std::min(most, clients_for(2 * found_.base->server_per_s.value));
   const observation full = saturate(job, {.first = first, .most = most}, to.saturated);
-  const double budget = std::max(shortest_budget_s, share_of_budget * to_seconds(settings_.budget));
-  search(job, full.granted_per_s, {.budget_s = budget, .enough_per_s = enough_per_s}, to);
+  search(
+      job, full.granted_per_s, {.budget_s = server_search_time(), .enough_per_s = enough_per_s},
+      [](bool) { return 0.0; }, to);
   grown_(nullptr);
 }
 
@@ -269,20 +251,34 @@ config::job study::search_job(const config::job& like, double rate_per_s, double
   return job;
 }
 
+// `limits.budget_s` is the most that the search can use. It gets less if less is left, which is
+// known only once the run has started, because loading its rows can take long.
 void study::search(const config::job& like, double guess_per_s, search_limits limits,
-                   search_findings& to) {
+                   const std::function<double(bool)>& kept_s, search_findings& to) {
+  const double most_s = limits.budget_s;
+  const auto budget_s = [&](double spent_s, bool may_miss_wanted) {
+    const double available_s = spent_s + left_s() - kept_s(may_miss_wanted) - run_overhead_s_;
+    return std::min(most_s, std::max(shortest_search_s, available_s));
+  };
+  limits.budget_s = budget_s(0, true);
   limits.step_s = to_seconds(settings_.probe);
   limits.longest_step_s = to_seconds(settings_.probe_at_most);
   limits.has_steady_arrivals = like.trace_file.empty();
   rate_search search(settings_.objectives, guess_per_s, limits);
   const config::job job = search_job(like, guess_per_s, limits.budget_s, to);
   std::vector<observation> seen;
+  std::optional<bool> has_met_wanted;
   const auto on_step = [&](probed step, observation o) {
     seen.push_back(std::move(o));
     to.probes.push_back(std::move(step));
     grown_(&to.probes.back());
+    if (has_met_wanted == search.has_met_wanted()) return;
+    has_met_wanted = search.has_met_wanted();
+    say(first_answer(to.probes.back().what.rate_per_s, has_met_wanted == true));
+    search.set_budget(budget_s(search.spent_s(), has_met_wanted != true));
   };
   stepper steps(search, settings_.objectives, job.wait.count(), on_step, settings_.sample_host);
+  steps.on_start([&] { search.set_budget(budget_s(0, true)); });
   const observation whole = run(job, found_.server_search ? "server search" : "search", &steps);
   to.run = whole.run;
   for (probed& step : to.probes) {
@@ -291,6 +287,10 @@ void study::search(const config::job& like, double guess_per_s, search_limits li
   }
   to.conclusion = search.conclusion();
   keep_confirmation(std::move(seen), !job.trace_file.empty(), to);
+  discount_floor_of_keys(found_, to);
+  // The user's --budget also has to cover the other runs.
+  to.conclusion->needed_budget_s *=
+      std::max(1.0, total_s_ / std::max(limits.budget_s, search.spent_s()));
 }
 
 // One line for each step that passed.
@@ -328,7 +328,8 @@ void study::plan() {
     j.renew = true;
     j.lease = 600ms;
     j.hold = {config::distribution::shape::constant, 1s, {}, 0};
-    renewing = run(j, "renewing leases");
+    j.stop_duration = std::max<duration>(j.stop_duration, 2s);
+    if (has_time_for(j)) renewing = run(j, "renewing leases");
   }
   found_.plan = make_plan(found_, crowded_, renewing ? &*renewing : nullptr);
   grown_(nullptr);

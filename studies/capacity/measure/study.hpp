@@ -21,7 +21,8 @@ struct settings {
   std::vector<objective> objectives;
   duration probe = usual_probe;    // usual length of a probe
   duration probe_at_most{};        // for rates at which the samples take longer
-  duration budget = usual_budget;  // of the search
+  duration budget = usual_budget;  // of the first search
+  bool is_budget_total = false;    // it covers everything except the sweep
   duration longest_budget{};       // if the objectives need more attempts than `budget` allows
   bool sizes_clients = true;
   duration cell{};  // length of each run of the sweep; calibration runs take half as long
@@ -33,7 +34,10 @@ struct settings {
   std::vector<config::key_choice> keys;  // none: the job's
   std::vector<config::distribution> holds;
   std::uint64_t repeats = 1;
-  stepper::host_sampler sample_host;  // may be empty
+  // The following may be empty.
+  stepper::host_sampler sample_host;
+  std::function<double()> elapsed_s;            // since the study began
+  std::function<void(const std::string&)> say;  // prints a sentence about the progress
 };
 
 // Throws usage_error for what cannot be studied this way: faults, an objective
@@ -43,6 +47,12 @@ void check_study(const config::job& job, const std::string& name, const settings
 // What is known before any load. Throws usage_error if a trace cannot be read.
 findings first_findings(subject what, const config::job& job, const settings& s,
                         std::optional<replayed_trace> trace = std::nullopt);
+
+// The longest time of a study without its sweep, and about that of the sweep. `f` comes from
+// first_findings().
+double study_time_s(const findings& f, const settings& s);
+double sweep_time_s(const settings& s);
+std::string time_text(double seconds);  // "40 s", "2 min 25 s"
 
 class study {
  public:
@@ -77,14 +87,16 @@ class study {
   config::job calibration_job() const;
   observation run_at_full_load(const config::job& like, std::uint64_t clients);
   observation saturate(config::job& job, client_range range, full_load& to);
+  std::optional<process_test> try_more_processes(const config::job& like, const observation& full);
+  observation run_without_contention(const std::string& title);
   bool measure_basics();
   std::optional<search_conclusion> find_hopeless(const observation& lone) const;
-  double budget_s() const;
+  // `kept_s` returns the time to keep for later runs, given whether the wanted rate may be missed.
   void search(const config::job& like, double guess_per_s, search_limits limits,
-              search_findings& to);
+              const std::function<double(bool)>& kept_s, search_findings& to);
   config::job search_job(const config::job& like, double rate_per_s, double length_s,
                          const search_findings& of) const;
-  void confirm_wanted_rate(const config::job& like, double guess_per_s);
+  void look_for_instability();
   std::optional<double> first_replay_per_s(double requests) const;
   void check_whole_trace(const config::job& like);
   observation replay_period(const config::job& like, double rate_per_s, double period_s);
@@ -98,6 +110,16 @@ class study {
 
   config::job open_job(const config::job& like, double rate_per_s, duration length) const;
   double attempts_needed() const;
+  void say(const std::string& sentence) const;
+
+  // study_budget.cpp
+  double left_s() const;
+  bool has_time_for(const config::job& job) const;
+  bool has_time_to_calibrate() const;
+  duration calibration_length() const;
+  double choose_search_time();
+  double time_after_first_search(bool may_miss_wanted) const;
+  double server_search_time() const;
 
   settings settings_;
   config::job job_;  // for a trace, an approximation with random arrivals
@@ -107,7 +129,10 @@ class study {
   findings& found_;
   observation crowded_;  // the job at full load
   double lone_per_s_ = 0;
-  std::uint64_t made_ = 0;  // runs so far
+  double total_s_;
+  double left_after_calibration_s_ = 0;
+  double run_overhead_s_ = 0;  // the time to start and end the latest calibration run
+  std::uint64_t made_ = 0;     // runs so far
 };
 
 }  // namespace lockmark::capacity

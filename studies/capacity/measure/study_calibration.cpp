@@ -63,7 +63,7 @@ bool more_clients_may_help(const observation& o) {
 
 config::job study::calibration_job() const {
   config::job job = closed_job();
-  job.stop_duration = settings_.cell / 2;
+  job.stop_duration = calibration_length();
   job.warmup = std::min<duration>(job.warmup, std::chrono::milliseconds{200});
   job.floor = {};
   return job;
@@ -71,6 +71,7 @@ config::job study::calibration_job() const {
 
 observation study::run_at_full_load(const config::job& like, std::uint64_t clients) {
   config::job job = calibration_job();
+  job.instances = like.instances;
   job.clients = clients;
   job.keys = with_fewer_keys(like.keys, job.clients_in_all());
   // Without a pause, a releasing client would often take the lock again at once.
@@ -80,7 +81,49 @@ observation study::run_at_full_load(const config::job& like, std::uint64_t clien
   const duration pause{std::llround(1e9 * all / demand)};
   if (pause > std::chrono::microseconds{100})
     job.think = {.kind = config::distribution::shape::exponential, .first = pause};
-  return run(job, fmt::format("{} clients", job.clients_in_all()));
+  const std::string processes =
+      job.instances == job_.instances ? "" : fmt::format(" in {} processes", job.instances);
+  return run(job, fmt::format("{} clients{}", job.clients_in_all(), processes));
+}
+
+// An external client has a process for each instance, and each process may have a limit of its own,
+// such as a pool or an interpreter lock. More processes then raise the throughput.
+std::optional<process_test> study::try_more_processes(const config::job& like,
+                                                      const observation& full) {
+  using enum process_test::result;
+  constexpr double clear_gain = 1.3;
+  if (!found_.what.is_external || full.server_was_saturated || full.bottleneck == "hot_key")
+    return std::nullopt;
+  process_test test{.shows = lacked_cores, .processes = like.instances};
+  if (full.lacked_cores) return test;
+  // This run decides between NO and UNKNOWN if the wanted rate is out of reach.
+  const bool is_decisive = found_.wanted_per_s > operating_share * full.granted_per_s;
+  if (!is_decisive && !has_time_to_calibrate()) return std::nullopt;
+  config::job doubled = like;
+  doubled.instances *= 2;
+  try {
+    const observation more = run_at_full_load(doubled, (like.clients + 1) / 2);
+    test.doubled_per_s = more.granted_per_s;
+    const double gain = more.granted_per_s / full.granted_per_s;
+    if (gain >= clear_gain) {
+      test.shows = client_limits;
+    } else if (!more.lacked_cores) {
+      test.shows = gain < worthwhile_gain ? server_limits : unclear;
+    }
+  } catch (const usage_error& refusal) {
+    found_.notes.push_back(
+        fmt::format("A run with {} processes was refused: {}.", doubled.instances, refusal.what()));
+    return std::nullopt;
+  }
+  return test;
+}
+
+observation study::run_without_contention(const std::string& title) {
+  config::job job = calibration_job();
+  job.clients = searched_.clients;
+  job.keys = {.kind = config::key_choice::shape::own};
+  job.hold = {};
+  return run(job, title);
 }
 
 // Runs all clients on the job's keys. Adds clients while that raises the throughput, or while
@@ -110,7 +153,11 @@ observation study::saturate(config::job& job, client_range range, full_load& to)
         best->granted_per_s * cycle_s(found_) > 0.4 * static_cast<double>(job.clients_in_all());
     clients = std::min(most, job.clients * client_growth);
     if (to.refused_clients > 0) clients = (job.clients + (to.refused_clients / job.instances)) / 2;
-    if ((!lacks_headroom && !more_clients_may_help(*best)) || 4 * clients < 5 * job.clients) break;
+    // More clients that only queue would need a longer run.
+    const double response_s = static_cast<double>(clients * job.instances) / best->granted_per_s;
+    const bool is_worth_trying = more_clients_may_help(*best) && has_time_to_calibrate() &&
+                                 2 * response_s < to_seconds(calibration_length());
+    if ((!lacks_headroom && !is_worth_trying) || 4 * clients < 5 * job.clients) break;
     std::optional<observation> more = try_with(clients);
     if (!more) continue;
     gained = more->granted_per_s >= worthwhile_gain * best->granted_per_s;
@@ -122,6 +169,7 @@ observation study::saturate(config::job& job, client_range range, full_load& to)
   to.advice = best->advice;
   to.server_was_saturated = best->server_was_saturated;
   to.clients = job.clients_in_all();
+  to.more_processes = try_more_processes(job, *best);
   if (to.refused_clients > 0) {
     found_.notes.push_back(fmt::format("The search used {} clients, because more were refused: {}.",
                                        to.clients, to.refusal));
@@ -133,10 +181,7 @@ observation study::saturate(config::job& job, client_range range, full_load& to)
 bool study::measure_basics() {
   if (found_.trace) approximate_trace(job_, found_);
   // This run comes first, because it also warms up the server.
-  config::job own = calibration_job();
-  own.keys = {.kind = config::key_choice::shape::own};
-  own.hold = {};
-  const observation apart = run(own, "one key per client");
+  const observation apart = run_without_contention("one key per client");
 
   config::job lone = calibration_job();
   lone.keys = with_fewer_keys(lone.keys, 1);
@@ -179,8 +224,8 @@ std::optional<search_conclusion> study::find_hopeless(const observation& lone) c
   if (lone.granted_per_s <= 0) {
     throw usage_error(
         "a single client acquired no lock in {} (run {}); if the hold time is that long, raise "
-        "--cell",
-        config::print_duration(settings_.cell / 2), lone.run);
+        "--cell and --budget",
+        config::print_duration(calibration_length()), lone.run);
   }
   for (std::size_t i = 0; i < settings_.objectives.size(); ++i) {
     const objective& o = settings_.objectives[i];

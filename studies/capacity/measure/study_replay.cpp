@@ -121,18 +121,26 @@ std::optional<double> study::first_replay_per_s(double requests) const {
 
 void study::check_whole_trace(const config::job& like) {
   search_findings& search = found_.search;
-  if (!found_.trace || !search.conclusion) return;
+  if (!found_.trace || !search.conclusion || found_.slows_down) return;
   const double period_s = found_.trace->to_s - found_.trace->from_s;
   const double requests = period_s * found_.trace->rate_per_s / like.trace_speed;
   const double first_per_s = first_replay_per_s(requests).value_or(0);
   if (first_per_s <= 0) return;
-  const double longest_s = std::max(2.1 * period_s, to_seconds(settings_.budget));
+  const auto fits = [&](double rate_per_s) {
+    constexpr double with_settling = 1.12;
+    return (with_settling * requests / rate_per_s) + run_overhead_s_ + 1 <= left_s();
+  };
   const double wanted = found_.wanted_per_s.value_or(0);
-  if (requests / first_per_s > longest_s && wanted > first_per_s) {
+  if (!fits(first_per_s)) {
+    const double needed_s = total_s_ + (2 * requests / first_per_s);
     found_.notes.push_back(fmt::format(
-        "Only parts of the trace were replayed at the confirmed rate. To replay all of it, use "
-        "--budget {:.0f}m.",
-        std::ceil(requests / first_per_s / 60)));
+        "Only parts of the trace were replayed. To replay all of it, use --budget {:.0f}m.",
+        std::ceil(needed_s / 60)));
+    if (wanted > first_per_s) return;
+    search.conclusion->ending = search_ending::too_few_attempts;
+    search.conclusion->confirmed_per_s.reset();
+    search.conclusion->needed_budget_s = std::max(search.conclusion->needed_budget_s, needed_s);
+    search.confirming.clear();
     return;
   }
   // Nothing counts as confirmed if the study is interrupted during a replay.
@@ -140,7 +148,7 @@ void study::check_whole_trace(const config::job& like) {
   search.conclusion.reset();
   search.confirming.clear();
   double rate = first_per_s;
-  while (rate == first_per_s || requests / rate <= longest_s) {
+  while (rate == first_per_s || fits(rate)) {
     observation seen = replay_period(like, rate, requests / rate);
     const probed& replay = search.probes.back();
     grown_(&replay);

@@ -9,6 +9,7 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/report/testing/rendered.hpp"
+#include "studies/capacity/answer/answer.hpp"
 #include "studies/capacity/model/deployment.hpp"
 #include "studies/capacity/report/report.hpp"
 #include "studies/capacity/testing/simulated_runs.hpp"
@@ -19,6 +20,7 @@ namespace {
 using namespace std::chrono_literals;
 using testing::AllOf;
 using testing::HasSubstr;
+using testing::StartsWith;
 
 std::string shown_as(const char* format, const findings& found, std::size_t width = 200) {
   return report::render(output_of({study_json(found, {})}), format, {width});
@@ -27,8 +29,11 @@ std::string shown_as(const char* format, const findings& found, std::size_t widt
 class a_study : public testing::Test {
  protected:
   // The study adds to `found_`.
-  study make(const settings& s, const config::job& job = open_job()) {
+  study make(settings s, const config::job& job = open_job()) {
+    simulation_.elapsed_s = 0;
+    s.elapsed_s = [this] { return simulation_.elapsed_s; };
     subject what;
+    what.is_external = is_external_;
     what.lock = "memory/lock";
     what.topology = "memory";
     what.fair = what.renewable = what.leased = true;
@@ -61,7 +66,89 @@ class a_study : public testing::Test {
   }
   simulated_runs simulation_;
   findings found_;
+  bool is_external_ = false;
 };
+
+// One worker needs 5 ms for each grant, so p99<100ms holds up to 177/s.
+class a_slow_server : public a_study {
+ protected:
+  a_slow_server() {
+    simulation_.server_per_s = 200;
+    is_external_ = true;
+  }
+  // The verdict, the cause, the reason and the fix.
+  std::string ask(double wanted_per_s, std::uint64_t seed = 1, duration budget = {}) {
+    settings s = usual("p99<100ms");
+    s.sweeps = false;
+    s.wanted_per_s = wanted_per_s;
+    s.is_budget_total = budget > 0s;
+    if (s.is_budget_total) s.budget = budget;
+    config::job job = open_job();
+    job.keys = *config::parse_key_choice("uniform(1000000)");
+    job.seed = seed;
+    conduct(s, job);
+    const answer a = answer_to(found_).value_or(answer{});
+    return fmt::format("{} {}: {} {}", name_of(a.is), a.cause, a.reason, a.fix);
+  }
+};
+
+TEST_F(a_slow_server, tries_the_wanted_rate_first) {
+  for (const std::uint64_t seed : {100, 200, 300}) {
+    EXPECT_THAT(ask(100, seed), StartsWith("YES"));
+    EXPECT_EQ(found_.search.probes.front().what.rate_per_s, 100);
+    EXPECT_TRUE(found_.search.limit());
+  }
+}
+
+TEST_F(a_slow_server, is_the_limit_if_more_processes_gain_nothing) {
+  EXPECT_THAT(ask(500),
+              AllOf(StartsWith("NO server"), HasSubstr("200/s with 4 processes and 200/s with 8"),
+                    HasSubstr("among 4 independent")));
+  EXPECT_EQ(found_.search.probes.front().what.rate_per_s, 500);
+  simulation_.lacks_cores = true;
+  EXPECT_THAT(ask(500), AllOf(StartsWith("UNKNOWN external_client"), HasSubstr("--agents")));
+}
+
+TEST_F(a_slow_server, is_not_blamed_for_a_limit_of_each_process) {
+  simulation_.process_per_s = 25;
+  EXPECT_THAT(ask(150), AllOf(StartsWith("NO external_client"), HasSubstr("load.instances=8")));
+  EXPECT_EQ(line(found_, "servers like this one").value, "unknown");
+}
+
+TEST_F(a_slow_server, is_named_if_it_gets_slower) {
+  simulation_.growth_per_grant_s = 2e-7;
+  EXPECT_THAT(ask(50), AllOf(StartsWith("UNKNOWN slowdown"), HasSubstr("gets slower over time")));
+  EXPECT_FALSE(found_.search.confirmed_per_s());
+}
+
+TEST_F(a_slow_server, is_named_if_it_stalls_periodically) {
+  simulation_.stalls = {.every_s = 25, .length_s = 0.9, .is_regular = true};
+  EXPECT_THAT(ask(100), AllOf(StartsWith("NO stalls"), HasSubstr("every 25.0 s")));
+  simulation_.stalls = {.every_s = 15, .length_s = 0.9};
+  EXPECT_THAT(ask(100), AllOf(HasSubstr("The lock stalled"), testing::Not(HasSubstr("periodic"))));
+}
+
+TEST_F(a_slow_server, is_measured_within_the_budget) {
+  for (const double overhead_s : {0.3, 3.0}) {
+    simulation_.overhead_s = overhead_s;
+    for (const double wanted : {100, 500}) {
+      ask(wanted, 1, 40s);
+      EXPECT_THAT(simulation_.elapsed_s, AllOf(testing::Gt(30), testing::Le(40))) << overhead_s;
+    }
+  }
+}
+
+TEST_F(a_study, ends_within_the_announced_time_if_it_needs_two_searches) {
+  settings s = usual("p99<50ms");
+  s.sweeps = false;
+  s.wanted_per_s = 1000;
+  for (const bool is_total : {false, true}) {
+    s.is_budget_total = is_total;
+    conduct(s);
+    EXPECT_TRUE(found_.server_search && found_.server_search->confirmed_per_s());
+    EXPECT_LE(simulation_.elapsed_s, is_total ? 120 : study_time_s(found_, s));
+  }
+}
 
 TEST_F(a_study, says_what_its_lease_loses) {
   settings s = usual("p99<50ms");

@@ -25,10 +25,12 @@ limit_cause cause_beside_keys(const findings& f, const search_findings& search,
     return is_own_limit ? limit_cause::load_generator : limit_cause::connections;
   }
   if (full.bottleneck == "pool") return limit_cause::clients;
-  if (f.what.in_memory || search.blames_host() ||
-      (full.bottleneck == "load_generator" && is_near_full_load)) {
-    return limit_cause::load_generator;
+  if (f.what.in_memory || search.blames_host()) return limit_cause::load_generator;
+  if (has_cause_of_full_load(search, limit_per_s)) {
+    if (full.has_shown(process_test::result::server_limits)) return limit_cause::server;
+    if (full.has_shown(process_test::result::client_limits)) return limit_cause::external_client;
   }
+  if (full.bottleneck == "load_generator" && is_near_full_load) return limit_cause::load_generator;
   return f.what.is_external && !full.server_was_saturated ? limit_cause::external_client
                                                           : limit_cause::server;
 }
@@ -174,18 +176,27 @@ double cycle_s(const findings& f) {
   return f.demand.mean_hold_s + (2 * overhead_of(f).per_grant_s);
 }
 
+bool has_cause_of_full_load(const search_findings& search, double limit_per_s) {
+  constexpr double least_share = 0.3;
+  return limit_per_s >= least_share * search.saturated.per_s.value;
+}
+
 // A request that finds its key free is not late because of that key.
-bool keys_may_limit(const findings& f) {
-  const std::optional<rate_interval> limit = f.search.limit();
-  if (f.demand.groups.empty() || !limit) return false;
+bool keys_matter_at(const findings& f, double rate_per_s) {
   double contended = 0;
   for (const key_group& group : f.demand.groups) {
     const double occupied_s = group.hold_s + (3 * overhead_of(f).per_grant_s);
-    contended += group.keys * group.share * group.share * limit->high * occupied_s;
+    contended += group.keys * group.share * group.share * rate_per_s * occupied_s;
   }
   const double allowed = std::min(
       1 - enough_granted, std::ranges::max(f.objectives, {}, &objective::quantile).allowed());
-  return 3 * contended * f.demand.burst_factor >= allowed || keys_seem_to_limit(f, *limit);
+  return 3 * contended * f.demand.burst_factor >= allowed;
+}
+
+bool keys_may_limit(const findings& f) {
+  const std::optional<rate_interval> limit = f.search.limit();
+  if (f.demand.groups.empty() || !limit) return false;
+  return keys_matter_at(f, limit->high) || keys_seem_to_limit(f, *limit);
 }
 
 limit_cause cause_of(const findings& f, const search_findings& search) {

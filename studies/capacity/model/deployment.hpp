@@ -16,7 +16,7 @@ enum class limit_cause : std::uint8_t {
   server,
   connections,      // the server refused more
   clients,          // or the connection pool that they share
-  external_client,  // or the server, which cannot be told apart
+  external_client,  // its processes; or the server, unless a process_test has ruled that out
   load_generator,
 };
 
@@ -26,10 +26,15 @@ lock_overhead overhead_of(const findings& f);
 // The rate at which the hottest key is never free. It can be infinite.
 double key_ceiling_per_s(const findings& f);
 
+// Whether requests meet busy keys often enough at this rate to break an objective.
+bool keys_matter_at(const findings& f, double rate_per_s);
 // Whether requests met busy keys often enough to explain the limit of the first search.
 bool keys_may_limit(const findings& f);
 // `search` is one of the two in `f`.
 limit_cause cause_of(const findings& f, const search_findings& search);
+
+// Whether the limit is so close to the full load that a process_test applies to it too.
+bool has_cause_of_full_load(const search_findings& search, double limit_per_s);
 
 // The time for which a request occupies a client if it does not wait for its key.
 double cycle_s(const findings& f);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "harness/trace/summary.hpp"
+#include "studies/capacity/model/instability.hpp"
 #include "studies/capacity/model/key_demand.hpp"
 #include "studies/capacity/model/usl.hpp"
 #include "studies/capacity/search/objective.hpp"
@@ -114,6 +115,19 @@ struct key_period {
   key_demand demand;
 };
 
+// The full load of an external client, repeated with the same clients in twice as many processes.
+struct process_test {
+  enum class result : std::uint8_t {
+    client_limits,  // the throughput rose
+    server_limits,  // it did not, although cores were idle
+    lacked_cores,
+    unclear,  // it rose by no more than noise could explain
+  };
+  result shows = result::unclear;
+  std::uint64_t processes = 0;  // before doubling
+  double doubled_per_s = 0;     // 0 if the cores were already busy before
+};
+
 // The closed loop with all clients that precedes a search.
 struct full_load {
   figure per_s;
@@ -124,6 +138,11 @@ struct full_load {
   bool clients_are_fixed = false;     // by the user
   std::uint64_t refused_clients = 0;  // the smallest number that the target refused; 0: none
   std::string refusal;
+  std::optional<process_test> more_processes;
+
+  bool has_shown(process_test::result r) const {
+    return more_processes && more_processes->shows == r;
+  }
 };
 
 struct search_findings {
@@ -175,6 +194,8 @@ struct findings {
   // The same job with keys that do not contend. Only if the keys limit the first search to less
   // than the wanted rate.
   std::optional<search_findings> server_search;
+  std::optional<slowdown> slows_down;  // during the first search
+  std::optional<stall_pattern> stalls;
   std::optional<early_end> ended_early;
   bool is_complete = false;
   std::vector<comparison> model;

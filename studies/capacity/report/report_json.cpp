@@ -78,6 +78,7 @@ json probe_json(const probed& p, const std::vector<objective>& objectives) {
       bounds_json({p.found.backlog.per_s, p.found.backlog.low, p.found.backlog.high});
   j["overloaded"] = p.found.overloaded;
   j["all_clients_were_busy"] = p.pool_was_used_up;
+  j["service_s"] = p.service_s > 0 ? json(p.service_s) : json();
   j["harness_to_blame"] = p.harness_to_blame;
   j["noise"] = {{"timer_lag_s", p.noise.timer_lag_s},
                 {"longest_lag_s", p.noise.longest_lag_s},
@@ -153,6 +154,39 @@ json conclusion_json(const findings& r, const search_conclusion& c) {
           {"needed_budget_s", c.needed_budget_s > 0 ? json(c.needed_budget_s) : json()}};
 }
 
+const char* name_of_result(process_test::result shown) {
+  switch (shown) {
+    case process_test::result::client_limits: return "client";
+    case process_test::result::server_limits: return "server";
+    case process_test::result::lacked_cores: return "lacked_cores";
+    case process_test::result::unclear: break;
+  }
+  return "unclear";
+}
+
+json process_test_json(const full_load& full) {
+  if (!full.more_processes) return nullptr;
+  const process_test& test = *full.more_processes;
+  return {{"result", name_of_result(test.shows)},
+          {"processes", test.processes},
+          {"per_s", full.per_s.value},
+          {"doubled_per_s", test.doubled_per_s > 0 ? json(test.doubled_per_s) : json()}};
+}
+
+json slowdown_json(const std::optional<slowdown>& s) {
+  if (!s) return nullptr;
+  return {{"first_service_s", s->service.first_s},
+          {"last_service_s", s->service.last_s},
+          {"before_per_s", s->before_per_s},
+          {"after_per_s", s->after_per_s},
+          {"run", s->run}};
+}
+
+json stalls_json(const std::optional<stall_pattern>& s) {
+  if (!s) return nullptr;
+  return {{"count", s->count}, {"length_s", s->length_s}, {"period_s", optional_json(s->period_s)}};
+}
+
 // The first search has these fields at the top level of the study.
 void add_search(const findings& r, const search_findings& search, json& j) {
   const std::optional<figure> rate = confirmed_figure(search);
@@ -166,6 +200,7 @@ void add_search(const findings& r, const search_findings& search, json& j) {
   j["conclusion"] = search.conclusion ? conclusion_json(r, *search.conclusion) : json();
   j["clients"] = search.saturated.clients;
   j["bottleneck"] = search.saturated.advice;
+  j["process_test"] = process_test_json(search.saturated);
   j["nothing_failed"] = rate && !limit;
   j["limited_by_harness"] = search.blames_host();
   j["generator_saturated"] =
@@ -254,6 +289,8 @@ json to_json(const findings& r) {
   j["replayed"] = nullptr;  // a released field that no longer has a value
   add_search(r, r.search, j);
   j["unconfirmed"] = answer_json(why_unconfirmed(r));
+  j["slowdown"] = slowdown_json(r.slows_down);
+  j["stalls"] = stalls_json(r.stalls);
   j["server_search"] = nullptr;
   if (r.server_search) add_search(r, *r.server_search, j["server_search"]);
   j["complete"] = r.is_complete;

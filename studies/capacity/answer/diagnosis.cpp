@@ -1,0 +1,91 @@
+#include "studies/capacity/answer/diagnosis.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "studies/capacity/answer/words.hpp"
+
+namespace lockmark::capacity {
+namespace {
+
+answer slowdown_answer(const slowdown& s) {
+  return {verdict::unknown, "slowdown",
+          fmt::format("The server gets slower over time, so no rate was confirmed. During the "
+                      "search, an acquire that did not queue went from {} to {}, and the "
+                      "throughput without contention fell from {} to {}.",
+                      seconds_text(s.service.first_s), seconds_text(s.service.last_s),
+                      per_second_text(s.before_per_s), per_second_text(s.after_per_s)),
+          "Look for state that grows with each lock, such as old keys, rows or sessions. If the "
+          "slowdown levels off, measure again then."};
+}
+
+// Each stall makes the requests late that arrive in all but its last moments.
+answer periodic_stalls_answer(const findings& f, const stall_pattern& stalls, double period_s) {
+  constexpr double clearly = 1.5;
+  const char* const fix =
+      "Look for a periodic task in the server or the client, such as a snapshot or a garbage "
+      "collection.";
+  // A stall may need a certain load, so it counts only from the rate at which it was seen.
+  const bool applies = stalls.lowest_per_s <= 1.05 * f.wanted_per_s.value_or(0);
+  for (const objective& goal : f.objectives) {
+    const double limit_s = static_cast<double>(goal.limit_ns) / 1e9;
+    const double late = (stalls.length_s - limit_s) / period_s;
+    if (!applies || late < clearly * goal.allowed()) continue;
+    return {verdict::no, "stalls",
+            fmt::format("{} That makes {} of the requests take longer than {}, and only {} may.",
+                        stalls_text(stalls), percent_text(late), seconds_text(limit_s),
+                        percent_text(goal.allowed())),
+            fmt::format("More servers or keys would not help. {}", fix)};
+  }
+  return {verdict::unknown, "stalls", "No rate was confirmed. " + stalls_text(stalls), fix};
+}
+
+}  // namespace
+
+std::string process_test_text(const full_load& full) {
+  if (!full.more_processes) return "";
+  const process_test& test = *full.more_processes;
+  if (test.shows == process_test::result::lacked_cores) {
+    return "The cores of this machine were busy, so more processes could not tell them apart.";
+  }
+  return fmt::format("At full load, the client reached {} with {} process{} and {} with {}.",
+                     per_second_text(full.per_s.value), test.processes,
+                     test.processes == 1 ? "" : "es", per_second_text(test.doubled_per_s),
+                     2 * test.processes);
+}
+
+std::string process_fix(const full_load& full, double wanted_per_s) {
+  if (!full.more_processes)
+    return "Use a longer --budget, so that there is time to test more processes.";
+  const process_test& test = *full.more_processes;
+  if (test.shows == process_test::result::lacked_cores) {
+    return "Run the client on more cores, or on other machines with --agents.";
+  }
+  const auto processes = static_cast<double>(test.processes);
+  const double needed = processes * wanted_per_s / (operating_share * full.per_s.value);
+  return fmt::format("Measure again with more processes, as with --set load.instances={:.0f}.",
+                     std::max(2 * processes, std::ceil(needed)));
+}
+
+std::string stalls_text(const stall_pattern& stalls) {
+  const std::string length = seconds_text(stalls.length_s);
+  if (stalls.period_s) {
+    return fmt::format(
+        "The lock stalls periodically, for about {} every {} ({} times in this search).", length,
+        seconds_text(*stalls.period_s), stalls.count);
+  }
+  if (stalls.count == 1)
+    return fmt::format("The lock stalled once, and granted nothing for {}.", length);
+  return fmt::format("The lock stalled {} times, and granted nothing for about {} each time.",
+                     stalls.count, length);
+}
+
+std::optional<answer> answer_from_instability(const findings& f) {
+  if (f.slows_down) return slowdown_answer(*f.slows_down);
+  if (!f.stalls || !f.stalls->period_s) return std::nullopt;
+  return periodic_stalls_answer(f, *f.stalls, *f.stalls->period_s);
+}
+
+}  // namespace lockmark::capacity

@@ -1,0 +1,21 @@
+// Sentences about the experiments and patterns that explain a limit.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "studies/capacity/answer/answer.hpp"
+
+namespace lockmark::capacity {
+
+// What doubling the processes of an external client has shown. Empty if that was not tested.
+std::string process_test_text(const full_load& full);
+// The step that raises a limit of the client's processes, or that can tell it from the server's.
+std::string process_fix(const full_load& full, double wanted_per_s);
+
+std::string stalls_text(const stall_pattern& stalls);
+
+// Why no rate was confirmed, if the server gets slower or stalls periodically.
+std::optional<answer> answer_from_instability(const findings& f);
+
+}  // namespace lockmark::capacity

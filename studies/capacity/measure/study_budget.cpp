@@ -1,0 +1,137 @@
+// Divides the time of a study among its runs.
+//
+// The calibration comes first, and its runs are shorter if the budget is small. The first search
+// gets the rest, less what may be needed after it: a search without contention, the replay of a
+// trace, and one closing run. Starting and ending a run take time too, which the calibration shows.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "harness/base/errors.hpp"
+#include "studies/capacity/measure/study.hpp"
+#include "studies/capacity/model/deployment.hpp"
+
+namespace lockmark::capacity {
+namespace {
+
+constexpr double shortest_usual_search_s = 20;
+constexpr double server_search_share = 0.4;  // of the time that is left after the calibration
+
+bool may_need_server_search(const findings& f, double highest_per_s) {
+  return f.wanted_per_s && keys_matter_at(f, std::min(*f.wanted_per_s, highest_per_s));
+}
+
+double usual_server_search_s(const settings& s) {
+  return std::max(shortest_usual_search_s, to_seconds(s.budget) / 2);
+}
+
+// The time that the period of a trace takes at the wanted rate.
+double replay_s(const findings& f) {
+  if (!f.trace) return 0;
+  const double period_s = f.trace->to_s - f.trace->from_s;
+  return period_s * f.trace->rate_per_s / f.wanted_per_s.value_or(f.trace->rate_per_s);
+}
+
+}  // namespace
+
+double study_time_s(const findings& f, const settings& s) {
+  double all_s = to_seconds(s.budget);
+  if (s.is_budget_total) return all_s;
+  all_s += f.what.is_external ? 40 : 25;  // the calibration and the closing run
+  if (may_need_server_search(f, HUGE_VAL)) all_s += usual_server_search_s(s) + 10;
+  // A replay that fails is repeated at a lower rate.
+  if (f.trace) all_s += 2.2 * (f.trace->to_s - f.trace->from_s);
+  return all_s;
+}
+
+double sweep_time_s(const settings& s) {
+  if (!s.sweeps) return 0;
+  const auto count = [](const auto& values) { return std::max<std::size_t>(1, values.size()); };
+  const auto cells =
+      static_cast<double>(s.clients.size() * count(s.keys) * count(s.holds) * s.repeats);
+  // A contended cell also runs with random arrivals, and each run has a warm-up.
+  return 2 * cells * (to_seconds(s.cell) + 2);
+}
+
+std::string time_text(double seconds) {
+  const auto whole = std::llround(seconds);
+  if (whole < 120) return fmt::format("{} s", whole);
+  return whole % 60 == 0 ? fmt::format("{} min", whole / 60)
+                         : fmt::format("{} min {} s", whole / 60, whole % 60);
+}
+
+double study::left_s() const {
+  return total_s_ - (settings_.elapsed_s ? settings_.elapsed_s() : 0);
+}
+
+bool study::has_time_for(const config::job& job) const {
+  return to_seconds(job.warmup + job.stop_duration) + run_overhead_s_ <= left_s();
+}
+
+bool study::has_time_to_calibrate() const {
+  constexpr double least_share_left = 0.55;
+  return left_s() - run_overhead_s_ >= least_share_left * total_s_;
+}
+
+duration study::calibration_length() const {
+  constexpr double share_of_budget = 1.0 / 40;
+  constexpr double fewest_holds = 20;
+  const double length_s =
+      std::max({0.5, share_of_budget * total_s_, fewest_holds * found_.demand.mean_hold_s});
+  return std::min<duration>(settings_.cell / 2,
+                            std::chrono::milliseconds{std::llround(1e3 * length_s)});
+}
+
+// The confirmation alone should collect enough attempts for the percentiles.
+double study::choose_search_time() {
+  constexpr double budget_per_confirmation = 5;
+  const double rate = std::max(1e-9, crowded_.granted_per_s);
+  const double needed_s = budget_per_confirmation * attempts_needed() / rate;
+  double usual_s = to_seconds(settings_.budget);
+  const double allowed_s = std::max(usual_s, to_seconds(settings_.longest_budget));
+  // If the keys have already decided the answer, time is better spent on the server's search.
+  if (find_overload(found_.demand, found_.wanted_per_s.value_or(0))) {
+    constexpr double plenty = 30;
+    const double plenty_s =
+        plenty * attempts_needed() / key_limit_per_s(found_.demand, overhead_of(found_));
+    usual_s = std::min(usual_s, std::max({shortest_usual_search_s, 0.6 * usual_s, plenty_s}));
+    if (needed_s > allowed_s) return usual_s;
+  }
+  if (needed_s > allowed_s) {
+    const auto most = std::ranges::max_element(settings_.objectives, {}, &objective::quantile);
+    throw usage_error(
+        "--slo {}: too few samples. The objective needs {:.0f} attempts in a step, but the lock "
+        "completes only about {:.3g}/s. Use --budget {:.0f}m or more, or choose a lower percentile",
+        print_objective(*most), attempts_needed(), rate, std::ceil(1.3 * needed_s / 60));
+  }
+  if (const double extra_s = needed_s - to_seconds(settings_.budget); extra_s > 0) {
+    total_s_ += extra_s;
+    say(fmt::format("This lock needs {} more to complete enough attempts.", time_text(extra_s)));
+  }
+  return std::max(usual_s, needed_s);
+}
+
+// `may_miss_wanted`: the wanted rate has not been met so far.
+double study::time_after_first_search(bool may_miss_wanted) const {
+  constexpr double most_replaying = 0.6;
+  constexpr double replay_with_pauses = 1.2;
+  double kept_s = to_seconds(calibration_length()) + 0.5 + run_overhead_s_;  // the closing run
+  if (found_.what.renewable && total_s_ >= 60) kept_s += 1.5;
+  const double shared_s = std::max(0.0, left_after_calibration_s_ - kept_s);
+  const double replaying_s =
+      found_.trace ? std::min(most_replaying * shared_s,
+                              (replay_with_pauses * replay_s(found_)) + run_overhead_s_ + 1)
+                   : 0;
+  if (may_miss_wanted && may_need_server_search(found_, crowded_.granted_per_s)) {
+    kept_s += std::min(server_search_share * (shared_s - replaying_s),
+                       usual_server_search_s(settings_) + 10);
+  }
+  return kept_s + replaying_s;
+}
+
+double study::server_search_time() const {
+  return settings_.is_budget_total ? total_s_ : usual_server_search_s(settings_);
+}
+
+}  // namespace lockmark::capacity

@@ -1,0 +1,95 @@
+#include "studies/capacity/model/instability.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <vector>
+
+#include "harness/stats/median.hpp"
+
+namespace lockmark::capacity {
+namespace {
+
+// The share of all pairs of values in which the later one is higher.
+double rising_share(const std::vector<double>& values) {
+  double rising = 0;
+  double pairs = 0;
+  for (std::size_t later = 1; later < values.size(); ++later) {
+    for (std::size_t earlier = 0; earlier < later; ++earlier) {
+      rising += values[later] > values[earlier] ? 1 : 0;
+      pairs += 1;
+    }
+  }
+  return rising / pairs;
+}
+
+struct stall_at_rate : stall {
+  double rate_per_s = 0;
+};
+
+// One slow request looks like a stall, unless others arrived meanwhile and waited too.
+std::vector<stall_at_rate> stalls_of_lock(std::span<const probed> steps, double shortest_s) {
+  constexpr double fewest_arrivals = 4;
+  std::vector<stall_at_rate> all;
+  for (const probed& step : steps) {
+    const double rate = step.what.rate_per_s;
+    if (sample_of(rate, step.found, 0).overloaded) continue;
+    const double least_s =
+        std::max({shortest_s, fewest_arrivals / rate, 2 * step.noise.longest_lag_s});
+    for (const stall& s : step.stalls) {
+      if (s.length_s >= least_s) all.push_back({s, rate});
+    }
+  }
+  return all;
+}
+
+// A stall can fall into the pause between two steps, so a gap may be a multiple of the period.
+std::optional<double> period_of(const std::vector<stall_at_rate>& stalls) {
+  constexpr std::size_t fewest_stalls = 3;
+  constexpr double tolerance = 0.08;  // of a period
+  if (stalls.size() < fewest_stalls) return std::nullopt;
+  std::vector<double> gaps;
+  for (std::size_t i = 1; i < stalls.size(); ++i)
+    gaps.push_back(stalls[i].end_s - stalls[i - 1].end_s);
+  const double shortest_s = std::ranges::min(gaps);
+  double periods = 0;
+  for (const double gap_s : gaps) {
+    const double multiple = std::round(gap_s / shortest_s);
+    if (std::abs((gap_s / shortest_s) - multiple) > tolerance) return std::nullopt;
+    periods += multiple;
+  }
+  if (periods > 2 * static_cast<double>(gaps.size())) return std::nullopt;
+  return (stalls.back().end_s - stalls.front().end_s) / periods;
+}
+
+}  // namespace
+
+std::optional<service_growth> find_service_growth(std::span<const probed> steps) {
+  constexpr std::size_t fewest_steps = 6;
+  constexpr double steady_rise = 0.8;
+  constexpr double least_growth = 1.1;
+  std::vector<double> times;
+  for (const probed& step : steps) {
+    if (step.service_s > 0) times.push_back(step.service_s);
+  }
+  if (times.size() < fewest_steps || rising_share(times) < steady_rise) return std::nullopt;
+  const service_growth growth{.first_s = stats::median({times.begin(), times.begin() + 3}),
+                              .last_s = stats::median({times.end() - 3, times.end()})};
+  return growth.last_s >= least_growth * growth.first_s ? std::optional(growth) : std::nullopt;
+}
+
+std::optional<stall_pattern> find_stalls(std::span<const probed> steps, double shortest_s) {
+  constexpr double same_kind = 0.4;  // of the longest
+  std::vector<stall_at_rate> all = stalls_of_lock(steps, shortest_s);
+  if (all.empty()) return std::nullopt;
+  const double longest_s = std::ranges::max(all, {}, &stall::length_s).length_s;
+  std::erase_if(all, [&](const stall& s) { return s.length_s < same_kind * longest_s; });
+  std::vector<double> lengths(all.size());
+  std::ranges::transform(all, lengths.begin(), &stall::length_s);
+  return stall_pattern{
+      .count = all.size(),
+      .length_s = stats::median(lengths),
+      .period_s = period_of(all),
+      .lowest_per_s = std::ranges::min(all, {}, &stall_at_rate::rate_per_s).rate_per_s};
+}
+
+}  // namespace lockmark::capacity
