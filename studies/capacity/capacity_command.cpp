@@ -267,8 +267,7 @@ class capacity_command_run {
       if (rows_.size() == 1 && !has_result) throw;
       end_early(error, verdicts::conclude(verdicts::ledger_of_error(error.what())).exit_status());
     }
-    if (const auto why = capacity::why_unconfirmed(found);
-        why && why->is == capacity::verdict::no) {
+    if (const auto why = capacity::why_unconfirmed(found); why && why->cause == "floor") {
       print_message(
           fmt::format("lockmark: no rate can meet this objective (run {})", found.search.run));
     }

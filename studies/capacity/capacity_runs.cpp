@@ -36,8 +36,11 @@ bool lacked_cores(const run::result& r) {
   if (r.bottleneck && r.bottleneck->advice.id == "bottleneck_generator") return true;
   if (!r.hosts.empty() || !self.run_queue_cores)
     return self.cpu_waiting.value_or(0) > waiting_share;
-  return self.sharing.run_cores + *self.run_queue_cores >= busy_share * self.sharing.cores ||
-         *self.run_queue_cores >= 1.5;
+  const double busy_cores = busy_share * self.sharing.cores;
+  // A process that is short of CPU time is nearly always running or waiting for a core.
+  const double runnable = self.sharing.run_cores + *self.run_queue_cores;
+  return self.sharing.run_cores >= busy_cores ||
+         runnable >= std::max(busy_cores, busy_share * static_cast<double>(r.job.instances));
 }
 
 std::string percentile_text(const stats::quantile_estimate& q) {

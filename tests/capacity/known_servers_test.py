@@ -75,4 +75,5 @@ class KnownServers(Case):
         self.assertAlmostEqual(study["stalls"]["period_s"], 7, delta=0.3)
 
 
-main()
+if __name__ == "__main__":
+    main()

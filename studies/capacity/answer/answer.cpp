@@ -209,7 +209,8 @@ answer answer_above_limit(const findings& f, const deployment& d, const rate_int
       }
       break;
     case limit_cause::load_generator:
-      say(false, fmt::format("The load generator or its host limited the search to {}.", at));
+      say(false,
+          fmt::format("The load generator or its host may have limited the search to {}.", at));
       break;
     case limit_cause::unknown:
     case limit_cause::server: say(true, fmt::format("The server's limit is {}.", at)); break;

@@ -11,14 +11,23 @@ namespace lockmark::capacity {
 namespace {
 
 answer slowdown_answer(const slowdown& s) {
+  const std::string growth =
+      fmt::format("During the search, an acquire that did not queue went from {} to {}",
+                  seconds_text(s.service.first_s), seconds_text(s.service.last_s));
+  if (!s.outlasts_run()) {
+    return {verdict::unknown, "slowdown",
+            fmt::format("The lock gets slower the longer it runs, so no rate was confirmed. {}, "
+                        "but a new run was about as fast as the first.",
+                        growth),
+            "Look for state that grows with each lock in the client's processes, or in the data "
+            "that a run removes when it ends."};
+  }
   return {verdict::unknown, "slowdown",
-          fmt::format("The server gets slower over time, so no rate was confirmed. During the "
-                      "search, an acquire that did not queue went from {} to {}, and the "
+          fmt::format("The server gets slower over time, so no rate was confirmed. {}, and the "
                       "throughput without contention fell from {} to {}.",
-                      seconds_text(s.service.first_s), seconds_text(s.service.last_s),
-                      per_second_text(s.before_per_s), per_second_text(s.after_per_s)),
-          "Look for state that grows with each lock, such as old keys, rows or sessions. If the "
-          "slowdown levels off, measure again then."};
+                      growth, per_second_text(s.before_per_s), per_second_text(s.after_per_s)),
+          "Look for state that grows with each lock, such as old keys, rows or sessions, and for a "
+          "quota that runs out. If the slowdown levels off, measure again then."};
 }
 
 // Each stall makes the requests late that arrive in all but its last moments.

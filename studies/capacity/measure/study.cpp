@@ -70,12 +70,16 @@ void discount_floor_of_keys(const findings& f, search_findings& search) {
       budget_per_confirmation * static_cast<double>(search.conclusion->attempts_needed) / key_limit;
 }
 
-std::string first_answer(double rate_per_s, bool has_met) {
+std::string first_answer(const probed& last, bool has_met) {
+  const std::string rate = per_second_text(last.what.rate_per_s);
+  if (has_met) {
+    return rate +
+           " meets the objective so far. The rest of the search looks for the limit and for rare "
+           "stalls.";
+  }
   return fmt::format(
-      "{} {}", per_second_text(rate_per_s),
-      has_met ? "meets the objective so far. The rest of the search looks for the limit and for "
-                "rare stalls."
-              : "missed the objective. The rest of the search looks for the limit and its cause.");
+      "{} missed the objective{}. The rest of the search looks for the limit and its cause.", rate,
+      last.harness_to_blame ? ", perhaps because of noise on this host" : "");
 }
 
 }  // namespace
@@ -180,11 +184,12 @@ void study::find_rate() {
 // A rate that the server sustained a minute ago says nothing about one that keeps getting slower.
 void study::look_for_instability() {
   constexpr double holds_in_a_stall = 15;
-  constexpr double clear_loss = 0.8;
   search_findings& search = found_.search;
   const double longest_hold_s =
       std::max(holds_in_a_stall * found_.demand.mean_hold_s, 2 * found_.demand.longest_hold_s);
-  found_.stalls = find_stalls(search.probes, longest_hold_s);
+  const auto limit_ns = std::ranges::min(settings_.objectives, {}, &objective::limit_ns).limit_ns;
+  found_.stalls = find_stalls(search.probes,
+                              std::max(longest_hold_s, 1.5 * static_cast<double>(limit_ns) / 1e9));
   if (found_.stalls && found_.stalls->period_s && search.confirmed_per_s()) {
     found_.notes.push_back(stalls_text(*found_.stalls));
   }
@@ -193,12 +198,12 @@ void study::look_for_instability() {
   // Nothing counts as confirmed if the study is interrupted during this run.
   search_conclusion c = *std::exchange(search.conclusion, std::nullopt);
   const observation again = run_without_contention("one key per client, again");
-  const double before_per_s = found_.base->server_per_s.value;
-  if (again.granted_per_s < clear_loss * before_per_s) {
-    found_.slows_down = {.service = *growth,
-                         .before_per_s = before_per_s,
-                         .after_per_s = again.granted_per_s,
-                         .run = again.run};
+  const slowdown seen{.service = *growth,
+                      .before_per_s = found_.base->server_per_s.value,
+                      .after_per_s = again.granted_per_s,
+                      .run = again.run};
+  if (seen.outlasts_run() || growth->is_steady) {
+    found_.slows_down = seen;
     if (c.confirmed_per_s) c.ending = search_ending::unsteady;
     c.confirmed_per_s.reset();
     search.confirming.clear();
@@ -261,6 +266,10 @@ void study::search(const config::job& like, double guess_per_s, search_limits li
     return std::min(most_s, std::max(shortest_search_s, available_s));
   };
   limits.budget_s = budget_s(0, true);
+  if (left_s() < shortest_search_s + run_overhead_s_) {
+    say(fmt::format("This takes longer than planned, because each run needs {} to start and end.",
+                    time_text(run_overhead_s_)));
+  }
   limits.step_s = to_seconds(settings_.probe);
   limits.longest_step_s = to_seconds(settings_.probe_at_most);
   limits.has_steady_arrivals = like.trace_file.empty();
@@ -274,7 +283,7 @@ void study::search(const config::job& like, double guess_per_s, search_limits li
     grown_(&to.probes.back());
     if (has_met_wanted == search.has_met_wanted()) return;
     has_met_wanted = search.has_met_wanted();
-    say(first_answer(to.probes.back().what.rate_per_s, has_met_wanted == true));
+    say(first_answer(to.probes.back(), has_met_wanted == true));
     search.set_budget(budget_s(search.spent_s(), has_met_wanted != true));
   };
   stepper steps(search, settings_.objectives, job.wait.count(), on_step, settings_.sample_host);
@@ -288,9 +297,9 @@ void study::search(const config::job& like, double guess_per_s, search_limits li
   to.conclusion = search.conclusion();
   keep_confirmation(std::move(seen), !job.trace_file.empty(), to);
   discount_floor_of_keys(found_, to);
-  // The user's --budget also has to cover the other runs.
-  to.conclusion->needed_budget_s *=
-      std::max(1.0, total_s_ / std::max(limits.budget_s, search.spent_s()));
+  if (double& needed_s = to.conclusion->needed_budget_s; needed_s > 0) {
+    needed_s = budget_for_search(needed_s, search.spent_s());
+  }
 }
 
 // One line for each step that passed.

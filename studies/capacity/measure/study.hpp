@@ -120,6 +120,7 @@ class study {
   double choose_search_time();
   double time_after_first_search(bool may_miss_wanted) const;
   double server_search_time() const;
+  double budget_for_search(double search_s, double searched_s) const;
 
   settings settings_;
   config::job job_;  // for a trace, an approximation with random arrivals

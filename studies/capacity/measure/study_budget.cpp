@@ -130,6 +130,14 @@ double study::time_after_first_search(bool may_miss_wanted) const {
   return kept_s + replaying_s;
 }
 
+// The --budget that would leave `search_s` to a search which has just taken `searched_s`.
+double study::budget_for_search(double search_s, double searched_s) const {
+  search_s = std::max(search_s, 2 * shortest_usual_search_s);
+  if (may_need_server_search(found_, crowded_.granted_per_s)) search_s /= 1 - server_search_share;
+  const double other_runs_s = total_s_ - left_s() - searched_s + time_after_first_search(false);
+  return search_s + (1.2 * std::max(0.0, other_runs_s));
+}
+
 double study::server_search_time() const {
   return settings_.is_budget_total ? total_s_ : usual_server_search_s(settings_);
 }

@@ -95,7 +95,6 @@ std::optional<process_test> study::try_more_processes(const config::job& like,
   if (!found_.what.is_external || full.server_was_saturated || full.bottleneck == "hot_key")
     return std::nullopt;
   process_test test{.shows = lacked_cores, .processes = like.instances};
-  if (full.lacked_cores) return test;
   // This run decides between NO and UNKNOWN if the wanted rate is out of reach.
   const bool is_decisive = found_.wanted_per_s > operating_share * full.granted_per_s;
   if (!is_decisive && !has_time_to_calibrate()) return std::nullopt;

@@ -112,8 +112,7 @@ std::optional<double> study::first_replay_per_s(double requests) const {
     return std::ranges::any_of(search.probes, covers_period) ? std::nullopt : confirmed;
   }
   const bool is_open = answer_to(found_).value_or(answer{}).is == verdict::unknown;
-  if (!is_open || !search.ended_as(search_ending::too_few_attempts) ||
-      requests < attempts_needed()) {
+  if (!is_open || search.ended_as(search_ending::no_rate) || requests < attempts_needed()) {
     return std::nullopt;
   }
   return three_digits_up(found_.wanted_per_s.value_or(0));
@@ -136,7 +135,7 @@ void study::check_whole_trace(const config::job& like) {
     found_.notes.push_back(fmt::format(
         "Only parts of the trace were replayed. To replay all of it, use --budget {:.0f}m.",
         std::ceil(needed_s / 60)));
-    if (wanted > first_per_s) return;
+    if (wanted > first_per_s || !search.confirmed_per_s()) return;
     search.conclusion->ending = search_ending::too_few_attempts;
     search.conclusion->confirmed_per_s.reset();
     search.conclusion->needed_budget_s = std::max(search.conclusion->needed_budget_s, needed_s);
@@ -147,8 +146,10 @@ void study::check_whole_trace(const config::job& like) {
   search_conclusion c = *search.conclusion;
   search.conclusion.reset();
   search.confirming.clear();
+  // One quiet replay does not outweigh the stalls that the search has met.
+  const bool can_confirm = c.ending != search_ending::unsteady;
   double rate = first_per_s;
-  while (rate == first_per_s || fits(rate)) {
+  while (rate == first_per_s || (can_confirm && fits(rate))) {
     observation seen = replay_period(like, rate, requests / rate);
     const probed& replay = search.probes.back();
     grown_(&replay);
@@ -157,6 +158,7 @@ void study::check_whole_trace(const config::job& like) {
       rate = lower_rate(rate, wanted);
       continue;
     }
+    if (!can_confirm) break;
     if (!c.confirmed_per_s && c.limit) {
       c.limit->low = std::max(c.limit->low, rate);
       c.limit->estimate = std::max(c.limit->estimate, rate);
@@ -170,7 +172,7 @@ void study::check_whole_trace(const config::job& like) {
     break;
   }
   search.conclusion = c;
-  if (c.confirmed_per_s != first_per_s) {
+  if (rate != first_per_s) {
     found_.notes.push_back(
         fmt::format("A replay of the trace with all its bursts missed the objective at {}.",
                     per_second_text(first_per_s)));

@@ -121,6 +121,19 @@ TEST_F(a_slow_server, is_named_if_it_gets_slower) {
   EXPECT_FALSE(found_.search.confirmed_per_s());
 }
 
+TEST_F(a_slow_server, is_not_blamed_for_a_slowdown_that_a_new_run_resets) {
+  simulation_.growth_per_grant_s = 2e-7;
+  simulation_.growth_outlasts_run = false;
+  EXPECT_THAT(ask(50), AllOf(StartsWith("UNKNOWN slowdown"), HasSubstr("client's processes")));
+}
+
+TEST_F(a_slow_server, has_both_the_ending_and_the_grade_in_its_conclusion) {
+  ask(100);
+  const auto conclusion = nlohmann::json::parse(shown_as("json", found_)).at("conclusion");
+  EXPECT_EQ(conclusion.at("ending"), "confirmed");
+  EXPECT_TRUE(conclusion.contains("floor_share") && conclusion.contains("grade"));
+}
+
 TEST_F(a_slow_server, is_named_if_it_stalls_periodically) {
   simulation_.stalls = {.every_s = 25, .length_s = 0.9, .is_regular = true};
   EXPECT_THAT(ask(100), AllOf(StartsWith("NO stalls"), HasSubstr("every 25.0 s")));

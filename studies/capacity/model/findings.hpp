@@ -125,7 +125,7 @@ struct process_test {
   };
   result shows = result::unclear;
   std::uint64_t processes = 0;  // before doubling
-  double doubled_per_s = 0;     // 0 if the cores were already busy before
+  double doubled_per_s = 0;
 };
 
 // The closed loop with all clients that precedes a search.

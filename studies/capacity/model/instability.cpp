@@ -9,13 +9,13 @@
 namespace lockmark::capacity {
 namespace {
 
-// The share of all pairs of values in which the later one is higher.
-double rising_share(const std::vector<double>& values) {
+// The share of all pairs of steps in which the later one has the longer service time.
+double rising_share(const std::vector<const probed*>& values) {
   double rising = 0;
   double pairs = 0;
   for (std::size_t later = 1; later < values.size(); ++later) {
     for (std::size_t earlier = 0; earlier < later; ++earlier) {
-      rising += values[later] > values[earlier] ? 1 : 0;
+      rising += values[later]->service_s > values[earlier]->service_s ? 1 : 0;
       pairs += 1;
     }
   }
@@ -65,16 +65,24 @@ std::optional<double> period_of(const std::vector<stall_at_rate>& stalls) {
 
 std::optional<service_growth> find_service_growth(std::span<const probed> steps) {
   constexpr std::size_t fewest_steps = 6;
-  constexpr double steady_rise = 0.8;
-  constexpr double least_growth = 1.1;
-  std::vector<double> times;
+  constexpr double least_added_s = 0.0003;
+  std::vector<const probed*> timed;
   for (const probed& step : steps) {
-    if (step.service_s > 0) times.push_back(step.service_s);
+    if (step.service_s > 0 && lies_within(step.found)) timed.push_back(&step);
   }
-  if (times.size() < fewest_steps || rising_share(times) < steady_rise) return std::nullopt;
-  const service_growth growth{.first_s = stats::median({times.begin(), times.begin() + 3}),
-                              .last_s = stats::median({times.end() - 3, times.end()})};
-  return growth.last_s >= least_growth * growth.first_s ? std::optional(growth) : std::nullopt;
+  if (timed.size() < fewest_steps) return std::nullopt;
+  const std::size_t third = timed.size() / 3;
+  const probed& first = *std::ranges::min(std::span(timed).first(third), {}, &probed::service_s);
+  const probed& last = *std::ranges::min(std::span(timed).last(third), {}, &probed::service_s);
+  const double factor = last.service_s / first.service_s;
+  const bool is_notable = last.service_s - first.service_s >= least_added_s;
+  if (factor < (is_notable ? 1.1 : 2)) return std::nullopt;
+  const auto rate_of = [](const probed* step) { return step->what.rate_per_s; };
+  const bool had_room = rate_of(&last) < rate_of(std::ranges::max(timed, {}, rate_of));
+  return service_growth{
+      .first_s = first.service_s,
+      .last_s = last.service_s,
+      .is_steady = is_notable && had_room && factor >= 1.5 && rising_share(timed) >= 0.85};
 }
 
 std::optional<stall_pattern> find_stalls(std::span<const probed> steps, double shortest_s) {

@@ -11,22 +11,27 @@
 
 namespace lockmark::capacity {
 
-// The service time of the first and the last steps of a search.
+// The shortest service time in the first and in the last third of a search. Queues and noise can
+// only add to it.
 struct service_growth {
   double first_s = 0;
   double last_s = 0;
+  // It rose by half, in nearly every step, and not just with the rate.
+  bool is_steady = false;
 };
 
-// Nothing unless the service time rose in nearly every step. That can also be an effect of the
-// rising rates, so the study repeats a calibration run before it believes it.
+// Nothing unless the service time grew by more than the speed of a machine usually varies.
 std::optional<service_growth> find_service_growth(std::span<const probed> steps);
 
-// A growth that the repeated run has confirmed.
+// A growth, and a calibration run that was repeated after the search.
 struct slowdown {
   service_growth service;
-  double before_per_s = 0;  // the throughput of that run, before and after the search
+  double before_per_s = 0;
   double after_per_s = 0;
   std::string run;
+
+  // Whether a new run, with new processes and new data, is slower too.
+  bool outlasts_run() const { return after_per_s < 0.8 * before_per_s; }
 };
 
 struct stall_pattern {

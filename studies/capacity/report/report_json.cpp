@@ -170,7 +170,7 @@ json process_test_json(const full_load& full) {
   return {{"result", name_of_result(test.shows)},
           {"processes", test.processes},
           {"per_s", full.per_s.value},
-          {"doubled_per_s", test.doubled_per_s > 0 ? json(test.doubled_per_s) : json()}};
+          {"doubled_per_s", test.doubled_per_s}};
 }
 
 json slowdown_json(const std::optional<slowdown>& s) {

@@ -6,8 +6,10 @@
 namespace lockmark::capacity {
 namespace {
 
+// Periodic stalls rule out the wanted rate, but perhaps not a lower one.
 bool meets_no_rate(const json& study) {
-  return text_at(look(study, {"unconfirmed"}), "verdict") == "NO";
+  const json& why = look(study, {"unconfirmed"});
+  return text_at(why, "verdict") == "NO" && text_at(why, "cause") != "stalls";
 }
 
 // Neither the answer nor the search reached a conclusion.

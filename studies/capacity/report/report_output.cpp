@@ -200,6 +200,14 @@ report::test_case study_case(const json& study, const verdicts::verdict& v) {
   return c;
 }
 
+// The field `conclusion` has both the end of the search and the grade of the command.
+std::string single_document(json study, const verdicts::verdict& v) {
+  json& both = study["conclusion"];
+  if (!both.is_object()) both = json::object();
+  both.update(verdicts::conclusion_json(v));
+  return report::json_document(study);
+}
+
 // `saved` is the document that the studies were read from; empty for new ones.
 report::output studies_output(std::vector<json> content, std::string saved) {
   const auto studies = std::make_shared<const std::vector<json>>(std::move(content));
@@ -209,7 +217,7 @@ report::output studies_output(std::vector<json> content, std::string saved) {
   };
   const auto document = [studies, saved = std::move(saved)](const verdicts::verdict& v) {
     if (!saved.empty()) return saved;
-    if (studies->size() == 1) return report::json_document(studies->front(), v);
+    if (studies->size() == 1) return single_document(studies->front(), v);
     return report::json_document(
         {{"capacity_schema_version", schema_version}, {"studies", *studies}}, v);
   };

@@ -37,6 +37,7 @@ struct simulated_runs {
   double server_per_s = 20'000;
   double process_per_s = HUGE_VAL;  // the limit of each instance
   double growth_per_grant_s = 0;    // of the service time, during a search
+  bool growth_outlasts_run = true;
   bool lacks_cores = false;
   double overhead_s = 1;  // of each run
   double elapsed_s = 0;
@@ -97,7 +98,8 @@ struct simulated_runs {
       const auto rate = pacer.rate(ticks * 10'000'000, true);
       if (!rate) return;
       elapsed_s += 0.01;
-      slowed_by_ += 0.01 * *rate * growth_per_grant_s * saturated_per_s(job);
+      if (growth_outlasts_run)
+        slowed_by_ += 0.01 * *rate * growth_per_grant_s * saturated_per_s(job);
       lock.tick(offered_share * *rate, [&pacer](const run::finished_attempt& a) { pacer.see(a); });
       if (ticks == drops_from_tick) second.counts[run::counter::dropped] = 1;
       if (ticks % 100 == 0) pacer.see(second, ticks * 10'000'000);
