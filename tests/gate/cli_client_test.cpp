@@ -64,6 +64,13 @@ TEST_F(gated_project, a_client_that_cannot_fill_its_blocks_is_a_regression) {
   EXPECT_LE(read_json(only_folder(dir_ / "runs") / "gate.json").at("rounds"), 5);
 }
 
+TEST_F(gated_project, a_client_that_hangs_is_a_regression) {
+  const ended e = shell(fmt::format("{} {} {} --quick --set give_up_after=2s", short_gate,
+                                    client("baseline", "0"), client("candidate", "100000")));
+  EXPECT_EQ(e.status, 1) << e.out << e.err;
+  EXPECT_THAT(e.out, AllOf(HasSubstr("REGRESSION"), HasSubstr("the lock client hangs")));
+}
+
 // The adapter from the manual, and a copy that sends a PING before each acquire.
 TEST_F(gated_project, an_added_round_trip_fails_in_a_few_pairs_of_one_process) {
   const ended e = shell(fmt::format(

@@ -144,7 +144,8 @@ report::recorded_run gate_bench::run(const used_side& side, std::uint64_t attemp
   if (auto earlier = replays_ ? runner_.resumed(block) : std::nullopt) return std::move(*earlier);
   if (plan_.in_process) {
     executed done = runner_.measure(block, *side.where);
-    if (report::row_of(done.written).verdict().is() != verdicts::grade::error)
+    const bool has_hung = &side == &candidate_ && gate::has_hung_client(done.written);
+    if (has_hung || report::row_of(done.written).verdict().is() != verdicts::grade::error)
       return std::move(done.written);
     throw run_failure(fmt::format("the {}'s run failed: {}", side.what.name, done.result.why));
   }
@@ -207,8 +208,11 @@ bool gate_bench::ends_session(const report::recorded_run& run, used_side& side) 
     outcome_.provenance = run.content.at("provenance");
   }
   const bool is_no_lock = summary.stuck() || report::has_failed_probe(run);
-  if (is_no_lock || (is_candidate && summary.failed() && !flaw_of(run, side).empty())) {
-    spoiled_ = fmt::format("{}: {}", whose, report::verdict_sentence(run));
+  const bool has_hung = is_candidate && gate::has_hung_client(run);
+  if (is_no_lock || has_hung || (is_candidate && summary.failed() && !flaw_of(run, side).empty())) {
+    spoiled_ = fmt::format("{}: {}", whose,
+                           has_hung ? report::shown(report::look(run.content, {"run", "why"}))
+                                    : report::verdict_sentence(run));
     candidate_failed_ = is_candidate;
     baseline_failed_ = !is_candidate;
     if (is_candidate)
@@ -251,7 +255,9 @@ report::recorded_run gate_bench::run_candidate(std::uint64_t attempt) {
                                      : std::nullopt);
   }
   report::recorded_run done = run(candidate_, attempt);
-  if (!may_be_far_slower() || !baseline_pace_.outpaces(done)) return done;
+  if (!may_be_far_slower() || !baseline_pace_.is_known()) return done;
+  done = gate::with_busy_clients_accepted(std::move(done));
+  if (!baseline_pace_.outpaces(done)) return done;
   const std::string flaw = flaw_of(done, candidate_);
   if (flaw.empty() || flaw.starts_with("INVALID")) return done;
   return gate::with_bounded_percentiles(std::move(done));

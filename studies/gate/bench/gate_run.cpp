@@ -15,6 +15,7 @@
 #include "harness/report/formats.hpp"
 #include "runner/clients/client_check.hpp"
 #include "runner/execution/execute.hpp"
+#include "studies/gate/evidence/metrics.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -230,7 +231,10 @@ report::recorded_run side_process::measure(std::uint64_t seed,
   const std::string said = readable_text(log_);
   const std::string folder = last_after(said, "run folder: ");
   const int exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
-  if (folder.empty() || exit_code < 0 || exit_code == 2) {
+  const bool has_hung = exit_code == 2 && request_.side.name == "candidate" &&
+                        has_file(std::filesystem::path(folder) / "run.json") &&
+                        gate::has_hung_client(report::read_run(folder));
+  if (folder.empty() || exit_code < 0 || (exit_code == 2 && !has_hung)) {
     const std::string sentence = last_error(said);
     throw run_failure(fmt::format("the {}'s run failed: {}", request_.side.name,
                                   sentence.empty() ? local::describe_status(status) : sentence));

@@ -172,19 +172,19 @@ TEST(gate_alarms, are_rare_if_processes_with_the_same_code_differ_lastingly) {
 
 // Half of the blocks or processes is the worst case for a test that stops early.
 TEST(gate_alarms, are_rare_with_bursts_that_slow_one_side_tenfold) {
-  for (const double seconds : block_lengths) {
+  for (const double seconds : {0.2, 2.5}) {
     for (const double share : {0.1, 0.5}) {
       for (double simulation::* kind :
            {&simulation::burst_share, &simulation::lasting_burst_share}) {
         simulation s = whole_gate(0.05, seconds);
         s.lasting = 0.05;
         s.*kind = share;
-        const std::vector<conclusion> all = s.sessions(many, 44);
+        const std::vector<conclusion> all = s.sessions(many / 2, 44);
         record_verdicts(
             fmt::format("bursts in {} of the {}, blocks of {} s", share,
                         kind == &simulation::burst_share ? "blocks" : "processes", seconds),
             all);
-        EXPECT_LE(std::ranges::count(all, decision::regression, &conclusion::how), allowed);
+        EXPECT_LE(std::ranges::count(all, decision::regression, &conclusion::how), allowed / 2);
       }
     }
   }

@@ -41,7 +41,8 @@ void block_log::amend(conclusion& c) const {
   if (unfilled_ > 0) {
     c.notes.push_back(
         fmt::format("the candidate was too slow to fill {} of its blocks, so a percentile that "
-                    "lacked attempts is only a lower bound",
+                    "lacked attempts is only a lower bound; if it is slow only while it starts, "
+                    "add --set warmup=TIME",
                     unfilled_));
   }
   const auto& [baseline, candidate] = discarded_;

@@ -173,6 +173,9 @@ verdicts::obligation candidate_checks::tally::result(const error_count& errors) 
   if (needs_all && open > 0) return with(state::unknown, "in one run, " + last_open);
   if (open > 0 && limit.figure == "recovery")
     return with(state::unknown, "in one run, " + last_open);
+  if (open == 0 && blocks > 0) {
+    return with(state::unknown, count + ", but the gate stopped before it could decide");
+  }
   const char* const lack = limit.figure == "violations" ? "tested mutual exclusion" : "were valid";
   return with(state::unknown, fmt::format("only {}, and too few {} to fail it", count, lack));
 }

@@ -286,6 +286,11 @@ bool was_only_stalled(const report::recorded_run& run) {
          std::ranges::all_of(reasons, is_stall);
 }
 
+bool has_hung_client(const report::recorded_run& run) {
+  return report::look(run.content, {"run", "status"}) == "server_lost" &&
+         report::look(run.content, {"verdict", "bottleneck", "kind"}) == "hang";
+}
+
 bool is_bound(const report::recorded_run& run) {
   const json& verdict = run.content.at("verdict");
   const bool has_only_pipe_limit =

@@ -32,6 +32,10 @@ void side_changes::side::see(const report::recorded_run& run) {
   }
   const report::json& release = report::look(run.content, {"durations", "release", "mean_ns"});
   if (release.is_number()) release_ns.push_back(report::real_of(release));
+  // With fewer grants, lockmark's own queries would look like commands of the lock.
+  constexpr double fewest_grants = 20;
+  const report::json& grants = report::look(run.content, {"cost_per_acquire", "grants"});
+  if (grants.is_number() && report::real_of(grants) < fewest_grants) return;
   const std::map<std::string, double> counted = report::commands_per_grant(run.content);
   runs_with_commands += counted.empty() ? 0 : 1;
   for (const auto& [name, per_grant] : counted) commands[name].push_back(per_grant);

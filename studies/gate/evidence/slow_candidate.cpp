@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 
+#include "harness/report/caveats.hpp"
 #include "harness/report/formats.hpp"
 
 namespace lockmark::gate {
@@ -22,7 +24,7 @@ double attempts_per_s(const report::recorded_run& run) {
 
 void bound_percentiles(report::json& response) {
   const report::json& mean = report::look(response, {"mean_ns"});
-  report::json bound;
+  report::json bound = mean;  // text if it is a bound already
   if (mean.is_number()) bound = fmt::format("> {:.0f}", mean.get<double>());
   for (report::json& percentile : response.at("quantiles")) {
     if (percentile.at("supported") == true) {
@@ -33,6 +35,10 @@ void bound_percentiles(report::json& response) {
       percentile["value_ns"] = percentile["low_ns"] = percentile["high_ns"] = bound;
     }
   }
+}
+
+bool lacks_clients(const report::json& reason) {
+  return reason.at("id") == "too_few_clients" || reason.at("id") == "dropped";
 }
 
 }  // namespace
@@ -48,7 +54,7 @@ std::optional<duration> baseline_pace::block_limit(const config::job& job) const
   // The first pair decides which operations can be compared, so it must have all their attempts.
   const bool needs_whole_blocks =
       job.has_timeline() || !job.faults.empty() || !job.operations.empty();
-  if (longest_s_ <= 0 || needs_whole_blocks) return std::nullopt;
+  if (!is_known() || needs_whole_blocks) return std::nullopt;
   const double limit_s = std::max(shortest_limit_s, longest_share * longest_s_);
   const duration limit = std::max<duration>(
       job.stop_duration, std::chrono::milliseconds{std::llround(std::min(1e9, 1e3 * limit_s))});
@@ -56,7 +62,7 @@ std::optional<duration> baseline_pace::block_limit(const config::job& job) const
 }
 
 bool baseline_pace::outpaces(const report::recorded_run& of_candidate) const {
-  return longest_s_ > 0 && 2 * attempts_per_s(of_candidate) < lowest_per_s_;
+  return is_known() && 2 * attempts_per_s(of_candidate) < lowest_per_s_;
 }
 
 report::recorded_run with_bounded_percentiles(report::recorded_run run) {
@@ -66,6 +72,26 @@ report::recorded_run with_bounded_percentiles(report::recorded_run run) {
       bound_percentiles(operation.at("response"));
   }
   run.content[bounded_mark] = true;
+  return run;
+}
+
+report::recorded_run with_busy_clients_accepted(report::recorded_run run) {
+  report::json& verdict = run.content.at("verdict");
+  const report::json reasons = verdict.value("messages", report::json::array());
+  const auto is_noise = [](const report::json& reason) {
+    return reason.at("id").is_string() && report::is_host_noise(reason.at("id"));
+  };
+  const auto is_accepted = [&](const report::json& reason) {
+    return lacks_clients(reason) || is_noise(reason);
+  };
+  if (!report::is_true(report::look(run.content, {"run", "complete"})) ||
+      std::ranges::none_of(reasons, lacks_clients) || !std::ranges::all_of(reasons, is_accepted)) {
+    return run;
+  }
+  verdict["valid"] = true;
+  verdict["incomplete"] = false;
+  verdict["messages"] = report::json::array();
+  std::ranges::copy_if(reasons, std::back_inserter(verdict["messages"]), is_noise);
   return run;
 }
 

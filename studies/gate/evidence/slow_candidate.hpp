@@ -3,6 +3,9 @@
 // A block lasts until it has enough attempts for its percentiles, which can take such a candidate a
 // hundred times longer. Its blocks are therefore cut short. A percentile that then lacks attempts
 // counts as a lower bound, which can show a regression but cannot pass.
+//
+// In an open loop, such a candidate keeps all clients busy. That makes a single run INVALID, but
+// the baseline has delivered the same load with the same clients, so the block counts.
 #pragma once
 
 #include <cmath>
@@ -17,6 +20,7 @@ class baseline_pace {
  public:
   void see(const report::recorded_run& of_baseline);
 
+  bool is_known() const { return longest_s_ > 0; }
   // The time after which a block of the candidate, which has this job, may end. Nothing if the
   // job's own limit should apply.
   std::optional<duration> block_limit(const config::job& job) const;
@@ -31,6 +35,9 @@ class baseline_pace {
 // Replaces each acquire percentile that lacks attempts with a lower bound: the highest percentile
 // below it that is known, or else the mean.
 report::recorded_run with_bounded_percentiles(report::recorded_run run);
+
+// Makes the run valid if it only had too few clients for its rate, apart from noise.
+report::recorded_run with_busy_clients_accepted(report::recorded_run run);
 
 // Whether the run comes from with_bounded_percentiles().
 bool has_bounded_percentiles(const report::recorded_run& run);
