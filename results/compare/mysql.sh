@@ -8,6 +8,7 @@
 # Environment variables:
 #   PAIRS         number of pairs of runs (default: 11)
 #   SECONDS_EACH  length of each run in seconds (default: 8)
+# shellcheck source=results/compare/common.sh
 . "$(dirname "$0")/common.sh"
 need sysbench sysbench
 pairs=${PAIRS:-11}

@@ -296,7 +296,7 @@ std::optional<answer> why_unconfirmed(const findings& f) {
   if (!f.search.conclusion || f.search.confirmed_per_s()) return std::nullopt;
   const search_conclusion& c = *f.search.conclusion;
   const bool has_floor = c.ending == search_ending::no_rate && !c.blames_host;
-  const std::optional<answer> unstable = answer_from_instability(f);
+  std::optional<answer> unstable = answer_from_instability(f);
   if (unstable && (unstable->is == verdict::no || !has_floor)) return unstable;
   const std::string stalls = f.stalls ? stalls_text(*f.stalls) : "";
   const objective& goal = f.objectives.at(c.floor_objective);
@@ -327,6 +327,10 @@ std::optional<answer> why_unconfirmed(const findings& f) {
                   followed_by(fmt::format("No rate meets the objective: {}.", floor), stalls),
                   "More servers or keys would not help. Relax the objective, or remove the stalls "
                   "or the latency of the server and the network."};
+  }
+  if (const std::string failures = failures_text(f.search); !failures.empty()) {
+    return answer{verdict::unknown, "unsteady", "No rate was confirmed. " + failures,
+                  "Find the cause with lockmark run, which shows the errors and refusals."};
   }
   if (f.stalls) {
     return answer{verdict::unknown, "unsteady", "No rate was confirmed. " + stalls,

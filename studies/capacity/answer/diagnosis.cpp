@@ -14,7 +14,7 @@ answer slowdown_answer(const slowdown& s) {
   const std::string growth =
       fmt::format("During the search, an acquire that did not queue went from {} to {}",
                   seconds_text(s.service.first_s), seconds_text(s.service.last_s));
-  if (!s.outlasts_run()) {
+  if (!s.outlasts_run) {
     return {verdict::unknown, "slowdown",
             fmt::format("The lock gets slower the longer it runs, so no rate was confirmed. {}, "
                         "but a new run was about as fast as the first.",
@@ -89,6 +89,21 @@ std::string stalls_text(const stall_pattern& stalls) {
     return fmt::format("The lock stalled once, and granted nothing for {}.", length);
   return fmt::format("The lock stalled {} times, and granted nothing for about {} each time.",
                      stalls.count, length);
+}
+
+std::string failures_text(const search_findings& search) {
+  constexpr double fewest_failures = 10;
+  double attempts = 0;
+  double failed = 0;
+  for (const probed& step : search.probes) {
+    if (step.found.overloaded || step.found.dropped > 0) continue;
+    const auto own = static_cast<double>(step.found.objectives.front().late.attempts);
+    attempts += own;
+    failed += own * (1 - step.found.granted_share);
+  }
+  if (failed < std::max(fewest_failures, (1 - enough_granted) * attempts)) return "";
+  return fmt::format("Even without an overload, {} of the requests failed or were refused.",
+                     percent_text(failed / attempts));
 }
 
 std::optional<answer> answer_from_instability(const findings& f) {

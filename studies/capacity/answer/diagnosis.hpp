@@ -14,6 +14,8 @@ std::string process_test_text(const full_load& full);
 std::string process_fix(const full_load& full, double wanted_per_s);
 
 std::string stalls_text(const stall_pattern& stalls);
+// Empty unless so many requests failed in the steps without an overload that no rate could pass.
+std::string failures_text(const search_findings& search);
 
 // Why no rate was confirmed, if the server gets slower or stalls periodically.
 std::optional<answer> answer_from_instability(const findings& f);

@@ -20,7 +20,9 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::uint64_t largest_backlog = 1'000'000;
-constexpr double shortest_search_s = 4;
+// A search takes this long even if the budget is used up, because it would miss most stalls.
+constexpr double shortest_search_s = 12;
+constexpr double shortest_server_search_s = 5;
 
 // A block that offered less than its rate proves nothing about that rate.
 bool was_delivered(const std::vector<const probed*>& blocks) {
@@ -68,6 +70,17 @@ void discount_floor_of_keys(const findings& f, search_findings& search) {
   search.conclusion->ending = search_ending::too_few_attempts;
   search.conclusion->needed_budget_s =
       budget_per_confirmation * static_cast<double>(search.conclusion->attempts_needed) / key_limit;
+}
+
+// One stall lowers the throughput of a short run, but not its median.
+bool is_slower(const observation& later, const observation& first) {
+  constexpr double clearly = 1.25;
+  const stats::quantile_estimate& from = first.quantiles.back();
+  const stats::quantile_estimate& to = later.quantiles.back();
+  const bool has_slower_median =
+      static_cast<double>(to.value.value_ns) >= 1.15 * static_cast<double>(from.value.value_ns);
+  return clearly * later.granted_per_s < first.granted_per_s &&
+         (has_slower_median || !from.supported || !to.supported);
 }
 
 std::string first_answer(const probed& last, bool has_met) {
@@ -201,8 +214,9 @@ void study::look_for_instability() {
   const slowdown seen{.service = *growth,
                       .before_per_s = found_.base->server_per_s.value,
                       .after_per_s = again.granted_per_s,
-                      .run = again.run};
-  if (seen.outlasts_run() || growth->is_steady) {
+                      .run = again.run,
+                      .outlasts_run = is_slower(again, apart_)};
+  if (seen.outlasts_run || growth->is_steady) {
     found_.slows_down = seen;
     if (c.confirmed_per_s) c.ending = search_ending::unsteady;
     c.confirmed_per_s.reset();
@@ -221,8 +235,8 @@ void study::find_server_rate() {
        job_.keys.keys >= keys_without_contention)) {
     return;
   }
-  const double least_s =
-      to_seconds(calibration_length() + job_.warmup) + (2 * run_overhead_s_) + shortest_search_s;
+  const double least_s = to_seconds(calibration_length() + job_.warmup) + (2 * run_overhead_s_) +
+                         shortest_server_search_s;
   if (left_s() < least_s) {
     found_.notes.emplace_back(
         "There was no time to measure the server without contention. Use a longer --budget.");
@@ -261,12 +275,13 @@ config::job study::search_job(const config::job& like, double rate_per_s, double
 void study::search(const config::job& like, double guess_per_s, search_limits limits,
                    const std::function<double(bool)>& kept_s, search_findings& to) {
   const double most_s = limits.budget_s;
+  const double least_s = &to == &found_.search ? shortest_search_s : shortest_server_search_s;
   const auto budget_s = [&](double spent_s, bool may_miss_wanted) {
     const double available_s = spent_s + left_s() - kept_s(may_miss_wanted) - run_overhead_s_;
-    return std::min(most_s, std::max(shortest_search_s, available_s));
+    return std::min(most_s, std::max(least_s, available_s));
   };
   limits.budget_s = budget_s(0, true);
-  if (left_s() < shortest_search_s + run_overhead_s_) {
+  if (left_s() < least_s + run_overhead_s_) {
     say(fmt::format("This takes longer than planned, because each run needs {} to start and end.",
                     time_text(run_overhead_s_)));
   }

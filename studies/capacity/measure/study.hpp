@@ -87,7 +87,7 @@ class study {
   config::job calibration_job() const;
   observation run_at_full_load(const config::job& like, std::uint64_t clients);
   observation saturate(config::job& job, client_range range, full_load& to);
-  std::optional<process_test> try_more_processes(const config::job& like, const observation& full);
+  std::optional<process_test> try_more_processes(const config::job& like, observation& full);
   observation run_without_contention(const std::string& title);
   bool measure_basics();
   std::optional<search_conclusion> find_hopeless(const observation& lone) const;
@@ -129,6 +129,7 @@ class study {
   listener grown_;
   findings& found_;
   observation crowded_;  // the job at full load
+  observation apart_;    // the first run without contention
   double lone_per_s_ = 0;
   double total_s_;
   double left_after_calibration_s_ = 0;

@@ -87,9 +87,9 @@ observation study::run_at_full_load(const config::job& like, std::uint64_t clien
 }
 
 // An external client has a process for each instance, and each process may have a limit of its own,
-// such as a pool or an interpreter lock. More processes then raise the throughput.
-std::optional<process_test> study::try_more_processes(const config::job& like,
-                                                      const observation& full) {
+// such as a pool or an interpreter lock. More processes then raise the throughput. So does a server
+// that was still warming up, which is why a gain is checked by repeating the run `full`.
+std::optional<process_test> study::try_more_processes(const config::job& like, observation& full) {
   using enum process_test::result;
   constexpr double clear_gain = 1.3;
   if (!found_.what.is_external || full.server_was_saturated || full.bottleneck == "hot_key")
@@ -103,11 +103,15 @@ std::optional<process_test> study::try_more_processes(const config::job& like,
   try {
     const observation more = run_at_full_load(doubled, (like.clients + 1) / 2);
     test.doubled_per_s = more.granted_per_s;
+    if (more.granted_per_s >= worthwhile_gain * full.granted_per_s) {
+      observation again = run_at_full_load(like, like.clients);
+      if (again.granted_per_s > full.granted_per_s) full = std::move(again);
+    }
     const double gain = more.granted_per_s / full.granted_per_s;
     if (gain >= clear_gain) {
       test.shows = client_limits;
     } else if (!more.lacked_cores) {
-      test.shows = gain < worthwhile_gain ? server_limits : unclear;
+      test.shows = gain < worthwhile_gain && gain > 1 / clear_gain ? server_limits : unclear;
     }
   } catch (const usage_error& refusal) {
     found_.notes.push_back(
@@ -163,12 +167,12 @@ observation study::saturate(config::job& job, client_range range, full_load& to)
     if (gained || lacks_headroom) job.clients = clients;
     if (gained) best = std::move(more);
   }
+  to.more_processes = try_more_processes(job, *best);
   to.per_s = granted_figure(*best);
   to.bottleneck = best->bottleneck;
   to.advice = best->advice;
   to.server_was_saturated = best->server_was_saturated;
   to.clients = job.clients_in_all();
-  to.more_processes = try_more_processes(job, *best);
   if (to.refused_clients > 0) {
     found_.notes.push_back(fmt::format("The search used {} clients, because more were refused: {}.",
                                        to.clients, to.refusal));
@@ -180,7 +184,7 @@ observation study::saturate(config::job& job, client_range range, full_load& to)
 bool study::measure_basics() {
   if (found_.trace) approximate_trace(job_, found_);
   // This run comes first, because it also warms up the server.
-  const observation apart = run_without_contention("one key per client");
+  apart_ = run_without_contention("one key per client");
 
   config::job lone = calibration_job();
   lone.keys = with_fewer_keys(lone.keys, 1);
@@ -203,9 +207,9 @@ bool study::measure_basics() {
 
   basics b = basics_of(crowded_, wait.value);
   b.lone_wait = figure_of(wait, alone.run);
-  b.server_per_s = granted_figure(apart);
-  b.server_run_is_valid = apart.valid && apart.bottleneck != "load_generator";
-  b.own_commands = apart.commands_per_grant;
+  b.server_per_s = granted_figure(apart_);
+  b.server_run_is_valid = apart_.valid && apart_.bottleneck != "load_generator";
+  b.own_commands = apart_.commands_per_grant;
   const auto keys = equal_keys(job_.keys, job_.clients_in_all());
   if (keys && b.service.value > 0 && !found_.what.optimistic && found_.what.holders == 1) {
     b.bound_per_s = figure{.value = *keys / b.service.value,

@@ -109,6 +109,17 @@ TEST_F(a_slow_server, is_the_limit_if_more_processes_gain_nothing) {
   EXPECT_THAT(ask(500), AllOf(StartsWith("UNKNOWN external_client"), HasSubstr("--agents")));
 }
 
+TEST_F(a_slow_server, that_warms_up_is_not_mistaken_for_a_limit_of_the_client) {
+  simulation_.slow_runs = 3;
+  EXPECT_THAT(ask(500), StartsWith("NO server"));
+}
+
+TEST_F(a_slow_server, gets_a_real_search_even_if_starting_used_up_the_budget) {
+  simulation_.overhead_s = 10;
+  simulation_.stalls = {.every_s = 8, .length_s = 0.5, .is_regular = true};
+  EXPECT_THAT(ask(100, 1, 40s), testing::Not(StartsWith("YES")));
+}
+
 TEST_F(a_slow_server, is_not_blamed_for_a_limit_of_each_process) {
   simulation_.process_per_s = 25;
   EXPECT_THAT(ask(150), AllOf(StartsWith("NO external_client"), HasSubstr("load.instances=8")));

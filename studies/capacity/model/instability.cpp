@@ -22,6 +22,13 @@ double rising_share(const std::vector<const probed*>& values) {
   return rising / pairs;
 }
 
+// Latency can also rise with the load, so this compares the steps at the rate of one of them.
+bool rises_at_rate_of(const probed& one, std::vector<const probed*> steps) {
+  std::erase_if(steps, [&](const probed* s) { return s->what.rate_per_s != one.what.rate_per_s; });
+  return steps.size() >= 3 && rising_share(steps) >= 0.8 &&
+         steps.back()->service_s >= 1.08 * steps.front()->service_s;
+}
+
 struct stall_at_rate : stall {
   double rate_per_s = 0;
 };
@@ -76,13 +83,13 @@ std::optional<service_growth> find_service_growth(std::span<const probed> steps)
   const probed& last = *std::ranges::min(std::span(timed).last(third), {}, &probed::service_s);
   const double factor = last.service_s / first.service_s;
   const bool is_notable = last.service_s - first.service_s >= least_added_s;
-  if (factor < (is_notable ? 1.1 : 2)) return std::nullopt;
-  const auto rate_of = [](const probed* step) { return step->what.rate_per_s; };
-  const bool had_room = rate_of(&last) < rate_of(std::ranges::max(timed, {}, rate_of));
+  if (!is_notable && factor < 2) return std::nullopt;
+  const bool is_not_the_load =
+      last.what.rate_per_s <= 1.1 * first.what.rate_per_s || rises_at_rate_of(last, timed);
   return service_growth{
       .first_s = first.service_s,
       .last_s = last.service_s,
-      .is_steady = is_notable && had_room && factor >= 1.5 && rising_share(timed) >= 0.85};
+      .is_steady = is_notable && is_not_the_load && factor >= 1.5 && rising_share(timed) >= 0.85};
 }
 
 std::optional<stall_pattern> find_stalls(std::span<const probed> steps, double shortest_s) {

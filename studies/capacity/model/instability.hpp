@@ -16,7 +16,7 @@ namespace lockmark::capacity {
 struct service_growth {
   double first_s = 0;
   double last_s = 0;
-  // It rose by half, in nearly every step, and not just with the rate.
+  // It rose by half, in nearly every step, and also without a rise in the rate.
   bool is_steady = false;
 };
 
@@ -29,9 +29,7 @@ struct slowdown {
   double before_per_s = 0;
   double after_per_s = 0;
   std::string run;
-
-  // Whether a new run, with new processes and new data, is slower too.
-  bool outlasts_run() const { return after_per_s < 0.8 * before_per_s; }
+  bool outlasts_run = false;  // that run, with new processes and new data, was slower too
 };
 
 struct stall_pattern {

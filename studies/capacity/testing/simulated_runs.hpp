@@ -38,6 +38,7 @@ struct simulated_runs {
   double process_per_s = HUGE_VAL;  // the limit of each instance
   double growth_per_grant_s = 0;    // of the service time, during a search
   bool growth_outlasts_run = true;
+  int slow_runs = 0;  // the first runs, in which the server has half its speed
   bool lacks_cores = false;
   double overhead_s = 1;  // of each run
   double elapsed_s = 0;
@@ -82,7 +83,8 @@ struct simulated_runs {
   double saturated_per_s(const config::job& job) const {
     const auto busy = static_cast<double>(
         std::min(job.clients_in_all(), std::max<std::uint64_t>(1, job.keys.keys)));
-    return std::min({server_per_s, process_per_s * static_cast<double>(job.instances),
+    return std::min({server_per_s / (runs <= slow_runs ? 2 : 1),
+                     process_per_s * static_cast<double>(job.instances),
                      busy / (hold_s + capacity::handoff_s)});
   }
 
@@ -117,7 +119,7 @@ struct simulated_runs {
     double work_s = 0;
     for (double t = 0, gap = 0; t < length_s; t += gap = random.exponential(1 / rate)) {
       work_s = open ? std::max(0.0, work_s - gap) : 0;
-      const double wait_s = std::max(work_s, lone_s);
+      const double wait_s = std::max(work_s, lone_s * slowed_by_);
       work_s += hold_s + handoff_s;
       all.record(static_cast<std::int64_t>(wait_s * 1e9));
       const auto part = std::min(parts - 1, static_cast<std::size_t>(t / part_s));

@@ -53,7 +53,7 @@ TEST(with_bounded_percentiles, turns_a_missing_percentile_into_a_lower_bound) {
     percentile["supported"] = percentile["q"] == 0.5;
     percentile["value_ns"] = 20'000'000;
   }
-  const std::vector metrics{*metric_named("acquire_p50"), *metric_named("acquire_p99")};
+  const std::vector metrics{metric{.name = "acquire_p50"}, metric{.name = "acquire_p99"}};
   EXPECT_THROW(block_of(metrics, run, "the candidate"), usage_error);
   const block b = block_of(metrics, with_bounded_percentiles(run), "the candidate");
   EXPECT_THAT(b.values, testing::ElementsAre(2e7, 2e7));
