@@ -169,9 +169,16 @@ bool slow_blocks::is_balanced(bool is_final) const {
   return static_cast<double>(of_candidate) <= of_baseline + (is_final ? chance : 0);
 }
 
+// One side of a pair is also far slower if the other was unusually fast. A slow block must
+// therefore be slower than the other side's median too.
 slow_blocks count_slow_blocks(const metric& m, std::size_t index, const samples& all) {
   if (!all.is_paired) return count_against_stored(m, index, all);
   const double limit = std::log(counted_factor(m));
+  const double usual_baseline = stats::median(values_of(all.baseline, index));
+  const double usual_candidate = stats::median(values_of(all.candidate, index));
+  const auto is_slower_than = [&](double usual, const block& b) {
+    return worsening(m, usual, b.values[index]) > limit / 2;
+  };
   slow_blocks slow;
   for (std::size_t r = 0; r < all.candidate.size(); ++r) {
     const std::size_t before = slow.of_candidate;
@@ -179,10 +186,10 @@ slow_blocks count_slow_blocks(const metric& m, std::size_t index, const samples&
     for (std::size_t i = 0; i < all.candidate[r].size(); ++i) {
       const difference d = difference_of(m, index, all.baseline[r][i], all.candidate[r][i]);
       if (d.value > limit) {
-        ++slow.of_candidate;
+        slow.of_candidate += is_slower_than(usual_baseline, all.candidate[r][i]) ? 1 : 0;
         excess += d.may_be_lower ? 0 : 1;
       } else if (d.value < -limit) {
-        slow.of_baseline += 1;
+        slow.of_baseline += is_slower_than(usual_candidate, all.baseline[r][i]) ? 1 : 0;
         excess -= 1;
       }
     }

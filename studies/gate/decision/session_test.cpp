@@ -99,6 +99,23 @@ TEST(gate_large_effect, cannot_rest_on_a_bound_or_on_few_stored_runs) {
   EXPECT_EQ(s.run(random).pairs, 5U);
 }
 
+TEST(gate_power, waits_for_a_slow_block_of_the_candidate_but_not_for_a_fast_one_of_the_baseline) {
+  const auto pairs_with = [](block pair::* side, double factor) {
+    random_source random(1);
+    simulation s = whole_gate(0.01, 0.2);
+    std::erase_if(s.metrics, [](const metric& m) { return typical_name(m.name) != "throughput"; });
+    session of(s.metrics);
+    while (of.wants_more()) {
+      pair p = s.one_pair(random);
+      for (double& value : (p.*side).values) value *= of.pairs() == 5 ? factor : 1;
+      of.add(p);
+    }
+    return of.pairs();
+  };
+  EXPECT_EQ(pairs_with(&pair::baseline, 2), 40U);
+  EXPECT_EQ(pairs_with(&pair::candidate, 0.5), 80U);
+}
+
 TEST(gate_power, takes_fewer_pairs_if_it_should_be_quick) {
   random_source random(1);
   simulation s = whole_gate(0.01, 0.2);
