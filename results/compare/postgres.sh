@@ -2,7 +2,7 @@
 # Usage: results/compare/postgres.sh
 #
 # Compares the throughput and CPU time of lockmark and pgbench on a local PostgreSQL server. Takes
-# about 12 minutes and prints a Markdown report. See results/compare/postgres.md for the method and
+# about 12 minutes and prints a Markdown report. See results/compare/sql.md for the method and
 # published results.
 #
 # Environment variables:
