@@ -166,7 +166,7 @@ TEST(capacity, says_yes_for_one_target_although_another_is_unreachable) {
   EXPECT_EQ(studies.at(0).at("answer").at("verdict"), "UNKNOWN");
   EXPECT_EQ(studies.at(1).at("answer").at("verdict"), "YES") << e.err;
   EXPECT_THAT(studies.at(1).at("plan").dump(), HasSubstr(R"("lease_s":21.0)"));
-  EXPECT_THAT(studies.at(1).at("notes").dump(), HasSubstr("Mutual exclusion was not tested"));
+  EXPECT_THAT(studies.at(1).at("lock_checks").dump(), HasSubstr("mutual exclusion was not tested"));
   // Only the row that failed is tried again.
   const ended resumed = run(dir.path(), {"capacity", "--resume", dir / "out"}, 60s);
   EXPECT_EQ(resumed.status, 2) << resumed.err;
