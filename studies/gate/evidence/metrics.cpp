@@ -75,6 +75,14 @@ optional_number read(std::string_view metric, const report::recorded_run& whole,
   return std::isfinite(least) ? optional_number(std::max(least, *r.value)) : std::nullopt;
 }
 
+// A count of zero in the first pair means that the metric does not apply. Later it is a value, such
+// as that of a client that kept its lock, and half an event stands in for it.
+optional_number zero_count(const metric& m, const report::recorded_run& run, double grants) {
+  const report::figure& f = figure_of(m.name);
+  if (!f.gate.counted || report::read_figure(f, run.content).value != 0.0) return std::nullopt;
+  return 0.5 / std::max(1.0, grants);
+}
+
 bool is_slow_pipe(const json& reason) {
   return reason.at("id") == "long_pipe";
 }
@@ -243,7 +251,8 @@ block block_of(const std::vector<metric>& metrics, const report::recorded_run& r
   b.seconds = std::max(1e-9, about.at("window_s").get<double>());
   b.grants = number(report::look(run.content, {"cost_per_acquire", "grants"})).value_or(0);
   for (const metric& m : metrics) {
-    const auto found = value_of(m.name, run, who);
+    optional_number found = value_of(m.name, run, who);
+    if (!found) found = zero_count(m, run, b.grants);
     if (!found) {
       throw usage_error(
           "cannot compare {}, because {} did not report it in run {}; omit this metric (--metrics)",

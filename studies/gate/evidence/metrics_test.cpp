@@ -63,6 +63,16 @@ TEST(gate_metrics, that_the_run_lacks_are_left_out_unless_asked_for) {
               HasSubstr("--metrics: the baseline did not report handoff_p50"));
 }
 
+TEST(gate_metrics, keep_a_count_that_drops_to_zero_in_a_later_block) {
+  const std::vector counted{*metric_named("server_commands_per_acquire")};
+  auto run = sample();
+  run.content["cost_per_acquire"].update({{"grants", 4}, {"server_commands_per_grant", 0}});
+  EXPECT_THAT(measured_by(counted, false, run, "the baseline"), testing::IsEmpty());
+  EXPECT_THAT(block_of(counted, run, "the candidate").values, testing::ElementsAre(0.125));
+  run.content["cost_per_acquire"]["server_commands_per_grant"] = nullptr;
+  EXPECT_THROW(block_of(counted, run, "the candidate"), usage_error);
+}
+
 TEST(gate_metrics, need_enough_attempts) {
   auto run = sample();
   for (auto& entry : run.content["quantiles"]["response"]["quantiles"]) {
