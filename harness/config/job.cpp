@@ -372,7 +372,8 @@ option_table<job> run_control_keys() {
             "how long to wait for an overdue server reply before recording the attempt as in "
             "doubt (outcome unknown)"),
     declare("give_up_after", &job::give_up_after, "5s", {1ms, 24h},
-            "end the run if no attempt has reached a server for this long"),
+            "end the run if no attempt has reached a server for this long; a client's login may "
+            "take as long, but at least 5 s"),
     declare("floor", &job::floor, "500ms", {0s, 1h},
             "how long lockmark measures its own overhead with an in-memory lock before the run; "
             "0s skips this step"),

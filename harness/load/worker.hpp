@@ -5,6 +5,7 @@
 // the run.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <exception>
@@ -36,7 +37,7 @@ struct worker_setup {
   // How long after its deadline a client's call counts as a defect of the driver.
   duration stuck_after = std::chrono::seconds{10};
   // Time for a server to answer each connection.
-  duration login_within = std::chrono::seconds{5};
+  duration login_within = std::max<duration>(std::chrono::seconds{5}, job.give_up_after);
   bool leaves_data = false;  // see lock_kind
   bool has_steps = false;    // see workload_kind
   // The number of unread events that all worker threads may keep together.

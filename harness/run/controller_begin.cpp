@@ -139,7 +139,8 @@ task<void> run_controller::open() {
   tick_at_ = loop_.now();
   const time_point since = tick_at_;
   awake_time without_login(since);
-  const duration login_within = first_contact_within + time_to_start(setup_) + calls_.patience();
+  const duration login_within = std::max<duration>(first_contact_within, job_.give_up_after) +
+                                time_to_start(setup_) + calls_.patience();
   for (std::int64_t connected = 0; !pool_.all_ready();) {
     if (interrupts() > 0) co_return;  // a measurement without a window reports it
     if (const auto why = pool_.failure()) throw_with_count(why, loop_.now() - since);

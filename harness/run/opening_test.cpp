@@ -98,8 +98,8 @@ struct opening : testing::Test {
     const lock_kind kind = memory::kinds().front();
     const config::job job = config::parse_job(
         fmt::format("load: {{loop: closed, instances: {}, clients: {}}}\nkeys: one\nhold: 10ms\n"
-                    "wait: 1s\nwarmup: 0s\nstop: {{duration: 1s, samples: 0}}\n",
-                    instances, clients),
+                    "wait: 1s\nwarmup: 0s\nstop: {{duration: 1s, samples: 0}}\n{}",
+                    instances, clients, settings),
         "test.yaml");
     slow_driver behind(kind.make({"memory:", {"test", {"k0"}}, {}}), door);
     const workload_kind workload = workloads::mutex();
@@ -125,6 +125,7 @@ struct opening : testing::Test {
     return {};
   }
 
+  std::string settings;  // more lines of the job
   slow_door door;
   simulated_clock clock;
   time_point started = clock.now();
@@ -156,6 +157,13 @@ TEST_F(opening, gives_each_session_its_own_time) {
   ASSERT_EQ(door.allowed.size(), 480U);
   EXPECT_EQ(*std::ranges::min_element(door.allowed), 5s);
   EXPECT_GT(began, 40s);
+}
+
+TEST_F(opening, waits_for_a_login_as_long_as_the_job_waits_for_a_server) {
+  settings = "give_up_after: 30s\n";
+  door.takes = 25s;
+  EXPECT_EQ(run(1, 1), "");
+  EXPECT_EQ(door.each_allowed, 30s);
 }
 
 // The same holds for closing.
