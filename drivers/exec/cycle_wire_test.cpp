@@ -90,6 +90,15 @@ TEST(cycle_reports, carry_tokens_and_exceptions) {
   EXPECT_EQ(report->events[1].thrown.trace, "a\nb");
 }
 
+// A parser that takes quadratic time would need many minutes.
+TEST(cycle_reports, may_have_as_many_refusals_as_a_batch_has_cycles) {
+  std::string line = R"({"id":1,"until":5,"events":[)";
+  for (int i = 0; i < 50'000; ++i) line += R"(0,0,1,1,2,0,2,{"outcome":"refused","why":"busy"},)";
+  const auto report = read_line(line + "3,0,3,0]}");
+  ASSERT_TRUE(report);
+  EXPECT_EQ(report->events.size(), 100'001U);
+}
+
 TEST(cycle_reports, may_have_whole_failed_and_skipped_cycles) {
   EXPECT_EQ(problem_in("0,0,1000000,1, 1,0,1000001,0, 4,0,1000001,0, 5,0,1000002,0, 6,7,5,2"), "");
   EXPECT_EQ(problem_in(R"(0,1,2000000,2, 2,1,2000001,{"outcome":"refused","why":"busy"},

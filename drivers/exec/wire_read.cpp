@@ -8,6 +8,7 @@
 
 #include "drivers/exec/plain_report.hpp"
 #include "drivers/exec/wire.hpp"
+#include "harness/base/json_depth.hpp"
 
 namespace lockmark::exec {
 namespace {
@@ -258,15 +259,8 @@ answer read_message(const json& j) {
 }
 
 json parse_shallow(std::string_view line) {
-  bool too_deep = false;
-  const auto limit = [&too_deep](int depth, json::parse_event_t event, const json&) {
-    const bool opens =
-        event == json::parse_event_t::object_start || event == json::parse_event_t::array_start;
-    if (opens && depth >= deepest_value) too_deep = true;
-    return !too_deep;
-  };
-  json j = json::parse(line, limit, false);
-  if (too_deep) throw wrong_line{"the JSON is nested too deeply"};
+  if (is_nested_deeper(line, deepest_value)) throw wrong_line{"the JSON is nested too deeply"};
+  json j = json::parse(line, nullptr, false);
   if (j.is_discarded()) throw wrong_line{"the line is not valid JSON"};
   return j;
 }

@@ -4,6 +4,7 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
+#include "harness/base/json_depth.hpp"
 #include "harness/report/escape.hpp"
 
 namespace lockmark::report {
@@ -13,6 +14,7 @@ namespace fs = std::filesystem;
 using json = nlohmann::ordered_json;
 
 constexpr std::string_view known_major = "1";
+constexpr int deepest_value = 64;
 
 std::string text_in(const fs::path& file) {
   std::error_code unknown;
@@ -20,20 +22,6 @@ std::string text_in(const fs::path& file) {
   throw usage_error(
       "{}: cannot be read; expected a run.json file or a run folder that contains one",
       file.string());
-}
-
-// Copying or printing a deeply nested value would overflow the stack.
-bool is_too_deep(std::string_view text) {
-  constexpr int deepest = 64;
-  int depth = 0;
-  bool is_in_string = false;
-  for (std::size_t i = 0; i < text.size() && depth <= deepest; ++i) {
-    const char c = text[i];
-    if (c == '\\') ++i;
-    if (c == '"') is_in_string = !is_in_string;
-    if (!is_in_string) depth += c == '[' || c == '{' ? 1 : c == ']' || c == '}' ? -1 : 0;
-  }
-  return depth > deepest;
 }
 
 json parse(std::string_view text, const std::string& file) {
@@ -45,7 +33,8 @@ json parse(std::string_view text, const std::string& file) {
   } catch (const json::out_of_range&) {
     throw usage_error("{}: contains a number that is too large", file);
   }
-  if (is_too_deep(text)) throw usage_error("{}: its JSON is nested too deeply", file);
+  if (is_nested_deeper(text, deepest_value))
+    throw usage_error("{}: its JSON is nested too deeply", file);
   return content;
 }
 

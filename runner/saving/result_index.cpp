@@ -4,6 +4,7 @@
 
 #include "harness/base/errors.hpp"
 #include "harness/base/input_file.hpp"
+#include "harness/base/json_depth.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -83,13 +84,11 @@ std::string index_text(const result_index& index) {
 }
 
 result_index parse_index(std::string_view text, const std::string& file) {
-  const auto limit_depth = [&file](int depth, index_json::parse_event_t, index_json&) {
-    if (depth > deepest_index_value) throw usage_error("{}: is nested too deeply", file);
-    return true;
-  };
+  if (is_nested_deeper(text, deepest_index_value))
+    throw usage_error("{}: is nested too deeply", file);
   result_index index;
   try {
-    const index_json saved = index_json::parse(text, limit_depth);
+    const index_json saved = index_json::parse(text);
     if (!saved.at("runs").is_array()) throw usage_error("{}: has no list of runs", file);
     for (const index_json& entry : saved.at("runs")) {
       index.runs.push_back(indexed_run_of(entry, file));
