@@ -352,7 +352,9 @@ std::optional<answer> answer_to(const findings& f) {
   const deployment d = size_deployment(f, *f.wanted_per_s);
   if (auto by_keys = answer_from_keys(f, d)) return by_keys;
   answer searched = answer_from_search(f, d);
-  if (searched.is != verdict::unknown) return searched;
+  if (searched.is == verdict::yes) return searched;
+  if (auto too_early = answer_from_warm_up(f.search)) return too_early;
+  if (searched.is == verdict::no) return searched;
   return answer_from_full_load(f, d).value_or(std::move(searched));
 }
 

@@ -106,6 +106,18 @@ std::string failures_text(const search_findings& search) {
                      percent_text(failed / attempts));
 }
 
+std::optional<answer> answer_from_warm_up(const search_findings& search) {
+  const std::optional<warm_up> found = find_warm_up(search.probes);
+  if (!found) return std::nullopt;
+  constexpr double with_pauses = 1.5;  // between the steps
+  return answer{verdict::unknown, "warm_up",
+                fmt::format("The lock was still warming up, so the search did not find its limit. "
+                            "An acquire that did not queue went from {} to {}.",
+                            seconds_text(found->cold_s), seconds_text(found->warm_s)),
+                fmt::format("Use --set warmup={:.0f}s, and add that time to --budget.",
+                            5 * std::ceil(with_pauses * found->length_s / 5))};
+}
+
 std::optional<answer> answer_from_instability(const findings& f) {
   if (f.slows_down) return slowdown_answer(*f.slows_down);
   if (!f.stalls || !f.stalls->period_s) return std::nullopt;

@@ -17,6 +17,9 @@ std::string stalls_text(const stall_pattern& stalls);
 // Empty unless so many requests failed in the steps without an overload that no rate could pass.
 std::string failures_text(const search_findings& search);
 
+// Nothing unless the lock got much faster during the search.
+std::optional<answer> answer_from_warm_up(const search_findings& search);
+
 // Why no rate was confirmed, if the server gets slower or stalls periodically.
 std::optional<answer> answer_from_instability(const findings& f);
 

@@ -206,6 +206,9 @@ void study::look_for_instability() {
   if (found_.stalls && found_.stalls->period_s && search.confirmed_per_s()) {
     found_.notes.push_back(stalls_text(*found_.stalls));
   }
+  if (const auto too_early = answer_from_warm_up(search); too_early && !found_.wanted_per_s) {
+    found_.notes.push_back(too_early->reason + " " + too_early->fix);
+  }
   const std::optional<service_growth> growth = find_service_growth(search.probes);
   if (!growth || !found_.base || !search.conclusion) return;
   // Nothing counts as confirmed if the study is interrupted during this run.

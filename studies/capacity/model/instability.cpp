@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <set>
 #include <vector>
 
 #include "harness/stats/median.hpp"
@@ -22,11 +23,42 @@ double rising_share(const std::vector<const probed*>& values) {
   return rising / pairs;
 }
 
-// Latency can also rise with the load, so this compares the steps at the rate of one of them.
-bool rises_at_rate_of(const probed& one, std::vector<const probed*> steps) {
-  std::erase_if(steps, [&](const probed* s) { return s->what.rate_per_s != one.what.rate_per_s; });
-  return steps.size() >= 3 && rising_share(steps) >= 0.8 &&
-         steps.back()->service_s >= 1.08 * steps.front()->service_s;
+// The factor by which the service time rose among the steps at one rate. 1 if it did not rise
+// steadily, or if there were too few steps to tell.
+double rise_at(double rate_per_s, std::span<const probed> all) {
+  std::vector<const probed*> steps;
+  for (const probed& step : all) {
+    if (step.what.rate_per_s == rate_per_s && step.service_s > 0) steps.push_back(&step);
+  }
+  if (steps.size() < 3 || rising_share(steps) < 0.8) return 1;
+  return steps.back()->service_s / steps.front()->service_s;
+}
+
+// Latency can also rise with the load, so this compares only steps at equal rates. A small rise may
+// be chance, unless it occurs at the rate of the `last` step or at two rates.
+bool rises_at_equal_rates(std::span<const probed> steps, const probed& last) {
+  constexpr double small_rise = 1.08;
+  constexpr double large_rise = 1.5;
+  std::set<double> rising;
+  for (const probed& step : steps) {
+    const double rise = rise_at(step.what.rate_per_s, steps);
+    if (rise >= large_rise) return true;
+    if (rise >= small_rise) rising.insert(step.what.rate_per_s);
+  }
+  return rising.size() >= 2 || rising.contains(last.what.rate_per_s);
+}
+
+// A step that missed an objective may have had a queue all along.
+std::vector<const probed*> steps_without_queue(std::span<const probed> steps) {
+  std::vector<const probed*> timed;
+  for (const probed& step : steps) {
+    if (step.service_s > 0 && lies_within(step.found)) timed.push_back(&step);
+  }
+  return timed;
+}
+
+double rate_of(const probed* step) {
+  return step->what.rate_per_s;
 }
 
 struct stall_at_rate : stall {
@@ -73,10 +105,7 @@ std::optional<double> period_of(const std::vector<stall_at_rate>& stalls) {
 std::optional<service_growth> find_service_growth(std::span<const probed> steps) {
   constexpr std::size_t fewest_steps = 6;
   constexpr double least_added_s = 0.0003;
-  std::vector<const probed*> timed;
-  for (const probed& step : steps) {
-    if (step.service_s > 0 && lies_within(step.found)) timed.push_back(&step);
-  }
+  const std::vector<const probed*> timed = steps_without_queue(steps);
   if (timed.size() < fewest_steps) return std::nullopt;
   const std::size_t third = timed.size() / 3;
   const probed& first = *std::ranges::min(std::span(timed).first(third), {}, &probed::service_s);
@@ -85,11 +114,33 @@ std::optional<service_growth> find_service_growth(std::span<const probed> steps)
   const bool is_notable = last.service_s - first.service_s >= least_added_s;
   if (!is_notable && factor < 2) return std::nullopt;
   const bool is_not_the_load =
-      last.what.rate_per_s <= 1.1 * first.what.rate_per_s || rises_at_rate_of(last, timed);
+      last.what.rate_per_s <= 1.1 * first.what.rate_per_s || rises_at_equal_rates(steps, last);
   return service_growth{
       .first_s = first.service_s,
       .last_s = last.service_s,
       .is_steady = is_notable && is_not_the_load && factor >= 1.5 && rising_share(timed) >= 0.85};
+}
+
+// The last two steps show the final speed. A warm-up is a series of at least two much slower steps
+// at the start, with no such step after it.
+std::optional<warm_up> find_warm_up(std::span<const probed> steps) {
+  constexpr double least_added_s = 0.001;
+  const std::vector<const probed*> timed = steps_without_queue(steps);
+  if (timed.size() < 4) return std::nullopt;
+  const double warm_s = std::max(timed.back()->service_s, timed[timed.size() - 2]->service_s);
+  const auto is_cold = [warm_s](const probed* step) {
+    return step->service_s >= (2 * warm_s) + least_added_s;
+  };
+  const std::span cold(timed.begin(), std::ranges::find_if_not(timed, is_cold));
+  const std::span warm = std::span(timed).subspan(cold.size());
+  if (cold.size() < 2 || std::ranges::any_of(warm, is_cold)) return std::nullopt;
+  // A server that batches requests can be faster at a higher rate.
+  const double highest_cold_per_s = rate_of(std::ranges::max(cold, {}, rate_of));
+  if (rate_of(std::ranges::min(warm, {}, rate_of)) > 2 * highest_cold_per_s) return std::nullopt;
+  warm_up found{.cold_s = cold.front()->service_s, .warm_s = warm_s};
+  for (const probed& step : std::span(steps.data(), warm.front()))
+    found.length_s += step.what.length_s;
+  return found;
 }
 
 std::optional<stall_pattern> find_stalls(std::span<const probed> steps, double shortest_s) {

@@ -1,5 +1,5 @@
-// Finds two reasons why a search confirms no rate: a service time that grows, and stalls that
-// recur.
+// Finds changes during a search that make its steps incomparable: a service time that grows, one
+// that drops after a warm-up, and stalls that recur.
 #pragma once
 
 #include <cstddef>
@@ -31,6 +31,15 @@ struct slowdown {
   std::string run;
   bool outlasts_run = false;  // that run, with new processes and new data, was slower too
 };
+
+// The service times before and after the lock got much faster.
+struct warm_up {
+  double cold_s = 0;
+  double warm_s = 0;
+  double length_s = 0;  // of the steps before the first fast one
+};
+
+std::optional<warm_up> find_warm_up(std::span<const probed> steps);
 
 struct stall_pattern {
   std::size_t count = 0;

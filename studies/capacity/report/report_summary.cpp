@@ -20,6 +20,7 @@ std::string headroom_sentence(const json& trace) {
 
 // Before version 1.4, the interval started at the confirmed rate and there was no stated margin.
 std::string limit_sentence(const json& study) {
+  if (look(study, {"answer", "cause"}) == "warm_up") return "";
   const json& limit = look(study, {"limit_per_s"});
   const json& interval = limit.is_object() ? limit : look(study, {"highest_rate_per_s"});
   const std::string range = low_to_high(interval, as_rate_with_unit);
