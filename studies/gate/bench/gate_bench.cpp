@@ -192,6 +192,21 @@ std::string gate_bench::flaw_of(const report::recorded_run& run, const used_side
   return "";
 }
 
+// Both sides may have the same rare hang, so the candidate fails only once chance is ruled out, or
+// if no repetition of a block ends.
+bool gate_bench::fails_by_hangs(const report::recorded_run& hung) {
+  const gate::error_rates& errors = checks_.errors();
+  candidate_failed_ =
+      ++hangs_in_a_row_ == most_attempts ||
+      log_.blames_candidate_for_hangs(errors.baseline().calls, errors.candidate().calls);
+  if (candidate_failed_) {
+    spoiled_ = fmt::format(
+        "the candidate's run {}: the lock client hangs, although its server still replies",
+        hung.name);
+  }
+  return candidate_failed_;
+}
+
 // Whether the run leaves no point in repeating it. Sets spoiled_ if so.
 bool gate_bench::ends_session(const report::recorded_run& run, used_side& side) {
   const report::row summary = report::row_of(run);
@@ -208,11 +223,12 @@ bool gate_bench::ends_session(const report::recorded_run& run, used_side& side) 
     outcome_.provenance = run.content.at("provenance");
   }
   const bool is_no_lock = summary.stuck() || report::has_failed_probe(run);
-  const bool has_hung = is_candidate && gate::has_hung_client(run);
-  if (is_no_lock || has_hung || (is_candidate && summary.failed() && !flaw_of(run, side).empty())) {
-    spoiled_ = fmt::format("{}: {}", whose,
-                           has_hung ? report::shown(report::look(run.content, {"run", "why"}))
-                                    : report::verdict_sentence(run));
+  if (gate::has_hung_client(run) && !summary.failed() && !is_no_lock) {
+    log_.add_hang(is_candidate, run);
+    if (is_candidate) return fails_by_hangs(run);
+  }
+  if (is_no_lock || (is_candidate && summary.failed() && !flaw_of(run, side).empty())) {
+    spoiled_ = fmt::format("{}: {}", whose, report::verdict_sentence(run));
     candidate_failed_ = is_candidate;
     baseline_failed_ = !is_candidate;
     if (is_candidate)
@@ -270,6 +286,7 @@ std::optional<report::recorded_run> gate_bench::valid_run(used_side& side) {
   const nlohmann::ordered_json::json_pointer many_errors("/verdict/errors/many");
   const bool is_candidate = &side == &candidate_;
   std::uint64_t with_many_errors = 0;
+  hangs_in_a_row_ = 0;
   std::string flaw;
   std::optional<report::recorded_run> usable;
   for (std::uint64_t attempt = 0; attempt < most_attempts; ++attempt) {

@@ -73,6 +73,7 @@ class gate_bench {
   bool may_be_far_slower() const;
   report::recorded_run run_candidate(std::uint64_t attempt);
   std::optional<report::recorded_run> valid_run(used_side& side);
+  bool fails_by_hangs(const report::recorded_run& hung);
   bool ends_session(const report::recorded_run& run, used_side& side);
   void end_pair(const report::recorded_run& candidate);
   void tell(const std::vector<double>& baseline, const std::vector<double>& candidate);
@@ -90,7 +91,8 @@ class gate_bench {
 
   gate_plan plan_;
   runner& runner_;
-  bool replays_ = false;  // the current pair comes from the folder of --resume
+  std::uint64_t hangs_in_a_row_ = 0;  // among the attempts at the current block
+  bool replays_ = false;              // the current pair comes from the folder of --resume
   used_side baseline_;
   used_side candidate_;
   bool elsewhere_ = false;  // the stored runs are from another machine

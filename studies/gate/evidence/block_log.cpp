@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "harness/report/figures.hpp"
+#include "harness/report/formats.hpp"
 #include "studies/gate/evidence/metrics.hpp"
 #include "studies/gate/evidence/slow_candidate.hpp"
 
@@ -23,6 +25,28 @@ void block_log::add_discarded(bool of_candidate, const std::string& flaw, bool m
   ++side.count;
   if (may_be_the_lock) ++side.suspect;
   side.last_flaw = flaw;
+}
+
+void block_log::add_hang(bool of_candidate, const report::recorded_run& run) {
+  if (!of_candidate) {
+    baseline_has_hung_ = true;
+    return;
+  }
+  ++hangs_;
+  if (report::is_true(report::look(run.content, {"run", "complete"}))) return;
+  // Only the grants include the warm-up, in which the client may have hung.
+  const std::uint64_t grants =
+      report::count_of(report::look(run.content, {"cost_per_acquire", "grants"}));
+  calls_before_hangs_ += std::max(2 * grants, report::calls_of(run.content).all);
+}
+
+// If the sides were equal, each hang would strike a side in proportion to its calls.
+bool block_log::blames_candidate_for_hangs(std::uint64_t baseline_calls,
+                                           std::uint64_t candidate_calls) const {
+  constexpr double false_alarms = 0.001;
+  const auto own = static_cast<double>(candidate_calls + calls_before_hangs_ + 1);
+  const double share = own / (own + static_cast<double>(baseline_calls));
+  return !baseline_has_hung_ && std::pow(share, static_cast<double>(hangs_)) <= false_alarms;
 }
 
 void block_log::amend(conclusion& c) const {
@@ -51,6 +75,14 @@ void block_log::amend(conclusion& c) const {
     c.notes.push_back(fmt::format("{} of the {}'s blocks {} discarded and measured again ({})",
                                   side->count, side == &baseline ? "baseline" : "candidate",
                                   side->count == 1 ? "was" : "were", side->last_flaw));
+  }
+  if (hangs_ > 0 && !baseline_has_hung_ && c.how != decision::regression) {
+    c.how = decision::inconclusive;
+    c.reasons.push_back(
+        fmt::format("the candidate's client hung in {} of its blocks and the baseline's in none, "
+                    "which is too few to rule out chance",
+                    hangs_));
+    return;
   }
   const auto usual = static_cast<double>(baseline.suspect);
   const double chance =

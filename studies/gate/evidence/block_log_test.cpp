@@ -35,5 +35,28 @@ TEST(gate_block_log, does_not_let_repetitions_hide_a_failing_candidate) {
   EXPECT_EQ(amended(log).how, decision::pass);
 }
 
+report::recorded_run hung_after(int grants) {
+  return {"hung", {{"cost_per_acquire", {{"grants", grants}}}}};
+}
+
+TEST(gate_block_log, blames_a_hang_in_the_first_call_at_once) {
+  block_log log;
+  EXPECT_FALSE(log.blames_candidate_for_hangs(5000, 0));
+  log.add_hang(true, hung_after(0));
+  EXPECT_TRUE(log.blames_candidate_for_hangs(5000, 0));
+}
+
+TEST(gate_block_log, neither_blames_nor_passes_a_hang_that_may_be_chance) {
+  block_log log;
+  log.add_hang(true, hung_after(500));
+  EXPECT_FALSE(log.blames_candidate_for_hangs(60'000, 55'000));
+  EXPECT_EQ(amended(log).how, decision::inconclusive);
+  EXPECT_THAT(amended(log).reasons, testing::ElementsAre(testing::HasSubstr("hung in 1 of")));
+  for (int i = 0; i < 11; ++i) log.add_hang(true, hung_after(500));
+  EXPECT_TRUE(log.blames_candidate_for_hangs(60'000, 55'000));
+  log.add_hang(false, hung_after(500));
+  EXPECT_FALSE(log.blames_candidate_for_hangs(60'000, 55'000));
+}
+
 }  // namespace
 }  // namespace lockmark::gate

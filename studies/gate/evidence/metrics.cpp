@@ -296,7 +296,7 @@ bool was_only_stalled(const report::recorded_run& run) {
 }
 
 bool has_hung_client(const report::recorded_run& run) {
-  return report::look(run.content, {"run", "status"}) == "server_lost" &&
+  return report::look(run.content, {"run", "status"}) != "failed" &&
          report::look(run.content, {"verdict", "bottleneck", "kind"}) == "hang";
 }
 

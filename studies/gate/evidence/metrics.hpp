@@ -65,7 +65,7 @@ bool has_slow_pipe(const report::recorded_run& run);
 // True if only a stall of the host cut the load short, which a repetition can make up for.
 bool was_only_stalled(const report::recorded_run& run);
 
-// True if the run ended because its lock client stopped replying, although the server did not.
+// True if the run's lock client stopped replying, although the server did not.
 bool has_hung_client(const report::recorded_run& run);
 
 // True if lockmark or the machine slowed the run down: its timings are bounds.
