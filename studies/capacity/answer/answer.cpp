@@ -167,7 +167,7 @@ answer answer_within_confirmed_rate(const findings& f, const deployment& d, doub
   return {
       verdict::yes, "confirmed",
       fmt::format("It met the objective at {}. A search of {:.0f} s cannot rule out stalls that "
-                  "occur less often than every {:.0f} s.",
+                  "occur less often than every {:.0f} s, or a decline that takes minutes.",
                   per_second_text(confirmed), searched_s, searched_s / 3),
       ""};
 }

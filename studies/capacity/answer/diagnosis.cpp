@@ -17,10 +17,10 @@ answer slowdown_answer(const slowdown& s) {
   if (!s.outlasts_run) {
     return {verdict::unknown, "slowdown",
             fmt::format("The lock gets slower the longer it runs, so no rate was confirmed. {}, "
-                        "but a new run was about as fast as the first.",
+                        "but a new run had about the same throughput as the first.",
                         growth),
-            "Look for state that grows with each lock in the client's processes, or in the data "
-            "that a run removes when it ends."};
+            "Look for state that grows in the client's processes or in the run's data, and for a "
+            "server or network whose latency grows."};
   }
   return {verdict::unknown, "slowdown",
           fmt::format("The server gets slower over time, so no rate was confirmed. {}, and the "
@@ -109,13 +109,15 @@ std::string failures_text(const search_findings& search) {
 std::optional<answer> answer_from_warm_up(const search_findings& search) {
   const std::optional<warm_up> found = find_warm_up(search.probes);
   if (!found) return std::nullopt;
-  constexpr double with_pauses = 1.5;  // between the steps
+  // Longer by half, for the pauses between the steps.
+  const auto padded = [](double length_s) { return 5 * std::ceil(1.5 * length_s / 5); };
   return answer{verdict::unknown, "warm_up",
                 fmt::format("The lock was still warming up, so the search did not find its limit. "
                             "An acquire that did not queue went from {} to {}.",
                             seconds_text(found->cold_s), seconds_text(found->warm_s)),
-                fmt::format("Use --set warmup={:.0f}s, and add that time to --budget.",
-                            5 * std::ceil(with_pauses * found->length_s / 5))};
+                fmt::format("Use --set warmup={:.0f}s, or {:.0f}s if it warms up by the number of "
+                            "calls, and add that time to --budget.",
+                            padded(found->length_s), padded(found->length_by_grants_s))};
 }
 
 std::optional<answer> answer_from_instability(const findings& f) {

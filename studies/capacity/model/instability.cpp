@@ -138,8 +138,11 @@ std::optional<warm_up> find_warm_up(std::span<const probed> steps) {
   const double highest_cold_per_s = rate_of(std::ranges::max(cold, {}, rate_of));
   if (rate_of(std::ranges::min(warm, {}, rate_of)) > 2 * highest_cold_per_s) return std::nullopt;
   warm_up found{.cold_s = cold.front()->service_s, .warm_s = warm_s};
-  for (const probed& step : std::span(steps.data(), warm.front()))
+  const double lowest_per_s = rate_of(std::ranges::min(cold, {}, rate_of));
+  for (const probed& step : std::span(steps.data(), warm.front())) {
     found.length_s += step.what.length_s;
+    found.length_by_grants_s += step.what.length_s * step.granted_per_s / lowest_per_s;
+  }
   return found;
 }
 

@@ -36,7 +36,9 @@ struct slowdown {
 struct warm_up {
   double cold_s = 0;
   double warm_s = 0;
-  double length_s = 0;  // of the steps before the first fast one
+  double length_s = 0;  // of the steps up to the first fast one
+  // The time that as many grants take at the lowest of their rates, which is that of a warm-up.
+  double length_by_grants_s = 0;
 };
 
 std::optional<warm_up> find_warm_up(std::span<const probed> steps);

@@ -15,7 +15,7 @@ std::vector<probed> steps_of(const rates_and_times& measured) {
   std::vector<probed> steps;
   for (const auto& [rate, ms] : measured) {
     probed& step = steps.emplace_back();
-    step.what.rate_per_s = rate;
+    step.what.rate_per_s = step.granted_per_s = rate;
     step.what.length_s = 2;
     step.service_s = ms / 1000;
   }
@@ -70,6 +70,7 @@ TEST(warm_up, is_a_lasting_drop_that_the_rate_does_not_explain) {
       find_warm_up(steps_of({{96, 4.3}, {380, 4.3}, {784, 4.2}, {980, 0.17}, {784, 0.18}}))
           .value_or(warm_up{});
   EXPECT_EQ(found.length_s, 6);
+  EXPECT_DOUBLE_EQ(found.length_by_grants_s, 2 * (96 + 380 + 784) / 96.0);
   EXPECT_DOUBLE_EQ(found.warm_s, 0.00018);
   EXPECT_FALSE(find_warm_up(steps_of({{96, 0.4}, {380, 0.4}, {980, 0.17}, {500, 0.18}})));
   EXPECT_FALSE(find_warm_up(steps_of({{96, 40}, {190, 40}, {980, 2}, {784, 2}})));

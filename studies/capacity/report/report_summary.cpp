@@ -18,9 +18,13 @@ std::string headroom_sentence(const json& trace) {
       headroom < 1 ? " There is no headroom." : "");
 }
 
+bool was_warming_up(const json& study) {
+  return look(study, {"answer", "cause"}) == "warm_up";
+}
+
 // Before version 1.4, the interval started at the confirmed rate and there was no stated margin.
 std::string limit_sentence(const json& study) {
-  if (look(study, {"answer", "cause"}) == "warm_up") return "";
+  if (was_warming_up(study)) return "";
   const json& limit = look(study, {"limit_per_s"});
   const json& interval = limit.is_object() ? limit : look(study, {"highest_rate_per_s"});
   const std::string range = low_to_high(interval, as_rate_with_unit);
@@ -49,7 +53,7 @@ std::string budget_sentence(const json& conclusion) {
 std::vector<std::string> confirmed_sentences(const json& study) {
   const auto at = [&study](const char* name) -> const json& { return look(study, {name}); };
   const bool may_be_higher = is_true(at("nothing_failed")) || is_true(at("limited_by_harness")) ||
-                             is_true(at("generator_saturated"));
+                             is_true(at("generator_saturated")) || was_warming_up(study);
   std::vector<std::string> lines{fmt::format(
       "{} sustains {}{} with {}.", text_at(study, "name"), may_be_higher ? "at least " : "",
       as_rate_with_unit(look(study, {"highest_rate_per_s", "value"})),
