@@ -30,7 +30,7 @@ double rise_at(double rate_per_s, std::span<const probed> all) {
   for (const probed& step : all) {
     if (step.what.rate_per_s == rate_per_s && step.service_s > 0) steps.push_back(&step);
   }
-  if (steps.size() < 3 || rising_share(steps) < 0.8) return 1;
+  if (steps.size() < 3 || rising_share(steps) < 0.8) return 1.0;
   return steps.back()->service_s / steps.front()->service_s;
 }
 
