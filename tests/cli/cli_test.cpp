@@ -169,9 +169,12 @@ TEST_F(runs, make_a_table_as_json) {
 // One self-contained file: for a table beside the other formats, for runs on request.
 TEST_F(runs, become_a_page) {
   std::ofstream(dir_ / "targets.yaml") << "mem: 'memory:'\n";
-  const ended made = run(
-      dir_.path(), brief({"table", "--targets", (dir_ / "targets.yaml").string(), "--locks",
-                          "memory/*lock", "--scenarios", "contended", "--quiet", "--out", out()}));
+  const std::vector<std::string> table =
+      brief({"table", "--targets", (dir_ / "targets.yaml").string(), "--locks", "memory/*lock",
+             "--scenarios", "contended", "--quiet", "--out", out()});
+  // A run without a finished attempt would be left out of the median.
+  const ended made =
+      run(dir_.path(), with_settings(table, {"stop.samples=20", "stop.at_most=30s"}));
   EXPECT_THAT(made.status, AnyOf(0, 3)) << made.err;
   const std::string of_table = read_text(fs::path(out()) / "report.html");
   EXPECT_THAT(of_table, AllOf(HasSubstr("memory/lock"), HasSubstr("memory/try_lock"),

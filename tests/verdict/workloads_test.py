@@ -13,10 +13,15 @@ SORTED = ["--set", "key_order=sorted", "--wait", "10s"]
 
 
 class Quick(Case):
-    def measure(self, *arguments, duration="1s"):
-        """Returns the run, and the output without line breaks."""
+    def measure(self, *arguments, duration="1s", samples=12):
+        """Returns the run, and the output without line breaks.
+
+        On a slow machine, the run lasts beyond `duration` until it has `samples` attempts.
+        """
         out = f"out{len(list(self.path.iterdir()))}"
         length = ["--duration", duration] if duration else []
+        if samples:
+            length += ["--set", f"stop.samples={samples}", "--set", "stop.at_most=60s"]
         done = self.call("run", *arguments, *BRIEF, *length, "--out", out)
         self.assertEqual(len(self.runs(out)), 1, done.text)
         [run] = self.runs(out)
@@ -102,7 +107,7 @@ class Quick(Case):
 
     def test_a_burst_gets_its_clients_and_is_drained(self):
         run, text = self.measure("flash_sale", "--on", "local:redis", "--wait", "60s",
-                                 "--hold", "2ms", duration=None)
+                                 "--hold", "2ms", duration=None, samples=0)
         self.assertEqual(run["counts"]["granted"], 200, text)
         self.assertEqual(run["run"]["instances"] * run["run"]["clients_per_instance"], 200)
         self.assertGreaterEqual(run["burst"]["length_ns"], 400_000_000)
@@ -112,7 +117,7 @@ class Quick(Case):
         run, text = self.measure("flash_sale", "--on", "local:redis", "--wait", "60s",
                                  "--lease", "1s", "--set", "load.burst=100",
                                  *(word for each in kill for word in ("--set", each)),
-                                 duration=None)
+                                 duration=None, samples=0)
         self.assertFalse(run["verdict"]["incomplete"], text)
         self.assertLess(run["samples"], 100, text)
         self.assertLessEqual(run["longest_gap"]["length_ns"], run["burst"]["length_ns"])
@@ -129,7 +134,7 @@ class Quick(Case):
 
     def test_a_standby_takes_over_when_the_lease_ends(self):
         run, text = self.measure("standby", "--on", "local:redis", "--lease", "3s",
-                                 "--set", "faults.1.at=500ms", duration="5s")
+                                 "--set", "faults.1.at=500ms", duration="5s", samples=0)
         self.assertIn("a standby got the lock", text)
         self.assertGreater(run["standby"]["takeover_ns"], 1e9)
 
@@ -139,7 +144,7 @@ class Quick(Case):
         faults += ["faults.2.do=kill", "faults.2.who=holder", "faults.2.at=1s"]
         run, text = self.measure("standby", "--on", "local:redis", "--lease", "3s",
                                  *(word for each in faults for word in ("--set", each)),
-                                 duration="5s")
+                                 duration="5s", samples=0)
         self.assertEqual([each["recovery_ns"] for each in run["faults"]],
                          [None, run["standby"]["takeover_ns"]], text)
         self.assertRegex(text, r"after the fault at 1\.\d s")
