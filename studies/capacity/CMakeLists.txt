@@ -2,7 +2,8 @@ lockmark_library(lm_capacity_search OPTIMIZE O1 ALSO_IN_DEBUG
   SOURCES search/confirmation.cpp search/edge_estimate.cpp search/evidence.cpp
     search/floor_estimate.cpp search/objective.cpp search/objective_evidence.cpp search/probe.cpp
     search/rate_search.cpp search/rate_search_conclusion.cpp model/deployment.cpp
-    model/instability.cpp model/key_demand.cpp model/key_limit.cpp model/observed.cpp
+    model/decline.cpp model/instability.cpp model/key_demand.cpp model/key_limit.cpp
+    model/observed.cpp
     model/queue_model.cpp model/trace_bursts.cpp model/trace_queues.cpp model/usl.cpp
     measure/step_meter.cpp measure/stepper.cpp
   USES lm_config lm_measure lm_report lm_run lm_stats lm_trace)
@@ -19,7 +20,7 @@ lockmark_library(lm_capacity OPTIMIZE Og
 lockmark_test(capacity_test
   SOURCES answer/answer_test.cpp answer/plan_test.cpp measure/step_meter_test.cpp
     measure/study_test.cpp model/instability_test.cpp model/key_demand_test.cpp
-    model/queue_model_test.cpp
+    model/decline_test.cpp model/queue_model_test.cpp
     model/trace_bursts_test.cpp model/usl_test.cpp report/prometheus_test.cpp
     report/report_comparison_test.cpp search/edge_estimate_test.cpp search/evidence_test.cpp
     search/floor_estimate_test.cpp search/objective_test.cpp search/rate_search_test.cpp

@@ -255,6 +255,7 @@ class capacity_command_run {
       found.search = {};
       found.server_search.reset();
       found.slows_down.reset();
+      found.declines.reset();
       found.stalls.reset();
       found.model.clear();
       found.plan.clear();

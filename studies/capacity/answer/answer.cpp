@@ -162,14 +162,15 @@ answer answer_within_confirmed_rate(const findings& f, const deployment& d, doub
                         period_text(*f.unmeasured_burst)),
             period_fix(*f.unmeasured_burst)};
   }
+  if (auto later = answer_from_closing_steps(f)) return *later;
   double searched_s = 0;
   for (const probed& step : f.search.probes) searched_s += step.what.length_s;
-  return {
-      verdict::yes, "confirmed",
-      fmt::format("It met the objective at {}. A search of {:.0f} s cannot rule out stalls that "
-                  "occur less often than every {:.0f} s, or a decline that takes minutes.",
-                  per_second_text(confirmed), searched_s, searched_s / 3),
-      ""};
+  return {verdict::yes, "confirmed",
+          fmt::format(
+              "It met the objective at {}. A search of {:.0f} s cannot rule out stalls that "
+              "occur less often than every {:.0f} s, or a decline too slow to show in that time.",
+              per_second_text(confirmed), searched_s, searched_s / 3),
+          ""};
 }
 
 // The wanted rate is above the interval of the limit.

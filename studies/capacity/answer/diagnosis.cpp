@@ -30,6 +30,23 @@ answer slowdown_answer(const slowdown& s) {
           "quota that runs out. If the slowdown levels off, measure again then."};
 }
 
+answer decline_answer(const findings& f, const decline& d) {
+  const std::string what = d.objective
+                               ? fmt::format("p{:g}", 100 * f.objectives.at(*d.objective).quantile)
+                               : "an acquire that did not queue";
+  const std::string outlook =
+      d.left_s > 0 ? fmt::format("At that pace, it may miss the objective in about {:.0f} min.",
+                                 std::ceil(d.left_s / 60))
+                   : "It met the objective only at first.";
+  return {verdict::unknown, "slowdown",
+          fmt::format("The lock got slower during the search. At {}, {} went from {} to {} in "
+                      "{:.0f} s. {}",
+                      per_second_text(d.rate_per_s), what, seconds_text(d.first_s),
+                      seconds_text(d.last_s), d.within_s, outlook),
+          "Look for state that grows in the client or the server. A longer --budget shows whether "
+          "the trend continues."};
+}
+
 // Each stall makes the requests late that arrive in all but its last moments.
 answer periodic_stalls_answer(const findings& f, const stall_pattern& stalls, double period_s) {
   constexpr double clearly = 1.5;
@@ -118,6 +135,21 @@ std::optional<answer> answer_from_warm_up(const search_findings& search) {
                 fmt::format("Use --set warmup={:.0f}s, or {:.0f}s if it warms up by the number of "
                             "calls, and add that time to --budget.",
                             padded(found->length_s), padded(found->length_by_grants_s))};
+}
+
+std::optional<answer> answer_from_closing_steps(const findings& f) {
+  if (f.declines) return decline_answer(f, *f.declines);
+  const auto missed = std::ranges::find_if(f.search.probes, [](const probed& step) {
+    return step.what.is_closing && step.verdict == outcome::fails;
+  });
+  if (missed == f.search.probes.end()) return std::nullopt;
+  return answer{
+      verdict::unknown, missed->harness_to_blame ? "load_generator" : "unsteady",
+      fmt::format("{} met the objective at the start of the search, but missed it at the "
+                  "end{}.",
+                  per_second_text(missed->what.rate_per_s),
+                  missed->harness_to_blame ? ", perhaps because of noise on this host" : ""),
+      "Use a longer --budget to find out how often that happens."};
 }
 
 std::optional<answer> answer_from_instability(const findings& f) {

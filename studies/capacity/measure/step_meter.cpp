@@ -219,6 +219,17 @@ double step_meter::service_s() const {
   return static_cast<double>(responses_.value_at_quantile(without_queuing)) / 1e9;
 }
 
+std::vector<double> step_meter::tail_s() const {
+  const stats::attempts all{.granted = responses_, .censored = failed_, .limit_ns = wait_ns_};
+  std::vector<double> tails;
+  tails.reserve(objectives_.size());
+  for (const objective& goal : objectives_) {
+    const std::int64_t ns = all.count() > 0 ? all.at_quantile(goal.quantile).value_ns : 0;
+    tails.push_back(static_cast<double>(ns) / 1e9);
+  }
+  return tails;
+}
+
 step_noise step_meter::noise() const {
   const std::int64_t lag_ns = timer_lag_.value_at_quantile(objectives_.front().quantile);
   const std::int64_t longest_ns = std::max(timer_lag_.max_ns(), loop_lag_.max_ns());

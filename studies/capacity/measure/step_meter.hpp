@@ -39,6 +39,7 @@ class step_meter {
   step_noise noise() const;
   // As in `probed`.
   double service_s() const;
+  std::vector<double> tail_s() const;
   const std::vector<stall>& stalls() const { return stalls_; }
 
  private:

@@ -25,10 +25,19 @@ stepper::stepper(rate_search& search, std::vector<objective> objectives, std::in
       sample_host_(std::move(sample_host)),
       step_(search.next().value_or(probe{})) {}
 
+std::optional<probe> stepper::next_step() {
+  if (const std::optional<probe> next = search_->next()) return next;
+  if (on_end_) after_search_ = std::exchange(on_end_, {})();
+  if (after_search_.empty()) return std::nullopt;
+  const probe next = after_search_.front();
+  after_search_.erase(after_search_.begin());
+  return next;
+}
+
 std::optional<double> stepper::rate(std::int64_t now_ns, bool idle) {
   if (on_start_) std::exchange(on_start_, {})();
   if (!meter_) {
-    const std::optional<probe> next = search_->next();
+    const std::optional<probe> next = next_step();
     if (!next) return std::nullopt;
     step_ = *next;
     started_ns_ = now_ns;
@@ -56,15 +65,18 @@ void stepper::report(const step_meter& meter, std::int64_t now_ns) {
   observation o = meter.observed();
   probed p;
   p.what = step_;
+  p.started_s = static_cast<double>(started_ns_) / 1e9;
   p.noise = meter.noise();
   if (sample_host_ && host_before_.steal_ticks)
     p.noise.steal_share = run::steal_share(host_before_, sample_host_());
   p.found = meter.result(o, p.noise.steal_share.value_or(0));
+  if (step_.is_closing) search_->add_closing_step(step_, p.found);
   p.verdict = search_->tell(p.found, static_cast<double>(now_ns - started_ns_) / 1e9);
   p.quantiles = o.quantiles;
   p.mean_wait_s = bound_mean_wait_s({o.against.data(), 1}, doubt_shown);
   p.granted_per_s = o.granted_per_s;
   p.service_s = meter.service_s();
+  p.tail_s = meter.tail_s();
   p.stalls = meter.stalls();
   p.harness_to_blame = p.found.disturbed && !lies_within(p.found);
   on_step_(std::move(p), std::move(o));

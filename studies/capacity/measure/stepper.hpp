@@ -26,6 +26,8 @@ class stepper final : public run::pacer {
 
   // `f` is called once the run is ready, before its first step.
   void on_start(std::function<void()> f) { on_start_ = std::move(f); }
+  // `f` is called once the search has ended, and returns its closing steps.
+  void on_end(std::function<std::vector<probe>()> f) { on_end_ = std::move(f); }
 
   double warmup_rate() const override { return search_->warmup_per_s(); }
   std::optional<double> rate(std::int64_t now_ns, bool idle) override;
@@ -33,6 +35,7 @@ class stepper final : public run::pacer {
   void see(const run::interval& measured, std::int64_t at_ns) override;
 
  private:
+  std::optional<probe> next_step();
   void report(const step_meter& meter, std::int64_t now_ns);
 
   rate_search* search_;
@@ -40,6 +43,8 @@ class stepper final : public run::pacer {
   std::int64_t wait_ns_;
   listener on_step_;
   std::function<void()> on_start_;
+  std::function<std::vector<probe>()> on_end_;
+  std::vector<probe> after_search_;
   host_sampler sample_host_;
   run::host_sample host_before_;
   probe step_;

@@ -83,6 +83,22 @@ bool is_slower(const observation& later, const observation& first) {
          (has_slower_median || !from.supported || !to.supported);
 }
 
+// The time for repeating the search's first step at its end, with the pauses.
+double closing_time_s(const probe& first) {
+  constexpr double pause_s = 0.2;
+  return closing_steps * (first.length_s + pause_s);
+}
+
+// Steps that show whether the wanted rate does as well at the end of a search as at its start.
+std::vector<probe> closing_probes(const rate_search& search, const search_findings& of) {
+  if (search.has_met_wanted() != true || !search.conclusion().confirmed_per_s) return {};
+  probe again = of.probes.front().what;
+  again.phase = search_phase::refine;
+  again.is_closing = true;
+  std::vector<probe> steps(closing_steps, again);
+  return steps;
+}
+
 std::string first_answer(const probed& last, bool has_met) {
   const std::string rate = per_second_text(last.what.rate_per_s);
   if (has_met) {
@@ -209,6 +225,9 @@ void study::look_for_instability() {
   if (const auto too_early = answer_from_warm_up(search); too_early && !found_.wanted_per_s) {
     found_.notes.push_back(too_early->reason + " " + too_early->fix);
   }
+  const std::optional<rate_interval> limit = search.limit();
+  found_.declines = find_decline(search.probes, settings_.objectives,
+                                 limit ? std::optional(limit->estimate) : std::nullopt);
   const std::optional<service_growth> growth = find_service_growth(search.probes);
   if (!growth || !found_.base || !search.conclusion) return;
   // Nothing counts as confirmed if the study is interrupted during this run.
@@ -302,10 +321,13 @@ void study::search(const config::job& like, double guess_per_s, search_limits li
     if (has_met_wanted == search.has_met_wanted()) return;
     has_met_wanted = search.has_met_wanted();
     say(first_answer(to.probes.back(), has_met_wanted == true));
-    search.set_budget(budget_s(search.spent_s(), has_met_wanted != true));
+    const bool may_miss = has_met_wanted != true;
+    const double closing_s = may_miss ? 0 : closing_time_s(to.probes.front().what);
+    search.set_budget(budget_s(search.spent_s(), may_miss) - closing_s);
   };
   stepper steps(search, settings_.objectives, job.wait.count(), on_step, settings_.sample_host);
   steps.on_start([&] { search.set_budget(budget_s(0, true)); });
+  steps.on_end([&] { return closing_probes(search, to); });
   const observation whole = run(job, found_.server_search ? "server search" : "search", &steps);
   to.run = whole.run;
   for (probed& step : to.probes) {

@@ -138,6 +138,20 @@ TEST_F(a_slow_server, is_not_blamed_for_a_slowdown_that_a_new_run_resets) {
   EXPECT_THAT(ask(50), AllOf(StartsWith("UNKNOWN slowdown"), HasSubstr("client's processes")));
 }
 
+TEST_F(a_slow_server, gets_no_yes_if_it_would_fail_minutes_later) {
+  simulation_.growth_per_grant_s = 1e-7;
+  simulation_.latency_s = 0.005;
+  simulation_.growth_outlasts_run = false;
+  EXPECT_THAT(ask(100), AllOf(StartsWith("UNKNOWN slowdown"), HasSubstr("At that pace")));
+}
+
+TEST_F(a_slow_server, gets_a_yes_if_it_is_stable) {
+  for (std::uint64_t seed = 100; seed <= 1000; seed += 100) {
+    ask(100, seed, 60s);
+    EXPECT_FALSE(found_.declines) << seed;
+  }
+}
+
 TEST_F(a_slow_server, has_both_the_ending_and_the_grade_in_its_conclusion) {
   ask(100);
   const auto conclusion = nlohmann::json::parse(shown_as("json", found_)).at("conclusion");
@@ -214,13 +228,23 @@ TEST_F(a_study, confirms_a_low_wanted_rate_if_the_confirmation_near_the_limit_fa
   settings s = usual("p99<50ms");
   s.sweeps = false;
   s.wanted_per_s = 30;
-  simulation_.drops_from_tick = 11'300;
+  simulation_.drops_from_tick = 9'700;
+  simulation_.drops_above_per_s = 100;
   conduct(s);
   EXPECT_EQ(found_.search.confirmed_per_s(), 30) << shown_as("md", found_);
   EXPECT_EQ(to_json(found_)["answer"]["verdict"], "YES");
 }
 
 // The stalls make 2 % of the requests late at any rate.
+TEST_F(a_study, gives_no_yes_if_the_wanted_rate_fails_at_the_end) {
+  settings s = usual("p99<50ms");
+  s.sweeps = false;
+  s.wanted_per_s = 30;
+  simulation_.drops_from_tick = 11'300;
+  conduct(s);
+  EXPECT_EQ(to_json(found_)["answer"]["verdict"], "UNKNOWN") << shown_as("md", found_);
+}
+
 TEST_F(a_study, gives_a_stalling_server_no_second_chance) {
   settings s = usual("p99<50ms");
   s.sweeps = false;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "harness/trace/summary.hpp"
+#include "studies/capacity/model/decline.hpp"
 #include "studies/capacity/model/instability.hpp"
 #include "studies/capacity/model/key_demand.hpp"
 #include "studies/capacity/model/usl.hpp"
@@ -195,6 +196,7 @@ struct findings {
   // than the wanted rate.
   std::optional<search_findings> server_search;
   std::optional<slowdown> slows_down;  // during the first search
+  std::optional<decline> declines;     // at the wanted rate
   std::optional<stall_pattern> stalls;
   std::optional<early_end> ended_early;
   bool is_complete = false;

@@ -22,6 +22,7 @@ struct probe {
   double rate_per_s = 0;
   double length_s = 0;
   search_phase phase = search_phase::ramp;
+  bool is_closing = false;  // it repeats the first step after the search has ended
 };
 
 struct probe_result {

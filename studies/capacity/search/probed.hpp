@@ -25,6 +25,7 @@ struct stall {
 
 struct probed {
   probe what;
+  double started_s = 0;  // since the search began
   outcome verdict = outcome::unclear;
   probe_result found;
   std::vector<stats::quantile_estimate> quantiles;
@@ -35,6 +36,8 @@ struct probed {
   step_noise noise;
   // The time of an acquire that did not queue. 0 if the step had too few of them.
   double service_s = 0;
+  // The percentile of each objective, even if there were too few attempts to report it.
+  std::vector<double> tail_s;
   std::vector<stall> stalls;
   std::vector<std::string> runs;
 };

@@ -112,6 +112,11 @@ void rate_search::try_wanted(const probe& last, const probe_result& r) {
   }
 }
 
+void rate_search::add_closing_step(const probe& step, const probe_result& r) {
+  for (std::size_t i = 0; i < evidence_.size(); ++i) evidence_[i].add(evidence_of(step, r, i));
+  is_confirmed_ = is_confirmed_ && confirmation_ && holds(*confirmation_);
+}
+
 outcome rate_search::tell(const probe_result& r, double took_s) {
   if (!next_) return judge(r);
   const probe done = *std::exchange(next_, std::nullopt);

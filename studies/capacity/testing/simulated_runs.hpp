@@ -36,7 +36,9 @@ struct simulated_runs {
   std::int64_t drops_from_tick = INT64_MAX;  // of each search, which then loses arrivals
   double server_per_s = 20'000;
   double process_per_s = HUGE_VAL;  // the limit of each instance
-  double growth_per_grant_s = 0;    // of the service time, during a search
+  double latency_s = 0;             // of every response, during a search
+  double drops_above_per_s = 0;
+  double growth_per_grant_s = 0;  // of the service time, during a search
   bool growth_outlasts_run = true;
   int slow_runs = 0;  // the first runs, in which the server has half its speed
   bool lacks_cores = false;
@@ -90,6 +92,7 @@ struct simulated_runs {
 
   void follow(run::pacer& pacer, const config::job& job) {
     simulated_lock lock({.constant_s = 1 / saturated_per_s(job),
+                         .latency_s = latency_s,
                          .stalls = stalls,
                          .growth_per_grant_s = growth_per_grant_s},
                         job.seed);
@@ -103,7 +106,8 @@ struct simulated_runs {
       if (growth_outlasts_run)
         slowed_by_ += 0.01 * *rate * growth_per_grant_s * saturated_per_s(job);
       lock.tick(offered_share * *rate, [&pacer](const run::finished_attempt& a) { pacer.see(a); });
-      if (ticks == drops_from_tick) second.counts[run::counter::dropped] = 1;
+      const bool drops = ticks >= drops_from_tick && *rate > drops_above_per_s;
+      second.counts[run::counter::dropped] = drops ? 1 : 0;
       if (ticks % 100 == 0) pacer.see(second, ticks * 10'000'000);
     }
   }

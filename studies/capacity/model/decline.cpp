@@ -1,0 +1,96 @@
+#include "studies/capacity/model/decline.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <vector>
+
+#include "studies/capacity/search/confirmation.hpp"
+
+namespace lockmark::capacity {
+namespace {
+
+using step_span = std::span<const probed>;
+
+constexpr double least_added_s = 0.0003;
+
+step_span opening(step_span steps) {
+  return steps.first(confirmation::fewest_blocks);
+}
+
+step_span closing(step_span steps) {
+  return steps.last(closing_steps);
+}
+
+// `fatal_s` is the value at which an objective would be missed.
+decline extrapolate(step_span steps, double first_s, double last_s, double fatal_s) {
+  const double within_s = closing(steps).front().started_s - opening(steps).back().started_s;
+  return {.rate_per_s = steps.front().what.rate_per_s,
+          .first_s = first_s,
+          .last_s = last_s,
+          .within_s = within_s,
+          .left_s = within_s * std::max(0.0, fatal_s - last_s) / (last_s - first_s)};
+}
+
+// A longer service time adds to every latency. If requests are served one at a time, it also lowers
+// the limit in proportion.
+std::optional<decline> service_decline(step_span steps, double spare_s, double spare_factor) {
+  constexpr double clear_rise = 1.1;
+  const auto is_timed = [](const probed& step) { return step.service_s > 0; };
+  if (!std::ranges::all_of(opening(steps), is_timed)) return std::nullopt;
+  if (!std::ranges::all_of(closing(steps), is_timed)) return std::nullopt;
+  const double first_s = std::ranges::max(opening(steps), {}, &probed::service_s).service_s;
+  const double last_s = std::ranges::min(closing(steps), {}, &probed::service_s).service_s;
+  const double clearly_slower_s = std::max(clear_rise * first_s, first_s + least_added_s);
+  // The steps just before must not have been fast, whatever their rate.
+  const auto is_fast = [&](const probed& step) {
+    return is_timed(step) && step.service_s < clearly_slower_s;
+  };
+  if (std::ranges::any_of(steps.last(std::min(steps.size(), 2 * closing_steps)), is_fast)) {
+    return std::nullopt;
+  }
+  return extrapolate(steps, first_s, last_s, std::min(last_s + spare_s, last_s * spare_factor));
+}
+
+// Percentiles of a few hundred attempts vary much more than the service time.
+std::optional<decline> tail_decline(step_span steps, std::size_t objective, double limit_s) {
+  constexpr double clear_rise = 2;
+  const auto tail_of = [objective](const probed& step) { return step.tail_s.at(objective); };
+  const double first_s = tail_of(std::ranges::max(opening(steps), {}, tail_of));
+  const double last_s = tail_of(std::ranges::min(closing(steps), {}, tail_of));
+  const auto has_risen = [&](const probed& step) {
+    const double without_lag_s = tail_of(step) - (2 * step.noise.longest_lag_s);
+    const bool has_missed = !lies_within(step.found) && without_lag_s > limit_s;
+    return without_lag_s > first_s + least_added_s &&
+           (has_missed || tail_of(step) >= clear_rise * first_s);
+  };
+  if (!std::ranges::all_of(closing(steps), has_risen)) return std::nullopt;
+  decline found = extrapolate(steps, first_s, last_s, limit_s);
+  found.objective = objective;
+  return found;
+}
+
+}  // namespace
+
+std::optional<decline> find_decline(step_span steps, std::span<const objective> objectives,
+                                    std::optional<double> limit_per_s) {
+  const auto is_closing = [](const probed& step) { return step.what.is_closing; };
+  if (steps.size() < confirmation::fewest_blocks + closing_steps) return std::nullopt;
+  if (!std::ranges::all_of(closing(steps), is_closing)) return std::nullopt;
+
+  std::optional<decline> soonest;
+  const auto consider = [&soonest](const std::optional<decline>& found) {
+    if (found && found->left_s < (soonest ? soonest->left_s : decline_horizon_s)) soonest = found;
+  };
+  double spare_s = HUGE_VAL;
+  for (std::size_t i = 0; i < objectives.size(); ++i) {
+    const double limit_s = static_cast<double>(objectives[i].limit_ns) / 1e9;
+    const auto tail_of = [i](const probed& step) { return step.tail_s.at(i); };
+    spare_s = std::min(spare_s, limit_s - tail_of(std::ranges::min(closing(steps), {}, tail_of)));
+    consider(tail_decline(steps, i, limit_s));
+  }
+  const double spare_factor = limit_per_s.value_or(HUGE_VAL) / steps.front().what.rate_per_s;
+  consider(service_decline(steps, spare_s, spare_factor));
+  return soonest;
+}
+
+}  // namespace lockmark::capacity
