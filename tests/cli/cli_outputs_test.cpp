@@ -22,10 +22,10 @@ using testing::StartsWith;
 
 class outputs : public testing::Test {
  protected:
-  // A shortened job, in memory.
+  // A shortened job, in memory. On a slow machine, it lasts until it has a few attempts.
   ended run(std::vector<std::string> arguments, std::vector<std::string> settings = {}) const {
-    for (const char* s :
-         {"stop.duration=300ms", "stop.samples=0", "stop.at_most=2s", "warmup=50ms", "floor=0s"}) {
+    for (const char* s : {"stop.duration=300ms", "stop.samples=10", "stop.owner_changes=0",
+                          "stop.at_most=30s", "warmup=50ms", "floor=0s"}) {
       settings.insert(settings.begin(), s);
     }
     for (const std::string& s : settings) {

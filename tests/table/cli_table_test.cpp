@@ -40,8 +40,8 @@ class tables : public testing::Test {
                     std::vector<std::string> more = {}) const {
     more.insert(more.end(), {"--locks", locks, "--scenarios", "contended", "--repeats", repeats,
                              "--format", "json", "--quiet", where, out().string()});
-    for (const char* set : {"stop.duration=300ms", "stop.samples=0", "stop.owner_changes=0",
-                            "stop.at_most=2s", "warmup=50ms", "floor=0s"}) {
+    for (const char* set : {"stop.duration=300ms", "stop.samples=10", "stop.owner_changes=0",
+                            "stop.at_most=30s", "warmup=50ms", "floor=0s"}) {
       more.insert(more.end(), {"--set", set});
     }
     return table(std::move(more));
