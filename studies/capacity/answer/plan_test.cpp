@@ -34,6 +34,18 @@ TEST(capacity_plan, advises_only_shards_for_a_key_limit) {
   EXPECT_EQ(planned(f, server_line)["servers"], 2);
 }
 
+TEST(capacity_plan, does_not_mistake_failed_attempts_for_long_waits) {
+  findings f = question(100, "uniform(1000000)", "1ms", "p99<20ms");
+  f.search = search_with_limit(f, 200);
+  stats::histogram granted;
+  granted.record(5'000'000, 9960);
+  const stats::attempts all{.granted = granted, .censored = 40, .limit_ns = 1'000'000'000};
+  f.search.confirming.resize(1);
+  f.search.confirming.front().quantiles =
+      stats::estimate_quantiles(all, {}, std::vector{0.99, 0.999}, 1);
+  EXPECT_NEAR(planned(f, "wait timeout")["wait_s"].get<double>(), 0.02, 1e-9);
+}
+
 TEST(capacity_plan, has_a_lease_that_covers_the_pause_and_shows_its_cost) {
   findings f = question(100, "uniform(10)", "30ms");
   f.search = search_with_limit(f, 200);

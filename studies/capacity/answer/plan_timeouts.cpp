@@ -21,7 +21,6 @@ constexpr double renewal_factor = 1.5;
 struct tail {
   double q = 0;
   double s = 0, low_s = 0, high_s = 0;
-  bool censored = false;
 };
 
 std::optional<tail> tail_of(const stats::histogram& h) {
@@ -35,20 +34,22 @@ std::optional<tail> tail_of(const stats::histogram& h) {
   return std::nullopt;
 }
 
+// A quantile that reaches into the failed attempts says nothing about waiting times.
 std::optional<tail> tail_of(const std::vector<stats::quantile_estimate>& all) {
   std::optional<tail> best;
   for (const auto& e : all) {
-    if (!e.supported || e.q > 0.999 || (best && best->q >= e.q)) continue;
+    if (!e.supported || e.interval.high.censored || e.q > 0.999 || (best && best->q >= e.q))
+      continue;
     best = tail{e.q, static_cast<double>(e.value.value_ns) / 1e9,
                 static_cast<double>(e.interval.low.value_ns) / 1e9,
-                static_cast<double>(e.interval.high.value_ns) / 1e9, e.interval.high.censored};
+                static_cast<double>(e.interval.high.value_ns) / 1e9};
   }
   return best;
 }
 
 std::string range_text(const tail& t) {
-  return fmt::format("{} {} to {}{}", quantile_name(t.q), seconds_text(t.low_s),
-                     t.censored ? "more than " : "", seconds_text(t.high_s));
+  return fmt::format("{} {} to {}", quantile_name(t.q), seconds_text(t.low_s),
+                     seconds_text(t.high_s));
 }
 
 // Rounds up to two digits.
@@ -68,7 +69,7 @@ std::optional<plan_line> wait_line(const findings& f) {
   const auto limit_ns = std::ranges::max(f.objectives, {}, &objective::limit_ns).limit_ns;
   const double s = generous(std::max(waits->high_s, static_cast<double>(limit_ns) / 1e9));
   return plan_line{"wait timeout",
-                   fmt::format("{}{}", waits->censored ? "more than " : "", seconds_text(s)),
+                   seconds_text(s),
                    range_text(*waits),
                    "Covers normal queuing at the confirmed rate, and the objectives. Requests fail "
                    "if the holder of their key pauses or crashes for longer.",
