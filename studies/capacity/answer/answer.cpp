@@ -162,7 +162,6 @@ answer answer_within_confirmed_rate(const findings& f, const deployment& d, doub
                         period_text(*f.unmeasured_burst)),
             period_fix(*f.unmeasured_burst)};
   }
-  if (auto later = answer_from_closing_steps(f)) return *later;
   double searched_s = 0;
   for (const probed& step : f.search.probes) searched_s += step.what.length_s;
   return {verdict::yes, "confirmed",
@@ -276,6 +275,12 @@ answer answer_from_search(const findings& f, const deployment& d) {
     return {verdict::unknown, "budget",
             fmt::format("It met the objective at {}, which is the highest rate that was tried.",
                         per_second_text(*confirmed)),
+            "Use a longer --budget."};
+  }
+  if (limit->high > 3 * limit->low) {
+    return {verdict::unknown, "margin",
+            fmt::format("The steps disagreed about the limit, which is between {} and {}.",
+                        per_second_text(limit->low), per_second_text(limit->high)),
             "Use a longer --budget."};
   }
   return {verdict::unknown, "margin",

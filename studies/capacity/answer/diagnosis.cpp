@@ -10,7 +10,7 @@
 namespace lockmark::capacity {
 namespace {
 
-answer slowdown_answer(const slowdown& s) {
+answer slowdown_answer(const slowdown& s, bool is_external) {
   const std::string growth =
       fmt::format("During the search, an acquire that did not queue went from {} to {}",
                   seconds_text(s.service.first_s), seconds_text(s.service.last_s));
@@ -23,9 +23,10 @@ answer slowdown_answer(const slowdown& s) {
             "server or network whose latency grows."};
   }
   return {verdict::unknown, "slowdown",
-          fmt::format("The server gets slower over time, so no rate was confirmed. {}, and the "
+          fmt::format("The server{} gets slower over time, so no rate was confirmed. {}, and the "
                       "throughput without contention fell from {} to {}.",
-                      growth, per_second_text(s.before_per_s), per_second_text(s.after_per_s)),
+                      is_external ? " or the client" : "", growth, per_second_text(s.before_per_s),
+                      per_second_text(s.after_per_s)),
           "Look for state that grows with each lock, such as old keys, rows or sessions, and for a "
           "quota that runs out. If the slowdown levels off, measure again then."};
 }
@@ -45,6 +46,28 @@ answer decline_answer(const findings& f, const decline& d) {
                       seconds_text(d.last_s), d.within_s, outlook),
           "Look for state that grows in the client or the server. A longer --budget shows whether "
           "the trend continues."};
+}
+
+bool has_failures(const probed& step) {
+  return step.found.granted_share < enough_granted && !step.found.overloaded;
+}
+
+answer late_miss_answer(const probed& missed) {
+  const std::string reason =
+      fmt::format("{} met the objective at the start of the search, but missed it at the end",
+                  per_second_text(missed.what.rate_per_s));
+  if (missed.harness_to_blame) {
+    return {verdict::unknown, "load_generator", reason + ", perhaps because of noise on this host.",
+            "Measure again, if possible on a quieter machine."};
+  }
+  if (!has_failures(missed)) {
+    return {verdict::unknown, "unsteady", reason + ".",
+            "Use a longer --budget to find out how often that happens."};
+  }
+  return {verdict::unknown, "unsteady",
+          fmt::format("{}, when {} of the requests failed or were refused.", reason,
+                      percent_text(1 - missed.found.granted_share)),
+          "Find the cause with a longer lockmark run, which shows the errors and refusals."};
 }
 
 // Each stall makes the requests late that arrive in all but its last moments.
@@ -137,25 +160,15 @@ std::optional<answer> answer_from_warm_up(const search_findings& search) {
                             padded(found->length_s), padded(found->length_by_grants_s))};
 }
 
-std::optional<answer> answer_from_closing_steps(const findings& f) {
-  if (f.declines) return decline_answer(f, *f.declines);
-  const auto missed = std::ranges::find_if(f.search.probes, [](const probed& step) {
-    return step.what.is_closing && step.verdict == outcome::fails;
-  });
-  if (missed == f.search.probes.end()) return std::nullopt;
-  return answer{
-      verdict::unknown, missed->harness_to_blame ? "load_generator" : "unsteady",
-      fmt::format("{} met the objective at the start of the search, but missed it at the "
-                  "end{}.",
-                  per_second_text(missed->what.rate_per_s),
-                  missed->harness_to_blame ? ", perhaps because of noise on this host" : ""),
-      "Use a longer --budget to find out how often that happens."};
-}
-
 std::optional<answer> answer_from_instability(const findings& f) {
-  if (f.slows_down) return slowdown_answer(*f.slows_down);
-  if (!f.stalls || !f.stalls->period_s) return std::nullopt;
-  return periodic_stalls_answer(f, *f.stalls, *f.stalls->period_s);
+  if (f.slows_down) return slowdown_answer(*f.slows_down, f.what.is_external);
+  if (f.stalls && f.stalls->period_s)
+    return periodic_stalls_answer(f, *f.stalls, *f.stalls->period_s);
+  if (const probed* const missed = find_missed_closing_step(f.search.probes)) {
+    if (has_failures(*missed) || (!f.declines && !f.stalls)) return late_miss_answer(*missed);
+  }
+  if (f.declines) return decline_answer(f, *f.declines);
+  return std::nullopt;
 }
 
 }  // namespace lockmark::capacity

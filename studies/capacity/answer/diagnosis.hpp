@@ -23,7 +23,4 @@ std::optional<answer> answer_from_warm_up(const search_findings& search);
 // Why no rate was confirmed, if the server gets slower or stalls periodically.
 std::optional<answer> answer_from_instability(const findings& f);
 
-// What speaks against a YES in the steps that repeated the wanted rate after the search.
-std::optional<answer> answer_from_closing_steps(const findings& f);
-
 }  // namespace lockmark::capacity

@@ -91,12 +91,19 @@ double closing_time_s(const probe& first) {
 
 // Steps that show whether the wanted rate does as well at the end of a search as at its start.
 std::vector<probe> closing_probes(const rate_search& search, const search_findings& of) {
-  if (search.has_met_wanted() != true || !search.conclusion().confirmed_per_s) return {};
+  if (search.has_met_wanted() != true) return {};
   probe again = of.probes.front().what;
   again.phase = search_phase::refine;
   again.is_closing = true;
   std::vector<probe> steps(closing_steps, again);
   return steps;
+}
+
+void withdraw_confirmation(search_findings& search) {
+  if (!search.conclusion || !search.conclusion->confirmed_per_s) return;
+  search.conclusion->ending = search_ending::unsteady;
+  search.conclusion->confirmed_per_s.reset();
+  search.confirming.clear();
 }
 
 std::string first_answer(const probed& last, bool has_met) {
@@ -228,23 +235,23 @@ void study::look_for_instability() {
   const std::optional<rate_interval> limit = search.limit();
   found_.declines = find_decline(search.probes, settings_.objectives,
                                  limit ? std::optional(limit->estimate) : std::nullopt);
+  if (found_.declines || find_missed_closing_step(search.probes) != nullptr) {
+    withdraw_confirmation(search);
+  }
   const std::optional<service_growth> growth = find_service_growth(search.probes);
   if (!growth || !found_.base || !search.conclusion) return;
   // Nothing counts as confirmed if the study is interrupted during this run.
-  search_conclusion c = *std::exchange(search.conclusion, std::nullopt);
+  const search_conclusion c = *std::exchange(search.conclusion, std::nullopt);
   const observation again = run_without_contention("one key per client, again");
   const slowdown seen{.service = *growth,
                       .before_per_s = found_.base->server_per_s.value,
                       .after_per_s = again.granted_per_s,
                       .run = again.run,
                       .outlasts_run = is_slower(again, apart_)};
-  if (seen.outlasts_run || growth->is_steady) {
-    found_.slows_down = seen;
-    if (c.confirmed_per_s) c.ending = search_ending::unsteady;
-    c.confirmed_per_s.reset();
-    search.confirming.clear();
-  }
   search.conclusion = c;
+  if (!seen.outlasts_run && !growth->is_steady) return;
+  found_.slows_down = seen;
+  withdraw_confirmation(search);
 }
 
 void study::find_server_rate() {

@@ -143,6 +143,7 @@ TEST_F(a_slow_server, gets_no_yes_if_it_would_fail_minutes_later) {
   simulation_.latency_s = 0.005;
   simulation_.growth_outlasts_run = false;
   EXPECT_THAT(ask(100), AllOf(StartsWith("UNKNOWN slowdown"), HasSubstr("At that pace")));
+  EXPECT_FALSE(found_.search.confirmed_per_s());
 }
 
 TEST_F(a_slow_server, gets_a_yes_if_it_is_stable) {

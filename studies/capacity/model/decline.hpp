@@ -28,6 +28,9 @@ struct decline {
   double left_s = 0;    // until an objective is missed at this pace; 0 if it already was
 };
 
+// The first closing step that clearly missed an objective or had too many failures, or null.
+const probed* find_missed_closing_step(std::span<const probed> steps);
+
 // The decline that leaves the least time. `limit_per_s` is the estimated limit, if there is one.
 // Nothing unless the search ended with its closing steps.
 std::optional<decline> find_decline(std::span<const probed> steps,

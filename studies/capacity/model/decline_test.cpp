@@ -38,10 +38,27 @@ TEST(decline, of_the_service_time_counts_if_it_would_soon_use_up_the_headroom) {
   EXPECT_FALSE(decline_of(steps, 2000));
 }
 
+TEST(decline, of_a_fast_server_counts_if_it_has_lasted) {
+  EXPECT_TRUE(decline_of(steps_of({0.7, 0.72, 0.75, 0.87, 0.9, 0.93, 0.95}, always(4))));
+}
+
+TEST(decline, of_the_tail_counts_sooner_close_to_the_objective) {
+  EXPECT_TRUE(decline_of(steps_of(always(1), {40.6, 44.4, 48.7, 70, 80, 90.8, 95.9})));
+  EXPECT_FALSE(decline_of(steps_of(always(1), {10, 11, 12, 17, 20, 22, 23})));
+}
+
+TEST(closing_step, is_missed_if_requests_start_to_fail) {
+  auto steps = steps_of(always(5), always(20));
+  steps[3].found.granted_share = 0.5;
+  EXPECT_EQ(find_missed_closing_step(steps), nullptr);
+  steps.back().found.granted_share = 0.982;
+  EXPECT_EQ(find_missed_closing_step(steps), &steps.back());
+}
+
 TEST(decline, is_not_a_slow_phase_of_the_machine) {
   EXPECT_FALSE(decline_of(steps_of({5, 5, 5, 5, 5, 7, 7}, always(20))));
   EXPECT_FALSE(decline_of(steps_of({5, 6, 5, 6, 6, 6, 6}, always(20))));
-  EXPECT_FALSE(decline_of(steps_of({0.2, 0.2, 0.2, 0.3, 0.3, 0.3, 0.3}, always(20))));
+  EXPECT_FALSE(decline_of(steps_of({0.2, 0.2, 0.2, 0.27, 0.27, 0.27, 0.27}, always(20))));
   EXPECT_FALSE(decline_of(steps_of(always(5), {20, 20, 20, 90, 90, 90, 21})));
 }
 

@@ -50,7 +50,7 @@ class rate_search {
   // `took_s` includes the pause after the step. Returns the outcome of this step alone. A block of
   // the confirmation passes if lies_within() is true.
   outcome tell(const probe_result& r, double took_s);
-  // A step after the end of the search can withdraw a confirmation, but not give one.
+  // Adds the evidence of a step that was made after the search had ended.
   void add_closing_step(const probe& step, const probe_result& r);
 
   // The budget includes the time that was spent already.
