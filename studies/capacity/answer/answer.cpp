@@ -277,7 +277,7 @@ answer answer_from_search(const findings& f, const deployment& d) {
                         per_second_text(*confirmed)),
             "Use a longer --budget."};
   }
-  if (limit->high > 3 * limit->low) {
+  if (limit->high > 3 * limit->low || limit->estimate > 3 * *confirmed) {
     return {verdict::unknown, "margin",
             fmt::format("The steps disagreed about the limit, which is between {} and {}.",
                         per_second_text(limit->low), per_second_text(limit->high)),

@@ -32,9 +32,9 @@ answer slowdown_answer(const slowdown& s, bool is_external) {
 }
 
 answer decline_answer(const findings& f, const decline& d) {
-  const std::string what = d.objective
-                               ? fmt::format("p{:g}", 100 * f.objectives.at(*d.objective).quantile)
-                               : "an acquire that did not queue";
+  const char* const call = d.is_of_releases ? "a release" : "an acquire that did not queue";
+  const std::string what =
+      d.objective ? fmt::format("p{:g}", 100 * f.objectives.at(*d.objective).quantile) : call;
   const std::string outlook =
       d.left_s > 0 ? fmt::format("At that pace, it may miss the objective in about {:.0f} min.",
                                  std::ceil(d.left_s / 60))

@@ -32,6 +32,14 @@ void add_as_late(std::int64_t attempts, stretches& run) {
   }
 }
 
+// 0 if there are too few calls to tell.
+double time_without_queue_s(const stats::histogram& calls) {
+  constexpr std::int64_t fewest_calls = 15;
+  constexpr double without_queuing = 0.05;  // a share of the calls, even near the limit
+  if (calls.count() < fewest_calls) return 0;
+  return static_cast<double>(calls.value_at_quantile(without_queuing)) / 1e9;
+}
+
 double share_above(const stats::histogram& h, std::int64_t ns) {
   if (h.empty() || ns >= h.max_ns()) return 0;
   return 1 - (static_cast<double>(h.count_at_or_below(ns)) / static_cast<double>(h.count()));
@@ -213,18 +221,20 @@ observation step_meter::observed() const {
 }
 
 double step_meter::service_s() const {
-  constexpr std::int64_t fewest_grants = 15;
-  constexpr double without_queuing = 0.05;  // a share of the attempts, even near the limit
-  if (responses_.count() < fewest_grants || is_overloaded()) return 0;
-  return static_cast<double>(responses_.value_at_quantile(without_queuing)) / 1e9;
+  return is_overloaded() ? 0 : time_without_queue_s(responses_);
 }
 
-std::vector<double> step_meter::tail_s() const {
+double step_meter::release_s() const {
+  return is_overloaded() ? 0 : time_without_queue_s(seen_.release);
+}
+
+std::vector<double> step_meter::tail_s(double part) const {
   const stats::attempts all{.granted = responses_, .censored = failed_, .limit_ns = wait_ns_};
   std::vector<double> tails;
   tails.reserve(objectives_.size());
   for (const objective& goal : objectives_) {
-    const std::int64_t ns = all.count() > 0 ? all.at_quantile(goal.quantile).value_ns : 0;
+    const std::int64_t ns =
+        all.count() > 0 ? all.at_quantile(1 - (part * goal.allowed())).value_ns : 0;
     tails.push_back(static_cast<double>(ns) / 1e9);
   }
   return tails;

@@ -39,7 +39,9 @@ class step_meter {
   step_noise noise() const;
   // As in `probed`.
   double service_s() const;
-  std::vector<double> tail_s() const;
+  double release_s() const;
+  // For each objective, the latency that this part of its allowed share of attempts exceeded.
+  std::vector<double> tail_s(double part) const;
   const std::vector<stall>& stalls() const { return stalls_; }
 
  private:

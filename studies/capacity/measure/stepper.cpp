@@ -76,7 +76,9 @@ void stepper::report(const step_meter& meter, std::int64_t now_ns) {
   p.mean_wait_s = bound_mean_wait_s({o.against.data(), 1}, doubt_shown);
   p.granted_per_s = o.granted_per_s;
   p.service_s = meter.service_s();
-  p.tail_s = meter.tail_s();
+  p.tail_s = meter.tail_s(1);
+  p.far_tail_s = meter.tail_s(0.5);
+  p.release_s = meter.release_s();
   p.stalls = meter.stalls();
   p.harness_to_blame = p.found.disturbed && !lies_within(p.found);
   on_step_(std::move(p), std::move(o));

@@ -20,8 +20,9 @@ inline constexpr std::size_t closing_steps = 2;
 
 struct decline {
   double rate_per_s = 0;
-  // The objective whose percentile rose. Nothing if it was the service time.
+  // The objective whose percentile rose. Nothing if it was the time of a call.
   std::optional<std::size_t> objective{};
+  bool is_of_releases = false;
   double first_s = 0;
   double last_s = 0;
   double within_s = 0;  // the time between the two

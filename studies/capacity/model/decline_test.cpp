@@ -14,7 +14,7 @@ std::vector<probed> steps_of(const std::vector<double>& service, const std::vect
     steps[i].what = {.rate_per_s = 100, .length_s = 10, .is_closing = i >= 5};
     steps[i].started_s = 10 * static_cast<double>(i);
     steps[i].service_s = service.at(i) / 1000;
-    steps[i].tail_s = {tail.at(i) / 1000};
+    steps[i].tail_s = steps[i].far_tail_s = {tail.at(i) / 1000};
   }
   return steps;
 }
@@ -44,7 +44,21 @@ TEST(decline, of_a_fast_server_counts_if_it_has_lasted) {
 
 TEST(decline, of_the_tail_counts_sooner_close_to_the_objective) {
   EXPECT_TRUE(decline_of(steps_of(always(1), {40.6, 44.4, 48.7, 70, 80, 90.8, 95.9})));
+  EXPECT_TRUE(decline_of(steps_of(always(1), {67.9, 69.3, 71.1, 79, 85, 87.6, 86.9})));
   EXPECT_FALSE(decline_of(steps_of(always(1), {10, 11, 12, 17, 20, 22, 23})));
+}
+
+TEST(decline, is_not_a_percentile_that_jumps_between_two_kinds_of_attempts) {
+  auto steps = steps_of(always(1), {5, 6, 5, 61, 10, 61.4, 61.5});
+  EXPECT_TRUE(decline_of(steps));
+  steps[1].far_tail_s = {0.061};
+  EXPECT_FALSE(decline_of(steps));
+}
+
+TEST(decline, can_be_in_releases_alone) {
+  auto steps = steps_of(always(1), always(5));
+  for (probed& step : steps) step.release_s = 0.001 + (0.002 * step.started_s);
+  EXPECT_TRUE(decline_of(steps).value_or(decline{}).is_of_releases);
 }
 
 TEST(closing_step, is_missed_if_requests_start_to_fail) {
@@ -73,7 +87,7 @@ TEST(decline, of_the_tail_counts_unless_the_host_explains_it) {
 }
 
 TEST(decline, is_a_small_rise_that_has_broken_the_objective) {
-  auto steps = steps_of(always(5), {90, 90, 90, 90, 90, 110, 110});
+  auto steps = steps_of(always(5), {95, 95, 95, 95, 95, 105, 105});
   EXPECT_FALSE(decline_of(steps));
   steps[5].found.granted_share = steps[6].found.granted_share = 0.9;
   EXPECT_EQ(decline_of(steps).value_or(decline{.left_s = 1}).left_s, 0);

@@ -38,6 +38,8 @@ struct probed {
   double service_s = 0;
   // The percentile of each objective, even if there were too few attempts to report it.
   std::vector<double> tail_s;
+  std::vector<double> far_tail_s;  // with half as many attempts above it
+  double release_s = 0;            // like `service_s`
   std::vector<stall> stalls;
   std::vector<std::string> runs;
 };
