@@ -155,8 +155,8 @@ task<answer> exec_driver::greet(link& client, loop& l, const config::target& ser
       .who = std::move(who),
       .within = deadline - l.now()};
   std::string hello = hello_line(g);
-  const time_point limit = l.now() + what_.hello_within + to_build;
-  answer ready = co_await client.greet(std::move(hello), limit, !is_cleanup);
+  const duration within = what_.hello_within + to_build;
+  answer ready = co_await client.greet(std::move(hello), within, !is_cleanup);
   check(ready);
   co_return ready;
 }

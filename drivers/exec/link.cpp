@@ -50,8 +50,8 @@ link::link(loop& l, const std::vector<std::string>& argv, std::string what,
   tasks_.spawn(watch_end());
 }
 
-task<answer> link::greet(std::string hello, time_point limit, bool is_interruptible) {
-  const duration within = limit - loop_.now();
+task<answer> link::greet(std::string hello, duration within, bool is_interruptible) {
+  const time_point limit = loop_.now() + within;
   last_request_ = hello_.request;
   write(std::move(hello));
   const int earlier_interrupts = interrupts_so_far();

@@ -38,7 +38,7 @@ class link {
 
   // Sends hello and waits for the child to be ready. Throws no_server, or interrupted_error if
   // the wait is interruptible and the user interrupts it.
-  task<answer> greet(std::string hello, time_point limit, bool is_interruptible = true);
+  task<answer> greet(std::string hello, duration within, bool is_interruptible = true);
 
   // The child's answer to the line, which has this id. None: not by the limit, or never, and then
   // dead() is true. Throws no_server if the child was dead before.

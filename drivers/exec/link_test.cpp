@@ -52,20 +52,20 @@ void play(const std::string& script, scene what) {
 }
 
 // The error sentence of greet().
-task<std::string> refused_greeting(loop& l, link& talk, duration within) {
+task<std::string> refused_greeting(link& talk, duration within) {
   std::string why;
   try {
     std::string hello = "{}\n";
-    co_await talk.greet(std::move(hello), l.now() + within);
+    co_await talk.greet(std::move(hello), within);
   } catch (const no_server& e) {
     why = e.what();
   }
   co_return why;
 }
 
-task<void> greeted(loop& l, link& talk) {
+task<void> greeted(loop& /*unused*/, link& talk) {
   std::string hello = "{}\n";
-  co_await talk.greet(std::move(hello), l.now() + patience);
+  co_await talk.greet(std::move(hello), patience);
 }
 
 bool runs(pid_t pid) {
@@ -110,7 +110,7 @@ TEST(Link, SpeaksAndEnds) {
   play(ready + "read call; echo '{\"id\":1,\"outcome\":\"granted\"}'; read bye; exit 0",
        [](loop& l, link& talk) -> task<void> {
          std::string hello = "{}\n";
-         const answer said = co_await talk.greet(std::move(hello), l.now() + patience);
+         const answer said = co_await talk.greet(std::move(hello), patience);
          EXPECT_EQ(said.text, "sh");
          std::string call = "{}\n";
          const auto first = co_await talk.ask(1, std::move(call), l.now() + patience);
@@ -204,7 +204,7 @@ TEST(Link, AProgramThatIsNotThereIsASentence) {
     const std::vector<std::string> argv{"/nowhere/lock"};
     std::vector<std::string> secrets;
     link talk{on, argv, "exec/lock", std::move(secrets)};
-    const std::string why = co_await refused_greeting(on, talk, patience);
+    const std::string why = co_await refused_greeting(talk, patience);
     EXPECT_NE(why.find("cannot execute /nowhere/lock"), std::string::npos) << why;
     co_await talk.end();
   }(l));
@@ -213,8 +213,8 @@ TEST(Link, AProgramThatIsNotThereIsASentence) {
 // The last line of a child may come, with its end, between a look at the pipe and one at the child.
 TEST(Link, WhatAChildSaysLastIsRead) {
   for (int n = 0; n < 200; ++n) {
-    play("read hello; echo '{\"failed\":\"no server\"}'", [](loop& l, link& talk) -> task<void> {
-      const std::string why = co_await refused_greeting(l, talk, patience);
+    play("read hello; echo '{\"failed\":\"no server\"}'", [](loop&, link& talk) -> task<void> {
+      const std::string why = co_await refused_greeting(talk, patience);
       EXPECT_EQ(why, "exec/test on nowhere: no server");
     });
   }
@@ -223,17 +223,17 @@ TEST(Link, WhatAChildSaysLastIsRead) {
 TEST(Link, ASilentChildIsASentenceInTime) {
   play("read hello; exec sleep 60", [](loop& l, link& talk) -> task<void> {
     const time_point start = l.now();
-    const std::string why = co_await refused_greeting(l, talk, 50ms);
-    // What was left of the 50 ms when the child had been greeted.
-    EXPECT_EQ(why.find("exec/test on nowhere: did not reply to the hello request within 0.0"), 0U)
+    const std::string why = co_await refused_greeting(talk, 50ms);
+    EXPECT_EQ(why.find("exec/test on nowhere: did not reply to the hello request within 0.05 s"),
+              0U)
         << why;
     EXPECT_LT(l.now() - start, 5s);
   });
 }
 
 TEST(Link, HalfALineAtHelloIsQuoted) {
-  play("read hello; printf '{\"ready\":tr'; exec sleep 60", [](loop& l, link& talk) -> task<void> {
-    const std::string why = co_await refused_greeting(l, talk, 500ms);
+  play("read hello; printf '{\"ready\":tr'; exec sleep 60", [](loop&, link& talk) -> task<void> {
+    const std::string why = co_await refused_greeting(talk, 500ms);
     EXPECT_EQ(why,
               "exec/test on nowhere: did not reply to the hello request within 0.5 s; its output "
               "so far has no newline: {\"ready\":tr");
@@ -242,8 +242,8 @@ TEST(Link, HalfALineAtHelloIsQuoted) {
 
 TEST(Link, WhatTheChildCouldNotReachIsItsSentence) {
   play("read hello; echo '{\"failed\":\"no route with pa55\"}'; read bye",
-       [](loop& l, link& talk) -> task<void> {
-         const std::string why = co_await refused_greeting(l, talk, patience);
+       [](loop&, link& talk) -> task<void> {
+         const std::string why = co_await refused_greeting(talk, patience);
          EXPECT_EQ(why, "exec/test on nowhere: no route with ***");
        });
 }

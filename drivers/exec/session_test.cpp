@@ -39,7 +39,7 @@ task<void> acquire_after_late_grant(loop& l, bool caller_releases) {
   const std::vector<std::string> command{"python3", "-c", late_client};
   auto child = std::make_unique<link>(l, command, "test", std::vector<std::string>{});
   std::string hello = "{}\n";
-  co_await child->greet(std::move(hello), l.now() + 60s);
+  co_await child->greet(std::move(hello), 60s);
   exec_session s(l, std::move(child), false, {.id = "i0", .clients = 2}, 1);
   request r{.deadline = l.now()};
   const auto first = co_await s.acquire(r);
@@ -86,7 +86,7 @@ task<void> follow_script(loop& l, std::vector<std::string> script, session_steps
   script.insert(script.begin(), command.begin(), command.end());
   auto child = std::make_unique<link>(l, script, "test", std::vector<std::string>{});
   std::string hello = "{}\n";
-  co_await child->greet(std::move(hello), l.now() + 60s);
+  co_await child->greet(std::move(hello), 60s);
   exec_session s(l, std::move(child), true, {.id = "i0", .clients = 2}, 3);
   const request r{.key = 2, .client = 1, .deadline = l.now() + 60s};
   co_await steps(s, r);
