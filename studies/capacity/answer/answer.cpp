@@ -279,8 +279,8 @@ answer answer_from_search(const findings& f, const deployment& d) {
   }
   if (limit->high > 3 * limit->low || limit->estimate > 3 * *confirmed) {
     return {verdict::unknown, "margin",
-            fmt::format("The steps disagreed about the limit, which is between {} and {}.",
-                        per_second_text(limit->low), per_second_text(limit->high)),
+            fmt::format("The steps disagreed, so only {} was confirmed. The limit is {}.",
+                        per_second_text(*confirmed), limit_text(*limit)),
             "Use a longer --budget."};
   }
   return {verdict::unknown, "margin",

@@ -38,7 +38,7 @@ answer decline_answer(const findings& f, const decline& d) {
   const std::string outlook =
       d.left_s > 0 ? fmt::format("At that pace, it may miss the objective in about {:.0f} min.",
                                  std::ceil(d.left_s / 60))
-                   : "It met the objective only at first.";
+                   : "That leaves no headroom.";
   return {verdict::unknown, "slowdown",
           fmt::format("The lock got slower during the search. At {}, {} went from {} to {} in "
                       "{:.0f} s. {}",

@@ -146,7 +146,7 @@ TEST_F(a_slow_server, gets_no_yes_if_it_would_fail_minutes_later) {
   EXPECT_FALSE(found_.search.confirmed_per_s());
 }
 
-TEST_F(a_slow_server, gets_a_yes_if_it_is_stable) {
+TEST_F(a_slow_server, shows_no_decline_if_it_is_stable) {
   for (std::uint64_t seed = 100; seed <= 1000; seed += 100) {
     ask(100, seed, 60s);
     EXPECT_FALSE(found_.declines) << seed;

@@ -26,7 +26,7 @@ struct decline {
   double first_s = 0;
   double last_s = 0;
   double within_s = 0;  // the time between the two
-  double left_s = 0;    // until an objective is missed at this pace; 0 if it already was
+  double left_s = 0;    // until an objective is missed at this pace; 0 if no headroom is left
 };
 
 // The first closing step that clearly missed an objective or had too many failures, or null.
