@@ -4,6 +4,8 @@
 #include <curl/curl.h>
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <cctype>
 #include <charconv>
 #include <memory>
 
@@ -50,6 +52,25 @@ std::string part(const url_handle& url, CURLUPart which, unsigned flags = 0) {
 
 [[noreturn]] void refuse_push(std::string_view why) {
   throw usage_error("--push: expected the URL of a Pushgateway, such as http://host:9091; {}", why);
+}
+
+// Removes the group from the end of the path, and returns its instance. Empty if there is no group.
+std::string take_instance(std::string& path) {
+  constexpr std::string_view prefix = "/metrics/job/lockmark/instance/";
+  const auto start = path.find("/metrics/job/");
+  if (start == path.npos) return {};
+  const std::string group = path.substr(start);
+  const std::string name = group.starts_with(prefix) ? group.substr(prefix.size()) : "";
+  const auto is_plain = [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.' || c == ':';
+  };
+  if (name.empty() || !std::ranges::all_of(name, is_plain)) {
+    refuse_push(fmt::format(
+        "to choose a group, end the URL with {}NAME, using only letters, digits and -_.: in NAME",
+        prefix));
+  }
+  path.resize(start);
+  return name;
 }
 
 }  // namespace
@@ -101,6 +122,7 @@ gateway parse_gateway(const std::string& text) {
     refuse_push("write '/', '?' and '@' in a password as %2F, %3F and %40");
   }
   while (path.ends_with('/')) path.pop_back();
+  g.instance = take_instance(path);
   g.url = fmt::format("{}://{}{}{}{}", scheme, part(url, CURLUPART_HOST), port.empty() ? "" : ":",
                       port, path);
   return g;

@@ -18,10 +18,11 @@ listen_address parse_listen(std::string_view text, std::string_view option = "--
 // The endpoint's URL for clients on this machine.
 std::string url_of(const listen_address& where);
 
-// "http://[user:password@]host[:port][/path]", or https.
+// "http://[user:password@]host[:port][/path][/metrics/job/lockmark/instance/NAME]", or https.
 struct gateway {
-  std::string url;  // without the login and without a trailing slash
+  std::string url;  // without the login, the group and a trailing slash
   std::string user, password;
+  std::string instance;  // empty if the URL names no group
 };
 
 // Throws usage_error, which never shows a password.

@@ -8,7 +8,7 @@
 #include <chrono>
 #include <utility>
 
-#include "harness/measure/host.hpp"
+#include "harness/metrics/push_instance.hpp"
 
 namespace lockmark::metrics {
 namespace {
@@ -21,8 +21,8 @@ constexpr std::size_t longest_answer = 200;
 
 // The gateway groups pushed metrics by the names in the path.
 std::string group_url(const gateway& to) {
-  const std::string host = run::describe_host().host_name;
-  char* const escaped = curl_easy_escape(nullptr, host.c_str(), static_cast<int>(host.size()));
+  const std::string name = to.instance.empty() ? default_push_instance() : to.instance;
+  char* const escaped = curl_easy_escape(nullptr, name.c_str(), static_cast<int>(name.size()));
   std::string url = fmt::format("{}/metrics/job/lockmark", to.url);
   if (escaped != nullptr && *escaped != '\0') url += fmt::format("/instance/{}", escaped);
   curl_free(escaped);

@@ -1,0 +1,57 @@
+#include "harness/metrics/push_instance.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <cstdlib>
+
+#include "harness/measure/host.hpp"
+
+namespace lockmark::metrics {
+namespace {
+
+struct ci_system {
+  const char* marker;                // a variable that this system sets
+  std::array<const char*, 3> names;  // variables that stay the same for all runs of a job
+};
+
+constexpr auto ci_systems = std::to_array<ci_system>({
+    {"GITHUB_ACTIONS", {"GITHUB_REPOSITORY", "GITHUB_WORKFLOW", "GITHUB_JOB"}},
+    {"GITLAB_CI", {"CI_PROJECT_PATH", "CI_JOB_NAME"}},
+    {"JENKINS_URL", {"JOB_NAME"}},
+    {"CIRCLECI", {"CIRCLE_PROJECT_REPONAME", "CIRCLE_JOB"}},
+    {"BUILDKITE", {"BUILDKITE_PIPELINE_SLUG", "BUILDKITE_STEP_KEY"}},
+    {"TF_BUILD", {"SYSTEM_TEAMPROJECT", "BUILD_DEFINITIONNAME", "SYSTEM_PHASENAME"}},
+    {"TEAMCITY_VERSION", {"TEAMCITY_PROJECT_NAME", "TEAMCITY_BUILDCONF_NAME"}},
+    {"CI", {}},
+});
+
+std::string variable(const char* name) {
+  const char* const value = name == nullptr ? nullptr : std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+bool is_running_in(const ci_system& system) {
+  const std::string value = variable(system.marker);
+  return !value.empty() && value != "false" && value != "0";
+}
+
+// A slash would end the label's value in the group's URL.
+std::string job_name(const ci_system& system) {
+  std::string name = "ci";
+  for (const char* part : system.names) {
+    if (const std::string value = variable(part); !value.empty()) name += "-" + value;
+  }
+  const auto is_special = [](unsigned char c) { return std::isalnum(c) == 0 && c != '_'; };
+  std::ranges::replace_if(name, is_special, '-');
+  return name;
+}
+
+}  // namespace
+
+std::string default_push_instance() {
+  const auto system = std::ranges::find_if(ci_systems, is_running_in);
+  return system == ci_systems.end() ? run::describe_host().host_name : job_name(*system);
+}
+
+}  // namespace lockmark::metrics
