@@ -26,7 +26,7 @@ target_include_directories(lm_agents_wire SYSTEM PUBLIC ${generated})
 target_link_libraries(lm_agents_wire PUBLIC ${grpc} Threads::Threads)
 
 lockmark_library(lm_agent_files OPTIMIZE Og
-  SOURCES file_store.cpp run_inputs.cpp
+  SOURCES file_store.cpp memory_file.cpp run_inputs.cpp
   USES lm_base lm_config fmt::fmt)
 lockmark_fuzz(run_inputs_fuzz SOURCES run_inputs_fuzz.cpp FUZZES lm_agent_files)
 
@@ -34,8 +34,9 @@ lockmark_library(lm_agents OPTIMIZE O2
   SOURCES agent.cpp agent_inputs.cpp agent_link.cpp agent_run.cpp agent_worker_pool.cpp
     assignment_writer.cpp coordinator.cpp credential_copies.cpp
     coordinator_line.cpp event_codec.cpp far_member.cpp findings_codec.cpp host_clock.cpp
-    invitation.cpp local_check.cpp locality.cpp merge_parts.cpp part.cpp relay.cpp
-  USES lm_agents_wire lm_agent_files lm_proxy lm_participants lm_base fmt::fmt OpenSSL::Crypto)
+    invitation.cpp join_probe.cpp local_check.cpp locality.cpp merge_parts.cpp part.cpp
+    refusals.cpp relay.cpp
+  USES lm_agents_wire lm_agent_files lm_proxy lm_participants lm_base fmt::fmt OpenSSL::SSL)
 lockmark_test(agents_unit_test
   SOURCES event_codec_test.cpp fleet_test.cpp host_clock_test.cpp invitation_test.cpp
     merging_test.cpp overlaps_test.cpp relay_test.cpp sent_files_test.cpp wire_test.cpp

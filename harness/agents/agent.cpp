@@ -8,10 +8,12 @@
 
 #include "harness/agents/agent_run.hpp"
 #include "harness/agents/coordinator_line.hpp"
+#include "harness/agents/join_probe.hpp"
 #include "harness/agents/locality.hpp"
 #include "harness/agents/wire.hpp"
 #include "harness/async/scope.hpp"
 #include "harness/async/signal.hpp"
+#include "harness/config/url.hpp"
 #include "harness/measure/host.hpp"
 
 namespace lockmark::agents {
@@ -25,6 +27,15 @@ constexpr duration gone_after = 4s;
 // A longer pause was no waiting, but a process that did not run.
 constexpr duration longest_step = 200ms;
 constexpr duration flush_within = 2s;
+// An agent that has not been welcomed after this time looks for the cause, and then does so again.
+constexpr duration probe_every = 500ms;
+constexpr duration probe_within = 3s;
+
+config::host_port coordinator_address(const std::string& join) {
+  const auto address = config::split_host(join, 1);
+  if (address && !address->host.empty() && address->port != 0) return *address;
+  throw usage_error("--join: expected ADDRESS:PORT, such as 10.0.0.5:7070, not '{}'", join);
+}
 
 class agent {
  public:
@@ -32,6 +43,7 @@ class agent {
       : loop_(l),
         clock_(clock),
         setup_(s),
+        address_(coordinator_address(s.join)),
         news_(l),
         line_(clock, s.join, s.guests, hello_of(s),
               [this] { loop_.post([this] { news_.set(); }); }) {}
@@ -58,28 +70,50 @@ class agent {
     return h;
   }
 
+  // The line keeps trying to connect. Meanwhile, probes find out what prevents it.
   task<void> join() {
     const time_point by = clock_.now() + setup_.within;
-    while (!line_.welcomed()) {
-      refuse_to_stay();
-      if (clock_.now() > by) {
-        throw no_server(
-            fmt::format("could not connect to a coordinator at {} within {:.0f} s; check the "
-                        "address, and check that the invitation came from that coordinator",
-                        setup_.join, std::chrono::duration<double>(setup_.within).count()));
+    std::string cause;
+    while (true) {
+      co_await wait_for_answer(std::min(by, clock_.now() + probe_every));
+      if (line_.welcomed()) break;
+      if (is_interrupted() && !cause.empty()) {
+        throw usage_error("interrupted while trying to join {}: {}", setup_.join, cause);
       }
-      co_await loop_.sleep_for(look_every);
+      refuse_to_stay();
+      if (clock_.now() >= by && !cause.empty()) {
+        throw no_server(fmt::format("could not join a coordinator at {} within {:g} s: {}",
+                                    setup_.join, to_seconds(setup_.within), cause));
+      }
+      cause = co_await probe();
     }
     setup_.tell(fmt::format("joined {} as {}", setup_.join, setup_.name));
+  }
+
+  task<void> wait_for_answer(time_point by) {
+    while (!line_.welcomed() && line_.refusal().empty() && !is_interrupted() && clock_.now() < by) {
+      co_await loop_.sleep_for(look_every);
+    }
+  }
+
+  // Returns what keeps the agent from joining. Throws if waiting cannot help.
+  task<std::string> probe() {
+    const join_obstacle found = co_await find_join_obstacle(
+        loop_, address_, setup_.guests.certificate, clock_.now() + probe_within);
+    if (found.other_certificate.empty()) co_return found.cause;
+    line_.report_other_invitation(found.other_certificate);
+    throw usage_error("could not join the coordinator at {}: {}", setup_.join, found.cause);
+  }
+
+  bool is_interrupted() const {
+    return setup_.interrupts != nullptr && setup_.interrupts->load() > 0;
   }
 
   void refuse_to_stay() const {
     if (const std::string why = line_.refusal(); !why.empty()) {
       throw usage_error("the coordinator at {} refused this agent: {}", setup_.join, why);
     }
-    if (setup_.interrupts != nullptr && setup_.interrupts->load() > 0) {
-      throw usage_error("interrupted");
-    }
+    if (is_interrupted()) throw usage_error("interrupted");
   }
 
   // Only time in which this process ran counts: when it was stopped, the coordinator may have
@@ -149,15 +183,13 @@ class agent {
     if (is_alone()) {
       return fmt::format("lost the connection to the coordinator at {}", setup_.join);
     }
-    if (setup_.interrupts != nullptr && setup_.interrupts->load() > 0) {
-      return "interrupted";
-    }
-    return {};
+    return is_interrupted() ? "interrupted" : "";
   }
 
   loop& loop_;
   const real_clock& clock_;
   const agent_setup& setup_;
+  const config::host_port address_;
   const network_mark mark_;
   file_store files_;
   signal news_;

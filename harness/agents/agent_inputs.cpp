@@ -17,7 +17,8 @@ namespace {
 constexpr duration download_within = std::chrono::minutes{30};
 
 file_listing listing_of(const wire::Attachment& attachment) {
-  file_listing listing{.version = attachment.version(), .files = {}};
+  file_listing listing{
+      .version = attachment.version(), .files = {}, .is_secret = attachment.is_secret()};
   for (const wire::Attachment::File& file : attachment.files()) {
     listing.files.push_back(
         {.name = file.name(), .size = file.size(), .executable = file.executable()});
@@ -96,6 +97,7 @@ std::shared_ptr<grpc::ClientContext> agent_inputs::new_call() {
   const std::scoped_lock guard(mutex_);
   if (cancelled_) throw std::runtime_error("the run has ended");
   call_ = std::make_shared<grpc::ClientContext>();
+  line_.authorize(*call_);
   return call_;
 }
 
@@ -108,7 +110,7 @@ void agent_inputs::download_files() {
       continue;
     }
     if (attachment.is_credential()) {
-      if (!credentials_) credentials_.emplace(line_, assignment_.run(), store_.new_folder());
+      if (!credentials_) credentials_.emplace(line_, assignment_.run());
       paths.push_back(credentials_->add(index));
       continue;
     }
@@ -140,7 +142,8 @@ void agent_inputs::download(std::uint32_t attachment, const file_store::chunk_si
   const auto call = new_call();
   call->set_deadline(deadline_after(download_within));
   const auto stub = wire::Coordinator::NewStub(channel());
-  const auto stream = stub->Download(call.get(), request);
+  const auto stream = stub->Download(call.get());
+  stream->WriteLast(request, {});
   try {
     for (wire::Chunk chunk; stream->Read(&chunk);) sink(chunk.file(), chunk.data());
   } catch (...) {

@@ -80,6 +80,7 @@ void assignment_writer::attach(std::size_t set, wire::Attachment& to) {
   if (!listings_.contains(set)) listings_.emplace(set, list_files(inputs_.files[set]));
   const file_listing& listing = listings_.at(set);
   to.set_version(listing.version);
+  to.set_is_secret(listing.is_secret);
   to.set_is_adapter(inputs_.files[set].is_adapter);
   for (const file_entry& entry : listing.files) {
     wire::Attachment::File& file = *to.add_files();

@@ -1,20 +1,24 @@
 #include "harness/agents/coordinator.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <grpcpp/grpcpp.h>
 
 #include <algorithm>
 #include <fstream>
 #include <mutex>
+#include <optional>
 #include <random>
 #include <thread>
 
 #include "agents.grpc.pb.h"
 #include "harness/agents/agent_worker_pool.hpp"
 #include "harness/agents/locality.hpp"
+#include "harness/agents/refusals.hpp"
 #include "harness/agents/relay.hpp"
 #include "harness/agents/wire.hpp"
 #include "harness/base/errors.hpp"
+#include "harness/base/url_text.hpp"
 
 namespace lockmark::agents {
 namespace {
@@ -24,12 +28,32 @@ using namespace std::chrono_literals;
 using work_stream = grpc::ServerReaderWriter<wire::ToAgent, wire::FromAgent>;
 using stamp_stream = grpc::ServerReaderWriter<wire::CoordinatorStamp, wire::AgentStamp>;
 using frame_stream = grpc::ServerReaderWriter<wire::Frames, wire::Frames>;
+using download_stream = grpc::ServerReaderWriter<wire::Chunk, wire::DownloadRequest>;
+
+// These limit what a connection can send before its token is checked. gRPC accepts more of a call
+// only once the handler reads from it.
+constexpr int unread_bytes_per_call = 256 << 10;
+constexpr int calls_per_connection = 4;
+
+std::optional<std::string> metadata_of(const grpc::ServerContext& call, const char* key) {
+  const auto found = call.client_metadata().find(key);
+  if (found == call.client_metadata().end()) return std::nullopt;
+  return std::string(found->second.data(), found->second.size());
+}
+
+// gRPC writes "ipv4:10.0.0.7:4711" or "ipv6:%5B::1%5D:4711".
+std::string peer_host(const grpc::ServerContext& call) {
+  const std::string peer = call.peer();
+  const auto start = peer.find(':') + 1;
+  const std::string host = peer.substr(start, peer.rfind(':') - start);
+  return percent_decoded(host).value_or(host);
+}
 
 grpc::Status not_in_run() {
   return {grpc::StatusCode::PERMISSION_DENIED, "the agent is not part of the current run"};
 }
 
-grpc::Status send_text(std::string_view text, grpc::ServerWriter<wire::Chunk>& stream) {
+grpc::Status send_text(std::string_view text, download_stream& stream) {
   constexpr std::size_t chunk_size = std::size_t{256} * 1024;
   wire::Chunk chunk;
   for (std::size_t sent = 0; sent < text.size(); sent += chunk_size) {
@@ -39,7 +63,7 @@ grpc::Status send_text(std::string_view text, grpc::ServerWriter<wire::Chunk>& s
   return grpc::Status::OK;
 }
 
-grpc::Status send_files(const file_set& set, grpc::ServerWriter<wire::Chunk>& to) {
+grpc::Status send_files(const file_set& set, download_stream& to) {
   std::string buffer(std::size_t{256} << 10U, '\0');
   wire::Chunk chunk;
   for (std::uint32_t i = 0; i < set.files.size(); ++i) {
@@ -88,7 +112,8 @@ bool same_token(const std::string& a, const std::string& b) {
 
 class coordinator::service final : public wire::Coordinator::Service {
  public:
-  service(const real_clock& clock, const coordinator_setup& s) : clock_(clock), setup_(s) {}
+  service(const real_clock& clock, const coordinator_setup& s)
+      : clock_(clock), setup_(s), refusals_(s.tell) {}
 
   void listen() {
     silence_grpc();
@@ -97,6 +122,9 @@ class coordinator::service final : public wire::Coordinator::Service {
     grpc::ServerBuilder builder;
     builder.AddListeningPort(setup_.listen, grpc::SslServerCredentials(tls), &port_);
     builder.AddChannelArgument(GRPC_ARG_ALLOW_REUSEPORT, 0);
+    builder.AddChannelArgument(GRPC_ARG_HTTP2_BDP_PROBE, 0);  // it would raise the next limit
+    builder.AddChannelArgument(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, unread_bytes_per_call);
+    builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, calls_per_connection);
     builder.SetMaxReceiveMessageSize(largest_message);
     builder.RegisterService(this);
     server_ = builder.BuildAndStart();
@@ -120,21 +148,17 @@ class coordinator::service final : public wire::Coordinator::Service {
     for (const auto& l : links_) all.push_back(l.get());
     return all;
   }
-  std::string last_refusal() const {
-    const std::lock_guard guard(mutex_);
-    return last_refusal_;
-  }
+  std::vector<std::string> refused_callers() const { return refusals_.summary(); }
 
   grpc::Status Work(grpc::ServerContext* context, work_stream* stream) override {
+    if (!has_token(*context)) return refuse(*context, *stream, token_problem(*context));
     wire::FromAgent first;
     if (!stream->Read(&first) || !first.has_hello()) return grpc::Status::OK;
     agent_link* link = nullptr;
-    wire::ToAgent answer;
     if (const std::string why = admit(first.hello(), link); !why.empty()) {
-      answer.mutable_refusal()->set_sentence(why);
-      stream->Write(answer);
-      return grpc::Status::OK;
+      return refuse(*context, *stream, why);
     }
+    wire::ToAgent answer;
     const std::uint64_t connection = link->connect(first.hello().run());
     answer.mutable_welcome()->set_session(link->session());
     answer.mutable_welcome()->set_received(link->received());
@@ -143,7 +167,8 @@ class coordinator::service final : public wire::Coordinator::Service {
     return grpc::Status::OK;
   }
 
-  grpc::Status Stamps(grpc::ServerContext*, stamp_stream* stream) override {
+  grpc::Status Stamps(grpc::ServerContext* context, stamp_stream* stream) override {
+    if (!has_token(*context)) return not_in_run();
     agent_link* link = nullptr;
     exchange last;
     wire::AgentStamp from;
@@ -168,18 +193,20 @@ class coordinator::service final : public wire::Coordinator::Service {
     return grpc::Status::OK;
   }
 
-  grpc::Status Download(grpc::ServerContext*, const wire::DownloadRequest* request,
-                        grpc::ServerWriter<wire::Chunk>* stream) override {
-    const agent_link* const link = link_of(request->caller());
-    const auto access = link == nullptr ? std::nullopt : link->access(request->caller().run());
-    if (!access || request->attachment() >= access->files.size()) return not_in_run();
-    const file_set& set = access->files[request->attachment()];
+  grpc::Status Download(grpc::ServerContext* context, download_stream* stream) override {
+    wire::DownloadRequest request;
+    if (!has_token(*context) || !stream->Read(&request)) return not_in_run();
+    const agent_link* const link = link_of(request.caller().session());
+    const auto access = link == nullptr ? std::nullopt : link->access(request.caller().run());
+    if (!access || request.attachment() >= access->files.size()) return not_in_run();
+    const file_set& set = access->files[request.attachment()];
     return set.credential ? send_text(set.credential(), *stream) : send_files(set, *stream);
   }
 
   grpc::Status Relay(grpc::ServerContext* context, frame_stream* stream) override {
     wire::Frames first;
-    agent_link* const link = stream->Read(&first) ? link_of(first.caller()) : nullptr;
+    if (!has_token(*context) || !stream->Read(&first)) return not_in_run();
+    agent_link* const link = link_of(first.caller().session());
     const auto access = link == nullptr ? std::nullopt : link->access(first.caller().run());
     if (!access) return not_in_run();
     try {
@@ -204,23 +231,38 @@ class coordinator::service final : public wire::Coordinator::Service {
       wire::FromAgent message;
       while (stream.Read(&message) && link.take(connection, message)) continue;
     } catch (const std::exception& e) {
-      refused(fmt::format("agent {} sent invalid data: {}", link.facts().name, e.what()));
+      refusals_.add(link.facts().name, peer_host(context),
+                    fmt::format("it sent invalid data: {}", e.what()));
     }
     link.disconnect(connection);
     writer.join();
   }
 
+  bool has_token(const grpc::ServerContext& call) const {
+    return same_token(metadata_of(call, token_key).value_or(""), setup_.who.guests.token);
+  }
+
+  std::string token_problem(const grpc::ServerContext& call) const {
+    if (metadata_of(call, token_key)) return "the agent's invitation token does not match this run";
+    if (metadata_of(call, other_invitation_key)) {
+      return "its invitation is from another coordinator or an earlier command";
+    }
+    return "it sent no token in its request headers, so it is probably an older lockmark; all "
+           "machines need the same build";
+  }
+
+  grpc::Status refuse(const grpc::ServerContext& call, work_stream& stream,
+                      const std::string& why) {
+    refusals_.add(metadata_of(call, name_key).value_or(""), peer_host(call), why);
+    wire::ToAgent answer;
+    answer.mutable_refusal()->set_sentence(why);
+    stream.Write(answer);
+    return grpc::Status::OK;
+  }
+
   // The reason against; empty: `link` is its link.
   std::string admit(const wire::Hello& hello, agent_link*& link) {
     const std::lock_guard guard(mutex_);
-    std::string why = reason_against(hello, link);
-    if (!why.empty()) last_refusal_ = fmt::format("{} was refused: {}", hello.name(), why);
-    return why;
-  }
-
-  std::string reason_against(const wire::Hello& hello, agent_link*& link) {
-    if (!same_token(hello.token(), setup_.who.guests.token))
-      return "the agent's invitation token does not match this run";
     if (hello.protocol() != protocol || hello.build() != setup_.build) {
       return fmt::format(
           "the agent runs {}, but the coordinator runs {}; all machines need the same build",
@@ -257,22 +299,14 @@ class coordinator::service final : public wire::Coordinator::Service {
     const std::lock_guard guard(mutex_);
     return find(&agent_link::session, session);
   }
-  agent_link* link_of(const wire::Caller& caller) const {
-    return same_token(caller.token(), setup_.who.guests.token) ? link_of(caller.session())
-                                                               : nullptr;
-  }
-  void refused(std::string why) {
-    const std::lock_guard guard(mutex_);
-    last_refusal_ = std::move(why);
-  }
 
   const real_clock& clock_;
   const coordinator_setup& setup_;
+  refusals refusals_;
   int port_ = 0;
   std::unique_ptr<grpc::Server> server_;
   mutable std::mutex mutex_;
   std::vector<std::unique_ptr<agent_link>> links_;
-  std::string last_refusal_;
 };
 
 coordinator::coordinator(const real_clock& clock, coordinator_setup s)
@@ -298,28 +332,39 @@ std::vector<agent_link*> coordinator::links() const {
 }
 
 void coordinator::wait(const std::atomic<int>& interrupts,
-                       const std::function<std::string()>& why_none) {
+                       const std::function<std::string(bool)>& launch_problem) {
   const time_point by = clock_.now() + setup_.within;
   const auto ready = [&] {
     const auto all = links();
     return all.size() >= setup_.agents && std::ranges::all_of(all, &agent_link::knows_clock);
   };
-  std::string said;
   while (!ready()) {
     if (interrupts.load() > 0) throw usage_error("interrupted before the agents had joined");
-    const std::string why = why_none();
-    if (!why.empty() || clock_.now() > by) {
-      std::string sentence = fmt::format("--agents: {} of {} agents joined {}", links().size(),
-                                         setup_.agents, address());
-      if (why.empty()) sentence += fmt::format(" within {:.0f} s", to_seconds(setup_.within));
-      for (const std::string& more : {service_->last_refusal(), why}) {
-        if (!more.empty()) sentence += "; " + more;
-      }
-      throw usage_error(sentence);
+    const bool is_late = clock_.now() > by;
+    const std::string problem = launch_problem(is_late);
+    if (is_late || !problem.empty()) {
+      std::vector<std::string> causes = service_->refused_callers();
+      if (is_late && causes.empty()) causes.push_back(explain_timeout());
+      if (!problem.empty()) causes.push_back(problem);
+      throw usage_error("--agents: {} of {} agents joined {}{}; {}", links().size(), setup_.agents,
+                        address(),
+                        is_late ? fmt::format(" within {:g} s", to_seconds(setup_.within)) : "",
+                        fmt::join(causes, "; "));
     }
-    if (const std::string now = service_->last_refusal(); now != said) setup_.tell(said = now);
     block_until(clock_.now() + 20ms);
   }
+}
+
+// For a wait in which nobody was refused.
+std::string coordinator::explain_timeout() const {
+  const std::vector<agent_link*> joined = links();
+  const auto unready = std::ranges::find_if_not(joined, &agent_link::knows_clock);
+  if (joined.size() >= setup_.agents && unready != joined.end()) {
+    return fmt::format("{} has not exchanged timestamps yet", (*unready)->facts().label());
+  }
+  const bool is_local = setup_.listen.starts_with("127.");
+  return fmt::format("no {}agent connected to that address{}", joined.empty() ? "" : "other ",
+                     is_local ? ", which other machines cannot reach (see --listen)" : "");
 }
 
 double coordinator::cores() const {

@@ -20,7 +20,7 @@ struct coordinator_setup {
   duration within = std::chrono::seconds{60};
   std::string build;  // agents must be of the same
   identity who = make_identity();
-  // What happened to an agent, a sentence; on the thread that calls the coordinator.
+  // What happened to an agent, a sentence; on any thread.
   std::function<void(const std::string&)> tell = [](const std::string&) {};
 };
 
@@ -38,7 +38,10 @@ class coordinator {
   std::string invitation_text() const;
 
   // Blocks until all have joined. Throws usage_error if they do not in time, or are interrupted.
-  void wait(const std::atomic<int>& interrupts, const std::function<std::string()>& why_none);
+  // `launch_problem` says why no more agents will come, or is empty. Its argument is true once the
+  // time is up.
+  void wait(const std::atomic<int>& interrupts,
+            const std::function<std::string(bool)>& launch_problem);
 
   // Joined so far, in that order.
   std::vector<agent_link*> links() const;
@@ -50,6 +53,8 @@ class coordinator {
 
  private:
   class service;
+  std::string explain_timeout() const;
+
   const real_clock& clock_;
   const coordinator_setup setup_;
   std::unique_ptr<service> service_;

@@ -25,23 +25,47 @@ constexpr duration burst_every = 250ms;
 constexpr int burst = 3;
 constexpr std::size_t most_exchanges = 100'000;
 
-}  // namespace
-
 // Each call has a connection of its own: gRPC would share one.
-std::shared_ptr<grpc::Channel> coordinator_line::dial() const {
+std::shared_ptr<grpc::Channel> open_channel(const std::string& address,
+                                            const std::string& certificate) {
   grpc::SslCredentialsOptions tls;
-  tls.pem_root_certs = invitation_.certificate;
+  tls.pem_root_certs = certificate;
   grpc::ChannelArguments how;
   how.SetSslTargetNameOverride(coordinators_name);
   how.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+  // Otherwise gRPC uses the web proxy in http_proxy, https_proxy or grpc_proxy (grpc/grpc#15942).
+  how.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   how.SetMaxReceiveMessageSize(largest_message);
-  return grpc::CreateCustomChannel(address_, grpc::SslCredentials(tls), how);
+  return grpc::CreateCustomChannel(address, grpc::SslCredentials(tls), how);
+}
+
+}  // namespace
+
+std::shared_ptr<grpc::Channel> coordinator_line::dial() const {
+  return open_channel(address_, invitation_.certificate);
+}
+
+void coordinator_line::authorize(grpc::ClientContext& call) const {
+  call.AddMetadata(name_key, name_);
+  call.AddMetadata(token_key, invitation_.token);
+}
+
+void coordinator_line::report_other_invitation(const std::string& certificate) const {
+  const auto stub = wire::Coordinator::NewStub(open_channel(address_, certificate));
+  grpc::ClientContext call;
+  call.set_deadline(deadline_after(dialled_within));
+  call.AddMetadata(name_key, name_);
+  call.AddMetadata(other_invitation_key, "yes");
+  const auto stream = stub->Work(&call);
+  wire::ToAgent refusal;
+  stream->Read(&refusal);
+  call.TryCancel();
+  stream->Finish();
 }
 
 wire::Caller coordinator_line::caller(std::uint32_t run) const {
   const std::lock_guard guard(mutex_);
   wire::Caller who;
-  who.set_token(invitation_.token);
   who.set_session(hello_.session());
   who.set_run(run);
   return who;
@@ -51,6 +75,7 @@ coordinator_line::coordinator_line(const real_clock& clock, std::string address,
                                    wire::Hello hello, std::function<void()> on_message)
     : clock_(clock),
       address_(std::move(address)),
+      name_(hello.name()),
       invitation_(std::move(i)),
       on_message_(std::move(on_message)),
       hello_(std::move(hello)),
@@ -150,6 +175,7 @@ void coordinator_line::converse() {
   if (!channel->WaitForConnected(deadline_after(dialled_within))) return;
   const auto stub = wire::Coordinator::NewStub(channel);
   grpc::ClientContext context;
+  authorize(context);
   wire::FromAgent first;
   {
     const std::lock_guard guard(mutex_);
@@ -159,7 +185,8 @@ void coordinator_line::converse() {
   }
   const auto stream = stub->Work(&context);
   wire::ToAgent answer;
-  if (stream->Write(first) && stream->Read(&answer)) {
+  stream->Write(first);  // fails if the refusal has arrived already
+  if (stream->Read(&answer)) {
     hear(answer);
     bool over = false;
     std::thread writer;
@@ -245,6 +272,7 @@ void coordinator_line::exchange_stamps() {
   if (!channel->WaitForConnected(deadline_after(dialled_within))) return;
   const auto stub = wire::Coordinator::NewStub(channel);
   grpc::ClientContext context;
+  authorize(context);
   wire::AgentStamp stamp;
   {
     const std::lock_guard guard(mutex_);

@@ -52,10 +52,14 @@ class coordinator_line {
 
   // A new connection to the coordinator, and the credentials for calls on it.
   std::shared_ptr<grpc::Channel> dial() const;
+  void authorize(grpc::ClientContext& call) const;
   wire::Caller caller(std::uint32_t run) const;
+  // Tells the coordinator that has this certificate why the agent will not join it. It does not get
+  // the token. Blocks for up to two seconds.
+  void report_other_invitation(const std::string& certificate) const;
 
   bool welcomed() const;
-  // The coordinator's refusal, or why TLS failed; empty: none.
+  // The coordinator's refusal; empty: none.
   std::string refusal() const;
   // When the coordinator was last heard.
   time_point heard_at() const;
@@ -79,6 +83,7 @@ class coordinator_line {
 
   const real_clock& clock_;
   const std::string address_;
+  const std::string name_;
   const invitation invitation_;
   const std::function<void()> on_message_;
 

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <grpcpp/grpcpp.h>
 
-#include <fstream>
 #include <stdexcept>
 
 #include "agents.grpc.pb.h"
@@ -18,24 +17,10 @@ constexpr auto credential_refresh_interval = std::chrono::milliseconds{250};
 // The coordinator may have to run the password command.
 constexpr duration credential_download_limit = std::chrono::seconds{10};
 
-// A reader never sees half of a file. libpq rejects a key that others can read.
-void replace_private_file(const std::filesystem::path& path, const std::string& text) {
-  const std::filesystem::path next = path.string() + ".new";
-  std::ofstream file(next, std::ios::binary);
-  file << text;
-  file.close();
-  if (!file)
-    throw std::runtime_error(fmt::format("cannot store a credential in {}", next.string()));
-  std::filesystem::permissions(
-      next, std::filesystem::perms::owner_read | std::filesystem::perms::owner_write);
-  std::filesystem::rename(next, path);
-}
-
 }  // namespace
 
-credential_copies::credential_copies(const coordinator_line& line, std::uint32_t run,
-                                     std::filesystem::path folder)
-    : line_(line), run_(run), folder_(std::move(folder)), channel_(line.dial()) {}
+credential_copies::credential_copies(const coordinator_line& line, std::uint32_t run)
+    : line_(line), run_(run), channel_(line.dial()) {}
 
 credential_copies::~credential_copies() {
   {
@@ -45,17 +30,13 @@ credential_copies::~credential_copies() {
   }
   stopping_.notify_all();
   if (thread_.joinable()) thread_.join();
-  std::error_code ignored;
-  std::filesystem::remove_all(folder_, ignored);
 }
 
 std::filesystem::path credential_copies::add(std::uint32_t attachment) {
   copy& added = copies_.emplace_back();
   added.attachment = attachment;
-  added.path = folder_ / fmt::format("credential-{}", attachment);
-  replace_private_file(added.path, "");
   refresh(added);
-  return added.path;
+  return added.file.path();
 }
 
 void credential_copies::follow() {
@@ -64,6 +45,7 @@ void credential_copies::follow() {
 
 void credential_copies::refresh(copy& one) {
   const auto call = std::make_shared<grpc::ClientContext>();
+  line_.authorize(*call);
   call->set_deadline(deadline_after(credential_download_limit));
   {
     const std::scoped_lock guard(mutex_);
@@ -74,7 +56,8 @@ void credential_copies::refresh(copy& one) {
   *request.mutable_caller() = line_.caller(run_);
   request.set_attachment(one.attachment);
   const auto stub = wire::Coordinator::NewStub(channel_);
-  const auto stream = stub->Download(call.get(), request);
+  const auto stream = stub->Download(call.get());
+  stream->WriteLast(request, {});
   std::string text;
   for (wire::Chunk chunk; stream->Read(&chunk);) {
     if (text.size() > max_certificate_bytes) call->TryCancel();
@@ -85,7 +68,7 @@ void credential_copies::refresh(copy& one) {
                                          status.error_message()));
   }
   if (text.empty() || text == one.text) return;
-  replace_private_file(one.path, text);
+  one.file.replace(text);
   one.text = std::move(text);
 }
 

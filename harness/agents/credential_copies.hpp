@@ -1,5 +1,5 @@
-// An agent's copies of the passwords, certificates and keys of a run. They follow the originals on
-// the coordinator, so that participants can log in after a rotation.
+// An agent's copies of the passwords, certificates and keys of a run. They exist only in memory,
+// and follow the originals on the coordinator, so that participants can log in after a rotation.
 #pragma once
 
 #include <condition_variable>
@@ -12,13 +12,13 @@
 #include <vector>
 
 #include "harness/agents/coordinator_line.hpp"
+#include "harness/agents/memory_file.hpp"
 
 namespace lockmark::agents {
 
 class credential_copies {
  public:
-  // `folder` must be private. It is removed with this object.
-  credential_copies(const coordinator_line& line, std::uint32_t run, std::filesystem::path folder);
+  credential_copies(const coordinator_line& line, std::uint32_t run);
   ~credential_copies();
   credential_copies(const credential_copies&) = delete;
   credential_copies& operator=(const credential_copies&) = delete;
@@ -33,7 +33,7 @@ class credential_copies {
  private:
   struct copy {
     std::uint32_t attachment = 0;
-    std::filesystem::path path;
+    memory_file file{""};
     std::string text;
   };
 
@@ -42,7 +42,6 @@ class credential_copies {
 
   const coordinator_line& line_;
   std::uint32_t run_;
-  std::filesystem::path folder_;
   std::shared_ptr<grpc::Channel> channel_;
   std::vector<copy> copies_;
 

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <sys/stat.h>
 
+#include <array>
 #include <cerrno>
 #include <cstdlib>
 #include <stdexcept>
@@ -28,6 +29,9 @@ void check_listing(const file_listing& listing) {
     throw std::runtime_error(
         fmt::format("the coordinator sent a set of {} files, but a set has 1 to {}",
                     listing.files.size(), max_files_in_set));
+  }
+  if (listing.is_secret && listing.files.size() > 1) {
+    throw std::runtime_error("the coordinator sent a secret that consists of several files");
   }
   std::uint64_t room = max_trace_bytes;
   for (const file_entry& file : listing.files) {
@@ -72,14 +76,43 @@ file_store::~file_store() {
   if (!root_.empty()) std::filesystem::remove_all(root_, ignored);
 }
 
-std::filesystem::path file_store::new_folder() {
-  if (root_.empty()) {
-    std::error_code unset;
-    const std::filesystem::path parent = std::filesystem::temp_directory_path(unset);
-    std::string name = std::filesystem::absolute(unset ? "/tmp" : parent) / "lockmark-agent-XXXXXX";
-    if (mkdtemp(name.data()) == nullptr) fail_to_store(name);
-    root_ = name;
+void file_store::create_root() {
+  std::error_code unset;
+  const std::filesystem::path parent = std::filesystem::temp_directory_path(unset);
+  std::string name = std::filesystem::absolute(unset ? "/tmp" : parent) / "lockmark-agent-XXXXXX";
+  if (mkdtemp(name.data()) == nullptr) fail_to_store(name);
+  root_ = name;
+  start_cleaner();
+}
+
+// The cleaner waits for the end of its input, which comes when this process dies.
+void file_store::start_cleaner() {
+  std::array<int, 2> ends{};
+  if (pipe2(ends.data(), O_CLOEXEC) != 0) return;
+  const unique_fd input{ends[0]};
+  cleaner_input_ = unique_fd{ends[1]};
+  const child_options options{.program = "/bin/sh",
+                              .arguments = {"-c", R"(read -r _; rm -rf "$0")", root_.string()},
+                              .directory = "/",
+                              .descriptors = {{STDIN_FILENO, input.get()},
+                                              {STDOUT_FILENO, child_options::null_device},
+                                              {STDERR_FILENO, child_options::null_device}},
+                              .parent_death_signal = 0};
+  try {
+    cleaner_ = child_process(options);
+  } catch (const std::system_error&) {
+    cleaner_input_.reset();  // an agent also works on a machine without a shell
   }
+}
+
+// The link keeps the file's name, from which a client may infer the format.
+void file_store::link_to_memory(const std::filesystem::path& path, std::string_view text) {
+  create_private_folders(path.parent_path());
+  if (symlink(secrets_.emplace_back(text).path().c_str(), path.c_str()) != 0) fail_to_store(path);
+}
+
+std::filesystem::path file_store::new_folder() {
+  if (root_.empty()) create_root();
   std::filesystem::path folder = root_ / fmt::format("{}", ++folders_);
   create_private_folders(folder);
   return folder;
@@ -92,18 +125,25 @@ std::filesystem::path file_store::receive(const file_listing& listing,
   const std::filesystem::path folder = new_folder();
   std::vector<std::uint64_t> missing;
   for (const file_entry& file : listing.files) {
-    create_empty(folder / file.name, file.executable);
+    if (!listing.is_secret) create_empty(folder / file.name, file.executable);
     missing.push_back(file.size);
   }
+  std::string secret;
   download([&](std::uint32_t file, std::string_view bytes) {
     if (file >= missing.size() || bytes.size() > missing[file]) fail_changed();
     missing[file] -= bytes.size();
-    append_chunk(folder / listing.files[file].name, bytes);
+    if (listing.is_secret) {
+      secret += bytes;
+    } else {
+      append_chunk(folder / listing.files[file].name, bytes);
+    }
   });
   for (const std::uint64_t bytes : missing) {
     if (bytes != 0) fail_changed();
   }
-  return received_[listing.version] = folder / listing.files.front().name;
+  const std::filesystem::path first = folder / listing.files.front().name;
+  if (listing.is_secret) link_to_memory(first, secret);
+  return received_[listing.version] = first;
 }
 
 }  // namespace lockmark::agents

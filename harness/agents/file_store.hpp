@@ -1,4 +1,5 @@
-// An agent's private temporary folder, which holds the files that its coordinator has sent.
+// An agent's private temporary folder, which holds the files that its coordinator has sent. It is
+// removed when the agent ends, even if the agent is killed.
 #pragma once
 
 #include <cstdint>
@@ -7,8 +8,11 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "harness/agents/memory_file.hpp"
 #include "harness/agents/run_inputs.hpp"
+#include "harness/base/child_process.hpp"
 
 namespace lockmark::agents {
 
@@ -32,14 +36,21 @@ class file_store {
   bool has(const file_listing& listing) const { return received_.contains(listing.version); }
   // Returns the path of the listing's first file. Calls `download` unless this version is stored
   // already. Rejects unsafe names, too many or too large files, and sizes that differ from the
-  // listing.
+  // listing. For a secret, the path is a link to a file in memory.
   std::filesystem::path receive(const file_listing& listing,
                                 const std::function<void(const chunk_sink&)>& download);
 
  private:
+  void create_root();
+  void start_cleaner();
+  void link_to_memory(const std::filesystem::path& path, std::string_view text);
+
   std::filesystem::path root_;  // empty until it is needed
   std::size_t folders_ = 0;
   std::map<std::string, std::filesystem::path> received_;
+  std::vector<memory_file> secrets_;
+  unique_fd cleaner_input_;
+  child_process cleaner_;
 };
 
 }  // namespace lockmark::agents

@@ -39,6 +39,7 @@ file_listing list_files(const file_set& set) {
         set.purpose, max_files_in_set);
   }
   file_listing listing;
+  listing.is_secret = set.is_secret;
   std::string state;
   std::uint64_t total = 0;
   for (const sent_file& file : set.files) {

@@ -30,6 +30,7 @@ struct file_set {
   std::vector<sent_file> files;  // the first one is the file that the job names
   std::uint64_t max_bytes = 0;
   bool is_adapter = false;
+  bool is_secret = false;  // its only file may contain passwords, so agents keep it in memory
   // For a credential, instead of `files`: its current text. Agents ask for it throughout the run.
   // Called on any thread, and must not throw. Empty text keeps the agents' copy.
   std::function<std::string()> credential{};
@@ -79,6 +80,7 @@ struct file_entry {
 struct file_listing {
   std::string version;  // changes whenever one of the files does
   std::vector<file_entry> files;
+  bool is_secret = false;
 };
 
 // Throws usage_error if a file cannot be read or the set exceeds a limit.

@@ -14,6 +14,12 @@ inline constexpr std::uint32_t protocol = 3;
 // A report of a busy agent that was silent for a while.
 inline constexpr int largest_message = 64 << 20;
 
+// The metadata of an agent's calls.
+inline constexpr const char* token_key = "lockmark-token-bin";
+inline constexpr const char* name_key = "lockmark-name-bin";
+// Replaces the token if the coordinator's certificate is not the one in the agent's invitation.
+inline constexpr const char* other_invitation_key = "lockmark-other-invitation";
+
 // gRPC prints on stderr what its calls also return.
 inline void silence_grpc() {
   gpr_set_log_function([](gpr_log_func_args*) {});

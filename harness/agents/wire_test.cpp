@@ -19,7 +19,7 @@ using testing::HasSubstr;
 
 const std::atomic<int> nobody{0};
 
-std::string nothing() {
+std::string nothing(bool) {
   return {};
 }
 

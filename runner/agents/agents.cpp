@@ -42,7 +42,7 @@ class gathered final : public agent_group {
       : asked_(asked), quiet_(quiet), coordinator_(std::in_place, clock_, setup_of(asked)) {
     launch();
     invite();
-    coordinator_->wait(interrupts(), [this] { return why_none_will_come(); });
+    coordinator_->wait(interrupts(), [this](bool is_late) { return launch_problem(is_late); });
   }
   ~gathered() override {
     coordinator_.reset();  // dismisses the agents
@@ -130,17 +130,23 @@ class gathered final : public agent_group {
     }
   }
 
-  std::string why_none_will_come() {
+  std::string launch_problem(bool is_late) {
     for (const auto& one : launched_) {
-      if (!asked_.hosts.empty() && !asked_.send_binary && one->found_no_program()) {
-        return fmt::format(
-            "{} was not found on one of the hosts; give its path with --remote-program, or copy it "
-            "there with --send-binary",
-            asked_.remote_program);
-      }
-      if (const auto how = one->failed()) return *how;
+      const bool has_ended = one->has_ended();
+      if (const auto how = one->failed()) return *how + advice_for(*one);
+      // Until the time is up, it may have handed the agents over to a scheduler.
+      if (is_late && has_ended) return fmt::format("{} ended with exit status 0", one->name());
     }
     return {};
+  }
+
+  std::string advice_for(launched& failed) const {
+    if (!failed.found_no_program() || asked_.send_binary) return {};
+    if (asked_.hosts.empty()) return "; check that the launcher and lockmark are on the PATH";
+    return fmt::format(
+        "; give the path of {} on that host with --remote-program, or copy it there with "
+        "--send-binary",
+        asked_.remote_program);
   }
 
   const agent_options asked_;

@@ -11,6 +11,7 @@
 
 #include "deploy/local/registry.hpp"
 #include "drivers/exec/sources/adapter_dependencies.hpp"
+#include "drivers/postgres/connection/login_parameters.hpp"
 #include "harness/agents/locality.hpp"
 #include "harness/async/credentials.hpp"
 #include "harness/async/scope.hpp"
@@ -18,6 +19,7 @@
 #include "harness/base/input_file.hpp"
 #include "harness/base/url_text.hpp"
 #include "harness/faults/proxy/detour.hpp"
+#include "runner/agents/passfile.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -69,6 +71,14 @@ std::string credential_in(const std::string& path) {
   return text;
 }
 
+// The driver uses the same defaults.
+passfile_login login_of(const config::target& t) {
+  postgres::login_parameters login = postgres::resolve_parameters(t);
+  const std::string user = login["user"].empty() ? "postgres" : login["user"];
+  return {
+      .hosts = t.hosts, .database = login["dbname"].empty() ? user : login["dbname"], .user = user};
+}
+
 task<void> read_password(loop& l, password_source from, std::string& password) {
   const time_point deadline = l.now() + std::chrono::seconds{10};
   password = co_await current_password(l, from, password, deadline);
@@ -102,7 +112,10 @@ class input_collector {
       attach_option_files();
       if (where.form == "exec") server = option("server");
     }
-    if (const auto parsed = config::parse_target(server)) find_announced(*parsed, where);
+    if (const auto parsed = config::parse_target(server)) {
+      find_announced(*parsed, where);
+      attach_passfile(*parsed);
+    }
     for (std::uint32_t p = 0; p < who.job.participants; ++p) {
       const std::string url = who.target_of(p);
       inputs_.targets.push_back(where.form == "exec" ? command_target(url, server) : portable(url));
@@ -136,10 +149,11 @@ class input_collector {
   }
 
   std::string attach_file(std::string purpose, const std::filesystem::path& file,
-                          std::uint64_t max_bytes) {
+                          std::uint64_t max_bytes, bool is_secret = false) {
     return attach({.purpose = std::move(purpose),
                    .files = {{.source = file, .name = file.filename()}},
-                   .max_bytes = max_bytes});
+                   .max_bytes = max_bytes,
+                   .is_secret = is_secret});
   }
 
   std::string attach_credential(std::string purpose, std::function<std::string()> text) {
@@ -154,13 +168,22 @@ class input_collector {
     return with_parameter(url, parameter, attach_credential(parameter, text));
   }
 
+  // `t` has the servers' own addresses, not those of proxies.
+  void attach_passfile(const config::target& t) {
+    const auto file = t.query.find("passfile");
+    if (file == t.query.end() || !has_file(file->second)) return;
+    passfile_ = attach_credential("passfile", [path = file->second, login = login_of(t)] {
+      return matching_passfile(credential_in(path), login);
+    });
+  }
+
   void attach_option_files() {
     if (const std::string file = option("client"); !file.empty()) {
       inputs_.options["client"] = attach(adapter_file_set(file));
     }
     if (const std::string file = option("config"); has_file(file)) {
       inputs_.options["config"] =
-          attach_file("options.config " + file, file, agents::max_adapter_bytes);
+          attach_file("options.config " + file, file, agents::max_adapter_bytes, true);
     }
     if (const std::string command = option("command"); !command.empty()) {
       inputs_.options["command"] = with_attached_words(command);
@@ -226,7 +249,8 @@ class input_collector {
     url = with_password_file(url, "password-file", t->password_from, t->password);
     url = with_password_file(url, "sentinel-password-file", t->sentinel_password_from,
                              t->sentinel_password);
-    for (const char* name : {"ca", "cert", "key", "sslcrl", "passfile"}) {
+    if (!passfile_.empty()) url = with_parameter(url, "passfile", passfile_);
+    for (const char* name : {"ca", "cert", "key", "sslcrl"}) {
       const auto file = t->query.find(name);
       if (file == t->query.end() || !has_file(file->second)) continue;
       const auto text = [path = file->second] { return credential_in(path); };
@@ -245,6 +269,7 @@ class input_collector {
   }
 
   agents::run_inputs inputs_;
+  std::string passfile_;                     // its placeholder; empty if there is none
   faults::detours announced_;                // each address maps to itself
   std::map<std::string, bool> is_loopback_;  // by host name
 };

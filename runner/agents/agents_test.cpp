@@ -6,6 +6,7 @@
 
 #include "runner/agents/agents_inputs.hpp"
 #include "runner/agents/agents_placement.hpp"
+#include "runner/agents/passfile.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -96,6 +97,15 @@ TEST(agents_inputs, passwords_come_from_the_coordinator) {
   EXPECT_EQ(target->user, "me");
   EXPECT_EQ(target->password, "p@ss&/?");
   EXPECT_EQ(target->sentinel_password, "p@ss&/?");
+}
+
+TEST(passfile, each_server_keeps_its_own_password) {
+  const passfile_login login{
+      .hosts = {{"a", 1}, {"::1", 2}, {"c", 3}}, .database = "db", .user = "me"};
+  EXPECT_EQ(matching_passfile("\\*:*:*:*:no\na:1:db:me:x\\:y:rest\n\\:\\:1:*:*:*:z\nc:3:db", login),
+            "a:1:db:me:x\\:y\n\\:\\:1:2:db:me:z\n");
+  EXPECT_EQ(matching_passfile("*:*:*:me:x", login), "*:*:db:me:x\n");
+  EXPECT_EQ(matching_passfile("*:*:*:you:x", login), "");
 }
 
 TEST(agents_inputs, loopback_addresses_that_cannot_be_known_are_a_problem) {

@@ -22,6 +22,7 @@ class launched {
   // Asks its process group to end, and after two seconds makes it.
   ~launched();
 
+  const std::string& name() const { return name_; }
   bool has_ended();
   // As shells say that there is no such program: here, or where this launcher starts it.
   bool found_no_program();

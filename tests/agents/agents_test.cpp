@@ -165,7 +165,7 @@ TEST_F(agents, whoever_has_another_invitation_is_refused) {
   const ended stranger =
       run(dir_.path(), {"agent", "--join", join, "--invitation", to_other, "--within", "2s"});
   EXPECT_EQ(stranger.status, 2);
-  EXPECT_THAT(stranger.err, HasSubstr("check that the invitation came from that coordinator"));
+  EXPECT_THAT(stranger.err, HasSubstr("its certificate does not match the invitation"));
   // The right certificate, and a token that was made up.
   std::string word = read_text(dir_ / "invitation");
   const auto digit = word.find('.') + 1;
@@ -179,7 +179,7 @@ TEST_F(agents, whoever_has_another_invitation_is_refused) {
   const ended e = c.wait(20s);
   EXPECT_EQ(e.status, 2);
   EXPECT_THAT(e.err, HasSubstr("0 of 1 agents joined"));
-  EXPECT_THAT(e.err, HasSubstr("forger was refused"));
+  EXPECT_THAT(e.err, HasSubstr("forger at 127.0.0.1 was refused"));
 }
 
 // As an agent of another build says hello.
@@ -204,7 +204,7 @@ TEST_F(agents, another_version_is_refused) {
   const ended e = c.wait(20s);
   EXPECT_EQ(e.status, 2);
   EXPECT_THAT(e.err, HasSubstr("0 of 1 agents joined"));
-  EXPECT_THAT(e.err, HasSubstr("old was refused: the agent runs lockmark 0.0.1"));
+  EXPECT_THAT(e.err, HasSubstr("old at 127.0.0.1 was refused: the agent runs lockmark 0.0.1"));
 }
 
 // Whoever does not speak TLS is hung up on, and the others come in.

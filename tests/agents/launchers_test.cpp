@@ -140,8 +140,8 @@ TEST_F(launchers, ssh_brings_lockmark_along) {
 TEST_F(launchers, a_host_without_lockmark_is_told) {
   expect_refusal(
       "lockmark run contended --on URL --listen 10.0.0.5:0 --hosts h1 --remote-program no-lockmark",
-      "no-lockmark was not found on one of the hosts; give its path with --remote-program, or copy "
-      "it there with --send-binary");
+      "ssh h1 ended with exit status 127 \\(program not found\\); give the path of no-lockmark on "
+      "that host with --remote-program, or copy it there with --send-binary");
 }
 
 // Which itself reaches the hosts by ssh.
@@ -175,8 +175,9 @@ TEST_F(launchers, an_ssh_that_fails_is_named_with_its_host) {
 TEST_F(launchers, a_launcher_that_fails_is_named) {
   const std::string run =
       "lockmark run contended --on URL --listen 10.0.0.5:0 --agents 3 --launch ";
-  expect_refusal(run + "'mpirun.absent lockmark agent'",
-                 "mpirun.absent \\*\\*\\* could not be executed");
+  expect_refusal(
+      run + "'mpirun.absent lockmark agent'",
+      "mpirun.absent \\*\\*\\* ended with exit status 127 \\(program not found\\); check .*");
   expect_refusal(run + "'mpirun -n 1 --host nowhere lockmark agent'",
                  "mpirun \\*\\*\\* ended with exit status [0-9]+", mpi_as_root);
   const auto slurm = local::cluster::start(slurm_nodes());
