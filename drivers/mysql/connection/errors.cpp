@@ -78,10 +78,17 @@ bool is_for_another_server(unsigned error) {
   }
 }
 
-bool is_conflict(unsigned error) {
-  constexpr unsigned snapshot_conflict = 1020;
-  return error == snapshot_conflict || error == error_number::deadlock ||
-         error == error_number::lock_wait_timeout;
+bool is_conflict(const answer& a) {
+  switch (a.error) {
+    case 1020:  // the row has changed since the snapshot
+    case 3101:  // Group Replication: the transaction failed certification
+    case error_number::deadlock:
+    case error_number::lock_wait_timeout: return true;
+    // "Got error 149 ... during COMMIT" is InnoDB's HA_ERR_LOCK_DEADLOCK: it rolled the transaction
+    // back to apply another member's write. With any other number, the outcome is in doubt.
+    case error_number::error_during_commit: return a.text.find(" 149 ") != std::string::npos;
+    default: return false;
+  }
 }
 
 std::string sentence(const endpoint& where, const connect_failure& failure) {

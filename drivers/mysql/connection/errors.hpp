@@ -38,9 +38,9 @@ bool is_permanent(const connect_failure& failure);
 // not a member of its Galera cluster. The statement certainly did not happen.
 bool is_for_another_server(unsigned error);
 
-// Whether the statement was rolled back because of a conflict. A Galera node also reports this if
-// another node was first.
-bool is_conflict(unsigned error);
+// Whether the statement was rolled back because of a conflict with another transaction, which may
+// have run on another member of a Galera cluster or a replication group.
+bool is_conflict(const answer& a);
 
 // The reason for a failed login, as one sentence without a password.
 std::string sentence(const endpoint& where, const connect_failure& failure);

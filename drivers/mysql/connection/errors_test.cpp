@@ -43,7 +43,21 @@ TEST(errors, knows_who_else_to_ask) {
   EXPECT_TRUE(is_for_another_server(1290));
   EXPECT_TRUE(is_for_another_server(1047));
   EXPECT_FALSE(is_for_another_server(error_number::deadlock));
-  EXPECT_TRUE(is_conflict(error_number::deadlock));
+}
+
+TEST(errors, a_failed_commit_is_a_conflict_only_if_it_was_rolled_back) {
+  const auto conflicts = [](unsigned error, const char* text) {
+    answer a;
+    a.error = error;
+    a.text = text;
+    return is_conflict(a);
+  };
+  EXPECT_TRUE(conflicts(error_number::deadlock, "Deadlock found when trying to get lock"));
+  EXPECT_TRUE(conflicts(3101, "Plugin instructed the server to rollback the current transaction."));
+  EXPECT_TRUE(conflicts(1180, "Got error 149 - 'Lock deadlock; Retry transaction' during COMMIT"));
+  EXPECT_TRUE(conflicts(1180, "Got error 149 during COMMIT"));
+  EXPECT_FALSE(conflicts(1180, "Got error 1 - 'Operation not permitted' during COMMIT"));
+  EXPECT_FALSE(conflicts(3100, "Error on observer while running replication hook"));
 }
 
 // A refused lock wait leaves the connection usable; a killed connection does not.

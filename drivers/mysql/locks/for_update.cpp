@@ -144,8 +144,8 @@ task<outcome<nothing>> for_update_session::give(connection& c, request r, bool i
   const answer a = co_await c.query("COMMIT", r.answer_by());
   if (a.done()) co_return nothing{};
   c.drop();  // ends the transaction, whatever became of the COMMIT
-  // A Galera node reports here that another node's change has rolled back this transaction.
-  if (a.error == error_number::deadlock) co_return refusal::not_owner;
+  // A write on another member of the cluster has rolled back this transaction.
+  if (is_conflict(a)) co_return refusal::not_owner;
   co_return in_doubt(a);
 }
 

@@ -61,7 +61,7 @@ task<outcome<answer>> table_session::ask(sql::pool<connector>& from, request r, 
   if (a.unknown) co_return in_doubt(a);
   if (a.done() || a.error == error_number::duplicate_key) co_return a;
   if (is_permanent(a.error)) throw no_server(sentence(c.where(), doing, a));
-  if (is_conflict(a.error)) co_return refusal::busy;
+  if (is_conflict(a)) co_return refusal::busy;
   if (a.error == error_number::error_during_commit) co_return in_doubt(a);
   co_return unavailable(cause_of(a));
 }
@@ -71,7 +71,8 @@ task<outcome<nothing>> table_session::change(request r, std::string sql, std::st
   const outcome<answer> end = co_await ask(r, std::move(sql), doing);
   if (end.refused(refusal::busy)) {
     if (busy == refusal::unavailable)
-      pool_.report("the transaction was rolled back after a deadlock or lock timeout");
+      pool_.report(
+          "the transaction was rolled back after a write conflict, deadlock or lock timeout");
     co_return busy;
   }
   if (!end.done()) co_return end.without_value<nothing>();
