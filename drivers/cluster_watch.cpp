@@ -166,7 +166,7 @@ task<std::vector<server_sample>> cluster_watch::sample_all(unsigned connections,
   scope tasks{loop_};
   for (std::size_t host = 0; host < hosts_.size(); ++host) tasks.spawn(sample_host(r, host));
   co_await tasks.join();
-  if (connections > 1) sampler_.end_survey();
+  if (connections > 1) co_await sampler_.end_survey();
   std::ranges::stable_sort(r.samples, {}, &server_sample::host);
   co_return std::move(r.samples);
 }

@@ -41,7 +41,7 @@ class server_sampler {
   // turns no_server and usage_error into a `failure`.
   virtual task<server_sample> sample(sample_request request) = 0;
   // Closes the connections that were kept to compare servers.
-  virtual void end_survey() {}
+  virtual task<void> end_survey() { co_return; }
   // True if connections are expensive. Surveys then use few.
   virtual bool is_costly() const { return false; }
 };

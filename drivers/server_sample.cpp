@@ -22,9 +22,15 @@ std::set<std::string> sorted_texts(const sample_list& samples, Filter wanted, Te
   return texts;
 }
 
+bool have_no_member_in_common(const server_sample& a, const server_sample& b) {
+  if (a.members.empty() || b.members.empty()) return false;
+  return std::ranges::none_of(a.members, [&](const auto& one) { return b.members.contains(one); });
+}
+
 bool do_not_share_locks(const server_sample& a, const server_sample& b) {
   if (!a.is_writable() || !b.is_writable()) return false;
   if (a.sees_marker && b.sees_marker && *a.sees_marker != *b.sees_marker) return true;
+  if (have_no_member_in_common(a, b)) return true;
   return !a.cluster.empty() && !b.cluster.empty() && a.cluster != b.cluster;
 }
 

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +25,9 @@ struct server_sample {
   std::string name{};  // the server's own name, for users
   // Equal for servers that share their locks, and different for others. Empty if unknown.
   std::string cluster{};
+  // The cluster's members, as this server reports them; empty if unknown. Servers with no member in
+  // common are in different clusters. The lists may differ while a member joins or leaves.
+  std::set<std::string> members{};
   std::optional<bool> sees_marker{};  // whether it has the run's marker
   std::string read_only{};            // why it accepts no writes: "it is a standby"
   std::string unproven{};             // why it is unknown which servers share its locks

@@ -2,7 +2,8 @@
 //
 // A run's marker is the user lock "<prefix>lockmark_<run>", which ends with its connection. Its
 // data are the tables "<prefix>lockmark_<run>_<lock>". User locks are not replicated, so every
-// server behind the target's addresses is consulted.
+// server behind the target's addresses is consulted. All reads go where the writes go, because a
+// replica behind a proxy has no markers and may lag.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -12,6 +13,7 @@
 
 #include "drivers/mysql/backend.hpp"
 #include "drivers/mysql/connection/errors.hpp"
+#include "drivers/mysql/connection/write_path.hpp"
 #include "drivers/mysql/inspection/quotas.hpp"
 #include "drivers/mysql/inspection/sampler.hpp"
 #include "drivers/mysql/inspection/survey.hpp"
@@ -81,7 +83,7 @@ class mysql_admin final : public server_admin {
 
 // The first value of a query that the server may deny; empty if it does.
 task<std::string> optional_value(connection& c, std::string sql, time_point deadline) {
-  const answer reply = co_await c.query(std::move(sql), deadline);
+  const answer reply = co_await query_in_transaction(c, std::move(sql), deadline);
   if (reply.unknown) throw no_server(sentence(c.where(), "look for runs in progress", reply));
   co_return std::string{reply.scalar()};
 }
@@ -95,7 +97,8 @@ task<std::string> table_activity(connection& c, std::string name, time_point dea
       "TABLE_NAME=" +
           literal(name),
       deadline);
-  const answer sum = co_await c.query("CHECKSUM TABLE " + identifier(name), deadline);
+  const answer sum =
+      co_await query_in_transaction(c, "CHECKSUM TABLE " + identifier(name), deadline);
   if (sum.unknown) throw no_server(sentence(c.where(), "read table " + name, sum));
   if (!sum.empty()) activity += sum.at(0, 2).cell(1).value_or("");
   co_return activity;
@@ -105,9 +108,9 @@ task<void> mysql_admin::heartbeat(time_point deadline) {
   co_await server_.connect(deadline);
   connection& c = server_.link();
   if (c.logins() == marked_at_ && loop_.now() < refresh_at_) co_return;
-  const answer taken =
-      co_await must(c, "mark the run as in progress",
-                    fmt::format("SELECT GET_LOCK({}, 0)", marker(run_.run)), deadline);
+  const answer taken = co_await select_on_writer(
+      c, fmt::format("SELECT GET_LOCK({}, 0)", marker(run_.run)), deadline);
+  if (!taken.done()) throw no_server(sentence(c.where(), "mark the run as in progress", taken));
   // A broken connection may still hold the marker. The next heartbeat tries again.
   if (taken.scalar() != "1") co_return;
   marked_at_ = c.logins();
@@ -123,8 +126,9 @@ task<void> mysql_admin::find_servers(time_point deadline) {
   co_await found->explore_all(way_.hosts(), explored_by);
   for (connection& c : found->servers()) {
     // MySQL caches UPDATE_TIME for a day by default.
-    co_await optional_value(
-        c, "SET SESSION autocommit=1 /*!80003 , information_schema_stats_expiry=0 */", deadline);
+    const answer reply = co_await c.query(
+        "SET SESSION autocommit=1 /*!80003 , information_schema_stats_expiry=0 */", deadline);
+    if (reply.unknown) throw no_server(sentence(c.where(), "begin a session", reply));
   }
   survey_ = std::move(found);
 }
@@ -132,9 +136,10 @@ task<void> mysql_admin::find_servers(time_point deadline) {
 task<tables_by_run> mysql_admin::list_tables(connection& c, time_point deadline) {
   const std::string folds = co_await optional_value(c, "SELECT @@lower_case_table_names", deadline);
   const std::string prefix = folds == "1" ? lower_case(run_.prefix) : run_.prefix;
-  answer reply = co_await c.query("SHOW FULL TABLES LIKE '%lockmark%'", deadline);
+  answer reply = co_await query_in_transaction(c, "SHOW FULL TABLES LIKE '%lockmark%'", deadline);
   if (!reply.done() && !reply.unknown) {
-    reply = co_await c.query(
+    reply = co_await query_in_transaction(
+        c,
         "SELECT TABLE_NAME, TABLE_TYPE FROM information_schema.TABLES WHERE "
         "TABLE_SCHEMA=DATABASE() AND TABLE_NAME LIKE '%lockmark%'",
         deadline);
@@ -152,7 +157,7 @@ task<tables_by_run> mysql_admin::list_tables(connection& c, time_point deadline)
 task<bool> mysql_admin::is_marked(std::string id, time_point deadline) {
   const std::string sql = fmt::format("SELECT IS_USED_LOCK({})", marker(id));
   for (connection& c : survey_->servers()) {
-    const answer holder = co_await c.query(sql, deadline);
+    const answer holder = co_await select_on_writer(c, sql, deadline);
     // An error is expected only from a server without user locks.
     if (holder.unknown || (!holder.done() && survey_->conclusive())) {
       throw no_server(sentence(c.where(), "look for runs in progress", holder));

@@ -86,7 +86,7 @@ task<void> postgres_admin::heartbeat(time_point deadline) {
   co_await control_.connect(deadline);
   if (!c.is_pooled() && !lock_denied_) {
     const answer a = co_await c.query(
-        fmt::format("SELECT pg_advisory_lock_shared({})", marker_id(run_)), deadline);
+        on_primary(fmt::format("SELECT pg_advisory_lock_shared({})", marker_id(run_))), deadline);
     if (a.unknown) throw no_server(sentence(c.where(), "mark the run as in progress", a));
     holds_lock_ = a.done();
     lock_denied_ = !a.done();
@@ -105,7 +105,7 @@ task<void> postgres_admin::store_heartbeat(time_point deadline) {
                                      own->second.tables.front()));
   }
   statements.push_back(
-      fmt::format("SELECT setval({}, {})", string_constant(sequence), server_time_ms));
+      on_primary(fmt::format("SELECT setval({}, {})", string_constant(sequence), server_time_ms)));
   const answer a = co_await control_.link().batch(statements, {}, deadline);
   has_sequence_ = a.done();
   if (!a.done()) throw no_server(sentence(way_.at(), "mark the run as in progress", a));
@@ -122,7 +122,7 @@ task<postgres_admin::relations_by_run> postgres_admin::find_relations(std::strin
       "AND relkind IN ('r', 'S') AND pg_table_is_visible(oid) AND pg_has_role(relowner, 'USAGE') "
       "ORDER BY 1",
       string_constant(start), string_constant(start + '~'));
-  const answer a = co_await must(control_.link(), "list tables", std::move(sql), deadline);
+  const answer a = co_await must(control_.link(), "list tables", on_primary(sql), deadline);
   relations_by_run found;
   for (std::size_t i = 0; i < a.rows(); ++i) {
     const row r = a.at(i, 2);
@@ -216,7 +216,8 @@ task<void> postgres_admin::remove_run(std::string id, time_point deadline) {
 task<void> postgres_admin::close(time_point deadline) {
   connection& c = control_.link();
   try {
-    if (holds_lock_ && !c.broken()) co_await c.query("SELECT pg_advisory_unlock_all()", deadline);
+    if (holds_lock_ && !c.broken())
+      co_await c.query(on_primary("SELECT pg_advisory_unlock_all()"), deadline);
     if (has_sequence_ && !c.broken()) {
       co_await c.query("DROP SEQUENCE IF EXISTS " + heartbeat_sequence(run_), deadline);
     }

@@ -5,6 +5,7 @@
 #include <random>
 
 #include "drivers/mysql/connection/errors.hpp"
+#include "drivers/mysql/connection/write_path.hpp"
 #include "harness/base/backoff.hpp"
 
 namespace lockmark::mysql {
@@ -76,11 +77,15 @@ bool is_read_only(std::string_view value) {
 }
 
 // An Aurora reader has only innodb_read_only, and a compatible server may lack that variable.
+// A read-only server may be a replica that gets only the reads, so the writer has the last word.
 task<answer> ask_read_only(connection& c, time_point deadline) {
   answer reply = co_await c.query("SELECT @@global.read_only, @@global.innodb_read_only", deadline);
   if (!reply.done() && !reply.unknown) {
     reply = co_await c.query("SELECT @@global.read_only", deadline);
   }
+  if (!reply.done() || read_only_reason(reply).empty()) co_return reply;
+  answer of_writer = co_await select_on_writer(c, reply.asked, deadline);
+  if (of_writer.done() || of_writer.unknown) co_return of_writer;
   co_return reply;
 }
 

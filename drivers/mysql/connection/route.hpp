@@ -67,7 +67,7 @@ task<reached> start_session(connection& c, const endpoint& where, session_settin
 // Whether this value of @@read_only means read-only.
 bool is_read_only(std::string_view value);
 
-// Reads the variables that make a server read-only.
+// Reads the variables that make a server read-only, on the server that gets the writes.
 task<answer> ask_read_only(connection& c, time_point deadline);
 // For a successful reply to that: "read_only is on", or empty if the server is writable.
 std::string read_only_reason(const answer& reply);

@@ -2,6 +2,15 @@
 
 namespace lockmark::mysql {
 
+variables read_variables(const answer& reply) {
+  variables all;
+  for (std::size_t i = 0; i < reply.rows(); ++i) {
+    const row r = reply.at(i, 2);
+    all[std::string{r.text(0)}] = r.cell(1).value_or("");
+  }
+  return all;
+}
+
 std::string value_of(const variables& all, std::string_view name) {
   const auto found = all.find(name);
   return found == all.end() ? "" : found->second;
@@ -38,12 +47,7 @@ task<answer> inspector::query(std::string sql, time_point deadline) {
 
 task<variables> inspector::show(std::string sql, time_point deadline) {
   const answer reply = co_await query(std::move(sql), deadline);
-  variables all;
-  for (std::size_t i = 0; i < reply.rows(); ++i) {
-    const row r = reply.at(i, 2);
-    all[std::string{r.text(0)}] = r.cell(1).value_or("");
-  }
-  co_return all;
+  co_return read_variables(reply);
 }
 
 }  // namespace lockmark::mysql

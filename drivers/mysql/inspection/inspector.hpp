@@ -12,6 +12,8 @@ namespace lockmark::mysql {
 // Server variables or status counters, by name.
 using variables = std::map<std::string, std::string, std::less<>>;
 
+// The rows of SHOW VARIABLES or SHOW STATUS.
+variables read_variables(const answer& reply);
 // Empty if the variable is missing.
 std::string value_of(const variables& all, std::string_view name);
 // 0 if the variable is missing or not a whole number.
@@ -31,6 +33,10 @@ class inspector {
   task<answer> query(std::string sql, time_point deadline);
   // The same for SHOW VARIABLES and SHOW STATUS.
   task<variables> show(std::string sql, time_point deadline);
+
+  // Opens a transaction, so that a proxy sends the following queries to the server that gets the
+  // writes; see write_path.hpp. For a short-lived inspector that reads no user tables.
+  task<void> stay_on_writer(time_point deadline) { co_await query("BEGIN", deadline); }
 
   connection& link() { return link_; }
 

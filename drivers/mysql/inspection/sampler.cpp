@@ -7,30 +7,45 @@
 
 #include "drivers/mysql/connection/errors.hpp"
 #include "drivers/mysql/connection/tables.hpp"
+#include "drivers/mysql/connection/write_path.hpp"
+#include "drivers/mysql/inspection/group.hpp"
 #include "drivers/mysql/inspection/quotas.hpp"
 
 namespace lockmark::mysql {
 namespace {
 
-// Fills in the id and name if the server tells them, and whether it is read-only.
-task<void> identify_server(loop& l, connection& c, server_sample& found, time_point deadline) {
+// Fills in the id and name if the server tells them, and whether it is read-only. Returns true
+// behind a proxy that speaks the protocol, which announces a connection id of its own.
+task<bool> identify_server(loop& l, connection& c, server_sample& found, time_point deadline) {
   answer reply = co_await ask_read_only(c, deadline);
   if (!reply.done()) {
     found.failure = sentence(c.where(), "check whether the server is writable", reply);
-    co_return;
+    co_return false;
   }
   found.read_only = read_only_reason(reply);
   const time_point limit = optional_deadline(l, deadline);
-  reply = co_await c.query("SELECT @@hostname, @@port, @@server_id, @@datadir", limit);
+  reply = co_await select_on_writer(
+      c, "SELECT @@hostname, @@port, @@server_id, @@datadir, CONNECTION_ID()", limit);
   if (reply.unknown) {
     found.unproven = sentence(c.where(), "identify the server", reply);
     found.may_retry = false;
   }
-  if (!reply.done() || reply.empty()) co_return;
-  const row r = reply.at(0, 4);
+  if (!reply.done() || reply.empty()) co_return false;
+  const row r = reply.at(0, 5);
   const auto cell = [&](std::size_t column) { return r.cell(column).value_or(""); };
   found.name = quotable(fmt::format("{}:{}", cell(0), cell(1)));
   found.id = fmt::format("{} {} {}", found.name, cell(2), cell(3));
+  co_return whole_number(cell(4)) != c.id();
+}
+
+// The transaction keeps all statements of a sample on one server, the one that gets the writes.
+task<reached> connect_and_begin(connection& c, const endpoint& where, time_point deadline) {
+  const session_settings settings;
+  reached there = co_await start_session(c, where, settings, deadline);
+  if (there.failed()) co_return there;
+  const answer begun = co_await c.query("BEGIN", deadline);
+  if (begun.unknown) there.why = sentence(where, "begin a transaction", begun);
+  co_return there;
 }
 
 }  // namespace
@@ -45,7 +60,8 @@ sampler::sampler(loop& l, std::vector<endpoint> hosts, std::string prefix)
     : loop_(l),
       hosts_(std::move(hosts)),
       prefix_(std::move(prefix)),
-      claim_name_(random_lock_name(prefix_)) {}
+      claim_name_(random_lock_name(prefix_)),
+      pool_(l, [this](sample_request request) { return sample_once(std::move(request)); }) {}
 
 std::vector<config::host_port> sampler::addresses() const {
   std::vector<config::host_port> all;
@@ -55,65 +71,68 @@ std::vector<config::host_port> sampler::addresses() const {
 }
 
 task<server_sample> sampler::sample(sample_request request) {
+  return pool_.sample(std::move(request));
+}
+
+task<server_sample> sampler::sample_once(sample_request request) {
   endpoint where = hosts_[request.host];
   where.address = request.address;
   std::list<visit> own;
   visit& here = own.emplace_back(loop_, where);
-  connection& c = here.server.link();
-  const session_settings settings;
-  const reached there = co_await start_session(c, here.way.at(0), settings, request.deadline);
+  connection& c = here.link();
+  const reached there = co_await connect_and_begin(c, here.way.at(0), request.deadline);
   server_sample found;
   found.failure = there.why;
   found.may_retry = !there.for_good;
-  if (!there.failed()) co_await identify_server(loop_, c, found, request.deadline);
+  if (there.failed()) co_return found;
+  const bool is_proxied = co_await identify_server(loop_, c, found, request.deadline);
   if (!found.is_writable() || !c.connected()) co_return found;
   if (!std::exchange(quotas_read_, true)) {
     const std::optional<hourly_quotas> quotas = co_await read_quotas(here.server, request.deadline);
     metered_ = quotas && !quotas->empty();
   }
-  if (!ungrouped_.contains(found.id)) co_await find_group(here.server, found, request.deadline);
-  if (!ungrouped_.contains(found.id)) co_return found;
-  if (!front_ends_.contains(found.id)) found.cluster = found.id;
-  if (request.in_survey) {
-    const bool holds = co_await claim(c, found, request.deadline);
-    if (holds) holders_.splice(holders_.end(), own);
+  const bool holds_claim = co_await find_cluster(c, found, request);
+  if (is_proxied && request.in_survey) {
+    pool_.keep(own);
+  } else if (holds_claim) {
+    holders_.splice(holders_.end(), own);
+  } else if (is_proxied && c.connected()) {
+    co_await c.query("ROLLBACK", request.deadline);
   }
-  if (front_ends_.empty()) found.leader = found.id;
   co_return found;
 }
 
-// Galera and multi-primary Group Replication have several writers. Adds any other server to
-// ungrouped_.
-task<void> sampler::find_group(inspector& server, server_sample& found, time_point deadline) {
-  connection& c = server.link();
-  const auto ask = [&](const char* sql) -> task<answer> { return c.query(sql, deadline); };
-  answer reply;
-  if (c.connected()) reply = co_await ask("SELECT @@global.wsrep_on");
-  if (reply.scalar() == "1" || reply.scalar() == "ON") {
-    const variables status = co_await server.show(
-        "SHOW GLOBAL STATUS WHERE Variable_name IN "
-        "('wsrep_ready','wsrep_cluster_state_uuid','wsrep_incoming_addresses')",
-        deadline);
-    if (status.empty()) {
-      found.unproven = "the Galera cluster of a node is unknown: allow SHOW GLOBAL STATUS";
-    } else if (value_of(status, "wsrep_ready") != "ON") {
-      found.read_only = "wsrep_ready is not ON";
-    } else {
-      // Two clusters that were bootstrapped from the same data have the same UUID.
-      found.cluster = value_of(status, "wsrep_cluster_state_uuid") +
-                      value_of(status, "wsrep_incoming_addresses");
-    }
+// Fills in the cluster and its leader. True if the connection now holds the survey's claim.
+task<bool> sampler::find_cluster(connection& c, server_sample& found, sample_request request) {
+  if (!ungrouped_.contains(found.id)) co_await find_group(c, found, request.deadline);
+  if (!ungrouped_.contains(found.id)) co_return false;
+  if (!front_ends_.contains(found.id)) found.cluster = found.id;
+  bool holds = false;
+  // A pool that ran out has cost the survey its earlier claims.
+  if (request.in_survey && !pool_.has_run_out()) holds = co_await claim(c, found, request.deadline);
+  if (front_ends_.empty()) found.leader = found.id;
+  co_return holds;
+}
+
+// Adds a server that is in no group of writers to ungrouped_.
+task<void> sampler::find_group(connection& c, server_sample& found, time_point deadline) {
+  std::optional<group_view> group;
+  if (c.connected()) group = co_await read_group(c, optional_deadline(loop_, deadline));
+  if (!group && c.connected()) {
+    ungrouped_.insert(found.id);
     co_return;
   }
-  if (c.connected()) {
-    reply = co_await ask(
-        "SELECT IF(@@group_replication_single_primary_mode, '', @@group_replication_group_name)");
-  }
-  found.cluster = reply.scalar();
-  if (!c.connected()) {
+  if (!group) {
     found.unproven = "a server did not say whether it belongs to a replication group";
-  } else if (found.cluster.empty()) {
-    ungrouped_.insert(found.id);
+    co_return;
+  }
+  found.cluster = group->name;
+  found.members = group->members;
+  found.read_only = group->read_only;
+  grouped_.insert(found.id);
+  const bool may_be_one_of_several = grouped_.size() > 1 || found.id.empty() || group->name.empty();
+  if (found.members.empty() && may_be_one_of_several) {
+    found.unproven = fmt::format("the members of a server's group are unknown: {}", group->remedy);
   }
 }
 
@@ -121,7 +140,8 @@ task<void> sampler::find_group(inspector& server, server_sample& found, time_poi
 task<bool> sampler::claim(connection& c, server_sample& found, time_point deadline) {
   answer reply;
   if (c.connected()) {
-    reply = co_await c.query(fmt::format("SELECT GET_LOCK({}, 0)", claim_name_), deadline);
+    reply =
+        co_await select_on_writer(c, fmt::format("SELECT GET_LOCK({}, 0)", claim_name_), deadline);
   }
   const bool holds = reply.scalar() == "1";
   if (!holds && reply.scalar() != "0") {
@@ -138,10 +158,11 @@ task<bool> sampler::claim(connection& c, server_sample& found, time_point deadli
 }
 
 // The server releases the old claim only when it notices the closed connection.
-void sampler::end_survey() {
+task<void> sampler::end_survey() {
   holders_.clear();
   claims_.clear();
   claim_name_ = random_lock_name(prefix_);
+  return pool_.finish();
 }
 
 }  // namespace lockmark::mysql

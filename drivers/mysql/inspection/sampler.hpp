@@ -8,6 +8,7 @@
 
 #include "drivers/cluster_watch.hpp"
 #include "drivers/mysql/inspection/inspector.hpp"
+#include "drivers/sql/pool_walk.hpp"
 
 namespace lockmark::mysql {
 
@@ -26,7 +27,7 @@ class sampler final : public server_sampler {
   sampler(loop& l, std::vector<endpoint> hosts, std::string prefix);
 
   task<server_sample> sample(sample_request request) override;
-  void end_survey() override;
+  task<void> end_survey() override;
   // True if the account has an hourly quota.
   bool is_costly() const override { return metered_; }
 
@@ -35,11 +36,14 @@ class sampler final : public server_sampler {
  private:
   struct visit {
     visit(loop& l, const endpoint& where) : way(servers{.hosts = {where}}), server(l, way) {}
+    connection& link() { return server.link(); }
     route way;
     inspector server;
   };
 
-  task<void> find_group(inspector& server, server_sample& found, time_point deadline);
+  task<server_sample> sample_once(sample_request request);
+  task<bool> find_cluster(connection& c, server_sample& found, sample_request request);
+  task<void> find_group(connection& c, server_sample& found, time_point deadline);
   task<bool> claim(connection& c, server_sample& found, time_point deadline);
 
   loop& loop_;
@@ -47,7 +51,9 @@ class sampler final : public server_sampler {
   const std::string prefix_;
   std::string claim_name_;
   lock_claims claims_;
+  sql::pool_walk<visit> pool_;
   std::list<visit> holders_;          // of the claim, one on each server
+  std::set<std::string> grouped_;     // ids of servers in a group of writers
   std::set<std::string> ungrouped_;   // ids of servers that are the only writer of their cluster
   std::set<std::string> front_ends_;  // ids of servers that share user locks, as TiDB's do
   bool quotas_read_ = false;

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "drivers/mysql/connection/tables.hpp"
+#include "drivers/mysql/connection/write_path.hpp"
 #include "drivers/mysql/inspection/inspector.hpp"
 
 namespace lockmark::mysql {
@@ -37,7 +38,7 @@ task<reached> survey::explore(const endpoint& address, unsigned repeats, time_po
       continue;
     }
     const bool first = !std::exchange(connected, true);
-    const answer claimed = co_await c.query(claim_, optional_deadline(loop_, deadline));
+    const answer claimed = co_await select_on_writer(c, claim_, optional_deadline(loop_, deadline));
     if (claimed.scalar() == "1") {
       misses = 0;
     } else if (first && claimed.scalar() != "0") {

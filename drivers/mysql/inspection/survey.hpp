@@ -2,7 +2,8 @@
 //
 // Each new connection tries to take the same user lock, and succeeds only on a server that no
 // earlier connection has reached. Unlike server_id or a host name, this tells clones apart. A
-// server to which the balancer sends none of these connections is not found.
+// server to which the balancer sends none of these connections is not found. Behind a proxy that
+// splits reads from writes, only the servers that get writes are found.
 #pragma once
 
 #include <list>

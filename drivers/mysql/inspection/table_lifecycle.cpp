@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "drivers/mysql/connection/errors.hpp"
+#include "drivers/mysql/connection/write_path.hpp"
 #include "drivers/mysql/inspection/inspector.hpp"
 #include "drivers/mysql/inspection/privileges.hpp"
 #include "drivers/mysql/inspection/survey.hpp"
@@ -22,8 +23,8 @@ task<void> limit_waits(loop& l, connection& c, time_point deadline) {
 
 // Empty if unknown. This may cost the connection, so it comes last.
 task<std::string> server_name(loop& l, connection& c, time_point deadline) {
-  const answer reply =
-      co_await c.query("SELECT CONCAT(@@hostname, ':', @@port)", optional_deadline(l, deadline));
+  const answer reply = co_await select_on_writer(c, "SELECT CONCAT(@@hostname, ':', @@port)",
+                                                 optional_deadline(l, deadline));
   co_return quotable(reply.scalar());
 }
 
@@ -86,7 +87,7 @@ task<void> table_lifecycle::create_table(loop& l, connection& c, time_point dead
 task<bool> table_lifecycle::find_existing_rows(connection& c, time_point deadline) {
   const std::vector<std::string> queries = rows_.select_keys();
   for (const std::string& sql : queries) {
-    const answer reply = co_await c.query(sql, deadline);
+    const answer reply = co_await query_in_transaction(c, sql, deadline);
     if (reply.error == error_number::no_such_table) co_return false;
     if (!reply.done()) throw no_server(sentence(c.where(), "read " + rows_.bare_name(), reply));
     for (std::size_t i = 0; i < reply.rows(); ++i) {

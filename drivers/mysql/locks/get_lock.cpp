@@ -104,7 +104,7 @@ class get_lock_driver final : public table_driver {
  public:
   explicit get_lock_driver(const driver_setup& setup)
       : table_driver(setup, {.suffix = "get_lock", .columns = "", .exists = false},
-                     {.one_server = true, .control_connections = true},
+                     {.one_server = true, .user_locks = true, .control_connections = true},
                      [](const opening& o) { return std::make_unique<get_lock_session>(o); }) {}
 
   task<description> prepare(loop& l, time_point deadline) override {

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "drivers/mysql/connection/write_path.hpp"
 #include "drivers/mysql/inspection/quotas.hpp"
 #include "drivers/mysql/inspection/survey.hpp"
 #include "drivers/mysql/locks/table_driver.hpp"
@@ -233,6 +234,34 @@ task<bool> check_limits(run_check& now, inspector& server, const table& rows, ti
   co_return !quotas->empty();
 }
 
+// A proxy may take SELECT GET_LOCK for a read, and choose a replica for each statement or session.
+// The call is repeated on new connections, and compared with the server that gets their writes.
+task<void> check_user_lock_path(loop& l, run_check& now, const table& rows, unsigned connections,
+                                time_point deadline) {
+  constexpr std::string_view server = "CONCAT(@@hostname, ':', @@port)";
+  const session_settings settings;
+  for (unsigned n = 0; n < connections && l.now() < deadline; ++n) {
+    traffic unused;
+    connection c{l, unused};
+    const reached there = co_await start_session(c, now.at, settings, deadline);
+    if (there.failed()) co_return;
+    const answer writer = co_await select_on_writer(c, fmt::format("SELECT {}", server), deadline);
+    if (writer.scalar().empty()) co_return;
+    const answer locker = co_await c.query(
+        fmt::format("SELECT GET_LOCK({}, 0), {}", random_lock_name(rows.prefix()), server),
+        deadline);
+    c.quit();
+    if (!locker.done() || locker.empty()) co_return;
+    const std::string_view granted_by = locker.at(0, 2).cell(1).value_or("");
+    if (granted_by == writer.scalar()) continue;
+    now.stop(fmt::format(
+        "{}: a proxy sends SELECT GET_LOCK to {}, but writes to {}. A user lock is local to one "
+        "server, so route GET_LOCK and RELEASE_LOCK to the primary, or use a lock with a table",
+        now.at.shown(), quotable(granted_by), quotable(writer.scalar())));
+    co_return;
+  }
+}
+
 }  // namespace
 
 task<preflight_result> inspect(loop& l, route& way, const table& rows, concerns about, demand load,
@@ -240,6 +269,7 @@ task<preflight_result> inspect(loop& l, route& way, const table& rows, concerns 
   inspector server{l, way, {.override_timeouts = false}};
   co_await server.connect(deadline);
   run_check now{.at = server.link().where(), .way = way, .about = about, .load = load};
+  co_await server.stay_on_writer(deadline);
   const bool metered = co_await check_limits(now, server, rows, deadline);
   server.link().quit();
   now.look_at_descriptors();
@@ -247,9 +277,13 @@ task<preflight_result> inspect(loop& l, route& way, const table& rows, concerns 
   now.look_at_other_servers();
   if (about.one_server && !now.said.empty()) {
     inspector like_a_client{l, way, settings_for(rows)};
+    co_await like_a_client.stay_on_writer(deadline);
     const variables configured =
         co_await like_a_client.show(std::string{variables_query}, deadline);
     for (const server_timeout& timeout : server_timeouts) now.look_at_timeout(timeout, configured);
+  }
+  if (about.user_locks && std::ranges::none_of(now.found, &finding::fatal)) {
+    co_await check_user_lock_path(l, now, rows, metered ? 1 : 13, optional_deadline(l, deadline));
   }
   preflight_result result;
   if (std::ranges::none_of(now.found, &finding::fatal)) {

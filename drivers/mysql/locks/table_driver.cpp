@@ -6,6 +6,8 @@
 #include <map>
 
 #include "drivers/mysql/connection/errors.hpp"
+#include "drivers/mysql/connection/write_path.hpp"
+#include "drivers/mysql/inspection/group.hpp"
 #include "drivers/mysql/inspection/inspector.hpp"
 #include "drivers/mysql/inspection/privileges.hpp"
 #include "drivers/mysql/mysql.hpp"
@@ -46,6 +48,14 @@ std::string setting(const description& said, std::string_view name) {
   return it == said.end() ? "" : it->second;
 }
 
+// The counts of a lagging replica would look like lost updates.
+task<answer> read_commit_counts(connection& c, std::string select, time_point deadline) {
+  if (!c.connected()) throw no_server(c.where().shown() + ": the connection was lost");
+  answer reply = co_await select_on_writer(c, std::move(select), deadline);
+  if (!reply.done()) throw no_server(sentence(c.where(), "read the commit counts", reply));
+  co_return reply;
+}
+
 }  // namespace
 
 std::string durability_of(const description& said) {
@@ -75,6 +85,7 @@ task<description> table_driver::prepare(loop& l, time_point deadline) {
   const time_point created_by = deadline + creating_within;
   co_await lifecycle_.create(l, deadline, created_by);
   if (way_->all_write() && table_.exists()) co_await see_it_everywhere(l, created_by);
+  if (table_.exists()) co_await wait_for_table_in_group(l, *way_, table_, created_by);
   co_return co_await describe(l, optional_deadline(l, created_by));
 }
 
@@ -95,6 +106,7 @@ task<std::unique_ptr<session>> table_driver::open(loop& l, instance who, time_po
 
 task<description> table_driver::describe(loop& l, time_point deadline) {
   inspector server{l, *way_, {.override_timeouts = false}};
+  co_await server.stay_on_writer(deadline);
   description said;
   const variables settings = co_await server.show(std::string{settings_query}, deadline);
   for (const auto& [name, value] : settings) {
@@ -166,9 +178,10 @@ task<std::vector<std::uint64_t>> table_driver::commits(loop& l, time_point deadl
   traffic unused;
   connection c{l, unused};
   co_await reach_when_writable(l, c, *way_, deadline);
+  co_await wait_for_group_writes(c, deadline);
   if (table_.keys().is_large()) {
     const std::string sum = fmt::format("SELECT COALESCE(SUM(value), 0) FROM {}", table_.name());
-    const answer total = co_await must(c, "read the commit counts", sum, deadline);
+    const answer total = co_await read_commit_counts(c, sum, deadline);
     c.quit();
     co_return std::vector<std::uint64_t>(1, total.at(0, 1).number(0));
   }
@@ -178,9 +191,8 @@ task<std::vector<std::uint64_t>> table_driver::commits(loop& l, time_point deadl
     const std::uint32_t until = std::min(keys, from + counted_at_once);
     std::string wanted = table_.key(from);
     for (std::uint32_t k = from + 1; k < until; ++k) wanted += "," + table_.key(k);
-    const answer a = co_await must(
-        c, "read the commit counts",
-        fmt::format("SELECT name,value FROM {} WHERE name IN ({})", table_.name(), wanted),
+    const answer a = co_await read_commit_counts(
+        c, fmt::format("SELECT name,value FROM {} WHERE name IN ({})", table_.name(), wanted),
         deadline);
     for (std::size_t i = 0; i < a.rows(); ++i) {
       const row r = a.at(i, 2);

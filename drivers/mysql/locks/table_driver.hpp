@@ -20,6 +20,7 @@ inline constexpr std::string_view every_topology = "mysql mysql-replicated mysql
 struct concerns {
   bool row_locks = false;            // its exclusion rests on InnoDB's locks of rows
   bool one_server = false;           // it excludes only clients of one and the same server
+  bool user_locks = false;           // it calls GET_LOCK in a plain SELECT
   bool control_connections = false;  // one more per instance, which ends waits
 };
 

@@ -39,6 +39,9 @@ task<answer> control_connection::try_query(std::string sql, time_point deadline)
     none.unknown = doubt::connection_lost;
     co_return none;
   }
+  if (sql.starts_with("SELECT") || sql.starts_with("SHOW") || sql.starts_with("WITH")) {
+    sql = on_primary(sql);
+  }
   co_return co_await link_.query(std::move(sql), deadline - (deadline - loop_.now()) / 2);
 }
 

@@ -9,8 +9,7 @@
 
 namespace lockmark::postgres {
 
-// Differs between servers, including clones, and after a restart. pgpool sends a query with a
-// volatile function to the primary, as it does with the lock calls.
+// Differs between servers, including clones, and after a restart.
 inline constexpr std::string_view identity_expression =
     "extract(epoch FROM pg_postmaster_start_time())::text || ' ' || pg_is_in_recovery()::text";
 
@@ -28,7 +27,7 @@ class control_connection {
   task<void> connect(time_point deadline);
 
   // Runs a statement that the server or a proxy may deny, ignore, or answer by disconnecting. It
-  // gets half of the remaining time.
+  // gets half of the remaining time. A query is not sent to a standby.
   task<answer> try_query(std::string sql, time_point deadline);
   // The same for a query of one value. Empty: the query failed, or returned no row or NULL.
   task<std::string> try_value(std::string sql, time_point deadline);

@@ -26,11 +26,13 @@ task<answer> query_and_reconnect(connection& c, std::string sql, time_point dead
 
 task<server_role> ask_role_in_parts(connection& c, time_point deadline) {
   server_role role;
-  const answer mode = co_await query_and_reconnect(c, "SHOW transaction_read_only", deadline);
+  const answer mode =
+      co_await query_and_reconnect(c, on_primary("SHOW transaction_read_only"), deadline);
   if (!mode.done()) c.drop();  // a standby would grant advisory locks that exclude nobody
   if (!c.connected()) co_return role;
   role.read_only = mode.at(0, 1).text(0) != "off";
-  const answer process = co_await query_and_reconnect(c, "SELECT pg_backend_pid()", deadline);
+  const answer process =
+      co_await query_and_reconnect(c, on_primary("SELECT pg_backend_pid()"), deadline);
   if (process.done()) role.process = process.at(0, 1).number(0);
   co_return role;
 }
@@ -46,7 +48,7 @@ task<reached> try_server(connection& c, const endpoint& where, time_point deadli
     unfit.full = failure.sqlstate == state::too_many_connections;
     co_return unfit;
   }
-  const answer a = co_await query_and_reconnect(c, who_serves, deadline);
+  const answer a = co_await query_and_reconnect(c, on_primary(who_serves), deadline);
   server_role role;
   if (a.done()) {
     const row r = a.at(0, 3);

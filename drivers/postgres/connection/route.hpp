@@ -42,6 +42,11 @@ class route {
   std::atomic<std::size_t> place_{0};  // index of hosts_
 };
 
+// Pgpool-II may send a query to a standby, unless it starts with this comment.
+inline std::string on_primary(std::string_view query) {
+  return std::string{"/*NO LOAD BALANCE*/ "}.append(query);
+}
+
 // Connects to one server, and stays connected if it is writable. REQUIRES: not connected.
 task<reached> try_server(connection& c, const endpoint& where, time_point deadline);
 

@@ -76,12 +76,49 @@ task<void> check_transactions(run_check& check, time_point deadline) {
   }
 }
 
+// Calls one of the lock's functions as the lock would. A NULL argument makes it take no lock.
+task<bool> reaches_standby(run_check& check, control_connection& session, std::string function,
+                           time_point deadline) {
+  connection& c = session.link();
+  if (check.about.transactions && c.connected()) co_await c.query("BEGIN", deadline);
+  if (!c.connected()) co_return false;
+  const answer reply = co_await c.query(
+      fmt::format("SELECT current_setting('transaction_read_only'), {}(NULL::bigint)", function),
+      deadline);
+  if (check.about.transactions && c.connected()) co_await c.query("ROLLBACK", deadline);
+  co_return reply.done() && reply.at(0, 2).text(0) == "on";
+}
+
+// Pgpool-II sends a SELECT to a standby unless it knows that a function in it writes, and a standby
+// grants advisory locks too. It picks the standby for each session at random, so this tries
+// several.
+task<void> check_advisory_path(run_check& check, time_point deadline) {
+  constexpr int sessions = 13;
+  for (int n = 0; n < sessions && check.l.now() < deadline; ++n) {
+    control_connection session{check.l, check.way, nullptr};
+    const reached there = co_await session.try_connect(deadline);
+    if (there.failed()) co_return;
+    for (const std::string& signature : check.about.functions) {
+      const std::string function = signature.substr(0, signature.find('('));
+      const bool is_misrouted = co_await reaches_standby(check, session, function, deadline);
+      if (!is_misrouted) continue;
+      co_return check.fail(fmt::format(
+          "a proxy sends {}() to a standby, but an advisory lock is local to one server. In "
+          "Pgpool-II, add pg_.*advisory.* to write_function_list, or use a lock with a table",
+          function));
+    }
+  }
+}
+
 }  // namespace
 
 task<void> check_proxies(run_check& check, time_point deadline) {
   const bool pooled = check.control.link().is_pooled();
   if (check.about.session_locks) co_await check_session_locks(check, deadline);
   if (pooled && check.about.transactions) co_await check_transactions(check, deadline);
+  if (!check.about.functions.empty()) {
+    co_await check_advisory_path(check, check.l.now() + (deadline - check.l.now()) / 2);
+  }
   if (pooled && check.load.clients_in_all() > 1) {
     check.skip("the pooler's pool size",
                fmt::format("the run can occupy {} server connections, so connect as a user that "

@@ -8,6 +8,7 @@
 
 #include "drivers/cluster_watch.hpp"
 #include "drivers/postgres/connection/route.hpp"
+#include "drivers/sql/pool_walk.hpp"
 
 namespace lockmark::postgres {
 
@@ -26,25 +27,28 @@ class sampler final : public server_sampler {
   sampler(loop& l, std::vector<endpoint> hosts, const names& run);
 
   task<server_sample> sample(sample_request request) override;
-  void end_survey() override;
+  task<void> end_survey() override;
 
   std::vector<config::host_port> addresses() const;
 
  private:
   struct visit {
-    visit(loop& l, const endpoint& at) : where(at), link(l, sent) {}
-    ~visit() { link.quit(); }
+    visit(loop& l, const endpoint& at) : where(at), server(l, sent) {}
+    ~visit() { server.quit(); }
+    connection& link() { return server; }
     endpoint where;
     traffic sent;
-    connection link;
+    connection server;
   };
 
+  task<server_sample> sample_once(sample_request request);
   task<bool> claim(connection& c, server_sample& found, time_point deadline);
 
   loop& loop_;
   const std::vector<endpoint> hosts_;
   std::int64_t claim_id_;
   lock_claims claims_;
+  sql::pool_walk<visit> pool_;
   std::list<visit> holders_;  // of the claim, one on each server
 };
 

@@ -119,6 +119,11 @@ bool log_in(const script& says, const peer& client) {
   } while (true);
 }
 
+std::string_view without_leading_comment(std::string_view sql) {
+  const std::size_t end = sql.find("*/ ");
+  return sql.starts_with("/*") && end != sql.npos ? sql.substr(end + 3) : sql;
+}
+
 void serve(const script& says, const peer& client) {
   if (!log_in(says, client)) return;
   std::map<std::string, std::string, std::less<>> statements;
@@ -140,7 +145,7 @@ void serve(const script& says, const peer& client) {
       sql = statements[std::string{cut_text(rest)}];
       answers += message('2', "");
     } else if (letter == 'E' && !failed) {
-      const reply r = says.answer(sql);
+      const reply r = says.answer(without_leading_comment(sql));
       failed = r.bytes.starts_with('E');
       reply whole = r;
       whole.bytes.insert(0, std::exchange(answers, ""));

@@ -1,0 +1,105 @@
+#include "drivers/mysql/inspection/group.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "drivers/mysql/connection/errors.hpp"
+#include "drivers/mysql/connection/write_path.hpp"
+#include "drivers/mysql/inspection/inspector.hpp"
+#include "drivers/mysql/inspection/survey.hpp"
+#include "drivers/mysql/inspection/table_lifecycle.hpp"
+
+namespace lockmark::mysql {
+namespace {
+
+// NULL, empty or an error for a server that is not configured for a multi-primary group.
+constexpr const char* group_name_query =
+    "SELECT IF(@@group_replication_single_primary_mode, '', @@group_replication_group_name)";
+
+// Empty if a node has a placeholder instead of an address.
+std::set<std::string> galera_members(std::string_view addresses) {
+  std::set<std::string> members;
+  while (!addresses.empty()) {
+    const std::string_view one = addresses.substr(0, addresses.find(','));
+    if (one.starts_with("AUTO") || one.starts_with("0.0.0.0")) return {};
+    if (!one.empty()) members.emplace(one);  // an arbitrator has no address
+    addresses.remove_prefix(std::min(one.size() + 1, addresses.size()));
+  }
+  return members;
+}
+
+task<group_view> read_galera_cluster(connection& c, time_point deadline) {
+  const answer reply = co_await c.query(
+      "SHOW GLOBAL STATUS WHERE Variable_name IN "
+      "('wsrep_ready','wsrep_cluster_state_uuid','wsrep_incoming_addresses')",
+      deadline);
+  const variables status = read_variables(reply);
+  if (status.empty()) co_return group_view{.remedy = "allow SHOW GLOBAL STATUS"};
+  if (value_of(status, "wsrep_ready") != "ON") {
+    co_return group_view{.read_only = "wsrep_ready is not ON"};
+  }
+  group_view group{.remedy = "set wsrep_node_incoming_address on every node"};
+  group.name = value_of(status, "wsrep_cluster_state_uuid");
+  group.members = galera_members(value_of(status, "wsrep_incoming_addresses"));
+  co_return group;
+}
+
+// The address is included because a copy of a data directory keeps the member's id.
+task<std::set<std::string>> read_group_members(connection& c, time_point deadline) {
+  const answer reply =
+      co_await query_in_transaction(c,
+                                    "SELECT CONCAT_WS(' ', MEMBER_ID, MEMBER_HOST, MEMBER_PORT) "
+                                    "FROM performance_schema.replication_group_members",
+                                    deadline);
+  std::set<std::string> members;
+  for (std::size_t i = 0; reply.done() && i < reply.rows(); ++i) {
+    members.emplace(reply.at(i, 1).text(0));
+  }
+  co_return members;
+}
+
+// A member that has just left its group may miss the table, but it is read-only by then.
+task<bool> is_writable_without_table(connection& c, const table& rows, time_point deadline) {
+  const bool waits = co_await wait_for_group_writes(c, deadline);
+  if (!waits) co_return false;
+  const answer reply =
+      co_await query_in_transaction(c, "SELECT 1 FROM " + rows.name() + " LIMIT 1", deadline);
+  if (reply.error != error_number::no_such_table) co_return false;
+  co_return co_await is_writable(c, deadline);
+}
+
+}  // namespace
+
+task<std::optional<group_view>> read_group(connection& c, time_point deadline) {
+  const answer galera = co_await select_on_writer(c, "SELECT @@global.wsrep_on", deadline);
+  if (galera.scalar() == "1" || galera.scalar() == "ON") {
+    co_return co_await read_galera_cluster(c, deadline);
+  }
+  if (!c.connected()) co_return std::nullopt;
+  const answer name = co_await select_on_writer(c, group_name_query, deadline);
+  if (name.scalar().empty()) co_return std::nullopt;
+  group_view group{.remedy = "grant SELECT on performance_schema.replication_group_members"};
+  group.name = name.scalar();
+  group.members = co_await read_group_members(c, deadline);
+  co_return group;
+}
+
+task<void> wait_for_table_in_group(loop& l, route& way, const table& rows, time_point deadline) {
+  inspector first{l, way};
+  const answer name = co_await first.query(group_name_query, deadline);
+  first.link().quit();
+  if (name.scalar().empty()) co_return;
+  survey all{l, rows.prefix()};
+  co_await all.explore_all(way.hosts(), deadline);
+  for (connection& c : all.servers()) {
+    const bool is_outside = co_await is_writable_without_table(c, rows, deadline);
+    if (!is_outside) continue;
+    throw usage_error(
+        "the target leads to several servers that do not share their locks: the run's table was "
+        "not replicated to a writable server at {}. Use only members of one replication group",
+        c.where().shown());
+  }
+}
+
+}  // namespace lockmark::mysql
