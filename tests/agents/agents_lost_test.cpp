@@ -21,6 +21,13 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::Not;
 
+// The agent's other child is the shell that removes its folder.
+std::vector<pid_t> participants_of(const program& agent) {
+  auto all = children_of(agent.pid());
+  std::erase_if(all, [](pid_t p) { return read_text(fmt::format("/proc/{}/comm", p)) == "sh\n"; });
+  return all;
+}
+
 // An agent and what it has started.
 std::vector<pid_t> processes_of(const program& agent) {
   auto all = children_of(agent.pid());
@@ -60,7 +67,7 @@ TEST_F(lost_agents, an_agent_that_is_killed_is_lost_and_the_run_goes_on) {
   program c = coordinator(2, {"--duration", "8s"});
   program one = agent(c, "one"), two = agent(c, "two");
   ASSERT_TRUE(c.says("measuring", 2)) << c.err();
-  const auto participants = children_of(two.pid());
+  const auto participants = participants_of(two);
   ASSERT_THAT(participants, Not(IsEmpty()));
   two.signal(SIGKILL);
   ASSERT_TRUE(c.says("agent two is lost")) << c.err();
@@ -82,7 +89,7 @@ TEST_F(lost_agents, a_participant_that_is_killed_ends_nothing_else) {
   program c = coordinator(2, {"--duration", "6s", "--set", "participants=4"});
   program one = agent(c, "one"), two = agent(c, "two");
   ASSERT_TRUE(c.says("measuring", 2)) << c.err();
-  const auto participants = children_of(two.pid());
+  const auto participants = participants_of(two);
   ASSERT_EQ(participants.size(), 2U);
   kill(participants.front(), SIGKILL);
   const ended e = c.wait(run_limit);
@@ -105,7 +112,7 @@ TEST_F(lost_agents, locks_of_a_killed_participant_expire_and_are_not_stuck) {
                               "--set", "keys=own", "--set", "load.think=0s", "--set", "lease=10s"});
   program one = agent(c, "one"), two = agent(c, "two");
   ASSERT_TRUE(c.says("measuring")) << c.err();
-  kill(children_of(two.pid()).at(0), SIGKILL);
+  kill(participants_of(two).at(0), SIGKILL);
   const ended e = c.wait(run_limit);
   EXPECT_THAT(e.status, AnyOf(0, 3)) << e.out << e.err;
   const auto progress = result()["verdict"]["progress"];
@@ -154,8 +161,8 @@ TEST_F(lost_agents, agents_end_by_themselves_when_their_coordinator_is_killed) {
   program c = coordinator(2, {"--duration", "60s"});
   program one = agent(c, "one"), two = agent(c, "two");
   ASSERT_TRUE(c.says("measuring", 2)) << c.err();
-  auto all = children_of(one.pid());
-  const auto others = children_of(two.pid());
+  auto all = participants_of(one);
+  const auto others = participants_of(two);
   all.insert(all.end(), others.begin(), others.end());
   const time_point killed = real_clock{}.now();
   c.signal(SIGKILL);
