@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "harness/base/errors.hpp"
+#include "harness/config/proxied.hpp"
 #include "harness/config/target.hpp"
 
 namespace lockmark::exec {
@@ -42,6 +43,12 @@ void check_adapter_access(std::string_view lock, const std::string& url, bool ha
   }
   if (!tls.on) return;
   if (!has_tls) throw usage_error("{}: the adapter does not support TLS", lock);
+  if (tls.verify && !config::proxied_servers(*server).empty()) {
+    throw usage_error(
+        "{}: the adapter cannot verify the server's certificate through the proxy that rtt, "
+        "network faults and audits need; use a target without TLS, or a built-in lock",
+        lock);
+  }
   if (tls.verify && tls.ca.empty() && tls.cert.empty() && tls.server_name.empty()) return;
   throw usage_error(
       "{}: the adapter uses the system's trusted certificates and does not support the parameters "

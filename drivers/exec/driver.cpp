@@ -14,6 +14,8 @@
 #include "drivers/exec/session.hpp"
 #include "harness/async/credentials.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/base/url_text.hpp"
+#include "harness/config/proxied.hpp"
 
 namespace lockmark::exec {
 namespace {
@@ -144,7 +146,7 @@ task<answer> exec_driver::greet(link& client, loop& l, const config::target& ser
   const duration to_build = who.id == "prepare" ? what_.build_within : duration{};
   const bool is_cleanup = who.id == "wipe";
   const greeting g{
-      .url = setup_.target,
+      .url = without_parameter(setup_.target, config::proxy_parameter),
       .server = server,
       .lock = what_.lock,
       .run = setup_.run_names.run,

@@ -204,13 +204,13 @@ std::unique_ptr<driver> make_real(const driver_setup& setup) {
   check_file(setup.options, "config");
   const std::string lock = fmt::format("exec/{}", client.name);
   check_library_options(lock, setup.options);
+  check_adapter_access(lock, setup.target, client.has_tls);
   recipe what{.lock = lock,
               .argv = {find_adapter(client.name, found_in(setup.options, "version"))},
               .schemes = words_in(client.schemes, " "),
               .has = {}};
   what.has_public_argv = true;
   check_adapter_knows(lock, setup.options, what.argv.front());
-  check_adapter_access(what.lock, setup.target, client.has_tls);
   return make_driver(setup, std::move(what));
 }
 

@@ -8,6 +8,7 @@
 
 #include "drivers/backends.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/config/proxied.hpp"
 
 namespace lockmark::exec {
 namespace {
@@ -19,17 +20,23 @@ json server_of(const config::target& t) {
   for (const auto& h : t.hosts) addresses.push_back(to_string(h));
   json nat = json::object();
   for (const auto& [from, to] : t.nat) nat[to_string(from)] = to_string(to);
-  return {{"scheme", t.scheme},
-          {"hosts", addresses},
-          {"user", t.user},
-          {"password", t.password},
-          {"path", t.path},
-          {"sentinel_user", t.sentinel_user},
-          {"sentinel_password", t.sentinel_password},
-          {"tls", t.tls.on},
-          {"tls_verify", t.tls.verify},
-          {"tls_ca", t.tls.ca},
-          {"nat", nat}};
+  json names = json::object();
+  for (const auto& [proxy, behind] : config::proxied_servers(t)) {
+    names[to_string(proxy)] = config::certificate_name(t, proxy);
+  }
+  json server{{"scheme", t.scheme},
+              {"hosts", addresses},
+              {"user", t.user},
+              {"password", t.password},
+              {"path", t.path},
+              {"sentinel_user", t.sentinel_user},
+              {"sentinel_password", t.sentinel_password},
+              {"tls", t.tls.on},
+              {"tls_verify", t.tls.verify},
+              {"tls_ca", t.tls.ca},
+              {"nat", nat}};
+  if (t.tls.on && !names.empty()) server["tls_names"] = names;
+  return server;
 }
 
 // In the order of operation.

@@ -38,6 +38,8 @@ constexpr config::scheme scheme_named(std::string_view name) {
           .unix_sockets = true,
           .negotiates_tls = true,
           .passwordless_users = true,
+          .implicit_secrets =
+              "PGPASSWORD PGPASSFILE PGSERVICE PGSSLKEY ~/.pgpass ~/.postgresql/postgresql.key",
           .client_parameters = libpq_url_parameters};
 }
 

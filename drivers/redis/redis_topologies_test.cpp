@@ -318,7 +318,9 @@ TEST_F(tls_server, is_refused_without_trust) {
                 " cannot be reached: certificate verify failed: self-signed certificate in "
                 "certificate chain");
   EXPECT_EQ(outcome_at(server->target() + "&server-name=example.org"),
-            place + " cannot be reached: certificate verify failed: hostname mismatch");
+            place +
+                " cannot be reached: certificate verify failed: hostname mismatch; if this is the "
+                "right server, set server-name=NAME in the URL to a name in its certificate");
   EXPECT_THROW(make(lua(), url + "?ca=/no/such/file"), usage_error);
   const std::string plain = fmt::format("redis://{}", url.substr(url.find("//") + 2));
   EXPECT_NE(outcome_at(plain), "done");

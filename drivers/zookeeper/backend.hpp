@@ -35,7 +35,6 @@ inline constexpr std::array schemes{
                    .topology = "zookeeper",
                    .topology_of_several = "zookeeper-3",
                    .counts_hosts = true,
-                   .verifies_names_by_nat = true,
                    .client_parameters = sasl_parameters},
 };
 

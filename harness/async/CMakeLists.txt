@@ -11,7 +11,7 @@ lockmark_test(stream_test SOURCES stream_test.cpp USES lm_async LABELS unit thre
 
 find_package(OpenSSL REQUIRED)
 lockmark_library(lm_tls OPTIMIZE O2 ALSO_IN_DEBUG
-  SOURCES tls.cpp client_key.cpp USES lm_async fmt::fmt OpenSSL::SSL)
+  SOURCES tls.cpp client_key.cpp USES lm_async lm_config fmt::fmt OpenSSL::SSL)
 lockmark_test(tls_test
   SOURCES tls_test.cpp testing/tls_test_peer.cpp
   USES lm_tls LABELS unit threaded)

@@ -31,7 +31,13 @@ class category final : public std::error_category {
              "certificate (the cert and key parameters)";
     }
     if (code < first_queued) {
-      return fmt::format("certificate verify failed: {}", X509_verify_cert_error_string(code));
+      const bool has_other_name =
+          code == X509_V_ERR_HOSTNAME_MISMATCH || code == X509_V_ERR_IP_ADDRESS_MISMATCH;
+      return fmt::format(
+          "certificate verify failed: {}{}", X509_verify_cert_error_string(code),
+          has_other_name ? "; if this is the right server, set server-name=NAME in the URL to a "
+                           "name in its certificate"
+                         : "");
     }
     const char* const reason = ERR_reason_error_string(static_cast<unsigned long>(code));
     return fmt::format("TLS failed: {}", reason == nullptr ? "unknown reason" : reason);
@@ -117,6 +123,13 @@ std::string file_contents(const tls_settings& s) {
   return all;
 }
 
+std::string expected_name(const tls_settings& s, const config::host_port& peer) {
+  if (!s.server_name.empty()) return s.server_name;
+  if (peer.is_unix_socket()) return "localhost";
+  const auto server = s.proxied.find(peer);
+  return server == s.proxied.end() ? peer.host : server->second.host;
+}
+
 }  // namespace
 
 const std::error_category& tls_category() {
@@ -164,7 +177,7 @@ tls_stream::tls_stream(loop& l, std::shared_ptr<const tls_context> context)
 
 tls_stream::~tls_stream() = default;
 
-std::error_code tls_stream::start(const std::string& host) {
+std::error_code tls_stream::start(const config::host_port& peer) {
   ERR_clear_error();
   ssl_.reset(SSL_new(context_->current().get()));
   in_ = BIO_new(BIO_s_mem());
@@ -174,9 +187,7 @@ std::error_code tls_stream::start(const std::string& host) {
   SSL_set_connect_state(ssl_.get());
   unsent_.clear();
   encrypted_ = false;
-  const std::string& given = context_->settings().server_name;
-  // The peer of a Unix socket is this machine.
-  const std::string name = !given.empty() ? given : host.starts_with('/') ? "localhost" : host;
+  const std::string name = expected_name(context_->settings(), peer);
   const bool verify_name = context_->settings().verify_name;
   // A certificate lists an IP address as such, and SNI must not carry one.
   X509_VERIFY_PARAM* const expected = SSL_get0_param(ssl_.get());
@@ -204,7 +215,7 @@ std::error_code tls_stream::failure(int result) const {
 task<std::error_code> tls_stream::connect(std::string host, std::uint16_t port,
                                           time_point deadline) {
   std::error_code error = co_await raw_.connect(host, port, deadline);
-  if (!error) error = start(host);
+  if (!error) error = start({host, port});
   if (!error) error = co_await shake_hands(deadline);
   if (error) close();
   co_return error;

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <array>
+#include <map>
 #include <memory>
 #include <span>
 #include <string>
@@ -12,6 +13,7 @@
 #include <system_error>
 
 #include "harness/async/stream.hpp"
+#include "harness/config/target.hpp"
 
 struct bio_st;
 struct ssl_ctx_st;
@@ -29,6 +31,8 @@ struct tls_settings {
   std::string protocol{};
   bool verify_name = true;  // with `verify`: false checks only the certificate chain
   std::string key_password{};
+  // Without `server_name`: the server behind each proxy, whose name the certificate must have.
+  std::map<config::host_port, config::host_port> proxied{};
 };
 
 // The certificates and the key of tls_settings. Shared by threads.
@@ -80,7 +84,7 @@ class tls_stream {
   struct freed {
     void operator()(ssl_st* s) const;
   };
-  std::error_code start(const std::string& host);
+  std::error_code start(const config::host_port& peer);
   task<std::error_code> shake_hands(time_point deadline);
   task<std::error_code> receive(time_point deadline);
   std::error_code encrypt(std::string_view bytes);

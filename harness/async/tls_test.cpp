@@ -99,10 +99,12 @@ TEST_F(tls_test, says_what_is_wrong_with_a_certificate) {
   tls_settings other_name = trusting("ca.pem");
   other_name.server_name = "example.org";
   EXPECT_EQ(echo(other_name, text, false).message(),
-            "certificate verify failed: hostname mismatch");
+            "certificate verify failed: hostname mismatch; if this is the right server, set "
+            "server-name=NAME in the URL to a name in its certificate");
   other_name.server_name = "127.0.0.2";
   EXPECT_EQ(echo(other_name, text, false).message(),
-            "certificate verify failed: IP address mismatch");
+            "certificate verify failed: IP address mismatch; if this is the right server, set "
+            "server-name=NAME in the URL to a name in its certificate");
 }
 
 // The expected name can be set, and verification can be turned off.

@@ -55,4 +55,16 @@ std::string percent_encoded(std::string_view plain, std::string_view also_allowe
   return text;
 }
 
+std::string without_parameter(std::string_view url, std::string_view name) {
+  std::optional<std::string_view> rest = cut_at(url, '?');
+  std::string result(url);
+  while (rest) {
+    std::string_view pair = *rest;
+    rest = cut_at(pair, '&');
+    if (pair.empty() || pair.substr(0, pair.find('=')) == name) continue;
+    result.append(result.size() == url.size() ? "?" : "&").append(pair);
+  }
+  return result;
+}
+
 }  // namespace lockmark

@@ -21,4 +21,7 @@ std::optional<std::string_view> cut_at(std::string_view& text, char mark);
 std::optional<std::string> percent_decoded(std::string_view text);
 std::string percent_encoded(std::string_view plain, std::string_view also_allowed = unreserved);
 
+// The URL without this query parameter. The rest stays as written.
+std::string without_parameter(std::string_view url, std::string_view name);
+
 }  // namespace lockmark

@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "harness/base/password_command.hpp"
+#include "harness/config/proxied.hpp"
 #include "harness/config/scheme.hpp"
 #include "harness/config/target.hpp"
 #include "harness/config/url.hpp"
@@ -139,6 +140,10 @@ outcome read_one(const std::string& name, const std::string& value, target& t) {
   }
   if (name == "sslmode") return check_sslmode(value);
   if (name == "nat") return read_nat(value, t.nat);
+  if (name == proxy_parameter) {
+    std::map<host_port, host_port> checked;
+    return read_nat(value, checked);
+  }
   if (name == "writers") {
     if (value == "one" || value == "all") return std::nullopt;
     return problem{"has an invalid value for the parameter writers; use one or all"};
@@ -162,6 +167,23 @@ outcome read_one(const std::string& name, const std::string& value, target& t) {
 }
 
 }  // namespace
+
+std::map<host_port, host_port> proxied_servers(const target& t) {
+  std::map<host_port, host_port> servers;
+  const auto given = t.query.find(proxy_parameter);
+  if (given != t.query.end()) read_nat(given->second, servers);
+  return servers;
+}
+
+host_port server_behind(const target& t, const host_port& address) {
+  const auto servers = proxied_servers(t);
+  const auto found = servers.find(address);
+  return found == servers.end() ? address : found->second;
+}
+
+std::string certificate_name(const target& t, const host_port& address) {
+  return t.tls.server_name.empty() ? server_behind(t, address).host : t.tls.server_name;
+}
 
 std::optional<problem> read_access(target& t) {
   const scheme& rule = *find_scheme(t.scheme);

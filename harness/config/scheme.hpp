@@ -37,8 +37,9 @@ struct scheme {
   bool unix_sockets = false;        // a host may be a percent-encoded absolute path
   bool negotiates_tls = false;      // the server announces TLS, so sslmode=prefer is possible
   bool passwordless_users = false;  // if false, the NAME of NAME@host may be a password
-  // The driver verifies a server behind a proxy by the name that `nat` maps to that proxy.
-  bool verifies_names_by_nat = false;
+  // Variables, and files in the home folder ("~/NAME"), from which the client library takes a
+  // secret that the URL does not mention. Separated by spaces.
+  std::string_view implicit_secrets{};
   // Query parameters that go into target::client_parameters.
   std::span<const std::string_view> client_parameters{};
 };

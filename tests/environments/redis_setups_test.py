@@ -159,6 +159,25 @@ class RedisCase(Case):
 
 
 class Quick(RedisCase):
+    def test_a_tls_cluster_that_announces_addresses_needs_server_name(self):
+        key, pem = self.path / "server.key", self.path / "server.pem"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt",
+                        "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=localhost", "-keyout",
+                        key, "-out", pem], check=True, capture_output=True)
+        secure = free_port()
+        plain = self.redis(
+            f"tls-port {secure}\ntls-cert-file {pem}\ntls-key-file {key}\ntls-ca-cert-file {pem}\n"
+            f"tls-auth-clients no\ntls-cluster yes\ncluster-enabled yes\n"
+            f"cluster-port {free_port()}\ncluster-announce-ip 127.0.0.1\n")
+        cli(plain, "CLUSTER ADDSLOTSRANGE 0 16383")
+        wait_for(lambda: "cluster_state:ok" in cli(plain, "CLUSTER INFO"), "the cluster")
+        target = f"rediss+cluster://localhost:{secure}?ca={pem}"
+        done = self.call("run", "small.yaml", "--on", target)
+        self.assertEqual(done.returncode, 2, done.text)
+        self.assertIn("set server-name=NAME", done.text)
+        done = self.call("run", "small.yaml", "--on", target + "&server-name=localhost")
+        self.assertIn(done.returncode, (0, 3), done.text)
+
     def test_balancer_over_two_primaries(self):
         ports = self.redis(), self.redis()
         target = url("", self.haproxy(*ports))

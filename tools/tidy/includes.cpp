@@ -52,9 +52,9 @@ const std::vector<direction>& directions() {
        .allowed = {"harness/driver.hpp", "harness/features.hpp", "harness/outcome.hpp",
                    "harness/async/", "harness/base/", "harness/config/target.hpp",
                    "harness/config/scheme.hpp", "harness/config/url.hpp",
-                   "harness/config/target_reader.hpp", "harness/server_admin.hpp",
-                   "harness/external_session.hpp", "harness/cycle_session.hpp",
-                   "harness/framing.hpp", "harness/unique_fd.hpp"},
+                   "harness/config/proxied.hpp", "harness/config/target_reader.hpp",
+                   "harness/server_admin.hpp", "harness/external_session.hpp",
+                   "harness/cycle_session.hpp", "harness/framing.hpp", "harness/unique_fd.hpp"},
        .allowed_in_tests = {"deploy/local/", "harness/time/",
                             "studies/audit/stage/message_proxy.hpp"},
        .instead = "a driver sees its contract only: harness/driver.hpp, harness/async/ and "

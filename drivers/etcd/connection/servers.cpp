@@ -5,6 +5,7 @@
 #include <stdexcept>
 
 #include "harness/base/lists.hpp"
+#include "harness/config/proxied.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::etcd {
@@ -15,11 +16,12 @@ namespace {
 }
 
 // `protocol`: of ALPN; an etcd behind TLS speaks HTTP/1 to those who do not ask for HTTP/2.
-std::shared_ptr<const tls_context> certificates_of(const config::tls_access& tls,
-                                                   const char* protocol) {
+std::shared_ptr<const tls_context> certificates_of(const config::target& t, const char* protocol) {
+  const config::tls_access& tls = t.tls;
   if (!tls.on) return nullptr;
-  const tls_settings settings{tls.ca,          tls.cert, tls.key,         tls.verify,
-                              tls.server_name, protocol, tls.verify_name, tls.key_password};
+  tls_settings settings{tls.ca,          tls.cert, tls.key,         tls.verify,
+                        tls.server_name, protocol, tls.verify_name, tls.key_password};
+  settings.proxied = config::proxied_servers(t);
   try {
     return std::make_shared<tls_context>(settings);
   } catch (const std::runtime_error& wrong) {
@@ -54,8 +56,8 @@ servers servers_at(std::string_view url) {
   found.user = where.user;
   found.password = where.password;
   found.password_from = where.password_from;
-  found.secure = certificates_of(where.tls, "h2");
-  found.secure_http1 = certificates_of(where.tls, "http/1.1");
+  found.secure = certificates_of(where, "h2");
+  found.secure_http1 = certificates_of(where, "http/1.1");
   return found;
 }
 
@@ -63,9 +65,9 @@ servers one_server_at(std::string_view url, std::size_t host, const std::string&
   servers one = servers_at(url);
   config::host_port at = one.hosts[host];
   if (!address.empty()) {
-    config::tls_access tls = config::parse_target(url)->tls;
-    if (tls.server_name.empty()) tls.server_name = at.host;
-    one.secure = certificates_of(tls, "h2");
+    config::target named = *config::parse_target(url);
+    named.tls.server_name = config::certificate_name(named, at);
+    one.secure = certificates_of(named, "h2");
     at.host = address;
   }
   one.hosts = {at};

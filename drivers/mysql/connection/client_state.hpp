@@ -23,7 +23,8 @@ struct client_state {
     const bool local = server.is_unix_socket();
     const unsigned protocol = local ? MYSQL_PROTOCOL_SOCKET : MYSQL_PROTOCOL_TCP;
     mysql_options(library, MYSQL_OPT_PROTOCOL, &protocol);
-    host = local ? "localhost" : server.host.c_str();
+    const std::string& name = server.tls.server_name.empty() ? server.host : server.tls.server_name;
+    host = local ? "localhost" : name.c_str();
     socket_path = local ? server.host.c_str() : nullptr;
   }
 

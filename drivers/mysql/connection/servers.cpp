@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "harness/async/client_key.hpp"
+#include "harness/config/proxied.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::mysql {
@@ -32,11 +33,6 @@ servers read_servers(std::string_view url) {
     refuse("the writers parameter applies only to mysql+galera");
   all.all_write = writers != t.query.end() && writers->second == "all";
   if (!t.nat.empty()) refuse("the nat parameter does not apply to MySQL");
-  if (!t.tls.server_name.empty()) {
-    refuse(
-        "the server-name parameter is not supported, because the client library always checks the "
-        "certificate against the host name");
-  }
   if (!t.client_parameters.empty()) {
     refuse(fmt::format("parameter '{}' is not supported", t.client_parameters.begin()->first));
   }
@@ -50,6 +46,7 @@ servers read_servers(std::string_view url) {
                          .tls = t.tls,
                          .default_user = t.user.empty(),
                          .password_from = t.password_from});
+    all.hosts.back().tls.server_name = config::certificate_name(t, h);
   }
   return all;
 }

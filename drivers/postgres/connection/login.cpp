@@ -100,14 +100,16 @@ void connection::begin_login(const std::string& address, const std::string& pass
   prevent_passphrase_prompts();
   const endpoint& e = *where_;
   login_parameters all = e.parameters;
-  all["host"] = e.host;
+  const bool has_other_name = !e.tls.server_name.empty() && !e.host.starts_with('/');
+  const std::string& name = has_other_name ? e.tls.server_name : e.host;
+  all["host"] = name;
   all["port"] = std::to_string(e.port);
   all["user"] = e.user;
   all["password"] = password;
   all["dbname"] = e.database;
   all["sslmode"] = e.sslmode;
   // libpq's own lookup would block the thread. It still checks the certificate against the host.
-  all["hostaddr"] = address == e.host ? "" : address;
+  all["hostaddr"] = address == name ? "" : address;
   if (library_refuses_logins() && !is_private(e)) all.emplace("require_auth", "!password");
   handle_ = PQconnectStart(to_conninfo(all).c_str());
   if (handle_ == nullptr) throw std::bad_alloc();

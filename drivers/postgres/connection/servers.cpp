@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "harness/async/client_key.hpp"
+#include "harness/config/proxied.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::postgres {
@@ -59,11 +60,6 @@ std::vector<endpoint> read_servers(std::string_view url) {
   if (!t.nat.empty()) {
     refuse_target("the nat parameter does not apply to PostgreSQL");
   }
-  if (!t.tls.server_name.empty()) {
-    refuse_target(
-        "the server-name parameter is not supported, because libpq always checks the certificate "
-        "against the host name");
-  }
   login_parameters login = resolve_parameters(t);
   if (const auto key = login.find("sslkey"); key != login.end() && login["sslmode"] != "disable") {
     check_key_passphrase(key->second, login["sslpassword"]);
@@ -82,6 +78,7 @@ std::vector<endpoint> read_servers(std::string_view url) {
                    .parameters = login,
                    .has_user = has_user,
                    .password_from = t.password_from});
+    all.back().tls.server_name = config::certificate_name(t, h);
   }
   return all;
 }

@@ -73,8 +73,6 @@ TEST(servers, name_the_mistake) {
   EXPECT_THAT(refusal_of("postgres://u:secret@h:70000/d"), HasSubstr("65535"));
   EXPECT_THAT(refusal_of("postgres://u:secret@h/d?writers=all"), HasSubstr("writers"));
   EXPECT_THAT(refusal_of("postgres://u:secret@h/d?nat=a:1>b:2"), HasSubstr("nat"));
-  EXPECT_THAT(refusal_of("postgres://u:secret@h/d?tls=yes&server-name=x"),
-              HasSubstr("server-name"));
   for (const std::string_view url : {"postgres://u:secret%4@h/d", "x://u:secret@h/d",
                                      "postgres://u:secret@h:0/d", "postgres://u:secret@h/a/b"}) {
     EXPECT_THAT(refusal_of(url), Not(HasSubstr("secret"))) << url;

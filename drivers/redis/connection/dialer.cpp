@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "harness/async/resolver.hpp"
+#include "harness/config/proxied.hpp"
 
 namespace lockmark::redis {
 
@@ -45,16 +46,17 @@ bool dialer::was_silent(const endpoint& e) const {
 
 const target& dialer::login_for(const endpoint& e) {
   if (!where_.secure || e.address == e.name || !where_.tls.server_name.empty()) return where_;
-  if (const auto found = by_name_.find(e.name.host); found != by_name_.end()) return found->second;
+  const std::string name = config::certificate_name(where_, e.name);
+  if (const auto found = by_name_.find(name); found != by_name_.end()) return found->second;
   tls_settings settings = where_.secure->settings();
-  settings.server_name = e.name.host;
+  settings.server_name = name;
   target named = where_;
   try {
     named.secure = std::make_shared<tls_context>(settings);
   } catch (const std::runtime_error& unreadable) {
     throw no_server(unreadable.what());
   }
-  return by_name_.emplace(e.name.host, std::move(named)).first->second;
+  return by_name_.emplace(name, std::move(named)).first->second;
 }
 
 }  // namespace lockmark::redis

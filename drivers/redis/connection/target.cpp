@@ -5,16 +5,19 @@
 #include <algorithm>
 
 #include "drivers/redis/protocol/resp.hpp"
+#include "harness/config/proxied.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::redis {
 namespace {
 
-std::shared_ptr<const tls_context> read_certificates(const config::tls_access& tls) {
+std::shared_ptr<const tls_context> read_certificates(const config::target& t) {
+  const config::tls_access& tls = t.tls;
   if (!tls.on) return nullptr;
   tls_settings settings{tls.ca, tls.cert, tls.key, tls.verify, tls.server_name};
   settings.verify_name = tls.verify_name;
   settings.key_password = tls.key_password;
+  settings.proxied = config::proxied_servers(t);
   try {
     return std::make_shared<tls_context>(settings);
   } catch (const std::runtime_error& wrong) {
@@ -63,7 +66,7 @@ std::vector<target> parse_targets(std::string_view url) {
                       read->client_parameters.begin()->first);
   }
   target one{*read};
-  one.secure = read_certificates(one.tls);
+  one.secure = read_certificates(one);
   std::string database = one.path;
   if (one.scheme.ends_with("+sentinel")) {
     one.how = target::form::sentinel;

@@ -6,6 +6,7 @@
 
 #include "harness/async/tls.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/config/proxied.hpp"
 #include "harness/driver.hpp"
 
 namespace lockmark::zookeeper {
@@ -62,14 +63,12 @@ std::shared_ptr<const tls_context> tls_for(const config::tls_access& tls, const 
   }
 }
 
-// A server keeps its name if `nat` puts proxies in front of it, whichever address is listed.
+// A server keeps the name that `nat` translates, whichever address is listed.
 std::string own_name(const config::target& where, const config::host_port& listed) {
-  const config::host_port* name = &listed;
-  for (const auto& [server, proxy] : where.nat) {
-    // Behind two proxies, `nat` also has the address of the first one.
-    if (proxy == listed && (name == &listed || name->host == "127.0.0.1")) name = &server;
+  for (const auto& [server, reached] : where.nat) {
+    if (reached == listed) return server.host;
   }
-  return name->host;
+  return config::server_behind(where, listed).host;
 }
 
 }  // namespace

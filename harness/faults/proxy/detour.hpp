@@ -11,9 +11,9 @@ namespace lockmark::faults {
 // Keyed by the servers' addresses without the detour.
 using detours = std::map<config::host_port, config::host_port>;
 
-// The URL with the hosts that have a detour replaced, and with a `nat` for the addresses that
-// servers announce of each other. The rest stays as written, passwords too. REQUIRES: a URL of a
-// network target.
+// The URL with the hosts that have a detour replaced, with a `nat` for the addresses that servers
+// announce of each other, and with the servers' own names (harness/config/proxied.hpp). The rest
+// stays as written, passwords too. REQUIRES: a URL of a network target.
 std::string url_by(const std::string& url, const detours& ways);
 
 }  // namespace lockmark::faults

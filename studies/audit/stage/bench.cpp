@@ -7,7 +7,7 @@
 #include <stdexcept>
 #include <utility>
 
-#include "harness/config/scheme.hpp"
+#include "harness/config/proxied.hpp"
 
 namespace lockmark::audit {
 namespace {
@@ -107,14 +107,12 @@ std::unique_ptr<message_proxy> bench::make_proxy() const {
 
 std::string bench::url_through(const message_proxy& proxy) const {
   std::string url = faults::url_by(about_.target, proxy.addresses());
-  const config::target target = *config::parse_target(about_.target);
-  const std::string& host = target.hosts.front().host;
-  if (config::find_scheme(target.scheme)->verifies_names_by_nat) return url;
-  // The certificate names the server, not the proxy.
-  if (target.tls.on && target.tls.verify && target.tls.server_name.empty() && host != "127.0.0.1") {
-    url += fmt::format("{}server-name={}", url.find('?') == std::string::npos ? '?' : '&', host);
-  }
-  return url;
+  const config::target target = *config::parse_target(url);
+  // An adapter that reads only the URL learns the server's name from this parameter.
+  const bool needs_name = about_.kind.name.starts_with("exec/") && target.tls.on &&
+                          target.tls.verify && target.tls.server_name.empty();
+  if (!needs_name || config::proxied_servers(target).empty()) return url;
+  return url + "&server-name=" + config::certificate_name(target, target.hosts.front());
 }
 
 bool bench::is_worn(const actor& which) const {
