@@ -5,14 +5,16 @@ of certificate. A scripted server records whether the login arrived.
 """
 import contextlib
 import itertools
+import os
 import socket
 import ssl
 import struct
 import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from urllib.parse import parse_qs
 
-from support import Case, main
+from support import Case, Servers, main
 
 USER = b"someuser"
 CLIENT_SSL = 0x800
@@ -131,6 +133,21 @@ class Quick(Case):
             url = f"mysql://{USER.decode()}:hunter2@{address}/app?{mode.format(ca=authority)}"
             done = self.call("clean", url, "--yes", env={"SSL_CERT_FILE": str(authority)})
         return server.logins, done
+
+    def test_the_system_authorities_are_read_at_most_once(self):
+        # A pipe has the certificate for its first reader, and would block a second one.
+        os.mkfifo(bundle := self.path / "bundle.pem")
+        with Servers("mysql-tls") as servers:
+            url, _, query = servers.url.partition("?")
+            for mode in ("sslmode=require", "tls=yes"):
+                with self.subTest(mode):
+                    if mode == "tls=yes":
+                        self.enterContext(writer := subprocess.Popen(
+                            ["cp", parse_qs(query)["ca"][0], bundle]))
+                        self.addCleanup(writer.kill)
+                    done = self.call("run", "small.yaml", "--on", f"{url}?{mode}",
+                                     env={"SSL_CERT_FILE": str(bundle)})
+                    self.assertIn(done.returncode, (0, 3), done.text)
 
     def test_each_mode_with_each_certificate(self):
         cases = list(itertools.product(("127.0.0.1", "localhost", "socket"), MODES,

@@ -6,7 +6,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -39,10 +38,8 @@ class client {
 
   // The calls. `where` and `sql` must outlive theirs. REQUIRES: none is in progress; for query():
   // logged in; for fetch(): begin_rows().
-  // `address` is one of the numeric addresses of where.host. `time_left` limits any step of the
-  // login that the library cannot suspend.
-  awaited log_in(const endpoint& where, const std::string& address, const std::string& password,
-                 std::function<duration()> time_left);
+  // `address` is one of the numeric addresses of where.host.
+  awaited log_in(const endpoint& where, const std::string& address, const std::string& password);
   awaited query(std::string_view sql);
   awaited fetch();
   // `events`: those that have happened; 0: the time of `at_most` has come.

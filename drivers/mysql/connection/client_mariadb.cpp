@@ -45,7 +45,7 @@ void stop_blocking(int fd) {
 }
 
 // Makes reads give up at once even while the library has made the socket blocking. The handshake
-// then waits in mariadb_tls, which knows the deadline.
+// then waits in mariadb_tls, which suspends it.
 void limit_blocking_reads(int fd) {
   const timeval shortest{.tv_sec = 0, .tv_usec = 1};
   setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &shortest, sizeof shortest);
@@ -110,8 +110,10 @@ struct mariadb_state final : client_state {
   void step(int happened) {
     switch (now) {
       case call::log_in: {
-        const mariadb_tls::in_use for_callbacks{tls};
-        wanted = mysql_real_connect_cont(&logged_in, library, happened);
+        const auto go_on = [this, happened] {
+          return mysql_real_connect_cont(&logged_in, library, happened);
+        };
+        wanted = tls.step(go_on, happened);
         break;
       }
       case call::query: wanted = mysql_real_query_cont(&refused, library, happened); break;
@@ -158,21 +160,23 @@ client::~client() {
 }
 
 awaited client::log_in(const endpoint& where, const std::string& address,
-                       const std::string& password, std::function<duration()> time_left) {
+                       const std::string& password) {
   mariadb_state& s = own(*state_);
   s.set_login(where, address, password);
   const std::string name = s.host;
   s.host = s.host_text.start_with(where.is_unix_socket() ? name : address, name);
   s.with_tls = where.tls.on || where.tls.preferred;
-  s.tls.configure(*s.library, where, std::move(time_left));
+  s.tls.configure(*s.library, where.tls, name);
   set_limits(*s.library, where.tls.on && where.tls.verify);
   s.now = client_state::call::log_in;
-  const mariadb_tls::in_use for_callbacks{s.tls};
   // CLIENT_FOUND_ROWS: an UPDATE counts the rows it finds, even unchanged ones, as in Java's
   // drivers.
-  s.wanted = mysql_real_connect_start(&s.logged_in, s.library, s.host, where.user.c_str(),
-                                      s.password.c_str(), where.database.c_str(), where.port,
-                                      s.socket_path, CLIENT_FOUND_ROWS);
+  const auto start = [&s, &where] {
+    return mysql_real_connect_start(&s.logged_in, s.library, s.host, where.user.c_str(),
+                                    s.password.c_str(), where.database.c_str(), where.port,
+                                    s.socket_path, CLIENT_FOUND_ROWS);
+  };
+  s.wanted = s.tls.step(start, 0);
   if (s.wanted != 0 && socket() >= 0) {
     s.host_text.switch_to_name();
     if (s.with_tls) limit_blocking_reads(socket());

@@ -163,13 +163,18 @@ client::~client() {
 }
 
 awaited client::log_in(const endpoint& where, const std::string& address,
-                       const std::string& password, std::function<duration()> /*time_left*/) {
+                       const std::string& password) {
   mysql_state& s = own(*state_);
   ask_for_tls(*s.library, where.tls);
   s.set_login(where, address, password);
   // The library can check a certificate only against the name that it looks up itself.
   if (!where.is_unix_socket() && tls_mode(where.tls) != SSL_MODE_VERIFY_IDENTITY) {
     s.host = s.address.c_str();
+  } else if (!where.is_unix_socket() && s.host != where.host) {
+    throw usage_error(
+        "MySQL's client library cannot verify the name {} with server-name, rtt, a network fault "
+        "or an audit; use sslmode=verify-ca, or a lockmark built with MariaDB Connector/C",
+        s.host);
   }
   s.where = &where;
   s.now = client_state::call::log_in;

@@ -61,8 +61,7 @@ task<connect_failure> connection::connect_to_any(const std::vector<std::string>&
   address_attempts attempts(loop_, addresses, where_->port, deadline);
   while (attempts.next()) {
     auto started = std::make_unique<client>();
-    const auto time_left = [this, deadline] { return deadline - loop_.now(); };
-    wanted_ = started->log_in(*where_, attempts.address(), password, time_left);
+    wanted_ = started->log_in(*where_, attempts.address(), password);
     client_ = std::move(started);
     failure = co_await log_in(attempts.connect_by(), deadline);
     if (failure.error == connect_failure::silent_address) {
@@ -94,9 +93,6 @@ task<connect_failure> connection::log_in(time_point connect_by, time_point deadl
   count_bytes();
   phase_ = phase::idle;
   failure = login_failure();
-  if (failure.error == connect_failure::no_tls && loop_.now() >= deadline) {
-    failure = {connect_failure::timed_out, ""};  // the handshake used up the time
-  }
   if (failure.error != 0) {
     drop();
     co_return failure;

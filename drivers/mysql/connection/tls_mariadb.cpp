@@ -3,10 +3,9 @@
 #include <fmt/core.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
-#include <poll.h>
 
-#include <algorithm>
-#include <chrono>
+#include <new>
+#include <string_view>
 #include <utility>
 
 #include "drivers/mysql/connection/library_version.hpp"
@@ -27,11 +26,26 @@ void set_files(MYSQL& library, const config::tls_access& tls) {
   mysql_options(&library, MARIADB_OPT_TLS_PASSPHRASE, tls.key_password.c_str());
 }
 
+bool library_uses_same_openssl() {
+  const char* name = nullptr;
+  mariadb_get_infov(nullptr, MARIADB_TLS_LIBRARY, &name);
+  return name != nullptr && *name != '\0' &&
+         std::string_view(OpenSSL_version(OPENSSL_VERSION)).starts_with(name);
+}
+
+X509_STORE* system_authorities() {
+  static X509_STORE* const store = [] {
+    X509_STORE* const loaded = X509_STORE_new();
+    if (loaded == nullptr) throw std::bad_alloc();
+    X509_STORE_set_default_paths(loaded);
+    return loaded;
+  }();
+  return store;
+}
+
 }  // namespace
 
-void mariadb_tls::configure(MYSQL& library, const endpoint& server,
-                            std::function<duration()> time_left) {
-  const config::tls_access& tls = server.tls;
+void mariadb_tls::configure(MYSQL& library, const config::tls_access& tls, std::string host) {
   if (!tls.on && !tls.preferred) {
     // Version 3.4 verifies by default, which turns TLS on.
     set_switch(library, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, false);
@@ -39,14 +53,56 @@ void mariadb_tls::configure(MYSQL& library, const endpoint& server,
   }
   check_mariadb_tls_version(mysql_get_client_version(), MARIADB_PACKAGE_VERSION_ID);
   library_ = &library;
-  time_left_ = std::move(time_left);
-  host_ = server.is_unix_socket() ? "localhost" : server.host;
+  host_ = std::move(host);
   // Anyone can get a certificate from a public authority, so only its name proves anything.
   checks_name_ = tls.on && tls.verify && (tls.verify_name || tls.ca.empty());
   checks_chain_ = checks_name_ || !tls.ca.empty();
   set_switch(library, MYSQL_OPT_SSL_ENFORCE, true);  // despite its name, this only prefers TLS
   set_files(library, tls);
+  // Without a CA file or folder, the library parses the system's bundle for every login, even if
+  // it verifies nothing. It gets a folder without certificates, and adopt() does the rest.
+  supplies_trust_ = tls.ca.empty() && library_uses_same_openssl();
+  if (supplies_trust_) mysql_options(&library, MYSQL_OPT_SSL_CAPATH, "/dev/null");
+  watch_sessions();
   set_checks(tls.on);
+}
+
+int mariadb_tls::step(const std::function<int()>& call, int happened) {
+  const auto call_library = [this, call] {
+    current_ = this;
+    wanted_ = call();
+    current_ = nullptr;
+  };
+  happened_ = happened;
+  if (!thread_) {
+    call_library();
+  } else if (thread_->is_suspended()) {
+    thread_->resume();
+  } else {
+    thread_->run(call_library);
+  }
+  if (wanted_ == 0) thread_.reset();
+  return wanted_;
+}
+
+// The library does not expose its TLS session, but OpenSSL reports each session that it creates.
+void mariadb_tls::watch_sessions() {
+  CRYPTO_EX_new* const on_new_session = [](void* ssl, void*, CRYPTO_EX_DATA*, int, long, void*) {
+    if (current_ != nullptr) current_->adopt(static_cast<SSL*>(ssl));
+  };
+  [[maybe_unused]] static const int registered_once =
+      SSL_get_ex_new_index(0, nullptr, on_new_session, nullptr, nullptr);
+}
+
+void mariadb_tls::adopt(SSL* session) {
+  session_ = session;
+  if (!supplies_trust_) return;
+  SSL_CTX* const context = SSL_get_SSL_CTX(session);  // the library makes one for each login
+  if (checks_chain_) {
+    SSL_CTX_set1_cert_store(context, system_authorities());
+  } else {
+    SSL_CTX_set_cert_verify_callback(context, [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
+  }
 }
 
 #if MARIADB_PACKAGE_VERSION_ID < 3'04'03
@@ -57,36 +113,25 @@ void mariadb_tls::set_checks(bool is_required) {
   set_switch(*library_, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, checks_name_);
   if (is_required && !checks_name_) mysql_options(library_, MARIADB_OPT_TLS_PEER_FP, "");
 
-  // This version cannot suspend the handshake, and its own wait has no time limit.
-  int (*const wait)(my_socket, my_bool, int) = [](my_socket socket, my_bool to_read, int) {
-    return current_ != nullptr && current_->wait_for(socket, to_read != 0) ? 1 : 0;
+  // This version cannot suspend the handshake, but it lets the application do the waiting.
+  int (*const wait)(my_socket, my_bool, int) = [](my_socket, my_bool to_read, int) {
+    return current_ != nullptr && current_->wait_for(to_read != 0) ? 1 : 0;
   };
   mysql_optionsv(library_, MARIADB_OPT_IO_WAIT, wait);
+  thread_.emplace();
 }
 
-bool mariadb_tls::wait_for(int socket, bool to_read) const {
-  using std::chrono::milliseconds;
-  pollfd request{socket, static_cast<short>(to_read ? POLLIN : POLLOUT), 0};
-  for (duration left = time_left_(); left > duration::zero(); left = time_left_()) {
-    const auto slice =
-        std::chrono::ceil<milliseconds>(std::min<duration>(left, milliseconds{1000}));
-    if (poll(&request, 1, static_cast<int>(slice.count())) > 0) return true;
-  }
-  return false;
+bool mariadb_tls::wait_for(bool to_read) {
+  wanted_ = to_read ? MYSQL_WAIT_READ : MYSQL_WAIT_WRITE;
+  thread_->suspend();
+  return happened_ != MYSQL_WAIT_TIMEOUT;
 }
 
 #else
 
 // Version 3.4 requires TLS if verification is on. Its own verification accepts any certificate from
 // 127.0.0.1, and sends the login to a server with a self-signed one, so a callback replaces it.
-// The callback's argument is opaque, but OpenSSL reports each session that it creates.
 void mariadb_tls::set_checks(bool is_required) {
-  CRYPTO_EX_new* const on_new_session = [](void* ssl, void*, CRYPTO_EX_DATA*, int, long, void*) {
-    if (current_ != nullptr) current_->session_ = static_cast<SSL*>(ssl);
-  };
-  [[maybe_unused]] static const int registered_once =
-      SSL_get_ex_new_index(0, nullptr, on_new_session, nullptr, nullptr);
-
   int (*const verify)(void*, unsigned) = [](void*, unsigned) {
     current_->rejection_ = current_->find_problem();
     const bool is_accepted = current_->rejection_.empty();
