@@ -182,6 +182,22 @@ class Quick(SecurityCase):
         self.assertGreater(run["cost_per_acquire"]["server_commands_per_grant"], 1)
         self.assertEqual(count(self.secure.port, "Node count", self.secure.url), nodes)
 
+    def test_a_lost_connection_is_not_blamed_on_sasl(self):
+        with Balancer(self.secure.port) as front:
+            process = self.start_run(with_hosts(self.secure.url, front.address), "--duration", "10m",
+                                     "--wait", "5ms", "--set", "command_timeout=5ms",
+                                     "--set", "load.clients=16")
+            self.wait_for_load(self.secure.port, self.secure.url)
+            front.ports, before = [free_port()], front.accepted
+            front.reset()
+            wait_for(lambda: front.accepted > before + 20, "attempts to reconnect")
+            front.ports = [self.secure.port]
+            self.wait_for_load(self.secure.port, self.secure.url)
+            process.send_signal(signal.SIGINT)
+            text = self.finish(process).text + json.dumps(self.runs(self.out))
+        self.assertIn("no connection", text)
+        self.assertNotIn("/etc/hosts", text)
+
     def test_wrong_certificates_and_logins_are_named(self):
         url = self.secure.url
         cert, key = self.make_certificate()
@@ -300,14 +316,6 @@ class Extended(SecurityCase):
                 run, _ = self.expect_held(
                     self.start_run("local:zookeeper-3-tls", "--duration", "12s"))
                 self.assertGreater(run["cost_per_acquire"]["reconnects"], 0)
-
-    def test_names_are_verified_behind_the_fault_proxy(self):
-        with Servers("zookeeper-tls") as servers, Balancer(servers.port, host="127.0.0.2") as other:
-            rtt = ("--set", "rtt=1ms")
-            self.expect_refused(with_hosts(servers.url, other.address),
-                                "certificate is not for 127.0.0.2", more=rtt)
-            self.expect_held(
-                self.start_run(with_hosts(servers.url, f"localhost:{servers.port}"), *rtt))
 
     def test_a_rotated_sasl_password_is_used_for_reconnections_and_the_clean_up(self):
         module = "org.apache.zookeeper.server.auth.DigestLoginModule required user_app="

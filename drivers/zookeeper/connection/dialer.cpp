@@ -13,6 +13,7 @@ namespace lockmark::zookeeper {
 namespace {
 
 constexpr duration password_within = std::chrono::seconds(2);
+constexpr duration shortest_login_stall = std::chrono::milliseconds(900);
 
 task<bool> wait_for_call(background_call call, wait_limit limit) {
   while (!call.is_done() && !limit.is_reached()) co_await call.wait(*limit.on, limit.next_step());
@@ -91,24 +92,19 @@ task<std::vector<std::string>> dialer::resolve(wait_limit limit) {
 // Comes before the connection, so that a missing ticket leaves no session on the server.
 task<std::shared_ptr<sasl_client>> dialer::start_login(wait_limit limit) {
   auto login = std::make_shared<sasl_client>(where_, server(), password_);
-  const char* const stall =
-      where_.sasl == sasl_mechanism::gssapi
-          ? "the Kerberos KDC did not reply, or no name server did"
-          : "the SASL library cannot resolve this machine's name; add it to /etc/hosts";
-  std::string earlier_failure = std::exchange(failure_, stall);
   // A call that was abandoned still occupies a thread.
   bool in_time = true;
   if (login_start_) in_time = co_await wait_for_call(*login_start_, limit);
   if (in_time) {
     const background_call& call = login_start_.emplace([login] { login->start(); });
+    login_started_at_ = loop_.now();
     in_time = co_await wait_for_call(call, limit);
   }
   if (!in_time) {
-    fail({failure_});
+    fail({});
     co_return nullptr;
   }
   login_start_.reset();
-  failure_ = std::move(earlier_failure);
   if (login->error().empty()) co_return login;
   fail({login->error(), true});
   co_return nullptr;
@@ -149,6 +145,17 @@ void dialer::fail(const connection_failure& why) {
   refusal_ = where_.hosts.size() == 1
                  ? why.text
                  : fmt::format("on {}, {}", config::to_string(server()), why.text);
+}
+
+// Every attempt starts a SASL login, which is to blame only if it has stalled.
+std::string dialer::failure() const {
+  if (!refusal_.empty()) return refusal_;
+  const bool has_stalled = login_start_ && !login_start_->is_done() &&
+                           loop_.now() - login_started_at_ >= shortest_login_stall;
+  if (!has_stalled) return failure_;
+  return where_.sasl == sasl_mechanism::gssapi
+             ? "the Kerberos KDC did not reply, or no name server did"
+             : "the SASL library cannot resolve this machine's name; add it to /etc/hosts";
 }
 
 void dialer::note_session() {

@@ -45,7 +45,7 @@ class dialer {
 
   const servers& where() const { return where_; }
   // Why the last attempt failed or connection ended. A refusal outranks other causes.
-  const std::string& failure() const { return refusal_.empty() ? failure_ : refusal_; }
+  std::string failure() const;
   // These describe the last connection.
   const std::string& password() const { return password_; }
   const std::string& local_address() const { return local_address_; }
@@ -74,6 +74,7 @@ class dialer {
   bool is_cancelled_ = false;
   signal cancelled_;
   std::optional<background_call> login_start_;
+  time_point login_started_at_;
   std::shared_ptr<relay> relay_;
   scope relays_;
 };

@@ -114,9 +114,7 @@ class handle {
   // This end of the connection, "127.0.0.1"; what Curator writes into its nodes.
   const std::string& local_address() const { return dialer_.local_address(); }
   // Why the last attempt to connect failed, in words; empty if unknown.
-  const std::string& last_failure() const {
-    return end_cause_.empty() ? dialer_.failure() : end_cause_;
-  }
+  std::string last_failure() const { return end_cause_.empty() ? dialer_.failure() : end_cause_; }
   const std::string& root() const { return root_; }
 
   // The part of the last request's time that the relay spent waiting for the server; nothing if

@@ -34,7 +34,7 @@ std::string diagnose(const word_answer& srvr) {
 
 no_server no_session(const servers& where, const handle& zk, std::string_view diagnosis) {
   if (zk.was_refused()) return no_server(fmt::format("{}: {}", where.name(), zk.last_failure()));
-  std::string_view why = diagnosis.empty() ? std::string_view(zk.last_failure()) : diagnosis;
+  std::string why = diagnosis.empty() ? zk.last_failure() : std::string(diagnosis);
   if (why.empty()) why = silent_server;
   std::string text = fmt::format("{}: timed out opening a session: {}", where.name(), why);
   if (why == closed_by_server) {
