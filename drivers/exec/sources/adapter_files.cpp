@@ -53,6 +53,11 @@ std::filesystem::path fetch_folder() {
   throw usage_error("HOME is not set; set LOCKMARK_CACHE to a folder for downloaded clients");
 }
 
+std::vector<std::filesystem::path> cache_folders() {
+  return {folder_in_variable("XDG_CACHE_HOME"), folder_in_variable("LOCKMARK_INTEROP"),
+          cache_folder(), cache_folder() / "launch"};
+}
+
 bool is_version(std::string_view text) {
   const auto is_allowed = [](unsigned char c) {
     return std::isalnum(c) != 0 || c == '.' || c == '-' || c == '+' || c == '_';

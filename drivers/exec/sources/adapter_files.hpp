@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace lockmark::exec {
 
@@ -13,6 +14,9 @@ std::filesystem::path adapter_sources();
 // The folder that `lockmark fetch` builds into: LOCKMARK_INTEROP, or the user's cache. Throws
 // usage_error if there is neither.
 std::filesystem::path fetch_folder();
+
+// The folders in which lockmark, and the package managers that it starts, keep their caches.
+std::vector<std::filesystem::path> cache_folders();
 
 // Whether `text` can name a library's version and be part of a folder name.
 bool is_version(std::string_view text);

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
+#include "drivers/exec/sources/library_files.hpp"
 #include "drivers/exec/testing/checkout.hpp"
 
 namespace lockmark::exec {
@@ -39,6 +40,24 @@ TEST_F(fingerprints, depend_on_contents_but_not_on_names_results_or_logs) {
   EXPECT_EQ(fingerprint_of("b/other.py"), same);
   edit("b/wire.py", "2");
   EXPECT_NE(fingerprint_of("b/other.py"), same);
+}
+
+TEST_F(fingerprints, ignore_a_cache_folder_in_the_project) {
+  write("app/pyproject.toml", "[project]\nname = \"app\"\n");
+  write("app/wire.py", "1");
+  write("app/cache/lockmark/launch/entry/module.py", "1");
+  write("app/cache/pip/module.py", "1");
+  const auto files_with_cache = [this](const char* cache) {
+    const char* const before = std::getenv("XDG_CACHE_HOME");
+    const std::string restored = before == nullptr ? "" : before;
+    setenv("XDG_CACHE_HOME", (folder_ / cache).c_str(), 1);
+    const std::size_t count = library_files(folder_ / "app").files.size();
+    EXPECT_FALSE(is_hidden_or_installed(folder_ / "app"));
+    setenv("XDG_CACHE_HOME", restored.c_str(), 1);
+    return count;
+  };
+  EXPECT_EQ(files_with_cache("app/cache"), 2);
+  EXPECT_EQ(files_with_cache("app"), 4);
 }
 
 TEST_F(fingerprints, cover_files_whose_paths_are_built_from_parts) {

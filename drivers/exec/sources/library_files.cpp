@@ -5,6 +5,7 @@
 #include <set>
 #include <system_error>
 
+#include "drivers/exec/sources/adapter_files.hpp"
 #include "drivers/exec/sources/source_references.hpp"
 #include "harness/base/files.hpp"
 #include "harness/base/run_id.hpp"
@@ -25,6 +26,16 @@ bool is_code_or_manifest(const path& file) {
          is_one_of(file.filename().native(),
                    "pyproject.toml setup.cfg MANIFEST.in package.json Cargo.toml Cargo.lock "
                    "CMakeLists.txt meson.build");
+}
+
+// A variable may also name the project's own folder, whose sources must still count.
+bool is_cache(const path& entry) {
+  const auto is_entry = [&entry](const path& cache) {
+    std::error_code missing;
+    return std::filesystem::equivalent(cache, entry, missing);
+  };
+  return is_existing_folder(entry) && std::ranges::any_of(cache_folders(), is_entry) &&
+         std::ranges::none_of(folder_entries(entry), is_code_or_manifest);
 }
 
 bool contains_home(const path& folder) {
@@ -114,7 +125,7 @@ bool is_hidden_or_installed(const path& entry) {
   if (name.empty() || name == "." || name == "..") return false;
   return name.starts_with('.') || name == "node_modules" || name == "__pycache__" ||
          has_file(entry / "pyvenv.cfg") || has_file(entry / "conda-meta" / "history") ||
-         has_file(entry / "CACHEDIR.TAG");
+         has_file(entry / "CACHEDIR.TAG") || is_cache(entry);
 }
 
 path normal_path(const path& place) {
