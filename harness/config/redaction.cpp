@@ -9,6 +9,7 @@
 
 #include "harness/base/files.hpp"
 #include "harness/base/redact.hpp"
+#include "harness/base/url_text.hpp"
 #include "harness/config/scheme.hpp"
 #include "harness/config/target.hpp"
 
@@ -39,10 +40,18 @@ bool is_public_option(std::string_view name, std::string_view value) {
   return name.starts_with("options.") && !is_secret_option(name, value);
 }
 
+// A client such as "name@3.45.1". After the '@' of a login, only an IPv4 address looks similar.
+bool is_name_with_version(std::string_view value) {
+  const std::string_view version = cut_at(value, '@').value_or("");
+  const bool is_number = !version.empty() && version.front() >= '0' && version.front() <= '9';
+  const bool is_address = std::ranges::count(version, '.') == 3 && version.back() <= '9';
+  return is_number && !is_address && all_of(value, "-_") && all_of(version, ".-+_");
+}
+
 std::string redacted_value(std::string_view name, std::string_view value) {
   if (names_a_command(name)) return shown_command(value);
   if (names_a_secret(name) && !is_public_option(name, value)) return std::string(hidden);
-  if (has_file(value)) return std::string(value);
+  if (has_file(value) || is_name_with_version(value)) return std::string(value);
   if (const auto target = target_in(value)) return target->redacted();
   // Text that is neither a target nor a plain value may contain a target or a command.
   constexpr std::array<std::string_view, 4> signs{"://", "@", ".command", ".undo"};
