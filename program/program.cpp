@@ -190,13 +190,17 @@ const CLI::Option* repeated_option(const CLI::App& app) {
 }
 
 int run(const std::vector<std::string>& given) {
-  std::vector<std::string> words = with_help_as_option(take_password_command(given));
+  std::vector<std::string> words = take_password_command(given);
+  const bool has_typed_password_command = words.size() < given.size();
+  words = with_help_as_option(words);
   const row* const command = command_of(words);
   if (!words[1].starts_with('-') && command == nullptr) return fail_unknown(words[1]);
   const catalogue known;
   if (command != nullptr) {
     const context unused{known, {}};
-    words = with_saved_options(words, [&](CLI::App& to) { return command->declare(to, unused); });
+    words = with_saved_options(
+        words, [&](CLI::App& to) { return command->declare(to, unused); },
+        has_typed_password_command);
   }
   CLI::App app{"Load-test distributed locks and check that they provide mutual exclusion.",
                "lockmark"};

@@ -1,10 +1,11 @@
 if(LOCKMARK_AGENTS)
   set(agent_sources agents/agents.cpp agents/agents_inputs.cpp agents/agents_placement.cpp
-    agents/launched.cpp)
+    agents/launched.cpp agents/passfile.cpp)
   set(agent_library lm_agents)
 else()
   set(agent_sources agents/agents_absent.cpp)
 endif()
+find_package(OpenSSL REQUIRED)
 lockmark_library(lm_runner OPTIMIZE Og
   SOURCES next_step.cpp runner.cpp saved_command.cpp clients/client_check.cpp
     clients/client_features.cpp console/about.cpp console/build_text.cpp console/output_file.cpp
@@ -14,12 +15,14 @@ lockmark_library(lm_runner OPTIMIZE Og
     jobs/catalogue.cpp jobs/client_option.cpp jobs/job_difference.cpp jobs/job_template.cpp
     jobs/jobs.cpp jobs/limits.cpp jobs/lock_patterns.cpp jobs/options.cpp jobs/row_labels.cpp
     jobs/run_names.cpp jobs/short_options.cpp live/live_report.cpp live/series_progress.cpp
-    live/watching.cpp saving/command_ledger.cpp saving/junit_names.cpp saving/result_folder.cpp
+    live/watching.cpp saving/command_ledger.cpp saving/folder_origin.cpp
+    saving/junit_names.cpp saving/result_folder.cpp
     saving/result_index.cpp servers/admins.cpp servers/any_server.cpp servers/probe_memory.cpp
     servers/resolved_target.cpp servers/silent_targets.cpp
     ${agent_sources}
   USES ${agent_library} lm_limits lm_metrics lm_participants lm_proxy lm_report_html lm_workloads
-    lm_local lm_inject lm_combined lm_exec lm_memory lm_faulty lm_backends lm_connection_string)
+    lm_local lm_inject lm_combined lm_exec lm_memory lm_faulty lm_backends lm_connection_string
+    OpenSSL::Crypto)
 write_libraries(${CMAKE_CURRENT_BINARY_DIR}/generated/lockmark_libraries.inc)
 target_include_directories(lm_runner PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 

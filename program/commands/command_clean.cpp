@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <exception>
-#include <iostream>
 #include <memory>
 
 #include "harness/async/scope.hpp"
@@ -38,10 +37,8 @@ bool confirm_removal(std::ptrdiff_t count) {
     print_result("Nothing was removed. Add --yes to remove the abandoned runs.\n");
     return false;
   }
-  fmt::print(stderr, "Remove {} abandoned run{}? [y/N] ", count, count == 1 ? "" : "s");
-  std::string reply;
-  std::getline(std::cin, reply);
-  const bool agreed = reply == "y" || reply == "Y" || reply == "yes" || reply == "Yes";
+  const bool agreed =
+      ask_yes_or_no(fmt::format("Remove {} abandoned run{}?", count, count == 1 ? "" : "s"));
   if (!agreed) print_result("Nothing was removed.\n");
   return agreed;
 }

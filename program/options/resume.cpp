@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <filesystem>
 #include <optional>
 #include <sstream>
@@ -10,12 +11,17 @@
 #include "harness/base/errors.hpp"
 #include "harness/base/glob.hpp"
 #include "harness/base/lists.hpp"
+#include "harness/base/password_command.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/report/read.hpp"
 #include "program/options/combinations.hpp"
 #include "program/options/declare.hpp"
+#include "program/options/foreign_folder.hpp"
+#include "program/options/typed_paths.hpp"
 #include "runner/console/progress.hpp"
+#include "runner/console/terminal.hpp"
 #include "runner/next_step.hpp"
+#include "runner/saving/folder_origin.hpp"
 #include "runner/saving/result_folder.hpp"
 
 namespace lockmark::cli {
@@ -23,7 +29,7 @@ namespace {
 
 using word_vector = std::vector<std::string>;
 
-constexpr std::string_view unsaved_options = "--out --resume --again";
+constexpr std::string_view unsaved_options = "--out --resume --again --yes";
 constexpr std::string_view options_with_secrets =
     "--on --set --baseline --candidate --sweep --launch --push";
 // These select rows, outputs or machines, so a resumed command may change them. The folder checks
@@ -33,7 +39,7 @@ constexpr std::string_view changeable_options =
     "--format --junit --quiet --lang --order --wide --history --otava --benchmark-json "
     "--bencher-json --commit --prometheus --push --metrics-linger --agents-within --hosts --launch "
     "--listen --invitation --identity --remote-program --send-binary --out --resume --again "
-    "--junit-label --bmf-version";
+    "--junit-label --bmf-version --yes";
 
 // One side of a gate is a list of words. Unless it has quotes, each word can be judged on its own.
 bool is_side_without_secrets(const std::string& side) {
@@ -47,26 +53,20 @@ bool is_side_without_secrets(const std::string& side) {
   return true;
 }
 
-struct option_value {
-  std::string name;  // empty for an argument
-  std::string value;
-  bool is_flag = false;
-  bool is_path = false;
+// Options with the same key replace each other. Each job key of --set is separate, and so is each
+// limit, because the saved runs were judged by all of them.
+std::string key_of(const option_value& option) {
+  if (matches_any("--fail --require", option.name)) return option.name + "=" + option.value;
+  return option.name == "--set" ? option.value.substr(0, option.value.find('=')) : option.name;
+}
 
-  std::string word() const { return name.empty() ? value : is_flag ? name : name + "=" + value; }
-  // Options with the same key replace each other. Each job key of --set is separate, and so is each
-  // limit, because the saved runs were judged by all of them.
-  std::string key() const {
-    if (matches_any("--fail --require", name)) return word();
-    return name == "--set" ? value.substr(0, value.find('=')) : name;
-  }
-  std::string saved_value() const {
-    if (!matches_any(options_with_secrets, name)) return value;
-    if (key() == "trace.columns") return value;  // "time=ts:ms,key=@lock" resembles a login
-    if (matches_any("--baseline --candidate", name) && is_side_without_secrets(value)) return value;
-    return name == "--push" ? without_logins(value) : without_secrets(value);
-  }
-};
+std::string saved_value(const option_value& option) {
+  const auto& [name, value, is_flag, is_path] = option;
+  if (!matches_any(options_with_secrets, name)) return value;
+  if (key_of(option) == "trace.columns") return value;  // "time=ts:ms,key=@lock" resembles a login
+  if (matches_any("--baseline --candidate", name) && is_side_without_secrets(value)) return value;
+  return name == "--push" ? without_logins(value) : without_secrets(value);
+}
 
 std::vector<option_value> values_of(const CLI::App& command) {
   std::vector<option_value> all;
@@ -122,6 +122,7 @@ std::string folder_with_index(const std::string& folder, const std::string& comm
   if (std::filesystem::exists(index_file(folder, command), missing)) return folder;
   word_vector found;
   for (const auto& entry : std::filesystem::directory_iterator(folder, missing)) {
+    if (entry.is_symlink(missing)) continue;
     if (std::filesystem::exists(index_file(entry, command), missing)) found.push_back(entry.path());
   }
   if (found.size() <= 1) return found.empty() ? folder : found.front();
@@ -134,7 +135,7 @@ void refuse_changes(const std::vector<option_value>& given, const std::vector<op
   for (const option_value& option : given) {
     if (option.name.empty() || matches_any(changeable_options, option.name)) continue;
     const auto is_same = [&option](const option_value& other) {
-      return other.name == option.name && other.value == option.saved_value();
+      return other.name == option.name && other.value == saved_value(option);
     };
     if (std::ranges::any_of(saved, is_same)) continue;
     throw usage_error(
@@ -151,9 +152,9 @@ std::vector<option_value> remaining_options(std::vector<option_value> saved,
   const auto replaces = [&saved](const option_value& option, const option_value& old) {
     const bool only_restores = std::ranges::any_of(saved, [&option](const option_value& other) {
       return other.name == option.name && other.value != option.value &&
-             other.value == option.saved_value();
+             other.value == saved_value(option);
     });
-    return option.key() == old.key() && (!only_restores || old.value == option.saved_value());
+    return key_of(option) == key_of(old) && (!only_restores || old.value == saved_value(option));
   };
   std::vector<option_value> kept;
   for (const option_value& old : saved) {
@@ -171,21 +172,47 @@ std::vector<option_value> remaining_options(std::vector<option_value> saved,
   return kept;
 }
 
-void return_to(const std::string& directory, std::vector<option_value>& given) {
+// The password command of the environment stays with the user's own folders, as their options do.
+void return_to(const std::string& directory, std::vector<option_value>& given,
+               bool anchors_password_command) {
   std::error_code missing;
   if (!std::filesystem::is_directory(directory, missing) ||
       std::filesystem::equivalent(directory, ".", missing)) {
     return;
   }
-  for (option_value& option : given) {
-    // A job or a client may be a built-in name instead of a file.
-    const bool may_be_name =
-        option.name.empty() || matches_any("--client --scenarios", option.name);
-    if (!option.is_path || (may_be_name && !std::filesystem::exists(option.value, missing)))
-      continue;
-    option.value = std::filesystem::absolute(option.value).string();
+  for (option_value& option : given) option.value = anchored_value(option, directory);
+  if (anchors_password_command && has_password_command()) {
+    const std::string command = anchored_command(std::getenv(password_command_variable));
+    ::setenv(password_command_variable, command.c_str(), 1);
   }
-  std::filesystem::current_path(directory);
+  std::filesystem::current_path(directory, missing);
+}
+
+// The command's reports are written anew, so a link in their place would redirect them.
+void remove_result_links(const std::filesystem::path& folder, const std::string& command) {
+  const std::string results =
+      fmt::format("{0}.* {0}_*.json report.html benchmark.json bencher.json", command);
+  std::error_code unknown;
+  for (const auto& entry : std::filesystem::directory_iterator(folder, unknown)) {
+    if (!entry.is_symlink(unknown) || !matches_any(results, entry.path().filename().string()))
+      continue;
+    const std::string name = printable(entry.path().string());
+    if (entry.path() == index_file(folder, command)) {
+      throw usage_error("--resume: {} is a symbolic link; replace it with the file", name);
+    }
+    const std::string target = printable(std::filesystem::read_symlink(entry, unknown).string());
+    if (!std::filesystem::remove(entry, unknown)) {
+      throw usage_error("--resume: {} is a symbolic link; remove it", name);
+    }
+    print_message(
+        fmt::format("lockmark: warning: removed the symbolic link {} to {}", name, target));
+  }
+}
+
+// An argument such as "--launch=COMMAND" would be an option when the words are parsed again.
+bool has_disguised_option(const std::vector<option_value>& saved) {
+  return std::ranges::any_of(
+      saved, [](const option_value& v) { return v.name.empty() && v.value.starts_with('-'); });
 }
 
 // Arguments come first, because an option with several values would take them.
@@ -193,8 +220,10 @@ word_vector command_words(std::vector<option_value> values) {
   std::ranges::stable_partition(values, [](const option_value& v) { return v.name.empty(); });
   word_vector words;
   for (const option_value& option : values) {
+    if (option.is_flag) words.push_back(option.name);
     // CLI11 would take the next word as the value of "--NAME=".
-    if (option.is_flag || !option.value.empty()) words.push_back(option.word());
+    if (option.value.empty()) continue;
+    words.push_back(option.name.empty() ? option.value : option.name + "=" + option.value);
   }
   return words;
 }
@@ -204,12 +233,13 @@ word_vector command_words(std::vector<option_value> values) {
 std::vector<std::string> options_to_save(const CLI::App& command) {
   std::vector<option_value> values = values_of(command);
   std::erase_if(values, [](const option_value& v) { return matches_any(unsaved_options, v.name); });
-  for (option_value& option : values) option.value = option.saved_value();
+  for (option_value& option : values) option.value = saved_value(option);
   return command_words(std::move(values));
 }
 
 std::vector<std::string> with_saved_options(const std::vector<std::string>& words,
-                                            const declaration& declare) {
+                                            const declaration& declare,
+                                            bool has_typed_password_command) {
   const std::string& command = words.at(1);
   const auto is_resume = [](const std::string& word) { return word.starts_with("--resume"); };
   if (std::ranges::none_of(words, is_resume) || !refusal_text(command, {"--resume"}).empty()) {
@@ -227,15 +257,23 @@ std::vector<std::string> with_saved_options(const std::vector<std::string>& word
   resume->value = folder_with_index(resume->value, command);
   const std::string folder = resume->value;
   const result_index index = index_to_resume(folder, command);
+  const bool is_own = is_own_folder(folder, index);
+  if (!is_own) refuse_special_files(folder, index);
   auto saved = parse_values(
       command, index.has_only_runs ? options_in_runs(folder, index) : index.options, declare);
-  if (!saved) {
+  if (!saved || has_disguised_option(*saved)) {
     throw usage_error("--resume: the options in {} are not valid in this version of lockmark",
                       index_file(folder, command).string());
   }
   refuse_changes(*given, *saved, command, folder);
   std::vector<option_value> all = remaining_options(std::move(*saved), *given);
-  return_to(index.directory, *given);
+  const std::filesystem::path place = std::filesystem::absolute(folder);
+  return_to(index.directory, *given, has_typed_password_command || !is_own);
+  if (!is_own) {
+    skip_outside_outputs(place, all);
+    require_consent(place, all, std::ranges::count(names, "--yes") > 0);
+  }
+  remove_result_links(place, command);
   all.insert(all.end(), given->begin(), given->end());
   word_vector merged = command_words(std::move(all));
   merged.insert(merged.begin(), words.begin(), words.begin() + 2);

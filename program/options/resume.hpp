@@ -18,9 +18,10 @@ using declaration = std::function<command_action(CLI::App&)>;
 
 // If the command line has --resume, returns it with the options saved in that folder, and changes
 // to the directory in which the command was started. Otherwise returns it unchanged. Throws
-// usage_error if the folder cannot be resumed, a
-// secret is missing, or an option would change the measurement.
+// usage_error if the folder cannot be resumed, a secret is missing, an option would change the
+// measurement, or the user does not consent to what a folder from elsewhere would do.
 std::vector<std::string> with_saved_options(const std::vector<std::string>& words,
-                                            const declaration& declare);
+                                            const declaration& declare,
+                                            bool has_typed_password_command);
 
 }  // namespace lockmark::cli

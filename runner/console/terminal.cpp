@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <iostream>
 #include <string_view>
 
 #include "harness/base/errors.hpp"
@@ -52,6 +53,13 @@ void print_message(const std::string& text) {
        wraps ? report::wrapped(text, width_of(stderr)) : std::vector{text}) {
     fmt::print(stderr, "{}\n", line);
   }
+}
+
+bool ask_yes_or_no(std::string_view question) {
+  fmt::print(stderr, "{} [y/N] ", question);
+  std::string reply;
+  std::getline(std::cin, reply);
+  return reply == "y" || reply == "Y" || reply == "yes" || reply == "Yes";
 }
 
 std::string rendered(const report::output& result, std::string_view format) {

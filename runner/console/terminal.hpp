@@ -31,6 +31,9 @@ void print_result(std::string_view text);
 // One line to stderr, wrapped at spaces if stderr is a terminal.
 void print_message(const std::string& text);
 
+// Asks on stderr and reads the answer from stdin. The default is no.
+bool ask_yes_or_no(std::string_view question);
+
 // The result in this format, with the width and colors of stdout.
 std::string rendered(const report::output& result, std::string_view format);
 

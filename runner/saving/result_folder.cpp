@@ -11,6 +11,7 @@
 #include "harness/base/files.hpp"
 #include "harness/base/redact.hpp"
 #include "harness/config/redaction.hpp"
+#include "harness/config/url.hpp"
 #include "harness/report/formats.hpp"
 #include "harness/report/row.hpp"
 #include "harness/result/build_info.hpp"
@@ -21,6 +22,7 @@
 #include "runner/console/progress.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/jobs/job_difference.hpp"
+#include "runner/saving/folder_origin.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -89,12 +91,25 @@ std::optional<client_code> client_of_run(const report::recorded_run& run) {
   return run::read_client_section(run.content.value("client", nlohmann::ordered_json()));
 }
 
+// A redacted URL has *** even for a password from a file, a variable or the password command.
+// `value` may have a key before the URL, as in "on=redis://...".
+bool hides_only_an_external_password(std::string_view value, const std::string& redacted) {
+  const auto equals = value.substr(0, value.find("://")).find('=');
+  const auto url = config::split_url(equals == value.npos ? value : value.substr(equals + 1));
+  const auto first = redacted.find(hidden);
+  return url && url->password.empty() && first != redacted.npos &&
+         first == redacted.rfind(hidden) && first - 1 == redacted.find(":***@");
+}
+
 }  // namespace
 
 result_index index_to_resume(const std::filesystem::path& folder, const std::string& command) {
   std::string problem;
   try {
-    if (auto index = read_index(folder, command)) return std::move(*index);
+    if (auto index = read_index(folder, command)) {
+      if (index->has_only_runs) index->command = command;
+      if (index->command == command) return std::move(*index);
+    }
   } catch (const usage_error& e) {
     problem = fmt::format(" ({})", e.what());
   }
@@ -105,6 +120,7 @@ result_index index_to_resume(const std::filesystem::path& folder, const std::str
 
 std::string without_secrets(const std::string& value) {
   std::string redacted = config::redacted_argument(value);
+  if (hides_only_an_external_password(value, redacted)) return value;
   if (redacted.find(hidden) != std::string::npos) return redacted;
   // Redaction also drops the parameters of a URL that it does not display.
   return without_credentials(value);
@@ -115,6 +131,7 @@ result_folder::result_folder(const std::string& command, const command_options& 
     : path_(given.resume.empty() ? std::move(path) : std::filesystem::path(given.resume)) {
   if (!given.resume.empty()) {
     index_ = index_to_resume(path_, command);
+    is_own_ = is_own_folder(path_, index_);
     refuse_killed_violations(path_, index_, command);
   }
   earlier_runs_ = index_.runs.size();
@@ -276,7 +293,9 @@ bool result_folder::save(const std::string& name, const std::string& text) const
 }
 
 bool result_folder::save_index() const {
-  return save(index_file({}, index_.command).string(), index_text(index_));
+  result_index saved = index_;
+  saved.signature = is_own_ ? signature_of(saved) : foreign_signature;
+  return save(index_file({}, saved.command).string(), index_text(saved));
 }
 
 }  // namespace lockmark::cli

@@ -75,6 +75,7 @@ class result_folder {
   std::optional<int> earlier_status_;
   std::map<std::pair<std::string, std::string>, first_client> clients_;  // by name and build
   bool has_earlier_clients_ = false;
+  bool is_own_ = true;
   std::set<std::pair<std::string, std::string>> unchanged_clients_;  // names and fingerprints
 };
 

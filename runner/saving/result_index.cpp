@@ -11,7 +11,7 @@ namespace {
 
 using index_json = nlohmann::ordered_json;
 
-constexpr std::string_view index_version = "1.0";
+constexpr std::string_view index_version = "1.1";
 constexpr int deepest_index_value = 16;
 
 indexed_run indexed_run_of(const index_json& entry, const std::string& file) {
@@ -34,6 +34,7 @@ void read_description(const index_json& saved, const std::string& file, result_i
   saved.at("git_revision").get_to(index.git_revision);
   saved.at("directory").get_to(index.directory);
   saved.at("options").get_to(index.options);
+  index.signature = saved.value("signature", "");
   saved.at("jobs").get_to(index.jobs);
   saved.at("targets").get_to(index.targets);
   saved.at("files").get_to(index.files);
@@ -65,6 +66,7 @@ std::string index_text(const result_index& index) {
                    {"git_revision", index.git_revision},
                    {"directory", index.directory},
                    {"options", index.options},
+                   {"signature", index.signature},
                    {"jobs", index.jobs},
                    {"targets", index.targets},
                    {"files", index.files},

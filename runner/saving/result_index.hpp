@@ -39,6 +39,7 @@ struct result_index {
   std::string git_revision;
   std::string directory;  // relative paths in the options start here
   std::vector<std::string> options;
+  std::string signature;  // see folder_origin.hpp
   texts_by_name jobs;     // resolved, as YAML
   texts_by_name targets;  // redacted
   texts_by_name files;    // the SHA-256 of each adapter and trace

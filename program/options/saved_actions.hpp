@@ -1,0 +1,17 @@
+// Finds out whether a command's saved options would run a program or send a secret of this user.
+//
+// Reads the job and target files that the options name, but runs nothing and reads no secret. What
+// it cannot show to be harmless is listed too.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "program/options/option_value.hpp"
+
+namespace lockmark::cli {
+
+// Phrases such as "run ./start.sh". Relative paths start in the current directory.
+std::vector<std::string> actions_needing_consent(const std::vector<option_value>& saved);
+
+}  // namespace lockmark::cli
