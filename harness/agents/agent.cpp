@@ -162,7 +162,9 @@ class agent {
     if (gone.empty() && !delivered)
       gone = fmt::format("lost the connection to the coordinator at {}", setup_.join);
     if (gone.empty()) co_return;
-    throw no_server(delivered ? gone : fmt::format("{}; {}", gone, running.keep_part()));
+    if (!delivered) gone = fmt::format("{}; {}", gone, running.keep_part());
+    if (is_interrupted()) throw usage_error("{}", gone);
+    throw no_server(gone);
   }
 
   // The window ends here, because nobody else can say so.
