@@ -10,10 +10,11 @@ from support import JOB, LOCKMARK, Case, Servers, main, with_query
 
 TABLE = ("table", "--on", "memory:", "--locks", "memory/lock", "--scenarios", "small.yaml",
          "--repeats", "1", "--duration", "300ms")
+SHORT = ("small.yaml", "--on", "memory:", "--lock", "memory/lock")
 CONSENT = "add --yes if you trust this folder"
 
 
-class Quick(Case):
+class ResumeCase(Case):
     def call(self, *arguments, user="me", env=None):
         home = self.path / user
         home.mkdir(exist_ok=True)
@@ -39,6 +40,25 @@ class Quick(Case):
     def expect_resumed(self, done):
         self.assertIn(done.returncode, (0, 3), done.text)
 
+    def check_links(self, command, *options):
+        """Replaces each result file with a link, and resumes the command."""
+        shutil.rmtree(self.path / "results", ignore_errors=True)
+        self.call(command, *options, "--out", "results", user="them")
+        [index] = (self.path / "results").glob("**/*_runs.json")
+        self.edit(index, exit_status=None)
+        victim = self.path / "victim"
+        victim.write_text("precious")
+        for file in list(index.parent.iterdir()):
+            if file.is_file() and file != index:
+                file.unlink()
+                file.symlink_to(victim)
+        done = self.call(command, "--resume", "results")
+        self.assertNotEqual(done.returncode, 2, done.text)
+        self.assertEqual(victim.read_text(), "precious")
+        self.assertEqual([f.name for f in index.parent.iterdir() if f.is_symlink()], [])
+
+
+class Quick(ResumeCase):
     def test_outputs_outside_the_folder_are_written_only_for_their_owner(self):
         self.make(*TABLE, "--junit", "junit.xml")
         shutil.move(self.path / "results", self.path / "original")
@@ -61,25 +81,8 @@ class Quick(Case):
         self.assertFalse((self.path / "junit.xml").exists())
 
     def test_no_result_file_is_written_through_a_link(self):
-        short = ("small.yaml", "--on", "memory:", "--lock", "memory/lock")
-        for command in (TABLE, ("capacity", *short, "--slo", "p50<1s", "--want", "10/s"),
-                        ("gate", *short, "--quick", "--candidate", "hold=100ms"),
-                        ("faults", "connection_cut", "--on", "local:redis", "--lock", "redis/lua")):
-            with self.subTest(command[0]):
-                shutil.rmtree(self.path / "results", ignore_errors=True)
-                self.call(*command, "--out", "results", user="them")
-                [index] = (self.path / "results").glob("**/*_runs.json")
-                self.edit(index, exit_status=None)
-                victim = self.path / "victim"
-                victim.write_text("precious")
-                for file in list(index.parent.iterdir()):
-                    if file.is_file() and file != index:
-                        file.unlink()
-                        file.symlink_to(victim)
-                done = self.call(command[0], "--resume", "results")
-                self.assertNotEqual(done.returncode, 2, done.text)
-                self.assertEqual(victim.read_text(), "precious")
-                self.assertEqual([f.name for f in index.parent.iterdir() if f.is_symlink()], [])
+        self.check_links(*TABLE)
+        self.check_links("gate", *SHORT, "--quick", "--candidate", "hold=100ms")
 
     def test_a_linked_run_and_a_pipe_are_refused(self):
         index = self.make()
@@ -180,6 +183,12 @@ class Quick(Case):
             self.expect_resumed(self.call("table", "--resume", "../results", "--repeats", "2",
                                           "--password-command", "sh ./token.sh"))
             self.assertEqual(len(self.runs("../results")), 2)
+
+
+class Extended(ResumeCase):
+    def test_no_result_file_is_written_through_a_link(self):
+        self.check_links("capacity", *SHORT, "--slo", "p50<500ms", "--budget", "20s")
+        self.check_links("faults", "stale_release", "--on", "local:redis", "--lock", "redis/lua")
 
 
 if __name__ == "__main__":
