@@ -52,6 +52,16 @@ TEST(judge_samples, the_marker_tells_clones_apart) {
   EXPECT_EQ(verdict(samples).is, defect::split);
 }
 
+TEST(judge_samples, groups_with_one_name_differ_only_if_they_share_no_member) {
+  std::vector samples{writer(0, "group"), writer(1, "group")};
+  samples[0].members = {"a", "b"};
+  EXPECT_EQ(verdict(samples).is, defect::none);
+  samples[1].members = {"b", "c"};
+  EXPECT_EQ(verdict(samples).is, defect::none);
+  samples[1].members = {"c"};
+  EXPECT_EQ(verdict(samples).is, defect::split);
+}
+
 TEST(judge_samples, the_verdict_does_not_depend_on_order_or_repetition) {
   std::mt19937 random{66};
   for (int n = 0; n < 500; ++n) {

@@ -5,14 +5,15 @@
 // the next sample another connection.
 //
 // A small pool runs out of connections, and its other users then have to wait too. So a sample gets
-// little time while transactions are open. If it fails, their connections are closed and the sample
-// is repeated. From then on, the survey does not leave that many transactions open.
+// little time while transactions are open. If it stalls, they are rolled back and the sample is
+// repeated. One stall may be the pooler's slow login to another server. After a second one, the
+// survey leaves no more transactions open.
 #pragma once
 
 #include <algorithm>
 #include <functional>
 #include <list>
-#include <optional>
+#include <utility>
 
 #include "drivers/cluster_watch.hpp"
 
@@ -30,13 +31,12 @@ class pool_walk {
 
   task<server_sample> sample(sample_request request) {
     if (!open_.empty()) {
-      const std::size_t occupied = open_.size();
       sample_request brief = request;
-      brief.deadline = loop_.now() + patience(request.deadline);
+      brief.deadline = loop_.now() + std::min(patience(), (request.deadline - loop_.now()) / 2);
       server_sample found = co_await sample_once_(brief);
       if (found.failure.empty() && found.may_retry) co_return found;
-      pool_size_ = occupied;
-      open_.clear();
+      ++stalls_;
+      co_await roll_back();
     }
     const time_point began = loop_.now();
     server_sample found = co_await sample_once_(request);
@@ -45,36 +45,37 @@ class pool_walk {
   }
 
   // Takes over a connection that has an open transaction.
-  void keep(std::list<Visit>& visit) {
+  task<void> keep(std::list<Visit>& visit) {
     open_.splice(open_.end(), visit);
-    if (pool_size_ && open_.size() >= *pool_size_) open_.clear();
+    if (stalls_ >= 2) co_await roll_back();
   }
 
   // Whether this survey has had to close connections early.
-  bool has_run_out() const { return pool_size_.has_value(); }
+  bool has_stalled() const { return stalls_ > 0; }
 
-  // Without the ROLLBACK, a pooler would discard its server connections.
-  task<void> finish() {
-    const time_point deadline = loop_.now() + patience(time_point::max());
+  task<void> end_survey() {
+    stalls_ = 0;
+    return roll_back();
+  }
+
+ private:
+  duration patience() const { return std::chrono::milliseconds{300} + 2 * usual_time_; }
+
+  // A pooler discards a server connection whose client leaves in the middle of a transaction.
+  task<void> roll_back() {
+    const time_point deadline = loop_.now() + patience();
     std::list<Visit> ending;
     ending.swap(open_);
-    pool_size_.reset();
     for (Visit& visit : ending) {
       if (visit.link().connected()) co_await visit.link().query("ROLLBACK", deadline);
     }
   }
 
- private:
-  duration patience(time_point deadline) const {
-    constexpr duration minimum = std::chrono::milliseconds{200};
-    return std::min(minimum + 2 * usual_time_, (deadline - loop_.now()) / 2);
-  }
-
   loop& loop_;
   sample_function sample_once_;
   std::list<Visit> open_;
-  std::optional<std::size_t> pool_size_;  // known once the pool has run out
-  duration usual_time_{};                 // of a sample while no transaction is open
+  unsigned stalls_ = 0;
+  duration usual_time_{};  // of a sample while no transaction is open
 };
 
 }  // namespace lockmark::sql

@@ -20,8 +20,10 @@ task<answer> select_on_writer(connection& c, std::string select, time_point dead
 }
 
 task<bool> wait_for_group_writes(connection& c, time_point deadline) {
-  const answer reply =
-      co_await c.query("SET SESSION group_replication_consistency='BEFORE'", deadline);
+  answer reply = co_await c.query("SET SESSION wsrep_sync_wait=1", deadline);
+  if (!reply.done() && !reply.unknown) {
+    reply = co_await c.query("SET SESSION group_replication_consistency='BEFORE'", deadline);
+  }
   co_return reply.done();
 }
 

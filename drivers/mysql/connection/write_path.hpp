@@ -18,7 +18,7 @@ task<answer> query_in_transaction(connection& c, std::string sql, time_point dea
 task<answer> select_on_writer(connection& c, std::string select, time_point deadline);
 
 // Makes the connection's reads wait until its server has applied the earlier writes of the other
-// members of a replication group. False if the server does not have this setting.
+// members of a Galera cluster or replication group. False if the server has no such setting.
 task<bool> wait_for_group_writes(connection& c, time_point deadline);
 
 }  // namespace lockmark::mysql

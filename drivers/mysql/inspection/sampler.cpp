@@ -93,7 +93,7 @@ task<server_sample> sampler::sample_once(sample_request request) {
   }
   const bool holds_claim = co_await find_cluster(c, found, request);
   if (is_proxied && request.in_survey) {
-    pool_.keep(own);
+    co_await pool_.keep(own);
   } else if (holds_claim) {
     holders_.splice(holders_.end(), own);
   } else if (is_proxied && c.connected()) {
@@ -108,8 +108,8 @@ task<bool> sampler::find_cluster(connection& c, server_sample& found, sample_req
   if (!ungrouped_.contains(found.id)) co_return false;
   if (!front_ends_.contains(found.id)) found.cluster = found.id;
   bool holds = false;
-  // A pool that ran out has cost the survey its earlier claims.
-  if (request.in_survey && !pool_.has_run_out()) holds = co_await claim(c, found, request.deadline);
+  // A stall has closed the connections that held the earlier claims.
+  if (request.in_survey && !pool_.has_stalled()) holds = co_await claim(c, found, request.deadline);
   if (front_ends_.empty()) found.leader = found.id;
   co_return holds;
 }
@@ -131,8 +131,9 @@ task<void> sampler::find_group(connection& c, server_sample& found, time_point d
   found.read_only = group->read_only;
   grouped_.insert(found.id);
   const bool may_be_one_of_several = grouped_.size() > 1 || found.id.empty() || group->name.empty();
-  if (found.members.empty() && may_be_one_of_several) {
-    found.unproven = fmt::format("the members of a server's group are unknown: {}", group->remedy);
+  if (!group->missing_right.empty() && may_be_one_of_several) {
+    found.unproven =
+        fmt::format("the members of a server's group are unknown: {}", group->missing_right);
   }
 }
 
@@ -162,7 +163,7 @@ task<void> sampler::end_survey() {
   holders_.clear();
   claims_.clear();
   claim_name_ = random_lock_name(prefix_);
-  return pool_.finish();
+  return pool_.end_survey();
 }
 
 }  // namespace lockmark::mysql

@@ -84,7 +84,6 @@ table_driver::table_driver(const driver_setup& setup, layout how, concerns about
 task<description> table_driver::prepare(loop& l, time_point deadline) {
   const time_point created_by = deadline + creating_within;
   co_await lifecycle_.create(l, deadline, created_by);
-  if (way_->all_write() && table_.exists()) co_await see_it_everywhere(l, created_by);
   if (table_.exists()) co_await wait_for_table_in_group(l, *way_, table_, created_by);
   co_return co_await describe(l, optional_deadline(l, created_by));
 }
@@ -133,21 +132,6 @@ task<description> table_driver::describe(loop& l, time_point deadline) {
   }
   said.emplace_back("server.engine", engine.scalar());
   co_return said;
-}
-
-// A Galera node that has just been told of the table may not have made it yet.
-task<void> table_driver::see_it_everywhere(loop& l, time_point deadline) {
-  for (const endpoint& where : way_->hosts()) {
-    traffic unused;
-    connection c{l, unused};
-    const connect_failure failure = co_await c.connect(where, deadline);
-    if (failure.error != 0) continue;  // its instances will work elsewhere
-    co_await must(c, "wait for the node to catch up with the cluster",
-                  "SET SESSION wsrep_sync_wait=1", deadline);
-    co_await must(c, "read the run's table", fmt::format("SELECT COUNT(*) FROM {}", table_.name()),
-                  deadline);
-    c.quit();
-  }
 }
 
 task<std::vector<finding>> table_driver::preflight(loop& l, demand load, time_point deadline) {

@@ -49,7 +49,6 @@ class table_driver : public driver {
 
  private:
   task<description> describe(loop& l, time_point deadline);
-  task<void> see_it_everywhere(loop& l, time_point deadline);
 
   table table_;
   std::unique_ptr<route> way_;  // shared by all sessions

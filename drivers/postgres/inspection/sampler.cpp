@@ -88,7 +88,7 @@ task<server_sample> sampler::sample_once(sample_request request) {
   } else if (c.is_pooled()) {
     // In statement mode, PgBouncer closes the server connection instead, which has the same effect.
     const answer begun = co_await c.query("BEGIN", request.deadline);
-    if (begun.done()) pool_.keep(own);
+    if (begun.done()) co_await pool_.keep(own);
   }
   co_return found;
 }
@@ -113,7 +113,7 @@ task<void> sampler::end_survey() {
   holders_.clear();
   claims_.clear();
   claim_id_ = advisory_id(std::to_string(claim_id_), " survey");
-  return pool_.finish();
+  return pool_.end_survey();
 }
 
 }  // namespace lockmark::postgres
