@@ -20,6 +20,11 @@ def free_port():
         return listener.getsockname()[1]
 
 
+def listens(port, host="127.0.0.1"):
+    with socket.socket() as client:
+        return client.connect_ex((host, port)) == 0
+
+
 def local(*ports):
     """A host list for a URL."""
     return ",".join(f"127.0.0.1:{port}" for port in ports)

@@ -4,7 +4,6 @@ import os
 import re
 import shlex
 import signal
-import socket
 import subprocess
 from pathlib import Path
 from unittest import mock
@@ -14,6 +13,7 @@ from administration import (
     etcdctl,
     folder_of,
     free_port,
+    listens,
     local,
     output_of,
     redis,
@@ -22,35 +22,6 @@ from administration import (
     zookeeper_mode,
 )
 from support import BACKENDS, Balancer, Case, Servers, main, wait_for, with_hosts
-
-PGPOOL = """\
-backend_clustering_mode = 'streaming_replication'
-listen_addresses = '127.0.0.1'
-port = {port}
-pcp_port = {pcp_port}
-pcp_listen_addresses = ''
-socket_dir = '{folder}'
-unix_socket_directories = '{folder}'
-pcp_socket_dir = '{folder}'
-pid_file_name = '{folder}/pgpool.pid'
-logdir = '{folder}'
-num_init_children = 24
-load_balance_mode = on
-sr_check_period = 0
-sr_check_user = 'lockmark'
-sr_check_password = '{password}'
-backend_hostname0 = '127.0.0.1'
-backend_port0 = {primary}
-backend_weight0 = 1
-backend_hostname1 = '127.0.0.1'
-backend_port1 = {standby}
-backend_weight1 = 1
-"""
-
-
-def listens(port, host="127.0.0.1"):
-    with socket.socket() as client:
-        return client.connect_ex((host, port)) == 0
 
 
 def with_mount(source, target):
@@ -116,23 +87,6 @@ class Quick(Targets):
                     self.assertIn("Nothing to remove", self.call("clean", server.url).text)
                 second.ports = [one.port]
                 self.assert_accepted(named, launcher=own_names)
-
-    def test_pgpool_with_a_standby(self):
-        with Servers("postgres-replicated") as servers:
-            port, password = free_port(), urlsplit(servers.url).password
-            config = self.path / "pgpool.conf"
-            config.write_text(PGPOOL.format(
-                port=port, pcp_port=free_port(), folder=self.path, password=password,
-                primary=servers.port, standby=servers.ports["postgres-2"]))
-            (self.path / "pool_passwd").write_text(f"lockmark:TEXT{password}\n")
-            (self.path / "pcp.conf").touch()
-            command = ["/usr/sbin/pgpool", "-n", "-f", config, "-F", self.path / "pcp.conf"]
-            with self.background(command, stop=signal.SIGINT):
-                wait_for(lambda: listens(port), "pgpool")
-                url = with_hosts(servers.url, local(port))
-                for lock in ("postgres/advisory", "postgres/lease_row"):
-                    text = self.assert_accepted(url, "--lock", lock)
-                    self.assertNotRegex(text, "several servers|transaction pooler")
 
 
 class Extended(Targets):

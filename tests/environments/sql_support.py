@@ -1,0 +1,34 @@
+"""Assertions for the tests of SQL proxies and replication groups."""
+from support import Case
+
+SPLIT = "do not share their locks"
+
+
+class SqlCase(Case):
+    def run_lock(self, url, lock, *arguments):
+        """Returns the process and its run.json documents."""
+        out = f"run-{len(list(self.path.glob('run-*')))}"
+        (self.path / out).mkdir()
+        done = self.call("run", "small.yaml", "--on", url, "--lock", lock, "--out", out,
+                         "--duration", "100ms", "--set", "stop.samples=40", *arguments)
+        return done, self.runs(out)
+
+    def assert_refused(self, url, lock, reason):
+        done, runs = self.run_lock(url, lock)
+        self.assertEqual((done.returncode, runs), (2, []), done.text)
+        self.assertIn(reason, done.text)
+
+    def assert_holds(self, url, lock, *arguments):
+        """Returns the output and the run.json document. A noisy machine may make it INVALID."""
+        done, runs = self.run_lock(url, lock, *arguments)
+        self.assertIn(done.returncode, (0, 3), done.text)
+        [run] = runs
+        self.assertTrue(run["verdict"]["held"], done.text)
+        self.assertEqual(run["cluster"], {"unproven": None, "events": []})
+        self.assertNotIn("clean-up is incomplete", done.text)
+        return done.text, run
+
+    def assert_healthy(self, url, lock):
+        done = self.call("doctor", url, "--lock", lock)
+        self.assertEqual(done.returncode, 0, done.text)
+        return done.text
