@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <string>
 
 #include "drivers/sql/connector.hpp"
@@ -14,8 +15,12 @@ template <backend_connector Connector>
 class sweeper {
  public:
   // Runs `statement`, which deletes the rows older than `age`, about four times per `age`.
-  sweeper(loop& l, Connector connector, std::string statement, duration age)
+  // The caller has set `is_running`, which keeps the driver's other sessions from sweeping. stop()
+  // clears it, because the lock probe's sessions end before those of the load begin.
+  sweeper(loop& l, Connector connector, std::string statement, duration age,
+          std::atomic_flag& is_running)
       : loop_(l),
+        is_running_(is_running),
         connector_(connector),
         statement_(std::move(statement)),
         interval_(std::clamp(age / 4, shortest_interval, longest_interval)),
@@ -28,6 +33,7 @@ class sweeper {
   // Waits for a sweep in progress, which takes at most sweep_timeout.
   task<void> stop() {
     stopped_.set();
+    is_running_.clear();
     return background_.join();
   }
 
@@ -69,6 +75,7 @@ class sweeper {
   }
 
   loop& loop_;
+  std::atomic_flag& is_running_;
   Connector connector_;
   std::string statement_;
   duration interval_;

@@ -39,14 +39,14 @@ namespace {
 
 class unique_key_session : public table_session {
  public:
-  // `sweeps`: this session runs the process's sweeper, if there is one.
-  unique_key_session(const opening& o, std::optional<duration> sweep, bool sweeps)
+  // `swept` is set while a session runs the process's sweeper.
+  unique_key_session(const opening& o, std::optional<duration> sweep, std::atomic_flag& swept)
       : table_session(o), sweep_(sweep) {
-    if (sweep_ && sweeps) {
+    if (sweep_ && !swept.test_and_set()) {
       const std::string statement =
           fmt::format("DELETE FROM {} WHERE taken_at < UTC_TIMESTAMP(6) - INTERVAL {} MICROSECOND",
                       o.rows.name(), *sweep_ / std::chrono::microseconds{1});
-      sweeper_.emplace(o.l, connector{o.way, o.who}, statement, *sweep_);
+      sweeper_.emplace(o.l, connector{o.way, o.who}, statement, *sweep_, swept);
     }
   }
 
@@ -134,9 +134,8 @@ std::unique_ptr<driver> make_swept(const driver_setup& setup, layout how) {
   how.uses.deletes = true;
   const auto swept = std::make_shared<std::atomic_flag>();  // set: a session runs the sweeper
   return std::make_unique<table_driver>(
-      setup, std::move(how), concerns{}, [sweep, swept](const opening& o) {
-        return std::make_unique<Session>(o, sweep, !swept->test_and_set());
-      });
+      setup, std::move(how), concerns{},
+      [sweep, swept](const opening& o) { return std::make_unique<Session>(o, sweep, *swept); });
 }
 
 constexpr lock_option sweep_option{

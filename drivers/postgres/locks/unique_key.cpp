@@ -44,7 +44,7 @@ class unique_key_session final : public lock_session {
       const std::string expire =
           fmt::format("DELETE FROM {} WHERE taken_at < now() - interval '{} microseconds'",
                       words.rows.name(), *words.sweep / std::chrono::microseconds{1});
-      sweeper_.emplace(o.l, connector{o.way, o.hello}, expire, *words.sweep);
+      sweeper_.emplace(o.l, connector{o.way, o.hello}, expire, *words.sweep, words.is_swept);
     }
   }
 
