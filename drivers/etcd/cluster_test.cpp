@@ -145,7 +145,8 @@ TEST(cluster_without_a_member, is_told_of) {
     const auto found_here = co_await w.backend->preflight(w.here, load, w.in(seconds(5)));
     EXPECT_THAT(found_here, SizeIs(1));
     EXPECT_FALSE(found_here.at(0).fatal);
-    EXPECT_THAT(found_here.at(0).sentence, HasSubstr("1 of 3 servers did not reply: 127.0.0.1:"));
+    EXPECT_THAT(found_here.at(0).sentence,
+                HasSubstr("1 of 3 servers could not be reached: 127.0.0.1:"));
   });
   members().restart("etcd-2");
 }

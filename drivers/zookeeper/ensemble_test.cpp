@@ -142,7 +142,7 @@ TEST(ensemble_without_a_member, is_told_of) {
     const auto found = co_await w.backend->preflight(w.here, load, w.in(seconds(5)));
     EXPECT_THAT(found, SizeIs(1));
     EXPECT_FALSE(found.at(0).fatal);
-    EXPECT_THAT(found.at(0).sentence, HasSubstr("1 of 3 servers did not reply: 127.0.0.1:"));
+    EXPECT_THAT(found.at(0).sentence, HasSubstr("1 of 3 servers could not be reached: 127.0.0.1:"));
   });
   ensemble().restart("zookeeper-2");
 }

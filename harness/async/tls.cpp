@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "harness/async/client_key.hpp"
+#include "harness/config/proxied.hpp"
 
 namespace lockmark {
 namespace {
@@ -33,11 +34,8 @@ class category final : public std::error_category {
     if (code < first_queued) {
       const bool has_other_name =
           code == X509_V_ERR_HOSTNAME_MISMATCH || code == X509_V_ERR_IP_ADDRESS_MISMATCH;
-      return fmt::format(
-          "certificate verify failed: {}{}", X509_verify_cert_error_string(code),
-          has_other_name ? "; if this is the right server, set server-name=NAME in the URL to a "
-                           "name in its certificate"
-                         : "");
+      return fmt::format("certificate verify failed: {}{}", X509_verify_cert_error_string(code),
+                         has_other_name ? fmt::format("; {}", config::other_name_advice) : "");
     }
     const char* const reason = ERR_reason_error_string(static_cast<unsigned long>(code));
     return fmt::format("TLS failed: {}", reason == nullptr ? "unknown reason" : reason);

@@ -12,6 +12,10 @@ namespace lockmark::config {
 
 inline constexpr const char* proxy_parameter = "proxy-for";
 
+// Every backend's message about a certificate for another name contains this advice.
+inline constexpr const char* other_name_advice =
+    "if this is the right server, set server-name=NAME in the URL to a name in its certificate";
+
 // The server behind each proxy. Empty if the target has no such parameter.
 std::map<host_port, host_port> proxied_servers(const target& t);
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "harness/base/interrupts.hpp"
+#include "harness/config/proxied.hpp"
 #include "harness/housekeeping/limits.hpp"
 #include "harness/housekeeping/survey.hpp"
 
@@ -74,6 +75,10 @@ task<void> housekeeper::check_target(bool is_external_client) {
   if (was_abandoned) throw no_server("interrupted while connecting to the servers");
   if (failure) std::rethrow_exception(failure);
   if (status.is != cluster_status::defect::none) throw usage_error(status.reason);
+  // An adapter might not check the name, and would send its login to the wrong server.
+  if (is_external_client && status.unproven.find(config::other_name_advice) != std::string::npos) {
+    throw usage_error("{}", status.unproven);
+  }
   unproven_ = status.unproven;
   cluster_.add(status, began, loop_.now());
 }

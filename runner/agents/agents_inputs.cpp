@@ -32,15 +32,20 @@ bool announces_servers(const config::target& t) {
 // Removes the query parameter, and appends it again if `value` is not empty.
 std::string with_parameter(const std::string& url, const std::string& name,
                            const std::string& value) {
-  const auto query = std::min(url.find('?'), url.size());
-  std::vector<std::string> pairs;
-  std::istringstream old(url.substr(std::min(query + 1, url.size())));
-  for (std::string pair; std::getline(old, pair, '&');) {
-    if (!pair.empty() && !pair.starts_with(name + "=")) pairs.push_back(pair);
+  const std::string rest = without_parameter(url, name);
+  if (value.empty()) return rest;
+  return fmt::format("{}{}{}={}", rest, rest.find('?') == rest.npos ? '?' : '&', name,
+                     percent_encoded(value));
+}
+
+// Without PGSSLMODE and the like, an agent would connect without encryption.
+std::string with_inherited_security(std::string url) {
+  const auto t = config::parse_target(url);
+  if (!t || !t->scheme.starts_with("postgres")) return url;
+  for (const auto& [name, value] : postgres::inherited_security(*t)) {
+    url = with_parameter(url, name, value);
   }
-  if (!value.empty()) pairs.push_back(fmt::format("{}={}", name, percent_encoded(value)));
-  return fmt::format("{}{}{}", url.substr(0, query), pairs.empty() ? "" : "?",
-                     fmt::join(pairs, "&"));
+  return url;
 }
 
 // Agents do not have the coordinator's environment.
@@ -243,6 +248,7 @@ class input_collector {
 
   agents::participant_target portable(const std::string& given) {
     std::string url = announced_.empty() ? given : faults::url_by(given, announced_);
+    url = with_inherited_security(std::move(url));
     const auto t = config::parse_target(url);
     if (!t || t->hosts.empty()) return {.url = url, .endpoints = {}};
     url = with_fixed_passwords(url, *t);

@@ -13,10 +13,10 @@ from pathlib import Path
 from unittest import mock
 from urllib.parse import parse_qs, urlsplit
 
-from support import BACKENDS, Balancer, Case, Servers, main, with_hosts, with_query
+from support import BACKENDS, LOCKMARK, Balancer, Case, Servers, main, with_hosts, with_query
 
 PROXIES = {"direct": (), "rtt": ("--set", "rtt=1ms")}
-MISMATCH = r"(?i)mismatch|does not match|is not for|validation of SSL server certificate failed"
+ADAPTER = "open('started', 'w')\n"
 
 
 # Stands in for openssl, and changes the address in the file of extensions.
@@ -66,6 +66,7 @@ def tls_target(backend, is_right):
 class Quick(Case):
     def setUp(self):
         super().setUp()
+        (self.path / "adapter.py").write_text(ADAPTER)
         self.folders = (f"run-{n}" for n in itertools.count())
 
     def run_on(self, url, *options):
@@ -82,7 +83,7 @@ class Quick(Case):
     def expect_mismatch(self, url, *options):
         done, grants = self.run_on(url, *options)
         self.assertEqual((done.returncode, grants), (2, 0), done.text)
-        self.assertRegex(done.text, MISMATCH)
+        self.assertIn("set server-name=NAME", done.text)
 
     def test_each_backend_with_and_without_the_proxy(self):
         for backend, is_right in itertools.product(BACKENDS, (True, False)):
@@ -91,8 +92,19 @@ class Quick(Case):
                     with self.subTest(backend, right=is_right, route=route):
                         (self.expect_grants if is_right else self.expect_mismatch)(url, *options)
                 if not is_right:
+                    with self.subTest(backend, route="adapter"):
+                        self.expect_mismatch(url, "--client", "adapter.py", *PROXIES["rtt"])
+                        self.assertFalse((self.path / "started").exists())
                     with self.subTest(backend, route="server-name"):
                         self.expect_grants(with_query(url, "server-name=localhost"), *PROXIES["rtt"])
+
+    def test_an_agent_uses_the_tls_settings_of_the_coordinators_environment(self):
+        with tls_target("postgres", True) as url:
+            bare, _, query = url.partition("?")
+            launch = f"env -u PGSSLMODE -u PGSSLROOTCERT {LOCKMARK} agent"
+            with mock.patch.dict(os.environ, PGSSLMODE="verify-full",
+                                 PGSSLROOTCERT=parse_qs(query)["ca"][0]):
+                self.expect_grants(bare, "--agents", "1", "--launch", launch, *PROXIES["rtt"])
 
     def test_an_audit_of_a_sql_lock(self):
         for backend, lock in (("mysql", "mysql/get_lock"), ("postgres", "postgres/advisory")):

@@ -58,6 +58,7 @@ type Server struct {
 	TLS              bool              `json:"tls"`
 	TLSVerify        bool              `json:"tls_verify"`
 	TLSCA            string            `json:"tls_ca"`
+	TLSNames         map[string]string `json:"tls_names"`
 	NAT              map[string]string `json:"nat"`
 }
 

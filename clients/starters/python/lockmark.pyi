@@ -22,6 +22,7 @@ class Setup:
     tls: bool
     tls_verify: bool
     tls_ca: str
+    tls_names: dict[str, str]
     nat: dict[str, str]
     options: dict[str, str]
     run: str

@@ -30,7 +30,7 @@ std::optional<finding> judge_silence(const std::vector<member_report>& members) 
     if (!m.failure.empty()) silent.push_back(m.address);
   }
   if (silent.empty()) return std::nullopt;
-  return finding{false, fmt::format("{} of {} servers did not reply: {}", silent.size(),
+  return finding{false, fmt::format("{} of {} servers could not be reached: {}", silent.size(),
                                     members.size(), joined(silent))};
 }
 

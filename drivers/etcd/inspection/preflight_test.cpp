@@ -34,7 +34,7 @@ TEST(judge_members, notes_a_silent_one) {
   const auto found = judge_members("etcd://a:1,b:1", {healthy("a:1"), silent});
   ASSERT_THAT(found, SizeIs(1));
   EXPECT_FALSE(found[0].fatal);
-  EXPECT_EQ(found[0].sentence, "1 of 2 servers did not reply: b:1");
+  EXPECT_EQ(found[0].sentence, "1 of 2 servers could not be reached: b:1");
 }
 
 void expect_fatal(const member_report& m, const char* part) {

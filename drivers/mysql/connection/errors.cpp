@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include "harness/config/proxied.hpp"
+
 namespace lockmark::mysql {
 
 bool ends_connection(unsigned error) {
@@ -91,6 +93,16 @@ bool is_conflict(const answer& a) {
   }
 }
 
+namespace {
+
+// The texts of MariaDB Connector/C 3.3, and of mariadb_tls with later versions.
+bool reports_other_name(std::string_view text) {
+  return text.find("Validation of SSL server certificate failed") != text.npos ||
+         text.find("the certificate is not for") != text.npos;
+}
+
+}  // namespace
+
 std::string sentence(const endpoint& where, const connect_failure& failure) {
   const auto told = [&](std::string_view what) {
     return fmt::format("{}: {} (error {}: {})", where.shown(), what, failure.error, failure.text);
@@ -113,6 +125,10 @@ std::string sentence(const endpoint& where, const connect_failure& failure) {
           "the password of user '{}' has expired: set a new one with ALTER USER", where.user));
     case 1049: return told("the database does not exist");
     case 2026:
+      if (reports_other_name(failure.text)) {
+        return told(fmt::format("TLS failed, because the certificate is not for {}; {}",
+                                where.tls.server_name, config::other_name_advice));
+      }
       return told("TLS failed; check the target's tls, ca, cert, key and verify parameters");
     case 5010:
       if (where.tls.on && where.tls.verify) {

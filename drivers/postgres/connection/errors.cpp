@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <array>
 
+#include "harness/config/proxied.hpp"
+
 namespace lockmark::postgres {
 namespace {
 
@@ -88,6 +90,10 @@ std::string sentence(const endpoint& where, const connect_failure& failure) {
     case reason::timed_out: return fmt::format("{}: the login timed out", where.shown());
     case reason::unreachable: return said("cannot connect to the server");
     case reason::tls:
+      if (failure.text.find("does not match host name") != std::string::npos) {
+        return said(fmt::format("TLS failed with sslmode={}; {}", where.sslmode,
+                                config::other_name_advice));
+      }
       return said(
           fmt::format("TLS failed with sslmode={}; check the target's TLS parameters, "
                       "PGSSLMODE and the other PGSSL* variables",

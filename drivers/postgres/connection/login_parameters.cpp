@@ -163,6 +163,29 @@ login_parameters resolve_parameters(const config::target& t) {
   return all;
 }
 
+login_parameters inherited_security(const config::target& t) {
+  if (t.query.contains("environment")) return {};
+  login_parameters all = resolve_parameters(t);
+  login_parameters found;
+  for (const char* keyword : {"channel_binding", "require_auth", "sslcertmode", "sslcrl",
+                              "sslnegotiation", "ssl_min_protocol_version"}) {
+    found[keyword] = all[keyword];
+  }
+  if (found["sslcertmode"] == "allow") found.erase("sslcertmode");
+  if (all["gssencmode"] != "disable") found["gssencmode"] = all["gssencmode"];
+  if (const std::string& mode = all["sslmode"]; mode != "disable") {
+    if (!t.tls.explicit_mode) found["sslmode"] = mode == "allow" ? "prefer" : mode;
+    if (all["sslrootcert"] != public_authorities) found["ca"] = all["sslrootcert"];
+    if (!all["sslcert"].empty() && !all["sslkey"].empty()) {
+      found.insert({{"cert", all["sslcert"]}, {"key", all["sslkey"]}});
+    }
+  }
+  std::erase_if(found, [&t](const auto& each) {
+    return each.second.empty() || t.query.contains(each.first);
+  });
+  return found;
+}
+
 bool libpq_supports(const std::string& keyword) {
   return option_list{PQconninfoParse((keyword + "=''").c_str(), nullptr), PQconninfoFree} !=
          nullptr;

@@ -17,6 +17,10 @@ using login_parameters = std::map<std::string, std::string, std::less<>>;
 // Throws usage_error for a security parameter that cannot be honored.
 login_parameters resolve_parameters(const config::target& t);
 
+// The security settings that the target takes from this machine's environment or service file, as
+// the parameters of a URL that would have the same effect elsewhere.
+login_parameters inherited_security(const config::target& t);
+
 // Whether the installed libpq has this parameter.
 bool libpq_supports(const std::string& keyword);
 

@@ -127,7 +127,7 @@ std::optional<finding> judge_descriptors(std::uint64_t limit, std::uint64_t in_u
 
 std::optional<finding> judge_silence(const std::vector<std::string>& silent, std::size_t all) {
   if (silent.empty()) return std::nullopt;
-  return finding{false, fmt::format("{} of {} servers did not reply: {}", silent.size(), all,
+  return finding{false, fmt::format("{} of {} servers could not be reached: {}", silent.size(), all,
                                     fmt::join(silent, ", "))};
 }
 

@@ -53,7 +53,8 @@ TEST(preflight, descriptors) {
 // Servers that are down are named.
 TEST(preflight, silence) {
   EXPECT_FALSE(judge_silence({}, 3));
-  EXPECT_THAT(judge_silence({"b:2"}, 3)->sentence, HasSubstr("1 of 3 servers did not reply: b:2"));
+  EXPECT_THAT(judge_silence({"b:2"}, 3)->sentence,
+              HasSubstr("1 of 3 servers could not be reached: b:2"));
 }
 
 }  // namespace

@@ -22,6 +22,7 @@ public final class Setup {
   public final boolean tls;
   public final boolean tlsVerify;
   public final String tlsCa;
+  public final Map<String, String> tlsNames;
   public final Map<String, String> nat;
   public final Map<String, String> options;
   public final String run;
@@ -57,6 +58,7 @@ public final class Setup {
     tls = server.flag("tls");
     tlsVerify = server.flag("tls_verify");
     tlsCa = server.text("tls_ca");
+    tlsNames = server.object("tls_names").textFields();
     nat = server.object("nat").textFields();
     var tracked = new TrackedOptions(hello.object("options").textFields());
     options = tracked;

@@ -14,6 +14,7 @@ export interface Setup {
   readonly tls: boolean;
   readonly tlsVerify: boolean;
   readonly tlsCa: string;
+  readonly tlsNames: Record<string, string>;
   readonly nat: Record<string, string>;
   readonly options: Record<string, string>;
   readonly run: string;

@@ -26,6 +26,7 @@ function setupOf(hello) {
     tls: server.tls,
     tlsVerify: server.tls_verify,
     tlsCa: server.tls_ca ?? "",
+    tlsNames: server.tls_names ?? {},
     nat: server.nat ?? {},
     options: hello.options ?? {},
     run: hello.run,

@@ -55,6 +55,7 @@ class Setup:
         self.tls: bool = server.get("tls", False)
         self.tls_verify: bool = server.get("tls_verify", True)
         self.tls_ca: str = server.get("tls_ca", "")
+        self.tls_names: dict[str, str] = server.get("tls_names", {})
         self.nat: dict[str, str] = server.get("nat", {})
         self.options: dict[str, str] = Options(hello.get("options", {}))
         self.run: str = hello.get("run", "")
