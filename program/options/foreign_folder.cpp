@@ -11,6 +11,7 @@
 #include "program/options/saved_actions.hpp"
 #include "runner/console/progress.hpp"
 #include "runner/console/terminal.hpp"
+#include "runner/saving/folder_origin.hpp"
 
 namespace lockmark::cli {
 namespace {
@@ -70,15 +71,28 @@ void skip_outside_outputs(const fs::path& folder, std::vector<option_value>& sav
   });
 }
 
-void require_consent(const fs::path& folder, const std::vector<option_value>& saved,
-                     bool has_agreed) {
-  const std::vector<std::string> actions = actions_needing_consent(saved);
+std::vector<option_value> exposed_inputs(const fs::path& folder, const result_index& index,
+                                         std::vector<option_value> saved) {
+  const bool is_original = is_untouched_original(folder, index);
+  std::erase_if(saved, [&](const option_value& option) {
+    const bool is_input = option.name.empty() || matches_any("--scenarios --targets", option.name);
+    // The file itself may have been replaced by a link.
+    const bool travels = is_inside(folder, fs::path(option.value).replace_filename("any"));
+    return !is_input || !travels || (is_original && is_private_to_user(option.value));
+  });
+  return saved;
+}
+
+void require_consent(const fs::path& folder, const result_index& index,
+                     const std::vector<option_value>& saved, bool has_agreed) {
+  if (saved.empty() && is_own_folder(folder, index)) return;
+  const std::vector<std::string> actions = actions_needing_consent(saved, index.files);
   if (actions.empty()) return;
   std::error_code unknown;
-  print_message(
-      fmt::format("lockmark: {} was not made by you on this machine. Resuming it in {} {}:",
-                  printable(folder.string()), printable(fs::current_path(unknown).string()),
-                  has_agreed ? "will" : "would"));
+  print_message(fmt::format(
+      "lockmark: {} may have been made or changed by someone else. Resuming it in {} {}:",
+      printable(folder.string()), printable(fs::current_path(unknown).string()),
+      has_agreed ? "will" : "would"));
   for (const std::string& action : actions) fmt::print(stderr, "  {}\n", printable(action));
   for (const option_value& option : saved) {
     if (!matches_any(output_file_options, option.name)) continue;

@@ -16,9 +16,15 @@ void refuse_special_files(const std::filesystem::path& folder, const result_inde
 // Removes the options that would write outside the folder, with a warning for each.
 void skip_outside_outputs(const std::filesystem::path& folder, std::vector<option_value>& saved);
 
+// In the user's own folder: the options whose job or targets file is in the folder, if that has
+// been copied or is open to others. The signature does not cover what is in these files.
+std::vector<option_value> exposed_inputs(const std::filesystem::path& folder,
+                                         const result_index& index,
+                                         std::vector<option_value> saved);
+
 // If the options would run a command or send a secret, shows what they would do and asks, unless
 // the user has agreed already. Throws usage_error without consent.
-void require_consent(const std::filesystem::path& folder, const std::vector<option_value>& saved,
-                     bool has_agreed);
+void require_consent(const std::filesystem::path& folder, const result_index& index,
+                     const std::vector<option_value>& saved, bool has_agreed);
 
 }  // namespace lockmark::cli

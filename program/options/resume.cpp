@@ -269,10 +269,9 @@ std::vector<std::string> with_saved_options(const std::vector<std::string>& word
   std::vector<option_value> all = remaining_options(std::move(*saved), *given);
   const std::filesystem::path place = std::filesystem::absolute(folder);
   return_to(index.directory, *given, has_typed_password_command || !is_own);
-  if (!is_own) {
-    skip_outside_outputs(place, all);
-    require_consent(place, all, std::ranges::count(names, "--yes") > 0);
-  }
+  if (!is_own) skip_outside_outputs(place, all);
+  require_consent(place, index, is_own ? exposed_inputs(place, index, all) : all,
+                  std::ranges::count(names, "--yes") > 0);
   remove_result_links(place, command);
   all.insert(all.end(), given->begin(), given->end());
   word_vector merged = command_words(std::move(all));

@@ -45,10 +45,13 @@ std::string secret_for(const config::url& url, const config::scheme& scheme) {
 
 class action_finder {
  public:
+  explicit action_finder(const texts_by_name& known_files) : known_files_(known_files) {}
+
   void check_option(const std::string& name, const std::string& value) {
     if (name == "--on") check_target(value);
     if (name == "--targets") check_targets_file(value);
     if (name == "--client") check_client(value);
+    if (name == "--trace") check_trace(value);
     if (name == "--set") check_setting(value);
     if (name == "--sweep") check_sweep(value);
     if (matches_any("--baseline --candidate", name)) check_side(value);
@@ -114,7 +117,13 @@ class action_finder {
     if (has_file(client)) add("run the adapter", client);
   }
 
+  // The results quote the keys of a trace. A known one is refused later if it has changed.
+  void check_trace(const std::string& file) {
+    if (!file.empty() && !known_files_.contains(file)) add("read the trace", file);
+  }
+
   void check_job(const config::job& job) {
+    check_trace(job.trace_file);
     for (const auto& [name, value] : job.options) {
       if (name == "command") add("run", value);
       if (name == "client") add("run the adapter", value);
@@ -134,9 +143,9 @@ class action_finder {
     });
   }
 
-  // KEY=A,B,C. Only options and faults matter, and they accept any text.
+  // KEY=A,B,C. The other keys are harmless, and some of them are not job keys.
   void check_sweep(const std::string& sweep) {
-    if (!sweep.starts_with("options") && !sweep.starts_with("faults")) return;
+    if (!matches_any("options* faults* trace*", sweep)) return;
     const std::string key = sweep.substr(0, sweep.find('=') + 1);
     for (const std::string_view value : split(std::string_view(sweep).substr(key.size()), ',')) {
       check_setting(key + std::string(value));
@@ -158,13 +167,15 @@ class action_finder {
     }
   }
 
+  const texts_by_name& known_files_;
   std::vector<std::string> actions_;
 };
 
 }  // namespace
 
-std::vector<std::string> actions_needing_consent(const std::vector<option_value>& saved) {
-  action_finder finder;
+std::vector<std::string> actions_needing_consent(const std::vector<option_value>& saved,
+                                                 const texts_by_name& known_files) {
+  action_finder finder(known_files);
   for (const option_value& option : saved) finder.check_option(option.name, option.value);
   // A file takes precedence over the built-in job of the same name.
   for (const auto& [name, text] : workloads::shipped_jobs()) {

@@ -8,10 +8,13 @@
 #include <vector>
 
 #include "program/options/option_value.hpp"
+#include "runner/saving/result_index.hpp"
 
 namespace lockmark::cli {
 
 // Phrases such as "run ./start.sh". Relative paths start in the current directory.
-std::vector<std::string> actions_needing_consent(const std::vector<option_value>& saved);
+// `known_files` are those whose contents the folder's author has seen.
+std::vector<std::string> actions_needing_consent(const std::vector<option_value>& saved,
+                                                 const texts_by_name& known_files);
 
 }  // namespace lockmark::cli

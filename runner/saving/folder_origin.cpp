@@ -53,10 +53,9 @@ void create_signing_key(const path& file) {
   std::filesystem::remove(draft, ignored);
 }
 
-// Empty without a key.
 std::string signed_digest(const result_index& index, const path& key_file) {
   const std::string key = readable_text(key_file);
-  if (key.size() != 2 * key_bytes) return "";
+  if (key.size() != 2 * key_bytes) return no_signature;
   const std::string text = nlohmann::json::array({index.command, index.directory, index.options,
                                                   index.jobs, index.targets, index.files})
                                .dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
@@ -86,16 +85,25 @@ std::string signature_of(const result_index& index) {
   return signed_digest(index, file);
 }
 
-bool is_own_folder(const path& folder, const result_index& index) {
-  if (!index.signature.empty()) return index.signature == signed_digest(index, signing_key_file());
-  struct stat saved{};
-  if (lstat(index_file(folder, index.command).c_str(), &saved) != 0 || saved.st_uid != geteuid()) {
-    return false;
-  }
+bool is_private_to_user(const path& file) {
+  struct stat facts{};
+  if (stat(file.c_str(), &facts) != 0 || facts.st_uid != geteuid()) return false;
+  // Many systems give each user a group of the same number, and a umask that lets it write.
+  const bool is_own_group = facts.st_gid == geteuid();
+  return (facts.st_mode & (is_own_group ? S_IWOTH : S_IWOTH | S_IWGRP)) == 0;
+}
+
+bool is_untouched_original(const path& folder, const result_index& index) {
   const auto was_made_here = [&](const indexed_run& r) {
     return was_created_by_its_run(folder / r.run);
   };
-  return !index.runs.empty() && std::ranges::all_of(index.runs, was_made_here);
+  return is_private_to_user(folder) && is_private_to_user(index_file(folder, index.command)) &&
+         !index.runs.empty() && std::ranges::all_of(index.runs, was_made_here);
+}
+
+bool is_own_folder(const path& folder, const result_index& index) {
+  if (index.signature == no_signature) return is_untouched_original(folder, index);
+  return index.signature == signed_digest(index, signing_key_file());
 }
 
 }  // namespace lockmark::cli

@@ -1,9 +1,7 @@
 // Tells the result folders that this user made on this machine from all others.
 //
-// An index is signed with a key that stays in the user's state folder. A folder has no signature if
-// an earlier release made it, or if the key could not be saved. It then counts as the user's own if
-// the file system says that the user created each run folder at the time in its name. A copy does
-// not keep that time, and no archive can set it.
+// An index is signed with a key that stays in the user's state folder. It has no signature if an
+// earlier release wrote it, or if the key could not be saved. The file system then decides.
 #pragma once
 
 #include <filesystem>
@@ -13,11 +11,15 @@
 
 namespace lockmark::cli {
 
-// Replaces the signature in a folder from elsewhere, so that resuming never makes it trusted.
-inline constexpr const char* foreign_signature = "foreign";
-
-// Creates the key if necessary. Empty if that fails.
+// Creates the key if necessary, and returns no_signature if that fails.
 std::string signature_of(const result_index& index);
+
+// Whether the user created each run folder at the time in its name, and nobody else can write to
+// the folder or its index. A copy does not keep that time, and no archive can set it.
+bool is_untouched_original(const std::filesystem::path& folder, const result_index& index);
+
+// Whether the user owns the file, and nobody else can write to it.
+bool is_private_to_user(const std::filesystem::path& file);
 
 bool is_own_folder(const std::filesystem::path& folder, const result_index& index);
 

@@ -34,7 +34,7 @@ void read_description(const index_json& saved, const std::string& file, result_i
   saved.at("git_revision").get_to(index.git_revision);
   saved.at("directory").get_to(index.directory);
   saved.at("options").get_to(index.options);
-  index.signature = saved.value("signature", "");
+  if (version != "1.0") index.signature = saved.value("signature", foreign_signature);
   saved.at("jobs").get_to(index.jobs);
   saved.at("targets").get_to(index.targets);
   saved.at("files").get_to(index.files);

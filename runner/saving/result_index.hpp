@@ -30,6 +30,10 @@ struct failed_run {
   bool operator==(const failed_run&) const = default;
 };
 
+// In place of a signature: the index could not be signed, or must never be trusted.
+inline constexpr const char* no_signature = "none";
+inline constexpr const char* foreign_signature = "foreign";
+
 using texts_by_name = std::map<std::string, std::string>;
 
 struct result_index {
@@ -39,12 +43,12 @@ struct result_index {
   std::string git_revision;
   std::string directory;  // relative paths in the options start here
   std::vector<std::string> options;
-  std::string signature;  // see folder_origin.hpp
-  texts_by_name jobs;     // resolved, as YAML
-  texts_by_name targets;  // redacted
-  texts_by_name files;    // the SHA-256 of each adapter and trace
-  texts_by_name servers;  // versions, by topology
-  texts_by_name clients;  // versions of external clients
+  std::string signature = no_signature;  // see folder_origin.hpp
+  texts_by_name jobs;                    // resolved, as YAML
+  texts_by_name targets;                 // redacted
+  texts_by_name files;                   // the SHA-256 of each adapter and trace
+  texts_by_name servers;                 // versions, by topology
+  texts_by_name clients;                 // versions of external clients
   std::vector<indexed_run> runs;
   std::vector<failed_run> failures;
   std::optional<int> exit_status;                                     // set once the command ends

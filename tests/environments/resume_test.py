@@ -114,6 +114,7 @@ class Quick(ResumeCase):
                 ("--listen=127.0.0.1:0", "agents that join at 127.0.0.1:0"),
                 (f"--on={secret_url}", secret_url),
                 (f"--set=options.server={secret_url}", secret_url),
+                ("--trace=lock.py", "read the trace lock.py"),
                 ("--targets=targets.yaml", secret_url),
                 (f"--on=redis://user@{host}", "the output of your password command"),
                 (f"--on=postgres://{host}/db", "your PGPASSWORD"),
@@ -156,10 +157,25 @@ class Quick(ResumeCase):
         self.add_options(index, "--launch=touch ran")
         self.assertIn(CONSENT, self.resume().text)
 
+    def test_a_targets_file_in_a_shared_folder_is_checked(self):
+        (targets := self.path / "results" / "targets.yaml").parent.mkdir()
+        targets.write_text("a: 'memory:'\n")
+        self.make("table", "--targets", targets, *TABLE[3:], user="me")
+        targets.write_text("a: 'memory:'\nb: redis://127.0.0.1:1?password-env=TOKEN\n")
+        self.assertNotIn(CONSENT, self.resume().text)
+        targets.chmod(0o666)
+        self.assertIn(CONSENT, self.resume().text)
+
     def test_an_unsigned_folder_is_trusted_only_where_its_runs_were_made(self):
         index = self.make(*TABLE, "--junit", "junit.xml", user="me")
         saved = json.loads(index.read_text())
         del saved["signature"]
+        index.write_text(json.dumps(saved))
+        self.assertIn("skipping", self.resume().text)
+        saved["schema_version"] = "1.0"
+        index.write_text(json.dumps(saved))
+        index.chmod(0o666)
+        self.assertIn("skipping", self.resume().text)
         index.write_text(json.dumps(saved))
         shutil.copytree(index.parent, self.path / "older")
         self.assertNotIn("skipping", self.resume().text)
