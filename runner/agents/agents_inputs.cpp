@@ -32,7 +32,7 @@ bool announces_servers(const config::target& t) {
 // Removes the query parameter, and appends it again if `value` is not empty.
 std::string with_parameter(const std::string& url, const std::string& name,
                            const std::string& value) {
-  const std::string rest = without_parameter(url, name);
+  std::string rest = without_parameter(url, name);
   if (value.empty()) return rest;
   return fmt::format("{}{}{}={}", rest, rest.find('?') == rest.npos ? '?' : '&', name,
                      percent_encoded(value));

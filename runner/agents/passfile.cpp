@@ -43,7 +43,7 @@ std::string find_password(std::string_view text, std::string_view host, std::uin
 // libpq looks up its default socket folder as "localhost", but does not reveal which one that is.
 std::string password_for(std::string_view text, const config::host_port& server,
                          const passfile_login& login) {
-  const std::string password = find_password(text, server.host, server.port, login);
+  std::string password = find_password(text, server.host, server.port, login);
   if (!server.is_unix_socket()) return password;
   const bool is_usual_folder = server.host == "/tmp" || server.host.ends_with("/run/postgresql");
   const std::string of_localhost =

@@ -28,7 +28,7 @@ void set_files(MYSQL& library, const config::tls_access& tls) {
 
 bool library_uses_same_openssl() {
   const char* name = nullptr;
-  mariadb_get_infov(nullptr, MARIADB_TLS_LIBRARY, &name);
+  mariadb_get_infov(nullptr, MARIADB_TLS_LIBRARY, static_cast<void*>(&name));
   return name != nullptr && *name != '\0' &&
          std::string_view(OpenSSL_version(OPENSSL_VERSION)).starts_with(name);
 }
@@ -118,7 +118,7 @@ void mariadb_tls::set_checks(bool is_required) {
     return current_ != nullptr && current_->wait_for(to_read != 0) ? 1 : 0;
   };
   mysql_optionsv(library_, MARIADB_OPT_IO_WAIT, wait);
-  thread_.emplace();
+  thread_ = std::make_unique<lockstep_thread>();
 }
 
 bool mariadb_tls::wait_for(bool to_read) {

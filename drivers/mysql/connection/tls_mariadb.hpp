@@ -13,7 +13,7 @@
 #include <openssl/types.h>
 
 #include <functional>
-#include <optional>
+#include <memory>
 #include <string>
 
 #include "drivers/mysql/connection/lockstep_thread.hpp"
@@ -48,7 +48,7 @@ class mariadb_tls {
 
   MYSQL* library_ = nullptr;
   std::string host_;
-  std::optional<lockstep_thread> thread_;  // version 3.3, until the login ends
+  std::unique_ptr<lockstep_thread> thread_;  // version 3.3, until the login ends
   int wanted_ = 0;
   int happened_ = 0;
   bool checks_chain_ = false;

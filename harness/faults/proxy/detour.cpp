@@ -41,7 +41,7 @@ std::string with_addresses(const std::string& url, const char* parameter, const 
   const auto text = [](const auto& pair) {
     return fmt::format("{}>{}", to_string(pair.first), to_string(pair.second));
   };
-  const std::string rest = without_parameter(url, parameter);
+  std::string rest = without_parameter(url, parameter);
   if (pairs.empty()) return rest;
   return fmt::format("{}{}{}={}", rest, rest.find('?') == rest.npos ? '?' : '&', parameter,
                      joined(pairs, text, ","));
