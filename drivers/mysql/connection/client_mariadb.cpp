@@ -3,6 +3,7 @@
 #include <errmsg.h>
 #include <fcntl.h>
 #include <mysql.h>
+#include <openssl/err.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -107,7 +108,14 @@ struct mariadb_state final : client_state {
     if (wanted == 0 && with_tls && logged_in != nullptr) stop_blocking(mysql_get_socket(library));
   }
 
+  // OpenSSL has one error queue per thread, which the library does not clear. The error of a broken
+  // connection would make the next read of any other connection look like a failure.
+  void forget_tls_errors() const {
+    if (with_tls) ERR_clear_error();
+  }
+
   void step(int happened) {
+    forget_tls_errors();
     switch (now) {
       case call::log_in: {
         const auto go_on = [this, happened] {
@@ -187,6 +195,7 @@ awaited client::log_in(const endpoint& where, const std::string& address,
 awaited client::query(std::string_view sql) {
   mariadb_state& s = own(*state_);
   s.now = client_state::call::query;
+  s.forget_tls_errors();
   s.wanted = mysql_real_query_start(&s.refused, s.library, sql.data(), sql.size());
   return s.need();
 }
@@ -195,6 +204,7 @@ awaited client::fetch() {
   mariadb_state& s = own(*state_);
   s.now = client_state::call::fetch;
   s.row = nullptr;
+  s.forget_tls_errors();
   s.wanted = mysql_fetch_row_start(&s.row, s.result);
   return s.need();
 }
