@@ -78,6 +78,11 @@ class Quick(SqlCase):
                 for lock in ("postgres/for_update", "postgres/lease_row"):
                     self.assert_holds(url, lock)
                 self.assert_healthy(url, "postgres/unique_key")
+                # The limit on the wait must be set on the primary.
+                done, runs = self.run_lock(url, "postgres/for_update", "--set", "keys=one",
+                                           "--hold", "100ms", "--wait", "10ms")
+                self.assertEqual(len(runs), 1, done.text)
+                self.assertLess(runs[0]["counts"]["granted"], runs[0]["counts"]["attempts"])
                 for lock in ("postgres/advisory", "postgres/advisory_xact"):
                     self.assert_refused(url, lock, "to a standby")
                 sql(servers, "postgres-1", f"SET ROLE lockmark; CREATE TABLE {ABANDONED} ()")

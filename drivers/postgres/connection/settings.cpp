@@ -6,6 +6,7 @@
 #include <array>
 #include <limits>
 
+#include "drivers/postgres/connection/route.hpp"
 #include "drivers/postgres/connection/tables.hpp"
 
 namespace lockmark::postgres {
@@ -57,7 +58,7 @@ task<answer> greet_pooler(connection& c, const greeting& hello, time_point deadl
   std::string sql = "SELECT ";
   for (const auto& each : wanted) sql += fmt::format("current_setting('{}'), ", each.first);
   sql += "set_config('lock_timeout', '0', true)";
-  answer reply = co_await c.query(std::move(sql), deadline);
+  answer reply = co_await c.query(on_primary(sql), deadline);
   if (reply.unknown) co_return reply;
   c.has_set_config = reply.done();
   setting_values current;
@@ -97,7 +98,8 @@ bool disables_timeout(const connection& c, std::string_view name) {
 // SET LOCAL also works, but without BEGIN it writes a warning to the server's log.
 std::string set_statement(const connection& c, std::string_view name, std::string_view value) {
   if (c.is_pooled() && c.has_set_config) {
-    return fmt::format("SELECT set_config('{}', {}, true)", name, string_constant(value));
+    return on_primary(
+        fmt::format("SELECT set_config('{}', {}, true)", name, string_constant(value)));
   }
   return fmt::format("SET {}{} = {}", c.is_pooled() ? "LOCAL " : "", name, string_constant(value));
 }
