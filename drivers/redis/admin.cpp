@@ -206,7 +206,9 @@ class redis_admin final : public server_admin {
     for (const deployment& d : deployments_) {
       const std::string name = d.where.name();
       if (!d.inspected) {
-        all.unproven = fmt::format("{} is unavailable, so it could not be inspected", name);
+        merge_into(all,
+                   {.unproven = fmt::format("{} is unavailable, so it could not be inspected: {}",
+                                            name, d.check.failure())});
         continue;
       }
       merge_into(all, *d.inspected);

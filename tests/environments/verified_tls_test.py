@@ -98,6 +98,13 @@ class Quick(Case):
                     with self.subTest(backend, route="server-name"):
                         self.expect_grants(with_query(url, "server-name=localhost"), *PROXIES["rtt"])
 
+    def test_each_host_is_checked_before_an_adapter_starts(self):
+        with Servers("redis-tls") as servers, Balancer(servers.port, host="127.0.0.2") as wrong:
+            url = with_hosts(servers.url, f"127.0.0.1:{servers.port},{wrong.address}")
+            self.expect_mismatch(url.replace("rediss:", "rediss+independent:"), "--client",
+                                 "adapter.py")
+            self.assertFalse((self.path / "started").exists())
+
     def test_an_agent_uses_the_tls_settings_of_the_coordinators_environment(self):
         with tls_target("postgres", True) as url:
             bare, _, query = url.partition("?")
@@ -109,7 +116,7 @@ class Quick(Case):
     def test_an_audit_of_a_sql_lock(self):
         for backend, lock in (("mysql", "mysql/get_lock"), ("postgres", "postgres/advisory")):
             with self.subTest(backend), tls_target(backend, True) as url:
-                done = self.call("audit", "--on", url, "--lock", lock, "--case", "release.by-stranger",
+                done = self.call("audit", "--on", url, "--lock", lock, "--case", "acquire.*",
                                  "--out", backend)
                 self.assertEqual(done.returncode, 0, done.text)
 

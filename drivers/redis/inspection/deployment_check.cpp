@@ -7,6 +7,7 @@
 #include <set>
 
 #include "harness/async/lanes.hpp"
+#include "harness/config/proxied.hpp"
 
 namespace lockmark::redis {
 namespace {
@@ -52,18 +53,27 @@ std::map<host_port, std::string> keys_by_primary(const topology_report& report,
   return keys;
 }
 
+bool mentions_other_name(std::string_view text) {
+  return text.find(config::other_name_advice) != text.npos;
+}
+
 }  // namespace
 
 void merge_into(cluster_status& all, const cluster_status& part) {
-  if (all.unproven.empty()) all.unproven = part.unproven;
+  if (all.unproven.empty() || mentions_other_name(part.unproven)) all.unproven = part.unproven;
   if (all.is != cluster_status::defect::none) return;
   all.is = part.is;
   all.reason = part.reason;
 }
 
 task<cluster_status> deployment_check::inspect(inspection depth, time_point deadline) {
-  if (where_.how == target::form::single) return inspect_address(depth, deadline);
-  return inspect_announced(depth, deadline);
+  task<cluster_status> checks = where_.how == target::form::single
+                                    ? inspect_address(depth, deadline)
+                                    : inspect_announced(depth, deadline);
+  cluster_status status = co_await std::move(checks);
+  // Other hosts may have answered, but a client could still choose this one.
+  if (mentions_other_name(dial_.failure())) status.unproven = dial_.failure();
+  co_return status;
 }
 
 task<std::string> deployment_check::obstacle_to_cleaning(time_point deadline) {

@@ -29,6 +29,8 @@ class deployment_check {
 
   // The run id of the server at a single address; empty if it is unknown.
   std::string run_id() const;
+  // Why the last connection failed.
+  const std::string& failure() const { return dial_.failure(); }
 
  private:
   task<cluster_status> inspect_address(inspection depth, time_point deadline);
