@@ -163,7 +163,9 @@ task<probe_finding> lock_probe::decide() {
       break;
     }
   }
-  if (double_grants < double_grants_for_proof) co_return inconclusive(obstacle_);
+  if (double_grants < double_grants_for_proof) {
+    co_return inconclusive(obstacle_.empty() ? "no round gave a clear result" : obstacle_);
+  }
   const char* const text =
       is_optimistic_ ? "the lock probe found a lost update: A and B committed the same version"
                      : "the lock probe found two holders: B was granted the lock while A held it";

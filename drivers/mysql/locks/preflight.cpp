@@ -19,7 +19,8 @@ constexpr std::string_view variables_query =
     "SHOW VARIABLES WHERE Variable_name IN ('max_connections','max_user_connections',"
     "'tx_isolation','transaction_isolation','wait_timeout','idle_transaction_timeout',"
     "'idle_readonly_transaction_timeout','kill_idle_transaction',"
-    "'innodb_lock_wait_timeout','max_statement_time','max_execution_time')";
+    "'innodb_lock_wait_timeout','max_statement_time','max_execution_time',"
+    "'group_replication_group_name')";
 
 constexpr std::string_view status_query =
     "SHOW GLOBAL STATUS WHERE Variable_name IN ('Threads_connected','wsrep_cluster_size',"
@@ -202,6 +203,8 @@ void run_check::look_at_other_servers() {
                        at.shown(), members, way.hosts().size()));
   }
   if (way.galera() || way.hosts().size() == 1) return;
+  const auto group = said.find("group_replication_group_name");
+  if (group != said.end() && !group->second.empty()) return;
   for (const char* name : {"Rpl_semi_sync_master_status", "Rpl_semi_sync_source_status"}) {
     const auto on = said.find(name);
     if (on != said.end() && on->second == "ON") return;
