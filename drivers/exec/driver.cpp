@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "drivers/backends.hpp"
+#include "drivers/exec/certificate_names.hpp"
 #include "drivers/exec/handshake_warnings.hpp"
 #include "drivers/exec/library_options.hpp"
 #include "drivers/exec/session.hpp"
@@ -190,6 +191,9 @@ void exec_driver::check(const answer& ready) const {
 }
 
 task<description> exec_driver::prepare(loop& l, time_point deadline) {
+  const time_point began = l.now();
+  warnings_ = co_await check_certificate_names(l, server_);
+  deadline += l.now() - began;
   const config::target server = co_await with_current_passwords(l, deadline);
   auto client = start(l, server, "prepare");
   std::exception_ptr failure;
@@ -212,7 +216,10 @@ task<description> exec_driver::prepare(loop& l, time_point deadline) {
     }
     std::erase_if(about, [](const auto& fact) { return fact.first == "client.protocol"; });
     about.emplace_back("client.protocol", fmt::to_string(ready.protocol));
-    if (!what_.may_have.empty()) warnings_ = handshake_warnings(ready, setup_.options, what_.argv);
+    if (!what_.may_have.empty()) {
+      const auto more = handshake_warnings(ready, setup_.options, what_.argv);
+      warnings_.insert(warnings_.end(), more.begin(), more.end());
+    }
   } catch (...) {
     failure = std::current_exception();
     needs_wipe_ = false;

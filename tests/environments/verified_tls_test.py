@@ -101,9 +101,11 @@ class Quick(Case):
     def test_each_host_is_checked_before_an_adapter_starts(self):
         with Servers("redis-tls") as servers, Balancer(servers.port, host="127.0.0.2") as wrong:
             url = with_hosts(servers.url, f"127.0.0.1:{servers.port},{wrong.address}")
-            self.expect_mismatch(url.replace("rediss:", "rediss+independent:"), "--client",
-                                 "adapter.py")
-            self.assertFalse((self.path / "started").exists())
+            for scheme in ("rediss+independent", "tcp"):
+                with self.subTest(scheme):
+                    target = with_query(url.replace("rediss", scheme, 1), "tls=yes")
+                    self.expect_mismatch(target, "--client", "adapter.py")
+                    self.assertFalse((self.path / "started").exists())
 
     def test_an_agent_uses_the_tls_settings_of_the_coordinators_environment(self):
         with tls_target("postgres", True) as url:
