@@ -219,8 +219,10 @@ void declare_load_command(CLI::App& app, command_options& to, how_many count,
   declare(app, "--resume", to.resume, "DIR",
           "continue the interrupted command whose results are in this folder, with its saved "
           "options");
-  app.add_flag("--yes")->description(
-      "with --resume, let a folder from elsewhere run its commands and use your secrets");
+  if (refusal_text(app.get_name(), {"--resume"}).empty()) {
+    app.add_flag("--yes")->description(
+        "with --resume, let a folder from elsewhere run its commands and use your secrets");
+  }
   declare_metrics(app, to.metrics);
   if (supports_agents()) declare_agents(app, to.agents);
 }
