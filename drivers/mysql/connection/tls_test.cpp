@@ -98,6 +98,7 @@ connect_failure log_in_as(const std::string& host, bool checks_name) {
   prepare_library();
   endpoint server = read_servers(running().target()).hosts[0];
   server.address = std::exchange(server.host, host);
+  server.tls.server_name = host;
   server.tls.verify_name = checks_name;
   connect_failure failure;
   run_to_end(l, log_in(l, server, failure));
