@@ -192,6 +192,7 @@ void exec_driver::check(const answer& ready) const {
 
 task<description> exec_driver::prepare(loop& l, time_point deadline) {
   const time_point began = l.now();
+  needs_wipe_ = false;  // nothing exists yet, and a refused server must not get the cleanup's login
   warnings_ = co_await check_certificate_names(l, server_);
   deadline += l.now() - began;
   const config::target server = co_await with_current_passwords(l, deadline);
