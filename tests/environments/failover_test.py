@@ -126,7 +126,7 @@ class Extended(Failovers):
             done = self.call("run", "small.yaml", "--on", servers.url, "--set", "load.instances=8")
             os.kill(pid, signal.SIGCONT)
             self.assertIn(done.returncode, (0, 3), done.text)
-            self.assertIn("1 of 3 servers did not reply", done.text)
+            self.assertIn("1 of 3 servers could not be reached", done.text)
 
     def test_a_silent_replica_is_no_event(self):
         for backend in ("mysql", "postgres"):
