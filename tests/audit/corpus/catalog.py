@@ -1,8 +1,11 @@
 """Imports every lock, which adds it to LOCKS."""
 
-import etcd_defects  # noqa: F401
-import postgres_defects  # noqa: F401
-import redis_defects  # noqa: F401
-from entries import LOCKS
+from importlib import import_module
+
+from entries import BACKENDS, LOCKS, modules
 
 __all__ = ["LOCKS"]
+
+for backend in BACKENDS:
+    for module in modules(backend):
+        import_module(module)

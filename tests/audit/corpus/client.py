@@ -1,15 +1,16 @@
 """The adapter for every lock of the corpus. `--set options.lock=NAME` selects the lock."""
 
 import lockmark
-from catalog import LOCKS
+from entries import find
 
 
 class CorpusAdapter(lockmark.Adapter):
     def connect(self, setup):
         name = setup.options.get("lock", "")
-        if name not in LOCKS:
+        entry = find(name)
+        if not entry:
             raise ValueError(f"options.lock is '{name}', but `run --list` shows no such lock")
-        self.lock = LOCKS[name].type(setup)
+        self.lock = entry.type(setup)
         setup.label = name
         setup.features.clear()
         setup.features.update({"server-side wait", "cancel"}, self.lock.features)
