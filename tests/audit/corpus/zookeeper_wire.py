@@ -75,7 +75,7 @@ class Channel(Connection):
 
     def __init__(self, session, limit):
         self.session = session
-        self.mutex = threading.Lock()
+        self.mutex = threading.RLock()
         self.pending = deque()
         self.watches = {}
         self.xid = 0
@@ -140,18 +140,18 @@ class Channel(Connection):
                 changed.set()
 
     def _submit(self, operation, body):
-        try:
-            with self.mutex:
-                if self.error:
-                    raise self.error
-                self.xid += 1
-                request = _Request(_PING_XID if operation == _PING else self.xid)
-                self.pending.append(request)
+        with self.mutex:
+            if self.error:
+                raise self.error
+            self.xid += 1
+            request = _Request(_PING_XID if operation == _PING else self.xid)
+            self.pending.append(request)
+            try:
                 self.socket.sendall(_sized(struct.pack("!ii", request.xid, operation) + body))
-                return request
-        except OSError as error:
-            self.fail(error)
-            raise
+            except OSError as error:
+                # Only one call sees a reset. Keep the mutex, or the reader may report EndOfStream.
+                self.fail(error)
+            return request
 
     def request(self, limit, operation, body=b""):
         limit.left()
