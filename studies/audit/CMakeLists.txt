@@ -4,8 +4,9 @@ lockmark_library(lm_audit_cases OPTIMIZE Og
     cases/conventions.cpp cases/exclusion.cpp cases/expiry.cpp cases/optimistic.cpp cases/quorum.cpp
     cases/recovery.cpp cases/renewal.cpp cases/sharing.cpp cases/stress.cpp cases/waiting.cpp
     generated/generator.cpp generated/sequence_id.cpp generated/shrinking.cpp model/checker.cpp
-    model/claims.cpp model/exclusion_rules.cpp model/history.cpp model/holds.cpp model/outlook.cpp
-    model/progress_rules.cpp model/resource_rules.cpp model/result_rules.cpp stage/admission.cpp
+    model/claims.cpp model/error_rules.cpp model/exclusion_rules.cpp model/history.cpp
+    model/holds.cpp model/key_rules.cpp model/outlook.cpp model/progress_rules.cpp
+    model/refusal_rules.cpp model/resource_rules.cpp model/result_rules.cpp stage/admission.cpp
     stage/bench.cpp stage/calibration.cpp stage/clients.cpp stage/contention.cpp
     stage/grant_check.cpp stage/injector.cpp stage/message_proxy.cpp stage/party.cpp
     stage/player.cpp stage/request_log.cpp stage/stage.cpp stage/stall_monitor.cpp stage/subject.cpp

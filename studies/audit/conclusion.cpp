@@ -43,6 +43,15 @@ void merge_causes(std::vector<case_result>& cases) {
   }
 }
 
+void add_case_notes(audit_result& result) {
+  const auto has_note = [](const case_result& c) { return !c.shown.note.empty(); };
+  const auto first = std::ranges::find_if(result.cases, has_note);
+  if (first == result.cases.end()) return;
+  const auto others = std::ranges::count_if(result.cases, has_note) - 1;
+  result.notes.push_back(fmt::format("{} ({}{})", first->shown.note, first->id,
+                                     others > 0 ? fmt::format(" and {} more", others) : ""));
+}
+
 std::string doubt_about(const std::deque<case_entry>& entries,
                         const std::vector<case_result>& all) {
   for (const case_entry& e : entries) {
@@ -82,6 +91,7 @@ void conclude_cases(const std::deque<case_entry>& entries, audit_result& result)
   for (const case_entry& e : entries) result.cases.push_back(result_of_entry(e));
   result.is_complete = std::ranges::all_of(entries, &case_entry::is_done);
   merge_causes(result.cases);
+  add_case_notes(result);
   if (result.doubt.empty()) result.doubt = doubt_about(entries, result.cases);
 }
 

@@ -58,8 +58,7 @@ struct recording {
         std::ranges::find(requests, std::pair{connection, m.exchange}, &recorded_request::exchange);
     if (asked == requests.end()) return;
     if (m.role == wire_role::reply) {
-      // The first word tells a refusal from a grant, unless it is a value such as the owner's id.
-      asked->reply_kind = m.text.substr(0, m.text.find_first_of(" \"/0123456789"));
+      asked->reply_kind = first_word_of(m);
     } else if (m.is_burst) {
       asked->burst_size += m.bytes.size();
     }

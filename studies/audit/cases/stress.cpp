@@ -44,10 +44,11 @@ task<void> run_stress(stage& s, contention how, std::vector<contender> sides) {
   co_await s.in_thread(std::move(play));
   const std::uint64_t cycles = completed_cycles(made);
   const bool has_errors = std::ranges::any_of(made.calls, &call_record::failed);
-  // Under contention, a library may throw where it could refuse.
+  // Under contention, a library's reply may come too late.
   if (s.about().is_external) {
-    std::erase_if(made.calls,
-                  [](const call_record& c) { return c.what == operation::acquire && c.failed(); });
+    std::erase_if(made.calls, [](const call_record& c) {
+      return c.what == operation::acquire && c.failed() && c.error.empty();
+    });
   }
   s.adopt(std::move(made));
   if (!s.about().is_external) {

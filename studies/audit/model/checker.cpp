@@ -36,8 +36,12 @@ std::size_t judgement::count(rule r) const {
 }
 
 bool judgement::ends_case() const {
-  return violations.size() > count(rule::release) + count(rule::validity) + count(rule::tokens) +
-                                 count(rule::false_loss) + count(rule::early_refusal);
+  return std::ranges::any_of(violations, [](const violation& v) {
+    const bool is_untrue_result = v.broken == rule::release || v.broken == rule::validity ||
+                                  v.broken == rule::tokens || v.broken == rule::false_loss ||
+                                  v.broken == rule::early_refusal;
+    return !is_untrue_result && !v.is_transient;
+  });
 }
 
 judgement check_safety(const lock_contract& lock, const history& h) {
@@ -50,20 +54,25 @@ judgement check_history(const lock_contract& lock, const history& h) {
   const evidence e{lock, h, holds_in(lock, h)};
   judgement found;
   apply_safety_rules(e, found);
-  check_waiters(e, found);
+  check_crashes(e, found);
   check_timeouts(e, found);
+  note_overrun(e, found);
   check_order(e, found);
   check_watchdog(e, found);
   check_leaks(e, found);
   check_conventions(e, found);
+  check_waiters(e, found);
+  if (lock.compares_keys) blame_other_key(e, found);
   return by_severity(std::move(found));
 }
 
 // Different faults that stop an operation at the same request expose the same bug.
 std::string cause_of(const history& h, const violation& v) {
+  if (v.finding.starts_with(crossed_keys)) return std::string(crossed_keys);
   if (v.culprit == nullptr) return fmt::format("{}: {}", name_of(v.broken), v.finding);
   const call_record& c = *v.culprit;
   std::string cause = fmt::format("{}: {}", name_of(v.broken), name_of(c.what));
+  if (v.broken == rule::error) return cause + " throws " + kind_of_error(c.error);
   if (v.broken != rule::leftover || fault_during(h, c) == nullptr) return cause;
   std::string last;
   for (const request_record& r : h.requests) {

@@ -21,6 +21,7 @@ enum class rule : std::uint8_t {
   validity,
   tokens,
   false_loss,
+  error,
   leftover,
   recovery,
   wake_up,
@@ -33,10 +34,10 @@ enum class rule : std::uint8_t {
 };
 
 // The stable ids, as in audit.json and accept files.
-inline constexpr std::array<std::string_view, 16> rule_names{
-    "harm",       "exclusion", "renewal",  "release",   "validity",      "tokens",
-    "false-loss", "leftover",  "recovery", "wake-up",   "early-refusal", "timeout",
-    "order",      "watchdog",  "leak",     "convention"};
+inline constexpr std::array<std::string_view, 17> rule_names{
+    "harm",       "exclusion", "renewal",  "release",  "validity",  "tokens",
+    "false-loss", "error",     "leftover", "recovery", "wake-up",   "early-refusal",
+    "timeout",    "order",     "watchdog", "leak",     "convention"};
 
 std::string_view name_of(rule r);
 
@@ -48,6 +49,9 @@ struct violation {
   time_point at{};
   const call_record* culprit = nullptr;  // the call that probably caused it
   bool is_proof = false;                 // two holders that no stall can explain
+  const call_record* witness = nullptr;  // another call that the proof needs
+  bool is_transient = false;             // the lock may work again, so the case goes on
+  bool may_be_slowness = false;          // a busy machine can cause the same symptom
 };
 
 struct judgement {
@@ -55,6 +59,7 @@ struct judgement {
   // Bad outcomes that no correct lock with these features could have avoided.
   std::vector<std::string> limits{};
   std::string doubt{};  // a call failed without a fault, so the history proves less than it should
+  std::string note{};   // behavior that breaks no rule, but that an application must expect
 
   std::size_t count(rule r) const;
   // Later steps would only show consequences. After a mere untrue result, they can show more bugs.
@@ -65,6 +70,9 @@ judgement check_history(const lock_contract& lock, const history& h);
 
 // Only the rules about holds and results. It is fast enough for many thousands of calls.
 judgement check_safety(const lock_contract& lock, const history& h);
+
+// The cause of a violation that a call on another key has brought about.
+inline constexpr std::string_view crossed_keys = "a call on one key affects another key";
 
 // Equal for violations that probably have the same cause.
 std::string cause_of(const history& h, const violation& v);

@@ -15,6 +15,8 @@ constexpr const char* until_retry =
 constexpr const char* for_ever = "the lock has no lease or session, so a failed call can block it";
 constexpr const char* dead_waiter =
     "a dead waiter keeps its place in a fair queue until it expires";
+constexpr const char* failed_waiter =
+    "a waiter that cannot reach the server keeps its place in a fair queue until it expires";
 constexpr const char* between_steps =
     "a client that stalls between the steps of an operation blocks the lock until it resumes or "
     "dies";
@@ -106,28 +108,34 @@ class claim_finder {
   void fail(owner& mine, const call_record& c, const fault_record* fault) {
     if (fault == nullptr && (c.was_kept_out() || c.got == reply::none)) return;
     if (is_within_outage(history_, c)) return;
-    const bool is_only_cancelled = fault != nullptr && fault->what == disruption::cancel;
-    if (lock_.is_fair && !lock_.is_session_bound && !is_only_cancelled && is_behind_holder(c)) {
-      claims_.push_back({&c, c.began, never, false, false, dead_waiter});
+    const bool can_withdraw = fault != nullptr && c.got != reply::none && !loses_traffic(c);
+    const bool never_had_room = is_queued_until(c, last_effect(c));
+    // A refusal says that the call took nothing, so it excuses a place in the queue at most.
+    const bool may_stay_queued = c.was_kept_out() ? never_had_room : is_queued_until(c, c.began);
+    if (lock_.is_fair && !lock_.is_session_bound && !can_withdraw && may_stay_queued) {
+      const bool has_died = fault != nullptr && fault->what == disruption::exit;
+      claims_.push_back({&c, c.began, never, false, false, has_died ? dead_waiter : failed_waiter});
       return;
     }
     if (c.got == reply::none && last_effect(c) == never) return;
     // A client with a session may clean up in the background.
-    const bool took_nothing = c.was_kept_out() || (is_only_cancelled && is_behind_holder(c, true));
+    const bool took_nothing = c.was_kept_out() || (can_withdraw && never_had_room);
     if (took_nothing && !lock_.is_session_bound) return;
     mine.doubted.push_back(claims_.size());
     claims_.push_back(leftover(c));
   }
 
-  // Whether another client held the key when the call began, and with `throughout` until its end.
-  bool is_behind_holder(const call_record& c, bool throughout = false) {
+  bool is_queued_until(const call_record& c, time_point until) {
     if (!holds_) holds_ = holds_in(lock_, history_);
-    std::vector<const call_record*> holders;
-    for (const hold& held : *holds_) {
-      if (held.grant->key != c.key || !held.is_certain_at(c.began)) continue;
-      if (!throughout || held.is_certain_at(c.ended)) holders.push_back(held.grant);
-    }
-    return leaves_no_room(lock_, holders, c.is_shared);
+    return is_behind_holder(lock_, *holds_, c, until);
+  }
+
+  // Whether a fault can have kept a request of the call, such as its clean-up, from the server.
+  bool loses_traffic(const call_record& c) const {
+    return std::ranges::any_of(history_.faults, [&c](const fault_record& f) {
+      return f.hits(c.process) && f.began < c.ended && f.ended > c.began &&
+             f.what != disruption::cancel && (f.what != disruption::delay || f.drops_message);
+    });
   }
 
   // A release that fails although its client has been working since the last fault.
@@ -194,9 +202,10 @@ class claim_finder {
   // A claim ends when its client is silent for too long, or when another client gets the lock.
   void cut_short(std::size_t n) {
     claim mine = claims_[n];
-    if (mine.is_in_call || mine.limit == dead_waiter) return;
+    if (mine.is_in_call || mine.limit == dead_waiter || mine.limit == failed_waiter) return;
     const time_point displaced = displaced_at(mine);
-    if (displaced < mine.until) mine = {mine.origin, mine.from, displaced};
+    if (displaced < mine.until)
+      mine = {mine.origin, mine.from, displaced, false, false, mine.limit};
     for (const fault_record& f : history_.faults) {
       if (!f.hits(mine.origin->process) || !stops_all_traffic(f.what)) continue;
       if (f.ended < mine.from || (lock_.has_fixed_lease() && !lock_.is_session_bound)) continue;

@@ -139,6 +139,7 @@ violation explain_overlap(const evidence& e, const hold& earlier, const hold& la
   violation v{rule::exclusion, kind_of_overlap(earlier, later),
               "holds the lock, although another client still holds it", later.grant->client,
               later.since()};
+  v.witness = &earlier.promise();
   // A stall can outlast a lease, or keep a client from renewing its lease or session.
   duration at_risk_after = duration::max();
   if (e.lock.has_lease()) at_risk_after = earlier.grant->lease / (e.lock.has_watchdog ? 2 : 1);

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -45,6 +46,8 @@ struct call_record {
   bool sent_nothing = false;    // its process sent no byte through the proxy during the call
   std::uint64_t token = 0;
   time_point valid_until = never;
+  std::string error{};       // the library's exception, or the last output of a crashed process
+  bool has_crashed = false;  // the process ended by itself
 
   bool succeeded() const { return got == reply::success; }
   bool was_kept_out() const { return got == reply::busy || got == reply::timed_out; }
@@ -71,6 +74,7 @@ struct fault_record {
   disruption what = disruption::reset;
   time_point began{};
   time_point ended = never;
+  bool drops_message = false;  // the delayed message never arrives
 
   bool hits(std::uint32_t other) const { return process == other || process == every_process; }
 };
@@ -81,6 +85,8 @@ struct request_record {
   std::optional<std::uint32_t> key{};  // if the request names one
   std::string name{};
   time_point at{};
+  time_point answered = never;
+  std::string reply_kind{};  // the start of the reply, without values
 };
 
 // The library told its caller that one lock, or the session of the whole process, was lost.
@@ -105,6 +111,8 @@ struct history {
   std::vector<request_record> requests{};
   std::vector<loss_notice> notices{};
   std::vector<resource_count> counts{};
+  // Processes that suffered a fault in an earlier case. They may still have broken connections.
+  std::set<std::uint32_t> former_victims{};
   time_point now{};
 };
 

@@ -219,6 +219,16 @@ bool leaves_no_room(const lock_contract& lock, const std::vector<const call_reco
   return lock.permits != 0 && clients.size() >= lock.permits;
 }
 
+bool is_behind_holder(const lock_contract& lock, const std::vector<hold>& holds,
+                      const call_record& c, time_point until) {
+  std::vector<const call_record*> holders;
+  for (const hold& held : holds) {
+    if (held.grant->key != c.key || held.grant->client == c.client) continue;
+    if (held.is_certain_at(c.began) && held.is_certain_at(until)) holders.push_back(held.grant);
+  }
+  return leaves_no_room(lock, holders, c.is_shared);
+}
+
 bool can_end_hold(const lock_contract& lock, const fault_record& f) {
   if (f.what == disruption::exit) return true;
   // Servers restart the timeouts of their sessions after an election.

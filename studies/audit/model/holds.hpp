@@ -36,6 +36,10 @@ std::vector<hold> holds_in(const lock_contract& lock, const history& h);
 bool leaves_no_room(const lock_contract& lock, const std::vector<const call_record*>& holders,
                     bool for_shared);
 
+// Whether other clients left no room for the call from its start until `until`.
+bool is_behind_holder(const lock_contract& lock, const std::vector<hold>& holds,
+                      const call_record& c, time_point until);
+
 // Whether a correct lock can lose a hold or a session because of this fault alone.
 bool can_end_hold(const lock_contract& lock, const fault_record& f);
 

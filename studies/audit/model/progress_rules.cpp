@@ -85,6 +85,9 @@ const char* leftover_of(const evidence& e, const call_record* c) {
                           : "release reports that the lock was lost but leaves it taken";
   }
   if (c->what == operation::renew) return "after a renewal, the lock no longer expires";
+  if (!c->succeeded() && !has_session && is_behind_holder(e.lock, e.holds, *c, c->ended)) {
+    return "a waiter that has given up keeps other clients out of the free lock";
+  }
   if (c->was_kept_out()) return "acquire reports failure but leaves the lock taken";
   if (c->succeeded()) {
     if (fault_during(e.h, *c) != nullptr)
@@ -124,6 +127,9 @@ violation explain_wait(const evidence& e, const pursuit& p, time_point free_sinc
   });
   const fault_record* const fault = fault_before_end(e.h, last);
   const call_record* const touched = last_to_touch(e, p, free_since);
+  for (const call_record& c : e.h.calls) {
+    if (c.key == last.key && c.succeeded() && c.began < free_since) v.witness = &c;
+  }
   if (fault != nullptr && fault->ended < p.first->began &&
       (last.failed() || was_free || touched == nullptr)) {
     v.broken = rule::recovery;
@@ -159,6 +165,15 @@ violation explain_wait(const evidence& e, const pursuit& p, time_point free_sinc
   return v;
 }
 
+violation explain_refusal(const evidence& e, violation v) {
+  const call_record* const touched = last_to_touch(e, {v.witness, v.witness}, v.witness->began);
+  const bool was_disturbed = touched != nullptr && fault_during(e.h, *touched) != nullptr;
+  v.culprit = was_disturbed ? touched : nullptr;
+  v.finding =
+      was_disturbed ? leftover_of(e, touched) : "acquire is refused although the lock is free";
+  return v;
+}
+
 // A waiter whose own grant got lost waits for its own lease.
 bool may_block_itself(const evidence& e, const call_record& c) {
   const bool has_lost_traffic = std::ranges::any_of(e.h.faults, [&c](const fault_record& f) {
@@ -180,7 +195,8 @@ void note_blocking_limit(const evidence& e, const std::vector<claim>& claims, co
   if (std::ranges::any_of(e.holds, is_there)) return;
   for (const claim& c : claims) {
     if (c.origin->key != last.key || c.limit == nullptr || c.from > at || c.until < at) continue;
-    const bool is_lasting = c.until > e.h.now || at - p.first->began >= e.lock.tolerance;
+    const bool is_lasting =
+        !c.is_in_call || c.until > e.h.now || at - p.first->began >= e.lock.tolerance;
     if (is_lasting) found.limits.emplace_back(c.limit);
   }
 }
@@ -202,6 +218,26 @@ void check_waiters(const evidence& e, judgement& found) {
       found.violations.push_back(explain_wait(e, p, free.from, free.from + allowed));
       break;
     }
+  }
+  if (!found.violations.empty()) return;
+  if (const auto refused = find_wrong_refusal(e, claims); refused) {
+    found.violations.push_back(explain_refusal(e, *refused));
+  }
+}
+
+// Many libraries leave reconnecting to a layer that does not know the timeout.
+void note_overrun(const evidence& e, judgement& found) {
+  if (!e.lock.has_timeout) return;
+  for (const call_record& c : e.h.calls) {
+    const fault_record* const fault = fault_during(e.h, c);
+    if (c.what != operation::acquire || fault == nullptr || fault->what != disruption::outage)
+      continue;
+    const duration took = std::min(c.ended, e.h.now) - c.began;
+    if (took < c.wait + e.lock.tolerance) continue;
+    found.note = fmt::format(
+        "acquire overruns its timeout while the server is unreachable: it took {} instead of {}",
+        in_milliseconds(took), in_milliseconds(c.wait));
+    return;
   }
 }
 

@@ -91,27 +91,6 @@ void judge_refusal(const evidence& e, const call_record& c, const hold* held, ju
   }
 }
 
-void note_doubt(const evidence& e, const call_record& c, const hold* held, judgement& found) {
-  // Libraries throw if the caller is not the owner, and a very short timeout can pass at once.
-  const bool may_fail =
-      c.what == operation::acquire
-          ? c.wait < std::chrono::milliseconds{10} ||
-                (held != nullptr && held->given_up_at > c.began && !e.lock.is_reentrant)
-          : held == nullptr || held->certain_until < c.began;
-  const auto is_meanwhile = [&c](const fault_record& f) {
-    return f.began < c.ended && (f.hits(c.process) || f.ended > c.began);
-  };
-  if (may_fail || !found.doubt.empty() || std::ranges::any_of(e.h.faults, is_meanwhile)) return;
-  // A library whose refusals work may still throw when its transaction conflicts with another.
-  const auto is_own_refusal = [&c](const call_record& other) {
-    return other.client == c.client && other.was_kept_out();
-  };
-  if (c.what == operation::acquire && !e.lock.follows_conventions &&
-      std::ranges::any_of(e.h.calls, is_own_refusal))
-    return;
-  found.doubt = std::string(name_of(c.what)) + " fails without any fault";
-}
-
 // A client that stalls in a transaction on the key can keep the holder's renewals waiting.
 bool may_be_blocked(const evidence& e, const hold& held, time_point at) {
   return std::ranges::any_of(e.h.calls, [&](const call_record& c) {
@@ -154,7 +133,7 @@ void check_results(const evidence& e, judgement& found) {
   const holds_by_owner all = by_owner(e);
   for (const call_record& c : e.h.calls) {
     const hold* const held = hold_before(all, c);
-    if (c.failed()) note_doubt(e, c, held, found);
+    if (c.failed()) judge_error(e, c, held, found);
     if (c.what == operation::acquire) continue;
     if (c.succeeded()) judge_success(e, c, held, found);
     if (c.got == reply::not_owner) judge_refusal(e, c, held, found);

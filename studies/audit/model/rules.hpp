@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "studies/audit/model/checker.hpp"
+#include "studies/audit/model/claims.hpp"
 #include "studies/audit/model/holds.hpp"
 
 namespace lockmark::audit {
@@ -23,9 +24,23 @@ void check_results(const evidence& e, judgement& found);
 void check_notices(const evidence& e, judgement& found);
 void check_conventions(const evidence& e, judgement& found);
 
+// error_rules.cpp. `held` is the caller's latest hold of the key, if any.
+void judge_error(const evidence& e, const call_record& c, const hold* held, judgement& found);
+void check_crashes(const evidence& e, judgement& found);
+// The type or the start of an exception's text, without the values in it.
+std::string kind_of_error(std::string_view text);
+
+// refusal_rules.cpp: the first refusal that no correct lock would have given, without a finding.
+// Its witness is the refused call.
+std::optional<violation> find_wrong_refusal(const evidence& e, const std::vector<claim>& claims);
+
+// key_rules.cpp
+void blame_other_key(const evidence& e, judgement& found);
+
 // progress_rules.cpp
 void check_waiters(const evidence& e, judgement& found);
 void check_timeouts(const evidence& e, judgement& found);
+void note_overrun(const evidence& e, judgement& found);
 void check_order(const evidence& e, judgement& found);
 
 // resource_rules.cpp

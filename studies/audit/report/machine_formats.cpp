@@ -43,7 +43,8 @@ nlohmann::ordered_json case_json(const case_result& c) {
           {"trace", std::move(events)},
           {"rules", c.shown.rules},
           {"cause", report::text_or_null(c.shown.cause)},
-          {"replay", report::text_or_null(c.replay_id)}};
+          {"replay", report::text_or_null(c.replay_id)},
+          {"note", report::text_or_null(c.shown.note)}};
 }
 
 nlohmann::ordered_json finding_json(const finding_group& g) {
@@ -100,6 +101,7 @@ case_result case_in(const nlohmann::ordered_json& saved, const std::string& file
   c.shown.finding = saved.at("finding");
   c.shown.rules = saved.value("rules", std::vector<std::string>{});
   c.shown.cause = optional_text_in(saved, "cause");
+  c.shown.note = optional_text_in(saved, "note");
   c.replay_id = optional_text_in(saved, "replay");
   c.is_accepted = saved.at("accepted");
   c.attempts = count_in(saved.at("attempts"));
@@ -120,7 +122,7 @@ case_result case_in(const nlohmann::ordered_json& saved, const std::string& file
 }  // namespace
 
 std::string audit_json(const audit_result& r, const verdicts::verdict& v) {
-  nlohmann::ordered_json all{{"schema", "1.3"},
+  nlohmann::ordered_json all{{"schema", "1.4"},
                              {"lock", r.lock},
                              {"client", r.client},
                              {"features", r.features},

@@ -29,6 +29,7 @@ struct session_profile {
   duration lease{};
   duration session_timeout{};
   bool is_shared = false;  // between cases
+  bool is_victim = false;
 
   bool operator==(const session_profile&) const = default;
 };

@@ -64,6 +64,11 @@ task<outcome<grant>> make_recorded_call(contending_client me, operation what, st
   if (c.got == reply::unavailable)
     c.got = what == operation::acquire ? reply::busy : reply::conflict;
   if (ending.done()) c.token = ending.value().token;
+  if (const auto* adapter = dynamic_cast<external_session*>(&me.through); adapter != nullptr) {
+    // After a timeout, the last reply belongs to an earlier call.
+    const bool has_replied = c.failed() && c.ended < external_reply_limit(asked);
+    if (has_replied) c.error = adapter->last_reply(me.number).error;
+  }
   me.calls.push_back(c);
   co_return ending;
 }

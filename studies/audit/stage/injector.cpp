@@ -123,6 +123,9 @@ void injector::deliver() {
 }
 
 void injector::reset() {
+  for (fault_record& f : stage_.notes()->events.faults) {
+    if (f.began == matched_->at) f.drops_message = true;
+  }
   stage_.notes()->end_faults(victim_.who.state().process);
   stage_.notes()->add_fault(victim_.who.state().process, disruption::reset);
   victim_.who.network().reset_stopped_connection();

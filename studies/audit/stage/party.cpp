@@ -31,6 +31,7 @@ void complete_record(call& c, const outcome<grant>& ending, time_point at) {
   r.is_confirmed = c.details.confirmed;
   r.reached_library = c.details.called_library;
   r.token = c.granted().token;
+  r.error = c.details.error;
   r.valid_until = c.granted().valid_until;
 }
 
@@ -58,6 +59,10 @@ task<void> perform_call(started_call started, std::shared_ptr<recorder> notes) {
   } catch (const std::runtime_error& e) {
     c.crash = e.what();
     if (is_watched && !in.is_spoiled && !in.is_disturbed) started.run.abort(c.crash);
+    if (is_watched && !in.is_spoiled) {
+      notes->events.calls.at(started.index).has_crashed = true;
+      notes->events.calls.at(started.index).error = c.crash;
+    }
     in.is_spoiled = true;
   }
   int& holds = who.holds[c.record.key];

@@ -13,6 +13,11 @@
 
 namespace lockmark::audit {
 
+// The first word tells a refusal from a grant, unless it is a value such as the owner's id.
+inline std::string first_word_of(const wire_message& reply) {
+  return reply.text.substr(0, reply.text.find_first_of(" \"/0123456789"));
+}
+
 class recorder {
  public:
   // See trace for `noise` and `secrets`.
@@ -36,12 +41,28 @@ class recorder {
     }
   }
 
+  // Records a request, or the reply to one.
+  void add_message(std::uint32_t process, std::uint64_t connection,
+                   std::optional<std::uint32_t> key, const wire_message& m) {
+    if (m.role == wire_role::request) {
+      unanswered_[{process, connection, m.exchange}] = events.requests.size();
+      events.requests.push_back({process, key, m.name, stamp()});
+    } else if (m.role == wire_role::reply) {
+      const auto asked = unanswered_.extract({process, connection, m.exchange});
+      if (asked.empty() || asked.mapped() >= events.requests.size()) return;
+      events.requests[asked.mapped()].answered = stamp();
+      events.requests[asked.mapped()].reply_kind = m.text.size() == 1 ? m.text : first_word_of(m);
+    }
+  }
+
   history events;
   trace log;
   wait_queue has_news;  // woken when a call returns
 
  private:
   loop& loop_;
+  // Places in events.requests, by process, connection and exchange.
+  std::map<std::tuple<std::uint32_t, std::uint64_t, std::uint64_t>, std::size_t> unanswered_;
 };
 
 }  // namespace lockmark::audit

@@ -29,9 +29,11 @@ struct attempt {
   std::vector<std::string> rules{};
   // Equal for failures that probably have the same cause. Empty in older results.
   std::string cause{};
-  // These two only help to decide the verdict of a case, and are not saved.
-  bool is_proof = false;       // two holders that no stall can explain
-  bool is_fault_free = false;  // the failure needed no fault
+  std::string note{};  // see judgement
+  // The rest only helps to decide the verdict of a case, and is not saved.
+  bool is_proof = false;         // two holders that no stall can explain
+  bool is_fault_free = false;    // the failure needed no fault
+  bool may_be_slowness = false;  // see violation
 };
 
 struct case_result {

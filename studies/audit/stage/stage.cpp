@@ -57,7 +57,7 @@ void add_calls_before(const history& h, time_point at, trace& log) {
     const std::string token = c->token == 0 ? "" : fmt::format(", token {}", c->token);
     log.add_proof({static_cast<char>('A' + c->client % 26)}, event_kind::call,
                   fmt::format("{} of key {} returned: {}{}", name_of(c->what), c->key,
-                              c->succeeded() ? "success" : "failure", token),
+                              c->succeeded() ? "success" : "failure " + c->error, token),
                   c->ended);
   }
 }
@@ -143,18 +143,21 @@ std::string stage::name_of_client(std::uint32_t number) const {
 void stage::add_verdict(attempt& result) {
   const judgement found = judge();
   const history& h = notes_->events;
+  result.note = found.note;
   if (found.violations.empty()) {
     if (result.is == verdict::fail) {
       result.rules = {std::string(name_of(rule::convention))};
     } else if (result.is == verdict::pass && !found.doubt.empty()) {
       result = {verdict::inconclusive, found.doubt};
     } else if (result.is == verdict::pass && !found.limits.empty()) {
-      result = {verdict::limit, found.limits.front()};
+      result.is = verdict::limit;
+      result.finding = found.limits.front();
     }
     return;
   }
   const violation& worst = found.violations.front();
-  result = {verdict::fail, worst.finding};
+  result = {verdict::fail, notes_->log.cleaned(worst.finding)};
+  result.may_be_slowness = worst.may_be_slowness;
   result.cause = cause_of(h, worst);
   if (worst.broken <= rule::exclusion && !about().false_grant.empty()) {
     result.finding = result.cause = about().false_grant;
@@ -166,8 +169,11 @@ void stage::add_verdict(attempt& result) {
     if (std::ranges::count(result.rules, id) == 0) result.rules.push_back(id);
   }
   if (seats_.empty()) add_calls_before(h, worst.at, notes_->log);
-  if (const call_record* const c = worst.culprit; c != nullptr) {
+  for (const call_record* c : {worst.culprit, worst.witness}) {
+    if (c == nullptr || seats_.empty()) continue;
     notes_->log.mark_proof(name_of_client(c->client), c->began, c->ended);
+    // The requests of a process appear under the name of its first client.
+    notes_->log.mark_proof(firsts_.at(c->process)->name, c->began, c->ended);
   }
   notes_->log.add_proof(name_of_client(worst.client), event_kind::intervention, worst.detail,
                         worst.at);
@@ -273,7 +279,8 @@ task<party> stage::join(role as) {
   const session_profile profile{.kind = &kind_for(as.uses),
                                 .lease = as.lease,
                                 .session_timeout = session_timeout_for(lock, as.lease),
-                                .is_shared = lock.is_external && !needs_own_process};
+                                .is_shared = lock.is_external && !needs_own_process,
+                                .is_victim = as.is_victim};
   const std::string name(1, static_cast<char>('A' + joined_++ % 26));
   for (int tries = 1;; ++tries) {
     std::vector<const actor*> others;
@@ -292,7 +299,9 @@ task<party> stage::join(role as) {
     seats_.push_back(state);
     const party joined(*this, state);
     if (as.is_victim) {
-      joined.process().is_disturbed = true;
+      if (std::exchange(joined.process().is_disturbed, true)) {
+        notes_->events.former_victims.insert(state->process);
+      }
       const bool works = co_await warm_up(joined);
       joined.process().is_spoiled = !works;
       const std::string& last_case = joined.process().last_case;
@@ -318,9 +327,7 @@ void stage::observe(const std::shared_ptr<seat>& first) {
     if (m.role == wire_role::background) return;
     const std::optional<std::uint32_t> named = key_named_in(m);
     if (m.role != wire_role::reply && !named && (is_shared || is_for_other_key(m))) return;
-    if (m.role == wire_role::request) {
-      notes_->events.requests.push_back({who->process, named, m.name, notes_->stamp()});
-    }
+    notes_->add_message(who->process, connection, named, m);
     notes_->log.add(who->name, connection, m);
   };
   in.loss_observers[who->place.client] = [this, who](std::optional<std::uint32_t> client,

@@ -45,9 +45,9 @@ class trace {
   // With the rounds of polling loops merged.
   std::vector<trace_event> events() const;
 
- private:
   std::string cleaned(std::string text) const;
 
+ private:
   loop& loop_;
   std::vector<std::string> noise_;
   std::vector<std::string> secrets_;
