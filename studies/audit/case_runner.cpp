@@ -23,6 +23,13 @@ stage::script script_for(sequence generated) {
   };
 }
 
+std::uint32_t least_plays(const case_entry& e, const attempt& last) {
+  if (e.attempts.has_failed() || last.is == verdict::fail) return 1;
+  if (e.which.id.starts_with(sequence_prefix)) return least_replays;
+  // A recorded request may be missed by chance.
+  return last.unmet_premise == premise::fault && !e.generated ? 2 : 1;
+}
+
 // `failures` keeps the attempts that break `broken`, by the sequence's id.
 task<bool> breaks_rule(bench& on, sequence tried, std::string broken, time_point end,
                        std::map<std::string, attempt>& failures) {
@@ -142,19 +149,26 @@ task<void> case_runner::run_attempt(case_entry& e) {
   if (std::ranges::count(done.rules, name_of(rule::watchdog)) > 0) bench_.limit_reuse();
   // A long search would otherwise keep thousands of traces that nobody reads.
   if (more_ && e.generated && done.is == verdict::pass) done.events.clear();
-  const bool is_known = !done.cause.empty() && confirmed_causes_.contains(done.cause);
-  e.attempts.add(std::move(done), monitor_.has_stalled_since(playing_since), is_known);
-  if (e.attempts.is_confirmed()) confirmed_causes_.insert(e.attempts.failure().cause);
+  const bool deserves_another = ++e.plays < least_plays(e, done);
+  count_attempt(e, std::move(done), monitor_.has_stalled_since(playing_since));
   --e.outstanding;
-  const bool may_pass_by_chance = ++e.plays < least_replays && !e.attempts.has_failed() &&
-                                  e.which.id.starts_with(sequence_prefix);
-  const std::uint32_t needed = std::max(e.attempts.attempts_needed(), may_pass_by_chance ? 1U : 0U);
+  const std::uint32_t needed = std::max(e.attempts.attempts_needed(), deserves_another ? 1U : 0U);
   for (; e.outstanding < needed; ++e.outstanding) queue_.push_front(&e);
   e.is_done = e.outstanding == 0;
   if (!on_progress) co_return;
   const auto is_over = [](const case_entry& other) { return other.can_run() && other.is_done; };
   on_progress(static_cast<std::size_t>(std::ranges::count_if(entries_, is_over)),
               static_cast<std::size_t>(std::ranges::count_if(entries_, &case_entry::can_run)));
+}
+
+void case_runner::count_attempt(case_entry& e, attempt done, bool during_stall) {
+  if (!during_stall || done.is_proof) symptoms_.add(e.which.id, done, bench_.l().now());
+  e.attempts.add(std::move(done), during_stall);
+  if (!e.attempts.has_failed()) return;
+  if (e.attempts.is_confirmed()) symptoms_.confirm(e.attempts.failure().cause);
+  for (case_entry& other : entries_) {
+    if (symptoms_.is_confirmed(other.attempts.failure().cause)) other.attempts.confirm_by_others();
+  }
 }
 
 // The smallest sequence must fail once more, or its first failure may have been an accident.

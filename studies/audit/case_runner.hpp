@@ -10,6 +10,7 @@
 #include "studies/audit/catalogue.hpp"
 #include "studies/audit/stage/sequence.hpp"
 #include "studies/audit/stage/stall_monitor.hpp"
+#include "studies/audit/symptom_pool.hpp"
 #include "studies/audit/tally.hpp"
 
 namespace lockmark::audit {
@@ -50,6 +51,7 @@ class case_runner {
   task<void> run_once(std::uint32_t lanes, std::function<bool(const audit_case&)> is_due);
   task<void> run_lane();
   task<void> run_attempt(case_entry& e);
+  void count_attempt(case_entry& e, attempt done, bool during_stall);
   task<void> shrink_failure(case_entry& e, time_point end);
 
   bench& bench_;
@@ -57,7 +59,7 @@ class case_runner {
   std::deque<case_entry> entries_;
   std::deque<case_entry*> queue_;
   std::function<std::optional<case_entry>()> more_;
-  std::set<std::string> confirmed_causes_;
+  symptom_pool symptoms_;
   wait_queue has_work_;
   std::uint32_t running_ = 0;
 };

@@ -11,6 +11,7 @@ namespace {
 
 // A pass needs a verdict for at least nine cases in ten.
 constexpr std::ptrdiff_t cases_per_inconclusive = 10;
+constexpr std::ptrdiff_t cases_per_missed_fault = 4;
 
 case_result result_of_entry(const case_entry& e) {
   case_result one{.id = e.which.id, .title = e.which.title, .took = e.took};
@@ -52,6 +53,23 @@ void add_case_notes(audit_result& result) {
                                      others > 0 ? fmt::format(" and {} more", others) : ""));
 }
 
+// A generated fault is aimed at random, but the others are aimed at recorded requests.
+std::string doubt_about_faults(const std::vector<case_result>& all) {
+  const auto was_played = [](const case_result& c) {
+    return c.replay_id.empty() && c.attempts > 0;
+  };
+  const auto was_missed = [](const case_result& c) {
+    return c.replay_id.empty() && c.shown.unmet_premise == premise::fault;
+  };
+  const auto played = std::ranges::count_if(all, was_played);
+  const auto missed = std::ranges::count_if(all, was_missed);
+  if (missed * cases_per_missed_fault <= played) return {};
+  return fmt::format(
+      "the fault did not strike in {} of {} cases, because the client's requests differ from call "
+      "to call",
+      missed, played);
+}
+
 std::string doubt_about(const std::deque<case_entry>& entries,
                         const std::vector<case_result>& all) {
   for (const case_entry& e : entries) {
@@ -69,6 +87,7 @@ std::string doubt_about(const std::deque<case_entry>& entries,
       return fmt::format("{} could not run, because {}", e.which.id, e.which.doubt);
     }
   }
+  if (std::string doubt = doubt_about_faults(all); !doubt.empty()) return doubt;
   const auto is = [](const case_result& c) { return c.shown.is; };
   const auto applicable = std::ssize(all) - std::ranges::count(all, verdict::skip, is);
   if (applicable == 0) return "none of the selected cases applies to this lock";

@@ -16,11 +16,11 @@ constexpr std::uint32_t misses_after_proof = 9;
 
 }  // namespace
 
-void tally::add(attempt done, bool during_stall, bool is_known) {
+void tally::add(attempt done, bool during_stall) {
   const bool is_good = done.is != verdict::fail && done.is != verdict::inconclusive;
   if (is_good) {
     ++others_;
-    other_ = std::move(done);
+    if (others_ == 1 || done.unmet_premise.empty()) other_ = std::move(done);
   } else if (during_stall && !done.is_proof) {
     ++stalls_;
     has_stalled_failure_ = has_stalled_failure_ || done.is == verdict::fail;
@@ -29,7 +29,6 @@ void tally::add(attempt done, bool during_stall, bool is_known) {
         "the machine or the server stalled; retry with a lower --parallel or a longer --lease",
         std::move(done.events)};
   } else if (done.is == verdict::fail) {
-    is_known_ = is_known_ || is_known;
     // Rules that only some attempts break would make an accept file unreliable.
     const auto is_incidental = [&](const std::string& rule) {
       return failures_ > 0 && rule != done.rules.front() &&

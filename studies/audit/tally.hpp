@@ -12,8 +12,9 @@ namespace lockmark::audit {
 
 class tally {
  public:
-  // `is_known`: another case has already confirmed a failure with the same cause.
-  void add(attempt done, bool during_stall, bool is_known = false);
+  void add(attempt done, bool during_stall);
+  // Other cases have confirmed a failure with the same cause, so one failure is enough.
+  void confirm_by_others() { is_known_ = true; }
   // How many more attempts are needed at least, or 0 if the verdict is final.
   std::uint32_t attempts_needed() const;
   bool is_confirmed() const;

@@ -18,7 +18,8 @@ case_result verdict_of(std::string_view attempts) {
                                                     : verdict::inconclusive;
     attempt done{is, is == verdict::pass ? "" : "why"};
     done.is_proof = upper == 'T';
-    all.add(done, c != upper, upper == 'K');
+    all.add(done, c != upper);
+    if (c == 'K') all.confirm_by_others();
   }
   EXPECT_EQ(all.attempts_needed(), 0U) << attempts;
   case_result result;

@@ -44,7 +44,8 @@ nlohmann::ordered_json case_json(const case_result& c) {
           {"rules", c.shown.rules},
           {"cause", report::text_or_null(c.shown.cause)},
           {"replay", report::text_or_null(c.replay_id)},
-          {"note", report::text_or_null(c.shown.note)}};
+          {"note", report::text_or_null(c.shown.note)},
+          {"unmet_premise", report::text_or_null(c.shown.unmet_premise)}};
 }
 
 nlohmann::ordered_json finding_json(const finding_group& g) {
@@ -102,6 +103,7 @@ case_result case_in(const nlohmann::ordered_json& saved, const std::string& file
   c.shown.rules = saved.value("rules", std::vector<std::string>{});
   c.shown.cause = optional_text_in(saved, "cause");
   c.shown.note = optional_text_in(saved, "note");
+  c.shown.unmet_premise = optional_text_in(saved, "unmet_premise");
   c.replay_id = optional_text_in(saved, "replay");
   c.is_accepted = saved.at("accepted");
   c.attempts = count_in(saved.at("attempts"));

@@ -42,7 +42,10 @@ verdicts::ledger ledger_of(const case_result& c) {
     found.refute(kind::conformance, c.shown.finding);
   } else if (c.shown.is == verdict::pass) {
     found.prove(kind::conformance, c.attempts);
-  } else if (c.shown.is != verdict::skip) {
+  } else if (c.shown.is == verdict::skip) {
+    const bool is_gap = !c.shown.unmet_premise.empty() && c.replay_id.empty();
+    if (is_gap) found.refute(kind::advisory, "SKIP: " + c.shown.finding, "unmet_premise");
+  } else {
     const std::string type(c.is_accepted ? "accepted" : name_of(c.shown.is));
     found.prove(kind::conformance, 1);
     found.refute(kind::advisory, type + ": " + c.shown.finding, type);
@@ -75,6 +78,10 @@ std::string summary_of(const audit_result& r) {
   }
   const auto accepted = std::ranges::count_if(r.cases, &case_result::is_accepted);
   if (accepted > 0) parts.front() += fmt::format(" ({} accepted)", accepted);
+  const auto unmet = std::ranges::count_if(r.cases, [](const case_result& c) {
+    return c.shown.is == verdict::skip && !c.shown.unmet_premise.empty();
+  });
+  if (unmet > 0) parts.back() += fmt::format(" ({} with an unmet premise)", unmet);
   if (const std::size_t findings = grouped(r, verdict::fail).size(); findings > 0) {
     parts.front().insert(0, fmt::format("{} finding{}: ", findings, findings == 1 ? "" : "s"));
   }

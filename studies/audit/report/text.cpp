@@ -86,14 +86,24 @@ class text_writer {
       add_verdict(g.is, fmt::format("{} {}: {}", g.cases.size(),
                                     g.cases.size() == 1 ? "case" : "cases", joined(areas)));
     }
-    const std::vector<finding_group> skipped = grouped(result_, verdict::skip);
-    const auto reason = [](const finding_group& g) {
-      return fmt::format("{} ({})", g.finding, g.cases.size());
-    };
-    if (!skipped.empty()) add_verdict(verdict::skip, joined(skipped, reason, "; "));
+    add_skipped(false);
+    add_skipped(true);
     for (const verdict v : {verdict::limit, verdict::inconclusive, verdict::fail}) {
       for (const finding_group& g : grouped(result_, v)) add_finding(g);
     }
+  }
+
+  void add_skipped(bool for_premise) {
+    std::vector<finding_group> skipped = grouped(result_, verdict::skip);
+    std::erase_if(skipped, [for_premise](const finding_group& g) {
+      return g.cases.front()->shown.unmet_premise.empty() == for_premise;
+    });
+    const auto reason = [](const finding_group& g) {
+      return fmt::format("{} ({})", g.finding, g.cases.size());
+    };
+    if (skipped.empty()) return;
+    add_verdict(verdict::skip,
+                (for_premise ? "Unmet premise: " : "") + joined(skipped, reason, "; "));
   }
 
   void add_finding(const finding_group& g) {

@@ -12,6 +12,10 @@ using namespace std::chrono_literals;
 // Each way. An operation of six round trips still takes less than half a lease.
 constexpr int latencies_per_lease = 25;
 
+constexpr const char* no_such_error = "the server never answers this request with this error";
+constexpr const char* no_reply_to_stop = "the request has no reply";
+constexpr const char* nothing_to_cancel = "the call does not wait for this request";
+
 }  // namespace
 
 duration time_to_outlast(const lock_contract& lock) {
@@ -31,6 +35,10 @@ std::string reason_against(const subject& s, fault_kind what) {
   if (what == fault_kind::error_reply && s.is_opaque) return unknown_protocol;
   if (what == fault_kind::cancel && !s.client.can_cancel) return "the client cannot cancel a call";
   return {};
+}
+
+bool injector::is_impossible() const {
+  return missed_ == no_such_error || missed_ == no_reply_to_stop || missed_ == nothing_to_cancel;
 }
 
 bool injector::stops_at_reply() const {
@@ -88,7 +96,7 @@ task<void> injector::after_first_step(bool is_own_step) {
   };
   co_await clients_.work_until(stage_.in(within), is_over);
   if (!state.matched) {
-    missed_ = "the client does not always send this request";
+    missed_ = "the client did not send the request that the fault was aimed at";
     network.resume();
     co_return;
   }
@@ -171,13 +179,14 @@ task<void> injector::strike_message() {
     stage_.notes()->end_faults(who.state().process);
     stage_.notes()->add_fault(who.state().process, disruption::error);
     if (!who.network().fail_stopped_request()) {
-      missed_ = "the proxy cannot answer this request with an error";
+      missed_ = no_such_error;
       deliver();
     }
   } else if (what == fault_kind::cancel) {
     const bool holds_request = !stops_at_reply();
     stage_.note(who, holds_request ? "this request is held back" : "this reply is held back");
     if (who.is_busy()) who.cancel();
+    if (!who.is_busy()) missed_ = nothing_to_cancel;
     co_await who.finish(who.state().last_call, a_moment);
     const bool is_dropped = holds_request && who.network().state().client_gave_up;
     stage_.note(who, is_dropped ? "the client abandons the connection before the request arrives"
@@ -235,7 +244,7 @@ task<void> injector::strike() {
 task<void> injector::end() {
   if (missed_ != nullptr || victim_.is_gone()) co_return;
   if (struck_at_ == never) {
-    missed_ = "the request has no reply";
+    missed_ = no_reply_to_stop;
     victim_.who.network().resume();
     co_return;
   }

@@ -25,6 +25,8 @@ class injector {
   const fault& planned() const { return fault_; }
   // Why the fault did not strike; null if it did, or if it still can.
   const char* missed() const { return missed_; }
+  // It was missed because no such fault exists at that request.
+  bool is_impossible() const;
 
   // `is_own_step`: the victim performs the first step, and not another client.
   task<void> before_first_step(bool is_own_step);

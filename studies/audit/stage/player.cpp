@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <deque>
 
+#include "harness/base/lists.hpp"
 #include "studies/audit/model/rules.hpp"
 #include "studies/audit/stage/injector.hpp"
+#include "studies/audit/stage/premises.hpp"
 
 namespace lockmark::audit {
 namespace {
@@ -27,8 +29,7 @@ class player {
   player(stage& s, sequence planned) : stage_(s), plan_(std::move(planned)), clients_(s) {}
 
   task<void> play() {
-    const bool needs_protocol =
-        std::ranges::count(plan_.faults, fault_kind::error_reply, &fault::what) > 0;
+    const bool needs_protocol = count_faults(fault_kind::error_reply) > 0;
     if (needs_protocol && about().is_opaque) stage::skip(unknown_protocol);
     lock_contract lock = contract_of(stage_.about(), plan_.timing);
     lock.must_replace_session = plan_.must_replace_session;
@@ -50,6 +51,7 @@ class player {
       if (blocked != found.violations.end()) co_await diagnose(*blocked);
       co_return;
     }
+    check_premises();
     if (!unexplained_.empty()) stage::give_up(unexplained_);
   }
 
@@ -160,7 +162,27 @@ class player {
   }
 
   void skip_if_missed(const injector& f) const {
-    if (f.missed() != nullptr && plan_.needs_its_faults) stage::skip(f.missed());
+    if (!plan_.needs_its_faults || f.missed() == nullptr) return;
+    if (f.is_impossible()) stage::skip(f.missed());
+    stage::miss_premise(verdict::skip, premise::fault, f.missed());
+  }
+
+  void check_premises() const {
+    for (const injector& f : faults_) {
+      if (f.missed() != nullptr) stage::miss_premise(verdict::skip, premise::fault, f.missed());
+    }
+    // A limit explains why the lock was unavailable.
+    if (!stage_.judge().limits.empty() && plan_.faults.size() > count_faults(fault_kind::latency))
+      return;
+    const auto numbers = distinct(cast_, [](const client* c) { return c->who.state().number; });
+    const auto unmet = find_unmet_premise(plan_, lock(), stage_.history_so_far(), numbers);
+    if (!unmet) return;
+    stage::miss_premise(plan_.needs_its_faults ? verdict::inconclusive : verdict::skip, unmet->name,
+                        unmet->reason);
+  }
+
+  std::size_t count_faults(fault_kind what) const {
+    return static_cast<std::size_t>(std::ranges::count(plan_.faults, what, &fault::what));
   }
 
   // The call runs in the background, and is not repeated if it fails.

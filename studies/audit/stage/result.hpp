@@ -21,6 +21,14 @@ constexpr std::string_view name_of(verdict v) {
   return names.at(static_cast<std::size_t>(v));
 }
 
+// What must happen in a case before it can pass. These are the names in audit.json.
+namespace premise {
+inline constexpr std::string_view hold = "hold";      // the lock was granted
+inline constexpr std::string_view wait = "wait";      // a client waited for it
+inline constexpr std::string_view fault = "fault";    // every fault struck
+inline constexpr std::string_view expiry = "expiry";  // a lease or session ended
+}  // namespace premise
+
 struct attempt {
   verdict is = verdict::pass;
   std::string finding{};  // or the reason to skip; empty for a pass
@@ -29,7 +37,8 @@ struct attempt {
   std::vector<std::string> rules{};
   // Equal for failures that probably have the same cause. Empty in older results.
   std::string cause{};
-  std::string note{};  // see judgement
+  std::string note{};           // see judgement
+  std::string unmet_premise{};  // the finding then says why
   // The rest only helps to decide the verdict of a case, and is not saved.
   bool is_proof = false;         // two holders that no stall can explain
   bool is_fault_free = false;    // the failure needed no fault

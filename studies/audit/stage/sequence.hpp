@@ -102,7 +102,7 @@ struct sequence {
   std::vector<fault> faults{};
   bool fills_semaphore = true;        // other clients take all permits but one
   bool must_replace_session = false;  // see lock_contract
-  bool needs_its_faults = true;       // the case is skipped if a fault cannot strike
+  bool needs_its_faults = true;       // false: the steps go on after a fault that did not strike
 
   bool operator==(const sequence&) const = default;
 };

@@ -20,7 +20,8 @@ constexpr std::uint32_t warm_up_key = 1000;
 
 class early_verdict : public std::exception {
  public:
-  early_verdict(verdict is, std::string_view finding) : result{is, std::string(finding)} {}
+  early_verdict(verdict is, std::string_view finding, std::string_view unmet = {})
+      : result{.is = is, .finding = std::string(finding), .unmet_premise = std::string(unmet)} {}
   const char* what() const noexcept override { return result.finding.c_str(); }
 
   attempt result;
@@ -426,6 +427,10 @@ void stage::give_up(std::string_view reason) {
 
 void stage::skip(std::string_view reason) {
   throw early_verdict(verdict::skip, reason);
+}
+
+void stage::miss_premise(verdict is, std::string_view name, std::string_view reason) {
+  throw early_verdict(is, reason, name);
 }
 
 void stage::expect(bool condition, std::string_view finding) {

@@ -90,6 +90,8 @@ class stage {
   // These two end the attempt, as INCONCLUSIVE and SKIP, unless the history shows a violation.
   [[noreturn]] static void give_up(std::string_view reason);
   [[noreturn]] static void skip(std::string_view reason);
+  // The same for a premise that did not happen.
+  [[noreturn]] static void miss_premise(verdict is, std::string_view name, std::string_view reason);
   // Fails the attempt. Only for what a history cannot show, such as a driver's error messages.
   static void expect(bool condition, std::string_view finding);
 
