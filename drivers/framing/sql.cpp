@@ -1,20 +1,14 @@
 #include "drivers/framing/sql.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
+#include <vector>
 
+#include "drivers/framing/sql_tokens.hpp"
 #include "drivers/framing/text.hpp"
 
 namespace lockmark::framing {
 namespace {
-
-enum class sql_kind : std::uint8_t { blank, literal, word, symbol };
-
-struct sql_token {
-  sql_kind kind;
-  std::size_t size;
-};
 
 bool is_sql_digit(char c) {
   return c >= '0' && c <= '9';
@@ -38,7 +32,12 @@ std::size_t sql_string_size(std::string_view sql, bool backslash_escapes) {
   return sql.size();
 }
 
-sql_token next_sql_token(std::string_view sql, sql_dialect dialect) {
+struct sql_extent {
+  sql_kind kind;
+  std::size_t size;
+};
+
+sql_extent next_sql_token(std::string_view sql, sql_dialect dialect) {
   const bool is_mysql = dialect == sql_dialect::mysql;
   const char c = sql[0];
   if (static_cast<unsigned char>(c) <= ' ') return {sql_kind::blank, 1};
@@ -47,10 +46,11 @@ sql_token next_sql_token(std::string_view sql, sql_dialect dialect) {
     return {sql_kind::blank, size_through(sql, "\n", 1)};
   }
   if (c == '\'' || (is_mysql && c == '"')) {
-    return {sql_kind::literal, sql_string_size(sql, is_mysql)};
+    return {sql_kind::string, sql_string_size(sql, is_mysql)};
   }
+  if (c == (is_mysql ? '`' : '"')) return {sql_kind::word, sql_string_size(sql, false)};
   if (!is_mysql && (sql.starts_with("E'") || sql.starts_with("e'"))) {
-    return {sql_kind::literal, 1 + sql_string_size(sql.substr(1), true)};
+    return {sql_kind::string, 1 + sql_string_size(sql.substr(1), true)};
   }
   std::size_t size = 1;
   const bool is_number = is_sql_digit(c) || (c == '-' && sql.size() > 1 && is_sql_digit(sql[1]));
@@ -59,9 +59,19 @@ sql_token next_sql_token(std::string_view sql, sql_dialect dialect) {
     ++size;
   }
   if (!is_mysql && c == '$' && size < max_name_size && sql.substr(size).starts_with('$')) {
-    return {sql_kind::literal, size_through(sql, sql.substr(0, size + 1), size + 1)};
+    return {sql_kind::string, size_through(sql, sql.substr(0, size + 1), size + 1)};
   }
-  return {is_number ? sql_kind::literal : sql_kind::word, size};
+  return {is_number ? sql_kind::number : sql_kind::word, size};
+}
+
+std::vector<sql_token> split_sql(std::string_view sql, sql_dialect dialect) {
+  std::vector<sql_token> tokens;
+  while (!sql.empty()) {
+    const auto [kind, size] = next_sql_token(sql, dialect);
+    tokens.push_back({kind, sql.substr(0, size)});
+    sql.remove_prefix(size);
+  }
+  return tokens;
 }
 
 bool mentions_credentials(std::string_view sql) {
@@ -83,51 +93,60 @@ sql_control control_of(std::string_view keyword) {
   return sql_control::none;
 }
 
+// The query without anything that can vary with the key. Drivers add parentheses, quotes and casts
+// depending on the value, so those are left out too.
+std::string shape_of(sql_tokens tokens) {
+  std::string shape;
+  std::string previous;
+  for (const auto& [kind, text] : tokens) {
+    if (kind == sql_kind::blank) continue;
+    std::string upper = upper_case(text);
+    const bool is_chosen_name = is_among(previous, {"LISTEN", "UNLISTEN", "NOTIFY", "SAVEPOINT",
+                                                    "RELEASE", "TO", "DEALLOCATE", ":"});
+    if (kind != sql_kind::string && !is_chosen_name) shape += without_hashes(upper);
+    previous = std::move(upper);
+  }
+  std::erase_if(
+      shape, [](char c) { return std::string_view{"()\"`:"}.find(c) != std::string_view::npos; });
+  return shape;
+}
+
+// The words of one statement, in upper case. Never empty.
+using sql_words = std::vector<std::string>;
+
+std::vector<sql_words> statements_of(sql_tokens tokens) {
+  std::vector<sql_words> statements;
+  bool has_ended = true;
+  for (const auto& [kind, text] : tokens) {
+    if (text == ";") has_ended = true;
+    if (kind != sql_kind::word) continue;
+    if (std::exchange(has_ended, false)) statements.emplace_back();
+    statements.back().push_back(upper_case(text));
+  }
+  return statements;
+}
+
 }  // namespace
 
 sql_statement summarize_sql(std::string_view sql, sql_dialect dialect) {
   sql_statement statement{.name = "", .text = "", .secret = mentions_credentials(sql)};
-  std::string keyword;
-  std::string shape;
-  bool first_has_ended = false;
-  for (bool after_blank = false; !sql.empty();) {
-    const auto [kind, size] = next_sql_token(sql, dialect);
-    const std::string_view token = sql.substr(0, size);
-    sql.remove_prefix(size);
-    const bool needs_space = std::exchange(after_blank, kind == sql_kind::blank);
-    if (kind == sql_kind::blank) continue;
-    append_item(statement.text, token, needs_space ? " " : "");
-    if (kind == sql_kind::literal) {
-      append_item(statement.literals, token, ", ");
-      continue;
-    }
-    if (token == ";" && !keyword.empty()) first_has_ended = true;
-    if (kind == sql_kind::word && first_has_ended) statement.has_more = true;
-    if (kind == sql_kind::word && keyword.empty()) keyword = upper_case(token.substr(0, 20));
-    std::remove_copy_if(token.begin(), token.end(), std::back_inserter(shape), is_sql_digit);
-  }
-  if (keyword.empty()) return {.name = "", .text = "", .secret = statement.secret};
+  const std::vector<sql_token> tokens = split_sql(sql, dialect);
+  const std::vector<sql_words> statements = statements_of(tokens);
+  if (statements.empty()) return statement;
+  const std::string keyword = statements.front().front().substr(0, 20);
   statement.control = control_of(keyword);
-  statement.name = keyword + ' ' + short_hash(statement.secret ? keyword : upper_case(shape));
+  statement.has_more = statements.size() > 1;
+  statement.name = keyword + ' ' + short_hash(statement.secret ? keyword : shape_of(tokens));
   if (statement.secret) {
     statement.text = keyword + " (hidden)";
-    statement.literals.clear();
+  } else {
+    describe_sql(tokens, statement);
   }
   return statement;
 }
 
 std::string sql_row_text(std::string row, bool secret) {
   return secret || mentions_credentials(row) ? "(hidden)" : std::move(row);
-}
-
-std::string sql_text(const sql_statement& statement, std::string_view parameters) {
-  if (statement.secret) return statement.text;
-  std::string values = parameters.empty() ? "" : " [" + std::string{parameters} + ']';
-  if (statement.text.size() + values.size() <= max_text_size) return statement.text + values;
-  if (!statement.literals.empty()) values += " (" + statement.literals + ')';
-  constexpr std::size_t shortest_statement = 40;
-  const std::size_t room = max_text_size - std::min(values.size(), max_text_size);
-  return printable(statement.text, std::max(room, shortest_statement)) + values;
 }
 
 }  // namespace lockmark::framing

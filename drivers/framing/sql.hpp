@@ -18,10 +18,11 @@ enum class sql_control : std::uint8_t { none, begin, commit, rollback };
 
 // A summary of bounded size. The default stands for a statement whose text was not seen.
 struct sql_statement {
-  // The first keyword and a hash of the statement without literals and digits: "SELECT 8c01d2".
+  // The first keyword and a hash of the statement without literals and hashes: "SELECT 8c01d2".
   // Empty if there is nothing but comments and semicolons.
   std::string name = "EXECUTE";
-  std::string text = "EXECUTE";  // on one line, without comments
+  std::string text = "EXECUTE";  // on one line; comments are reduced to their hashes
+  std::string compact_text{};    // the same with long identifiers and strings shortened
   std::string literals{};        // strings and numbers, for when `text` must be shortened
   // The statement may contain a credential. Its parameters, rows and errors must not be shown.
   bool secret = true;
@@ -34,6 +35,10 @@ sql_statement summarize_sql(std::string_view sql, sql_dialect dialect);
 // The statement followed by its comma-separated parameters. If that is too long, the statement is
 // shortened in favour of the values, because the lock key is one of them.
 std::string sql_text(const sql_statement& statement, std::string_view parameters = {});
+
+// Cuts a text to at most `limit` characters. The part before WHERE loses its middle first.
+// REQUIRES: limit >= 100.
+std::string shortened_sql(std::string_view text, std::size_t limit);
 
 // Returns `row`, or "(hidden)" if its statement is secret or the row itself mentions credentials.
 std::string sql_row_text(std::string row, bool secret);

@@ -18,11 +18,11 @@ TEST(SqlSummary, NameIgnoresValuesCommentsAndDigitsInIdentifiers) {
 }
 
 TEST(SqlSummary, LongStatementKeepsItsKey) {
-  const std::string start = "UPDATE t SET " + std::string(400, 'c') + " WHERE name = ";
+  const std::string start = "UPDATE t SET " + std::string(800, 'c') + " WHERE name = ";
   for (const std::string& text :
        {sql_text(summarize_sql(start + "'the-key'", sql_dialect::mysql)),
         sql_text(summarize_sql(start + "?", sql_dialect::mysql), "\"the-key\"")}) {
-    EXPECT_LE(text.size(), 300U);
+    EXPECT_LE(text.size(), 600U);
     EXPECT_NE(text.find("the-key"), std::string::npos) << text;
   }
 }

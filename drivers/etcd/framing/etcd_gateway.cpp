@@ -17,6 +17,9 @@
 namespace lockmark::framing {
 namespace {
 
+// The paths of the v2 API continue with the key.
+constexpr std::string_view v2_keys = "/v2/keys";
+
 // The gRPC name of the call in a request line. Background calls have an empty name.
 std::string gateway_method(std::string_view line) {
   constexpr std::pair<std::string_view, std::string_view> methods[] = {
@@ -36,6 +39,7 @@ std::string gateway_method(std::string_view line) {
   };
   std::string_view path = line.substr(line.find(' ') + 1);
   path = path.substr(0, path.find_first_of(" ?"));
+  if (path.starts_with(v2_keys)) return printable(path);
   if (path.find("/auth/") != std::string_view::npos) return "";
   for (const auto& [suffix, method] : methods) {
     if (path.ends_with(suffix)) return std::string{method};
@@ -115,8 +119,8 @@ class gateway_parser final : public parser {
     }
     if (!unreported_.empty() && (!is_head || part.is_last)) {
       const std::string method = std::exchange(unreported_, {});
-      const auto exchange =
-          mark_request(message, method, gateway_request_text(method, part.content));
+      const std::string name = method.starts_with(v2_keys) ? std::string{v2_keys} : method;
+      const auto exchange = mark_request(message, name, gateway_request_text(method, part.content));
       if (pending_.empty()) return result;
       pending_.back().exchange = exchange;
       if (part.content.starts_with('{')) {

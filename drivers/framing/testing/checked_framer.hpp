@@ -59,7 +59,7 @@ class checked_framer {
   void check(bool from_client, const wire_message& message) {
     const std::string shown = message.name + message.text;
     require(!message.bytes.empty(), "empty message");
-    require(message.text.size() <= 300, "text is too long");
+    require(message.text.size() <= 600, "text is too long");
     require(std::all_of(shown.begin(), shown.end(), [](char c) { return c >= ' ' && c <= '~'; }),
             "text is not printable");
     require(message.name.empty() == (message.role != wire_role::request), "wrong use of name");

@@ -53,7 +53,7 @@ std::string mysql_binary_values(byte_reader& in, std::string_view types, std::st
     const bool is_null = (static_cast<unsigned char>(nulls[bit / 8]) >> bit % 8 & 1) != 0;
     const std::string value = is_null ? "NULL" : mysql_binary_value(in, type, is_unsigned);
     if (!in.ok()) break;
-    append_item(text, value, ", ");
+    append_value(text, value);
   }
   return text;
 }

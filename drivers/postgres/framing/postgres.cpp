@@ -10,6 +10,7 @@
 #include "drivers/framing/sql.hpp"
 #include "drivers/framing/text.hpp"
 #include "drivers/postgres/backend.hpp"
+#include "drivers/postgres/framing/postgres_values.hpp"
 #include "harness/base/byte_reader.hpp"
 #include "harness/base/byte_writer.hpp"
 
@@ -37,23 +38,6 @@ bool is_pg_extended(char type) {
 // Whether this message from the server completes one of those.
 bool completes_pg_step(char type) {
   return std::string_view{"123TnCIs"}.find(type) != std::string_view::npos;
-}
-
-// The values of a Bind or a DataRow. Types are not tracked, so a value that is not text is shown
-// as an integer if it has the size of one.
-std::string pg_values(byte_reader& in) {
-  std::string text;
-  for (std::uint64_t count = in.big_endian(2); count > 0 && in.ok(); --count) {
-    const std::int32_t length = in.int32();
-    const std::string_view value = length < 0 ? "" : in.take(static_cast<std::uint64_t>(length));
-    const std::size_t size = value.size();
-    std::string shown = length < 0 ? "NULL" : in_quotes(value);
-    if (!is_printable(value) && (size == 1 || size == 2 || size == 4 || size == 8)) {
-      shown = std::to_string(sign_extended(byte_reader{value}.big_endian(size), size));
-    }
-    append_item(text, shown, ", ");
-  }
-  return text;
 }
 
 std::string pg_error_text(byte_reader& in, bool secret) {
@@ -303,8 +287,8 @@ class postgres_parser final : public parser {
     } else if (type == 'B') {
       const std::string_view portal = in.c_string();
       sql_statement statement = statements_.get(in.c_string());
-      in.take(2 * in.big_endian(2));  // format codes
-      statement.text = sql_text(statement, pg_values(in));
+      const std::string_view formats = in.take(2 * in.big_endian(2));
+      statement.text = sql_text(statement, pg_values(in, formats));
       request.secret |= statement.secret;
       portals_.set(portal, std::move(statement));
     } else if (type == 'C') {
@@ -332,7 +316,8 @@ class postgres_parser final : public parser {
     if (about.name.starts_with("BEGIN ")) request.skip_begin = true;
     if (statement.control == sql_control::begin && statement.has_more) request.skip_begin = true;
     if (about.name.empty() || about.name.starts_with("BEGIN ")) about.name = statement.name;
-    append_item(about.text, statement.text, "; ");
+    if (!about.text.empty()) about.text += "; ";
+    about.text = shortened_sql(about.text + statement.text, max_text_size);
   }
 
   // Returns false, and has no effect, if more input is needed.

@@ -53,7 +53,9 @@ std::string script_summary(std::string_view script) {
     while (at < script.size() && is_word_character(script[at])) ++at;
     append_item(commands, is_literal ? script.substr(start, at - start) : "?", ",");
   }
-  return '{' + printable(commands, 90) + '}';
+  std::string summary = printable(commands, 90);
+  append_item(summary, short_value(hashes_in(script)));  // the key may be part of the source
+  return '{' + summary + '}';
 }
 
 struct redis_command {
@@ -66,11 +68,11 @@ redis_command describe_redis_command(const std::string& verb, redis_arguments ar
   const bool is_eval = verb == "EVAL" || verb == "EVAL_RO";
   if ((is_eval || verb == "EVALSHA" || verb == "EVALSHA_RO") && arguments.size() >= 2) {
     const std::string sha{arguments[0].substr(0, 6)};
-    command.name = is_eval ? "EVAL " + short_hash(arguments[0]) : "EVALSHA " + sha;
+    command.name = is_eval ? "EVAL " + short_hash(without_hashes(arguments[0])) : "EVALSHA " + sha;
     append_item(command.text, is_eval ? script_summary(arguments[0]) : sha);
     arguments = arguments.subspan(2);  // the script and the number of keys
   } else if (verb == "SCRIPT" && arguments.size() == 2 && upper_case(arguments[0]) == "LOAD") {
-    return {"SCRIPT LOAD " + short_hash(arguments[1]),
+    return {"SCRIPT LOAD " + short_hash(without_hashes(arguments[1])),
             "SCRIPT LOAD " + script_summary(arguments[1])};
   } else if (verb == "MIGRATE") {
     return command;
