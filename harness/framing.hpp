@@ -4,6 +4,7 @@
 // knows a server's wire protocol and nothing about any lock library. It does no I/O.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -56,11 +57,17 @@ class framer {
   // Both sides were silent for a while before the next bytes.
   virtual void note_pause() {}
 
-  // Makes a request fail with a transient error. The server must not have received the request or
+  // The names of the transient errors that `fail` can inject. They match [a-z0-9]+ and are part of
+  // case ids. The list depends only on the protocol. The first error applies to the most requests.
+  virtual std::vector<std::string_view> errors() const { return {}; }
+
+  // Makes a request fail with `errors()[error]`. The server must not have received the request or
   // anything after it. Returns a harmless substitute to send in its place, and from_server later
   // turns the server's response to that into the error reply. Returns nothing, and has no effect,
   // if this request cannot fail in the way that it would on a real server.
-  virtual std::optional<std::string> fail(const wire_message& /*request*/) { return std::nullopt; }
+  virtual std::optional<std::string> fail(const wire_message& /*request*/, std::size_t /*error*/) {
+    return std::nullopt;
+  }
 
   // The same for a request that refers to a cached script: the reply says that the server has
   // forgotten the script, so the client should send it again.

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "harness/framing.hpp"
 
@@ -38,8 +39,9 @@ class parser {
   virtual ~parser() = default;
   virtual parsed client_message(std::string_view input, wire_message& message) = 0;
   virtual parsed server_message(std::string_view input, wire_message& message) = 0;
-  // See framer::fail.
-  virtual std::optional<std::string> fail(const wire_message& request) = 0;
+  // See framer. `error` is a valid index.
+  virtual std::vector<std::string_view> errors() const = 0;
+  virtual std::optional<std::string> fail(const wire_message& request, std::size_t error) = 0;
   virtual std::optional<std::string> miss_cache(const wire_message& /*request*/) {
     return std::nullopt;
   }
@@ -89,6 +91,15 @@ inline parsed replaced(parsed original, wire_message& message, std::string bytes
   message.bytes = std::move(bytes);
   original.is_replaced = true;
   return original;
+}
+
+// The `name` of each row in a table of errors.
+template <class Errors>
+std::vector<std::string_view> error_names(const Errors& errors) {
+  std::vector<std::string_view> names;
+  names.reserve(errors.size());
+  for (const auto& error : errors) names.push_back(error.name);
+  return names;
 }
 
 // The element of `calls` that waits for the reply to `request`, or null.

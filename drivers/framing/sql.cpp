@@ -126,6 +126,45 @@ std::vector<sql_words> statements_of(sql_tokens tokens) {
   return statements;
 }
 
+bool reads_table(const sql_words& words) {
+  for (std::size_t i = 1; i + 1 < words.size(); ++i) {
+    if (words[i] != "FROM" || (i >= 2 && words[i - 2] == "EXTRACT")) continue;
+    const std::string& source = words[i + 1];
+    const bool is_virtual =
+        source.starts_with("PG_") ||
+        is_among(source, {"DUAL", "SELECT", "UNNEST", "INFORMATION_SCHEMA", "PERFORMANCE_SCHEMA"});
+    if (!is_virtual) return true;
+  }
+  return false;
+}
+
+sql_conflict conflict_of(const sql_words& words) {
+  const auto writes = [](const std::string& word) {
+    return is_among(word, {"INSERT", "UPDATE", "DELETE", "MERGE"});
+  };
+  const auto waits = [](const std::string& word) {
+    return word.starts_with("PG_ADVISORY_LOCK") || word.starts_with("PG_ADVISORY_XACT_LOCK");
+  };
+  const std::string& keyword = words.front();
+  if (writes(keyword) || is_among(keyword, {"REPLACE", "CALL"})) return sql_conflict::rows;
+  if (is_among(keyword, {"LOCK", "CREATE", "ALTER", "DROP", "TRUNCATE"})) return sql_conflict::lock;
+  if (!is_among(keyword, {"SELECT", "WITH"})) return sql_conflict::none;
+  if (reads_table(words) || std::ranges::any_of(words, writes)) return sql_conflict::rows;
+  return std::ranges::any_of(words, waits) ? sql_conflict::lock : sql_conflict::none;
+}
+
+// An injected error replaces the whole query, so no statement before the failing one may have a
+// lasting effect. PostgreSQL undoes SET at an error, and its substitute repeats a leading BEGIN.
+sql_conflict first_conflict(std::span<const sql_words> statements, sql_dialect dialect) {
+  if (dialect == sql_dialect::mysql) return conflict_of(statements.front());
+  if (control_of(statements.front().front()) == sql_control::begin)
+    statements = statements.subspan(1);
+  for (const sql_words& words : statements) {
+    if (words.front() != "SET") return conflict_of(words);
+  }
+  return sql_conflict::none;
+}
+
 }  // namespace
 
 sql_statement summarize_sql(std::string_view sql, sql_dialect dialect) {
@@ -135,6 +174,7 @@ sql_statement summarize_sql(std::string_view sql, sql_dialect dialect) {
   if (statements.empty()) return statement;
   const std::string keyword = statements.front().front().substr(0, 20);
   statement.control = control_of(keyword);
+  statement.conflict = first_conflict(statements, dialect);
   statement.has_more = statements.size() > 1;
   statement.name = keyword + ' ' + short_hash(statement.secret ? keyword : shape_of(tokens));
   if (statement.secret) {

@@ -16,6 +16,13 @@ enum class sql_dialect : std::uint8_t { mysql, postgres };
 // How the first statement of a query controls the transaction.
 enum class sql_control : std::uint8_t { none, begin, commit, rollback };
 
+// How a statement can conflict with another session, as far as its text shows.
+enum class sql_conflict : std::uint8_t {
+  none,
+  lock,  // it waits for a table lock or for one of PostgreSQL's advisory locks
+  rows,  // it reads or writes rows, for which it also waits for locks
+};
+
 // A summary of bounded size. The default stands for a statement whose text was not seen.
 struct sql_statement {
   // The first keyword and a hash of the statement without literals and hashes: "SELECT 8c01d2".
@@ -27,7 +34,8 @@ struct sql_statement {
   // The statement may contain a credential. Its parameters, rows and errors must not be shown.
   bool secret = true;
   sql_control control = sql_control::none;
-  bool has_more = false;  // other statements follow the first
+  sql_conflict conflict = sql_conflict::none;  // of the statement at which the query would fail
+  bool has_more = false;                       // other statements follow the first
 };
 
 sql_statement summarize_sql(std::string_view sql, sql_dialect dialect);

@@ -8,7 +8,8 @@ namespace {
 
 class stream_framer final : public framer {
  public:
-  explicit stream_framer(std::unique_ptr<parser> protocol) : parser_(std::move(protocol)) {}
+  explicit stream_framer(std::unique_ptr<parser> protocol)
+      : parser_(std::move(protocol)), errors_(parser_->errors()) {}
 
   void from_client(std::string_view bytes, std::vector<wire_message>& out) override {
     if (bytes.empty()) return;
@@ -35,9 +36,11 @@ class stream_framer final : public framer {
     if (bursts_) bursts_->note_pause();
   }
 
-  std::optional<std::string> fail(const wire_message& request) override {
+  std::vector<std::string_view> errors() const override { return errors_; }
+
+  std::optional<std::string> fail(const wire_message& request, std::size_t error) override {
     if (!parser_ || request.role != wire_role::request) return std::nullopt;
-    return parser_->fail(request);
+    return error < errors_.size() ? parser_->fail(request, error) : std::nullopt;
   }
 
   std::optional<std::string> miss_cache(const wire_message& request) override {
@@ -77,6 +80,7 @@ class stream_framer final : public framer {
   std::unique_ptr<framer> bursts_;  // takes over from the parser
   std::string client_;              // bytes that have not been passed on
   std::string server_;
+  std::vector<std::string_view> errors_;
   std::uint64_t last_exchange_ = 0;
   bool client_started_ = false;
 };

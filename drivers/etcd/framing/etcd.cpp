@@ -1,5 +1,6 @@
 // Chooses between gRPC and the JSON gateway, which etcd serves on the same port.
 #include "drivers/etcd/backend.hpp"
+#include "drivers/etcd/framing/etcd_errors.hpp"
 #include "drivers/framing/parser.hpp"
 
 namespace lockmark::framing {
@@ -26,8 +27,10 @@ class etcd_parser final : public parser {
     return chosen_->server_message(input, message);
   }
 
-  std::optional<std::string> fail(const wire_message& request) override {
-    return chosen_ ? chosen_->fail(request) : std::nullopt;
+  std::vector<std::string_view> errors() const override { return error_names(etcd_errors); }
+
+  std::optional<std::string> fail(const wire_message& request, std::size_t error) override {
+    return chosen_ ? chosen_->fail(request, error) : std::nullopt;
   }
 
  private:

@@ -8,6 +8,7 @@
 #include <deque>
 #include <vector>
 
+#include "drivers/etcd/framing/etcd_errors.hpp"
 #include "drivers/framing/http1.hpp"
 #include "drivers/framing/parser.hpp"
 #include "drivers/framing/text.hpp"
@@ -96,13 +97,22 @@ std::string gateway_reply_text(std::string_view method, std::string_view json) {
   return with_gateway_keys(std::move(text), json);
 }
 
-std::string gateway_unavailable(bool closes) {
-  constexpr std::string_view body =
-      R"({"error":"etcdserver: leader changed","code":14,"message":"etcdserver: leader changed"})";
+raft_use gateway_raft_use(std::string_view method, std::string_view json) {
+  constexpr auto writes = std::to_array<std::string_view>(
+      {"request_put", "requestPut", "request_delete_range", "requestDeleteRange"});
+  const auto is_present = [json](std::string_view name) {
+    return !json_members(json, name).empty();
+  };
+  return raft_use_of(method, std::ranges::any_of(writes, is_present),
+                     json_has(json, "serializable", "true"));
+}
+
+std::string gateway_error(const etcd_transient_error& error, bool closes) {
+  const std::string body =
+      fmt::format(R"({{"error":"{0}","code":{1},"message":"{0}"}})", error.text, error.grpc_status);
   return fmt::format(
-      "HTTP/1.1 503 Service Unavailable\r\nContent-Type: application/json\r\n{}"
-      "Content-Length: {}\r\n\r\n{}",
-      closes ? "Connection: close\r\n" : "", body.size(), body);
+      "HTTP/1.1 {}\r\nContent-Type: application/json\r\n{}Content-Length: {}\r\n\r\n{}",
+      error.http_status, closes ? "Connection: close\r\n" : "", body.size(), body);
 }
 
 class gateway_parser final : public parser {
@@ -147,7 +157,7 @@ class gateway_parser final : public parser {
         result.then_opaque = !part.has_length;  // the body ends when the connection closes
       }
     }
-    if (first.fails) return replace_response(input, result, part, message);
+    if (first.injected) return replace_response(input, result, part, message);
     if (first.exchange != 0 && (!is_head || part.is_last)) {
       const bool has_result = status_ == 200 && !part.content.empty();
       mark_reply(message, first.exchange,
@@ -161,9 +171,11 @@ class gateway_parser final : public parser {
     return result;
   }
 
+  std::vector<std::string_view> errors() const override { return error_names(etcd_errors); }
+
   // The server has the head with the body's length already, so the substitute is the same body
   // with invalid JSON. The gateway does not report that as an error for a streaming call.
-  std::optional<std::string> fail(const wire_message& request) override {
+  std::optional<std::string> fail(const wire_message& request, std::size_t error) override {
     call* const sent = find_call(pending_, request);
     if (!sent || !sent->json_offset) return std::nullopt;
     const std::string& method = sent->method;
@@ -171,9 +183,10 @@ class gateway_parser final : public parser {
         !method.starts_with("Lock/")) {
       return std::nullopt;
     }
+    if (gateway_raft_use(method, request.bytes) < etcd_errors.at(error).needs) return std::nullopt;
     std::string bytes = request.bytes;
     bytes.at(*sent->json_offset) = '!';
-    sent->fails = true;
+    sent->injected = &etcd_errors.at(error);
     return bytes;
   }
 
@@ -183,7 +196,7 @@ class gateway_parser final : public parser {
     bool is_head = false;
     std::uint64_t exchange = 0;
     std::optional<std::size_t> json_offset{};  // in the request
-    bool fails = false;
+    const etcd_transient_error* injected = nullptr;
     bool closes = false;  // the server ends the connection after the replaced response
   };
 
@@ -197,8 +210,8 @@ class gateway_parser final : public parser {
                      head.find("\r\nCONNECTION: CLOSE") != std::string::npos;
     }
     if (!part.is_last) return replaced(result, message, "");
-    mark_reply(message, first.exchange, "HTTP 503");
-    result = replaced(result, message, gateway_unavailable(first.closes));
+    mark_reply(message, first.exchange, fmt::format("HTTP {:.3}", first.injected->http_status));
+    result = replaced(result, message, gateway_error(*first.injected, first.closes));
     pending_.pop_front();
     return result;
   }

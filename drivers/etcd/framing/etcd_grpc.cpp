@@ -8,6 +8,7 @@
 #include <deque>
 #include <map>
 
+#include "drivers/etcd/framing/etcd_errors.hpp"
 #include "drivers/etcd/framing/etcd_text.hpp"
 #include "drivers/framing/hpack.hpp"
 #include "drivers/framing/parser.hpp"
@@ -68,18 +69,20 @@ std::string hpack_literal(const std::string& name, const std::string& value) {
   return zeros(1) + big_endian(name.size(), 1) + name + big_endian(value.size(), 1) + value;
 }
 
-std::string grpc_unavailable(std::uint64_t stream, bool has_response_headers) {
+std::string grpc_error(const etcd_transient_error& error, std::uint64_t stream,
+                       bool has_response_headers) {
   std::string block;
   if (!has_response_headers) {
     block = hpack_literal(":status", "200") + hpack_literal("content-type", "application/grpc");
   }
-  block += hpack_literal("grpc-status", "14");
-  block += hpack_literal("grpc-message", "etcdserver: leader changed");
+  block += hpack_literal("grpc-status", std::string{error.grpc_status});
+  block += hpack_literal("grpc-message", std::string{error.text});
   return http2_encode(http2_type::headers, http2_end_stream | http2_end_headers, stream, block);
 }
 
 struct grpc_stream {
   std::string method{};
+  raft_use raft = raft_use::none;
   bool has_response_headers = false;
   std::array<std::string, 2> partial{};  // an incomplete gRPC message, by direction
   std::deque<std::uint64_t> waiting{};   // exchanges without a reply, except watch cancellations
@@ -105,15 +108,18 @@ class grpc_parser final : public parser {
     return frame(input, server, message);
   }
 
+  std::vector<std::string_view> errors() const override { return error_names(etcd_errors); }
+
   // The server has the call's headers already, so the substitute resets the stream. It also sends
   // empty SETTINGS, whose acknowledgement marks the place for the error in the server's output.
-  std::optional<std::string> fail(const wire_message& request) override {
+  std::optional<std::string> fail(const wire_message& request, std::size_t error) override {
     byte_reader in{request.bytes};
     const std::uint64_t size = in.big_endian(3);
     in.take(2);  // type, flags
     const std::uint64_t id = in.big_endian(4) & 0x7fffffffU;
-    if (!streams_.contains(id)) return std::nullopt;
-    failures_.push_back({.stream = id, .exchange = request.exchange, .size = size});
+    if (!streams_.contains(id) || streams_.at(id).raft < etcd_errors.at(error).needs)
+      return std::nullopt;
+    failures_.push_back({.stream = id, .exchange = request.exchange, .size = size, .error = error});
     return http2_encode(http2_type::reset, 0, id, big_endian(http2_cancel, 4)) +
            http2_encode(http2_type::settings, 0, 0, "");
   }
@@ -123,6 +129,7 @@ class grpc_parser final : public parser {
     std::uint64_t stream = 0;
     std::uint64_t exchange = 0;
     std::uint64_t size = 0;  // of the DATA frame that the server did not get
+    std::size_t error = 0;
   };
 
   enum side : std::uint8_t { client, server };
@@ -172,9 +179,10 @@ class grpc_parser final : public parser {
     // The client has charged the frame to the connection's flow-control window.
     std::string bytes = http2_encode(http2_type::window_update, 0, 0, big_endian(failed.size, 4));
     if (const auto found = streams_.find(failed.stream); found != streams_.end()) {
-      bytes += grpc_unavailable(failed.stream, found->second.has_response_headers);
+      const etcd_transient_error& error = etcd_errors.at(failed.error);
+      bytes += grpc_error(error, failed.stream, found->second.has_response_headers);
       if (awaits_reply(found->second, failed.exchange)) {
-        mark_reply(message, failed.exchange, grpc_status_text("14"));
+        mark_reply(message, failed.exchange, grpc_status_text(error.grpc_status));
       }
       close_stream(failed.stream);
     }
@@ -235,6 +243,8 @@ class grpc_parser final : public parser {
   void handle_request(grpc_stream& stream, std::string_view body, wire_message& message) {
     const bool is_watch = stream.method == "Watch/Watch";
     if (is_watch && protobuf_bytes(body, 3)) return;  // a progress request
+    const bool is_serializable = protobuf_integer(body, 7) != 0;
+    stream.raft = raft_use_of(stream.method, etcd_txn_writes(body), is_serializable);
     std::string text = etcd_request_text(stream.method, body);
     std::uint64_t exchange = 0;
     if (message.role == wire_role::request) {

@@ -115,6 +115,15 @@ std::string etcd_reply_text(std::string_view method, std::string_view message) {
   return has_keys ? with_protobuf_strings(std::move(text), message) : text;
 }
 
+bool etcd_txn_writes(std::string_view message) {
+  byte_reader in{message};
+  while (const auto field = next_protobuf_field(in)) {
+    const bool is_operation = field->number == 2 || field->number == 3;
+    if (is_operation && !protobuf_bytes(field->bytes.value_or(""), 1)) return true;
+  }
+  return false;
+}
+
 std::string etcd_events_text(std::string_view message) {
   constexpr std::uint64_t events_field = 11;
   std::string text;

@@ -15,6 +15,9 @@ std::optional<std::string_view> protobuf_bytes(std::string_view message, std::ui
 std::string etcd_request_text(std::string_view method, std::string_view message);
 std::string etcd_reply_text(std::string_view method, std::string_view message);
 
+// Whether either branch of a TxnRequest has an operation other than a range.
+bool etcd_txn_writes(std::string_view message);
+
 // The events of a WatchResponse, such as "DELETE /lock/1". Empty if it has none.
 std::string etcd_events_text(std::string_view message);
 

@@ -40,10 +40,11 @@ class checked_framer {
   void note_pause() { framer_->note_pause(); }
 
   // After a success, the bytes are no longer compared.
-  std::optional<std::string> fail(std::uint64_t exchange) {
+  std::optional<std::string> fail(std::uint64_t exchange, std::size_t error = 0) {
     const auto request = unanswered_.find(exchange);
     if (request == unanswered_.end()) return std::nullopt;
-    std::optional<std::string> substitute = framer_->fail(request->second);
+    std::optional<std::string> substitute = framer_->fail(request->second, error);
+    require(!substitute || error < framer_->errors().size(), "unknown error");
     require(!substitute || !substitute->empty(), "empty substitute");
     has_failed_ = has_failed_ || substitute.has_value();
     return substitute;

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <deque>
 #include <map>
 
@@ -69,8 +70,23 @@ std::string mysql_encode(std::uint8_t sequence, const std::string& packet) {
   return little_endian(packet.size(), 3) + little_endian(sequence, 1) + packet;
 }
 
-std::string mysql_error(std::uint64_t code, const std::string& state, const std::string& text) {
-  return '\xff' + little_endian(code, 2) + '#' + state + text;
+struct mysql_transient_error {
+  std::string_view name;
+  std::uint64_t code;
+  std::string_view state;
+  std::string_view text;
+};
+
+constexpr std::size_t mysql_interrupted = 0;
+constexpr std::size_t mysql_deadlock = 2;  // the only one that rolls the transaction back
+constexpr auto mysql_errors = std::to_array<mysql_transient_error>({
+    {"1317", 1317, "70100", "Query execution was interrupted"},
+    {"1205", 1205, "HY000", "Lock wait timeout exceeded; try restarting transaction"},
+    {"1213", 1213, "40001", "Deadlock found when trying to get lock; try restarting transaction"},
+});
+
+std::string mysql_error(const mysql_transient_error& error) {
+  return '\xff' + little_endian(error.code, 2) + fmt::format("#{}{}", error.state, error.text);
 }
 
 // Statements that a real server does not interrupt. If they failed, pipelined statements would run
@@ -80,6 +96,19 @@ bool only_controls_transaction(const sql_statement& sql) {
   if (sql.control == sql_control::begin || sql.control == sql_control::rollback) return true;
   return sql.name.starts_with("SET ") &&
          upper_case(sql.text).find("AUTOCOMMIT") != std::string::npos;
+}
+
+// GET_LOCK does not count as a conflict: it returns 0 at a timeout, and its deadlocks leave the
+// transaction open.
+bool can_fail_with(const mysql_call& call, std::size_t error) {
+  if (!call.can_fail) return false;
+  const sql_statement& sql = call.statement->sql;
+  const bool prepares = call.command == mysql_command::prepare;
+  if (error == mysql_interrupted) return prepares || !only_controls_transaction(sql);
+  if (prepares || call.command == mysql_command::fetch) return false;
+  if (sql.control == sql_control::commit) return error == mysql_deadlock;
+  // LOCK TABLES and DDL commit the transaction before they wait, which no substitute does.
+  return sql.conflict == sql_conflict::rows;
 }
 
 std::string mysql_error_text(std::string_view packet, bool secret) {
@@ -139,13 +168,14 @@ class mysql_parser final : public compressible_parser {
     return result;
   }
 
+  std::vector<std::string_view> errors() const override { return error_names(mysql_errors); }
+
   // Each substitute has a response of one packet.
-  std::optional<std::string> fail(const wire_message& request) override {
+  std::optional<std::string> fail(const wire_message& request, std::size_t error) override {
     mysql_call* const call = find_call(pending_, request);
-    if (!call || !call->can_fail) return std::nullopt;
+    if (!call || !can_fail_with(*call, error)) return std::nullopt;
     mysql_statement& statement = *call->statement;
     const bool prepares = call->command == mysql_command::prepare;
-    if (!prepares && only_controls_transaction(statement.sql)) return std::nullopt;
     if (call->command == mysql_command::execute && statement.parameters > 0) {
       // A pipelined execution may rely on the types that this one declares.
       const auto relies_on_it = [&](const mysql_call& other) {
@@ -154,14 +184,13 @@ class mysql_parser final : public compressible_parser {
       if (std::any_of(pending_.begin(), pending_.end(), relies_on_it)) return std::nullopt;
       statement.server_lacks_types = true;
     }
-    if (!prepares && statement.sql.control == sql_control::commit) {
-      // A COMMIT that fails ends the transaction, as after a conflict in a Galera cluster.
-      call->error = mysql_error(
-          1213, "40001", "Deadlock found when trying to get lock; try restarting transaction");
+    // A COMMIT that fails ends the transaction, as after a conflict in a Galera cluster.
+    if (!prepares && statement.sql.control == sql_control::commit) error = mysql_deadlock;
+    call->error = mysql_error(mysql_errors.at(error));
+    if (error == mysql_deadlock) {
       const bool has_attributes = (capabilities_ & mysql_query_attributes) != 0;
       return mysql_encode(0, '\x03' + (has_attributes ? zeros(1) + '\x01' : "") + "ROLLBACK");
     }
-    call->error = mysql_error(1317, "70100", "Query execution was interrupted");
     // Preparation must fail on the server too. Otherwise, MariaDB would apply a pipelined "execute
     // the last statement" to an earlier one. The other substitute resets statement 0, which never
     // exists.

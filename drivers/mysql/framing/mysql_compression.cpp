@@ -75,8 +75,10 @@ class mysql_compression_parser final : public parser {
     }
   }
 
-  std::optional<std::string> fail(const wire_message& request) override {
-    std::optional<std::string> substitute = packets_->fail(request);
+  std::vector<std::string_view> errors() const override { return packets_->errors(); }
+
+  std::optional<std::string> fail(const wire_message& request, std::size_t error) override {
+    std::optional<std::string> substitute = packets_->fail(request, error);
     if (!substitute || !packets_->is_compressed()) return substitute;
     return mysql_plain_frame(0, *substitute);
   }

@@ -3,6 +3,7 @@
 // The server executes an Execute message without waiting for Sync, so the messages of an extended
 // query are kept together as one request. The reply is the first row, command tag or error. If an
 // error follows the first result, the reply's text is that error.
+#include <array>
 #include <deque>
 #include <map>
 
@@ -53,15 +54,32 @@ std::string pg_encode(char type, const std::string& body) {
   return type + big_endian(body.size() + 4, 4) + body;
 }
 
-std::string pg_transient_error(bool at_commit) {
-  std::string fields;
-  for (const char* field :
-       {"SERROR", "VERROR", at_commit ? "C40001" : "C57014",
-        at_commit ? "Mcould not serialize access due to read/write dependencies among transactions"
-                  : "Mcanceling statement due to statement timeout"}) {
-    fields += field + zeros(1);
-  }
-  return pg_encode('E', fields + zeros(1));
+struct pg_transient_error {
+  std::string_view name;
+  std::string_view text;
+};
+
+constexpr std::size_t pg_statement_timeout = 0;
+constexpr std::size_t pg_serialization_failure = 1;
+constexpr auto pg_errors = std::to_array<pg_transient_error>({
+    {"57014", "canceling statement due to statement timeout"},
+    {"40001", "could not serialize access due to read/write dependencies among transactions"},
+    {"40p01", "deadlock detected"},
+    {"55p03", "canceling statement due to lock timeout"},
+});
+
+std::string pg_error_response(const pg_transient_error& error) {
+  const std::string end = zeros(1);
+  return pg_encode('E', "SERROR" + end + "VERROR" + end + 'C' + upper_case(error.name) + end + 'M' +
+                            std::string{error.text} + end + end);
+}
+
+// The isolation level is not tracked, because the server's default can be SERIALIZABLE.
+bool pg_can_raise(const sql_statement& statement, std::size_t error) {
+  if (error == pg_statement_timeout)
+    return statement.control != sql_control::begin || statement.has_more;
+  if (error != pg_serialization_failure) return statement.conflict != sql_conflict::none;
+  return statement.conflict == sql_conflict::rows || statement.control == sql_control::commit;
 }
 
 // Prepared statements or portals, by name.
@@ -84,8 +102,8 @@ class pg_statements {
   std::map<std::string, sql_statement> known_;
 };
 
-// The message of a request at which an injected error occurs: the first that executes more than
-// BEGIN, or else the first Parse.
+// The message of a request at which an injected error occurs: the first that executes a statement
+// that can raise it. A statement timeout can also occur at the first Parse.
 struct pg_failure_point {
   char type = 0;  // 0 if there is none
   std::size_t offset = 0;
@@ -99,8 +117,8 @@ struct pg_request {
   bool ends_with_ready = true;
   bool secret = false;
   bool skip_begin = false;  // the result of BEGIN is not the interesting one
-  pg_failure_point failure_point{};
-  bool fails = false;
+  std::array<pg_failure_point, pg_errors.size()> failure_points{};
+  const pg_transient_error* injected = nullptr;
   bool rolls_back = false;  // the substitute ends with an extra ROLLBACK query
   bool is_muted = false;    // that query is running
 };
@@ -168,7 +186,7 @@ class postgres_parser final : public parser {
     if (result.size == 0) return result;
     const char type = input[0];
     byte_reader in{input.substr(pg_header_size, result.size - pg_header_size)};
-    if (type != 'A' && type != 'S' && !pending_.empty() && pending_.front().fails) {
+    if (type != 'A' && type != 'S' && !pending_.empty() && pending_.front().injected) {
       if (auto bytes = replace_response(type, message)) {
         return replaced(result, message, std::move(*bytes));
       }
@@ -180,6 +198,7 @@ class postgres_parser final : public parser {
       append_item(text, in.c_string());
       mark_push(message, std::move(text));
     } else if (type == 'Z') {
+      is_aborted_ = in.byte() == 'E';
       finish_request(message);
     } else if (!pending_.empty() && !handle_result(input, in, message)) {
       return incomplete;
@@ -188,12 +207,14 @@ class postgres_parser final : public parser {
     return result;
   }
 
+  std::vector<std::string_view> errors() const override { return error_names(pg_errors); }
+
   // The server itself must raise an error, so that it aborts the transaction and skips to the next
   // Sync. The steps before the failure point still run, as they do before a real timeout.
-  std::optional<std::string> fail(const wire_message& request) override {
+  std::optional<std::string> fail(const wire_message& request, std::size_t error) override {
     pg_request* const sent = find_call(pending_, request);
-    if (!sent || !can_fail(*sent)) return std::nullopt;
-    const pg_failure_point& point = sent->failure_point;
+    if (!sent || !can_fail(*sent, error)) return std::nullopt;
+    const pg_failure_point& point = sent->failure_points.at(error);
     std::string bytes = request.bytes.substr(0, point.offset);
     if (point.type == 'Q') {
       const std::string begin = point.control == sql_control::begin ? "BEGIN; " : "";
@@ -202,16 +223,18 @@ class postgres_parser final : public parser {
       bytes += pg_encode('E', "error injected by lockmark" + zeros(5));  // an unknown portal
       bytes += sent->ends_with_ready ? pg_encode('S', "") : pg_encode('H', "");
     }
-    sent->fails = true;
     // A COMMIT that fails ends the transaction.
     sent->rolls_back = point.control == sql_control::commit;
+    sent->injected = &pg_errors.at(sent->rolls_back ? pg_serialization_failure : error);
     if (sent->rolls_back) bytes += pg_encode('Q', "ROLLBACK" + zeros(1));
     return bytes;
   }
 
  private:
-  static bool can_fail(const pg_request& request) {
-    const pg_failure_point& point = request.failure_point;
+  bool can_fail(const pg_request& request, std::size_t error) const {
+    // In an aborted transaction, the server rejects a statement before it can conflict.
+    if (error != pg_statement_timeout && is_aborted_ && &request == &pending_.front()) return false;
+    const pg_failure_point& point = request.failure_points.at(error);
     if (point.type == 0 || point.control == sql_control::rollback) return false;
     return point.control != sql_control::commit || request.ends_with_ready;
   }
@@ -220,7 +243,7 @@ class postgres_parser final : public parser {
   std::optional<std::string> replace_response(char type, wire_message& message) {
     pg_request& request = pending_.front();
     if (type == 'E' && request.exchange != 0) {
-      std::string error = pg_transient_error(request.rolls_back);
+      std::string error = pg_error_response(*request.injected);
       byte_reader fields{std::string_view{error}.substr(pg_header_size)};
       mark_reply(message, request.exchange, pg_error_text(fields, false));
       return error;
@@ -261,11 +284,11 @@ class postgres_parser final : public parser {
     if (!about.executes) {
       about.name = about.prepared_name;
       about.text = about.prepared_text;
-      request.failure_point = about.first_parse;
+      request.failure_points[pg_statement_timeout] = about.first_parse;
     }
     // After an error in an extended query, the server would skip a simple one.
-    if (request.failure_point.type != 'Q' && last_type != 'S' && last_type != 'H') {
-      request.failure_point = {};
+    for (pg_failure_point& point : request.failure_points) {
+      if (point.type != 'Q' && last_type != 'S' && last_type != 'H') point = {};
     }
     // A Sync after a Flush commits the implicit transaction.
     if (last_type == 'S' && request.steps == 0) about.name = about.text = "Sync";
@@ -309,9 +332,11 @@ class postgres_parser final : public parser {
     about.executes = true;
     request.secret |= statement.secret;
     if (statement.name.empty()) return;
-    const bool only_begins = statement.control == sql_control::begin && !statement.has_more;
-    if (request.failure_point.type == 0 && !only_begins) {
-      request.failure_point = {type, about.offset, statement.control};
+    for (std::size_t error = 0; error < pg_errors.size(); ++error) {
+      pg_failure_point& point = request.failure_points.at(error);
+      if (point.type == 0 && pg_can_raise(statement, error)) {
+        point = {type, about.offset, statement.control};
+      }
     }
     if (about.name.starts_with("BEGIN ")) request.skip_begin = true;
     if (statement.control == sql_control::begin && statement.has_more) request.skip_begin = true;
@@ -323,7 +348,7 @@ class postgres_parser final : public parser {
   // Returns false, and has no effect, if more input is needed.
   bool handle_result(std::string_view input, byte_reader& in, wire_message& message) {
     pg_request& request = pending_.front();
-    if (request.fails) return true;  // its reply is the injected error
+    if (request.injected) return true;  // its reply is the injected error
     const char type = input[0];
     const bool is_skipped = request.skip_begin && in.rest().starts_with("BEGIN");
     if (request.exchange != 0 && (type == 'D' || (type == 'C' && !is_skipped))) {
@@ -362,6 +387,7 @@ class postgres_parser final : public parser {
   }
 
   bool started_ = false;
+  bool is_aborted_ = false;
   std::size_t negotiations_ = 0;  // encryption requests without a reply
   std::size_t scanned_ = 0;       // bytes of complete messages in the current extended query
   pg_lookahead ahead_;

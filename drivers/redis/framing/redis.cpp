@@ -8,11 +8,10 @@
 #include "drivers/framing/resp.hpp"
 #include "drivers/framing/text.hpp"
 #include "drivers/redis/backend.hpp"
+#include "drivers/redis/framing/redis_commands.hpp"
 
 namespace lockmark::framing {
 namespace {
-
-using redis_arguments = std::span<const std::string_view>;
 
 constexpr auto redis_background = std::to_array<std::string_view>(
     {"ACL", "ASKING", "AUTH", "CLIENT", "CLUSTER", "COMMAND", "CONFIG", "ECHO", "HELLO", "INFO",
@@ -21,11 +20,23 @@ constexpr auto redis_subscriptions = std::to_array<std::string_view>(
     {"SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "UNSUBSCRIBE", "PUNSUBSCRIBE", "SUNSUBSCRIBE"});
 constexpr auto redis_publications =
     std::to_array<std::string_view>({"MESSAGE", "PMESSAGE", "SMESSAGE"});
-// A server that is busy with a script still executes these.
-constexpr auto redis_never_busy =
-    std::to_array<std::string_view>({"MULTI", "DISCARD", "WATCH", "UNWATCH"});
-constexpr std::string_view redis_busy =
-    "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.";
+
+struct redis_transient_error {
+  std::string_view name;
+  std::string_view text;
+  redis_access needs;  // at least
+};
+
+// TRYAGAIN and CLUSTERDOWN are not listed, because a connection does not show whether its server
+// is part of a cluster.
+constexpr auto redis_errors = std::to_array<redis_transient_error>({
+    {"busy",
+     "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.",
+     redis_access::server},
+    {"loading", "LOADING Redis is loading the dataset in memory", redis_access::read},
+    {"readonly", "READONLY You can't write against a read only replica.", redis_access::write},
+    {"noreplicas", "NOREPLICAS Not enough good replicas to write.", redis_access::write},
+});
 
 bool is_listed(std::span<const std::string_view> list, std::string_view word) {
   return std::find(list.begin(), list.end(), word) != list.end();
@@ -34,54 +45,6 @@ bool is_listed(std::span<const std::string_view> list, std::string_view word) {
 bool is_redis_verb(std::string_view word) {
   const auto is_allowed = [](char c) { return is_word_character(c) || c == '.' || c == '-'; };
   return !word.empty() && std::all_of(word.begin(), word.end(), is_allowed);
-}
-
-// The commands that a Lua script calls, in source order: "{exists,hincrby,pexpire}".
-std::string script_summary(std::string_view script) {
-  constexpr std::string_view call = "call";
-  std::string commands;
-  for (std::size_t at = 0; (at = script.find(call, at)) != std::string_view::npos;) {
-    const std::string_view before = script.substr(0, at);
-    at += call.size();
-    if (!before.ends_with("redis.") && !before.ends_with("redis.p") &&
-        !before.ends_with("server.") && !before.ends_with("server.p")) {
-      continue;
-    }
-    at = std::min(script.find_first_not_of("( \t\r\n", at), script.size());
-    const bool is_literal = at < script.size() && (script[at] == '\'' || script[at] == '"');
-    const std::size_t start = is_literal ? ++at : at;
-    while (at < script.size() && is_word_character(script[at])) ++at;
-    append_item(commands, is_literal ? script.substr(start, at - start) : "?", ",");
-  }
-  std::string summary = printable(commands, 90);
-  append_item(summary, short_value(hashes_in(script)));  // the key may be part of the source
-  return '{' + summary + '}';
-}
-
-struct redis_command {
-  std::string name;
-  std::string text;
-};
-
-redis_command describe_redis_command(const std::string& verb, redis_arguments arguments) {
-  redis_command command{verb, verb};
-  const bool is_eval = verb == "EVAL" || verb == "EVAL_RO";
-  if ((is_eval || verb == "EVALSHA" || verb == "EVALSHA_RO") && arguments.size() >= 2) {
-    const std::string sha{arguments[0].substr(0, 6)};
-    command.name = is_eval ? "EVAL " + short_hash(without_hashes(arguments[0])) : "EVALSHA " + sha;
-    append_item(command.text, is_eval ? script_summary(arguments[0]) : sha);
-    arguments = arguments.subspan(2);  // the script and the number of keys
-  } else if (verb == "SCRIPT" && arguments.size() == 2 && upper_case(arguments[0]) == "LOAD") {
-    return {"SCRIPT LOAD " + short_hash(without_hashes(arguments[1])),
-            "SCRIPT LOAD " + script_summary(arguments[1])};
-  } else if (verb == "MIGRATE") {
-    return command;
-  }
-  for (const std::string_view argument : arguments) {
-    const bool is_plain = !argument.empty() && argument.find(' ') == std::string_view::npos;
-    append_item(command.text, is_plain ? printable(argument) : in_quotes(argument));
-  }
-  return command;
 }
 
 class redis_parser final : public parser {
@@ -118,13 +81,16 @@ class redis_parser final : public parser {
     return result;
   }
 
-  std::optional<std::string> fail(const wire_message& request) override {
+  std::vector<std::string_view> errors() const override { return error_names(redis_errors); }
+
+  std::optional<std::string> fail(const wire_message& request, std::size_t error) override {
     command* const sent = find_call(pending_, request);
-    if (!sent || is_listed(redis_never_busy, sent->verb)) return std::nullopt;
+    if (!sent || sent->access < redis_errors.at(error).needs) return std::nullopt;
     const bool is_exec = sent->verb == "EXEC";
     const std::string prefix = is_exec ? "-EXECABORT Transaction discarded because of: " : "-";
-    *sent = {
-        .verb = "", .exchange = sent->exchange, .error = prefix + std::string{redis_busy} + "\r\n"};
+    *sent = {.verb = "",
+             .exchange = sent->exchange,
+             .error = prefix + std::string{redis_errors.at(error).text} + "\r\n"};
     // The server rejects GET without a key. Like any rejected command, it aborts a transaction.
     return is_exec ? "*1\r\n$7\r\nDISCARD\r\n" : "*1\r\n$3\r\nGET\r\n";
   }
@@ -132,7 +98,7 @@ class redis_parser final : public parser {
   std::optional<std::string> miss_cache(const wire_message& request) override {
     command* const sent = find_call(pending_, request);
     if (!sent || sent->verb != "EVALSHA") return std::nullopt;
-    std::optional<std::string> substitute = fail(request);
+    std::optional<std::string> substitute = fail(request, 0);
     sent->error = "-NOSCRIPT No matching script. Please use EVAL.\r\n";
     return substitute;
   }
@@ -142,6 +108,7 @@ class redis_parser final : public parser {
     std::string verb;
     std::uint64_t exchange = 0;
     std::size_t channels = 0;  // named by a pub/sub command and not yet confirmed
+    redis_access access = redis_access::connection;
     bool hide_reply = false;
     std::string error{};  // replaces the reply
   };
@@ -149,6 +116,8 @@ class redis_parser final : public parser {
   void add_command(const std::string& verb, redis_arguments arguments, wire_message& message) {
     const bool is_background = is_listed(redis_background, verb);
     command sent{.verb = verb, .channels = arguments.size()};
+    sent.access = is_background ? redis_access::server : redis_access_of(verb, arguments);
+    track_transaction(sent);
     // The reply to EXEC includes the replies to queued commands such as CONFIG GET.
     if (verb == "MULTI") secret_since_multi_ = false;
     if (is_background || verb == "MIGRATE") secret_since_multi_ = true;
@@ -158,6 +127,19 @@ class redis_parser final : public parser {
       sent.exchange = mark_request(message, std::move(name), std::move(text));
     }
     pending_.push_back(std::move(sent));
+  }
+
+  // The server rejects EXEC if it would reject one of the queued commands. It finds out that a
+  // script writes only when the script runs.
+  void track_transaction(command& sent) {
+    if (!queued_) {
+      if (sent.verb == "MULTI") queued_ = redis_access::server;
+      return;
+    }
+    if (runs_redis_script(sent.verb)) sent.access = redis_access::read;
+    queued_ = std::max(*queued_, sent.access);
+    if (sent.verb == "EXEC") sent.access = *queued_;
+    if (is_among(sent.verb, {"EXEC", "DISCARD", "RESET"})) queued_.reset();
   }
 
   // Handles pushes and pub/sub confirmations. Returns false for an ordinary reply.
@@ -197,7 +179,8 @@ class redis_parser final : public parser {
   resp_scanner client_;
   resp_scanner server_;
   std::deque<command> pending_;
-  bool subscribed_ = false;  // only with RESP2
+  std::optional<redis_access> queued_;  // the highest since MULTI, while in a transaction
+  bool subscribed_ = false;             // only with RESP2
   bool shard_subscribed_ = false;
   bool secret_since_multi_ = false;
 };

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <map>
 
 #include "drivers/framing/parser.hpp"
@@ -29,6 +30,17 @@ constexpr std::int32_t zk_create_ttl = 21;
 constexpr std::int32_t zk_watch_event_xid = -1;
 constexpr std::int32_t zk_exists = 3;
 constexpr std::int32_t zk_operation_timeout = -7;
+constexpr std::int32_t zk_throttled = -127;
+
+struct zk_transient_error {
+  std::string_view name;
+  std::int32_t code;
+};
+
+// A server throttles any operation that has waited too long in its queue. ConnectionLoss and
+// SessionMoved are not listed, because the server closes the connection instead of sending them.
+constexpr auto zk_errors = std::to_array<zk_transient_error>(
+    {{"timeout", zk_operation_timeout}, {"throttled", zk_throttled}});
 
 // From ZooDefs.OpCode. All others are background, including ping, auth, sasl, setWatches, reconfig
 // and closeSession.
@@ -82,6 +94,7 @@ std::string zk_error_name(std::int32_t code) {
     case -118: return "SessionMoved";
     case -119: return "NotReadOnly";
     case -121: return "NoWatcher";
+    case zk_throttled: return "ThrottledOp";
     default: return fmt::format("error {}", code);
   }
 }
@@ -230,9 +243,9 @@ class zookeeper_parser final : public parser {
       mark_push(message, std::move(text));
     } else if (auto node = pending_.extract(xid)) {
       call& request = node.mapped();
-      if (request.fails) {
-        mark_reply(message, request.exchange, zk_error_name(zk_operation_timeout));
-        const std::string header = jute_integer(xid) + zxid + jute_integer(zk_operation_timeout);
+      if (request.injected != 0) {
+        mark_reply(message, request.exchange, zk_error_name(request.injected));
+        const std::string header = jute_integer(xid) + zxid + jute_integer(request.injected);
         return replaced(result, message, with_jute_length(header));
       }
       mark_reply(message, request.exchange,
@@ -241,11 +254,13 @@ class zookeeper_parser final : public parser {
     return result;
   }
 
+  std::vector<std::string_view> errors() const override { return error_names(zk_errors); }
+
   // The substitute is a read without a watch. The server replies to requests in order.
-  std::optional<std::string> fail(const wire_message& request) override {
+  std::optional<std::string> fail(const wire_message& request, std::size_t error) override {
     for (auto& [xid, sent] : pending_) {
       if (sent.exchange != request.exchange) continue;
-      sent.fails = true;
+      sent.injected = zk_errors.at(error).code;
       return with_jute_length(jute_integer(xid) + jute_integer(zk_exists) + with_jute_length("/") +
                               zeros(1));
     }
@@ -256,7 +271,7 @@ class zookeeper_parser final : public parser {
   struct call {
     std::uint64_t exchange = 0;
     zk_result result = zk_result::other;
-    bool fails = false;
+    std::int32_t injected = 0;  // the error code that replaces the reply
   };
 
   std::map<std::int32_t, call> pending_;  // by xid

@@ -341,20 +341,20 @@ void message_proxy::reset_stopped_connection() {
   stop_at({});
 }
 
-bool message_proxy::fail_stopped_request() {
-  return replace_stopped_request(&framer::fail);
+bool message_proxy::fail_stopped_request(std::size_t error) {
+  return replace_stopped_request([&](framer& f) { return f.fail(stopped_request_, error); });
 }
 
 bool message_proxy::miss_cache_for_stopped_request() {
-  return replace_stopped_request(&framer::miss_cache);
+  return replace_stopped_request([&](framer& f) { return f.miss_cache(stopped_request_); });
 }
 
 bool message_proxy::replace_stopped_request(
-    std::optional<std::string> (framer::*with)(const wire_message&)) {
+    const std::function<std::optional<std::string>(framer&)>& with) {
   const auto stopped = connections_.find(stopped_connection_);
   if (stopped == connections_.end() || !stopped->second->up.is_stopped) return false;
   connection& c = *stopped->second;
-  std::optional<std::string> substitute = (*c.messages.*with)(stopped_request_);
+  std::optional<std::string> substitute = with(*c.messages);
   if (!substitute) return false;
   std::string& bytes = c.up.waiting.front().message.bytes;
   c.up.waiting_bytes = c.up.waiting_bytes - bytes.size() + substitute->size();

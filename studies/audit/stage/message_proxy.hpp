@@ -9,6 +9,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -80,8 +81,8 @@ class message_proxy {
   // Removes the breakpoint and gives the client a transient error as the reply to the stopped
   // request, which is not executed. The reply arrives later, in order, and the connection stays
   // usable. Returns false and changes nothing if the proxy is not stopped before a request, or if
-  // that request cannot fail (see framer::fail).
-  bool fail_stopped_request();
+  // that request cannot fail (see framer::fail). `error` is an index into framer::errors.
+  bool fail_stopped_request(std::size_t error = 0);
   // The same with the reply of framer::miss_cache.
   bool miss_cache_for_stopped_request();
 
@@ -101,7 +102,7 @@ class message_proxy {
   bool is_due(connection& c, time_point arrival);
   bool stops_at(connection& c, const wire_message& message);
   void drop(std::uint64_t number);
-  bool replace_stopped_request(std::optional<std::string> (framer::*with)(const wire_message&));
+  bool replace_stopped_request(const std::function<std::optional<std::string>(framer&)>& with);
 
   loop& loop_;
   framer_factory framing_;

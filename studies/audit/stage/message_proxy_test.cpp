@@ -25,8 +25,8 @@ class byte_framer final : public framer {
   void from_server(std::string_view bytes, std::vector<wire_message>& out) override {
     for (const char c : bytes) out.push_back({{c}, wire_role::reply, ++replies_, "", {c}});
   }
-  std::optional<std::string> fail(const wire_message& request) override {
-    if (request.name != "b") return std::nullopt;
+  std::optional<std::string> fail(const wire_message& request, std::size_t error) override {
+    if (request.name != "b" || error != 0) return std::nullopt;
     return "??";
   }
 
