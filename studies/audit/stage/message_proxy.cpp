@@ -223,6 +223,7 @@ void message_proxy::accept_all(door& at) {
 }
 
 void message_proxy::carry(connection& c) {
+  if (!c.server) return drain(c);
   const std::uint64_t number = c.number;
   door& at = *c.through;
   const bool is_open = receive(c, c.up) && forward(c, c.up) && receive(c, c.down);
@@ -257,6 +258,7 @@ bool message_proxy::receive(connection& c, direction& way) {
     if (way.is_from_client) c.messages->from_client(bytes, messages);
     if (!way.is_from_client) c.messages->from_server(bytes, messages);
     for (wire_message& message : messages) {
+      if (annotate && message.role != wire_role::background) annotate(message);
       if (!way.is_from_client && on_message) on_message(c.number, message);
       way.waiting_bytes += message.bytes.size();
       way.waiting.push_back({std::move(message), loop_.now()});
@@ -339,6 +341,31 @@ void message_proxy::resume() {
 void message_proxy::reset_stopped_connection() {
   drop(stopped_connection_);
   stop_at({});
+}
+
+void message_proxy::close_stopped_connection() {
+  auto stopped = connections_.extract(stopped_connection_);
+  stop_at({});
+  if (stopped.empty()) return;
+  connection& c = *closing_.insert(std::move(stopped)).position->second;
+  c.server.reset();
+  shutdown(c.down.to, SHUT_WR);
+  drain(c);
+}
+
+// The kernel resets a closed socket that has unread bytes or receives more, so the socket stays
+// open until the client closes its side.
+void message_proxy::drain(connection& c) {
+  const std::uint64_t number = c.number;
+  std::array<char, 16384> buffer{};
+  for (;;) {
+    const ssize_t size = recv(c.up.from, buffer.data(), buffer.size(), 0);
+    if (size < 0 && errno == EINTR) continue;
+    if (size < 0 && errno == EAGAIN) return;
+    if (size <= 0) break;
+    bytes_from_client_ += static_cast<std::uint64_t>(size);
+  }
+  closing_.erase(number);
 }
 
 bool message_proxy::fail_stopped_request(std::size_t error) {

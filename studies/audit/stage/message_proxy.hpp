@@ -78,6 +78,9 @@ class message_proxy {
   // resets the connection.
   void resume();
   void reset_stopped_connection();
+  // Like reset_stopped_connection, but the client reads the end of the stream and gets no reset.
+  // Anything that it still sends is discarded.
+  void close_stopped_connection();
   // Removes the breakpoint and gives the client a transient error as the reply to the stopped
   // request, which is not executed. The reply arrives later, in order, and the connection stays
   // usable. Returns false and changes nothing if the proxy is not stopped before a request, or if
@@ -86,6 +89,8 @@ class message_proxy {
   // The same with the reply of framer::miss_cache.
   bool miss_cache_for_stopped_request();
 
+  // Called once for each message that is not background, before on_message and breakpoints see it.
+  std::function<void(wire_message&)> annotate;
   // Called for a request when it is forwarded or stopped, and for other messages when they arrive.
   std::function<void(std::uint64_t connection, const wire_message&)> on_message;
 
@@ -101,6 +106,7 @@ class message_proxy {
   bool forward(connection& c, direction& way);
   bool is_due(connection& c, time_point arrival);
   bool stops_at(connection& c, const wire_message& message);
+  void drain(connection& c);
   void drop(std::uint64_t number);
   bool replace_stopped_request(const std::function<std::optional<std::string>(framer&)>& with);
 
@@ -109,6 +115,8 @@ class message_proxy {
   faults::detours addresses_;
   std::vector<std::unique_ptr<door>> doors_;
   std::map<std::uint64_t, std::unique_ptr<connection>> connections_;
+  // Closed by the proxy, but not yet by the client. These have no socket to the server.
+  std::map<std::uint64_t, std::unique_ptr<connection>> closing_;
   std::uint64_t last_connection_ = 0;
   std::uint64_t bytes_from_client_ = 0;
   duration latency_{};
