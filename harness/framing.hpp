@@ -7,11 +7,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include "harness/time/clock.hpp"
 
 namespace lockmark {
 
@@ -37,17 +40,22 @@ struct wire_message {
   // The protocol is unknown or encrypted, so the name does not tell kinds of requests apart. The
   // remaining parts of such a request have its `exchange`.
   bool is_burst = false;
+  // Set if the server grants a session or a lease with this message, which may be background.
+  std::optional<duration> session_timeout{};
 };
+
+// The remaining time to live of existing keys, or duration::max() for a key that does not expire.
+using key_expiries = std::map<std::string, duration>;
 
 // The names of requests that are bursts. The second is for a connection that has not mentioned a
 // key so far, such as one for heartbeats.
 inline constexpr std::string_view burst_name = "data";
 inline constexpr std::string_view keyless_burst_name = "keyless data";
 
-// from_client and from_server append the messages that `bytes` completes. Unless `fail` is used,
-// the `bytes` of a direction's messages, concatenated, are a prefix of that direction's input. Only
-// an incomplete request or reply is kept back. Input that cannot be parsed, such as TLS, is passed
-// on as it arrives.
+// from_client and from_server append the messages that `bytes` completes. Unless requests are
+// replaced or added, the `bytes` of a direction's messages, concatenated, are a prefix of that
+// direction's input. Only an incomplete request or reply is kept back. Input that cannot be parsed,
+// such as TLS, is passed on as it arrives.
 class framer {
  public:
   virtual ~framer() = default;
@@ -74,6 +82,13 @@ class framer {
   virtual std::optional<std::string> miss_cache(const wire_message& /*request*/) {
     return std::nullopt;
   }
+
+  // Returns requests for the expiry of the keys that the connection has named recently. The caller
+  // must send them before any later request, and from_server removes their replies. The string is
+  // empty if the connection cannot tell. Returns nothing, and has no effect, if it is busy now.
+  virtual std::optional<std::string> request_expiries() { return ""; }
+  // The result of the latest such requests, or nothing until all their replies have arrived.
+  virtual std::optional<key_expiries> expiries() const { return key_expiries{}; }
 };
 
 // Creates the framer for a new connection.

@@ -31,6 +31,12 @@ struct parsed {
 inline constexpr parsed incomplete{};
 inline constexpr parsed unparsable{.then_opaque = true};
 
+// Converts a server's count of `unit`s. The result is below duration::max(), which means "never".
+inline duration saturated_duration(std::uint64_t count, duration unit) {
+  const auto most = static_cast<std::uint64_t>(duration::max() / unit) - 1;
+  return static_cast<duration::rep>(std::min(count, most)) * unit;
+}
+
 // Each function parses the first message of `input`, which is never empty, and fills in everything
 // in `message` except the bytes. After `incomplete`, the next call for that direction gets the same
 // input with more bytes appended, so a parser can resume where it stopped.
@@ -45,6 +51,8 @@ class parser {
   virtual std::optional<std::string> miss_cache(const wire_message& /*request*/) {
     return std::nullopt;
   }
+  virtual std::optional<std::string> request_expiries() { return ""; }
+  virtual std::optional<key_expiries> expiries() const { return key_expiries{}; }
 
  protected:
   // Returns the new exchange number.
@@ -62,6 +70,12 @@ class parser {
     message.role = wire_role::reply;
     message.exchange = std::exchange(exchange, 0);
     message.text = std::move(text);
+  }
+
+  // A server that refuses a session reports a timeout of zero or less.
+  static void mark_session(wire_message& message, std::int64_t timeout, duration unit) {
+    if (timeout <= 0) return;
+    message.session_timeout = saturated_duration(static_cast<std::uint64_t>(timeout), unit);
   }
 
   static void mark_push(wire_message& message, std::string text) {

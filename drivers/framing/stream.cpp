@@ -48,6 +48,14 @@ class stream_framer final : public framer {
     return parser_->miss_cache(request);
   }
 
+  std::optional<std::string> request_expiries() override {
+    return parser_ ? parser_->request_expiries() : "";
+  }
+
+  std::optional<key_expiries> expiries() const override {
+    return parser_ ? parser_->expiries() : key_expiries{};
+  }
+
  private:
   using parse_function = parsed (parser::*)(std::string_view, wire_message&);
 

@@ -71,6 +71,12 @@ bool json_has(std::string_view json, std::string_view name, std::string_view val
   return !values.empty() && values.front() == value;
 }
 
+// A missing integer is 0, as in proto3.
+std::int64_t json_integer(std::string_view json, std::string_view name) {
+  const auto values = json_members(json, name);
+  return values.empty() ? 0 : whole_number<std::int64_t>(values.front()).value_or(0);
+}
+
 std::string with_gateway_keys(std::string text, std::string_view json) {
   for (const std::string_view key : json_members(json, "key")) append_item(text, from_base64(key));
   return text;
@@ -160,6 +166,9 @@ class gateway_parser final : public parser {
     if (first.injected) return replace_response(input, result, part, message);
     if (first.exchange != 0 && (!is_head || part.is_last)) {
       const bool has_result = status_ == 200 && !part.content.empty();
+      if (has_result && first.method == "Lease/LeaseGrant") {
+        mark_session(message, json_integer(part.content, "TTL"), std::chrono::seconds{1});
+      }
       mark_reply(message, first.exchange,
                  has_result ? gateway_reply_text(first.method, part.content)
                             : "HTTP " + std::to_string(status_));

@@ -230,6 +230,10 @@ class grpc_parser final : public parser {
       } else if (stream.method == "Watch/Watch") {
         handle_watch_response(stream, body, message);
       } else if (!stream.waiting.empty()) {
+        if (stream.method == "Lease/LeaseGrant") {
+          const auto ttl = static_cast<std::int64_t>(protobuf_integer(body, 3));
+          mark_session(message, ttl, std::chrono::seconds{1});
+        }
         reply_to_oldest(stream, etcd_reply_text(stream.method, body), message);
       } else if (message.role == wire_role::background) {
         mark_push(message, etcd_reply_text(stream.method, body));

@@ -9,6 +9,7 @@
 #include "drivers/framing/text.hpp"
 #include "drivers/redis/backend.hpp"
 #include "drivers/redis/framing/redis_commands.hpp"
+#include "drivers/redis/framing/redis_expiries.hpp"
 
 namespace lockmark::framing {
 namespace {
@@ -69,7 +70,12 @@ class redis_parser final : public parser {
     parsed result = server_.value(input);
     if (result.size == 0) return result;
     std::string_view value = input.substr(0, result.size);
-    if (handle_out_of_band(value, message) || pending_.empty()) return result;
+    if (handle_out_of_band(value, message)) return result;
+    if (expiries_.awaits_reply()) {
+      expiries_.read_reply(value);
+      return replaced(result, message, "");
+    }
+    if (pending_.empty()) return result;
     command& first = pending_.front();
     if (!first.error.empty()) {
       result = replaced(result, message, first.error);
@@ -103,6 +109,17 @@ class redis_parser final : public parser {
     return substitute;
   }
 
+  std::optional<std::string> request_expiries() override {
+    if (!expiries_.has_keys() || is_subscribed()) return "";
+    if (!pending_.empty() || queued_ || is_asking_ || expiries_.awaits_reply()) return std::nullopt;
+    return expiries_.start();
+  }
+
+  std::optional<key_expiries> expiries() const override {
+    if (expiries_.awaits_reply()) return std::nullopt;
+    return expiries_.result();
+  }
+
  private:
   struct command {
     std::string verb;
@@ -113,6 +130,8 @@ class redis_parser final : public parser {
     std::string error{};  // replaces the reply
   };
 
+  bool is_subscribed() const { return subscribed_ || shard_subscribed_; }
+
   void add_command(const std::string& verb, redis_arguments arguments, wire_message& message) {
     const bool is_background = is_listed(redis_background, verb);
     command sent{.verb = verb, .channels = arguments.size()};
@@ -122,7 +141,10 @@ class redis_parser final : public parser {
     if (verb == "MULTI") secret_since_multi_ = false;
     if (is_background || verb == "MIGRATE") secret_since_multi_ = true;
     sent.hide_reply = verb == "MIGRATE" || (verb == "EXEC" && secret_since_multi_);
+    is_asking_ = verb == "ASKING";
+    if (verb == "SELECT" || verb == "RESET") expiries_.forget_keys();
     if (!is_background) {
+      for (const std::string_view key : redis_keys(verb, arguments)) expiries_.remember(key);
       auto [name, text] = describe_redis_command(verb, arguments);
       sent.exchange = mark_request(message, std::move(name), std::move(text));
     }
@@ -151,12 +173,13 @@ class redis_parser final : public parser {
     const std::string kind = upper_case(next_resp_token(rest).text.substr(0, max_name_size));
     const bool is_expected = !pending_.empty() && pending_.front().verb == kind;
     // RESP2 has no push type, but a subscribed connection accepts only pub/sub commands.
-    const bool may_be_push = is_push || subscribed_ || shard_subscribed_;
+    const bool may_be_push = is_push || (is_subscribed() && !is_resp3_);
     if (is_listed(redis_subscriptions, kind) && (may_be_push || is_expected)) {
       next_resp_token(rest);  // the channel
       const bool any_left = next_resp_token(rest).text != "0";
       const bool is_shard = kind == "SSUBSCRIBE" || kind == "SUNSUBSCRIBE";
-      (is_shard ? shard_subscribed_ : subscribed_) = any_left && !is_push;
+      (is_shard ? shard_subscribed_ : subscribed_) = any_left;
+      is_resp3_ = is_push;
       if (is_expected) confirm_channel(value, message);
       return true;
     }
@@ -180,7 +203,10 @@ class redis_parser final : public parser {
   resp_scanner server_;
   std::deque<command> pending_;
   std::optional<redis_access> queued_;  // the highest since MULTI, while in a transaction
-  bool subscribed_ = false;             // only with RESP2
+  redis_expiry_reader expiries_;        // its commands precede all of `pending_`
+  bool is_asking_ = false;  // the last command was ASKING, which applies to the next one
+  bool is_resp3_ = false;   // known once the server has confirmed a subscription
+  bool subscribed_ = false;
   bool shard_subscribed_ = false;
   bool secret_since_multi_ = false;
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "drivers/framing/text.hpp"
+#include "harness/base/whole_number.hpp"
 
 namespace lockmark::framing {
 namespace {
@@ -82,6 +83,33 @@ redis_access redis_access_of(std::string_view verb, redis_arguments arguments) {
                           ? std::ranges::any_of(script_calls(arguments[0]), is_redis_write)
                           : is_redis_write(verb) || is_among(verb, {"EVALSHA", "FCALL"});
   return writes ? redis_access::write : redis_access::read;
+}
+
+std::vector<std::string_view> redis_keys(std::string_view verb, redis_arguments arguments) {
+  if (arguments.empty() || redis_access_of(verb, {}) == redis_access::server ||
+      is_among(verb, {"SCRIPT", "FUNCTION", "WAIT", "WAITAOF", "SCAN", "KEYS", "MIGRATE"})) {
+    return {};
+  }
+  std::size_t count = 1;
+  const bool has_pairs = is_among(verb, {"MSET", "MSETNX"});
+  if (runs_redis_script(verb)) {
+    if (arguments.size() < 2) return {};
+    count = whole_number<std::size_t>(arguments[1]).value_or(0);
+    arguments = arguments.subspan(2);
+    if (count == 0) count = arguments.size();  // some libraries pass their keys in ARGV
+  } else if (has_pairs || is_among(verb, {"DEL", "UNLINK", "EXISTS", "MGET", "WATCH"})) {
+    count = arguments.size();
+  } else if (is_among(verb, {"BLPOP", "BRPOP", "BZPOPMIN", "BZPOPMAX"})) {
+    count = arguments.size() - 1;
+  } else if (is_among(verb, {"RENAME", "RENAMENX", "COPY", "SMOVE", "LMOVE", "BLMOVE", "RPOPLPUSH",
+                             "BRPOPLPUSH"})) {
+    count = 2;
+  }
+  std::vector<std::string_view> keys;
+  for (std::size_t i = 0; i < std::min(count, arguments.size()); i += has_pairs ? 2 : 1) {
+    keys.push_back(arguments[i]);
+  }
+  return keys;
 }
 
 bool runs_redis_script(std::string_view verb) {

@@ -30,6 +30,9 @@ enum class redis_access : std::uint8_t {
 // A script counts as a write if its source has a write command or is not part of the request.
 redis_access redis_access_of(std::string_view verb, redis_arguments arguments);
 
+// The arguments that are keys. For an unknown command, that is the first one.
+std::vector<std::string_view> redis_keys(std::string_view verb, redis_arguments arguments);
+
 bool runs_redis_script(std::string_view verb);
 
 }  // namespace lockmark::framing

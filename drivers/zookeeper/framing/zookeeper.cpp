@@ -231,8 +231,13 @@ class zookeeper_parser final : public parser {
   parsed server_message(std::string_view input, wire_message& message) override {
     if (is_text_) return {.size = 1};
     const parsed result = zk_packet(input);
-    if (result.size == 0 || !std::exchange(connected_, true)) return result;
+    if (result.size == 0) return result;
     byte_reader in{input.substr(4, result.size - 4)};
+    if (!std::exchange(connected_, true)) {
+      in.int32();  // protocol version
+      mark_session(message, in.int32(), std::chrono::milliseconds{1});
+      return result;
+    }
     const std::int32_t xid = in.int32();
     const std::string zxid{in.take(8)};
     const std::int32_t error = in.int32();

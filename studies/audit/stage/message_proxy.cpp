@@ -176,6 +176,40 @@ std::size_t message_proxy::open_connections() const {
   return static_cast<std::size_t>(std::count_if(connections_.begin(), connections_.end(), is_open));
 }
 
+task<std::map<std::string, duration>> message_proxy::read_expiries(time_point deadline) {
+  key_expiries found;
+  std::map<std::uint64_t, bool> has_asked;  // by unfinished connection
+  for (const auto& entry : connections_) has_asked[entry.first] = false;
+  for (;;) {
+    for (auto next = has_asked.begin(); next != has_asked.end();) {
+      const bool is_finished = collect_expiries(next->first, next->second, found);
+      next = is_finished ? has_asked.erase(next) : std::next(next);
+    }
+    if (has_asked.empty() || loop_.now() >= deadline) co_return found;
+    co_await loop_.sleep_for(std::chrono::milliseconds{1});
+  }
+}
+
+// Takes the next step of read_expiries on one connection. Returns true if that was the last.
+bool message_proxy::collect_expiries(std::uint64_t number, bool& has_asked, key_expiries& found) {
+  if (!connections_.contains(number)) return true;
+  connection& c = *connections_.at(number);
+  if (has_asked) {
+    const std::optional<key_expiries> expiries = c.messages->expiries();
+    if (!expiries) return false;
+    for (const auto& [key, left] : *expiries) found[key] = std::max(found[key], left);
+    return true;
+  }
+  if (c.up.has_ended || c.through->mode != proxy_mode::pass) return true;
+  const std::optional<std::string> requests = c.messages->request_expiries();
+  if (!requests) return false;
+  if (requests->empty()) return true;
+  has_asked = true;
+  c.up.unsent += *requests;
+  carry(c);
+  return false;
+}
+
 void message_proxy::change_mode(door& at, proxy_mode mode) {
   const proxy_mode before = std::exchange(at.mode, mode);
   if (mode == before) return;
@@ -258,6 +292,7 @@ bool message_proxy::receive(connection& c, direction& way) {
     if (way.is_from_client) c.messages->from_client(bytes, messages);
     if (!way.is_from_client) c.messages->from_server(bytes, messages);
     for (wire_message& message : messages) {
+      if (message.session_timeout) session_timeout_ = message.session_timeout;
       if (annotate && message.role != wire_role::background) annotate(message);
       if (!way.is_from_client && on_message) on_message(c.number, message);
       way.waiting_bytes += message.bytes.size();

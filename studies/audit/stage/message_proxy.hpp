@@ -1,7 +1,7 @@
 // A proxy between one client and its servers that can stop at a chosen request or reply.
 //
 // It runs on the audit's event loop and listens on 127.0.0.1 only. It delays or drops traffic.
-// Only the two functions that fail a stopped request change any.
+// Only the two functions that fail a stopped request change any, and only read_expiries adds any.
 #pragma once
 
 #include <cstddef>
@@ -71,6 +71,16 @@ class message_proxy {
   // Everything that the client has sent so far, whether or not it was forwarded.
   std::uint64_t bytes_from_client() const { return bytes_from_client_; }
 
+  // The latest timeout that a server has granted through this proxy, for a session or a lease.
+  std::optional<duration> session_timeout() const { return session_timeout_; }
+
+  // The remaining time to live of each existing key that the client has recently named on a
+  // connection that is still open, or duration::max() if the key does not expire. If servers
+  // differ, the longest time counts. Empty if the protocol cannot tell. It asks on the client's
+  // connections, unseen by the client and by on_message, and leaves out those that are subscribed
+  // or that stay busy until the deadline. The proxy must outlive the task.
+  task<std::map<std::string, duration>> read_expiries(time_point deadline);
+
   // Only one direction of one connection stops. Other connections are not affected.
   void stop_at(breakpoint where);
   const breakpoint_state& state() const { return state_; }
@@ -106,6 +116,7 @@ class message_proxy {
   bool forward(connection& c, direction& way);
   bool is_due(connection& c, time_point arrival);
   bool stops_at(connection& c, const wire_message& message);
+  bool collect_expiries(std::uint64_t number, bool& has_asked, key_expiries& found);
   void drain(connection& c);
   void drop(std::uint64_t number);
   bool replace_stopped_request(const std::function<std::optional<std::string>(framer&)>& with);
@@ -120,6 +131,7 @@ class message_proxy {
   std::uint64_t last_connection_ = 0;
   std::uint64_t bytes_from_client_ = 0;
   duration latency_{};
+  std::optional<duration> session_timeout_;
   bool cuts_all_ = false;  // drop_replies was set for all servers together
 
   breakpoint breakpoint_;
