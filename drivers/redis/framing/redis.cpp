@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 #include <deque>
+#include <set>
 #include <span>
 
 #include "drivers/framing/parser.hpp"
@@ -13,6 +14,8 @@
 
 namespace lockmark::framing {
 namespace {
+
+constexpr std::size_t max_redis_channels = 4096;
 
 constexpr auto redis_background = std::to_array<std::string_view>(
     {"ACL", "ASKING", "AUTH", "CLIENT", "CLUSTER", "COMMAND", "CONFIG", "ECHO", "HELLO", "INFO",
@@ -133,7 +136,9 @@ class redis_parser final : public parser {
   bool is_subscribed() const { return subscribed_ || shard_subscribed_; }
 
   void add_command(const std::string& verb, redis_arguments arguments, wire_message& message) {
-    const bool is_background = is_listed(redis_background, verb);
+    const bool is_background =
+        is_listed(redis_background, verb) || is_disguised_ping(verb, arguments);
+    if (verb == "SUBSCRIBE") remember_channels(arguments);
     command sent{.verb = verb, .channels = arguments.size()};
     sent.access = is_background ? redis_access::server : redis_access_of(verb, arguments);
     track_transaction(sent);
@@ -149,6 +154,18 @@ class redis_parser final : public parser {
       sent.exchange = mark_request(message, std::move(name), std::move(text));
     }
     pending_.push_back(std::move(sent));
+  }
+
+  void remember_channels(redis_arguments channels) {
+    for (const std::string_view channel : channels) {
+      if (channels_.size() < max_redis_channels) channels_.insert(short_hash(channel));
+    }
+  }
+
+  // StackExchange.Redis can ping by unsubscribing from a channel that it has never subscribed to.
+  bool is_disguised_ping(std::string_view verb, redis_arguments arguments) const {
+    return verb == "UNSUBSCRIBE" && arguments.size() == 1 &&
+           channels_.size() < max_redis_channels && !channels_.contains(short_hash(arguments[0]));
   }
 
   // The server rejects EXEC if it would reject one of the queued commands. It finds out that a
@@ -171,6 +188,7 @@ class redis_parser final : public parser {
     const bool is_push = head.type == '>';
     if (!is_push && head.type != '*') return false;
     const std::string kind = upper_case(next_resp_token(rest).text.substr(0, max_name_size));
+    if (kind == "PONG") return pending_.empty() || (is_push && pending_.front().verb != "PING");
     const bool is_expected = !pending_.empty() && pending_.front().verb == kind;
     // RESP2 has no push type, but a subscribed connection accepts only pub/sub commands.
     const bool may_be_push = is_push || (is_subscribed() && !is_resp3_);
@@ -203,6 +221,7 @@ class redis_parser final : public parser {
   resp_scanner server_;
   std::deque<command> pending_;
   std::optional<redis_access> queued_;  // the highest since MULTI, while in a transaction
+  std::set<std::string> channels_;      // hashes of those that SUBSCRIBE has named
   redis_expiry_reader expiries_;        // its commands precede all of `pending_`
   bool is_asking_ = false;  // the last command was ASKING, which applies to the next one
   bool is_resp3_ = false;   // known once the server has confirmed a subscription
