@@ -42,6 +42,10 @@ std::string trace_of(const std::vector<wire_message>& messages) {
       case wire_role::push: lines.push_back("! " + m.text); break;
       case wire_role::background: break;
     }
+    if (m.session_timeout) {
+      lines.push_back(
+          fmt::format("session {} ms", *m.session_timeout / std::chrono::milliseconds{1}));
+    }
   }
   return fmt::format("{}", fmt::join(lines, "\n"));
 }
@@ -52,7 +56,7 @@ std::vector<std::string> replay(const script& sample, std::size_t longest, std::
   std::vector<std::string> messages;
   for (const turn& next : sample.turns) {
     if (next.failed_exchange != 0)
-      messages.push_back(framer.fail(next.failed_exchange).value_or(""));
+      messages.push_back(framer.fail(next.failed_exchange, next.error).value_or(""));
     for (std::size_t at = 0, size = 0; at < next.bytes.size(); at += size) {
       size = longest == 0 ? next.bytes.size() : 1 + random() % longest;
       for (const wire_message& m : framer.feed(next.from_client, next.bytes.substr(at, size))) {
@@ -83,7 +87,7 @@ TEST_P(FramingScript, ProducesTheExpectedTraceAndKeepsNothingBack) {
   for (const turn& next : GetParam().turns) {
     const std::vector<wire_message> messages = framer.feed(next.from_client, next.bytes);
     const std::string trace = trace_of(messages);
-    std::string passed = framer.fail(next.failed_exchange).value_or("");
+    std::string passed = framer.fail(next.failed_exchange, next.error).value_or("");
     for (const wire_message& message : messages) passed += message.bytes;
     EXPECT_EQ(passed, next.passed.value_or(next.bytes)) << next.trace;
     EXPECT_EQ(trace, next.trace);
@@ -109,6 +113,20 @@ TEST_P(FramingScript, KeepsItsContractForDamagedInput) {
     }
     if (seed % 10 == 0) std::shuffle(sample.turns.begin(), sample.turns.end(), random);
     ASSERT_NO_THROW(replay(sample, 64, random)) << "seed " << seed;
+  }
+}
+
+TEST_P(FramingScript, KeepsItsContractForRandomErrorsAndExpiryRequests) {
+  for (unsigned seed = 0; seed < 100; ++seed) {
+    SCOPED_TRACE(seed);
+    std::mt19937 random{seed};
+    checked_framer framer{GetParam().scheme};
+    for (const turn& next : GetParam().turns) {
+      for (const wire_message& m : framer.feed(next.from_client, next.bytes)) {
+        if (m.role == wire_role::request) framer.fail(m.exchange, random() % 8);
+      }
+      if (random() % 4 == 0) framer.request_expiries();
+    }
   }
 }
 

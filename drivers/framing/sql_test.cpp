@@ -1,6 +1,9 @@
 #include "drivers/framing/sql.hpp"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
+
+#include <random>
 
 namespace lockmark::framing {
 namespace {
@@ -25,6 +28,49 @@ TEST(SqlSummary, LongStatementKeepsItsKey) {
     EXPECT_LE(text.size(), 600U);
     EXPECT_NE(text.find("the-key"), std::string::npos) << text;
   }
+}
+
+TEST(SqlSummary, HashedKeyIsInTheTextButNotInTheName) {
+  std::mt19937_64 random{1};
+  for (const char* form :
+       {"SELECT f('{}')", "LISTEN \"{}\"", "ROLLBACK TO SAVEPOINT \"s_{}\"", "DROP TABLE lock_{}",
+        "LOCK \"{}_lock\"", "LOCK \"l-{}\"", "SELECT 1 /* key {} */"}) {
+    const std::string name = name_of(fmt::format(fmt::runtime(form), 1));
+    for (int i = 0; i < 100; ++i) {
+      const std::uint64_t n = random();
+      for (const std::string& hash : {fmt::format("{:016x}", n), std::to_string(n),
+                                      std::to_string(static_cast<std::int64_t>(n))}) {
+        const std::string sql = fmt::format(fmt::runtime(form), hash);
+        ASSERT_EQ(name_of(sql), name) << sql;
+        ASSERT_NE(sql_text(summarize_sql(sql, sql_dialect::postgres)).find(hash), sql.npos) << sql;
+      }
+    }
+  }
+  EXPECT_EQ(name_of("SELECT f((-1)::bigint)"), name_of("SELECT f(1::numeric)"));
+}
+
+TEST(SqlSummary, StatementOfAnyLengthKeepsItsWhereClauseAndParameters) {
+  const std::string end = " WHERE name = ? AND until <= now()";
+  for (std::string start = "UPDATE " + std::string(60, 't') + " SET n = 1"; start.size() < 3000;
+       start += ", locked_by = ?") {
+    const std::string text = sql_text(summarize_sql(start + end, sql_dialect::mysql), "7, \"k1\"");
+    ASSERT_LE(text.size(), 600U);
+    ASSERT_TRUE(text.starts_with("UPDATE ttt")) << text;
+    ASSERT_NE(text.find(end + " [7, \"k1\"]"), text.npos) << text;
+  }
+}
+
+TEST(SqlSummary, FindsHowAStatementCanConflict) {
+  const auto conflict = [](const char* sql) {
+    return summarize_sql(sql, sql_dialect::postgres).conflict;
+  };
+  for (const char* sql :
+       {"BEGIN", "SET a = 1", "SELECT extract(epoch FROM now())", "SELECT pg_try_advisory_lock(1)",
+        "SELECT pg_advisory_unlock(1)", "SAVEPOINT s; DELETE FROM t"}) {
+    EXPECT_EQ(conflict(sql), sql_conflict::none) << sql;
+  }
+  EXPECT_EQ(conflict("SET lock_timeout = 1; SELECT pg_advisory_lock(1)"), sql_conflict::lock);
+  EXPECT_EQ(conflict("begin; select 1 from \"t\" for update"), sql_conflict::rows);
 }
 
 TEST(SqlSummary, HidesCredentials) {

@@ -87,6 +87,40 @@ TEST(Framing, AnswersOnlyACachedScriptWithNoscript) {
   EXPECT_TRUE(replies.at(1).bytes.starts_with("-NOSCRIPT"));
 }
 
+TEST(Framing, KeepsTheErrorNamesThatCaseIdsUse) {
+  using names = std::vector<std::string_view>;
+  EXPECT_EQ(for_scheme("redis")()->errors(), (names{"busy", "loading", "readonly", "noreplicas"}));
+  EXPECT_EQ(for_scheme("mysql")()->errors(), (names{"1317", "1205", "1213"}));
+  EXPECT_EQ(for_scheme("postgres")()->errors(), (names{"57014", "40001", "40p01", "55p03"}));
+  EXPECT_EQ(for_scheme("etcd")()->errors(), (names{"leaderchanged", "toomanyrequests", "timeout"}));
+  EXPECT_EQ(for_scheme("zookeeper")()->errors(), (names{"timeout", "throttled"}));
+  EXPECT_EQ(for_scheme("unknown")()->errors(), names{});
+}
+
+TEST(Framing, NamesAScriptWithoutTheHashInItsSource) {
+  const auto requests =
+      checked_framer{"redis"}.feed(true, "EVAL f('l:3fa9c2d1') 0\r\nEVAL f('l:-1234567890') 0\r\n");
+  EXPECT_EQ(requests.at(0).name, requests.at(1).name);
+  EXPECT_EQ(requests.at(1).text, "EVAL {-1234567890}");
+}
+
+TEST(Expiries, AreRequestedOnlyOnAnIdleConnectionAndTheirRepliesAreRemoved) {
+  checked_framer framer{"redis"};
+  framer.feed(true, "MULTI\r\nSET a 1\r\nEVAL s 3 b c d owner\r\n");
+  framer.feed(false, "+OK\r\n+QUEUED\r\n+QUEUED\r\n");
+  EXPECT_EQ(framer.request_expiries(), std::nullopt);
+  framer.feed(true, "EXEC\r\n");
+  EXPECT_EQ(framer.request_expiries(), std::nullopt);
+  framer.feed(false, "*0\r\n");
+  EXPECT_NE(framer.request_expiries().value_or(""), "");
+  framer.feed(true, "SUBSCRIBE c\r\n");
+  EXPECT_TRUE(framer.feed(false, ":5\r\n:-1\r\n:-2\r\n-MOVED 1 h:1\r\n").empty());
+  EXPECT_EQ(framer.expiries(),
+            (key_expiries{{"a", std::chrono::milliseconds{5}}, {"b", duration::max()}}));
+  EXPECT_EQ(framer.feed(false, "*3\r\n+subscribe\r\n+c\r\n:1\r\n").at(0).exchange, 5U);
+  EXPECT_EQ(framer.request_expiries(), "");
+}
+
 TEST(Framing, DescribesADeeplyNestedReply) {
   checked_framer framer{"redis"};
   std::string nested;

@@ -32,8 +32,11 @@ class checked_framer {
       check(from_client, message);
       passed += message.bytes;
     }
-    require(has_failed_ || kept.starts_with(passed), "bytes were changed");
-    kept.erase(0, has_failed_ ? kept.size() : passed.size());
+    require(changes_bytes_ || kept.starts_with(passed), "bytes were changed");
+    kept.erase(0, changes_bytes_ ? kept.size() : passed.size());
+    for (const auto& [key, left] : expiries().value_or(key_expiries{})) {
+      require(left.count() >= 0, "negative time to live");
+    }
     return out;
   }
 
@@ -46,9 +49,20 @@ class checked_framer {
     std::optional<std::string> substitute = framer_->fail(request->second, error);
     require(!substitute || error < framer_->errors().size(), "unknown error");
     require(!substitute || !substitute->empty(), "empty substitute");
-    has_failed_ = has_failed_ || substitute.has_value();
+    changes_bytes_ = changes_bytes_ || substitute.has_value();
     return substitute;
   }
+
+  std::optional<std::string> request_expiries() {
+    std::optional<std::string> requests = framer_->request_expiries();
+    if (!requests || requests->empty()) return requests;
+    require(unanswered_.empty(), "expiries were requested on a busy connection");
+    require(!framer_->expiries(), "expiries without a reply");
+    changes_bytes_ = true;
+    return requests;
+  }
+
+  std::optional<key_expiries> expiries() const { return framer_->expiries(); }
 
   std::size_t kept_back() const { return kept_[0].size() + kept_[1].size(); }
 
@@ -64,6 +78,8 @@ class checked_framer {
     require(std::all_of(shown.begin(), shown.end(), [](char c) { return c >= ' ' && c <= '~'; }),
             "text is not printable");
     require(message.name.empty() == (message.role != wire_role::request), "wrong use of name");
+    require(!message.session_timeout || (!from_client && message.session_timeout->count() > 0),
+            "invalid session timeout");
     switch (message.role) {
       case wire_role::request:
         require(from_client && message.exchange == ++requests_, "wrong request number");
@@ -81,7 +97,7 @@ class checked_framer {
   std::array<std::string, 2> kept_;
   std::uint64_t requests_ = 0;
   std::map<std::uint64_t, wire_message> unanswered_;
-  bool has_failed_ = false;
+  bool changes_bytes_ = false;
 };
 
 }  // namespace lockmark::framing::testing

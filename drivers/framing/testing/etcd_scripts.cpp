@@ -92,6 +92,12 @@ std::vector<turn> grpc_failures() {
           open_call(5, "KV/Put") + data_frame(5, field(1, "a")) + frame(3, 0, 5, big_endian(8, 4)),
           "> 3 KV/Put | KV/Put a"),
       impossible_failure(3),  // the client has cancelled it
+      client(open_call(7, "KV/Txn") + data_frame(7, field(2, field(1, field(1, "a")))),
+             "> 4 KV/Txn | KV/Txn a"),
+      impossible_failure(4, 1),  // a read is not rate-limited
+      client(open_call(9, "Lease/LeaseGrant") + data_frame(9, field(1, 1)),
+             "> 5 Lease/LeaseGrant | Lease/LeaseGrant ttl 1"),
+      server(data_frame(9, field(2, 9) + field(3, 2)), "< 5 lease 9\nsession 2000 ms"),
   };
 }
 
@@ -130,6 +136,10 @@ std::vector<turn> gateway_calls() {
                 R"({"error":"etcdserver: leader changed","code":14,)"
                 R"("message":"etcdserver: leader changed"})",
                 server(with_body("HTTP/1.1 400 Bad Request", "{}"), "< 4 HTTP 503")),
+      client(with_body("POST /v3/lease/grant HTTP/1.1", R"({"TTL":1})"),
+             "> 5 Lease/LeaseGrant | Lease/LeaseGrant"),
+      server(with_body(ok, R"({"ID":"9","TTL":"2"})"), "< 5 OK\nsession 2000 ms"),
+      client("GET /v2/keys/auth/3fa9 HTTP/1.1\r\n\r\n", "> 6 /v2/keys | /v2/keys/auth/3fa9"),
   };
 }
 

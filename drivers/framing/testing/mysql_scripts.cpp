@@ -151,6 +151,12 @@ std::vector<turn> mysql_failures() {
                 server(ok_packet(1), "< 5 ERROR 1213 " + deadlock)),
       client(query_packet("SET @@autocommit=0"), "> 6 SET ###### | SET @@autocommit=0"),
       impossible_failure(6),
+      client(query_packet("SELECT GET_LOCK('k', 1)"),
+             "> 7 SELECT ###### | SELECT GET_LOCK('k', 1)"),
+      impossible_failure(7, 1),
+      impossible_failure(7, 2),
+      client(query_packet("DELETE FROM t"), "> 8 DELETE ###### | DELETE FROM t"),
+      failure(8, query_packet("ROLLBACK"), 2),
   };
 }
 

@@ -121,6 +121,25 @@ std::vector<turn> postgres_failures() {
   };
 }
 
+std::vector<turn> postgres_advisory_locks() {
+  const auto bind = [](const std::string& value) {
+    return typed('B', zeros(2) + big_endian(0x10001, 4) + one_value(value) + zeros(2));
+  };
+  const std::string execute = typed('E', zeros(5)) + typed('S');
+  const std::string before = parse_message("", "SAVEPOINT s") + bind_and_execute("") +
+                             parse_message("", "SELECT pg_advisory_lock($1)") + bind("abcd");
+  const std::string numeric = big_endian(0x20004, 4) + zeros(4) + big_endian(1844 << 16 | 7, 4);
+  return {
+      client(before + execute,
+             "> 1 SAVEPOINT ###### | SAVEPOINT s; SELECT pg_advisory_lock($1) "
+             "[\"abcd\" or 1633837924]"),
+      impossible_failure(1, 1),
+      failure(1, before + typed('E', "error injected by lockmark" + zeros(5)) + typed('S'), 3),
+      client(bind(numeric) + execute,
+             "> 2 SELECT ###### | SELECT pg_advisory_lock($1) [18440007000000000000]"),
+  };
+}
+
 }  // namespace
 
 std::vector<script> postgres_scripts() {
@@ -160,6 +179,7 @@ std::vector<script> postgres_scripts() {
           {"PostgresLateErrors", "postgres", after_postgres_login(postgres_late_errors())},
           {"PostgresCopy", "postgres", after_postgres_login(postgres_copy())},
           {"PostgresFailures", "postgres", after_postgres_login(postgres_failures())},
+          {"PostgresAdvisoryLocks", "postgres", after_postgres_login(postgres_advisory_locks())},
           {"PostgresCancel",
            "postgres",
            {client(big_endian(16, 4) + big_endian(80877102, 4) + zeros(8))}}};

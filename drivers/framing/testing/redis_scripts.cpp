@@ -90,6 +90,33 @@ std::vector<turn> redis_failures() {
   };
 }
 
+std::vector<turn> redis_write_errors() {
+  return {
+      client("GET a\r\nPUBLISH c 1\r\n", "> 1 GET | GET a\n> 2 PUBLISH | PUBLISH c 1"),
+      impossible_failure(1, 2),
+      failure(1, command({"GET"}), 1),
+      impossible_failure(2, 1),
+      client("EVAL redis.call('get') 0\r\n", "> 3 EVAL ###### | EVAL {get}"),
+      impossible_failure(3, 2),
+      client("EVAL redis.call('del') 0\r\n", "> 4 EVAL ###### | EVAL {del}"),
+      failure(4, command({"GET"}), 2),
+      client("MULTI\r\nGET a\r\nEXEC\r\n", "> 5 MULTI | MULTI\n> 6 GET | GET a\n> 7 EXEC | EXEC"),
+      impossible_failure(7, 3),
+  };
+}
+
+std::vector<turn> subscriber_pings(char type) {
+  const std::string pong = type + command({"pong", "x"}).substr(1);
+  return {
+      client("SUBSCRIBE a\r\n", "> 1 SUBSCRIBE | SUBSCRIBE a"),
+      server(confirmation(type, "subscribe", "a", 1), R"(< 1 ["subscribe", "a", 1])"),
+      client("ping\r\nPING x\r\n" + command({"Ping", "x"}) + "UNSUBSCRIBE unused\r\n"),
+      server("+PONG\r\n" + bulk("x") + pong + confirmation(type, "unsubscribe", "unused", 1)),
+      client("UNSUBSCRIBE a\r\n", "> 2 UNSUBSCRIBE | UNSUBSCRIBE a"),
+      server(confirmation(type, "unsubscribe", "a", 0), R"(< 2 ["unsubscribe", "a", 0])"),
+  };
+}
+
 }  // namespace
 
 std::vector<script> redis_scripts() {
@@ -97,6 +124,9 @@ std::vector<script> redis_scripts() {
           {"RedisCredentials", "rediss", redis_credentials()},
           {"Resp2Subscription", "redis+sentinel", resp2_subscription()},
           {"RedisFailures", "redis", redis_failures()},
+          {"RedisWriteErrors", "redis", redis_write_errors()},
+          {"Resp2Pings", "redis", subscriber_pings('*')},
+          {"Resp3Pings", "redis", subscriber_pings('>')},
           {"Resp3Types", "redis+cluster", resp3_types()}};
 }
 

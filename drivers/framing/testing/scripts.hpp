@@ -21,11 +21,13 @@ struct turn {
   std::string bytes;
   // The messages other than background that it completes, separated by newlines:
   // "> 1 NAME | text" for a request, "< 1 text" for a reply and "! text" for a push.
+  // A granted session adds "session 4000 ms".
   std::string trace;
   // The bytes that the framer passes on, if they differ, or the substitute. Empty if the request
   // cannot fail.
   std::optional<std::string> passed{};
   std::uint64_t failed_exchange = 0;
+  std::size_t error = 0;
 };
 
 inline turn client(std::string bytes, std::string trace = "") {
@@ -36,12 +38,12 @@ inline turn server(std::string bytes, std::string trace = "") {
   return {false, std::move(bytes), std::move(trace)};
 }
 
-inline turn failure(std::uint64_t exchange, std::string substitute) {
-  return {true, "", "", std::move(substitute), exchange};
+inline turn failure(std::uint64_t exchange, std::string substitute, std::size_t error = 0) {
+  return {true, "", "", std::move(substitute), exchange, error};
 }
 
-inline turn impossible_failure(std::uint64_t exchange) {
-  return failure(exchange, "");
+inline turn impossible_failure(std::uint64_t exchange, std::size_t error = 0) {
+  return failure(exchange, "", error);
 }
 
 inline turn passed_as(std::string bytes, turn original) {

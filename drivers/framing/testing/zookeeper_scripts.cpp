@@ -32,7 +32,8 @@ std::vector<script> zookeeper_scripts() {
   const std::string end = multi_header(-1, true);
   std::vector<turn> turns{
       client(jute(zeros(12) + jute_int(4000) + zeros(8) + jute(password) + zeros(1))),
-      server(jute(zeros(4) + jute_int(4000) + big_endian(9, 8) + jute(password) + zeros(1))),
+      server(jute(zeros(4) + jute_int(4000) + big_endian(9, 8) + jute(password) + zeros(1)),
+             "session 4000 ms"),
       client(zk_call(-4, 100, zeros(4) + jute("digest") + jute(password)) + zk_call(-2, 11)),
       client(zk_call(1, 102, jute(password))),
       client(zk_call(2, 1, create), "> 1 create | create /l/n- ephemeral sequential"),
@@ -56,10 +57,12 @@ std::vector<script> zookeeper_scripts() {
       client(zk_call(7, -11)),
       server(zk_reply(7, 0)),
   };
-  return {{"ZooKeeperLocking", "zookeeper", std::move(turns)},
-          {"ZooKeeperFourLetters",
-           "zookeeper",
-           {client("srvr"), server("Zookeeper version: 3.8.0\nMode: standalone\n")}}};
+  return {
+      {"ZooKeeperLocking", "zookeeper", std::move(turns)},
+      {"ZooKeeperExpiredSession", "zookeeper", {client(jute(zeros(28))), server(jute(zeros(20)))}},
+      {"ZooKeeperFourLetters",
+       "zookeeper",
+       {client("srvr"), server("Zookeeper version: 3.8.0\nMode: standalone\n")}}};
 }
 
 }  // namespace lockmark::framing::testing

@@ -132,6 +132,40 @@ TEST_F(message_proxies, lose_a_reply_after_the_request_has_arrived) {
   EXPECT_EQ(read_from(server), "closed");
 }
 
+TEST_F(message_proxies, close_without_a_reset_although_the_client_keeps_sending) {
+  stop_at_b(false);
+  write_to(client, "abc");
+  EXPECT_EQ(read_from(server), "a");
+  write_to(client, "unread");
+  proxy->close_stopped_connection();
+  EXPECT_EQ(proxy->open_connections(), 0U);
+  EXPECT_EQ(read_from(server), "closed");
+  write_to(client, "d");
+  run_until([this] { return proxy->bytes_from_client() == 10; });
+  char byte = 0;
+  EXPECT_EQ(recv(client.get(), &byte, 1, 0), 0);
+  write_to(client, "e");  // would fail after a reset
+  client = {};
+  ASSERT_EQ(connect_client(), 0);
+  write_to(client, "b");
+  EXPECT_EQ(read_from(accept_at(door)), "b");
+}
+
+TEST_F(message_proxies, annotate_each_message_once_before_anything_sees_it) {
+  std::string seen;
+  proxy->annotate = [](wire_message& m) { m.text += '!'; };
+  proxy->on_message = [&seen](std::uint64_t, const wire_message& m) {
+    if (m.role != wire_role::background) seen += m.text;
+  };
+  proxy->stop_at({[](const wire_message& m) { return m.text == "b!"; }});
+  write_to(client, "ab");
+  EXPECT_EQ(read_from(server), "a");
+  proxy->resume();
+  write_to(server, "A");
+  EXPECT_EQ(read_from(client), "A");
+  EXPECT_EQ(seen, "a!b!A!");
+}
+
 TEST_F(message_proxies, let_a_retry_through_and_notice_it) {
   stop_at_b(true);
   write_to(client, "b");
@@ -147,6 +181,7 @@ TEST_F(message_proxies, fail_a_request_by_sending_its_substitute_in_order) {
   EXPECT_FALSE(proxy->fail_stopped_request());
   write_to(client, "abc");
   EXPECT_EQ(read_from(server), "a");
+  EXPECT_FALSE(proxy->fail_stopped_request(1));
   EXPECT_TRUE(proxy->fail_stopped_request());
   EXPECT_EQ(read_from(server), "??c");
   write_to(client, "b");
