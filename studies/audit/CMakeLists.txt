@@ -7,7 +7,7 @@ lockmark_library(lm_audit_cases OPTIMIZE Og
     model/checker.cpp model/claims.cpp model/error_rules.cpp model/exclusion_rules.cpp
     model/history.cpp model/holds.cpp model/key_rules.cpp model/outlook.cpp model/progress_rules.cpp
     model/refusal_rules.cpp model/resource_rules.cpp model/result_rules.cpp stage/admission.cpp
-    stage/bench.cpp stage/calibration.cpp stage/clients.cpp stage/contention.cpp
+    stage/bench.cpp stage/calibration.cpp stage/casting.cpp stage/clients.cpp stage/contention.cpp
     stage/grant_check.cpp stage/injector.cpp stage/message_proxy.cpp stage/party.cpp
     stage/player.cpp stage/premises.cpp stage/request_log.cpp stage/stage.cpp
     stage/stall_monitor.cpp stage/subject.cpp stage/trace.cpp

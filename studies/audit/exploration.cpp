@@ -22,24 +22,39 @@ constexpr duration timeout_wait = 700ms;
 
 struct listed_fault {
   fault_kind what;
-  const char* name;
-  const char* title;
+  std::string name;
+  std::string title;
+  std::uint8_t error = 0;
 };
 
-constexpr auto listed_faults = std::to_array<listed_fault>({
-    {fault_kind::lost_request, "lost-request", "the request is lost"},
-    {fault_kind::lost_reply, "lost-reply", "the reply is lost"},
-    {fault_kind::late_reply, "late-reply", "the reply comes after the client's timeout"},
-    {fault_kind::slow_reply, "slow-reply", "the reply uses up a third of the lease"},
-    {fault_kind::delayed_reply, "delayed-reply", "the reply comes after the lease or session ends"},
-    {fault_kind::reset, "reset", "the connection is reset"},
-    {fault_kind::kill, "kill", "the caller is killed"},
-    {fault_kind::pause, "pause", "the caller is paused until the lease or session ends"},
-    {fault_kind::cancel, "cancel", "the call is cancelled"},
-    {fault_kind::race, "race", "the other client acts just before the request"},
-    {fault_kind::error_reply, "error-reply", "the server replies with an error"},
-    {fault_kind::outage, "outage", "an outage begins that outlasts the lease and the retries"},
-});
+std::vector<listed_fault> faults_of(const subject& s, phase in) {
+  std::vector<listed_fault> all{
+      {fault_kind::lost_request, "lost-request", "the request is lost"},
+      {fault_kind::lost_reply, "lost-reply", "the reply is lost"},
+      {fault_kind::late_reply, "late-reply", "the reply comes after the client's timeout"},
+      {fault_kind::slow_reply, "slow-reply", "the reply uses up a third of the lease"},
+      {fault_kind::delayed_reply, "delayed-reply",
+       "the reply comes after the lease or session ends"},
+      {fault_kind::reset, "reset", "the connection is reset"},
+      {fault_kind::close, "close", "the server closes the connection instead of replying"},
+      {fault_kind::kill, "kill", "the caller is killed"},
+      {fault_kind::pause, "pause", "the caller is paused until the lease or session ends"},
+      {fault_kind::cancel, "cancel", "the call is cancelled"},
+      {fault_kind::race, "race", "the other client acts just before the request"},
+      {fault_kind::error_reply, "error-reply", "the server replies with an error"},
+      {fault_kind::outage, "outage", "an outage begins that outlasts the lease and the retries"},
+  };
+  // A waiter mostly repeats the requests of `acquire`, so its other errors are left to the
+  // generator.
+  if (in == phase::wait || in == phase::timeout) return all;
+  const std::vector<std::string_view> errors = errors_of(s);
+  for (std::size_t n = 1; n < errors.size(); ++n) {
+    all.push_back({fault_kind::error_reply, fmt::format("error-{}", errors[n]),
+                   fmt::format("the server replies with the error {}", errors[n]),
+                   static_cast<std::uint8_t>(n)});
+  }
+  return all;
+}
 
 struct recorded_request {
   recorded_point point;
@@ -159,7 +174,9 @@ duration wait_under(const subject& s, phase in, fault_kind what) {
 }
 
 // A performs the operation, and suffers the fault at the point.
-sequence plan_under_fault(const subject& s, phase in, const recorded_point& at, fault_kind what) {
+sequence plan_under_fault(const subject& s, phase in, const recorded_point& at,
+                          const listed_fault& listed) {
+  const fault_kind what = listed.what;
   using namespace cases;  // NOLINT(google-build-using-namespace): the steps read like a script
   sequence planned{.timing = pace_for(s, in, what), .cast = apart(3)};
   const bool b_holds = in == phase::wait || in == phase::timeout;
@@ -173,7 +190,7 @@ sequence plan_under_fault(const subject& s, phase in, const recorded_point& at, 
   }
   if (at.follows_release) append(planned, {std::exchange(faulted, release(B)), sleep()});
   const bool b_still_holds = b_holds && !at.follows_release;
-  const fault strikes{.what = what, .at = at.request};
+  const fault strikes{.what = what, .at = at.request, .error = listed.error};
   if (outlasts_lease(what)) {
     append_under(planned, strikes, {faulted, take(B)});
   } else if (what == fault_kind::race) {
@@ -240,7 +257,7 @@ std::vector<audit_case> exploration_cases(const subject& s, phase in,
                                           const std::vector<recorded_point>& points,
                                           const attempt& recording) {
   std::vector<audit_case> all;
-  for (const listed_fault& f : listed_faults) {
+  for (const listed_fault& f : faults_of(s, in)) {
     if (f.what == fault_kind::cancel && in == phase::renew) continue;
     if (f.what == fault_kind::slow_reply && in != phase::acquire && in != phase::renew) continue;
     std::string reason = reason_against(s, f.what);
@@ -261,8 +278,8 @@ std::vector<audit_case> exploration_cases(const subject& s, phase in,
                      .title = fmt::format("at request {} of {} ({}), {}", n + 1, name_of(in),
                                           points[n].request.name, f.title),
                      .play =
-                         [in, at = points[n], what = f.what](stage& on) {
-                           return play_sequence(on, plan_under_fault(on.about(), in, at, what));
+                         [in, at = points[n], f](stage& on) {
+                           return play_sequence(on, plan_under_fault(on.about(), in, at, f));
                          },
                      .takes = is_long ? length::lengthy : length::slow});
     }

@@ -4,6 +4,7 @@
 #include <array>
 #include <random>
 
+#include "harness/base/lists.hpp"
 #include "studies/audit/cases/steps.hpp"
 
 namespace lockmark::audit {
@@ -142,6 +143,12 @@ sequence with_ending(const subject& s, sequence generated) {
   };
   each(action::guard, duration{1});
   for (std::uint8_t round = 0; round < count; ++round) each(action::leave);
+  // A's next acquire could free what it has left behind, so another process looks first.
+  const auto outsider = static_cast<std::uint8_t>(
+      std::ranges::max_element(generated.cast, {}, &cast_member::process) - generated.cast.begin());
+  for (const std::uint8_t key : distinct(generated.steps, &step::key)) {
+    cases::append(generated, {cases::take(outsider, key), cases::release(outsider)});
+  }
   bool has_held_long = !s.can_keep() || generated.timing != pace::expiring;
   for (std::uint8_t n = 0; n < count; ++n) {
     const bool is_victim = std::ranges::count(generated.faults, n, &fault::client) > 0;
@@ -161,9 +168,15 @@ std::string reason_against(const subject& s, const sequence& generated) {
   const auto is_half = [](const cast_member& c) { return c.uses >= side::reader; };
   if (!is_pair && std::ranges::any_of(generated.cast, is_half))
     return "the lock has no shared mode";
+  for (const cast_member& member : generated.cast) {
+    const auto first = std::ranges::find(generated.cast, member.process, &cast_member::process);
+    if (first->uses != member.uses && !s.can_mix_modes()) return "a process can use only one mode";
+    if (&*first != &member && s.is_serial) return "the adapter handles one request at a time";
+  }
   for (const fault& f : generated.faults) {
     std::string reason = reason_against(s, f.what);
     if (!reason.empty()) return reason;
+    if (f.error > 0 && f.error >= errors_of(s).size()) return "the server has no such error";
   }
   return {};
 }

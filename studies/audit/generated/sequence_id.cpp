@@ -6,11 +6,17 @@
 #include <array>
 #include <charconv>
 
+#include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
+
 namespace lockmark::audit {
 namespace {
 
 constexpr std::size_t most_steps = 40;
-constexpr std::size_t most_clients = 3;
+constexpr std::size_t most_clients = clients_per_large_session + 1;
+constexpr std::size_t most_processes = 3;
+constexpr std::uint8_t most_strikes = 3;
+constexpr duration longest_span = std::chrono::seconds{30};
 
 template <class T>
 struct spelling {
@@ -33,6 +39,10 @@ constexpr auto action_spellings = std::to_array<spelling<action>>({
     {action::guard, 'g', "keeps trying"},
     {action::wait, 'w', "waits"},
     {action::visit, 'v', "waits and then releases"},
+    {action::churn, 'u', "acquires and releases repeatedly"},
+    {action::finish, 'f', "finishes its call"},
+    {action::reacquire, 'a', "acquires without releasing"},
+    {action::renew_again, 'd', "renews an old handle"},
     {action::nest, 'n', "acquires again"},
     {action::renew, 'e', "renews"},
     {action::keep, 'k', "keeps renewing"},
@@ -49,6 +59,10 @@ constexpr auto fault_spellings = std::to_array<spelling<fault_kind>>({
     {fault_kind::late_reply, 'l', "gets a late reply"},
     {fault_kind::delayed_reply, 'd', "is delayed"},
     {fault_kind::reset, 'r', "loses a connection"},
+    {fault_kind::close, 'f', "gets an orderly close as the reply"},
+    {fault_kind::early_close, 'g', "finds its connection closed"},
+    {fault_kind::slow_reply, 'w', "gets a slow reply"},
+    {fault_kind::cache_miss, 'm', "is held back and must resend its script"},
     {fault_kind::kill, 'k', "is killed"},
     {fault_kind::pause, 's', "is paused"},
     {fault_kind::cancel, 'c', "cancels the call"},
@@ -96,33 +110,53 @@ bool read_cast(std::string_view text, sequence& into) {
   for (; !text.empty(); text.remove_prefix(2)) {
     cast_member member{.process = static_cast<std::uint8_t>(text[1] - '0')};
     if (!read_letter(side_spellings, text[0], member.uses)) return false;
-    const auto differs = [&member](const cast_member& other) {
-      return other.process == member.process && other.uses != member.uses;
-    };
-    if (member.process >= most_clients || std::ranges::any_of(into.cast, differs)) return false;
+    const auto neighbors = std::ranges::count(into.cast, member.process, &cast_member::process);
+    if (member.process >= most_processes || neighbors == clients_per_large_session) return false;
     into.cast.push_back(member);
   }
   return true;
 }
 
+// ACTION CLIENT [KEY] [m MILLISECONDS]
 bool read_step(std::string_view text, sequence& into) {
-  step read{.key = static_cast<std::uint8_t>(text.size() > 2 ? 1 : 0)};
+  step read;
   if (text.size() < 2 || !read_letter(action_spellings, text[0], read.what)) return false;
   if (!read_client(text[1], into, read.client)) return false;
+  const std::vector<std::string_view> numbers = split_at(text.substr(2), 'm');
+  std::uint32_t ms = 0;
+  if (!numbers[0].empty() && !read_number(numbers[0], read.key)) return false;
+  if (numbers.size() > 1 && !read_number(numbers[1], ms)) return false;
+  read.span = std::chrono::milliseconds{ms};
+  if (read.key >= most_clients || read.span > longest_span) return false;
   into.steps.push_back(read);
   return into.steps.size() <= most_steps;
 }
 
-// KIND-CLIENT-FROM-UNTIL-REQUEST, where request 0 means that it strikes before the step.
+// "b" for a brief fault, "x" and the number of strikes, or "e" and the index of an error.
+bool read_fault_option(std::string_view text, fault& into) {
+  if (take_prefix(text, "x")) {
+    return can_repeat(into.what) && read_number(text, into.strikes) && into.strikes <= most_strikes;
+  }
+  if (take_prefix(text, "e"))
+    return into.what == fault_kind::error_reply && read_number(text, into.error);
+  into.is_brief = true;
+  return text == "b" && outlasts_lease(into.what);
+}
+
+// KIND-CLIENT-FROM-UNTIL-REQUEST[-OPTION]..., where request 0 means that it strikes before the
+// step.
 bool read_fault(std::string_view text, sequence& into) {
   const std::vector<std::string_view> parts = split_at(text, '-');
   fault read;
   std::uint32_t request = 0;
-  if (parts.size() != 5 || parts[0].size() != 1 || parts[1].size() != 1) return false;
+  if (parts.size() < 5 || parts[0].size() != 1 || parts[1].size() != 1) return false;
   if (!read_letter(fault_spellings, parts[0][0], read.what)) return false;
   if (!read_client(parts[1][0], into, read.client) || !read_number(parts[2], read.from) ||
       !read_number(parts[3], read.until) || !read_number(parts[4], request)) {
     return false;
+  }
+  for (std::size_t n = 5; n < parts.size(); ++n) {
+    if (!read_fault_option(parts[n], read)) return false;
   }
   if (request > 0) read.at = request_point{"", request};
   const bool needs_no_request = read.what == fault_kind::kill || read.what == fault_kind::pause ||
@@ -131,6 +165,17 @@ bool read_fault(std::string_view text, sequence& into) {
   into.faults.push_back(read);
   return (request > 0 || needs_no_request) && follows_others && read.from < read.until &&
          read.until <= into.steps.size();
+}
+
+// A letter for the process, and a number for each of its clients after the first.
+std::string name_in_trace(const sequence& generated, std::uint8_t client) {
+  const std::uint8_t process = generated.cast.at(client).process;
+  const auto processes = distinct(generated.cast, &cast_member::process);
+  const auto letter =
+      static_cast<char>('A' + (std::ranges::find(processes, process) - processes.begin()));
+  const auto earlier = std::ranges::count(generated.cast.begin(), generated.cast.begin() + client,
+                                          process, &cast_member::process);
+  return earlier == 0 ? std::string{letter} : fmt::format("{}{}", letter, earlier + 1);
 }
 
 }  // namespace
@@ -144,13 +189,17 @@ std::string id_of(const sequence& generated) {
   char separator = '.';
   for (const step& s : generated.steps) {
     id += fmt::format("{}{}{}{}", separator, spelling_of(action_spellings, s.what).letter,
-                      static_cast<char>('a' + s.client), s.key == 0 ? "" : "1");
+                      static_cast<char>('a' + s.client), s.key == 0 ? "" : std::to_string(s.key));
+    if (s.span > duration{}) id += fmt::format("m{}", s.span / std::chrono::milliseconds{1});
     separator = '-';
   }
   for (const fault& f : generated.faults) {
     id += fmt::format(".{}-{}-{}-{}-{}", spelling_of(fault_spellings, f.what).letter,
                       static_cast<char>('a' + f.client), f.from, f.until,
                       f.at ? f.at->occurrence : 0);
+    if (f.is_brief) id += "-b";
+    if (f.strikes > 1) id += fmt::format("-x{}", f.strikes);
+    if (f.error > 0) id += fmt::format("-e{}", f.error);
   }
   return id;
 }
@@ -180,14 +229,15 @@ std::string description_of(const sequence& generated) {
     const step& s = generated.steps[n];
     text += n == 0 ? "" : ", ";
     if (s.what != action::sleep && s.what != action::outlast) {
-      text += fmt::format("{} ", static_cast<char>('A' + s.client));
+      text += fmt::format("{} ", name_in_trace(generated, s.client));
     }
     text += spelling_of(action_spellings, s.what).words;
-    if (s.key != 0) text += " (second key)";
+    if (s.key != 0) text += fmt::format(" (key {})", s.key + 1);
     for (const fault& f : generated.faults) {
       if (f.from != n) continue;
-      text += fmt::format(" ({} {})", static_cast<char>('A' + f.client),
-                          spelling_of(fault_spellings, f.what).words);
+      text += fmt::format(" ({} {}{})", name_in_trace(generated, f.client),
+                          spelling_of(fault_spellings, f.what).words,
+                          f.strikes > 1 ? fmt::format(", {} times", f.strikes) : "");
     }
   }
   return text;

@@ -13,7 +13,7 @@ namespace lockmark::audit {
 
 inline constexpr std::string_view sequence_prefix = "sequence.";
 
-// REQUIRES: a sequence as generate_sequence() makes them, or a part of one.
+// REQUIRES: a generated sequence, or a part of one.
 std::string id_of(const sequence& generated);
 
 // Returns nothing unless `id` is the id of a valid sequence.

@@ -171,7 +171,8 @@ task<borrowed_client> bench::borrow(session_profile profile, std::uint32_t clien
 
 task<std::shared_ptr<actor>> bench::open(session_profile profile, std::uint32_t clients) {
   if (about_.is_external && !about_.is_serial)
-    clients = clients_per_session + (profile.is_shared ? lanes_ : 0);
+    clients = (profile.is_large ? clients_per_large_session : clients_per_session) +
+              (profile.is_shared ? lanes_ : 0);
   auto made = std::make_shared<actor>();
   made->profile = profile;
   made->taken.resize(profile.is_shared ? clients : 1);

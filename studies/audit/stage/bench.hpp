@@ -21,6 +21,7 @@
 namespace lockmark::audit {
 
 inline constexpr std::uint32_t clients_per_session = 4;
+inline constexpr std::uint32_t clients_per_large_session = 8;
 // The time allowed for a few round trips on a busy machine.
 inline constexpr duration patience = std::chrono::seconds{15};
 
@@ -30,6 +31,7 @@ struct session_profile {
   duration session_timeout{};
   bool is_shared = false;  // between cases
   bool is_victim = false;
+  bool is_large = false;
 
   bool operator==(const session_profile&) const = default;
 };

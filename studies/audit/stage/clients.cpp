@@ -22,8 +22,8 @@ bool cuts_off(const fault_record& f) {
 }  // namespace
 
 bool client::is_idle() const {
-  return is_gone() ||
-         (!who.is_busy() && !wants && release_at == never && settle_until == time_point{});
+  return is_gone() || (!who.is_busy() && !wants && !next_round && release_at == never &&
+                       settle_until == time_point{});
 }
 
 void clients::hold_back(const client& c) {
@@ -99,6 +99,7 @@ void clients::pursue(client& c, wish& wanted) {
     const call_record& last = c.who.last_call().record;
     if (last.what == operation::acquire && last.succeeded()) {
       if (wanted.stay) c.release_at = now + *wanted.stay;
+      if (--wanted.rounds > 0) c.next_round = wanted;
       return c.wants.reset();
     }
     const bool has_failed = last.what != operation::acquire || last.failed();
@@ -122,6 +123,11 @@ void clients::advance(client& c) {
     if (fault == nullptr || fault->what != disruption::exit) stage::give_up(last->crash);
   }
   if (c.is_gone() || c.who.is_busy() || (last && settle(c))) return;
+  if (c.next_round && c.release_at == never) {
+    c.next_round->has_called = false;
+    if (!c.who.held_key()) c.wants = c.next_round;
+    c.next_round.reset();
+  }
   if (c.wants) pursue(c, *c.wants);
   const std::optional<std::uint32_t> key = c.who.held_key();
   if (c.who.is_busy() || !key) return;

@@ -24,11 +24,13 @@ struct wish {
   time_point repeats_errors_until{};
   std::optional<duration> stay{};  // it releases this long after the grant
   bool has_called = false;
+  std::uint32_t rounds = 1;  // of acquiring and releasing
 };
 
 struct client {
   party who;
   std::optional<wish> wants{};
+  std::optional<wish> next_round{};  // starts after the release
   time_point release_at = never;
   bool renews = false;
   time_point settle_until{};  // it releases after an acquire whose outcome is unknown

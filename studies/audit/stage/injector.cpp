@@ -47,7 +47,7 @@ bool injector::stops_at_reply() const {
   if (what == fault_kind::cancel) return !victim_.who.held_key();
   return what == fault_kind::lost_reply || what == fault_kind::late_reply ||
          what == fault_kind::slow_reply || what == fault_kind::delayed_reply ||
-         what == fault_kind::kill;
+         what == fault_kind::kill || what == fault_kind::close;
 }
 
 void injector::arm() {
@@ -102,8 +102,9 @@ task<void> injector::after_first_step(bool is_own_step) {
   }
   const std::function<bool()> is_stopped = [&state] { return state.stopped; };
   co_await clients_.work_until(stage_.in(a_moment), is_stopped);
-  const bool needs_reply =
-      fault_.what == fault_kind::lost_reply || fault_.what == fault_kind::late_reply;
+  const bool needs_reply = fault_.what == fault_kind::lost_reply ||
+                           fault_.what == fault_kind::late_reply ||
+                           fault_.what == fault_kind::close;
   if (state.stopped || !needs_reply) co_await strike();
 }
 
@@ -136,7 +137,11 @@ void injector::reset() {
   }
   stage_.notes()->end_faults(victim_.who.state().process);
   stage_.notes()->add_fault(victim_.who.state().process, disruption::reset);
-  victim_.who.network().reset_stopped_connection();
+  if (fault_.what == fault_kind::close || fault_.what == fault_kind::early_close) {
+    victim_.who.network().close_stopped_connection();
+  } else {
+    victim_.who.network().reset_stopped_connection();
+  }
 }
 
 // Until the client times out, or at most `longest`.
@@ -150,6 +155,66 @@ task<void> injector::outlast_timeout(duration longest) {
   co_await clients_.work_until(stage_.in(100ms));  // for the retry to reach the server
 }
 
+void injector::break_connection() {
+  const bool is_orderly =
+      fault_.what == fault_kind::close || fault_.what == fault_kind::early_close;
+  const std::string ending = is_orderly ? "the connection is closed" : "the connection is reset";
+  stage_.note(victim_.who, stops_at_reply() ? "this reply is lost, and " + ending
+                                            : ending + " before this request arrives");
+  reset();
+}
+
+void injector::reply_with_error() {
+  const party& who = victim_.who;
+  if (!who.network().fail_stopped_request(fault_.error)) {
+    missed_ = no_such_error;
+    return deliver();
+  }
+  stage_.note(who, "this request gets an error reply, and has no effect");
+  stage_.notes()->end_faults(who.state().process);
+  stage_.notes()->add_fault(who.state().process, disruption::error);
+}
+
+task<void> injector::cancel_call() {
+  const party& who = victim_.who;
+  if (!who.is_busy()) {
+    missed_ = nothing_to_cancel;
+    co_return deliver();
+  }
+  const bool holds_request = !stops_at_reply();
+  stage_.note(who, holds_request ? "this request is held back" : "this reply is held back");
+  who.cancel();
+  co_await who.finish(who.state().last_call, a_moment);
+  const bool is_dropped = holds_request && who.network().state().client_gave_up;
+  stage_.note(who, is_dropped ? "the client abandons the connection before the request arrives"
+                              : "the message is delivered");
+  is_dropped ? reset() : deliver();
+}
+
+// A repeated fault meets the client's retry or its clean-up. An error that is aimed at no
+// particular request also moves on from one that cannot fail, such as BEGIN.
+task<void> injector::strike_next_requests() {
+  constexpr int most_requests = 6;
+  if (!fault_.at || !fault_.at->name.empty() || missed_ == nothing_to_cancel) co_return;
+  int struck = missed_ == nullptr ? 1 : 0;
+  for (int n = 0; n < most_requests && struck < fault_.strikes; ++n) {
+    fault_.at = request_point{};
+    arm();
+    const breakpoint_state& state = victim_.who.network().state();
+    const time_point idle_until = stage_.in(a_moment);
+    const std::function<bool()> is_over = [&] {
+      return state.stopped || (!victim_.who.is_busy() && stage_.l().now() > idle_until);
+    };
+    co_await clients_.work_until(stage_.in(stage_.about().tolerance), is_over);
+    if (!state.stopped) break;
+    missed_ = nullptr;
+    co_await strike_message();
+    struck += missed_ == nullptr ? 1 : 0;
+  }
+  victim_.who.network().resume();
+  if (struck > 0) missed_ = nullptr;
+}
+
 task<void> injector::strike_message() {
   const party& who = victim_.who;
   const fault_kind what = fault_.what;
@@ -158,11 +223,6 @@ task<void> injector::strike_message() {
     stage_.note(who, "this request is lost");
     co_await outlast_timeout(longest_loss);
     stage_.note(who, "the connection is reset");
-    reset();
-  } else if (what == fault_kind::lost_reply || what == fault_kind::reset) {
-    stage_.note(who, what == fault_kind::reset
-                         ? "the connection is reset before this request arrives"
-                         : "this reply is lost, and the connection is reset");
     reset();
   } else if (what == fault_kind::late_reply) {
     stage_.note(who, "this reply is delayed past the client's timeout");
@@ -175,23 +235,11 @@ task<void> injector::strike_message() {
     co_await clients_.work_until(matched_->at + delay);
     deliver();
   } else if (what == fault_kind::error_reply) {
-    stage_.note(who, "this request gets an error reply, and has no effect");
-    stage_.notes()->end_faults(who.state().process);
-    stage_.notes()->add_fault(who.state().process, disruption::error);
-    if (!who.network().fail_stopped_request()) {
-      missed_ = no_such_error;
-      deliver();
-    }
+    reply_with_error();
   } else if (what == fault_kind::cancel) {
-    const bool holds_request = !stops_at_reply();
-    stage_.note(who, holds_request ? "this request is held back" : "this reply is held back");
-    if (who.is_busy()) who.cancel();
-    if (!who.is_busy()) missed_ = nothing_to_cancel;
-    co_await who.finish(who.state().last_call, a_moment);
-    const bool is_dropped = holds_request && who.network().state().client_gave_up;
-    stage_.note(who, is_dropped ? "the client abandons the connection before the request arrives"
-                                : "the message is delivered");
-    is_dropped ? reset() : deliver();
+    co_await cancel_call();
+  } else if (can_repeat(what)) {
+    break_connection();
   } else {
     stage_.note(who, "this request is held back");
   }
@@ -211,7 +259,8 @@ task<void> injector::strike() {
   const party& who = victim_.who;
   struck_at_ = stage_.l().now();
   if (fault_.what == fault_kind::delayed_reply) {
-    stage_.note(who, stage_.has(feature::session_timeout)
+    stage_.note(who, fault_.is_brief ? "all traffic is delayed"
+                     : stage_.has(feature::session_timeout)
                          ? "all traffic is delayed past the session timeout"
                          : "all traffic is delayed past the lease");
     begin_delay(disruption::partition);
@@ -238,6 +287,7 @@ task<void> injector::strike() {
     co_await disturb_servers();
   } else {
     co_await strike_message();
+    if (can_repeat(fault_.what)) co_await strike_next_requests();
   }
 }
 

@@ -45,6 +45,10 @@ class injector {
   bool stops_at_reply() const;
   task<void> strike();
   task<void> strike_message();
+  task<void> strike_next_requests();
+  void break_connection();
+  void reply_with_error();
+  task<void> cancel_call();
   task<void> disturb_servers();
   task<void> outlast_timeout(duration longest);
   void begin_delay(disruption what);

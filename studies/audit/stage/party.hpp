@@ -62,6 +62,8 @@ class party {
   duration lease() const { return seat_->lease; }
   // REQUIRES: a built-in lock. An external client has one lease for all its calls.
   void set_lease(duration lease) const { seat_->lease = lease; }
+  // REQUIRES: subject::can_mix_modes().
+  void set_reader(bool reads) const { seat_->is_reader = seat_->is_shared = reads; }
   // REQUIRES: it has made a call.
   const call& last_call() const { return *seat_->last_call; }
   bool is_busy() const { return seat_->last_call && seat_->last_call->is_running(); }

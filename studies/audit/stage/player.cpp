@@ -7,6 +7,7 @@
 
 #include "harness/base/lists.hpp"
 #include "studies/audit/model/rules.hpp"
+#include "studies/audit/stage/casting.hpp"
 #include "studies/audit/stage/injector.hpp"
 #include "studies/audit/stage/premises.hpp"
 
@@ -18,11 +19,7 @@ using namespace std::chrono_literals;
 // No step uses it. A client takes it to show that it works again.
 constexpr std::uint32_t spare_key = 200;
 constexpr duration usual_call_wait = 1s;
-
-bool is_acquiring(action what) {
-  return what == action::take || what == action::probe || what == action::guard ||
-         what == action::wait || what == action::visit;
-}
+constexpr std::uint32_t churn_rounds = 5;
 
 class player {
  public:
@@ -33,9 +30,10 @@ class player {
     if (needs_protocol && about().is_opaque) stage::skip(unknown_protocol);
     lock_contract lock = contract_of(stage_.about(), plan_.timing);
     lock.must_replace_session = plan_.must_replace_session;
+    lock.compares_keys = plan_.compares_keys;
     stage_.judge_by(lock);
-    co_await join_cast();
-    co_await join_crowd();
+    cast_ = co_await join_cast(stage_, plan_, clients_);
+    crowd_ = co_await join_crowd(stage_, plan_, clients_);
     for (const fault& f : plan_.faults)
       faults_.emplace_back(stage_, clients_, *cast_.at(f.client), f);
     for (std::size_t n = 0; n <= plan_.steps.size(); ++n) {
@@ -59,59 +57,6 @@ class player {
   const subject& about() const { return stage_.about(); }
   const lock_contract& lock() const { return stage_.contract(); }
   time_point now() const { return stage_.l().now(); }
-  role role_for(side uses) const {
-    return {.lease = lease_at(about(), plan_.timing), .uses = uses};
-  }
-
-  bool needs_own_process(std::uint8_t process) const {
-    const auto is_in = [&](std::uint8_t c) { return plan_.cast.at(c).process == process; };
-    const auto hits = [&](const fault& f) {
-      return is_in(f.client) || f.what >= fault_kind::restart;
-    };
-    return std::ranges::any_of(plan_.faults, hits) ||
-           std::ranges::any_of(plan_.steps, [&](const step& s) {
-             const bool is_disturbing =
-                 s.what == action::count || (s.what == action::close && about().is_external);
-             return is_disturbing && is_in(s.client);
-           });
-  }
-
-  task<void> join_cast() {
-    std::map<std::uint8_t, std::vector<client*>> by_process;
-    for (const cast_member& member : plan_.cast) {
-      std::vector<client*>& neighbors = by_process[member.process];
-      if (neighbors.empty()) {
-        role as = role_for(member.uses);
-        as.is_victim = needs_own_process(member.process);
-        as.clients = static_cast<std::uint32_t>(
-            std::ranges::count(plan_.cast, member.process, &cast_member::process));
-        const party first = co_await stage_.join(as);
-        neighbors.push_back(&clients_.add(first));
-      } else {
-        const auto number = static_cast<std::uint32_t>(neighbors.size());
-        neighbors.push_back(&clients_.add(neighbors.front()->who.other_client(number)));
-      }
-      cast_.push_back(neighbors.back());
-    }
-  }
-
-  task<void> join_crowd() {
-    if (!plan_.fills_semaphore || about().has_writer() || stage_.holders() < 2) co_return;
-    role as = role_for(side::own);
-    as.clients = clients_per_session;
-    std::optional<party> first;
-    std::uint32_t number = 0;
-    for (const step& s : plan_.steps) {
-      if (!is_acquiring(s.what)) continue;
-      while (crowd_[s.key].size() + 1 < stage_.holders()) {
-        if (!first || number == clients_per_session) {
-          first = co_await stage_.join(as);
-          number = 0;
-        }
-        crowd_[s.key].push_back(&clients_.add(first->other_client(number++)));
-      }
-    }
-  }
 
   // The crowd has the same lease as everybody, so it must renew or acquire again.
   task<void> refill(std::uint32_t key) {
@@ -212,7 +157,7 @@ class player {
   bool renews_by_call() const { return about().can_renew() && !about().renews_itself; }
 
   void start_waiting(const step& next, client& c, duration grace) {
-    const bool visits = next.what == action::visit;
+    const bool visits = next.what == action::visit || next.what == action::churn;
     duration wait = visits || next.what == action::wait ? patience : usual_call_wait;
     if (next.what == action::wait && next.span > 0s) wait = next.span;
     if (lock().waits && lock().has_timeout) {
@@ -221,6 +166,7 @@ class player {
     }
     c.wants = wish{.key = next.key, .wait = wait, .grace = grace, .until = stage_.in(wait)};
     if (visits) c.wants->stay = next.span;
+    if (next.what == action::churn) c.wants->rounds = churn_rounds;
   }
 
   task<void> perform(const step& next, client& c) {
@@ -267,6 +213,8 @@ class player {
     const action what = next.what;
     if (what == action::retake || (what == action::nest && held && lock().is_reentrant)) {
       co_await acquire(c, held.value_or(next.key), false);
+    } else if (what == action::reacquire) {
+      if (!held || may_reacquire(c, *held)) co_await acquire(c, held.value_or(next.key), false);
     } else if (what == action::renew && held && about().can_renew()) {
       co_await call(c, operation::renew, *held);
     } else if (what == action::keep) {
@@ -283,6 +231,15 @@ class player {
       co_await clients_.work_until(stage_.in(time_to_outlast(lock()) + 1s));
       co_await count(c);
     }
+  }
+
+  // A holder that acquires again may wait for itself, and a reader would get a second hold.
+  bool may_reacquire(const client& c, std::uint32_t key) const {
+    if (!lock().has_timeout || c.who.state().is_shared) return false;
+    const call_record& last = c.who.last_call().record;
+    if (last.what == operation::release) return !last.is_definite();
+    return !lock().is_reentrant &&
+           clients_.look_ahead_for(c, key).certain_until > stage_.in(usual_call_wait);
   }
 
   task<void> call(client& c, operation what, std::uint32_t key) {
@@ -409,8 +366,8 @@ class player {
     });
     if (stuck == calls.rend() || stuck->succeeded()) co_return;
     const std::uint32_t key = stuck->key;
-    const party fresh =
-        co_await stage_.join(role_for(stuck->is_shared ? side::reader : side::rival));
+    const party fresh = co_await stage_.join(
+        role_in(about(), plan_, stuck->is_shared ? side::reader : side::rival));
     co_await fresh.tries_for(0s, probe_wait(), key);
   }
 
@@ -418,7 +375,7 @@ class player {
   sequence plan_;
   clients clients_;
   std::vector<client*> cast_;
-  std::map<std::uint32_t, std::vector<client*>> crowd_;  // by key
+  crowd_by_key crowd_;
   std::deque<injector> faults_;
   std::string unexplained_;
 };

@@ -20,9 +20,11 @@ enum class action : std::uint8_t {
   guard,          // tries to get in for `span`, or while another client is entitled to the lock
   wait,           // starts an acquire with the timeout `span`
   visit,          // starts an acquire, and releases `span` after the grant
+  churn,          // the same, several times in a row
   finish,         // waits for what the client has started
   nest,           // acquires again while it holds a reentrant lock
   retake,         // acquires again without releasing
+  reacquire,      // the same, but only if its release has failed or another client has taken over
   renew,          // once; with a watchdog, it does nothing
   keep,           // renews in the background until the release
   release,        // one level, and repeats the call if it fails
@@ -54,6 +56,8 @@ enum class fault_kind : std::uint8_t {
   slow_reply,     // within common timeouts
   delayed_reply,  // until after the lease or the session timeout
   reset,
+  close,        // in an orderly way, instead of the reply
+  early_close,  // the same, before the request arrives
   kill,
   pause,
   cancel,
@@ -83,14 +87,16 @@ struct fault {
   std::size_t until = 0;  // it ends before this step
   // It strikes at this request, counted from the step `from`. Otherwise it strikes before the step.
   std::optional<request_point> at{};
-  bool is_brief = false;  // an outage that lasts only as long as its steps
+  bool is_brief = false;     // it lasts only as long as its steps, although outlasts_lease(what)
+  std::uint8_t strikes = 1;  // at consecutive requests; more than one only if can_repeat(what)
+  std::uint8_t error = 0;    // of an error reply, as an index into errors_of()
 
   bool operator==(const fault&) const = default;
 };
 
 struct cast_member {
   side uses = side::own;
-  std::uint8_t process = 0;  // clients of one process use the same side
+  std::uint8_t process = 0;  // its clients use the same side, unless subject::can_mix_modes()
 
   bool operator==(const cast_member&) const = default;
 };
@@ -102,6 +108,7 @@ struct sequence {
   std::vector<fault> faults{};
   bool fills_semaphore = true;        // other clients take all permits but one
   bool must_replace_session = false;  // see lock_contract
+  bool compares_keys = false;         // the same
   bool needs_its_faults = true;       // false: the steps go on after a fault that did not strike
 
   bool operator==(const sequence&) const = default;
@@ -111,6 +118,19 @@ struct sequence {
 constexpr bool outlasts_lease(fault_kind what) {
   return what == fault_kind::delayed_reply || what == fault_kind::pause ||
          what == fault_kind::outage;
+}
+
+// Whether the fault is over at once, so that it can strike the next request too.
+constexpr bool can_repeat(fault_kind what) {
+  return what == fault_kind::lost_reply || what == fault_kind::reset || what == fault_kind::close ||
+         what == fault_kind::early_close || what == fault_kind::error_reply ||
+         what == fault_kind::cancel;
+}
+
+// Whether the step starts to acquire a key that the client does not hold.
+constexpr bool is_acquiring(action what) {
+  return what == action::take || what == action::probe || what == action::guard ||
+         what == action::wait || what == action::visit || what == action::churn;
 }
 
 inline constexpr const char* unknown_protocol = "an error reply requires a known protocol";

@@ -281,7 +281,8 @@ task<party> stage::join(role as) {
                                 .lease = as.lease,
                                 .session_timeout = session_timeout_for(lock, as.lease),
                                 .is_shared = lock.is_external && !needs_own_process,
-                                .is_victim = as.is_victim};
+                                .is_victim = as.is_victim,
+                                .is_large = as.clients > clients_per_session};
   const std::string name(1, static_cast<char>('A' + joined_++ % 26));
   for (int tries = 1;; ++tries) {
     std::vector<const actor*> others;

@@ -56,6 +56,10 @@ lock_contract contract_of(const subject& s, pace p) {
           .arrival_gap = s.lease / 8};
 }
 
+std::vector<std::string_view> errors_of(const subject& s) {
+  return s.framing ? s.framing()->errors() : std::vector<std::string_view>{};
+}
+
 std::string features_text(const subject& s) {
   const bool has_shared_mode = s.has_reader() || s.has_writer();
   std::string text = to_string(has_shared_mode ? s.kind.has | feature::shared : s.kind.has);

@@ -89,6 +89,8 @@ struct subject {
   bool has(feature f) const { return kind.has.has(f); }
   bool has_writer() const { return writer.make != nullptr; }
   bool has_reader() const { return reader.make != nullptr; }
+  // One process can have both readers and writers.
+  bool can_mix_modes() const { return has_reader() && kind.takes_any_option; }
   // The lock ends when the connection closes.
   bool is_connection_bound() const {
     return has(feature::session_bound) && !has(feature::session_timeout);
@@ -119,6 +121,9 @@ inline constexpr duration long_lease = std::chrono::seconds{60};
 duration lease_at(const subject& s, pace p);
 duration session_timeout_for(const subject& s, duration lease);
 lock_contract contract_of(const subject& s, pace p);
+
+// The names of the errors that the proxy can inject. The first is that of `error-reply`.
+std::vector<std::string_view> errors_of(const subject& s);
 
 // The features as declared or noticed, for reports.
 std::string features_text(const subject& s);
