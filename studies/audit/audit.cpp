@@ -3,15 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
-#include "harness/base/glob.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/housekeeping/housekeeper.hpp"
 #include "harness/housekeeping/survey.hpp"
+#include "studies/audit/case_list.hpp"
 #include "studies/audit/conclusion.hpp"
 #include "studies/audit/exploration.hpp"
-#include "studies/audit/generated/generator.hpp"
-#include "studies/audit/generated/sequence_id.hpp"
+#include "studies/audit/generated/search.hpp"
 #include "studies/audit/stage/admission.hpp"
 #include "studies/audit/stage/calibration.hpp"
 
@@ -22,29 +21,7 @@ using namespace std::chrono_literals;
 
 constexpr std::uint32_t keys_per_audit = 3000;
 constexpr std::uint32_t keys_per_search = 10'000;
-constexpr std::uint64_t usual_sequences = 24;
-constexpr std::string_view generated_prefix = "generated.";
-constexpr const char* any_later_sequence = "generated.999999";
 constexpr std::string_view basic_case = "exclusion.two-processes";
-
-// PHASE.FAULT.N stands for every number.
-bool is_selected(const std::string& glob, const std::string& id) {
-  if (matches_glob(glob, id)) return true;
-  if (glob.ends_with(".N") && matches_glob(glob.substr(0, glob.size() - 1) + "[0-9]*", id))
-    return true;
-  for (int n = 1; id.ends_with(".N") && n <= 99; ++n) {
-    if (matches_glob(glob, fmt::format("{}{}", id.substr(0, id.size() - 1), n))) return true;
-  }
-  return false;
-}
-
-// The number in "generated.N", or 0.
-std::uint64_t number_in(std::string_view id) {
-  std::uint64_t number = 0;
-  if (!id.starts_with(generated_prefix)) return 0;
-  std::from_chars(id.data() + generated_prefix.size(), id.data() + id.size(), number);
-  return id == fmt::format("{}{}", generated_prefix, number) ? number : 0;
-}
 
 std::string bypass_doubt(const subject& s) {
   std::string doubt =
@@ -82,6 +59,9 @@ class auditor {
         runner_(bench_, monitor_),
         keeper_(l, plan.make_admin ? plan.make_admin(l, bench_.run_names().run) : nullptr) {
     runner_.on_progress = plan.on_progress;
+    runner_.on_attempt = [this](const case_entry& e, const attempt& done) {
+      search_.add(e.which.id, done);
+    };
     bench_.is_stopping = [this] {
       return !keeper_.stop_reason().empty() || !bench_.error().empty() ||
              (plan_.interrupts != nullptr && *plan_.interrupts > 0);
@@ -157,29 +137,6 @@ class auditor {
     co_return keeper_.leftovers(error, target, bench_.run_names());
   }
 
-  bool is_wanted(const std::string& id) const {
-    return plan_.only.empty() || std::ranges::any_of(plan_.only, [&id](const std::string& glob) {
-             return is_selected(glob, id);
-           });
-  }
-
-  task<void> record_phase(phase in, std::vector<audit_case>& cases) {
-    attempt recorded{verdict::skip, reason_to_skip(about(), in)};
-    cases = exploration_cases(about(), in, {}, recorded);
-    const auto wanted = [this](const audit_case& c) { return is_wanted(c.id); };
-    if (!recorded.finding.empty() || std::ranges::none_of(cases, wanted)) co_return;
-    std::vector<recorded_point> points;
-    // The first recording may include requests that happen only once, such as loading a script.
-    for (int tries = 0; tries < 2 || (tries < 3 && recorded.is == verdict::inconclusive); ++tries) {
-      stage on(bench_);
-      points.clear();
-      stage::script play = [in, &points](stage& s) { return record(s, in, points); };
-      recorded = co_await on.play_in_lane(std::move(play));
-    }
-    if (recorded.is == verdict::inconclusive) points.clear();
-    cases = exploration_cases(about(), in, points, recorded);
-  }
-
   task<void> calibrate(std::string& doubt) {
     doubt = co_await try_client(bench_);
     if (!doubt.empty()) {
@@ -200,21 +157,7 @@ class auditor {
     co_await calibrate(doubt);
     const bool works = doubt.empty() || about().bypasses_proxy;
     const bool grants_falsely = !about().false_grant.empty();
-    std::vector<std::vector<audit_case>> groups(1 + all_phases.size());
-    groups.front() = scripted_cases(about());
-    scope recording{loop_};
-    for (std::size_t n = 0; n < all_phases.size(); ++n) {
-      const phase in = all_phases.at(n);
-      groups[n + 1] =
-          exploration_cases(about(), in, {}, {verdict::skip, reason_to_skip(about(), in)});
-      if (works) recording.spawn(record_phase(in, groups[n + 1]));
-    }
-    co_await recording.join();
-    std::vector<case_entry> all;
-    for (const auto& group : groups) {
-      for (const audit_case& c : group) all.push_back({c});
-    }
-    add_sequences(all);
+    std::vector<case_entry> all = co_await cases_.find(works);
     for (case_entry& e : all) {
       // Every other case would only show the same defect again.
       if (grants_falsely && e.which.skip_reason.empty() && e.which.id != basic_case) {
@@ -222,43 +165,20 @@ class auditor {
       } else if (!works && !grants_falsely) {
         e.which = {e.which.id, e.which.title, {}, e.which.skip_reason, {}, {}, doubt};
       }
-      if (is_wanted(e.which.id)) runner_.add(std::move(e));
-    }
-    for (const std::string& glob : plan_.only) {
-      const auto selects = [&glob](const case_entry& e) { return is_selected(glob, e.which.id); };
-      if (std::ranges::any_of(runner_.entries(), selects)) continue;
-      throw usage_error("--case: no case matches {}; --list shows the cases for this lock", glob);
-    }
-  }
-
-  case_entry numbered_sequence(std::uint64_t number) const {
-    return generated_case(about(), fmt::format("{}{}", generated_prefix, number),
-                          generate_sequence(about(), plan_.seed, number));
-  }
-
-  void add_sequences(std::vector<case_entry>& all) const {
-    for (std::uint64_t n = 1; n <= usual_sequences; ++n) all.push_back(numbered_sequence(n));
-    for (const std::string& id : plan_.only) {
-      const auto is_there = [&id](const case_entry& e) { return e.which.id == id; };
-      if (std::ranges::any_of(all, is_there)) continue;
-      if (number_in(id) > 0) all.push_back(numbered_sequence(number_in(id)));
-      if (!id.starts_with(sequence_prefix)) continue;
-      const std::optional<sequence> replayed = sequence_with_id(id);
-      if (!replayed) {
-        throw usage_error("--case: {} is not the id of a sequence; copy the whole id from a report",
-                          id);
-      }
-      all.push_back(generated_case(about(), id, *replayed));
+      runner_.add(std::move(e));
     }
   }
 
   // A sequence may take 20 s, so none starts in the last 20 s of the budget.
   std::optional<case_entry> next_sequence() {
     if (loop_.now() + 20s >= began_ + plan_.budget) return std::nullopt;
-    case_entry next = numbered_sequence(last_sequence_ + 1);
-    if (!is_wanted(any_later_sequence) || !next.can_run()) return std::nullopt;
-    ++last_sequence_;
-    return next;
+    // An adapter may be unable to play one family, such as that with threads.
+    for (int tries = 0; tries < 3; ++tries) {
+      std::optional<case_entry> next = cases_.sequence_case(search_.next_id());
+      if (next && next->can_run() && std::ranges::count(plan_.only, next->which.id) == 0)
+        return next;
+    }
+    return std::nullopt;
   }
 
   task<void> run_cases() {
@@ -274,11 +194,12 @@ class auditor {
       return !is_first(c) && !is_last(c);
     };
     std::function<std::optional<case_entry>()> more;
-    if (plan_.budget > 0s) more = [this] { return next_sequence(); };
-    if (plan_.budget > 0s && !is_wanted(any_later_sequence)) {
+    if (cases_.includes_search()) more = [this] { return next_sequence(); };
+    if (plan_.budget > 0s && !cases_.includes_search()) {
       bench_.remark("--budget had no effect; add --case 'generated.*' to search for that long");
     }
-    if (!counts_state && !about().in_process && !about().is_opaque && is_wanted("leak.cycles")) {
+    if (!counts_state && !about().in_process && !about().is_opaque &&
+        cases_.is_wanted("leak.cycles")) {
       bench_.remark(
           "the leak cases counted only connections; use a local: server to count stored data as "
           "well");
@@ -296,6 +217,11 @@ class auditor {
   task<void> run_usual(std::function<bool(const audit_case&)> is_due,
                        std::function<std::optional<case_entry>()> more) {
     co_await runner_.run(lanes_, std::move(is_due), std::move(more));
+    if (cases_.includes_search()) {
+      bench_.remark(fmt::format(
+          "the search saw {} patterns of requests and replies, and kept {} for mutation",
+          search_.patterns_seen(), counted(search_.sequences_kept(), "sequence")));
+    }
     co_await runner_.shrink_new_failures(plan_.budget > 0s ? 60s : 15s);
   }
 
@@ -330,7 +256,8 @@ class auditor {
   case_runner runner_;
   housekeeping::housekeeper keeper_;
   bool may_have_created_ = false;  // data on the servers
-  std::uint64_t last_sequence_ = usual_sequences;
+  case_list cases_{bench_, plan_};
+  guided_search search_;
 };
 
 }  // namespace
@@ -353,6 +280,8 @@ std::vector<audit_case> all_cases(const subject& s) {
     all.insert(all.end(), explored.begin(), explored.end());
   }
   all.push_back({"generated.N", "a generated sequence of three clients, with up to two faults"});
+  all.push_back({"generated.fault.N", "a generated fault, and what the clients do next"});
+  all.push_back({"generated.threads.N", "generated calls by many threads of one process"});
   return all;
 }
 

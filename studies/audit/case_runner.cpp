@@ -147,8 +147,10 @@ task<void> case_runner::run_attempt(case_entry& e) {
   e.took += l.now() - began;
   if (is_stopping() && done.is == verdict::inconclusive) co_return;
   if (std::ranges::count(done.rules, name_of(rule::watchdog)) > 0) bench_.limit_reuse();
+  if (on_attempt) on_attempt(e, done);
+  done.patterns.clear();
   // A long search would otherwise keep thousands of traces that nobody reads.
-  if (more_ && e.generated && done.is == verdict::pass) done.events.clear();
+  if (more_ && e.generated && done.is <= verdict::skip) done.events.clear();
   const bool deserves_another = ++e.plays < least_plays(e, done);
   count_attempt(e, std::move(done), monitor_.has_stalled_since(playing_since));
   --e.outstanding;

@@ -45,6 +45,7 @@ class case_runner {
   task<void> shrink_new_failures(duration within);
 
   std::function<void(std::size_t done, std::size_t all)> on_progress{};
+  std::function<void(const case_entry&, const attempt&)> on_attempt{};
 
  private:
   bool is_stopping() const { return bench_.is_stopping(); }

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <random>
 
 #include "harness/base/lists.hpp"
 #include "studies/audit/cases/steps.hpp"
+#include "studies/audit/generated/choices.hpp"
 
 namespace lockmark::audit {
 namespace {
@@ -16,15 +16,15 @@ constexpr std::uint8_t generated_clients = 3;
 class sequence_generator {
  public:
   sequence_generator(const subject& s, std::uint64_t seed, std::uint64_t number)
-      : about_(s), random_(seed * 1'000'003 + number) {}
+      : about_(s), pick_(s, seed * 1'000'003 + number) {}
 
   sequence generate() {
     const bool can_expire = about_.can_expire() && !about_.cannot_take_over;
-    made_.timing = can_expire && pick(3) > 0 ? pace::expiring : pace::lasting;
+    made_.timing = can_expire && pick_.below(3) > 0 ? pace::expiring : pace::lasting;
     choose_cast();
-    for (std::size_t left = 5 + pick(4); left > 0; --left) add_step();
+    for (std::size_t left = 5 + pick_.below(4); left > 0; --left) add_step();
     std::size_t from = 0;
-    for (std::size_t left = about_.in_process ? 0 : pick(3); left > 0; --left)
+    for (std::size_t left = about_.in_process ? 0 : pick_.below(3); left > 0; --left)
       from = add_fault(from);
     return made_;
   }
@@ -32,18 +32,11 @@ class sequence_generator {
  private:
   enum class state : std::uint8_t { idle, has_released, waits, holds };
 
-  // The standard distributions differ between libraries.
-  std::size_t pick(std::size_t count) { return random_() % count; }
-  template <class T>
-  T pick(const std::vector<T>& choices) {
-    return choices.at(pick(choices.size()));
-  }
-
   void choose_cast() {
     const bool is_pair = about_.has_reader() || about_.has_writer();
     for (std::uint8_t n = 0; n < generated_clients; ++n) {
-      const bool joins_previous = n > 0 && !about_.is_serial && pick(4) == 0;
-      const side uses = !is_pair ? side::own : pick(2) == 0 ? side::reader : side::writer;
+      const bool joins_previous = n > 0 && !about_.is_serial && pick_.below(4) == 0;
+      const side uses = !is_pair ? side::own : pick_.below(2) == 0 ? side::reader : side::writer;
       made_.cast.push_back(joins_previous ? made_.cast.back() : cast_member{uses, n});
     }
   }
@@ -69,10 +62,10 @@ class sequence_generator {
   }
 
   void add_step() {
-    const auto who = static_cast<std::uint8_t>(pick(generated_clients));
+    const auto who = static_cast<std::uint8_t>(pick_.below(generated_clients));
     state& now = states_.at(who);
-    step next{pick(choices_for(now)), who};
-    if (next.what == action::take && pick(6) == 0) next.key = 1;
+    step next{pick_.among(choices_for(now)), who};
+    if (next.what == action::take && pick_.below(6) == 0) next.key = 1;
     if (next.what == action::sleep || next.what == action::outlast) next.client = 0;
     has_outlasted_ = has_outlasted_ || next.what == action::outlast || next.what == action::guard;
     if (next.what == action::take) now = state::holds;
@@ -108,23 +101,23 @@ class sequence_generator {
       if (is_call) calls.push_back(n);
     }
     if (calls.empty()) return earliest;
-    fault added{.what = pick(applicable_faults()), .from = pick(calls)};
+    fault added{.what = pick_.among(applicable_faults()), .from = pick_.among(calls)};
     added.client = made_.steps[added.from].client;
-    const bool lasts = outlasts_lease(added.what) || added.what == fault_kind::race ||
-                       added.what == fault_kind::latency;
-    added.until = std::min(added.from + (lasts ? 2 + pick(2) : 1), made_.steps.size());
+    added.until = std::min(added.from + (spans_steps(added.what) ? 2 + pick_.below(2) : 1),
+                           made_.steps.size());
     if (added.what != fault_kind::latency) {
       // ZooKeeper and SQL clients send several requests in most calls.
       const bool is_chatty = about_.has(feature::session_bound);
-      added.at = request_point{"", static_cast<std::uint32_t>(1 + pick(is_chatty ? 2 : 4) / 3 +
-                                                              (is_chatty ? pick(2) : 0))};
+      added.at =
+          request_point{"", static_cast<std::uint32_t>(1 + pick_.below(is_chatty ? 2 : 4) / 3 +
+                                                       (is_chatty ? pick_.below(2) : 0))};
     }
     made_.faults.push_back(added);
     return added.until;
   }
 
   const subject& about_;
-  std::mt19937_64 random_;
+  choices pick_;
   sequence made_{.needs_its_faults = false};
   std::array<state, generated_clients> states_{};
   bool has_outlasted_ = false;

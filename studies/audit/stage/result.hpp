@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -40,9 +41,10 @@ struct attempt {
   std::string note{};           // see judgement
   std::string unmet_premise{};  // the finding then says why
   // The rest only helps to decide the verdict of a case, and is not saved.
-  bool is_proof = false;         // two holders that no stall can explain
-  bool is_fault_free = false;    // the failure needed no fault
-  bool may_be_slowness = false;  // see violation
+  bool is_proof = false;             // two holders that no stall can explain
+  bool is_fault_free = false;        // the failure needed no fault
+  bool may_be_slowness = false;      // see violation
+  std::set<std::size_t> patterns{};  // see patterns_in
 };
 
 struct case_result {

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "studies/audit/model/holds.hpp"
+#include "studies/audit/model/patterns.hpp"
 
 namespace lockmark::audit {
 namespace {
@@ -87,6 +88,7 @@ task<attempt> stage::play(script the_case) {
   }
   add_verdict(result);
   result.events = notes_->log.events();
+  if (judges_progress_) result.patterns = patterns_in(notes_->events);
   const bool went_wrong = result.is == verdict::fail || result.is == verdict::inconclusive;
   if (went_wrong && !result.is_proof && !bench_.is_stopping()) {
     const bool are_working = co_await check_shared_clients();

@@ -1,0 +1,82 @@
+#include "studies/audit/generated/families.hpp"
+
+#include <fmt/format.h>
+
+#include <array>
+
+#include "harness/base/strings.hpp"
+#include "harness/base/whole_number.hpp"
+#include "studies/audit/generated/generator.hpp"
+
+namespace lockmark::audit {
+namespace {
+
+struct sequence_family {
+  std::string_view prefix;
+  std::uint64_t by_default;
+};
+
+constexpr sequence_family random_family{"generated.", 24};
+constexpr sequence_family fault_family{"generated.fault.", 24};
+constexpr sequence_family thread_family{"generated.threads.", 6};
+
+// The numbers in "7.2.1", or none if any is not a positive number in its shortest spelling.
+std::vector<std::uint64_t> path_in(std::string_view text) {
+  std::vector<std::uint64_t> path;
+  if (text.ends_with('.')) return path;
+  for (const std::string_view part : split(text, '.')) {
+    path.push_back(whole_number<std::uint64_t>(part).value_or(0));
+    if (path.back() == 0 || std::to_string(path.back()) != part) return {};
+  }
+  return path;
+}
+
+}  // namespace
+
+std::vector<std::string> default_sequence_ids() {
+  std::vector<std::string> ids;
+  for (const sequence_family& family : {random_family, fault_family, thread_family}) {
+    for (std::uint64_t n = 1; n <= family.by_default; ++n) {
+      ids.push_back(fmt::format("{}{}", family.prefix, n));
+    }
+  }
+  return ids;
+}
+
+std::string further_sequence_id(std::uint64_t n) {
+  // Each round has one random sequence, one with threads, and four with a fault.
+  constexpr std::uint64_t faults_per_round = 4;
+  const std::uint64_t round = n / (2 + faults_per_round);
+  const std::uint64_t place = n % (2 + faults_per_round);
+  const auto id = [](const sequence_family& family, std::uint64_t earlier) {
+    return fmt::format("{}{}", family.prefix, family.by_default + earlier + 1);
+  };
+  if (place < 2) return id(place == 0 ? random_family : thread_family, round);
+  return id(fault_family, round * faults_per_round + place - 2);
+}
+
+bool needs_request_counts(std::string_view id) {
+  if (id.starts_with(fault_family.prefix)) return true;
+  const bool is_generated =
+      take_prefix(id, thread_family.prefix) || take_prefix(id, random_family.prefix);
+  return is_generated && path_in(id).size() > 1;
+}
+
+std::optional<sequence> generated_sequence(const generator_setup& setup, std::string_view id) {
+  const bool has_fault = take_prefix(id, fault_family.prefix);
+  const bool has_threads = !has_fault && take_prefix(id, thread_family.prefix);
+  if (!has_fault && !has_threads && !take_prefix(id, random_family.prefix)) return std::nullopt;
+  std::optional<sequence> made;
+  std::uint64_t seed = setup.seed;
+  for (const std::uint64_t number : path_in(id)) {
+    seed = seed * 1'000'003 + number;
+    choices pick(setup.about, seed);
+    made = made          ? mutated(pick, setup.requests, *made)
+           : has_fault   ? fault_sequence(pick, setup.requests, number)
+           : has_threads ? thread_sequence(pick, number)
+                         : generate_sequence(setup.about, setup.seed, number);
+  }
+  return made;
+}
+
+}  // namespace lockmark::audit
