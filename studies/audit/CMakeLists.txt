@@ -11,9 +11,9 @@ lockmark_library(lm_audit_cases OPTIMIZE Og
     model/outlook.cpp model/patterns.cpp model/progress_rules.cpp model/refusal_rules.cpp
     model/resource_rules.cpp model/result_rules.cpp stage/admission.cpp stage/bench.cpp
     stage/calibration.cpp stage/casting.cpp stage/clients.cpp stage/contention.cpp
-    stage/grant_check.cpp stage/injector.cpp stage/message_proxy.cpp stage/party.cpp
-    stage/player.cpp stage/premises.cpp stage/request_log.cpp stage/stage.cpp
-    stage/stall_monitor.cpp stage/subject.cpp stage/trace.cpp
+    stage/expiry_calibration.cpp stage/grant_check.cpp stage/injector.cpp stage/key_hashes.cpp
+    stage/lifetime.cpp stage/message_proxy.cpp stage/party.cpp stage/player.cpp stage/premises.cpp
+    stage/request_log.cpp stage/stage.cpp stage/stall_monitor.cpp stage/subject.cpp stage/trace.cpp
   USES lm_async lm_base lm_config lm_housekeeping lm_proxy)
 lockmark_library(lm_audit OPTIMIZE Og
   SOURCES audit_command.cpp audit_subject.cpp proxy_check.cpp rerun_words.cpp report/accepted.cpp

@@ -241,7 +241,14 @@ class auditor {
     add_unchecked(lock, result.notes);
     if (lock.bypassed_later && result.doubt.empty()) result.doubt = bypass_doubt(lock);
     if (!keeper_.stop_reason().empty()) result.notes.push_back(keeper_.stop_reason());
-    if (!plan_.lists_only) return conclude_cases(runner_.entries(), result);
+    if (plan_.lists_only) return list_entries(result);
+    conclude_cases(runner_.entries(), result);
+    for (case_result& c : result.cases) {
+      if (c.shown.finding == reason_against_takeover(lock)) c.shown.unmet_premise = premise::expiry;
+    }
+  }
+
+  void list_entries(audit_result& result) const {
     for (const case_entry& e : runner_.entries()) {
       result.cases.push_back({e.which.id, e.which.title, {verdict::skip, e.which.skip_reason}});
     }

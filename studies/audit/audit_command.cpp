@@ -45,7 +45,8 @@ using namespace std::chrono_literals;
 duration read_expiry(std::string_view option, const std::string& text) {
   const auto value = config::parse_duration(text);
   if (!value) throw usage_error("{}: {}", option, value.error().sentence);
-  if (*value < 1s || *value > 10s) throw usage_error("{}: must be between 1s and 10s", option);
+  if (*value < 1s || *value > audit::longest_case_lease)
+    throw usage_error("{}: must be between 1s and 10s", option);
   return *value;
 }
 

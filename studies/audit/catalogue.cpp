@@ -93,8 +93,7 @@ std::vector<requirement> requirements_of(const subject& s) {
       {need::waits, waits, "acquire does not wait"},
       {need::keeps, s.can_keep(),
        "a holder cannot keep the lock beyond a lease or session timeout"},
-      {need::takeover, !s.cannot_take_over,
-       "no client takes over from a dead holder (see holder.killed)"},
+      {need::takeover, !s.cannot_take_over, reason_against_takeover(s)},
       {need::timeout_or_polling, !s.client.has_no_timeout, "acquire has no timeout"},
       {need::session_timeout, s.has(feature::session_timeout), "the lock has no session timeout"},
   };

@@ -249,6 +249,7 @@ std::string reason_to_skip(const subject& s, phase in) {
   if (s.in_process) return "there is no TCP connection for the proxy";
   if (most_holders(s) == 0 && !s.has_writer()) return "the lock admits any number of holders";
   if (in == phase::timeout && s.client.has_no_timeout) return "acquire has no timeout";
+  if (in == phase::renew && s.renews_itself && s.expires_late()) return reason_against_takeover(s);
   const bool renews = s.renews_itself || s.can_renew();
   return in == phase::renew && !renews ? "the lock has no renew operation" : "";
 }

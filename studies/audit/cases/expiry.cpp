@@ -14,6 +14,17 @@ duration wait_for_takeover(const subject& s) {
   return time_to_expire(lock) + lock.lease + 2 * lock.tolerance;
 }
 
+// The one case that waits for a long fixed lease, because the lock may never expire at all.
+sequence killed_with_long_lease(const subject& s) {
+  const duration expiry = time_to_expire(contract_of(s, pace::lasting));
+  if (expiry > longest_awaited_expiry) stage::skip(reason_against_takeover(s));
+  sequence planned{.cast = apart(2), .steps = {take(A)}};
+  const step third = sleep(expiry / 3);
+  const step tries = s.has(feature::server_wait) ? wait(B, wait_for_takeover(s)) : probe(B);
+  append_under(planned, {fault_kind::kill}, {tries, third, third, third, take(B), release(B)});
+  return planned;
+}
+
 // A's call is too late and fails. Whatever A does then must spare B's hold.
 sequence late_call_fails(step late) {
   sequence planned{.timing = pace::expiring, .cast = apart(3), .steps = {take(A), take(B)}};
@@ -69,6 +80,7 @@ sequence validity_after_wait(const subject& s) {
 }
 
 sequence holder_killed(const subject& s) {
+  if (s.expires_late()) return killed_with_long_lease(s);
   sequence planned{.timing = pace::expiring, .cast = apart(2), .steps = {take(A)}};
   append_under(planned, {fault_kind::kill}, {wait(B, wait_for_takeover(s)), finish(B), release(B)});
   return planned;

@@ -19,8 +19,8 @@ sequence survives(fault_kind what) {
 }
 
 // Two rounds open connections and fill caches before the first count.
-sequence counted_rounds(std::initializer_list<step> round) {
-  sequence planned{.timing = pace::expiring, .cast = apart(2)};
+sequence counted_rounds(const subject& s, std::initializer_list<step> round) {
+  sequence planned{.timing = s.expires_late() ? pace::lasting : pace::expiring, .cast = apart(2)};
   const auto count_after = [&](std::initializer_list<std::uint64_t> all) {
     for (const std::uint64_t rounds : all) {
       for (std::uint64_t n = 0; n < rounds; ++n) append(planned, round);
@@ -72,16 +72,16 @@ sequence minority_down(const subject&) {
   return planned;
 }
 
-sequence cycles_leak_nothing(const subject&) {
-  return counted_rounds({take(A), renew(A), release(A)});
+sequence cycles_leak_nothing(const subject& s) {
+  return counted_rounds(s, {take(A), renew(A), release(A)});
 }
 
-sequence refusals_leak_nothing(const subject&) {
-  return counted_rounds({take(B), wait(A, 100ms), finish(A), release(B), release(A)});
+sequence refusals_leak_nothing(const subject& s) {
+  return counted_rounds(s, {take(B), wait(A, 100ms), finish(A), release(B), release(A)});
 }
 
-sequence waits_leak_nothing(const subject&) {
-  return counted_rounds({take(B), wait(A), sleep(60ms), release(B), finish(A), release(A)});
+sequence waits_leak_nothing(const subject& s) {
+  return counted_rounds(s, {take(B), wait(A), sleep(60ms), release(B), finish(A), release(A)});
 }
 
 // A request that is sent again must not count twice.

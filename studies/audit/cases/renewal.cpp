@@ -86,6 +86,7 @@ sequence watchdog_after_takeover(const subject& s) {
 }
 
 sequence watchdog_stops(const subject& s) {
+  if (s.has_unknown_keys) stage::skip("the client's requests do not show which key they are for");
   return expiring(apart(1), {take(A), sleep(leases(s, 2)), release(A), sleep(leases(s, 7))});
 }
 

@@ -15,6 +15,7 @@
 
 #include "harness/async/scope.hpp"
 #include "harness/async/wait_queue.hpp"
+#include "studies/audit/stage/key_hashes.hpp"
 #include "studies/audit/stage/message_proxy.hpp"
 #include "studies/audit/stage/subject.hpp"
 
@@ -45,9 +46,11 @@ struct actor {
   external_session* external = nullptr;
   std::vector<bool> taken;  // by client, for a shared actor; otherwise only the first is used
   std::uint32_t calls_in_progress = 0;
+  std::multiset<std::uint32_t> acquiring{};  // the run's keys of the acquires among them
   std::uint32_t loans = 0;
   bool is_spoiled = false;    // it must not be used again
   bool is_disturbed = false;  // it has been the victim in a case
+  bool had_fault = false;     // such a case has injected a fault
   // By client, as in `taken`.
   std::map<std::uint32_t, std::function<void(std::uint64_t, const wire_message&)>> observers;
   // The same for losses. They get no client if the whole session was lost.
@@ -81,6 +84,7 @@ class bench {
 
   // For calibration, before the cases start.
   subject& calibrated() { return about_; }
+  key_hashes& hashes() { return hashes_; }
   void set_lanes(std::uint32_t lanes) { lanes_ = lanes; }
   // On a shared server, recordings and replays also wait for a free lane. Every call of
   // enter_lane() must be followed by one of leave_lane().
@@ -135,6 +139,7 @@ class bench {
   std::uint32_t lanes_;
   names names_;
   description server_;
+  key_hashes hashes_;
   std::unique_ptr<driver> direct_;
   std::unique_ptr<driver> other_half_;
   std::vector<std::shared_ptr<actor>> pool_;

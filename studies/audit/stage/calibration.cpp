@@ -12,13 +12,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-void notice_feature(stage& s, features added, const std::string& name, const std::string& sign) {
-  lock_kind& kind = s.run().calibrated().kind;
-  kind.has = kind.has | added;
-  s.run().remark("the adapter does not declare \"" + name + "\", but " + sign +
-                 "; the audit assumes that feature, so add it to the adapter");
-}
-
 struct first_cycle {
   bool has_started = false;
   bool has_acquired = false;
@@ -62,8 +55,29 @@ task<void> try_cycle(stage& s, first_cycle& seen) {
   s.run().calibrated().hides_keys =
       std::ranges::none_of(requests, [](const request_record& r) { return r.key.has_value(); });
   if (got.token != 0 && !s.has(feature::fencing_token)) {
-    notice_feature(s, feature::fencing_token, "fencing token", "acquire returns tokens");
+    notice_feature(s.run(), feature::fencing_token, "fencing token", "acquire returns tokens");
   }
+}
+
+task<key_hashes::requests> requests_to_acquire(party who, std::uint32_t key) {
+  const auto sent = std::make_shared<key_hashes::requests>();
+  who.process().observers[clients_per_session] = [sent](std::uint64_t, const wire_message& m) {
+    if (m.role == wire_role::request) sent->push_back(m);
+  };
+  co_await who.take(key);
+  who.process().observers.erase(clients_per_session);
+  co_await who.give_up(key);
+  co_return *sent;
+}
+
+task<void> find_key_hash(stage& s) {
+  const party a = co_await s.join({.is_victim = true});
+  const party b = co_await s.join({.is_victim = true});
+  const auto first = co_await requests_to_acquire(a, 0);
+  const auto other_key = co_await requests_to_acquire(a, 1);
+  const auto same_key = co_await requests_to_acquire(b, 0);
+  s.run().hashes().calibrate(first, other_key, same_key);
+  s.run().calibrated().has_unknown_keys = !s.run().hashes().is_calibrated();
 }
 
 task<void> try_waiting(stage& s) {
@@ -93,47 +107,15 @@ task<void> try_waiting(stage& s) {
   co_await waiter.finish(waiting, wait);
 }
 
-// The renewals of a watchdog are requests that no call explains.
-task<void> watch_live_holder(stage& s) {
-  const party holder = co_await s.join(s.short_lived_victim());
-  const party other = co_await s.join_rival(s.short_lived());
-  co_await holder.take();
-  const call_record taken = holder.last_call().record;
-  const duration lease = holder.lease();
-  const bool is_taken_over = co_await other.tries_for(lease * 5 / 4, lease / 4);
-  const auto unrequested =
-      std::ranges::count_if(s.history_so_far().requests, [&](const request_record& r) {
-        const bool is_for_lock = r.key || (s.about().hides_keys && s.has(feature::lease));
-        return r.process == taken.process && r.at > taken.ended + lease / 10 && is_for_lock;
-      });
-  if (!is_taken_over && unrequested > 0) {
-    s.run().calibrated().renews_itself = true;
-    notice_feature(s, feature::lease, "watchdog", "it sends renewals that nobody requested");
-  }
-  if (is_taken_over && !s.about().can_expire() &&
-      other.last_call().record.ended > taken.began + lease * 3 / 4) {
-    notice_feature(s, feature::lease, "lease", "its lock expires after the lease");
-  }
+}  // namespace
+
+void notice_feature(bench& on, features added, const std::string& name, const std::string& sign) {
+  lock_kind& kind = on.calibrated().kind;
+  kind.has = kind.has | added;
+  on.remark("the adapter does not declare \"" + name + "\", but " + sign +
+            "; the audit assumes that feature, so add it to the adapter");
 }
 
-enum class takeover : std::uint8_t { unknown, none, at_once, later };
-
-task<void> watch_dead_holder(stage& s, bool waits, takeover& seen) {
-  const party holder = co_await s.join(s.short_lived_victim());
-  const party other = co_await s.join_rival(s.short_lived());
-  co_await holder.take();
-  holder.kill();
-  const time_point killed = s.l().now();
-  const duration within = s.until_freed() + (waits ? other.lease() : 0s);
-  const bool has_it = co_await other.tries_for(waits ? 0s : within, waits ? within : 1s);
-  if (!has_it && other.is_busy())
-    co_await other.finish(other.state().last_call, waits ? within : 0s);
-  seen = !other.last_call().succeeded()             ? takeover::none
-         : s.l().now() - killed < other.lease() / 2 ? takeover::at_once
-                                                    : takeover::later;
-}
-
-// Returns the result of the first attempt that is not inconclusive.
 task<attempt> play_twice(bench& on, stage::script play) {
   attempt result{verdict::inconclusive};
   for (int tries = 0; tries < 2 && result.is == verdict::inconclusive; ++tries) {
@@ -143,32 +125,6 @@ task<attempt> play_twice(bench& on, stage::script play) {
   }
   co_return result;
 }
-
-task<void> calibrate_live_holder(bench& on) {
-  const stage::script play = watch_live_holder;
-  if (!on.about().renews_itself) co_await play_twice(on, play);
-}
-
-task<void> calibrate_dead_holder(bench& on, bool waits, takeover& seen) {
-  const stage::script play = [waits, &seen](stage& s) { return watch_dead_holder(s, waits, seen); };
-  co_await play_twice(on, play);
-}
-
-// This feature excuses two holders after a lost connection, so a wrong declaration hides bugs.
-task<void> verify_connection_bound(bench& on) {
-  subject& lock = on.calibrated();
-  const bool has_both = lock.has(feature::session_bound) && lock.has(feature::lease);
-  if (!has_both || lock.has(feature::session_timeout)) co_return;
-  takeover again = takeover::unknown;
-  co_await calibrate_dead_holder(on, false, again);
-  if (again != takeover::later) co_return;
-  lock.kind.has = lock.kind.has.without(feature::session_bound);
-  on.remark(
-      "the adapter declares \"session-bound\", but its lock outlives its process until the lease "
-      "ends; the audit ignores that feature, so remove it from the adapter");
-}
-
-}  // namespace
 
 task<std::string> try_client(bench& on) {
   first_cycle seen;
@@ -183,6 +139,10 @@ task<std::string> try_client(bench& on) {
   }
   if (!false_grant.empty()) co_return std::string{};
   if (first.is == verdict::inconclusive) co_return first.finding;
+  if (on.about().hides_keys && !on.about().in_process && !on.about().bypasses_proxy) {
+    const stage::script hashing = find_key_hash;
+    co_await play_twice(on, hashing);
+  }
   if (on.about().is_external && !on.about().has(feature::optimistic)) {
     const stage::script waiting = try_waiting;
     co_await play_twice(on, waiting);
@@ -190,33 +150,6 @@ task<std::string> try_client(bench& on) {
   if (on.about().is_serial || on.about().bypasses_proxy) co_await on.close_sessions();
   if (on.about().bypasses_proxy) on.calibrated().in_process = true;
   co_return std::string{};
-}
-
-task<void> calibrate_expiry(bench& on) {
-  subject& lock = on.calibrated();
-  const bool has_rival = most_holders(lock) != 0 || lock.has_writer();
-  if (!lock.is_external || lock.in_process || !has_rival || !lock.false_grant.empty()) co_return;
-  takeover by_polling = takeover::unknown;
-  scope both{on.l()};
-  both.spawn(calibrate_live_holder(on));
-  both.spawn(calibrate_dead_holder(on, false, by_polling));
-  co_await both.join();
-  if (by_polling == takeover::at_once && !lock.has(feature::session_bound) && !lock.can_expire()) {
-    stage s(on);
-    notice_feature(s, feature::session_bound, "session-bound", "its lock ends with its process");
-  }
-  if (by_polling == takeover::later) co_await verify_connection_bound(on);
-  if (by_polling != takeover::none) co_return;
-  takeover by_waiting = takeover::unknown;
-  co_await calibrate_dead_holder(on, true, by_waiting);
-  lock.takes_over_by_waiting = by_waiting == takeover::later || by_waiting == takeover::at_once;
-  lock.cannot_take_over =
-      by_waiting == takeover::none && (lock.can_expire() || lock.has(feature::session_bound));
-  if (lock.cannot_take_over) {
-    on.remark(
-        "no client took over from a dead holder, so the cases that depend on that were skipped; "
-        "check that the adapter passes the lease and the session timeout to the library");
-  }
 }
 
 }  // namespace lockmark::audit

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "studies/audit/stage/bench.hpp"
+#include "studies/audit/stage/stage.hpp"
 
 namespace lockmark::audit {
 
@@ -16,7 +16,15 @@ namespace lockmark::audit {
 task<std::string> try_client(bench& on);
 
 // Watches a live and a dead holder of an external client, to notice a watchdog, a lease or a
-// session that the adapter does not declare, and how another client takes over.
+// session that the adapter does not declare, a lease that the library fixes, and how another client
+// takes over.
 task<void> calibrate_expiry(bench& on);
+
+// The rest is shared by those two.
+
+// Adds an undeclared feature. `sign` says what gave it away.
+void notice_feature(bench& on, features added, const std::string& name, const std::string& sign);
+// Returns the result of the first attempt that is not inconclusive.
+task<attempt> play_twice(bench& on, stage::script play);
 
 }  // namespace lockmark::audit

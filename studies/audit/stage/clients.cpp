@@ -191,7 +191,7 @@ task<void> clients::attend(client& c) {
       free_since = std::min(free_since, now);
       if (due == never && now > free_since + ahead.allowance + a_moment) co_return;
     }
-    if (now > began + 4 * patience) co_return;
+    if (now > began + 4 * patience + stage_.about().own_lease) co_return;
   }
 }
 

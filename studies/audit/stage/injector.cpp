@@ -27,7 +27,7 @@ std::string reason_against(const subject& s, fault_kind what) {
   const bool needs_expiry = what == fault_kind::delayed_reply || what == fault_kind::pause;
   if (needs_expiry && !s.can_expire()) return "the lock has no lease or session timeout";
   if (s.cannot_take_over && (outlasts_lease(what) || what == fault_kind::kill)) {
-    return "no client takes over from a dead holder (see holder.killed)";
+    return reason_against_takeover(s);
   }
   const bool has_validity = s.has_fixed_lease() && contract_of(s, pace::expiring).reports_validity;
   if (what == fault_kind::slow_reply && (!has_validity || s.cannot_take_over))

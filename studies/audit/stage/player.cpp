@@ -28,6 +28,9 @@ class player {
   task<void> play() {
     const bool needs_protocol = count_faults(fault_kind::error_reply) > 0;
     if (needs_protocol && about().is_opaque) stage::skip(unknown_protocol);
+    if (about().expires_late() && plan_.timing != pace::lasting) {
+      stage::skip(reason_against_takeover(about()));
+    }
     lock_contract lock = contract_of(stage_.about(), plan_.timing);
     lock.must_replace_session = plan_.must_replace_session;
     lock.compares_keys = plan_.compares_keys;
@@ -228,6 +231,8 @@ class player {
     } else if (what == action::count) {
       co_await count(c);
     } else if (what == action::recount && keeps_growing(stage_.history_so_far())) {
+      if (time_to_expire(lock()) > longest_awaited_expiry)
+        stage::skip(reason_against_takeover(about()));
       co_await clients_.work_until(stage_.in(time_to_outlast(lock()) + 1s));
       co_await count(c);
     }

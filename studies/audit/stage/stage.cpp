@@ -205,6 +205,7 @@ task<void> stage::clean_up(bool is_reusable) {
     in.last_case = case_id_;
     if (!in.proxy || in.profile.is_shared) continue;
     in.proxy->reset_stopped_connection();
+    in.had_fault = in.had_fault || !notes_->events.faults.empty();
     if (!in.is_spoiled) party(*this, first).resume();
     const bool has_lost_session = std::ranges::any_of(notes_->events.faults, [&](const auto& f) {
       return f.hits(first->process) && has(feature::session_bound) && can_end_hold(contract_, f);
@@ -303,9 +304,8 @@ task<party> stage::join(role as) {
     seats_.push_back(state);
     const party joined(*this, state);
     if (as.is_victim) {
-      if (std::exchange(joined.process().is_disturbed, true)) {
-        notes_->events.former_victims.insert(state->process);
-      }
+      joined.process().is_disturbed = true;
+      if (joined.process().had_fault) notes_->events.former_victims.insert(state->process);
       const bool works = co_await warm_up(joined);
       joined.process().is_spoiled = !works;
       const std::string& last_case = joined.process().last_case;

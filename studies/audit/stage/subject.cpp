@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "harness/base/whole_number.hpp"
+
 namespace lockmark::audit {
 
 option_values options_of(const lock_kind& kind, const option_values& given) {
@@ -21,6 +23,7 @@ std::uint32_t most_holders(const subject& s) {
 
 duration lease_at(const subject& s, pace p) {
   using std::chrono::seconds;
+  if (s.own_lease > duration{}) return s.own_lease;
   // Such a waiter looks at the lock only once per lease.
   if (p == pace::lasting && !s.takes_over_by_waiting) return long_lease;
   if (p == pace::roomy) return std::max<duration>(4 * s.lease, seconds{8});
@@ -29,6 +32,7 @@ duration lease_at(const subject& s, pace p) {
 
 duration session_timeout_for(const subject& s, duration lease) {
   constexpr int long_session_factor = 5;
+  if (s.own_session_timeout > duration{}) return s.own_session_timeout;
   return s.session_timeout * (lease <= lease_at(s, pace::expiring) ? 1 : long_session_factor);
 }
 
@@ -72,11 +76,34 @@ std::string features_text(const subject& s) {
   return text;
 }
 
+void adopt_own_lease(subject& s, duration lease) {
+  s.own_lease = lease;
+  s.kind.has = s.kind.has | feature::lease;
+  s.cannot_take_over = s.expires_late();
+  if (lease <= longest_case_lease) s.lease = lease;
+}
+
+void adopt_own_session_timeout(subject& s, duration timeout) {
+  s.own_session_timeout = timeout;
+  s.cannot_take_over = s.expires_late();
+  if (timeout <= longest_case_lease) s.session_timeout = timeout;
+}
+
+const char* reason_against_takeover(const subject& s) {
+  return s.expires_late() ? "the library's fixed lease or session timeout is too long to wait for"
+                          : "no client takes over from a dead holder (see holder.killed)";
+}
+
 void adopt_handshake(subject& s, const description& about) {
   s.client = declared_in(about);
   s.renews_itself = s.renews_itself || s.client.has_watchdog;
   if (s.kind.takes_any_option) s.kind.has = s.client.lists_features ? features{} : s.assumed;
   s.kind.has = s.kind.has | s.client.has.without(feature::shared);
+  for (const auto& [name, value] : about) {
+    const auto ms =
+        name == "client.fixed_lease_ms" ? whole_number<std::uint32_t>(value) : std::nullopt;
+    if (ms) adopt_own_lease(s, std::chrono::milliseconds{*ms});
+  }
   if (s.renews_itself) s.kind.has = s.kind.has | feature::lease;
   if (s.has(feature::session_timeout)) s.kind.has = s.kind.has | feature::session_bound;
   // On a server with sessions, a session always ends by a timeout.

@@ -1,6 +1,7 @@
 // The lock under audit, its servers, and the times that the cases use.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -13,6 +14,10 @@
 #include "studies/audit/model/contract.hpp"
 
 namespace lockmark::audit {
+
+inline constexpr duration longest_case_lease = std::chrono::seconds{10};
+// A few cases also wait for a longer lease, if the library has no other.
+inline constexpr duration longest_awaited_expiry = std::chrono::seconds{90};
 
 struct subject {
   lock_kind kind{};
@@ -42,11 +47,14 @@ struct subject {
 
   // What calibration found out about an external client.
   bool takes_over_by_waiting = false;  // see lock_contract
-  bool cannot_take_over = false;       // nobody got the lock of a dead holder
-  bool hides_keys = false;             // its requests do not show which key they are for
-  bool bypasses_proxy = false;         // it is then treated as `in_process`
-  bool bypassed_later = false;         // it got a new key without a request, after calibration
-  std::string false_grant{};           // the finding, if its grants do not depend on the server
+  bool cannot_take_over = false;   // nobody gets the lock of a dead holder soon enough for a case
+  duration own_lease{};            // the library uses it whatever it is asked for; zero if none
+  duration own_session_timeout{};  // the same
+  bool hides_keys = false;         // its requests do not contain the name of their key
+  bool has_unknown_keys = false;   // nor a hash of it
+  bool bypasses_proxy = false;     // it is then treated as `in_process`
+  bool bypassed_later = false;     // it got a new key without a request, after calibration
+  std::string false_grant{};       // the finding, if its grants do not depend on the server
 
   bool release_checks_owner = true;  // false: the tests expect the ownership cases to fail
   bool renews_itself = false;        // a watchdog renews the lease
@@ -97,6 +105,10 @@ struct subject {
   }
   // The lock ends when its holder is silent for long enough.
   bool can_expire() const { return has(feature::lease) || has(feature::session_timeout); }
+  // The library's own lease or session timeout is longer than a case can wait.
+  bool expires_late() const {
+    return std::max(own_lease, own_session_timeout) > longest_case_lease;
+  }
   bool has_fixed_lease() const { return has(feature::lease) && !renews_itself; }
   bool can_renew() const { return has(feature::renewable) && has(feature::lease); }
   // A live holder can keep the lock beyond its first lease or session timeout.
@@ -127,6 +139,13 @@ std::vector<std::string_view> errors_of(const subject& s);
 
 // The features as declared or noticed, for reports.
 std::string features_text(const subject& s);
+
+// Makes all cases use the library's own time.
+void adopt_own_lease(subject& s, duration lease);
+void adopt_own_session_timeout(subject& s, duration timeout);
+
+// Why the cases that wait for an expiry are skipped. REQUIRES: subject::cannot_take_over.
+const char* reason_against_takeover(const subject& s);
 
 // Applies an external client's handshake.
 void adopt_handshake(subject& s, const description& about);
