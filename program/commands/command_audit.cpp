@@ -34,6 +34,8 @@ command_action audit_command(CLI::App& app, const context& c) {
           "session timeout for those cases (default: 3s on local: servers, otherwise 4s)");
   declare(app, "--budget", g->budget, "TIME",
           "keep generating sequences of calls and faults until the audit has taken this long");
+  app.add_flag("--fail-fast", g->fail_fast,
+               "start no more cases after the first finding that is not accepted");
   declare(app, "--seed", g->seed, "N", "seed of the generated sequences");
   app.add_option("--parallel", g->plan.lanes,
                  "number of cases that run at the same time (default: automatic on local: "

@@ -59,12 +59,12 @@ class auditor {
         runner_(bench_, monitor_),
         keeper_(l, plan.make_admin ? plan.make_admin(l, bench_.run_names().run) : nullptr) {
     runner_.on_progress = plan.on_progress;
+    runner_.ends_audit = plan.ends_audit;
     runner_.on_attempt = [this](const case_entry& e, const attempt& done) {
       search_.add(e.which.id, done);
     };
     bench_.is_stopping = [this] {
-      return !keeper_.stop_reason().empty() || !bench_.error().empty() ||
-             (plan_.interrupts != nullptr && *plan_.interrupts > 0);
+      return !keeper_.stop_reason().empty() || !bench_.error().empty() || is_interrupted();
     };
   }
 
@@ -73,11 +73,13 @@ class auditor {
     try {
       co_await prepare();
       co_await find_cases(result.doubt);
-      if (!plan_.lists_only) co_await run_cases();
+      if (!plan_.lists_only) co_await run_cases(result.doubt);
       co_await check_cluster(result);
     } catch (...) {
       failure = std::current_exception();
     }
+    // Clients that were starting report the interrupt as an error.
+    if (is_interrupted() && !plan_.lists_only) failure = nullptr;
     co_await bench_.close_sessions();
     co_await keeper_.finish();
     std::string leftovers;
@@ -90,6 +92,7 @@ class auditor {
 
  private:
   const subject& about() const { return bench_.about(); }
+  bool is_interrupted() const { return plan_.interrupts != nullptr && *plan_.interrupts > 0; }
 
   task<void> prepare() {
     co_await keeper_.check_target(about().is_external);
@@ -181,42 +184,44 @@ class auditor {
     return std::nullopt;
   }
 
-  task<void> run_cases() {
+  task<void> run_cases(std::string& doubt) {
     if (std::ranges::none_of(runner_.entries(), &case_entry::can_run)) co_return;
-    const bool counts_state = about().count_state != nullptr;
-    const std::function<bool(const audit_case&)> is_first = [counts_state](const audit_case& c) {
-      return counts_state && c.needs == isolation::first;
-    };
-    const std::function<bool(const audit_case&)> is_last = [](const audit_case& c) {
-      return c.needs == isolation::last;
-    };
-    const std::function<bool(const audit_case&)> is_usual = [&](const audit_case& c) {
-      return !is_first(c) && !is_last(c);
-    };
-    std::function<std::optional<case_entry>()> more;
-    if (cases_.includes_search()) more = [this] { return next_sequence(); };
     if (plan_.budget > 0s && !cases_.includes_search()) {
       bench_.remark("--budget had no effect; add --case 'generated.*' to search for that long");
     }
-    if (!counts_state && !about().in_process && !about().is_opaque &&
+    if (!about().count_state && !about().in_process && !about().is_opaque &&
         cases_.is_wanted("leak.cycles")) {
       bench_.remark(
           "the leak cases counted only connections; use a local: server to count stored data as "
           "well");
     }
-    // The monitor's client would disturb the counts, and would not survive a restart.
-    const std::function<task<void>()> first = [&] { return runner_.run(1, is_first); };
-    const std::function<task<void>()> usual = [&] { return run_usual(is_usual, more); };
-    const std::function<task<void>()> last = [&] { return runner_.run(1, is_last); };
-    co_await monitor_.watch_during(first, false);
+    co_await run_alone(isolation::opening);
+    if (runner_.has_confirmed(std::string(crossed_keys))) {
+      doubt = "calls on different keys affect each other, so the other cases were skipped";
+      co_return runner_.skip_rest("cases would disturb each other (see exclusion.key-isolation)");
+    }
+    if (about().count_state) co_await run_alone(isolation::first);
+    const std::function<task<void>()> usual = [this] { return run_usual(); };
     co_await monitor_.watch_during(usual, true);
     co_await bench_.close_sessions();
-    co_await monitor_.watch_during(last, false);
+    co_await run_alone(isolation::last);
   }
 
-  task<void> run_usual(std::function<bool(const audit_case&)> is_due,
-                       std::function<std::optional<case_entry>()> more) {
-    co_await runner_.run(lanes_, std::move(is_due), std::move(more));
+  // The monitor's client would disturb these cases, and would not survive a restart.
+  task<void> run_alone(isolation which) {
+    const std::function<task<void>()> work = [this, which] {
+      return runner_.run(1, [which](const audit_case& c) { return c.needs == which; });
+    };
+    co_await monitor_.watch_during(work, false);
+  }
+
+  task<void> run_usual() {
+    const std::function<bool(const audit_case&)> is_due = [this](const audit_case& c) {
+      return c.needs < isolation::opening || (c.needs == isolation::first && !about().count_state);
+    };
+    std::function<std::optional<case_entry>()> more;
+    if (cases_.includes_search()) more = [this] { return next_sequence(); };
+    co_await runner_.run(lanes_, is_due, more);
     if (cases_.includes_search()) {
       bench_.remark(fmt::format(
           "the search saw {} patterns of requests and replies, and kept {} for mutation",
@@ -243,6 +248,10 @@ class auditor {
     if (!keeper_.stop_reason().empty()) result.notes.push_back(keeper_.stop_reason());
     if (plan_.lists_only) return list_entries(result);
     conclude_cases(runner_.entries(), result);
+    if (is_interrupted()) {
+      result.is_complete = false;
+      result.doubt = "it was interrupted";
+    }
     for (case_result& c : result.cases) {
       if (c.shown.finding == reason_against_takeover(lock)) c.shown.unmet_premise = premise::expiry;
     }

@@ -25,6 +25,8 @@ struct audit_plan {
   // Reads the server's limits for an external client; see housekeeping/limits.hpp. May be empty.
   std::function<std::unique_ptr<driver>()> make_stand_in{};
   std::function<void(std::size_t done, std::size_t all)> on_progress{};
+  // If it returns true for a confirmed failure, no further case starts. May be empty.
+  std::function<bool(const case_result&)> ends_audit{};
 };
 
 // Fills in the fields of the result that describe the lock and the cases. Throws no_server if no

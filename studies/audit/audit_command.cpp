@@ -152,8 +152,30 @@ std::string file_in_command(const config::job& job) {
   return last;
 }
 
+// One updating line on a terminal, and otherwise a plain line now and then.
+class audit_progress {
+ public:
+  explicit audit_progress(bool quiet)
+      : display_("audit", quiet), is_logged_(!quiet && !screen_of(stderr).in_place) {}
+
+  void show(const std::string& activity) {
+    display_.announce(activity);
+    const time_point now = real_clock{}.now();
+    if (!is_logged_ || now < next_line_) return;
+    next_line_ = now + 10s;
+    fmt::print(stderr, "audit: {}\n", activity);
+  }
+  void clear() { display_.clear(); }
+
+ private:
+  progress_display display_;
+  bool is_logged_;
+  time_point next_line_{};
+};
+
 audit::audit_result audit_target(const context& c, const audit_options& g, const std::string& id,
-                                 const std::filesystem::path& folder) {
+                                 const std::filesystem::path& folder,
+                                 const std::vector<audit::accepted_line>& accepted) {
   config::job job = job_template("contended").resolve(g);
   const duration lease = read_expiry("--lease", g.lease);
   const duration session_timeout =
@@ -161,7 +183,7 @@ audit::audit_result audit_target(const context& c, const audit_options& g, const
   audit::audit_plan plan = g.plan;
   plan.budget = read_audit_budget(g.budget);
   plan.seed = read_audit_seed(g.seed);
-  progress_display display("audit", g.output.quiet);
+  audit_progress display(g.output.quiet);
   inject::fault_needs needs;
   needs.own_servers = true;
   needs.kept_data = true;
@@ -186,12 +208,15 @@ audit::audit_result audit_target(const context& c, const audit_options& g, const
     return make ? make(l) : nullptr;
   };
   plan.make_stand_in = stand_in_for(c.known, where, job);
-  if (screen_of(stderr).in_place) {
-    plan.on_progress = [&display](std::size_t done, std::size_t all) {
-      display.announce(fmt::format("{} of {} cases", done, all));
+  plan.on_progress = [&display](std::size_t done, std::size_t all) {
+    display.show(fmt::format("{} of {} cases", done, all));
+  };
+  if (g.fail_fast) {
+    plan.ends_audit = [&accepted](const audit::case_result& c) {
+      return audit::is_new_failure(c, accepted);
     };
   }
-  display.announce("recording the client's requests");
+  display.show("recording the client's requests");
   const std::string started = iso8601_utc(wall_time_ns());
   audit::audit_result result = audit::run_audit(s, plan);
   display.clear();
@@ -230,7 +255,7 @@ int run_audit(const context& c, const audit_options& g) {
   }
   audit::audit_result result;
   try {
-    result = audit_target(c, g, id, folder);
+    result = audit_target(c, g, id, folder, accepted);
   } catch (const std::exception& e) {
     ledger.save_error({});
     std::error_code has_log;

@@ -19,6 +19,7 @@ struct audit_options : command_options {
   audit::audit_plan plan{.lanes = 0};
   std::string accept;
   bool verbose = false;
+  bool fail_fast = false;
 };
 
 // Returns the exit status. Throws usage_error.

@@ -76,6 +76,7 @@ void case_runner::add(case_entry added) {
 
 task<void> case_runner::run(std::uint32_t lanes, std::function<bool(const audit_case&)> is_due,
                             std::function<std::optional<case_entry>()> more) {
+  if (has_ended_) co_return;
   more_ = std::move(more);
   co_await run_once(lanes, is_due);
   more_ = nullptr;
@@ -85,6 +86,17 @@ task<void> case_runner::run(std::uint32_t lanes, std::function<bool(const audit_
     e.is_done = false;
   }
   co_await run_once((lanes + 3) / 4, is_due);
+}
+
+void case_runner::skip_rest(const std::string& reason) {
+  more_ = nullptr;
+  std::erase_if(queue_, [](const case_entry* e) { return !e->has_started; });
+  for (case_entry& e : entries_) {
+    if (e.is_done || e.has_started) continue;
+    e.which.skip_reason = reason;
+    e.is_done = true;
+  }
+  has_ended_ = true;
 }
 
 // Long cases start first, so that short ones fill the gaps at the end.
@@ -135,6 +147,7 @@ task<void> case_runner::run_lane() {
 task<void> case_runner::run_attempt(case_entry& e) {
   loop& l = bench_.l();
   const time_point began = l.now();
+  e.has_started = true;
   attempt done;
   time_point playing_since = began;
   if (e.which.needs == isolation::own_run) {
@@ -143,6 +156,13 @@ task<void> case_runner::run_attempt(case_entry& e) {
     stage on(bench_, e.which.id, e.attempts.has_failed() || entries_.size() == 1);
     done = co_await on.play(e.which.play);
     playing_since = std::max(began, on.joined_at());
+  }
+  // The data of a client that was just replaced would expire during the next counts.
+  const subject& about = bench_.about();
+  if (e.which.needs == isolation::first && about.count_state && done.is > verdict::skip) {
+    const time_point expired = l.now() + about.session_timeout + about.session_grace;
+    while (l.now() < expired && !is_stopping())
+      co_await l.sleep_for(std::chrono::milliseconds{100});
   }
   e.took += l.now() - began;
   if (is_stopping() && done.is == verdict::inconclusive) co_return;
@@ -171,6 +191,10 @@ void case_runner::count_attempt(case_entry& e, attempt done, bool during_stall) 
   for (case_entry& other : entries_) {
     if (symptoms_.is_confirmed(other.attempts.failure().cause)) other.attempts.confirm_by_others();
   }
+  if (!ends_audit || !e.attempts.is_confirmed()) return;
+  case_result failed{.id = e.which.id, .title = e.which.title, .shown = e.attempts.failure()};
+  if (e.generated) failed.replay_id = id_of(*e.generated);
+  if (ends_audit(failed)) skip_rest("the audit stopped at its first finding");
 }
 
 // The smallest sequence must fail once more, or its first failure may have been an accident.
@@ -192,13 +216,15 @@ task<void> case_runner::shrink_failure(case_entry& e, time_point end) {
 task<void> case_runner::shrink_new_failures(duration within) {
   std::set<std::string> shown;
   for (const case_entry& e : entries_) {
-    if (!e.generated && e.attempts.is_confirmed()) shown.insert(e.attempts.failure().cause);
+    if (e.generated || !e.attempts.is_confirmed()) continue;
+    shown.insert({e.attempts.failure().cause, e.attempts.failure().finding});
   }
   scope shrinking{bench_.l()};
   for (case_entry& e : entries_) {
     const bool is_replay = e.which.id.starts_with(sequence_prefix);
     if (!e.generated || is_replay || !e.attempts.is_confirmed() || is_stopping()) continue;
     if (shrinking.size() == most_shrunk_failures) break;
+    if (shown.contains(e.attempts.failure().finding)) continue;
     if (!shown.insert(e.attempts.failure().cause).second) continue;
     shrinking.spawn(shrink_failure(e, bench_.l().now() + within));
   }

@@ -23,6 +23,7 @@ struct case_entry {
   std::uint32_t plays = 0;
   duration took{};
   bool is_done = false;
+  bool has_started = false;
   std::optional<attempt> shrunk{};  // a failure of `generated`, which is then the shrunk sequence
 
   bool can_run() const { return which.skip_reason.empty() && which.play != nullptr; }
@@ -41,11 +42,16 @@ class case_runner {
   task<void> run(std::uint32_t lanes, std::function<bool(const audit_case&)> is_due,
                  std::function<std::optional<case_entry>()> more = {});
 
+  bool has_confirmed(const std::string& cause) const { return symptoms_.is_confirmed(cause); }
+  // Skips the cases that have not started.
+  void skip_rest(const std::string& reason);
+
   // Shrinks generated failures whose cause no scripted case has shown.
   task<void> shrink_new_failures(duration within);
 
   std::function<void(std::size_t done, std::size_t all)> on_progress{};
   std::function<void(const case_entry&, const attempt&)> on_attempt{};
+  std::function<bool(const case_result&)> ends_audit{};  // see audit_plan
 
  private:
   bool is_stopping() const { return bench_.is_stopping(); }
@@ -63,6 +69,7 @@ class case_runner {
   symptom_pool symptoms_;
   wait_queue has_work_;
   std::uint32_t running_ = 0;
+  bool has_ended_ = false;
 };
 
 // One attempt on a run of its own. Data that is left on the server afterwards is a failure.

@@ -115,6 +115,8 @@ constexpr auto listed_cases = std::to_array<listed_case>({
     {"exclusion.one-process", "clients in one process exclude each other",
      need::limited, cases::exclusion_within_a_process},
     {"exclusion.other-keys", "different keys do not block each other", 0, cases::independent_keys},
+    {"exclusion.key-isolation", "a call on one key does not affect another key",
+     need::rival, cases::isolated_keys, length::lengthy, isolation::opening},
     {"exclusion.stress", "eight contending clients never overlap", 0, cases::stress},
     {"release.by-stranger", "only the holder can release", need::rival, cases::release_by_stranger},
     {"release.after-takeover", "a late release fails and spares the next holder",

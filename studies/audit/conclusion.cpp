@@ -26,6 +26,8 @@ case_result result_of_entry(const case_entry& e) {
   }
   if (e.shrunk) {
     one.shown.finding = e.shrunk->finding;
+    one.shown.cause = e.shrunk->cause;
+    one.shown.is_fault_free = e.shrunk->is_fault_free;
     one.shown.events = e.shrunk->events;
   }
   if (e.generated) one.replay_id = id_of(*e.generated);

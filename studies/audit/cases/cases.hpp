@@ -9,7 +9,7 @@ namespace lockmark::audit::cases {
 using planner = sequence(const subject&);
 
 // exclusion.cpp
-planner exclusion_between_processes, exclusion_within_a_process, independent_keys;
+planner exclusion_between_processes, exclusion_within_a_process, independent_keys, isolated_keys;
 planner release_by_stranger, release_of_free_key;
 planner nested_acquires, no_nested_acquires, tokens_increase, tokens_after_idle_time;
 

@@ -29,6 +29,16 @@ sequence independent_keys(const subject&) {
   return planned;
 }
 
+// Both clients first use each key alone. Then they repeat that while the other key is in use.
+sequence isolated_keys(const subject&) {
+  sequence planned{.cast = {{side::rival, 0}, {side::rival, 1}}, .compares_keys = true};
+  append(planned, {take(A), release(A), take(B), release(B)});
+  append(planned, {take(A, 1), release(A), take(B, 1), release(B), take(A, 1), release(A)});
+  append(planned, {take(A), take(B, 1), release(A), release(B)});
+  append(planned, {take(A), probe(B), take(B, 1), renew(B), release(B), probe(B), release(A)});
+  return planned;
+}
+
 // B and D have held the lock before, so that an adapter has a handle to call the library with.
 sequence release_by_stranger(const subject&) {
   return {.cast = {{side::own, 0}, {side::own, 0}, {side::rival, 1}, {side::own, 2}},

@@ -42,6 +42,7 @@ task<void> run_stress(stage& s, contention how, std::vector<contender> sides) {
     }
   };
   co_await s.in_thread(std::move(play));
+  if (s.run().is_stopping()) stage::give_up("the audit was stopped");
   const std::uint64_t cycles = completed_cycles(made);
   const bool has_errors = std::ranges::any_of(made.calls, &call_record::failed);
   // Under contention, a library's reply may come too late.
@@ -81,6 +82,7 @@ task<void> count_commits(stage& s, contention shape) {
   history made;
   std::function<void()> play = [&] { made = contend({{&locks, true}}, how); };
   co_await s.in_thread(std::move(play));
+  if (s.run().is_stopping()) stage::give_up("the audit was stopped");
   const auto commits = co_await locks.commits(s.l(), s.in(patience));
   std::uint64_t stored = 0;
   for (std::uint32_t key = 0; key < how.keys; ++key) stored += commits.at(how.first_key + key);

@@ -23,9 +23,8 @@ const call_record* last_call_before(const history& h, time_point t, Predicate is
 // The last call which showed that the key worked in the way in which it has now failed.
 const call_record* control_for(const evidence& e, const violation& v, const call_record& failed) {
   const auto is_control = [&](const call_record& c) {
-    const bool was_right = v.broken == rule::leftover ? c.succeeded() : c.was_kept_out();
-    return c.what == operation::acquire && c.key == failed.key && c.client == failed.client &&
-           was_right;
+    const bool was_right = v.is_proof ? c.was_kept_out() : c.succeeded();
+    return c.what == failed.what && c.key == failed.key && c.client == failed.client && was_right;
   };
   return last_call_before(e.h, failed.began, is_control);
 }
@@ -35,7 +34,7 @@ const call_record* control_for(const evidence& e, const violation& v, const call
 void blame_other_key(const evidence& e, judgement& found) {
   for (violation& v : found.violations) {
     const bool is_blocked = v.broken == rule::leftover && !v.is_transient;
-    if (!is_blocked && !v.is_proof) continue;
+    if (!is_blocked && !v.is_proof && v.broken != rule::release) continue;
     const call_record* const failed =
         last_call_before(e.h, v.at, [&v](const call_record& c) { return c.client == v.client; });
     const call_record* const control = failed == nullptr ? nullptr : control_for(e, v, *failed);
@@ -46,7 +45,7 @@ void blame_other_key(const evidence& e, judgement& found) {
     if (crossing == nullptr) continue;
     v.culprit = crossing;
     v.finding = fmt::format("{}: {}", crossed_keys,
-                            is_blocked ? "a free lock is refused" : "a held lock is granted again");
+                            is_blocked ? "a free lock is refused" : "a held lock is lost");
   }
 }
 

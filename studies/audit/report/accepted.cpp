@@ -4,6 +4,8 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include "harness/base/errors.hpp"
 #include "harness/base/glob.hpp"
@@ -47,6 +49,29 @@ acceptance acceptance_of(const case_result& c, const std::vector<accepted_line>&
     for (const std::string& rule : line.rules) std::erase(found.unlisted_rules, rule);
   }
   return found;
+}
+
+// A known bug also shows in other generated sequences, and under similar faults. A file cannot name
+// them all, because a search plays different sequences each time.
+bool is_variant(const case_result& c) {
+  const bool has_other_error =
+      matches_glob("*.error-*.*", c.id) && !matches_glob("*.error-reply.*", c.id);
+  return c.id.starts_with("generated.") || matches_glob("*.close.*", c.id) || has_other_error;
+}
+
+void accept_variants(audit_result& r, const std::vector<accepted_line>& lines) {
+  std::map<std::string, std::set<std::string>> rules_by_cause;
+  for (const case_result& c : r.cases) {
+    if (c.is_accepted)
+      rules_by_cause[c.shown.cause].insert(c.shown.rules.begin(), c.shown.rules.end());
+  }
+  for (case_result& c : r.cases) {
+    if (!c.fails_audit() || c.shown.cause.empty() || !is_variant(c)) continue;
+    if (acceptance_of(c, lines).is_named || !rules_by_cause.contains(c.shown.cause)) continue;
+    c.is_accepted = std::ranges::all_of(c.shown.rules, [&](const std::string& rule) {
+      return rules_by_cause[c.shown.cause].contains(rule);
+    });
+  }
 }
 
 bool is_obsolete(const accepted_line& line, const audit_result& r) {
@@ -101,6 +126,7 @@ void apply_accepted(audit_result& r, const std::vector<accepted_line>& lines) {
                                     c.id, joined(found.unlisted_rules)));
     }
   }
+  accept_variants(r, lines);
   for (const accepted_line& line : lines) {
     if (!r.doubt.empty() || !is_obsolete(line, r)) continue;
     r.notes.push_back(fmt::format("{} no longer fails, so it need not be accepted", line.pattern));
@@ -110,6 +136,16 @@ void apply_accepted(audit_result& r, const std::vector<accepted_line>& lines) {
         "a line without rules in the --accept file accepts any failure of its case, so it can hide "
         "a new bug; to make it exact, replace it with the lines from this audit's accept.txt");
   }
+}
+
+bool is_new_failure(const case_result& c, const std::vector<accepted_line>& lines) {
+  const acceptance found = acceptance_of(c, lines);
+  if (found.is_named || !is_variant(c)) return !found.accepts_any && !found.unlisted_rules.empty();
+  return std::ranges::any_of(c.shown.rules, [&lines](const std::string& rule) {
+    return std::ranges::none_of(lines, [&rule](const accepted_line& line) {
+      return line.rules.empty() || std::ranges::count(line.rules, rule) > 0;
+    });
+  });
 }
 
 std::string accepted_text(const audit_result& r) {

@@ -20,9 +20,13 @@ struct accepted_line {
 // Throws usage_error that names the file and the line.
 std::vector<accepted_line> read_accepted(std::string_view text, std::string_view file);
 
-// Marks a failure as accepted if the lines that match its case list all of its rules. Adds notes
-// about lines that are not needed, that list too few rules, or that list none.
+// Marks a failure as accepted if the lines that match its case list all of its rules. A variant
+// that no line names is accepted if an accepted case has its cause and its rules. Adds notes about
+// lines that are not needed, that list too few rules, or that list none.
 void apply_accepted(audit_result& r, const std::vector<accepted_line>& lines);
+
+// Whether the failure fails the audit, whatever the other cases will show.
+bool is_new_failure(const case_result& c, const std::vector<accepted_line>& lines);
 
 // A file that accepts every failure of this audit.
 std::string accepted_text(const audit_result& r);

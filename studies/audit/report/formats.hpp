@@ -64,7 +64,7 @@ struct trace_row {
 // and the end fill the trace up to `usual_events`.
 std::vector<trace_row> shortened_trace(const std::vector<trace_event>& events,
                                        std::size_t usual_events);
-// An event without its time and client. Only a fault may be wider than `width`.
+// An event without its time and client. Only a fault or a proof may be wider than `width`.
 std::string event_text(const trace_event& e, std::size_t width);
 // The shortened trace as text.
 std::vector<std::string> trace_lines(const std::vector<trace_event>& events, std::size_t width,

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "studies/audit/report/formats.hpp"
 
@@ -15,6 +16,15 @@ namespace lockmark::audit {
 namespace {
 
 constexpr std::size_t verdict_columns = 7;
+
+// Keeps the text's own line breaks, such as those of a stack trace.
+std::vector<std::string> wrapped_lines(std::string_view text, std::size_t width) {
+  std::vector<std::string> lines;
+  for (const std::string_view line : split(text, '\n')) {
+    for (std::string& part : report::terminal_lines(line, width)) lines.push_back(std::move(part));
+  }
+  return lines;
+}
 
 class text_writer {
  public:
@@ -38,7 +48,7 @@ class text_writer {
     const std::string word = v.is_green() || !result_.doubt.empty() ? "" : v.word();
     for (const std::string& conclusion : {word, summary_of(result_), doubt_of(result_)}) {
       if (conclusion.empty()) continue;
-      for (const std::string& line : report::terminal_lines(conclusion, width_)) {
+      for (const std::string& line : wrapped_lines(conclusion, width_)) {
         text_ += look_.paint(line, report::tone_of(v)) + '\n';
       }
     }
@@ -47,7 +57,7 @@ class text_writer {
 
  private:
   void add_wrapped(const std::string& text, std::size_t indent) {
-    for (const std::string& line : report::terminal_lines(text, width_ - indent)) {
+    for (const std::string& line : wrapped_lines(text, width_ - indent)) {
       text_ += std::string(indent, ' ') + line + '\n';
     }
   }
@@ -55,7 +65,7 @@ class text_writer {
   void add_verdict(verdict v, const std::string& text) {
     const std::string label = fmt::format("{:<{}} ", name_of(v), verdict_columns - 1);
     std::string start = look_.paint(label, tone_of(v));
-    for (const std::string& line : report::terminal_lines(text, width_ - label.size())) {
+    for (const std::string& line : wrapped_lines(text, width_ - label.size())) {
       text_ += std::exchange(start, std::string(verdict_columns, ' ')) + line + '\n';
     }
   }
@@ -133,6 +143,7 @@ std::string shortened(const std::string& text, std::size_t width) {
 std::string event_text(const trace_event& e, std::size_t width) {
   const std::string repeats = e.repeats > 1 ? fmt::format(" ({} times)", e.repeats) : "";
   if (e.kind == event_kind::intervention) return "** " + e.text;
+  if (e.is_proof) width = std::numeric_limits<std::size_t>::max();
   width -= std::min(width, repeats.size());
   if (e.kind == event_kind::call) return shortened(e.text, width) + repeats;
   if (e.kind == event_kind::from_server) return shortened("  <- " + e.text, width) + repeats;
@@ -154,9 +165,7 @@ std::vector<std::string> trace_lines(const std::vector<trace_event>& events, std
     std::string start = shortened(
         fmt::format("{:>5} ms  {:<2} ", e.at / std::chrono::milliseconds{1}, e.who), width / 2);
     const std::size_t indent = report::display_width(start);
-    // Only the description of a fault is long enough to wrap.
-    for (const std::string& line :
-         report::terminal_lines(event_text(e, width - indent), width - indent)) {
+    for (const std::string& line : wrapped_lines(event_text(e, width - indent), width - indent)) {
       lines.push_back(std::exchange(start, std::string(indent, ' ')) + line);
     }
   }

@@ -136,6 +136,7 @@ task<borrowed_client> bench::borrow(session_profile profile, std::uint32_t clien
                                     std::vector<const actor*> avoid) {
   // A shared process that is starting will have room for this party, too.
   while (true) {
+    if (is_stopping()) throw no_server("the audit was stopped");
     borrowed_client idle = find_idle(profile, avoid);
     if (idle.in) co_return idle;
     const bool must_wait = profile.is_shared && is_opening_shared_;

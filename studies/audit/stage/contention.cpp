@@ -7,6 +7,7 @@
 #include <random>
 #include <thread>
 
+#include "harness/base/interrupts.hpp"
 #include "studies/audit/stage/party.hpp"
 
 namespace lockmark::audit {
@@ -78,7 +79,7 @@ task<void> run_cycles(contending_client me) {
   std::minstd_rand random(me.process * how.clients + me.number + 1);
   auto& done = me.all.cycles_done[me.process % me.all.contenders.size()];
   const time_point end = me.l.now() + how.limit;
-  while (done < how.cycles && me.l.now() < end) {
+  while (done < how.cycles && me.l.now() < end && interrupts_so_far() == 0) {
     const auto key = static_cast<std::uint32_t>(random() % how.keys);
     auto ending = co_await make_recorded_call(me, operation::acquire, key);
     if (ending.done()) {
@@ -105,6 +106,7 @@ task<void> run_sessions(arena& all, loop& l, std::uint32_t thread,
   std::exception_ptr failure;
   try {
     for (std::uint32_t n = 0; n < how.sessions; ++n) {
+      if (interrupts_so_far() > 0) throw no_server("the audit was stopped");
       const std::uint32_t process = thread * how.sessions + n;
       instance who{"contender" + std::to_string(process), process, how.clients, 10s};
       who.connections = how.connections;

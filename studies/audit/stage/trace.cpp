@@ -53,6 +53,32 @@ void merge_last_round(std::vector<trace_event>& events) {
   }
 }
 
+// Clients that poll side by side have no common round. Once nothing new has happened for a while,
+// each further step is counted at its last occurrence. Returns false for a step that is news.
+bool count_as_repeat(std::vector<trace_event>& events, std::size_t news, const trace_event& next) {
+  if (events.size() < news + longest_polling_round) return false;
+  for (std::size_t n = events.size(); n-- > news;) {
+    if (!is_same_step(events[n], next)) continue;
+    events[n].repeats += next.repeats;
+    events[n].is_proof = events[n].is_proof || next.is_proof;
+    return true;
+  }
+  return false;
+}
+
+std::vector<trace_event> without_parallel_polling(const std::vector<trace_event>& events) {
+  std::vector<trace_event> merged;
+  std::size_t news = 0;  // the events before this place are final
+  for (const trace_event& e : events) {
+    const bool is_refusal = e.text.starts_with("acquire returned: refused");
+    const bool is_news =
+        e.kind == event_kind::intervention || (e.kind == event_kind::call && !is_refusal);
+    if (is_news || !count_as_repeat(merged, news, e)) merged.push_back(e);
+    if (is_news) news = merged.size();
+  }
+  return merged;
+}
+
 }  // namespace
 
 trace::trace(loop& l, std::vector<std::string> noise, std::vector<std::string> secrets)
@@ -68,7 +94,8 @@ std::string trace::cleaned(std::string text) const {
 }
 
 void trace::add(const std::string& who, event_kind kind, const std::string& text) {
-  if (events_.size() >= max_trace_events) return;
+  // Calls and faults are the proof, so they are still recorded when messages no longer are.
+  if (events_.size() >= 4 * max_trace_events) return;
   events_.push_back({loop_.now().time_since_epoch(), who, kind, cleaned(text)});
 }
 
@@ -128,7 +155,7 @@ std::vector<trace_event> trace::events() const {
     merged.push_back(std::move(event));
     merge_last_round(merged);
   }
-  return merged;
+  return without_parallel_polling(merged);
 }
 
 }  // namespace lockmark::audit
