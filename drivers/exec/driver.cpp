@@ -215,8 +215,14 @@ task<description> exec_driver::prepare(loop& l, time_point deadline) {
     if (!ready.features.empty() || server_.scheme == "tcp") {
       about.emplace_back("client.features", features_text(ready, *client));
     }
-    std::erase_if(about, [](const auto& fact) { return fact.first == "client.protocol"; });
+    // These must come from the validated fields, not from the adapter's free-form "about".
+    std::erase_if(about, [](const auto& fact) {
+      return fact.first == "client.protocol" || fact.first == "client.fixed_lease_ms";
+    });
     about.emplace_back("client.protocol", fmt::to_string(ready.protocol));
+    if (ready.fixed_lease) {
+      about.emplace_back("client.fixed_lease_ms", fmt::to_string(ready.fixed_lease->count()));
+    }
     if (!what_.may_have.empty()) {
       const auto more = handshake_warnings(ready, setup_.options, what_.argv);
       warnings_.insert(warnings_.end(), more.begin(), more.end());

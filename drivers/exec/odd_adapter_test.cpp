@@ -86,6 +86,26 @@ told told_of(std::string_view mode) {
   return all;
 }
 
+task<void> prepare_into(loop& l, driver& d, description& about) {
+  about = co_await d.prepare(l, l.now() + 5s);
+}
+
+description described_by(std::string_view mode) {
+  const real_clock clock;
+  loop l{clock};
+  const auto d = driver_of(mode);
+  description about;
+  run_to_end(l, prepare_into(l, *d, about));
+  return about;
+}
+
+TEST(fixed_lease, is_described_only_if_the_handshake_declares_it) {
+  EXPECT_THAT(described_by("fixed_lease"),
+              testing::Contains(testing::Pair("client.fixed_lease_ms", "2500")));
+  EXPECT_THAT(described_by("fixed_lease_in_about"),
+              Not(testing::Contains(testing::Key("client.fixed_lease_ms"))));
+}
+
 struct oddity {
   const char* mode;
   const char* says;  // follows the program's name

@@ -109,6 +109,7 @@ struct answer {
   std::uint64_t client = 0;             // lost
   std::uint64_t key = 0;                // lost
   std::optional<std::vector<std::string>> unread_options{};  // ready
+  std::optional<std::chrono::milliseconds> fixed_lease{};    // ready: 1 ms to 24 h
 
   duration until{};  // report: since the epoch of the plan
   std::vector<reported_event> events{};

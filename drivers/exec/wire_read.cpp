@@ -217,6 +217,17 @@ std::vector<std::string> texts_of(const json& j, const char* name) {
   return all;
 }
 
+std::optional<std::chrono::milliseconds> fixed_lease_of(const json& j) {
+  constexpr std::uint64_t longest_ms = 86'400'000;
+  const auto found = j.find("fixed_lease_ms");
+  if (found == j.end()) return std::nullopt;
+  const std::uint64_t ms = found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
+  if (ms == 0 || ms > longest_ms) {
+    refuse("fixed_lease_ms", *found, "a positive integer number of milliseconds, at most 24 hours");
+  }
+  return std::chrono::milliseconds{ms};
+}
+
 answer read_ready(const json& j) {
   answer a{.what = answer::kind::ready, .text = "unknown", .is_ready = flag_of(j, "ready")};
   if (j.contains("protocol")) {
@@ -231,6 +242,7 @@ answer read_ready(const json& j) {
   if (j.contains("features")) a.features = texts_of(j, "features");
   if (j.contains("unread_options")) a.unread_options = texts_of(j, "unread_options");
   if (j.contains("wipes")) a.wipes = flag_of(j, "wipes");
+  a.fixed_lease = fixed_lease_of(j);
   if (j.contains("about")) {
     if (!j.at("about").is_object()) refuse("about", j.at("about"), "an object with string values");
     for (const auto& [name, value] : j.at("about").items()) {

@@ -135,6 +135,21 @@ TEST(Wire, ALossNamesItsKeyAndItsClient) {
             R"("client" is -1; expected a non-negative integer)");
 }
 
+TEST(Wire, ReadyMayDeclareAFixedLease) {
+  const auto ready = [](std::string_view value) {
+    return fmt::format(R"({{"ready":true,"fixed_lease_ms":{}}})", value);
+  };
+  EXPECT_FALSE(read_line(R"({"ready":true})")->fixed_lease);
+  EXPECT_EQ(read_line(ready("1"))->fixed_lease, 1ms);
+  EXPECT_EQ(read_line(ready("86400000"))->fixed_lease, 24h);
+  for (const char* value : {"0", "-1", "86400001", "18446744073709551615", "1.5", "\"5s\""}) {
+    EXPECT_EQ(why_not(ready(value)),
+              fmt::format("\"fixed_lease_ms\" is {}; expected a positive integer number of "
+                          "milliseconds, at most 24 hours",
+                          value));
+  }
+}
+
 TEST(Wire, OtherLines) {
   const auto ready = read_line(
       R"({"ready":true,"version":"X 1","features":["lease"],"about":{"server.version":"7"}})");
@@ -148,8 +163,7 @@ TEST(Wire, OtherLines) {
   EXPECT_TRUE(read_line(R"({"ready":true,"protocol":1})")->is_ready);
   EXPECT_FALSE(read_line(R"({"ready":true})")->takes_names);
   EXPECT_TRUE(read_line(R"({"ready":true,"protocol":2})")->takes_names);
-  EXPECT_EQ(why_not(R"({"ready":true,"protocol":4})"),
-            "\"protocol\" is 4; expected 1, 2 or 3");
+  EXPECT_EQ(why_not(R"({"ready":true,"protocol":4})"), "\"protocol\" is 4; expected 1, 2 or 3");
 }
 
 // Numbers are accepted exactly or not at all: neither truncated, nor wrapped, nor rounded.

@@ -160,7 +160,10 @@ int main(int argc, char** argv) {
   if (!begin_oddly(mode) && mode != "failed") {
     json features = json::array({"lease"});
     if (mode != "without_renewal") features.push_back("renewable");
-    say({{"ready", true}, {"version", "odd 1"}, {"features", features}});
+    json ready{{"ready", true}, {"version", "odd 1"}, {"features", features}};
+    if (mode == "fixed_lease") ready["fixed_lease_ms"] = 2500;
+    if (mode == "fixed_lease_in_about") ready["about"]["client.fixed_lease_ms"] = "soon";
+    say(ready);
   }
   adapter served(mode);
   if (mode == "one_worker") serve_by_one_worker(std::move(served));
