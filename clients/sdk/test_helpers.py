@@ -49,6 +49,27 @@ class Cases:
         self.assertLess({"session-bound", "session timeout"}, set(lock.ready["features"]))
         self.assertNotIn("valid_ms", lock.call("acquire", "a"))
 
+    def test_fixed_lease_is_the_default_validity(self):
+        for scheme, ms in (("redis", 1001), ("postgres", 86_400_000)):
+            lock = self.adapter(scheme, fixed_ms=str(ms))
+            self.assertEqual(repr(lock.ready["fixed_lease_ms"]), str(ms))
+            self.assertIn("lease", lock.ready["features"])
+            for op in ("acquire", "renew"):
+                self.assertEqual(lock.call(op, "a")["valid_ms"], ms)
+
+    def test_fixed_lease_with_a_watchdog_has_no_validity(self):
+        lock = self.adapter(fixed_ms="1", feature="watchdog")
+        self.assertEqual(lock.ready["fixed_lease_ms"], 1)
+        self.assertNotIn("valid_ms", lock.call("acquire", "a"))
+
+    def test_invalid_fixed_lease(self):
+        # In Go, zero means that there is no fixed lease.
+        more = {".go": ["0.5"], ".java": ["0"]}.get(self.file.suffix, ["0", "NaN"])
+        for ms in ("-1", "86400001", *more):
+            with self.subTest(ms):
+                message = self.adapter(fixed_ms=ms).ready["failed"]
+                self.assertRegex(message, r"(?i)setup\.fixed_?lease is .* from 1 ms to 24 hours")
+
     def test_failed_connection_hides_the_password(self):
         self.assertRegex(self.adapter(fail="yes").ready["failed"], r"(?m)rejected \*\*\*$")
 

@@ -79,6 +79,9 @@ func (c *client) describeGrant(call *Call, r *reply) {
 		r.ValidMs = &left
 	} else if c.setup.Features["lease"] && !c.setup.Features["watchdog"] {
 		r.ValidMs = &call.request.LeaseMs
+		if fixed := c.setup.FixedLease.Milliseconds(); fixed != 0 {
+			r.ValidMs = &fixed
+		}
 	}
 }
 

@@ -62,8 +62,8 @@ type Server struct {
 	NAT              map[string]string `json:"nat"`
 }
 
-// Setup is the server and the settings of this process. Connect may change Features, Version and
-// Label.
+// Setup is the server and the settings of this process. Connect may change Features, Version,
+// Label and FixedLease.
 type Setup struct {
 	Server   `json:"server"`
 	URL      string            `json:"target"`
@@ -80,6 +80,9 @@ type Setup struct {
 	Features map[string]bool `json:"-"`
 	Version  string          `json:"-"`
 	Label    string          `json:"-"`
+
+	// FixedLease is the lease of a library that ignores Call.Lease, or zero.
+	FixedLease time.Duration `json:"-"`
 
 	acceptsLost bool
 	protocol    int

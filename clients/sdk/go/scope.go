@@ -135,7 +135,9 @@ func (s *Scope) accept(ctx context.Context) error {
 // hold follows from the lease instead.
 func (s *Scope) endsWithWait(ctx context.Context) bool {
 	deadline, ok := ctx.Deadline()
-	if !ok || len(s.limits) > 0 || !s.session.waits || s.Wait == s.Lease {
+	fixed := s.session.setup.FixedLease
+	mayBeLease := s.Wait == s.Lease || (fixed != 0 && s.Wait == fixed)
+	if !ok || len(s.limits) > 0 || !s.session.waits || mayBeLease {
 		return false
 	}
 	difference := time.Until(deadline) + time.Duration(now()-s.began) - s.Wait

@@ -86,6 +86,12 @@ func (s *session) connect() (err error) {
 			return err
 		}
 	}
+	if lease := s.setup.FixedLease; lease != 0 {
+		if lease < time.Millisecond || lease > 24*time.Hour {
+			return fmt.Errorf("setup.FixedLease is %v; expected a duration from 1 ms to 24 hours", lease)
+		}
+		s.setup.Features["lease"] = true
+	}
 	if s.adapter.With != nil {
 		s.splitScope()
 	}
@@ -100,7 +106,11 @@ func (s *session) connect() (err error) {
 		}
 	}
 	sort.Strings(features)
-	send(ready{true, s.setup.protocol, features, s.setup.Version, s.setup.Label, s.adapter.Wipe != nil})
+	send(ready{
+		Ready: true, Protocol: s.setup.protocol, Features: features, Version: s.setup.Version,
+		Label: s.setup.Label, Wipes: s.adapter.Wipe != nil,
+		FixedLeaseMs: s.setup.FixedLease.Milliseconds(),
+	})
 	return nil
 }
 

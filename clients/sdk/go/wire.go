@@ -38,6 +38,8 @@ type ready struct {
 	Version  string   `json:"version,omitempty"`
 	Label    string   `json:"label,omitempty"`
 	Wipes    bool     `json:"wipes"`
+
+	FixedLeaseMs int64 `json:"fixed_lease_ms,omitempty"`
 }
 
 // result is how a call ended.

@@ -1,5 +1,6 @@
 // The lock of memory_lock.py in Java.
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,8 @@ public class MemoryLock extends Adapter<Long> {
     if (setup.options.containsKey("fail")) throw new IOException("rejected " + setup.password);
     setup.features.addAll(List.of("cancel", setup.option("feature", "cancel")));
     if (setup.options.containsKey("polls")) setup.features.remove("server-side wait");
+    String fixed = setup.options.get("fixed_ms");
+    if (fixed != null) setup.fixedLease = Duration.ofMillis(Long.parseLong(fixed));
     setup.version = "lease " + setup.lease.toMillis();
     setup.label = "memory";
   }

@@ -14,6 +14,7 @@ module.exports = {
     if (setup.options.fail) throw new Error(`rejected ${setup.password}`);
     setup.features.add("cancel").add(setup.options.feature ?? "cancel");
     if (setup.options.polls) setup.features.delete("server-side wait");
+    if (setup.options.fixed_ms) setup.fixedLease = Number(setup.options.fixed_ms);
     setup.version = `lease ${setup.lease}`;
     setup.label = "memory";
   },

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	"lockmark"
 )
@@ -26,6 +27,7 @@ func connect(setup *lockmark.Setup) error {
 	setup.Features["cancel"] = true
 	setup.Features["server-side wait"] = setup.Options["polls"] == ""
 	setup.Features[setup.Options["feature"]] = setup.Options["feature"] != ""
+	setup.FixedLease, _ = time.ParseDuration(setup.Options["fixed_ms"] + "ms")
 	setup.Version, setup.Label = fmt.Sprint("lease ", setup.Lease.Milliseconds()), "memory"
 	return nil
 }

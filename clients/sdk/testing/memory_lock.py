@@ -18,6 +18,8 @@ class MemoryLock(lockmark.Adapter):
         setup.features |= {"cancel", setup.options.get("feature", "cancel")}
         if "polls" in setup.options:
             setup.features.remove("server-side wait")
+        if "fixed_ms" in setup.options:
+            setup.fixed_lease = float(setup.options["fixed_ms"]) / 1000
         setup.version, setup.label = f"lease {setup.lease * 1000:.0f}", "memory"
 
     def acquire(self, call):

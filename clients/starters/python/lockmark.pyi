@@ -35,6 +35,7 @@ class Setup:
     features: set[str]
     version: str
     label: str
+    fixed_lease: float | None
     def alive(self, alive: bool) -> None: ...
 
 class Call:

@@ -93,7 +93,8 @@ final class Client<H> implements Runnable {
     if (call.valid != null) {
       reply.put("valid_ms", call.valid.toMillis());
     } else if (features.contains("lease") && !features.contains("watchdog")) {
-      reply.put("valid_ms", call.lease.toMillis());
+      var fixedLease = session.setup.fixedLease;
+      reply.put("valid_ms", (fixedLease != null ? fixedLease : call.lease).toMillis());
     }
   }
 }

@@ -4,6 +4,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -65,9 +66,20 @@ final class Session<H> {
     Message ready = new Message().put("ready", true).put("protocol", protocol);
     if (!setup.version.isEmpty()) ready.put("version", setup.version);
     if (!setup.label.isEmpty()) ready.put("label", setup.label);
+    if (setup.fixedLease != null) declareFixedLease(ready);
     var wipe = adapter.getClass().getMethod("wipe", List.class);
     ready.put("wipes", wipe.getDeclaringClass() != Adapter.class);
     ready.put("features", setup.features).put("unread_options", setup.unreadOptions).send();
+  }
+
+  private void declareFixedLease(Message ready) {
+    Duration lease = setup.fixedLease;
+    if (lease.compareTo(Duration.ofMillis(1)) < 0 || lease.compareTo(Duration.ofHours(24)) > 0) {
+      throw new IllegalArgumentException(
+          "setup.fixedLease is " + lease + "; expected a duration from 1 ms to 24 hours");
+    }
+    setup.features.add("lease");
+    ready.put("fixed_lease_ms", lease.toMillis());
   }
 
   /** Handles one request and returns whether more may follow. */

@@ -37,6 +37,8 @@ public final class Setup {
   public final Set<String> features = new TreeSet<>();
   public String version = "";
   public String label = "";
+  /** If the library ignores {@link Call#lease}, set this to the lease that it uses. */
+  public Duration fixedLease;
 
   final boolean acceptsLost;
   final Set<String> unreadOptions;

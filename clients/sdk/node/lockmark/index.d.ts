@@ -28,6 +28,8 @@ export interface Setup {
   features: Set<string>;
   version: string;
   label: string;
+  /** If the library ignores `call.lease`, set this to the lease that it uses. */
+  fixedLease?: number;
   /** Reports that the session was lost or is working again. */
   alive(alive: boolean): void;
 }

@@ -1,5 +1,6 @@
 // The adapter as requests and cycles see it: connected, and with an acquire and a release.
 "use strict";
+const { inspect } = require("node:util");
 const { Errors, refusal } = require("./errors.js");
 const { AwaitCheck } = require("./missing_await.js");
 const { send } = require("./output.js");
@@ -10,11 +11,14 @@ const { traceOf } = require("./stack.js");
 /** @typedef {import("./index.d.ts").Call<any>} Call */
 
 const LATEST_PROTOCOL = 3;
+const LONGEST_LEASE_MS = 24 * 3600 * 1000;
 
 /** @param {unknown} handle */
 const isGrant = (handle) => handle !== undefined && handle !== null && handle !== false;
 /** @param {unknown} owned the result of a release or a renewal */
 const isDisowned = (owned) => owned !== undefined && !owned;
+/** @param {unknown} ms */
+const isLease = (ms) => typeof ms === "number" && ms >= 1 && ms <= LONGEST_LEASE_MS;
 
 class Lock {
   /** @param {any} adapter @param {Record<string, any>} hello */
@@ -48,12 +52,21 @@ class Lock {
       const advice = "define acquire and release, or withLock";
       return errors.fail(`${process.argv[1]}: the adapter has no ${method} function; ${advice}`);
     }
+    if (setup.fixedLease !== undefined) {
+      if (!isLease(setup.fixedLease)) {
+        const expected = "expected a number of milliseconds, from 1 ms to 24 hours";
+        return errors.fail(`setup.fixedLease is ${inspect(setup.fixedLease)}; ${expected}`);
+      }
+      setup.fixedLease = Math.round(setup.fixedLease);
+      setup.features.add("lease");
+    }
     send({
       ready: true,
       protocol: Math.min(LATEST_PROTOCOL, Math.max(2, this.hello.max_protocol ?? 2)),
       features: [...setup.features],
       version: setup.version || undefined,
       label: setup.label || undefined,
+      fixed_lease_ms: setup.fixedLease,
       unread_options: [...unread],
       wipes: Boolean(adapter.wipe),
     });

@@ -187,7 +187,8 @@ class Requests {
   /** @param {Call} call @returns {Message} */
   grant(call) {
     const { features } = this.setup;
-    const assumed = features.has("lease") && !features.has("watchdog") ? call.lease : undefined;
+    const lease = this.setup.fixedLease ?? call.lease;
+    const assumed = features.has("lease") && !features.has("watchdog") ? lease : undefined;
     const valid = call.valid === undefined ? assumed : Math.floor(call.valid);
     const token = call.token === undefined ? undefined : BigInt(call.token);
     return { outcome: "granted", token, valid_ms: valid };

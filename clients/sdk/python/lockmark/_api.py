@@ -36,7 +36,8 @@ class NoHandle(Refused):
 class Setup:
     """The server and the settings of this process. Durations are in seconds.
 
-    Adapter.connect() may change `features`, `version` and `label`.
+    Adapter.connect() may change `features`, `version` and `label`. If the library ignores
+    `call.lease`, set `fixed_lease` to the lease that it uses.
     """
 
     def __init__(self, hello: dict[str, Any]) -> None:
@@ -68,6 +69,7 @@ class Setup:
         self.features: set[str] = _default_features(self.scheme)
         self.version = ""
         self.label = ""
+        self.fixed_lease: float | None = None
         self._accepts_lost = "lost" in hello.get("accepts", [])
 
     def alive(self, alive: bool) -> None:

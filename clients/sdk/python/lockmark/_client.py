@@ -183,5 +183,5 @@ class Client:
         if call.valid is not None:
             reply["valid_ms"] = int(call.valid * 1000)
         elif "lease" in features and "watchdog" not in features:
-            reply["valid_ms"] = call._message["lease_ms"]
+            reply["valid_ms"] = self._session.fixed_lease_ms or call._message["lease_ms"]
         return reply

@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from ._plan import Plan
 
 _CLOSE_SECONDS = 2.0
+_LONGEST_LEASE_SECONDS = 24 * 3600
 # Constants of inspect, which is slow to import.
 _COROUTINE_FLAG = 0x80
 _ASYNC_GENERATOR_FLAG = 0x200
@@ -52,9 +53,22 @@ def _is_async(adapter: Adapter) -> bool:
     return any(_flags(method) & _COROUTINE_FLAG for method in methods)
 
 
+def _fixed_lease_ms(seconds: object) -> int:
+    if (
+        isinstance(seconds, bool)
+        or not isinstance(seconds, (int, float))
+        or not 0.001 <= seconds <= _LONGEST_LEASE_SECONDS
+    ):
+        raise AdapterError(
+            f"setup.fixed_lease is {seconds!r}; expected a number of seconds, from 1 ms to 24 hours"
+        )
+    return round(seconds * 1000)
+
+
 class Session:
     workers: Workers
     plan: Plan
+    fixed_lease_ms: int | None = None
 
     def __init__(self, adapter: Adapter, setup: Setup, errors: Errors, protocol: int) -> None:
         if isinstance(adapter, type) or not hasattr(adapter, "wipe"):
@@ -102,7 +116,11 @@ class Session:
 
     def _send_ready(self) -> None:
         setup = self.setup
-        ready = {"ready": True, "protocol": self._protocol, "features": sorted(setup.features)}
+        ready: dict[str, Any] = {"ready": True, "protocol": self._protocol}
+        if setup.fixed_lease is not None:
+            ready["fixed_lease_ms"] = self.fixed_lease_ms = _fixed_lease_ms(setup.fixed_lease)
+            setup.features = {*setup.features, "lease"}
+        ready["features"] = sorted(setup.features)
         names = {"version": setup.version, "label": setup.label}
         ready.update((name, value) for name, value in names.items() if value)
         if isinstance(self._options, Options):
