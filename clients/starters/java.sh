@@ -32,7 +32,7 @@ choose_module() {
   if [ ${#modules[@]} -gt 1 ]; then
     fail "this project has several modules; name the one that uses your lock:$(
       for module in "${modules[@]}"; do
-        printf '\n  %s init java %q' "$program" "$(shown "$module")"
+        printf '\n  %s init java %q%s' "$program" "$(shown "$module")" "$backend_option"
       done | sort
     )"
   fi
@@ -51,6 +51,11 @@ add_gradle_script() {
   advice+=$(printf '\n  export CLASSPATH="$(%s -q -I %q lockmarkClasspath)"' "$gradle" "$script")
 }
 
+# Prints the example's first dependency as GROUP:ARTIFACT:VERSION.
+example_library() {
+  sed -nE '/<\/dependency>/q; /<dependency>/,$s/.*>(.+)<.*/\1/p' "$example/pom.xml" | paste -sd:
+}
+
 # Sets $project. The POM of an earlier example is no project, because it has no sources.
 find_project() {
   local outer
@@ -66,7 +71,11 @@ if find_project; then
   if [[ $place = "$project" || $place/ = "$project"/@(src|target|build)/* ]]; then
     folder=$(shown "$project/lockmark")
   fi
-  add "$here/starters/java/MyLock.java" "$folder/MyLock.java"
+  if [ "$backend" = redis ]; then
+    add "$here/starters/java/MyLock.java" "$folder/MyLock.java"
+  else
+    add_example_adapter "$folder/MyLock.java" "$(example_library)"
+  fi
   advice="Replace the lock calls with those of your project, and then run:"
   if [ ! -f "$project/pom.xml" ]; then add_gradle_script; fi
 else

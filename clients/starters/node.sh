@@ -29,9 +29,13 @@ choose_target() {
 add_adapter() {
   local source=$templates/outline.js.in edit shown
   shown=$(printf %q "${adapter#./}" | sed 's/[\\&|]/\\&/g')
-  edit="s|--client my_lock\\..s|--client $shown|; /@ts-nocheck/d"
+  edit="s|--client my_lock\\..s|--client $shown|; s/local:redis/local:$backend/; /@ts-nocheck/d"
   advice="Fill in connect, acquire and release with calls to your lock, and then run:"
-  if manifest_has '"ioredis":"[~^]?([5-9]|[1-9][0-9])[."]'; then
+  if [[ $backend != redis && $type = js ]]; then
+    source=$example/my_lock.js
+    library=$(sed -nE 's/^ {4}"(.+)": "(.+)"$/\1@\2/p' "$example/package.json")
+    advice="Replace the lock calls with those of your project, and then run:"
+  elif [ "$backend" = redis ] && manifest_has '"ioredis":"[~^]?([5-9]|[1-9][0-9])[."]'; then
     source=$here/examples/node/my_lock.js
     if [ "$type" = ts ]; then source=$templates/redis_lock.ts.in; fi
     advice="Replace the lock calls with those of your project, and then run:"

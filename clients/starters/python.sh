@@ -18,7 +18,8 @@ choose_folder() {
     [[ -e $folder/__init__.py || -e $folder/requirements.txt || -e $folder/pyproject.toml ]] ||
       return 0
   done
-  fail "cannot choose a folder for the adapter; name one, as in lockmark init python tools/locks"
+  fail "cannot choose a folder for the adapter; name one, as in" \
+    "lockmark init python tools/locks$backend_option"
 }
 
 project=$(find_upward pyproject.toml setup.py requirements.txt) || project=
@@ -28,7 +29,11 @@ if [[ -z $project || -e $folder/my_lock.py || -e $project/clients/starters/pytho
   add_example
 else
   if [ "$folder" -ef "$project" ] || is_in_package "$folder"; then choose_folder; fi
-  add "$here/starters/python/my_lock.py" "$folder/my_lock.py"
+  if [ "$backend" = redis ]; then
+    add "$here/starters/python/my_lock.py" "$folder/my_lock.py"
+  else
+    add_example_adapter "$folder/my_lock.py" "$(<"$example/requirements.txt")"
+  fi
   add "$here/starters/python/lockmark.pyi" "$folder/lockmark.pyi"
   advice="Replace the lock calls with those of your project, and then run:"
 fi

@@ -21,6 +21,12 @@ HERE = Path(__file__).resolve().parent
 FLAWED = ["--client", str(HERE / "flawed_lock.py")]
 LOCKMARK = os.path.abspath(sys.argv.pop(1))
 
+# The adapter and the manifest that init writes, and its examples besides those for Redis.
+INIT_FILES = {"python": ("my_lock.py", "requirements.txt"), "java": ("MyLock.java", "pom.xml"),
+              "go": ("my_lock.go", "go.mod"), "node": ("my_lock.js", "package.json")}
+INIT_BACKENDS = [(language, sql) for language in INIT_FILES for sql in ("postgres", "mysql")]
+INIT_BACKENDS += [("python", "zookeeper"), ("java", "zookeeper")]
+
 # The defect, the case that must fail, and a part of its finding.
 DEFECTS = [
     ("watchdog_tires", "latency.hold", "the watchdog"),
@@ -260,6 +266,43 @@ class ClientOption(InFolder):
         self.assertIn("already exists", self.lockmark("init", "python").stderr)
         self.assertEqual((self.folder / "my_lock.py").read_text(), "mine")
 
+    def test_init_writes_the_example_of_a_backend(self):
+        for language, backend in [("python", "redis"), *INIT_BACKENDS]:
+            with self.subTest(language=language, backend=backend):
+                folder, (main, manifest) = f"{language}_{backend}", INIT_FILES[language]
+                words = ("init", language, folder, "--backend", backend)
+                advice = f"--on local:{backend} --client "
+                self.assertIn(f"{advice}{folder}/{main}", self.lockmark(*words).stdout)
+                self.assertCountEqual(os.listdir(self.folder / folder), [main, manifest])
+                self.assertIn(advice, (self.folder / folder / main).read_text())
+                self.assertIn("already exists", self.lockmark(*words).stderr)
+
+    def test_init_names_the_library_that_a_project_needs(self):
+        for language, text, library, code in (
+            ("python", "", "pg8000>=", "from pg8000"),
+            ("java", "<project/>", "org.postgresql:postgresql:", "jdbc:postgresql:"),
+            ("go", "module shop", "github.com/jackc/pgx/v5 v", '"shop/_lockmark"'),
+            ("node", '{"type": "module"}', "pg@", 'import pg from "pg"'),
+        ):
+            with self.subTest(language):
+                project, (main, manifest) = self.folder / language, INIT_FILES[language]
+                (project / "src/main").mkdir(parents=True)
+                (project / manifest).write_text(text)
+                done = self.lockmark("init", language, language, "--backend", "postgres")
+                self.assertIn(f"must depend on {library}", done.stdout, done.stderr)
+                self.assertEqual([file.read_text() for file in project.rglob(manifest)], [text])
+                self.assertIn(code, next(project.rglob(main)).read_text())
+
+    def test_init_lists_the_examples_that_exist(self):
+        for language, backend, message in (
+            ("python", "consul", "must be redis, postgres, mysql or zookeeper"),
+            ("go", "zookeeper", "(redis, postgres, mysql) or another language (java, python)"),
+            ("typescript", "mysql", "(redis) or another language (go, java, node, python)"),
+        ):
+            done = self.lockmark("init", language, "--backend", backend)
+            self.assertEqual((done.returncode, os.listdir(self.folder)), (2, []))
+            self.assertIn(message, done.stderr)
+
     def test_a_run_keeps_the_label_and_the_log(self):
         done = self.lockmark(
             "run", "contended", "--on", "local:redis", *FLAWED, "--duration", "1s",
@@ -350,12 +393,22 @@ class Backends(InFolder):
 
 class Examples(InFolder):
     def test_the_example_of_each_language_passes(self):
-        mains = {"python": "my_lock.py", "java": "MyLock.java", "go": "my_lock.go",
-                 "node": "my_lock.js"}
-        for language, main in mains.items():
+        for language, (main, _) in INIT_FILES.items():
             with self.subTest(language):
                 self.assertEqual(self.lockmark("init", language, language).returncode, 0)
                 self.assert_no_failure(self.audit("--client", f"{language}/{main}"), 55)
+
+    def assert_passes_basic_cases(self, adapter, backend):
+        cases = ("exclusion.two*", "timeout.kept", "release.reset.*", "acquire.lost-reply.*")
+        words = ["--client", adapter, "--parallel", "4", *(f"--case={case}" for case in cases)]
+        self.assert_no_failure(self.audit(*words, on=f"local:{backend}"), 3)
+
+    def test_the_examples_of_other_backends_pass(self):
+        for language, backend in INIT_BACKENDS:
+            with self.subTest(language=language, backend=backend):
+                folder = f"{language}_{backend}"
+                self.lockmark("init", language, folder, "--backend", backend)
+                self.assert_passes_basic_cases(f"{folder}/{INIT_FILES[language][0]}", backend)
 
 
 if __name__ == "__main__":

@@ -68,6 +68,7 @@ TEST_F(installed, audits_an_adapter_without_a_checkout) {
     return output_of(words, dir_.path());
   };
   EXPECT_THAT(output({"init", "go"}), HasSubstr("Wrote my_lock.go"));
+  EXPECT_THAT(output({"init", "java", "--backend", "postgres"}), HasSubstr("Wrote pom.xml"));
   EXPECT_THAT(output({"fetch"}), HasSubstr("redisson"));
   const std::string adapter = fs::absolute("tests/audit/flawed_lock.py");
   EXPECT_THAT(

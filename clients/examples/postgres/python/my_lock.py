@@ -1,0 +1,74 @@
+"""A PostgreSQL advisory lock. Replace the method bodies with calls to your own lock.
+
+Run it with: lockmark audit --on local:postgres --client my_lock.py
+"""
+# mypy: disable-error-code="import-not-found, import-untyped, misc"
+
+from __future__ import annotations
+
+import contextlib
+import ssl
+import time
+from dataclasses import dataclass
+
+import lockmark
+from pg8000.native import Connection
+
+TRY_LOCK = "SELECT pg_try_advisory_lock(hashtextextended(:name, 0))"
+UNLOCK = "SELECT pg_advisory_unlock(hashtextextended(:name, 0))"
+
+
+@dataclass
+class Hold:
+    """The lock belongs to a connection, so nothing else may use that until the release."""
+
+    connection: Connection | None
+
+
+def query(connection: Connection, sql: str, name: str) -> bool:
+    try:
+        return bool(connection.run(sql, name=name)[0][0])
+    except Exception:
+        # The connection may hold the lock now. Closing it frees the lock.
+        with contextlib.suppress(Exception):
+            connection.close()
+        raise
+
+
+class MyLock(lockmark.Adapter):
+    def connect(self, setup: lockmark.Setup) -> None:
+        self.setup = setup
+        self.idle = [self.open()]
+        setup.features.add("session-bound")
+
+    def open(self) -> Connection:
+        setup = self.setup
+        return Connection(
+            setup.user, host=setup.host, port=setup.port, database=setup.path or None,
+            password=setup.password, timeout=2,
+            ssl_context=ssl.create_default_context() if setup.tls else False,
+        )
+
+    def acquire(self, call: lockmark.Call) -> Hold | None:
+        deadline = time.monotonic() + call.wait
+        try:
+            connection = self.idle.pop()
+        except IndexError:
+            connection = self.open()
+        while not query(connection, TRY_LOCK, call.name):
+            if time.monotonic() >= deadline:
+                self.idle.append(connection)
+                return None
+            time.sleep(0.01)
+        return Hold(connection)
+
+    def release(self, hold: Hold, call: lockmark.Call) -> bool:
+        connection, hold.connection = hold.connection, None
+        if connection is None:
+            return False
+        owned = query(connection, UNLOCK, call.name)
+        self.idle.append(connection)
+        return owned
+
+
+lockmark.run(MyLock())
