@@ -410,6 +410,13 @@ class Examples(InFolder):
                 self.lockmark("init", language, folder, "--backend", backend)
                 self.assert_passes_basic_cases(f"{folder}/{INIT_FILES[language][0]}", backend)
 
+    def test_the_jdbc_example_of_the_manual_passes(self):
+        manual = (HERE.parents[1] / "docs/clients/java.md").read_text()
+        code = re.search(r"(?s)## JDBC\n.*?```java\n(.*?)```", manual)[1]
+        self.lockmark("init", "java", "--backend", "postgres")
+        (self.folder / "MyLock.java").write_text(code)
+        self.assert_passes_basic_cases("MyLock.java", "postgres")
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -10,7 +10,8 @@ import zipfile
 from project_case import HERE, ON_REDIS, ProjectCase, main
 
 MANUAL = (HERE.parents[1] / "docs/clients/java.md").read_text()
-BEAN, WITH_LOCK = re.findall(r"(?ms)^```java\n(.*?)^```", MANUAL)
+# tests/audit/audit_test.py runs the JDBC example.
+BEAN, WITH_LOCK, _ = re.findall(r"(?ms)^```java\n(.*?)^```", MANUAL)
 SCOPED = re.sub(
     r"(?s)  @Override\n  public String acquire.*(?=\n  public static)", WITH_LOCK, BEAN
 ).replace("Adapter<String>", "ScopedAdapter")
