@@ -46,7 +46,10 @@ class Outcome:
 def parse_cases(text: str) -> list[Case]:
     try:
         cases = [
-            Case(case["id"], case["result"], case.get("finding", ""), tuple(case.get("rules", ())))
+            Case(
+                case["id"], case["result"], case.get("finding", ""), tuple(case.get("rules", ())),
+                case.get("note"),
+            )
             for case in json.loads(text)["cases"]
         ]
     except (ValueError, KeyError, TypeError) as error:

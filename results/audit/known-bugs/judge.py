@@ -4,6 +4,8 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
 
+NOTE = "note"  # in place of a rule: the case has a note, whatever its result
+
 
 @dataclass(frozen=True)
 class Case:
@@ -11,6 +13,7 @@ class Case:
     result: str
     finding: str = ""
     rules: tuple[str, ...] = ()
+    note: str | None = None
 
     @property
     def is_conclusive(self) -> bool:
@@ -28,6 +31,8 @@ class Pattern:
         return [case for case in cases if fnmatchcase(case.id, self.cases)]
 
     def failures(self, cases: Sequence[Case]) -> list[Case]:
+        if self.rule == NOTE:
+            return [case for case in self.select(cases) if case.note]
         failed = (case for case in self.select(cases) if case.result == "FAIL")
         return [case for case in failed if any(fnmatchcase(rule, self.rule) for rule in case.rules)]
 
@@ -54,7 +59,7 @@ def judge_control(cases: Sequence[Case], pattern: Pattern, failed: Collection[st
         return Verdict(False, "fails too", failures)
     if not (conclusive := [case for case in same if case.is_conclusive]):
         return Verdict(False, "no conclusive case", same)
-    return Verdict(True, "rule holds", conclusive)
+    return Verdict(True, "no note" if pattern.rule == NOTE else "rule holds", conclusive)
 
 
 def judge_false_alarm(cases: Sequence[Case], pattern: Pattern) -> Verdict:

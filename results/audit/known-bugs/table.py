@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 
 from installers import HERE, GoModule, Library, Maven, Npm, PyPI, Shipped
-from judge import Pattern
+from judge import NOTE, Pattern
 
 
 @dataclass(frozen=True)
@@ -38,11 +38,12 @@ class FalseAlarm:
 
 Row = Bug | FalseAlarm
 
+MYSQL_POOL = ("com.zaxxer:HikariCP:6.3.3", "org.mariadb.jdbc:mariadb-java-client:3.5.11")
 PGLOCK = GoModule("cirello.io/pglock", "pglock")
 REDIS_SEMAPHORE = Npm("redis-semaphore", "redis_semaphore.js", also=("ioredis@5.9.2",))
 SPRING_JDBC = Maven(
     "org.springframework.integration:spring-integration-jdbc", "SpringJdbcLock.java",
-    also=("com.zaxxer:HikariCP:6.3.3", "org.mariadb.jdbc:mariadb-java-client:3.5.11"),
+    also=MYSQL_POOL,
 )
 
 BUGS = (
@@ -154,6 +155,62 @@ BUGS = (
         "spring-jdbc", SPRING_JDBC,
         buggy=("6.3.4",), controls=("6.4.0",), report="spring-projects/spring-integration#9292",
         server="mysql", patterns=(Pattern("release.after-takeover", "release"),),
+    ),
+    Bug(
+        "tooz", PyPI("tooz", "tooz_lock.py", also=("PyMySQL==1.1.1",)),
+        buggy=("9.0.0",), controls=("9.0.1",), report="Launchpad 2162085",
+        server="mysql", patterns=(Pattern("waiter.*", "error"),),
+    ),
+    Bug(
+        "pals",
+        PyPI("pals", "pals_lock.py", also=("SQLAlchemy==2.0.36", "psycopg2-binary==2.9.10")),
+        buggy=("0.3.4",), controls=("0.3.5",), report="level12/pals#40",
+        server="postgres", patterns=(Pattern("generated.threads.*", "error"),),
+    ),
+    Bug(
+        "redisson-fair", Shipped("redisson"), options=("kind=fair",),
+        buggy=("4.6.1",), controls=("4.7.0",), report="redisson/redisson#7223",
+        server="redis", patterns=(Pattern("wait.late-reply.3", "leftover"),),
+    ),
+    Bug(
+        "spring-zookeeper",
+        Maven(
+            "org.springframework.integration:spring-integration-zookeeper",
+            "SpringZookeeperLock.java",
+        ),
+        buggy=("4.3.1.RELEASE",), controls=("4.3.2.RELEASE",),
+        report="spring-projects/spring-integration#1863",
+        # The fix limits the time of the first request only.
+        server="zookeeper", patterns=(Pattern("acquire.outage.1", NOTE),),
+    ),
+    Bug(
+        "aiozk", PyPI("aiozk", "aiozk_lock.py", python="3.7"),
+        buggy=("0.20.0",), controls=("0.21.0",), report="micro-fan/aiozk#48",
+        server="zookeeper", patterns=(Pattern("acquire.close.*", "leftover"),),
+    ),
+    Bug(
+        "spring-jdbc-retry",
+        Maven(SPRING_JDBC.artifact, "Spring5JdbcLock.java", also=MYSQL_POOL),
+        buggy=("5.4.2",), controls=("5.4.3",), report="spring-projects/spring-integration#3445",
+        server="mysql",
+        patterns=(
+            Pattern("release.error-1205.*", "release"),
+            Pattern("release.error-1213.*", "release"),
+        ),
+    ),
+    Bug(
+        "medusa", Npm("@medusajs/locking-redis", "medusa_lock.js"),
+        buggy=("2.9.0",), controls=("2.10.0",), report="medusajs/medusa#13221",
+        server="redis", patterns=(Pattern("holder.killed", "leftover"),),
+    ),
+    Bug(
+        "shedlock",
+        Maven(
+            "net.javacrumbs.shedlock:shedlock-provider-jdbc-template", "ShedLockDbTime.java",
+            also=MYSQL_POOL,
+        ),
+        buggy=("4.9.2",), controls=("4.9.3",), report="lukas-krecan/ShedLock#243",
+        server="mysql", patterns=(Pattern("exclusion.key-isolation", "leftover"),),
     ),
 )
 

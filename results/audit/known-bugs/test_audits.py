@@ -4,11 +4,12 @@
 import json
 import tempfile
 import unittest
+from dataclasses import replace
 from pathlib import Path
 
 from audits import Auditor, Release
 from installers import Cache, Client, Shipped
-from judge import Pattern
+from judge import NOTE, Pattern
 from table import Bug, FalseAlarm
 
 BUG = Bug(
@@ -59,6 +60,13 @@ class Check(unittest.TestCase):
     def test_an_inconclusive_control_proves_nothing(self):
         verdicts = self.check(BUG, FOUND, [case("renew.a", "INCONCLUSIVE")])
         self.assertEqual(verdicts[1], (False, "no conclusive case"))
+
+    def test_a_row_can_expect_a_note(self):
+        row = replace(BUG, patterns=(Pattern("renew.*", NOTE),))
+        noted, plain = ([case("renew.a", "PASS") | {"note": note}] for note in ("slow", None))
+        self.assertEqual(self.check(row, noted, plain), [(True, "found"), (True, "no note")])
+        self.assertEqual(self.check(row, noted, noted)[1], (False, "fails too"))
+        self.assertEqual(self.check(row, FOUND, []), [(False, "missed")])
 
     def test_false_alarms(self):
         for cases, verdict in (
