@@ -23,8 +23,10 @@ lockmark_library(lm_audit OPTIMIZE Og
 lockmark_templates(lm_audit lockmark::audit report)
 
 lockmark_test(audit_test
-  SOURCES conclusion_test.cpp tally_test.cpp generated/generator_test.cpp model/progress_test.cpp
-    model/safety_test.cpp report/report_test.cpp stage/message_proxy_test.cpp stage/trace_test.cpp
+  SOURCES conclusion_test.cpp symptom_pool_test.cpp tally_test.cpp generated/generator_test.cpp
+    model/progress_test.cpp model/safety_test.cpp model/whole_history_test.cpp
+    report/report_test.cpp stage/calibration_test.cpp stage/message_proxy_test.cpp
+    stage/premises_test.cpp stage/trace_test.cpp
   USES lm_audit LABELS unit)
 lockmark_fuzz(accepted_fuzz SOURCES report/accepted_fuzz.cpp report/accepted.cpp
   USES lm_async lm_base fmt::fmt LONGEST 256)

@@ -212,8 +212,8 @@ audit::audit_result audit_target(const context& c, const audit_options& g, const
     display.show(fmt::format("{} of {} cases", done, all));
   };
   if (g.fail_fast) {
-    plan.ends_audit = [&accepted](const audit::case_result& c) {
-      return audit::is_new_failure(c, accepted);
+    plan.ends_audit = [&accepted](const audit::case_result& failed) {
+      return audit::is_new_failure(failed, accepted);
     };
   }
   display.show("recording the client's requests");

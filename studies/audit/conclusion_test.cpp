@@ -61,6 +61,13 @@ TEST(audit_conclusion, does_not_pass_a_case_that_failed_only_during_stalls) {
   }
 }
 
+TEST(audit_conclusion, does_not_pass_if_many_faults_did_not_strike) {
+  const attempt missed{.is = verdict::skip, .unmet_premise = "fault"};
+  const case_entry skipped = finished("acquire.reset.1", missed, verdict::skip);
+  EXPECT_EQ(concluded(9, {skipped, skipped}).doubt, "");
+  EXPECT_THAT(concluded(3, {skipped, skipped}).doubt, HasSubstr("did not strike in 2 of 5"));
+}
+
 TEST(audit_conclusion, lists_faulted_cases_under_a_bug_that_needs_no_fault) {
   attempt plain{verdict::fail, "same", {}, {"leftover"}, "plain"};
   plain.is_fault_free = true;

@@ -58,6 +58,12 @@ DEFECTS = [
     ("deletes_after_error", "release.late-error", "delete another client's lock"),
     ("validity_from_reply", "acquire.slow-reply.1", "ignores a delay"),
     ("same_token", "tokens.increase", "not greater"),
+    ("long_wait_throws", "timeout.kept", "throws without any fault: RuntimeError: the connection"),
+    ("few_threads", "generated.threads.4", "release throws without any fault: KeyError"),
+    ("refuses_once", "sequence.l.o0o1.ta-ra-sa-ta", "refused although the lock is free"),
+    ("hides_close", "sequence.l.o0o1.ta-ra.g-a-1-2-1", "reports success but leaves the lock"),
+    ("hides_loading", "release.error-loading.1", "reports success but leaves the lock"),
+    ("hashes_watchdog_never_stops", "watchdog.stops", "keeps renewing"),
 ]
 
 
@@ -164,9 +170,32 @@ class Calibration(InFolder):
         self.assertIn("tries only once", " ".join(result["notes"]))
 
     def test_a_lock_that_never_expires_has_one_finding(self):
-        status, _, cases = self.result("never_expires", "holder.*", "lease.expires")
+        status, result, cases = self.result("never_expires", "holder.*", "lease.expires")
+        self.assertIn("key has no expiry", " ".join(result["notes"]))
         self.assertEqual((status, cases.pop("holder.killed")), (1, "FAIL"))
         self.assertEqual(set(cases.values()), {"SKIP"})
+
+    def test_a_fixed_lease_is_read_from_the_server_and_pings_are_no_watchdog(self):
+        _, result, cases = self.result("hashes_and_pings", "holder.killed", "lease.expires")
+        self.assertEqual(cases, {"holder.killed": "PASS", "lease.expires": "SKIP"})
+        self.assertIn("shows a lease of 12s", " ".join(result["notes"]))
+        self.assertEqual(result["cases"][0]["unmet_premise"], "expiry")
+        self.assertNotIn("watchdog", result["features"])
+
+    def test_a_declared_lease_replaces_that_of_the_audit(self):
+        _, result, cases = self.result("declares_lease", "lease.expires")
+        self.assertEqual((result["lease_s"], cases), (3, {"lease.expires": "PASS"}))
+        self.assertIn("declares a fixed lease of 3s", " ".join(result["notes"]))
+
+    def test_a_case_without_its_hold_does_not_pass(self):
+        status, result, cases = self.result("needs_fast_server", "latency.hold")
+        self.assertEqual((status, cases), (3, {"latency.hold": "INCONCLUSIVE"}))
+        self.assertEqual(result["cases"][0]["unmet_premise"], "hold")
+
+    def test_keys_that_affect_each_other_are_one_finding(self):
+        _, result, _ = self.result("one_key_for_all")
+        self.assertEqual([found["cause"] for found in result["findings"]],
+                         ["a call on one key affects another key"])
 
 
 class Searches(InFolder):
@@ -230,6 +259,23 @@ class Outputs(InFolder):
         known = max(self.folder.glob("runs/*/accept.txt"))
         self.assertIn("class=sequence", known.with_name("audit.html").read_text())
         self.assertTrue(self.audit(*broken, "--accept", str(known))["renew.keeps"]["accepted"])
+
+    def test_fail_fast_skips_the_cases_after_a_finding(self):
+        broken = [*FLAWED, "--set", "options.defect=renew_releases", "--case", "renew.keeps"]
+        cases = self.audit(*broken, "--case", "waiter.woken", "--parallel", "1", "--fail-fast")
+        self.assertEqual([case["result"] for case in cases.values()], ["FAIL", "SKIP"])
+
+    def test_a_log_shows_progress_and_an_interrupt_leaves_a_report(self):
+        for sign in ("audit: recording", " cases"):
+            audit = subprocess.Popen(
+                [LOCKMARK, "audit", "--on", "local:redis", *FLAWED, "--format", "json"],
+                cwd=self.folder, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
+            )
+            self.assertTrue(any(sign in line for line in audit.stderr))
+            audit.send_signal(signal.SIGINT)
+            result = json.loads(audit.communicate()[0])
+            self.assertEqual((audit.returncode, result["complete"]), (3, False))
+        self.assertEqual(len(list(self.folder.glob("runs/*/audit.html"))), 2)
 
     def test_the_list_names_the_recorded_requests(self):
         self.assertIn("release.delayed-reply.N", self.lockmark("audit", "--list").stdout)

@@ -4,6 +4,9 @@ It uses only the standard library, so that no client library adds retries of its
 """
 # mypy: ignore-errors
 
+import collections
+import contextlib
+import hashlib
 import socket
 import sys
 import threading
@@ -20,6 +23,7 @@ then return 0 end
 redis.call('HINCRBY', KEYS[1], ARGV[1], 1) return redis.call('PEXPIRE', KEYS[1], ARGV[2])"""
 LEAVE = """if redis.call('HINCRBY', KEYS[1], ARGV[1], -1) < 1 then redis.call('DEL', KEYS[1]) end
 return 1"""
+OWN_LEASES = {"declares_lease": 3, "hashes_and_pings": 12}
 
 
 class Connection(threading.local):
@@ -70,6 +74,7 @@ class FlawedLock(lockmark.Adapter):
         self.redis = Connection(setup, 1 if self.times_out else None)
         self.redis.ask("PING")
         self.released = set()
+        self.calls, self.holds = collections.Counter(), set()
         setup.label = f"flawed {self.defect}"
         setup.features |= {"cancel", "watchdog"} if self.has_watchdog else {"cancel", "validity"}
         if self.defect == "undeclared_watchdog":
@@ -78,7 +83,25 @@ class FlawedLock(lockmark.Adapter):
             setup.features.add("session-bound")
         if self.defect == "same_token":
             setup.features.add("fencing token")
+        if self.defect == "declares_lease":
+            setup.fixed_lease = 3
+        if self.defect == "hashes_and_pings":
+            threading.Thread(target=self.ping, daemon=True).start()
         print(f"connected with {setup.url}", file=sys.stderr)
+
+    def ping(self):
+        while True:
+            time.sleep(0.3)
+            with contextlib.suppress(OSError):
+                self.redis.ask("PUBLISH", "health", "ping")
+
+    def adjust(self, call):
+        """Replace the name or the lease, as the library would."""
+        if self.defect.startswith("hashes"):
+            call.name = hashlib.sha1(call.name.encode()).hexdigest()
+        if self.defect == "one_key_for_all":
+            call.name = "lock"
+        call.lease = OWN_LEASES.get(self.defect, call.lease)
 
     def try_once(self, name, owner, lease_ms):
         ask = self.redis.ask
@@ -93,6 +116,10 @@ class FlawedLock(lockmark.Adapter):
         return ask("SET", name, owner, "NX", "PX", lease_ms, retry=self.defect == "blind_retry")
 
     def acquire(self, call):
+        self.adjust(call)
+        self.calls[call.name] += 1
+        if self.defect == "refuses_once" and self.calls[call.name] == 2:
+            return None
         owner, began = uuid.uuid4().hex, time.monotonic()
         while True:
             sent = began if self.defect == "validity_from_start" else time.monotonic()
@@ -100,6 +127,8 @@ class FlawedLock(lockmark.Adapter):
                 break
             wait = max(call.wait, 1.2) if self.defect == "long_minimum_wait" else call.wait
             wait = 0 if self.defect == "tries_once" else wait
+            if self.defect == "long_wait_throws" and time.monotonic() > began + 1.5:
+                raise RuntimeError("the connection is closed")
             left = began + wait - time.monotonic()
             if call.cancelled.is_set() or (left <= 0 and self.defect != "ignores_timeout"):
                 return None
@@ -107,6 +136,10 @@ class FlawedLock(lockmark.Adapter):
                 self.redis.ask("BLPOP", call.name + ":signal", max(left, 0.01))
             else:
                 time.sleep(0.02)
+        if self.defect == "needs_fast_server" and time.monotonic() > sent + 0.15:
+            self.release(owner, call)
+            return None
+        self.holds.add(owner)
         call.token = 7 if self.defect == "same_token" else None
         if not self.has_watchdog:
             sent = time.monotonic() if self.defect == "validity_from_reply" else sent
@@ -118,7 +151,7 @@ class FlawedLock(lockmark.Adapter):
 
     def watch(self, owner, call):
         ends = time.monotonic() + (2 * call.lease if self.defect == "watchdog_tires" else 3600)
-        while owner not in self.released or self.defect == "watchdog_never_stops":
+        while owner not in self.released or self.defect.endswith("watchdog_never_stops"):
             if time.monotonic() > ends:
                 return
             time.sleep(call.lease / 3)
@@ -130,8 +163,12 @@ class FlawedLock(lockmark.Adapter):
                     return
 
     def release(self, owner, call):
+        self.adjust(call)
         ask = self.redis.ask
         self.released.add(owner)
+        self.holds.discard(owner)
+        if self.defect == "few_threads" and len(self.holds) > 4:
+            raise KeyError(call.name)
         if self.defect == "release_throws":
             raise RuntimeError("cannot release")
         if self.defect == "no_owner_check":
@@ -142,7 +179,11 @@ class FlawedLock(lockmark.Adapter):
             return ask("EVAL", LEAVE, 1, call.name, owner)
         try:
             was_owner = ask("EVAL", RELEASE, 1, call.name, owner)
-        except OSError:
+        except OSError as error:
+            if self.defect == "hides_close" and "connection closed" in str(error):
+                return True
+            if self.defect == "hides_loading" and "LOADING" in str(error):
+                return True
             if self.defect == "release_hides_errors":
                 return True
             if self.defect == "deletes_after_error":
@@ -154,6 +195,7 @@ class FlawedLock(lockmark.Adapter):
         return was_owner or self.defect == "always_succeeds"
 
     def renew(self, owner, call):
+        self.adjust(call)
         sent = time.monotonic()
         if self.defect == "renew_releases":
             return self.release(owner, call)

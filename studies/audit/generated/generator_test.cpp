@@ -6,6 +6,9 @@
 #include <random>
 #include <set>
 
+#include "drivers/framing/framing.hpp"
+#include "studies/audit/generated/families.hpp"
+#include "studies/audit/generated/search.hpp"
 #include "studies/audit/generated/sequence_id.hpp"
 #include "studies/audit/generated/shrinking.hpp"
 
@@ -70,12 +73,70 @@ TEST(generated_sequences, use_only_what_the_lock_has) {
   }
 }
 
+// Fresh sequences of every family, and two generations of their mutations.
+std::vector<sequence> many_sequences(const subject& s) {
+  std::vector<sequence> all;
+  for (std::uint64_t n = 0; n < 300; ++n) {
+    for (const char* path : {"", ".1", ".1.2"}) {
+      const auto made = generated_sequence({s, 1, {.acquire = 4}}, further_sequence_id(n) + path);
+      all.push_back(made.value_or(sequence{}));
+    }
+  }
+  return all;
+}
+
+TEST(generated_families, are_reproducible_and_can_be_replayed) {
+  for (const subject& s : {lock_with_every_feature(), subject{}}) {
+    const std::vector<sequence> all = many_sequences(s);
+    EXPECT_EQ(all, many_sequences(s));
+    for (const sequence& made : all) {
+      EXPECT_EQ(sequence_with_id(id_of(made)), made) << id_of(made);
+      EXPECT_EQ(reason_against(s, made), "") << id_of(made);
+    }
+  }
+}
+
+TEST(generated_families, use_every_dimension) {
+  subject s = lock_with_every_feature();
+  s.kind.takes_any_option = true;
+  s.framing = framing::for_scheme("redis");
+  std::string ids;
+  for (const sequence& made : many_sequences(s)) ids += id_of(made) + " ";
+  // Next steps, gaps, a fault's kind, start, length and repeats, and threads, keys and modes.
+  for (const char* part : {"-aa", "-oa", "-da", "-ca", "-sam2-", "-xa", ".f-a", ".g-a", "-e2",
+                           "-4 ", "-b ", "-x3", "-uh7", "r0w0"}) {
+    EXPECT_NE(ids.find(part), ids.npos) << part;
+  }
+}
+
+TEST(generated_families, refuse_other_ids) {
+  const subject s;
+  for (const char* id : {"generated.", "generated.0", "generated.01", "generated.1.", "generated.*",
+                         "generated.fault.N", "renew.keeps"}) {
+    EXPECT_FALSE(generated_sequence({s}, id)) << id;
+  }
+}
+
+TEST(guided_search, mutates_only_sequences_with_new_patterns) {
+  guided_search search;
+  search.add("renew.keeps", {.patterns = {1}});
+  search.add("generated.1", {.patterns = {1}});
+  search.add("generated.2", {.patterns = {1, 2}});
+  search.add("generated.3", {.is = verdict::fail, .patterns = {3}});
+  for (const char* id : {"generated.25", "generated.2.1", "generated.2.2", "generated.threads.7"}) {
+    EXPECT_EQ(search.next_id(), id);
+  }
+  search.add("generated.2.1", {.patterns = {4}});
+  EXPECT_EQ(search.next_id(), "generated.2.1.1");
+}
+
 TEST(sequence_ids, that_are_damaged_are_refused_or_valid) {
   const subject s = lock_with_every_feature();
   std::mt19937 random(1);
   int refused = 0;
   for (std::uint64_t number = 1; number <= 2000; ++number) {
-    std::string id = id_of(generate_sequence(s, 1, number));
+    std::string id =
+        id_of(generated_sequence({s}, further_sequence_id(number)).value_or(sequence{}));
     id[random() % id.size()] = "0129abcez.-"[random() % 11];
     const std::optional<sequence> read = sequence_with_id(id);
     refused += read ? 0 : 1;

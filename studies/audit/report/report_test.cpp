@@ -56,6 +56,45 @@ audit_result audit_of_a_client() {
   return r;
 }
 
+TEST(audit_report, counts_unmet_premises_and_is_not_green_with_them) {
+  audit_result r = sample_audit();
+  r.cases.resize(1);
+  EXPECT_TRUE(verdicts::conclude(ledger_of(r)).is_green());
+  r.cases.push_back({"wait.reset.2",
+                     "",
+                     {.is = verdict::skip, .finding = "no request", .unmet_premise = "fault"}});
+  r = read_audit(report::render(output_of(r, false), "json"), "audit.json");
+  EXPECT_FALSE(verdicts::conclude(ledger_of(r)).is_green());
+  EXPECT_THAT(report::render(output_of(r, false), "text"),
+              HasSubstr("Unmet premise: no request (1)"));
+}
+
+TEST(audit_report, shows_a_whole_proof_and_keeps_the_lines_of_a_stack_trace) {
+  const std::vector<trace_event> events{
+      {.who = "A",
+       .kind = event_kind::request,
+       .text = "UPDATE " + std::string(40, 'x') + " WHERE expired",
+       .is_proof = true},
+      {.who = "A", .kind = event_kind::intervention, .text = "Traceback:\n  File a.py"}};
+  EXPECT_THAT(trace_lines(events, 64, 24),
+              ElementsAre(HasSubstr("UPDATE"), HasSubstr("WHERE expired"),
+                          testing::EndsWith("Traceback:"), testing::EndsWith("  File a.py")));
+}
+
+TEST(audit_report, accepts_a_generated_variant_only_for_an_accepted_cause) {
+  audit_result r;
+  const attempt known{verdict::fail, "", {}, {"leftover"}, "at SET"};
+  const attempt other{verdict::fail, "", {}, {"leftover"}, "at DEL"};
+  r.cases = {{"acquire.reset.1", "", known},
+             {"generated.fault.3.1", "", known},
+             {"generated.fault.4", "", other},
+             {"wait.reset.1", "", known}};
+  apply_accepted(r, read_accepted("acquire.reset.1 leftover", "known.txt"));
+  EXPECT_TRUE(r.cases[1].is_accepted);
+  EXPECT_FALSE(r.cases[2].is_accepted);
+  EXPECT_FALSE(r.cases[3].is_accepted);
+}
+
 TEST(audit_report, is_the_same_after_it_was_saved) {
   const report::output result = output_of(audit_of_a_client(), true);
   audit_result read = read_audit(report::render(result, "json"), "audit.json");

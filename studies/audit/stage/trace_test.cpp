@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <random>
+
 namespace lockmark::audit {
 namespace {
 
@@ -35,6 +37,17 @@ TEST_F(traces, merge_the_rounds_of_a_polling_loop) {
   EXPECT_EQ(events[0].repeats, 5U);
   EXPECT_EQ(events[1].repeats, 5U);
   EXPECT_EQ(events[2].reply, "OK");
+}
+
+TEST_F(traces, merge_clients_that_poll_side_by_side) {
+  std::minstd_rand random(1);
+  for (int n = 0; n < 2000; ++n) {
+    log.add({static_cast<char>('A' + random() % 5)}, event_kind::call,
+            "acquire returned: refused (busy)");
+  }
+  log.add("B", event_kind::call, "acquire returned: granted");
+  EXPECT_LT(log.events().size(), 20U);
+  EXPECT_EQ(log.events().back().text, "acquire returned: granted");
 }
 
 TEST_F(traces, shorten_long_ids) {

@@ -1,0 +1,151 @@
+// The rules about exceptions, single refusals and keys, each with a broken and a correct lock.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "studies/audit/model/patterns.hpp"
+#include "studies/audit/model/testing/story.hpp"
+
+namespace lockmark::audit {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::HasSubstr;
+using testing::StartsWith;
+
+story release_that_throws() {
+  story s(lasting_lease);
+  s.acquire(0, 0, 1);
+  s.release(0, 10, 15, reply::error).error = "KeyError: 'k7'\nmore";
+  return s;
+}
+
+TEST(model_errors, are_findings_unless_a_fault_explains_them) {
+  story s = release_that_throws();
+  EXPECT_EQ(s.verdict(), "error: release throws without any fault: KeyError: 'k7'");
+  s.fault(1, disruption::pause, 5, 3000);
+  EXPECT_THAT(s.verdict(), StartsWith("error: "));
+  s.events.calls.back().ended = story::at(2000);  // it may have waited for the paused client
+  EXPECT_EQ(s.verdict(), "PASS");
+}
+
+TEST(model_errors, of_a_former_victim_are_only_a_doubt) {
+  story s = release_that_throws();
+  s.events.former_victims.insert(0);
+  EXPECT_THAT(s.verdict(), StartsWith("DOUBT: release throws without any fault: KeyError"));
+}
+
+TEST(model_errors, have_one_cause_whatever_their_values) {
+  story s = release_that_throws();
+  EXPECT_EQ(cause_of(s.events, s.judge().violations.at(0)), "error: release throws KeyError");
+}
+
+TEST(model_errors, of_a_waiter_count_although_its_short_waits_work) {
+  story s(lasting_lease);
+  s.acquire(0, 0, 1);
+  s.acquire(1, 10, 310, reply::timed_out);
+  s.acquire(1, 400, 1400, reply::error).error = "InterfaceError";
+  EXPECT_THAT(s.verdict(), StartsWith("error: acquire throws"));
+  s.events.calls.back().error = "ERROR: could not serialize access";
+  EXPECT_EQ(s.verdict(), "PASS");
+}
+
+TEST(model_errors, may_report_a_lost_lock) {
+  story s(short_lease);
+  s.acquire(0, 0, 1);
+  s.release(0, 3000, 3001, reply::error).error = "LockNotOwnedError";
+  EXPECT_EQ(s.verdict(), "PASS");
+}
+
+TEST(model_crashes, are_findings_unless_the_lock_may_be_lost) {
+  for (const disruption what : {disruption::reset, disruption::outage}) {
+    story s(with_watchdog);
+    s.acquire(0, 0, 1);
+    s.fault(0, what, 10, what == disruption::reset ? 11 : 9000);
+    s.release(0, 9100, story::forever, reply::none).has_crashed = true;
+    EXPECT_THAT(s.verdict(), StartsWith(what == disruption::reset ? "recovery: " : "PASS"));
+  }
+}
+
+story one_refusal_after_a_release() {
+  story s(lasting_lease);
+  s.acquire(0, 0, 1);
+  s.release(0, 10, 11);
+  s.acquire(1, 100, 101, reply::busy).wait = 1s;
+  s.acquire(1, 200, 201);
+  return s;
+}
+
+TEST(model_refusals, of_a_free_lock_count_although_it_heals) {
+  story s = one_refusal_after_a_release();
+  EXPECT_EQ(s.verdict(), "leftover: acquire is refused although the lock is free");
+  EXPECT_FALSE(s.judge().ends_case());
+}
+
+TEST(model_refusals, may_be_due_to_a_contender_or_a_clean_up) {
+  story contended = one_refusal_after_a_release();
+  contended.acquire(2, 99, 102, reply::busy);
+  EXPECT_EQ(contended.verdict(), "PASS");
+  story cleaning = one_refusal_after_a_release();
+  cleaning.request(0, "DEL", 150);
+  EXPECT_EQ(cleaning.verdict(), "PASS");
+}
+
+// Client 0 stops waiting under a fault, and client 2 then finds the released lock taken.
+std::string after_failed_waiter(bool is_fair, disruption what, reply got, int released) {
+  story s(lasting_lease);
+  s.lock.is_fair = is_fair;
+  s.acquire(1, 0, 1);
+  s.acquire(0, 10, 3100, got);
+  s.fault(0, what, 100, 3200);
+  s.release(1, released, released + 1);
+  s.acquire(2, 5000, 9000, reply::timed_out);
+  return s.verdict();
+}
+
+TEST(model_queues, excuse_only_a_waiter_that_could_not_withdraw) {
+  for (const bool is_fair : {false, true}) {
+    EXPECT_THAT(after_failed_waiter(is_fair, disruption::delay, reply::error, 4000),
+                StartsWith("leftover: a waiter that has given up"));
+    EXPECT_THAT(after_failed_waiter(is_fair, disruption::delay, reply::timed_out, 50),
+                StartsWith("leftover: acquire reports failure"));
+  }
+  EXPECT_THAT(after_failed_waiter(true, disruption::outage, reply::error, 4000),
+              StartsWith("LIMIT: a waiter that cannot reach"));
+}
+
+TEST(model_overruns, in_an_outage_are_noted) {
+  for (const int took : {1100, 8600}) {
+    story s(with_session);
+    s.acquire(0, 0, took, reply::error).wait = 1s;
+    s.fault(0, disruption::outage, 1, 8000);
+    EXPECT_EQ(s.verdict(), "PASS");
+    EXPECT_EQ(s.judge().note.empty(), took == 1100);
+  }
+}
+
+TEST(model_keys, are_blamed_only_if_the_same_step_worked_without_the_other_key) {
+  story s(lasting_lease);
+  s.lock.compares_keys = true;
+  s.acquire(0, 0, 1);
+  s.acquire(1, 400, 401).key = 1;
+  s.release(1, 410, 411).key = 1;
+  s.acquire(1, 420, 421);
+  EXPECT_THAT(s.verdict(), HasSubstr("two clients hold the lock"));
+  s.acquire(1, 10, 310, reply::timed_out);
+  EXPECT_THAT(s.verdict(), HasSubstr(crossed_keys));
+}
+
+TEST(traffic_patterns, ignore_the_length_of_a_loop_but_not_a_new_request) {
+  const auto patterns = [](int rounds, const char* last) {
+    story s(lasting_lease);
+    s.acquire(0, 0, 100);
+    for (int n = 1; n <= rounds; ++n) s.request(0, "SET", n);
+    s.request(0, last, 99);
+    return patterns_in(s.events);
+  };
+  EXPECT_EQ(patterns(4, "GET"), patterns(40, "GET"));
+  EXPECT_NE(patterns(4, "GET"), patterns(4, "DEL"));
+}
+
+}  // namespace
+}  // namespace lockmark::audit
