@@ -159,7 +159,7 @@ BUGS = (
     Bug(
         "tooz", PyPI("tooz", "tooz_lock.py", also=("PyMySQL==1.1.1",)),
         buggy=("9.0.0",), controls=("9.0.1",), report="Launchpad 2162085",
-        server="mysql", patterns=(Pattern("waiter.*", "error"),),
+        server="mysql", patterns=(Pattern("waiter.competes", "error"),),
     ),
     Bug(
         "pals",
