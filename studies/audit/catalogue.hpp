@@ -30,7 +30,8 @@ struct audit_case {
   std::string skip_reason{};  // empty if the case applies
   isolation needs = isolation::none;
   length takes = length::brief;
-  std::string doubt{};  // why it cannot be run, although it applies
+  std::string doubt{};          // why it cannot be run, although it applies
+  std::string unmet_premise{};  // behind the reason to skip, if any
 };
 
 // Every scripted check, including those that do not apply to this lock.

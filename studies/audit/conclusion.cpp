@@ -17,6 +17,7 @@ case_result result_of_entry(const case_entry& e) {
   case_result one{.id = e.which.id, .title = e.which.title, .took = e.took};
   if (!e.which.skip_reason.empty()) {
     one.shown = {verdict::skip, e.which.skip_reason};
+    one.shown.unmet_premise = e.which.unmet_premise;
   } else if (!e.can_run()) {
     one.shown = {verdict::inconclusive, e.which.doubt};
   } else if (e.is_done) {
@@ -60,8 +61,8 @@ std::string doubt_about_faults(const std::vector<case_result>& all) {
   const auto was_played = [](const case_result& c) {
     return c.replay_id.empty() && c.attempts > 0;
   };
-  const auto was_missed = [](const case_result& c) {
-    return c.replay_id.empty() && c.shown.unmet_premise == premise::fault;
+  const auto was_missed = [&was_played](const case_result& c) {
+    return was_played(c) && c.shown.unmet_premise == premise::fault;
   };
   const auto played = std::ranges::count_if(all, was_played);
   const auto missed = std::ranges::count_if(all, was_missed);

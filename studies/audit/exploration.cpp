@@ -241,7 +241,9 @@ task<void> record(stage& s, phase in, std::vector<recorded_point>& points) {
   co_await perform_recorded(s, a, b, seen);
   a.process().observers.erase(clients_per_session);
   points = distinct_points(*seen);
-  if (points.empty()) stage::skip("the operation sent no request through the proxy");
+  if (points.empty())
+    stage::miss_premise(verdict::skip, premise::fault,
+                        "the operation sent no request through the proxy");
 }
 
 std::string reason_to_skip(const subject& s, phase in) {
@@ -267,7 +269,8 @@ std::vector<audit_case> exploration_cases(const subject& s, phase in,
       all.push_back({.id = fmt::format("{}.{}.N", name_of(in), f.name),
                      .title = fmt::format("at each request of {}, {}", name_of(in), f.title),
                      .skip_reason = reason,
-                     .doubt = "the operation does not work without a fault: " + recording.finding});
+                     .doubt = "the operation does not work without a fault: " + recording.finding,
+                     .unmet_premise = recording.unmet_premise});
       continue;
     }
     // An outage is long, so it begins only at the first and the last request.

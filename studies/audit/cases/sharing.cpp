@@ -58,11 +58,11 @@ sequence writer_keeps_readers_out(const subject&) {
                               release(A), release(B)});
 }
 
-sequence readers_after_writer(const subject&) {
+sequence readers_after_writer(const subject& s) {
   sequence planned{.cast = {{side::writer, 0}}, .steps = {take(A)}, .fills_semaphore = false};
   const std::uint8_t first = add_clients(planned, side::reader, many_readers);
   append_for_all(planned, action::wait, first, many_readers);
-  append(planned, {sleep(100ms), release(A)});
+  append(planned, {sleep(s.is_external ? 2 * a_moment : 100ms), release(A)});
   append_for_all(planned, action::finish, first, many_readers);
   append_for_all(planned, action::release, first, many_readers);
   append(planned, {take(A), release(A)});

@@ -79,9 +79,31 @@ bool was_safe_until(const evidence& e, const hold& held, time_point t) {
   return t < std::min(start + promise.lease, promise.valid_until) - lease_margin(e.lock);
 }
 
+// An error reply has no effect, so the holder is still the owner when it repeats the request. If
+// another client then gets the lock before its lease ends, the release has worked.
+bool has_released_despite_errors(const evidence& e, const call_record& c, const hold& held) {
+  const auto may_hide_outcome = [&](const fault_record& f) {
+    const bool is_brief_delay =
+        f.what == disruption::delay && f.ended < f.began + lease_margin(e.lock);
+    return f.hits(c.process) && f.began < c.ended &&
+           (can_end_hold(e.lock, f) || (f.what != disruption::error && !is_brief_delay));
+  };
+  if (c.what != operation::release || std::ranges::any_of(e.h.faults, may_hide_outcome))
+    return false;
+  const time_point lease_ends = e.lock.has_lease() ? held.promise().began + c.lease / 2 : never;
+  return was_displaced(e, c, c.ended, lease_ends);
+}
+
 void judge_refusal(const evidence& e, const call_record& c, const hold* held, judgement& found) {
-  if (held == nullptr || held->certain_until < c.began || !was_safe_until(e, *held, c.ended))
+  if (held == nullptr || held->certain_until < c.began) return;
+  if (!was_safe_until(e, *held, c.ended)) {
+    if (!has_released_despite_errors(e, c, *held)) return;
+    found.violations.push_back(
+        {rule::release, "after an error reply, release frees the lock but reports that it was lost",
+         "is told that it did not hold the lock that it has just released", c.client, c.ended});
+    found.violations.back().witness = &c;
     return;
+  }
   if (c.what == operation::renew) {
     found.violations.push_back({rule::renewal, "the holder cannot renew its lease",
                                 "is refused, although its lease has not ended", c.client, c.ended});

@@ -56,6 +56,17 @@ TEST(model_errors, may_report_a_lost_lock) {
   EXPECT_EQ(s.verdict(), "PASS");
 }
 
+TEST(model_release, knows_its_owner_after_an_error_reply_but_not_after_a_lost_one) {
+  for (const disruption what : {disruption::error, disruption::reset}) {
+    story s(lasting_lease);
+    s.acquire(0, 0, 1);
+    s.release(0, 10, 20, reply::not_owner);
+    s.fault(0, what, 12, 13);
+    s.acquire(1, 30, 31);
+    EXPECT_THAT(s.verdict(), StartsWith(what == disruption::error ? "release: " : "PASS"));
+  }
+}
+
 TEST(model_crashes, are_findings_unless_the_lock_may_be_lost) {
   for (const disruption what : {disruption::reset, disruption::outage}) {
     story s(with_watchdog);

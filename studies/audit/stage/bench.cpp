@@ -184,7 +184,7 @@ task<std::shared_ptr<actor>> bench::open(session_profile profile, std::uint32_t 
     };
     made->proxy->annotate = [this, in = made.get()](wire_message& m) {
       const std::optional<std::uint32_t> key = hashes_.key_in(m, in->acquiring);
-      if (key) m.text += fmt::format(" (for {})", names_.keys.name(*key));
+      if (key) m.text += fmt::format("{}{})", hashed_key_note, names_.keys.name(*key));
     };
     made->through_proxy = make_driver(*profile.kind, url_through(*made->proxy));
   }
