@@ -58,7 +58,8 @@ bool is_lost_conflict(const evidence& e, const call_record& c) {
 
 violation thrown_by(const call_record& c) {
   const duration took = c.ended - c.began;
-  const std::string_view first_line = std::string_view(c.error).substr(0, c.error.find('\n'));
+  // An adapter's line breaks arrive escaped.
+  const std::string first_line = c.error.substr(0, c.error.find("\\x0a"));
   violation v{rule::error,
               fmt::format("{} throws without any fault: {}", name_of(c.what), first_line),
               fmt::format("gets an exception after {}, although nothing has disturbed the call",
@@ -77,7 +78,7 @@ violation thrown_by(const call_record& c) {
 }  // namespace
 
 std::string kind_of_error(std::string_view text) {
-  std::vector<std::string> words = words_in(text.substr(0, text.find_first_of(":\n")), " ");
+  std::vector<std::string> words = words_in(text.substr(0, text.find_first_of(":\\")), " ");
   const auto is_value = [](const std::string& word) {
     return word.find_first_of("0123456789") != word.npos;
   };

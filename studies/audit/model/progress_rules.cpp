@@ -105,6 +105,29 @@ const char* leftover_of(const evidence& e, const call_record* c) {
                      : "a failed call leaves the lock held beyond its lease";
 }
 
+// Whether the client has sent no request since its connection broke during the call.
+bool hangs_since_reset(const evidence& e, const call_record& c, time_point until) {
+  const fault_record* const fault = fault_during(e.h, c);
+  if (fault == nullptr || fault->what != disruption::reset) return false;
+  return std::ranges::none_of(e.h.requests, [&](const request_record& r) {
+    return r.process == c.process && r.at > fault->ended && r.at < until;
+  });
+}
+
+const char* missed_wake_up(const evidence& e, const pursuit& p, time_point due) {
+  const fault_record* const fault = fault_before_end(e.h, *p.last);
+  if (fault != nullptr && fault->what == disruption::reset) {
+    return "after a broken connection, a waiter is not served although nobody holds the lock";
+  }
+  const bool follows_release = std::ranges::any_of(e.h.calls, [&](const call_record& c) {
+    return c.what == operation::release && c.key == p.last->key && c.began > p.first->began &&
+           c.began < due;
+  });
+  if (!follows_release) return "a waiter does not notice that an expired lock has become free";
+  return fault != nullptr ? "a waiter misses a release at this point and sleeps on a free lock"
+                          : "a waiter is not woken when the lock is released";
+}
+
 // `p` was not served by `due`, although a correct lock would have been free since `free_since`.
 violation explain_wait(const evidence& e, const pursuit& p, time_point free_since, time_point due) {
   const call_record& last = *p.last;
@@ -135,18 +158,9 @@ violation explain_wait(const evidence& e, const pursuit& p, time_point free_sinc
     v.broken = rule::recovery;
     v.finding = last.failed() ? "the client does not work again after a fault"
                               : "after a fault, the client cannot acquire a free lock";
-  } else if (was_free) {
+  } else if (was_free || hangs_since_reset(e, last, due)) {
     v.broken = rule::wake_up;
-    const bool follows_release = touched != nullptr && std::ranges::any_of(e.h.calls, [&](auto& c) {
-                                   return c.what == operation::release && c.key == last.key &&
-                                          c.began > p.first->began && c.began < due;
-                                 });
-    v.finding =
-        !follows_release ? "a waiter does not notice that an expired lock has become free"
-        : fault != nullptr && fault->what == disruption::reset
-            ? "after a broken connection, a waiter is not served although nobody holds the lock"
-        : fault != nullptr ? "a waiter misses a release at this point and sleeps on a free lock"
-                           : "a waiter is not woken when the lock is released";
+    v.finding = missed_wake_up(e, p, due);
   } else if (waiters > 1 && e.h.faults.empty()) {
     v.broken = rule::wake_up;
     v.finding = "waiters keep each other out of a lock that nobody holds";
@@ -208,7 +222,11 @@ void check_waiters(const evidence& e, judgement& found) {
   for (const pursuit& p : pursuits_in(e)) {
     const call_record& last = *p.last;
     note_blocking_limit(e, claims, p, found);
-    const time_point ended = std::min(last.ended, e.h.now);
+    time_point ended = std::min(last.ended, e.h.now);
+    // A disturbed call that outlasts its timeout is no longer waiting. check_timeouts judges it.
+    if (e.lock.has_timeout && fault_during(e.h, last) != nullptr && p.first == p.last) {
+      ended = std::min(ended, last.began + last.wait + e.lock.tolerance);
+    }
     if (ended - p.first->began < e.lock.tolerance || may_have_stopped(e.lock, e.h, last)) continue;
     if (may_block_itself(e, last)) continue;
     if (last.failed() && fault_before_end(e.h, last) == nullptr) continue;
@@ -230,12 +248,12 @@ void note_overrun(const evidence& e, judgement& found) {
   if (!e.lock.has_timeout) return;
   for (const call_record& c : e.h.calls) {
     const fault_record* const fault = fault_during(e.h, c);
-    if (c.what != operation::acquire || fault == nullptr || fault->what != disruption::outage)
-      continue;
+    if (c.what != operation::acquire || fault == nullptr) continue;
+    if (fault->what != disruption::outage && fault->what != disruption::reset) continue;
     const duration took = std::min(c.ended, e.h.now) - c.began;
-    if (took < c.wait + e.lock.tolerance) continue;
+    if (took < std::max(c.wait, fault->began - c.began) + e.lock.tolerance) continue;
     found.note = fmt::format(
-        "acquire overruns its timeout while the server is unreachable: it took {} instead of {}",
+        "acquire overruns its timeout after its connection breaks: it took {} instead of {}",
         in_milliseconds(took), in_milliseconds(c.wait));
     return;
   }

@@ -15,7 +15,7 @@ using testing::StartsWith;
 story release_that_throws() {
   story s(lasting_lease);
   s.acquire(0, 0, 1);
-  s.release(0, 10, 15, reply::error).error = "KeyError: 'k7'\nmore";
+  s.release(0, 10, 15, reply::error).error = "KeyError: 'k7'\\x0amore";
   return s;
 }
 
@@ -132,6 +132,15 @@ TEST(model_overruns, in_an_outage_are_noted) {
     EXPECT_EQ(s.verdict(), "PASS");
     EXPECT_EQ(s.judge().note.empty(), took == 1100);
   }
+}
+
+TEST(model_overruns, after_a_reset_are_no_leftover) {
+  story s(with_session);
+  s.acquire(0, 0, 15'000, reply::timed_out).wait = 1s;
+  s.fault(0, disruption::reset, 5, 6);
+  EXPECT_EQ(s.verdict(), "PASS");
+  s.events.calls.back().wait = 15s;
+  EXPECT_THAT(s.verdict(), StartsWith("wake-up: after a broken connection"));
 }
 
 TEST(model_keys, are_blamed_only_if_the_same_step_worked_without_the_other_key) {
