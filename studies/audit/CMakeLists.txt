@@ -1,11 +1,11 @@
 # Plays and judges the cases. The drivers' conformance tests use it too.
 lockmark_library(lm_audit_cases OPTIMIZE Og
-  SOURCES audit.cpp case_list.cpp case_runner.cpp catalogue.cpp conclusion.cpp exploration.cpp
-    symptom_pool.cpp tally.cpp cases/conventions.cpp cases/exclusion.cpp cases/expiry.cpp
-    cases/optimistic.cpp cases/quorum.cpp cases/recovery.cpp cases/renewal.cpp cases/sharing.cpp
-    cases/stress.cpp cases/waiting.cpp generated/choices.cpp generated/families.cpp
-    generated/fault_sequences.cpp generated/generator.cpp generated/mutation.cpp
-    generated/search.cpp generated/sequence_id.cpp generated/shrinking.cpp
+  SOURCES audit.cpp case_list.cpp case_runner.cpp catalogue.cpp causes.cpp conclusion.cpp
+    exploration.cpp symptom_pool.cpp tally.cpp cases/conventions.cpp cases/exclusion.cpp
+    cases/expiry.cpp cases/optimistic.cpp cases/quorum.cpp cases/recovery.cpp cases/renewal.cpp
+    cases/sharing.cpp cases/stress.cpp cases/waiting.cpp generated/choices.cpp
+    generated/families.cpp generated/fault_sequences.cpp generated/generator.cpp
+    generated/mutation.cpp generated/search.cpp generated/sequence_id.cpp generated/shrinking.cpp
     generated/thread_sequences.cpp model/checker.cpp model/claims.cpp model/error_rules.cpp
     model/exclusion_rules.cpp model/history.cpp model/holds.cpp model/key_rules.cpp
     model/outlook.cpp model/patterns.cpp model/progress_rules.cpp model/refusal_rules.cpp

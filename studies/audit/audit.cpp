@@ -195,16 +195,35 @@ class auditor {
           "the leak cases counted only connections; use a local: server to count stored data as "
           "well");
     }
-    co_await run_alone(isolation::opening);
-    if (runner_.has_confirmed(std::string(crossed_keys))) {
-      doubt = "calls on different keys affect each other, so the other cases were skipped";
-      co_return runner_.skip_rest("cases would disturb each other (see exclusion.key-isolation)");
-    }
+    co_await run_opening(doubt);
     if (about().count_state) co_await run_alone(isolation::first);
     const std::function<task<void>()> usual = [this] { return run_usual(); };
     co_await monitor_.watch_during(usual, true);
     co_await bench_.close_sessions();
     co_await run_alone(isolation::last);
+  }
+
+  bool has_two_holders(std::string_view id) const {
+    return std::ranges::any_of(runner_.entries(), [id](const case_entry& e) {
+      return e.which.id == id && e.attempts.is_confirmed() && e.attempts.failure().is_proof &&
+             e.attempts.failure().rules.front() == name_of(rule::exclusion);
+    });
+  }
+
+  // Cases run side by side on different keys, and share processes. If that cannot work, each of
+  // them would show the same bug under another cause.
+  task<void> run_opening(std::string& doubt) {
+    co_await run_alone(isolation::opening);
+    if (has_two_holders(basic_case)) {
+      if (doubt.empty())
+        doubt = "the lock does not keep a second client out, so the other cases were skipped";
+      runner_.skip_rest(fmt::format("acquire does not lock anything (see {})", basic_case));
+    } else if (has_two_holders("exclusion.one-process")) {
+      bench_.calibrated().is_serial = bench_.calibrated().threads_collide = true;
+    }
+    if (runner_.has_confirmed(std::string(crossed_keys))) {
+      doubt = "calls on different keys affect each other, so the other cases were skipped";
+    }
   }
 
   // The monitor's client would disturb these cases, and would not survive a restart.

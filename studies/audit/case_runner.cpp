@@ -191,7 +191,11 @@ void case_runner::count_attempt(case_entry& e, attempt done, bool during_stall) 
   for (case_entry& other : entries_) {
     if (symptoms_.is_confirmed(other.attempts.failure().cause)) other.attempts.confirm_by_others();
   }
-  if (!ends_audit || !e.attempts.is_confirmed()) return;
+  if (!e.attempts.is_confirmed()) return;
+  if (e.attempts.failure().cause == crossed_keys) {
+    skip_rest("cases would disturb each other (see exclusion.key-isolation)");
+  }
+  if (!ends_audit) return;
   case_result failed{.id = e.which.id, .title = e.which.title, .shown = e.attempts.failure()};
   if (e.generated) failed.replay_id = id_of(*e.generated);
   if (ends_audit(failed)) skip_rest("the audit stopped at its first finding");

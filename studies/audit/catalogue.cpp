@@ -111,9 +111,9 @@ struct listed_case {
 // clang-format off
 constexpr auto listed_cases = std::to_array<listed_case>({
     {"exclusion.two-processes", "clients in different processes exclude each other",
-     need::limited, cases::exclusion_between_processes},
+     need::limited, cases::exclusion_between_processes, length::brief, isolation::opening},
     {"exclusion.one-process", "clients in one process exclude each other",
-     need::limited, cases::exclusion_within_a_process},
+     need::limited, cases::exclusion_within_a_process, length::brief, isolation::opening},
     {"exclusion.other-keys", "different keys do not block each other", 0, cases::independent_keys},
     {"exclusion.key-isolation", "a call on one key does not affect another key",
      need::rival, cases::isolated_keys, length::lengthy, isolation::opening},

@@ -12,7 +12,7 @@ namespace lockmark::audit {
 enum class isolation : std::uint8_t {
   none,
   own_run,  // it wipes the run's data
-  opening,  // it shows that cases on different keys can run side by side
+  opening,  // the other cases rely on what it shows, so it runs before them
   first,    // it counts what the whole server stores, so it runs alone after that
   last,     // it disturbs the server, so it runs after all other cases
 };

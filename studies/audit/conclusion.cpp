@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "studies/audit/causes.hpp"
 #include "studies/audit/generated/sequence_id.hpp"
 
 namespace lockmark::audit {
@@ -28,23 +29,12 @@ case_result result_of_entry(const case_entry& e) {
   if (e.shrunk) {
     one.shown.finding = e.shrunk->finding;
     one.shown.cause = e.shrunk->cause;
+    one.shown.clues = e.shrunk->clues;
     one.shown.is_fault_free = e.shrunk->is_fault_free;
     one.shown.events = e.shrunk->events;
   }
   if (e.generated) one.replay_id = id_of(*e.generated);
   return one;
-}
-
-// A bug that needs no fault also shows under every fault, at other requests.
-void merge_causes(std::vector<case_result>& cases) {
-  for (const case_result& plain : cases) {
-    if (plain.shown.is != verdict::fail || !plain.shown.is_fault_free) continue;
-    for (case_result& other : cases) {
-      const bool is_alike = other.shown.is == verdict::fail && &other != &plain &&
-                            other.shown.finding == plain.shown.finding;
-      if (is_alike) other.shown.cause = plain.shown.cause;
-    }
-  }
 }
 
 void add_case_notes(audit_result& result) {

@@ -68,6 +68,22 @@ TEST(audit_conclusion, does_not_pass_if_many_faults_did_not_strike) {
   EXPECT_THAT(concluded(3, {skipped, skipped}).doubt, HasSubstr("did not strike in 2 of 5"));
 }
 
+TEST(audit_conclusion, merges_causes_that_share_a_clue) {
+  const auto failed = [](std::vector<std::string> clues) {
+    return finished("a",
+                    {.is = verdict::fail,
+                     .finding = clues.front(),
+                     .rules = {"harm"},
+                     .cause = clues.front(),
+                     .clues = clues},
+                    verdict::fail);
+  };
+  const audit_result result =
+      concluded(0, {failed({"deletes", "lies"}), failed({"lies"}), failed({"leaks"})});
+  EXPECT_EQ(result.cases[1].shown.cause, "deletes");
+  EXPECT_EQ(result.cases[2].shown.cause, "leaks");
+}
+
 TEST(audit_conclusion, lists_faulted_cases_under_a_bug_that_needs_no_fault) {
   attempt plain{verdict::fail, "same", {}, {"leftover"}, "plain"};
   plain.is_fault_free = true;

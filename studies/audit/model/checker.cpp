@@ -69,6 +69,7 @@ judgement check_history(const lock_contract& lock, const history& h) {
 // Different faults that stop an operation at the same request expose the same bug.
 std::string cause_of(const history& h, const violation& v) {
   if (v.finding.starts_with(crossed_keys)) return std::string(crossed_keys);
+  if (v.is_unexplained_overlap) return "exclusion: two clients hold the lock at the same time";
   if (v.culprit == nullptr) return fmt::format("{}: {}", name_of(v.broken), v.finding);
   const call_record& c = *v.culprit;
   std::string cause = fmt::format("{}: {}", name_of(v.broken), name_of(c.what));
@@ -80,6 +81,27 @@ std::string cause_of(const history& h, const violation& v) {
     if (is_part && (r.key == c.key || (!r.key && last.empty()))) last = r.name;
   }
   return last.empty() ? cause : fmt::format("{} ends with {}", cause, last);
+}
+
+std::vector<std::string> clues_to(const history& h, const judgement& found) {
+  const violation& worst = found.violations.front();
+  std::vector<std::string> clues{cause_of(h, worst)};
+  if (worst.culprit == nullptr) return clues;
+  for (const violation& v : found.violations) {
+    if (&v != &worst && v.culprit == worst.culprit) clues.push_back(cause_of(h, v));
+  }
+  const auto fault = std::ranges::find_if(h.faults, [&c = *worst.culprit](const fault_record& f) {
+    return f.hits(c.process) && f.began > c.began && f.began < c.ended;
+  });
+  // With a second fault, it is unknown which of them mattered.
+  if (fault == h.faults.end() ||
+      std::ranges::count(h.faults, disruption::delay, &fault_record::what) != 1)
+    return clues;
+  const auto struck = std::find_if(
+      h.requests.rbegin(), h.requests.rend(),
+      [&](const request_record& r) { return r.process == fault->process && r.at < fault->began; });
+  if (struck != h.requests.rend()) clues.push_back(worst.finding + " at " + struck->name);
+  return clues;
 }
 
 }  // namespace lockmark::audit

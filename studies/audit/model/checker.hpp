@@ -52,6 +52,7 @@ struct violation {
   const call_record* witness = nullptr;  // another call that the proof needs
   bool is_transient = false;             // the lock may work again, so the case goes on
   bool may_be_slowness = false;          // a busy machine can cause the same symptom
+  bool is_unexplained_overlap = false;
 };
 
 struct judgement {
@@ -76,5 +77,12 @@ inline constexpr std::string_view crossed_keys = "a call on one key affects anot
 
 // Equal for violations that probably have the same cause.
 std::string cause_of(const history& h, const violation& v);
+
+// Texts that link the first violation to other causes of the same bug: what else its culprit has
+// broken, and the request at which the fault struck. REQUIRES: there is a violation.
+std::vector<std::string> clues_to(const history& h, const judgement& found);
+
+// The finding that the same bug would give if it needed no fault.
+std::string_view without_fault(std::string_view finding);
 
 }  // namespace lockmark::audit

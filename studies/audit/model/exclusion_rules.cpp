@@ -167,6 +167,7 @@ violation explain_overlap(const evidence& e, const hold& earlier, const hold& la
              f->ended - f->began >= e.lock.session_timeout && e.lock.has_session_timeout()) {
     v.finding = expired_waiter;
   }
+  v.is_unexplained_overlap = v.finding == kind_of_overlap(earlier, later);
   // Only now is this a defect, because a library may rightly grant a lock that it already owns.
   if (v.broken == rule::exclusion && later.grant->sent_nothing) {
     v.finding += ", and the second acquire sent no request to the server";

@@ -10,6 +10,9 @@ namespace lockmark::audit {
 namespace {
 
 constexpr duration longest_retry_pause = std::chrono::milliseconds{250};
+constexpr const char* release_leaves_lock = "release reports success but leaves the lock taken";
+constexpr const char* acquire_counts_twice =
+    "after this acquire, one release leaves the lock taken";
 
 // One client's uninterrupted attempts to acquire one key.
 struct pursuit {
@@ -81,7 +84,7 @@ const char* leftover_of(const evidence& e, const call_record* c) {
     if (follows_refusal && e.h.faults.empty()) {
       return "after a refused acquire and the holder's release, the lock stays taken";
     }
-    return c->succeeded() ? "release reports success but leaves the lock taken"
+    return c->succeeded() ? release_leaves_lock
                           : "release reports that the lock was lost but leaves it taken";
   }
   if (c->what == operation::renew) return "after a renewal, the lock no longer expires";
@@ -90,8 +93,7 @@ const char* leftover_of(const evidence& e, const call_record* c) {
   }
   if (c->was_kept_out()) return "acquire reports failure but leaves the lock taken";
   if (c->succeeded()) {
-    if (fault_during(e.h, *c) != nullptr)
-      return "after this acquire, one release leaves the lock taken";
+    if (fault_during(e.h, *c) != nullptr) return acquire_counts_twice;
     if (c->is_shared && e.lock.permits != 0)
       return "a semaphore admits fewer holders than it has permits";
     return fault != nullptr ? "the lock stays taken while its holder is silent beyond the lease"
@@ -216,6 +218,10 @@ void note_blocking_limit(const evidence& e, const std::vector<claim>& claims, co
 }
 
 }  // namespace
+
+std::string_view without_fault(std::string_view finding) {
+  return finding == acquire_counts_twice ? release_leaves_lock : finding;
+}
 
 void check_waiters(const evidence& e, judgement& found) {
   const std::vector<claim> claims = claims_in(e.lock, e.h);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "harness/base/lists.hpp"
+#include "studies/audit/model/checker.hpp"
 #include "studies/audit/report/formats.hpp"
 
 namespace lockmark::audit {
@@ -19,7 +20,8 @@ bool is_same_finding(const attempt& a, const attempt& b) {
 
 // The case with the lowest rank is shown. An empty trace proves nothing, however short it is.
 auto rank_as_example(const case_result* c) {
-  return std::tuple{c->is_accepted, -std::int64_t{c->failures}, c->shown.events.empty(),
+  const auto severity = std::ranges::find_first_of(rule_names, c->shown.rules) - rule_names.begin();
+  return std::tuple{c->is_accepted, severity, -std::int64_t{c->failures}, c->shown.events.empty(),
                     c->shown.events.size()};
 }
 

@@ -26,7 +26,8 @@ struct finding_group {
   std::string finding;       // of the first case
   bool is_accepted = false;  // all of its cases are
   // The first is the one to show. Among failures, that is the one with the shortest trace of those
-  // that failed most often, and an accepted one only if all are. The others keep their order.
+  // that broke the most serious rule most often, and an accepted one only if all are. The others
+  // keep their order.
   std::vector<const case_result*> cases{};
 };
 std::vector<finding_group> grouped(const audit_result& r, verdict is);

@@ -164,6 +164,7 @@ void stage::add_verdict(attempt& result) {
   result = {verdict::fail, notes_->log.cleaned(worst.finding)};
   result.may_be_slowness = worst.may_be_slowness;
   result.cause = cause_of(h, worst);
+  result.clues = clues_to(h, found);
   if (worst.broken <= rule::exclusion && !about().false_grant.empty()) {
     result.finding = result.cause = about().false_grant;
   }
@@ -279,6 +280,9 @@ const lock_kind& stage::kind_for(side uses) const {
 
 task<party> stage::join(role as) {
   const subject& lock = about();
+  if (lock.threads_collide && as.clients > 1) {
+    skip("clients in one process do not exclude each other (see exclusion.one-process)");
+  }
   if (lock.is_serial && as.clients > 1) skip("the adapter handles one request at a time");
   // In a shared process, only the keys tell the requests of different cases apart.
   const bool needs_own_process =
@@ -333,9 +337,13 @@ void stage::observe(const std::shared_ptr<seat>& first) {
                                         std::uint64_t connection, const wire_message& m) {
     if (m.role == wire_role::background) return;
     const std::optional<std::uint32_t> named = key_named_in(m);
-    if (m.role != wire_role::reply && !named && (is_shared || is_for_other_key(m))) return;
+    // In a shared process, a request without a key is ours if no other call is running.
+    const bool is_only_caller =
+        who->place.in->calls_in_progress == 1 && who->last_call && who->last_call->is_running();
+    const bool may_be_ours = named || ((!is_shared || is_only_caller) && !is_for_other_key(m));
+    if (m.role != wire_role::reply && !may_be_ours) return;
     notes_->add_message(who->process, connection, named, m);
-    notes_->log.add(who->name, connection, m);
+    notes_->log.add(who->name, connection, m, named.value_or(0));
   };
   in.loss_observers[who->place.client] = [this, who](std::optional<std::uint32_t> client,
                                                      std::uint32_t lost_key) {

@@ -43,7 +43,8 @@ struct subject {
   bool is_external = false;
   features assumed{};
   declared_client client{};
-  bool is_serial = false;  // the adapter handles one request at a time
+  bool is_serial = false;        // a process can have only one client
+  bool threads_collide = false;  // the reason is a bug, and not the adapter
 
   // What calibration found out about an external client.
   bool takes_over_by_waiting = false;  // see lock_contract

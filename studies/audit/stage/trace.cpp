@@ -99,7 +99,8 @@ void trace::add(const std::string& who, event_kind kind, const std::string& text
   events_.push_back({loop_.now().time_since_epoch(), who, kind, cleaned(text)});
 }
 
-void trace::add(const std::string& who, std::uint64_t connection, const wire_message& message) {
+void trace::add(const std::string& who, std::uint64_t connection, const wire_message& message,
+                std::uint32_t key) {
   if (events_.size() >= max_trace_events) return;
   if (message.role == wire_role::background) return;
   if (message.role == wire_role::push) return add(who, event_kind::from_server, message.text);
@@ -107,7 +108,8 @@ void trace::add(const std::string& who, std::uint64_t connection, const wire_mes
     unanswered_[{who, connection, message.exchange}] = events_.size();
     add(who, event_kind::request, message.text);
     // Only their sizes tell a polling loop of bursts from a series of different requests.
-    events_.back().request_name = message.is_burst ? message.text : message.name;
+    events_.back().request_name =
+        (message.is_burst ? message.text : message.name) + std::to_string(key);
     return;
   }
   const auto asked = unanswered_.extract({who, connection, message.exchange});

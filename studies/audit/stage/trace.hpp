@@ -35,7 +35,9 @@ class trace {
   trace(loop& l, std::vector<std::string> noise, std::vector<std::string> secrets);
 
   void add(const std::string& who, event_kind kind, const std::string& text);
-  void add(const std::string& who, std::uint64_t connection, const wire_message& message);
+  // Requests for different keys are never merged.
+  void add(const std::string& who, std::uint64_t connection, const wire_message& message,
+           std::uint32_t key = 0);
   // Adds an event at an earlier time. It is part of the proof, and so are the events just before.
   void add_proof(const std::string& who, event_kind kind, const std::string& text, time_point at);
   // Marks the events of `who` in this time as part of the proof.
