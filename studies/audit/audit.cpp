@@ -258,8 +258,8 @@ class auditor {
     if (lock.options.contains("client")) result.client_file = lock.options.at("client");
     result.features = features_text(lock);
     result.features_are_assumed = lock.kind.takes_any_option && !lock.client.lists_features;
-    result.lease = lock.lease;
-    result.session_timeout = lock.session_timeout;
+    result.lease = std::max(lock.lease, lock.own_lease);
+    result.session_timeout = std::max(lock.session_timeout, lock.own_session_timeout);
     result.seed = plan_.seed;
     result.notes.insert(result.notes.end(), bench_.remarks().begin(), bench_.remarks().end());
     add_unchecked(lock, result.notes);

@@ -86,6 +86,7 @@ std::string cause_of(const history& h, const violation& v) {
 std::vector<std::string> clues_to(const history& h, const judgement& found) {
   const violation& worst = found.violations.front();
   std::vector<std::string> clues{cause_of(h, worst)};
+  if (!worst.clue.empty()) clues.push_back(worst.clue);
   if (worst.culprit == nullptr) return clues;
   for (const violation& v : found.violations) {
     if (&v != &worst && v.culprit == worst.culprit) clues.push_back(cause_of(h, v));
@@ -102,6 +103,14 @@ std::vector<std::string> clues_to(const history& h, const judgement& found) {
       [&](const request_record& r) { return r.process == fault->process && r.at < fault->began; });
   if (struck != h.requests.rend()) clues.push_back(worst.finding + " at " + struck->name);
   return clues;
+}
+
+std::string_view without_fault(std::string_view finding) {
+  if (finding == acquire_counts_twice) return release_leaves_lock;
+  const bool is_idle = finding == idle_watchdog_after_fault ||
+                       finding == idle_watchdog_on_slow_network ||
+                       finding == idle_watchdog_after_failure;
+  return is_idle ? idle_watchdog : finding;
 }
 
 }  // namespace lockmark::audit

@@ -53,6 +53,7 @@ struct violation {
   bool is_transient = false;             // the lock may work again, so the case goes on
   bool may_be_slowness = false;          // a busy machine can cause the same symptom
   bool is_unexplained_overlap = false;
+  std::string clue{};  // see clues_to
 };
 
 struct judgement {

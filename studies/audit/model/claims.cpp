@@ -26,6 +26,13 @@ bool stops_all_traffic(disruption what) {
          what == disruption::exit;
 }
 
+time_point end_of_clean_up(const history& h, const call_record& c) {
+  if (!c.was_kept_out() || h.faults.empty()) return c.ended;
+  const time_point end = c.ended + std::chrono::milliseconds{200};
+  const auto later = std::ranges::upper_bound(h.calls, c.ended, {}, &call_record::began);
+  return later == h.calls.end() ? end : std::min(end, later->began);
+}
+
 class claim_finder {
  public:
   claim_finder(const lock_contract& lock, const history& h) : lock_(lock), history_(h) {}
@@ -44,7 +51,7 @@ class claim_finder {
       } else if (c.what == operation::renew) {
         if (mine.depth > 0 && !c.is_definite()) grant(mine, c, fault);
       } else {
-        fail(mine, c, fault);
+        fail(mine, c, fault_affecting(history_, c));
       }
     }
     for (std::size_t n = 0, all = claims_.size(); n < all; ++n) cut_short(n);
@@ -132,8 +139,8 @@ class claim_finder {
 
   // Whether a fault can have kept a request of the call, such as its clean-up, from the server.
   bool loses_traffic(const call_record& c) const {
-    return std::ranges::any_of(history_.faults, [&c](const fault_record& f) {
-      return f.hits(c.process) && f.began < c.ended && f.ended > c.began &&
+    return std::ranges::any_of(history_.faults, [&](const fault_record& f) {
+      return f.hits(c.process) && f.began < end_of_clean_up(history_, c) && f.ended > c.began &&
              f.what != disruption::cancel && (f.what != disruption::delay || f.drops_message);
     });
   }
@@ -289,6 +296,11 @@ std::vector<stretch> free_stretches(const lock_contract& lock, const history& h,
     if (was_free && !is_free) found.back().until = t;
   }
   return found;
+}
+
+const fault_record* fault_affecting(const history& h, const call_record& c) {
+  const fault_record* const during = fault_during(h, c);
+  return during != nullptr ? during : fault_between(h, c.process, c.began, end_of_clean_up(h, c));
 }
 
 duration time_to_expire(const lock_contract& lock) {

@@ -32,6 +32,10 @@ std::vector<stretch> free_stretches(const lock_contract& lock, const history& h,
                                     const std::vector<claim>& claims, const call_record& asking,
                                     time_point from);
 
+// The fault during the call or, after a refusal, the one that struck its clean-up in the
+// background.
+const fault_record* fault_affecting(const history& h, const call_record& c);
+
 // The time after which a silent client has lost its locks, or zero if it keeps them.
 duration time_to_expire(const lock_contract& lock);
 

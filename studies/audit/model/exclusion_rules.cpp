@@ -17,20 +17,6 @@ constexpr const char* pause_limit =
     "two holders after a pause or delay longer than the lease or session timeout (true of any such "
     "lock without fencing tokens)";
 
-// Whether the watchdog has sent nothing for so long that the lease ended by itself.
-bool has_lapsed(const evidence& e, const hold& held, time_point at) {
-  if (!e.lock.has_watchdog) return false;
-  const call_record& grant = *held.grant;
-  const time_point since = at - grant.lease + lease_margin(e.lock);
-  return held.since() < since && std::ranges::none_of(
-                                     e.h.requests,
-                                     [&](const request_record& r) {
-                                       return r.process == grant.process &&
-                                              r.key.value_or(grant.key) == grant.key &&
-                                              r.at > since && r.at < at;
-                                     });
-}
-
 // Whether the lock was still taken after the call, which then cannot have deleted it.
 bool stayed_taken(const evidence& e, const call_record& suspect, const hold& later) {
   const bool has_polled =
@@ -96,11 +82,9 @@ const char* early_end_of(const evidence& e, const hold& earlier, time_point at) 
                                          : "a nested lock is freed before its last release";
   }
   if (e.lock.has_watchdog && is_old) {
-    if (fault == nullptr) return "the watchdog lets the lease of a held lock expire";
-    if (fault->what == disruption::latency) return "the watchdog loses the lock on a slow network";
-    return fault->ended > earlier.since()
-               ? "the watchdog loses the lock after one failed renewal"
-               : "after a fault, the watchdog does not renew the next hold";
+    if (fault == nullptr) return idle_watchdog;
+    if (fault->what == disruption::latency) return idle_watchdog_on_slow_network;
+    return fault->ended > earlier.since() ? idle_watchdog_after_failure : idle_watchdog_after_fault;
   }
   const bool is_late = e.lock.has_fixed_lease() && at - earlier.since() > grant.lease / 8;
   return is_late && earlier.renewal == nullptr ? "the lock is freed before its lease ends"
@@ -168,6 +152,7 @@ violation explain_overlap(const evidence& e, const hold& earlier, const hold& la
     v.finding = expired_waiter;
   }
   v.is_unexplained_overlap = v.finding == kind_of_overlap(earlier, later);
+  if (v.is_unexplained_overlap) v.clue = late_reply_clue(e.h, *later.grant);
   // Only now is this a defect, because a library may rightly grant a lock that it already owns.
   if (v.broken == rule::exclusion && later.grant->sent_nothing) {
     v.finding += ", and the second acquire sent no request to the server";
@@ -234,6 +219,25 @@ bool is_granted_before(const hold& first, const hold& second) {
 }
 
 }  // namespace
+
+bool has_lapsed(const evidence& e, const hold& held, time_point at) {
+  if (!e.lock.has_watchdog) return false;
+  const call_record& grant = *held.grant;
+  const duration lease = grant.lease - lease_margin(e.lock);
+  time_point renewed = held.since();
+  for (const request_record& r : e.h.requests) {
+    const bool may_renew = r.process == grant.process && r.key.value_or(grant.key) == grant.key;
+    if (may_renew && r.at < std::min(at, renewed + lease)) renewed = std::max(renewed, r.at);
+  }
+  return renewed + lease < at;
+}
+
+std::string late_reply_clue(const history& h, const call_record& c) {
+  const fault_record* const f = fault_before_end(h, c);
+  const bool was_late = f != nullptr && f->ended < c.began &&
+                        (f->what == disruption::delay || f->what == disruption::partition);
+  return was_late ? "a wrong result after a late reply" : "";
+}
 
 void check_exclusion(const evidence& e, judgement& found) {
   std::map<std::uint32_t, std::vector<const hold*>> believed;  // by key

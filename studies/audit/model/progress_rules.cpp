@@ -10,9 +10,6 @@ namespace lockmark::audit {
 namespace {
 
 constexpr duration longest_retry_pause = std::chrono::milliseconds{250};
-constexpr const char* release_leaves_lock = "release reports success but leaves the lock taken";
-constexpr const char* acquire_counts_twice =
-    "after this acquire, one release leaves the lock taken";
 
 // One client's uninterrupted attempts to acquire one key.
 struct pursuit {
@@ -48,7 +45,7 @@ const call_record* last_to_touch(const evidence& e, const pursuit& p, time_point
   const call_record* disturbed = nullptr;
   for (const call_record& c : e.h.calls) {
     if (c.key != p.first->key || c.began > before || &c == p.first) continue;
-    const bool is_disturbed = fault_during(e.h, c) != nullptr;
+    const bool is_disturbed = fault_affecting(e.h, c) != nullptr;
     if (is_disturbed && c.reached_library) {
       if (disturbed == nullptr || disturbed->client != c.client) disturbed = &c;
     } else if (c.what == operation::acquire && c.succeeded()) {
@@ -218,10 +215,6 @@ void note_blocking_limit(const evidence& e, const std::vector<claim>& claims, co
 }
 
 }  // namespace
-
-std::string_view without_fault(std::string_view finding) {
-  return finding == acquire_counts_twice ? release_leaves_lock : finding;
-}
 
 void check_waiters(const evidence& e, judgement& found) {
   const std::vector<claim> claims = claims_in(e.lock, e.h);

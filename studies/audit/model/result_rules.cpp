@@ -111,6 +111,10 @@ void judge_refusal(const evidence& e, const call_record& c, const hold* held, ju
     found.violations.push_back({rule::release, "release refuses the client that holds the lock",
                                 "is refused, although it holds the lock", c.client, c.ended});
   }
+  found.violations.back().witness = &held->promise();
+  found.violations.back().clue = has_lapsed(e, *held, c.began)
+                                     ? std::string("exclusion: ") + idle_watchdog
+                                     : late_reply_clue(e.h, c);
 }
 
 // A client that stalls in a transaction on the key can keep the holder's renewals waiting.

@@ -15,9 +15,26 @@ struct evidence {
   std::vector<hold> holds;
 };
 
+// Findings that one bug can give with and without a fault. See without_fault().
+inline constexpr const char* release_leaves_lock =
+    "release reports success but leaves the lock taken";
+inline constexpr const char* acquire_counts_twice =
+    "after this acquire, one release leaves the lock taken";
+inline constexpr const char* idle_watchdog = "the watchdog lets the lease of a held lock expire";
+inline constexpr const char* idle_watchdog_after_fault =
+    "after a fault, the watchdog does not renew the next hold";
+inline constexpr const char* idle_watchdog_on_slow_network =
+    "the watchdog loses the lock on a slow network";
+inline constexpr const char* idle_watchdog_after_failure =
+    "the watchdog loses the lock after one failed renewal";
+
 // exclusion_rules.cpp
 void check_exclusion(const evidence& e, judgement& found);
 void check_tokens(const evidence& e, judgement& found);
+// Whether the watchdog has sent nothing for so long that the lease ended by itself.
+bool has_lapsed(const evidence& e, const hold& held, time_point at);
+// A clue if the call's wrong result may belong to an earlier request whose reply was late.
+std::string late_reply_clue(const history& h, const call_record& c);
 
 // result_rules.cpp
 void check_results(const evidence& e, judgement& found);

@@ -124,6 +124,16 @@ TEST(model_queues, excuse_only_a_waiter_that_could_not_withdraw) {
               StartsWith("LIMIT: a waiter that cannot reach"));
 }
 
+TEST(model_queues, blame_a_lost_clean_up_on_its_waiter) {
+  story s(lasting_lease);
+  s.acquire(1, 0, 1);
+  s.acquire(0, 10, 710, reply::timed_out);
+  s.fault(0, disruption::reset, 712, 713);
+  s.release(1, 1000, 1001);
+  s.acquire(2, 2000, 6000, reply::timed_out);
+  EXPECT_THAT(s.verdict(), StartsWith("leftover: a waiter that has given up"));
+}
+
 TEST(model_overruns, in_an_outage_are_noted) {
   for (const int took : {1100, 8600}) {
     story s(with_session);

@@ -118,7 +118,23 @@ bool learn_own_lifetime(bench& on, const expiry_evidence& seen) {
   return true;
 }
 
-std::string why_nobody_takes_over(const lifetime& seen) {
+task<void> verify_declared_lease(bench& on) {
+  lifetime seen;
+  if (!on.about().has(feature::session_timeout)) co_await read_lifetime(on, pace::lasting, seen);
+  std::string text =
+      "the adapter declares a fixed lease of " + config::print_duration(on.about().own_lease);
+  if (seen.shown == duration::max()) {
+    text += ", but the server shows that the lock's key has no expiry";
+  } else if (seen.shown && std::chrono::abs(*seen.shown - seen.asked) > 500ms) {
+    text +=
+        fmt::format(", but the server shows {}; if that is the lease, correct setup.fixed_lease",
+                    config::print_duration(*seen.shown));
+  }
+  on.remark(text);
+}
+
+std::string why_nobody_takes_over(const subject& s, const lifetime& seen) {
+  if (s.own_lease > duration{}) return "check the fixed lease";
   if (seen.shown == duration::max()) return "the server shows that the lock's key has no expiry";
   if (seen.shown && *seen.shown > seen.asked + 1s) {
     return fmt::format("the server shows an expiry after {} instead of {}",
@@ -139,18 +155,16 @@ task<void> try_takeover_by_waiting(bench& on, lifetime shown) {
   if (!lock.cannot_take_over) co_return;
   on.remark(
       "no client took over from a dead holder, so the cases that depend on that were skipped; " +
-      why_nobody_takes_over(shown));
+      why_nobody_takes_over(lock, shown));
 }
 
 }  // namespace
 
 task<void> calibrate_expiry(bench& on) {
   subject& lock = on.calibrated();
-  if (lock.own_lease > duration{}) {
-    on.remark("the adapter declares a fixed lease of " + config::print_duration(lock.own_lease));
-  }
   const bool has_rival = most_holders(lock) != 0 || lock.has_writer();
   if (!lock.is_external || lock.in_process || !has_rival || !lock.false_grant.empty()) co_return;
+  if (lock.own_lease > duration{}) co_await verify_declared_lease(on);
   if (lock.expires_late()) co_return;
   expiry_evidence seen = co_await watch_holders(on);
   if (learn_own_lifetime(on, seen)) {

@@ -13,6 +13,7 @@ using namespace std::chrono_literals;
 constexpr int latencies_per_lease = 25;
 
 constexpr const char* no_such_error = "the server never answers this request with this error";
+constexpr const char* no_request_at_all = "the client sends no request in this step";
 constexpr const char* no_reply_to_stop = "the request has no reply";
 constexpr const char* nothing_to_cancel = "the call does not wait for this request";
 
@@ -38,7 +39,8 @@ std::string reason_against(const subject& s, fault_kind what) {
 }
 
 bool injector::is_impossible() const {
-  return missed_ == no_such_error || missed_ == no_reply_to_stop || missed_ == nothing_to_cancel;
+  return missed_ == no_such_error || missed_ == no_reply_to_stop || missed_ == nothing_to_cancel ||
+         missed_ == no_request_at_all;
 }
 
 bool injector::stops_at_reply() const {
@@ -96,7 +98,9 @@ task<void> injector::after_first_step(bool is_own_step) {
   };
   co_await clients_.work_until(stage_.in(within), is_over);
   if (!state.matched) {
-    missed_ = "the client did not send the request that the fault was aimed at";
+    const bool is_local_call = fault_.at == request_point{} && !awaits_watchdog;
+    missed_ = is_local_call ? no_request_at_all
+                            : "the client did not send the request that the fault was aimed at";
     network.resume();
     co_return;
   }

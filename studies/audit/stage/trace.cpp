@@ -9,7 +9,9 @@
 namespace lockmark::audit {
 namespace {
 
-constexpr std::size_t max_trace_events = 5000;
+constexpr std::size_t max_trace_events = 20'000;
+// A client that spins must leave room for the events after it.
+constexpr std::size_t max_equal_requests = 1000;
 constexpr std::size_t longest_polling_round = 12;
 // A reply that takes longer was waiting for something, and gets a line of its own.
 constexpr duration prompt_reply = std::chrono::milliseconds{100};
@@ -94,8 +96,7 @@ std::string trace::cleaned(std::string text) const {
 }
 
 void trace::add(const std::string& who, event_kind kind, const std::string& text) {
-  // Calls and faults are the proof, so they are still recorded when messages no longer are.
-  if (events_.size() >= 4 * max_trace_events) return;
+  if (events_.size() >= max_trace_events) return;
   events_.push_back({loop_.now().time_since_epoch(), who, kind, cleaned(text)});
 }
 
@@ -105,6 +106,7 @@ void trace::add(const std::string& who, std::uint64_t connection, const wire_mes
   if (message.role == wire_role::background) return;
   if (message.role == wire_role::push) return add(who, event_kind::from_server, message.text);
   if (message.role == wire_role::request) {
+    if (++counts_[who + message.name] > max_equal_requests) return;
     unanswered_[{who, connection, message.exchange}] = events_.size();
     add(who, event_kind::request, message.text);
     // Only their sizes tell a polling loop of bursts from a series of different requests.
@@ -147,6 +149,7 @@ void trace::mark_proof(const std::string& who, time_point from, time_point until
 
 void trace::clear() {
   events_.clear();
+  counts_.clear();
   unanswered_.clear();
 }
 

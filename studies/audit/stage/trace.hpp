@@ -54,6 +54,7 @@ class trace {
   std::vector<std::string> noise_;
   std::vector<std::string> secrets_;
   std::vector<trace_event> events_;
+  std::map<std::string, std::size_t> counts_;  // of requests, by client and name
   // The place in events_ of each unanswered request, by client, connection and exchange.
   std::map<std::tuple<std::string, std::uint64_t, std::uint64_t>, std::size_t> unanswered_;
 };
