@@ -23,6 +23,13 @@ stage::script script_for(sequence generated) {
   };
 }
 
+// A trace that will be shown must be complete. In a shared process, only the keys tell the requests
+// of different cases apart, and the calls of another case can be the cause of a failure.
+bool needs_isolation(const subject& s, const case_entry& e, bool is_only_case) {
+  if (s.hides_keys) return is_only_case || e.attempts.has_failed();
+  return e.attempts.has_failed() && e.attempts.failure().is_fault_free;
+}
+
 std::uint32_t least_plays(const case_entry& e, const attempt& last) {
   if (e.attempts.has_failed() || last.is == verdict::fail) return 1;
   if (e.which.id.starts_with(sequence_prefix)) return least_replays;
@@ -33,7 +40,7 @@ std::uint32_t least_plays(const case_entry& e, const attempt& last) {
 // `failures` keeps the attempts that break `broken`, by the sequence's id.
 task<bool> breaks_rule(bench& on, sequence tried, std::string broken, time_point end,
                        std::map<std::string, attempt>& failures) {
-  stage s(on, id_of(tried), true);
+  stage s(on, id_of(tried), on.about().hides_keys);
   attempt result = co_await s.play_in_lane(script_for(tried), end);
   if (result.is != verdict::fail || result.rules.front() != broken) co_return false;
   failures[id_of(tried)] = std::move(result);
@@ -153,7 +160,7 @@ task<void> case_runner::run_attempt(case_entry& e) {
   if (e.which.needs == isolation::own_run) {
     co_await attempt_on_own_run(l, bench_.about(), e.which.play, done);
   } else {
-    stage on(bench_, e.which.id, e.attempts.has_failed() || entries_.size() == 1);
+    stage on(bench_, e.which.id, needs_isolation(bench_.about(), e, entries_.size() == 1));
     done = co_await on.play(e.which.play);
     playing_since = std::max(began, on.joined_at());
   }

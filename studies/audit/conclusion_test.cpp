@@ -45,6 +45,9 @@ TEST(audit_conclusion, does_not_discard_two_holders_or_an_operation_that_never_w
   overlap.is_proof = true;
   EXPECT_THAT(concluded(99, {finished("wait.race.1", overlap, verdict::pass)}).doubt,
               HasSubstr("wait.race.1 failed, but too rarely"));
+  const attempt thrown{.is = verdict::fail, .finding = "throws", .is_immediate = true};
+  EXPECT_THAT(concluded(99, {finished("renew.keeps", thrown, verdict::pass)}).doubt,
+              HasSubstr("too rarely"));
   const case_entry unrecorded{.which = {.id = "renew.reset.N", .title = "", .doubt = "renew fails"},
                               .is_done = true};
   const audit_result result = concluded(99, {unrecorded});

@@ -19,8 +19,11 @@ class tally {
   std::uint32_t attempts_needed() const;
   bool is_confirmed() const;
   bool has_failed() const { return failures_ > 0; }
-  // Two holders were seen, or another failure twice, but too rarely to confirm it.
-  bool is_unexplained() const { return (has_proof_ || failures_ > 1) && !is_confirmed(); }
+  // Two holders or an immediate failure were seen, or another failure twice, but too rarely to
+  // confirm it.
+  bool is_unexplained() const {
+    return (has_proof_ || failure_.is_immediate || failures_ > 1) && !is_confirmed();
+  }
   // Stalls ended the attempts before there was a verdict.
   bool is_stalled() const;
   // The same, and the case failed whenever it had a result.

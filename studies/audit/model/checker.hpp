@@ -52,6 +52,7 @@ struct violation {
   const call_record* witness = nullptr;  // another call that the proof needs
   bool is_transient = false;             // the lock may work again, so the case goes on
   bool may_be_slowness = false;          // a busy machine can cause the same symptom
+  bool is_immediate = false;  // the call went wrong at once, so even one occurrence is no accident
   bool is_unexplained_overlap = false;
   std::string clue{};  // see clues_to
 };

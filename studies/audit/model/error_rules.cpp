@@ -70,6 +70,7 @@ violation thrown_by(const call_record& c) {
   if (c.what == operation::acquire && took >= c.wait * 3 / 4) {
     v.detail += "; if the library reports a timeout this way, the adapter must return a refusal";
   }
+  v.is_immediate = took < std::min(prompt_failure, c.wait / 2);
   v.may_be_slowness =
       took >= prompt_failure && error_mentions(c, {"timeout", "timed out", "deadline"});
   return v;
@@ -100,10 +101,12 @@ void judge_error(const evidence& e, const call_record& c, const hold* held, judg
 // A client may stop on purpose when it can have lost a lock.
 void check_crashes(const evidence& e, judgement& found) {
   const auto crashed = std::ranges::find_if(e.h.calls, &call_record::has_crashed);
-  if (crashed == e.h.calls.end() || fault_before_end(e.h, *crashed) == nullptr) return;
+  if (crashed == e.h.calls.end()) return;
+  if (fault_before_end(e.h, *crashed) == nullptr && !e.h.former_victims.contains(crashed->process))
+    return;
   const bool may_have_lost_lock = std::ranges::any_of(e.holds, [&](const hold& held) {
-    return held.grant->process == crashed->process &&
-           held.certain_until < std::min(held.given_up_at, e.h.now);
+    return held.grant->process == crashed->process && held.exposed_by != nullptr &&
+           held.certain_until < held.given_up_at;
   });
   if (may_have_lost_lock) return;
   found.violations.push_back({rule::recovery, "the client's process crashes after a fault",

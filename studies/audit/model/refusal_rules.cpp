@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "harness/base/lists.hpp"
+#include "studies/audit/model/outlook.hpp"
 #include "studies/audit/model/rules.hpp"
 
 namespace lockmark::audit {
@@ -23,6 +24,17 @@ bool is_behind_claim(const evidence& e, const std::vector<claim>& claims, const 
     return other.origin->key == c.key && other.from < c.ended &&
            later_by(other.until, lateness) > c.began;
   });
+}
+
+// Some libraries report a broken connection as a refusal. That does not explain a refusal without
+// any request, once the client has reached the server again.
+bool may_be_reconnecting(const history& h, const call_record& c) {
+  const fault_record* const fault = fault_before_end(h, c);
+  if (fault == nullptr && !h.former_victims.contains(c.process)) return false;
+  if (!c.sent_nothing) return true;
+  return fault != nullptr && std::ranges::none_of(h.requests, [&](const request_record& r) {
+           return r.process == c.process && r.at > fault->ended && r.answered < c.began;
+         });
 }
 
 bool has_contender(const history& h, const call_record& c) {
@@ -65,7 +77,13 @@ std::optional<violation> judge_refusal_of_free_lock(const evidence& e, const cal
   const std::vector<const request_record*> sent = requests_of(e.h, c);
   const auto is_slow = [](const request_record* r) { return r->answered > r->at + settling_time; };
   if (std::ranges::any_of(sent, is_slow) || awaits_clean_up(e, c)) return std::nullopt;
-  if (!had_settled(e, c, sent.empty() ? c.began : sent.back()->at)) return std::nullopt;
+  const auto names_key = [&c](const request_record& r) {
+    return r.process == c.process && r.key == c.key;
+  };
+  const bool has_not_asked =
+      c.sent_nothing || (sent.empty() && std::ranges::any_of(e.h.requests, names_key));
+  if (!has_not_asked && !had_settled(e, c, sent.empty() ? c.began : sent.back()->at))
+    return std::nullopt;
   const bool has_polled = 2 * distinct(sent, &request_record::name).size() < sent.size();
   const bool may_be_slowness = c.ended - c.began > c.wait / 2 && !has_polled;
   if (may_be_slowness && c.wait < 1s) return std::nullopt;
@@ -75,7 +93,8 @@ std::optional<violation> judge_refusal_of_free_lock(const evidence& e, const cal
                    .at = c.ended,
                    .witness = &c,
                    .is_transient = true,
-                   .may_be_slowness = may_be_slowness};
+                   .may_be_slowness = may_be_slowness,
+                   .is_immediate = has_not_asked && !may_be_slowness};
 }
 
 }  // namespace
@@ -83,9 +102,10 @@ std::optional<violation> judge_refusal_of_free_lock(const evidence& e, const cal
 std::optional<violation> find_wrong_refusal(const evidence& e, const std::vector<claim>& claims) {
   if (e.lock.takes_over_by_waiting) return std::nullopt;
   for (const call_record& c : e.h.calls) {
-    if (c.what != operation::acquire || !c.was_kept_out()) continue;
-    if (fault_before_end(e.h, c) != nullptr || e.h.former_victims.contains(c.process)) continue;
-    if (is_behind_claim(e, claims, c) || has_contender(e.h, c)) continue;
+    if (c.what != operation::acquire || !c.was_kept_out() || may_have_stopped(e.lock, e.h, c))
+      continue;
+    if (is_behind_claim(e, claims, c) || may_be_reconnecting(e.h, c) || has_contender(e.h, c))
+      continue;
     if (auto wrong = judge_refusal_of_free_lock(e, c); wrong) return wrong;
   }
   return std::nullopt;

@@ -176,7 +176,9 @@ void check_results(const evidence& e, judgement& found) {
     if (fault_during(e.h, c) != nullptr) continue;
     found.violations.push_back(
         {rule::validity,
-         "after a wait longer than the lease, a fresh grant counts as already expired",
+         c.ended - c.began < c.lease / 2
+             ? "a fresh grant is valid for less than a quarter of the requested lease"
+             : "after a wait longer than the lease, a fresh grant counts as already expired",
          "gets a new grant with little or no validity left", c.client, c.ended});
   }
 }

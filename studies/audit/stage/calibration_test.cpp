@@ -15,6 +15,9 @@ TEST(own_lifetime, is_a_constant_or_a_minimum_but_no_conversion_error) {
   };
   EXPECT_EQ(own(60s, 60s), 60s);
   EXPECT_EQ(own(2s, 2s), 2s);
+  EXPECT_EQ(own(1s, 1s), 1s);
+  EXPECT_EQ(own(2ms, 60ms), std::nullopt);
+  EXPECT_EQ(own_lifetime({2s, 1s, 2s}, {60s, 1s, 60s}), std::nullopt);
   EXPECT_EQ(own(30s, 60s), 30s);
   EXPECT_EQ(own(2s, 60s), std::nullopt);
   EXPECT_EQ(own(2000s, 60'000s), std::nullopt);

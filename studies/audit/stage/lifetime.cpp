@@ -22,7 +22,9 @@ duration rounded_lifetime(duration left, duration elapsed) {
 // The lock's keys are those that its release removes. Others may be counters or signals.
 task<void> watch_one_hold(stage& s, duration lease, lifetime& found) {
   const party holder = co_await s.join({.lease = lease, .is_victim = true});
-  co_await holder.take();
+  const grant got = co_await holder.take();
+  if (s.about().client.reports_validity && got.valid_until != never)
+    found.promised = got.valid_until - s.l().now();
   const key_expiries held = co_await holder.network().read_expiries(s.in(1s));
   const duration elapsed = s.l().now() - holder.last_call().record.began;
   co_await holder.give_up();
@@ -47,10 +49,12 @@ task<void> read_lifetime(bench& on, pace timing, lifetime& found) {
 std::optional<duration> own_lifetime(const lifetime& brief, const lifetime& lasting) {
   constexpr duration accuracy = 500ms;
   if (!brief.shown || !lasting.shown || *brief.shown == duration::max()) return std::nullopt;
+  if (lasting.promised - accuracy > *lasting.shown || *brief.shown < accuracy / 2)
+    return std::nullopt;
   const auto is_near = [accuracy](duration a, duration b) {
     return std::chrono::abs(a - b) < accuracy;
   };
-  const bool is_constant = is_near(*brief.shown, *lasting.shown) && *brief.shown >= brief.asked;
+  const bool is_constant = is_near(*brief.shown, *lasting.shown);
   const bool is_minimum = is_near(*lasting.shown, lasting.asked) && *brief.shown > brief.asked + 1s;
   return is_constant || is_minimum ? brief.shown : std::nullopt;
 }

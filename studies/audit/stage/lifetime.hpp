@@ -11,6 +11,7 @@ namespace lockmark::audit {
 struct lifetime {
   duration asked{};
   std::optional<duration> shown{};  // by the server; duration::max() if the lock never expires
+  duration promised{};              // the validity that the library reported, if any
 };
 
 // Whether the lifetime of this lock is its session timeout rather than its lease.

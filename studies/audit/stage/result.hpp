@@ -44,6 +44,7 @@ struct attempt {
   bool is_proof = false;             // two holders that no stall can explain
   bool is_fault_free = false;        // the failure needed no fault
   bool may_be_slowness = false;      // see violation
+  bool is_immediate = false;         // the same
   std::vector<std::string> clues{};  // see clues_to
   std::set<std::size_t> patterns{};  // see patterns_in
 };

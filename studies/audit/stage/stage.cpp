@@ -68,10 +68,10 @@ void add_calls_before(const history& h, time_point at, trace& log) {
 
 }  // namespace
 
-stage::stage(bench& on, std::string case_id, bool is_repeat)
+stage::stage(bench& on, std::string case_id, bool is_isolated)
     : bench_(on),
       case_id_(std::move(case_id)),
-      is_repeat_(is_repeat),
+      is_isolated_(is_isolated),
       notes_(
           std::make_shared<recorder>(on.l(), common_prefixes(on.run_names()), on.about().secrets)),
       contract_(contract_of(on.about(), pace::expiring)) {}
@@ -163,6 +163,7 @@ void stage::add_verdict(attempt& result) {
   const violation& worst = found.violations.front();
   result = {verdict::fail, notes_->log.cleaned(worst.finding)};
   result.may_be_slowness = worst.may_be_slowness;
+  result.is_immediate = worst.is_immediate;
   result.cause = cause_of(h, worst);
   result.clues = clues_to(h, found);
   if (worst.broken <= rule::exclusion && !about().false_grant.empty()) {
@@ -284,9 +285,7 @@ task<party> stage::join(role as) {
     skip("clients in one process do not exclude each other (see exclusion.one-process)");
   }
   if (lock.is_serial && as.clients > 1) skip("the adapter handles one request at a time");
-  // In a shared process, only the keys tell the requests of different cases apart.
-  const bool needs_own_process =
-      as.is_victim || as.clients > 1 || lock.is_serial || (lock.hides_keys && is_repeat_);
+  const bool needs_own_process = as.is_victim || as.clients > 1 || lock.is_serial || is_isolated_;
   const session_profile profile{.kind = &kind_for(as.uses),
                                 .lease = as.lease,
                                 .session_timeout = session_timeout_for(lock, as.lease),
@@ -316,6 +315,8 @@ task<party> stage::join(role as) {
       const bool works = co_await warm_up(joined);
       joined.process().is_spoiled = !works;
       const std::string& last_case = joined.process().last_case;
+      if (joined.process().had_fault && !joined.last_call().crash.empty())
+        report_late_crash(joined);
       if (!works && !last_case.empty()) {
         bench_.remark(
             fmt::format("after {}, a client process no longer worked and was replaced: {}",
@@ -328,6 +329,16 @@ task<party> stage::join(role as) {
     joined_at_ = l().now();
     co_return joined;
   }
+}
+
+// The warm-up has a history of its own, so the crash must be copied into that of the case.
+void stage::report_late_crash(const party& who) {
+  call_record crashed = who.next_acquire(0);
+  crashed.has_crashed = true;
+  crashed.error =
+      fmt::format("after the fault in {}: {}", who.process().last_case, who.last_call().crash);
+  notes_->events.calls.push_back(crashed);
+  give_up(crashed.error);
 }
 
 void stage::observe(const std::shared_ptr<seat>& first) {

@@ -35,8 +35,8 @@ class stage {
  public:
   using script = std::function<task<void>(stage&)>;
 
-  // With `is_repeat`, the attempt may use more processes to get a complete trace.
-  explicit stage(bench& on, std::string case_id = {}, bool is_repeat = false);
+  // With `is_isolated`, the attempt shares no process with other cases.
+  explicit stage(bench& on, std::string case_id = {}, bool is_isolated = false);
 
   // Plays the case, judges its history, and then releases its locks and returns its sessions.
   task<attempt> play(script the_case);
@@ -98,6 +98,7 @@ class stage {
  private:
   std::optional<std::uint32_t> key_named_in(const wire_message& message) const;
   void observe(const std::shared_ptr<seat>& first);
+  [[noreturn]] void report_late_crash(const party& who);
   std::string name_of_client(std::uint32_t number) const;
   void add_verdict(attempt& result);
   task<bool> warm_up(party who);
@@ -106,7 +107,7 @@ class stage {
 
   bench& bench_;
   std::string case_id_;
-  bool is_repeat_;
+  bool is_isolated_;
   std::shared_ptr<recorder> notes_;
   lock_contract contract_;
   bool judges_progress_ = false;
