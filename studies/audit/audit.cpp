@@ -256,8 +256,10 @@ class auditor {
                       : fmt::format("{} [{}]", lock.kind.name, lock.client.label);
     result.client = lock.client.version == "unknown" ? "" : lock.client.version;
     if (lock.options.contains("client")) result.client_file = lock.options.at("client");
-    result.features = features_text(lock);
-    result.features_are_assumed = lock.kind.takes_any_option && !lock.client.lists_features;
+    const bool is_known = !lock.is_external || !bench_.server().empty();
+    result.features = is_known ? features_text(lock) : "unknown";
+    result.features_are_assumed =
+        is_known && lock.kind.takes_any_option && !lock.client.lists_features;
     result.lease = std::max(lock.lease, lock.own_lease);
     result.session_timeout = std::max(lock.session_timeout, lock.own_session_timeout);
     result.seed = plan_.seed;

@@ -20,7 +20,9 @@ constexpr duration clock_rounding = 20ms;
 
 bool is_behind_claim(const evidence& e, const std::vector<claim>& claims, const call_record& c) {
   return std::ranges::any_of(claims, [&](const claim& other) {
-    const duration lateness = other.ends_by_expiry ? e.lock.lease + e.lock.tolerance : 0s;
+    const bool may_expire =
+        other.ends_by_expiry || (e.lock.is_session_bound && !e.h.faults.empty());
+    const duration lateness = may_expire ? e.lock.lease + e.lock.tolerance : 0s;
     return other.origin->key == c.key && other.from < c.ended &&
            later_by(other.until, lateness) > c.began;
   });

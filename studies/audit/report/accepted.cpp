@@ -4,8 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <map>
-#include <set>
 
 #include "harness/base/errors.hpp"
 #include "harness/base/glob.hpp"
@@ -51,27 +49,37 @@ acceptance acceptance_of(const case_result& c, const std::vector<accepted_line>&
   return found;
 }
 
-// A known bug also shows in other generated sequences, and under similar faults. A file cannot name
-// them all, because a search plays different sequences each time.
-bool is_variant(const case_result& c) {
-  const bool has_other_error =
-      matches_glob("*.error-*.*", c.id) && !matches_glob("*.error-reply.*", c.id);
-  return c.id.starts_with("generated.") || matches_glob("*.close.*", c.id) || has_other_error;
+// A pattern for the cases of which this one is a variant, or an empty one. An orderly close is a
+// variant of a lost reply, and each error of the usual one. A generated sequence can be a variant
+// of any case, and a file cannot name all that a search plays.
+std::string originals_of(const case_result& c) {
+  if (c.id.starts_with("generated.")) return "*";
+  const std::vector<std::string_view> parts = split(c.id, '.');
+  if (parts.size() != 3 || (parts[1] != "close" && !parts[1].starts_with("error-"))) return "";
+  return fmt::format("{}.{}.{}", parts[0], parts[1] == "close" ? "lost-reply" : "error-reply",
+                     parts[2]);
+}
+
+bool repeats_accepted_case(const case_result& c, const audit_result& r) {
+  const auto is_accepted_rule = [&, originals = originals_of(c)](const std::string& rule) {
+    return std::ranges::any_of(r.cases, [&](const case_result& known) {
+      return known.is_accepted && known.shown.cause == c.shown.cause &&
+             matches_glob(originals, known.id) && std::ranges::count(known.shown.rules, rule) > 0;
+    });
+  };
+  return !c.shown.cause.empty() && std::ranges::all_of(c.shown.rules, is_accepted_rule);
 }
 
 void accept_variants(audit_result& r, const std::vector<accepted_line>& lines) {
-  std::map<std::string, std::set<std::string>> rules_by_cause;
-  for (const case_result& c : r.cases) {
-    if (c.is_accepted)
-      rules_by_cause[c.shown.cause].insert(c.shown.rules.begin(), c.shown.rules.end());
-  }
+  std::size_t count = 0;
   for (case_result& c : r.cases) {
-    if (!c.fails_audit() || c.shown.cause.empty() || !is_variant(c)) continue;
-    if (acceptance_of(c, lines).is_named || !rules_by_cause.contains(c.shown.cause)) continue;
-    c.is_accepted = std::ranges::all_of(c.shown.rules, [&](const std::string& rule) {
-      return rules_by_cause[c.shown.cause].contains(rule);
-    });
+    if (!c.fails_audit() || acceptance_of(c, lines).is_named) continue;
+    c.is_accepted = repeats_accepted_case(c, r);
+    count += c.is_accepted ? 1 : 0;
   }
+  if (count == 0) return;
+  r.notes.push_back(fmt::format("the audit also accepted {} that failed for an accepted cause",
+                                counted(count, "unlisted case")));
 }
 
 bool is_obsolete(const accepted_line& line, const audit_result& r) {
@@ -140,7 +148,8 @@ void apply_accepted(audit_result& r, const std::vector<accepted_line>& lines) {
 
 bool is_new_failure(const case_result& c, const std::vector<accepted_line>& lines) {
   const acceptance found = acceptance_of(c, lines);
-  if (found.is_named || !is_variant(c)) return !found.accepts_any && !found.unlisted_rules.empty();
+  if (found.is_named || originals_of(c).empty())
+    return !found.accepts_any && !found.unlisted_rules.empty();
   return std::ranges::any_of(c.shown.rules, [&lines](const std::string& rule) {
     return std::ranges::none_of(lines, [&rule](const accepted_line& line) {
       return line.rules.empty() || std::ranges::count(line.rules, rule) > 0;

@@ -3,6 +3,7 @@
 
 #include <memory>
 
+#include "harness/base/strings.hpp"
 #include "harness/report/sheet/sheet.hpp"
 #include "studies/audit/report/formats.hpp"
 
@@ -11,10 +12,12 @@ namespace {
 
 void add_case_row(const case_result& c, std::size_t others, report::sheet_table& to) {
   const std::string result(name_of(c.shown.is));
-  to.rows.push_back({{result + (c.is_accepted ? " (accepted)" : ""), tone_of(c.shown.is),
-                      c.fails_audit() ? result : ""},
-                     {others == 0 ? c.id : fmt::format("{} and {} more", c.id, others)},
-                     {c.shown.finding.empty() ? c.title : c.shown.finding}});
+  to.rows.push_back(
+      {{result + (c.is_accepted ? " (accepted)" : ""), tone_of(c.shown.is),
+        c.fails_audit() ? result : ""},
+       {others == 0 ? c.id : fmt::format("{} and {} more", c.id, others)},
+       {c.shown.finding.empty() ? c.title
+                                : c.shown.finding.substr(0, c.shown.finding.find('\n'))}});
 }
 
 // Failures have one row per finding.
@@ -45,10 +48,14 @@ report::sheet_table trace_table(const std::vector<trace_event>& events) {
     }
     const trace_event& e = *row.event;
     const bool is_fault = e.kind == event_kind::intervention;
+    const std::string text = is_fault ? e.text : event_text(e, event_columns);
+    const std::string first_line = text.substr(0, text.find('\n'));
     table.rows.push_back({{std::to_string(e.at / std::chrono::milliseconds{1})},
                           {e.who},
-                          {is_fault ? e.text : event_text(e, event_columns), report::tone::plain,
-                           is_fault ? e.text : ""}});
+                          {first_line, report::tone::plain, is_fault ? first_line : ""}});
+    for (const std::string& line : words_in(text.substr(first_line.size()), "\n")) {
+      table.rows.push_back({{""}, {""}, {line}});
+    }
   }
   return table;
 }

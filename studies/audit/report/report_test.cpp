@@ -85,14 +85,16 @@ TEST(audit_report, accepts_a_generated_variant_only_for_an_accepted_cause) {
   audit_result r;
   const attempt known{verdict::fail, "", {}, {"leftover"}, "at SET"};
   const attempt other{verdict::fail, "", {}, {"leftover"}, "at DEL"};
-  r.cases = {{"acquire.reset.1", "", known},
+  r.cases = {{"acquire.lost-reply.1", "", known},
              {"generated.fault.3.1", "", known},
              {"generated.fault.4", "", other},
-             {"wait.reset.1", "", known}};
-  apply_accepted(r, read_accepted("acquire.reset.1 leftover", "known.txt"));
+             {"wait.close.1", "", known},
+             {"acquire.close.1", "", known}};
+  apply_accepted(r, read_accepted("acquire.lost-reply.1 leftover", "known.txt"));
   EXPECT_TRUE(r.cases[1].is_accepted);
   EXPECT_FALSE(r.cases[2].is_accepted);
   EXPECT_FALSE(r.cases[3].is_accepted);
+  EXPECT_TRUE(r.cases[4].is_accepted);
 }
 
 TEST(audit_report, is_the_same_after_it_was_saved) {
