@@ -88,6 +88,7 @@ std::vector<std::string> clues_to(const history& h, const judgement& found) {
   std::vector<std::string> clues{cause_of(h, worst)};
   if (!worst.clue.empty()) clues.push_back(worst.clue);
   if (worst.culprit == nullptr) return clues;
+  if (worst.culprit->got == reply::cancelled) return {clues.front(), worst.finding};
   for (const violation& v : found.violations) {
     if (&v != &worst && v.culprit == worst.culprit) clues.push_back(cause_of(h, v));
   }
@@ -101,7 +102,10 @@ std::vector<std::string> clues_to(const history& h, const judgement& found) {
   const auto struck = std::find_if(
       h.requests.rbegin(), h.requests.rend(),
       [&](const request_record& r) { return r.process == fault->process && r.at < fault->began; });
-  if (struck != h.requests.rend()) clues.push_back(worst.finding + " at " + struck->name);
+  if (struck != h.requests.rend()) {
+    clues.push_back(fmt::format("{}: {} at {}", name_of(worst.broken), name_of(worst.culprit->what),
+                                struck->name));
+  }
   return clues;
 }
 

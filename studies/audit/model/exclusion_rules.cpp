@@ -17,6 +17,19 @@ constexpr const char* pause_limit =
     "two holders after a pause or delay longer than the lease or session timeout (true of any such "
     "lock without fencing tokens)";
 
+// Whether the watchdog has sent nothing for so long that the lease ended by itself.
+bool has_lapsed(const evidence& e, const hold& held, time_point at) {
+  if (!e.lock.has_watchdog) return false;
+  const call_record& grant = *held.grant;
+  const duration lease = grant.lease - lease_margin(e.lock);
+  time_point renewed = held.since();
+  for (const request_record& r : e.h.requests) {
+    const bool may_renew = r.process == grant.process && r.key.value_or(grant.key) == grant.key;
+    if (may_renew && r.at < std::min(at, renewed + lease)) renewed = std::max(renewed, r.at);
+  }
+  return renewed + lease < at;
+}
+
 // Whether the lock was still taken after the call, which then cannot have deleted it.
 bool stayed_taken(const evidence& e, const call_record& suspect, const hold& later) {
   const bool has_polled =
@@ -45,7 +58,10 @@ const call_record* harmful_call(const evidence& e, const hold& earlier, const ho
                                 ? is_disturbed && !c.succeeded() && !has_doubtful_renewal
                                 : is_disturbed || c.began > earlier.since();
     // In a semaphore, the other holders come and go all the time.
-    const bool is_routine = c.is_shared && later.grant->is_shared && c.succeeded() &&
+    // Another reader's release also proves nothing if the hold may have expired since.
+    const bool may_be_routine =
+        later.grant->is_shared || depends_on_watchdog(e.lock, earlier, later.since());
+    const bool is_routine = c.is_shared && may_be_routine && c.is_definite() &&
                             std::ranges::any_of(e.holds, [&c](const hold& own) {
                               return own.grant->client == c.client &&
                                      own.certain_until >= c.began && own.since() < c.began;
@@ -220,16 +236,8 @@ bool is_granted_before(const hold& first, const hold& second) {
 
 }  // namespace
 
-bool has_lapsed(const evidence& e, const hold& held, time_point at) {
-  if (!e.lock.has_watchdog) return false;
-  const call_record& grant = *held.grant;
-  const duration lease = grant.lease - lease_margin(e.lock);
-  time_point renewed = held.since();
-  for (const request_record& r : e.h.requests) {
-    const bool may_renew = r.process == grant.process && r.key.value_or(grant.key) == grant.key;
-    if (may_renew && r.at < std::min(at, renewed + lease)) renewed = std::max(renewed, r.at);
-  }
-  return renewed + lease < at;
+bool depends_on_watchdog(const lock_contract& lock, const hold& held, time_point at) {
+  return lock.has_watchdog && at > held.since() + held.grant->lease - lease_margin(lock);
 }
 
 std::string late_reply_clue(const history& h, const call_record& c) {

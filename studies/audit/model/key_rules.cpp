@@ -40,7 +40,8 @@ void blame_other_key(const evidence& e, judgement& found) {
     const call_record* const control = failed == nullptr ? nullptr : control_for(e, v, *failed);
     if (control == nullptr) continue;
     const call_record* const crossing = last_call_before(e.h, v.at, [&](const call_record& c) {
-      return c.key != failed->key && c.began > control->ended;
+      return c.key != failed->key && c.began > control->ended &&
+             (!is_blocked || c.what == operation::acquire);
     });
     if (crossing == nullptr) continue;
     v.culprit = crossing;

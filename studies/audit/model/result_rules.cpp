@@ -112,7 +112,7 @@ void judge_refusal(const evidence& e, const call_record& c, const hold* held, ju
                                 "is refused, although it holds the lock", c.client, c.ended});
   }
   found.violations.back().witness = &held->promise();
-  found.violations.back().clue = has_lapsed(e, *held, c.began)
+  found.violations.back().clue = depends_on_watchdog(e.lock, *held, c.began)
                                      ? std::string("exclusion: ") + idle_watchdog
                                      : late_reply_clue(e.h, c);
 }

@@ -31,8 +31,8 @@ inline constexpr const char* idle_watchdog_after_failure =
 // exclusion_rules.cpp
 void check_exclusion(const evidence& e, judgement& found);
 void check_tokens(const evidence& e, judgement& found);
-// Whether the watchdog has sent nothing for so long that the lease ended by itself.
-bool has_lapsed(const evidence& e, const hold& held, time_point at);
+// Whether the hold has outlasted its first lease, so that only the watchdog can have kept it.
+bool depends_on_watchdog(const lock_contract& lock, const hold& held, time_point at);
 // A clue if the call's wrong result may belong to an earlier request whose reply was late.
 std::string late_reply_clue(const history& h, const call_record& c);
 

@@ -14,6 +14,7 @@ namespace lockmark::audit {
 namespace {
 
 bool is_same_finding(const attempt& a, const attempt& b) {
+  if (a.unmet_premise != b.unmet_premise) return false;
   if (a.is != verdict::fail || (a.cause.empty() && b.cause.empty())) return a.finding == b.finding;
   return a.cause == b.cause;
 }

@@ -56,7 +56,7 @@ std::optional<unmet_premise> find_unmet_premise(const sequence& planned, const l
            });
   };
   if (std::ranges::any_of(holds, has_waiter)) return std::nullopt;
-  return unmet_premise{premise::wait, "no client waited while the lock was held"};
+  return unmet_premise{premise::wait, "the hold had ended before a client waited for it"};
 }
 
 }  // namespace lockmark::audit
