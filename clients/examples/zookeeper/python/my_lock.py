@@ -13,7 +13,8 @@ import uuid
 
 import lockmark
 from kazoo.client import KazooClient, KazooState
-from kazoo.exceptions import NoNodeError
+from kazoo.exceptions import NoNodeError, ThrottledOpError
+from kazoo.retry import ForceRetryError
 
 
 class MyLock(lockmark.Adapter):
@@ -57,11 +58,15 @@ class MyLock(lockmark.Adapter):
 
     def leave_queue(self, parent: str, owner: str) -> None:
         """Search for the node, because a create may have succeeded without a reply."""
-        with contextlib.suppress(NoNodeError):
+        try:
             self.zookeeper.sync(parent)
             for child in self.zookeeper.get_children(parent):
                 if child.startswith(owner):
                     self.zookeeper.delete(f"{parent}/{child}")
+        except NoNodeError:
+            pass
+        except ThrottledOpError as error:
+            raise ForceRetryError from error
 
     def release(self, node: str, call: lockmark.Call) -> None:
         # There is no result, because a retry cannot tell who deleted the node.
