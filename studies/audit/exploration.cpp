@@ -243,7 +243,7 @@ task<void> record(stage& s, phase in, std::vector<recorded_point>& points) {
   points = distinct_points(*seen);
   if (points.empty())
     stage::miss_premise(verdict::skip, premise::fault,
-                        "the operation sent no request through the proxy");
+                        "the operation sent no request that a fault can strike");
 }
 
 std::string reason_to_skip(const subject& s, phase in) {

@@ -187,6 +187,12 @@ class Calibration(InFolder):
         self.assertEqual((result["lease_s"], cases), (3, {"lease.expires": "PASS"}))
         self.assertIn("declares a fixed lease of 3s", " ".join(result["notes"]))
 
+    def test_a_declared_lease_that_the_server_contradicts_ends_the_audit(self):
+        wrong = ["--set", "options.defect=declares_too_much"]
+        done = self.lockmark("audit", "--on", "local:redis", *FLAWED, *wrong)
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("fixed lease of 3s, but the server shows", done.stderr)
+
     def test_a_case_without_its_hold_does_not_pass(self):
         status, result, cases = self.result("needs_fast_server", "latency.hold")
         self.assertEqual((status, cases), (3, {"latency.hold": "INCONCLUSIVE"}))

@@ -23,7 +23,7 @@ then return 0 end
 redis.call('HINCRBY', KEYS[1], ARGV[1], 1) return redis.call('PEXPIRE', KEYS[1], ARGV[2])"""
 LEAVE = """if redis.call('HINCRBY', KEYS[1], ARGV[1], -1) < 1 then redis.call('DEL', KEYS[1]) end
 return 1"""
-OWN_LEASES = {"declares_lease": 3, "hashes_and_pings": 12}
+OWN_LEASES = {"declares_lease": 3, "declares_too_much": 1, "hashes_and_pings": 12}
 
 
 class Connection(threading.local):
@@ -83,7 +83,7 @@ class FlawedLock(lockmark.Adapter):
             setup.features.add("session-bound")
         if self.defect == "same_token":
             setup.features.add("fencing token")
-        if self.defect == "declares_lease":
+        if self.defect.startswith("declares"):
             setup.fixed_lease = 3
         if self.defect == "hashes_and_pings":
             threading.Thread(target=self.ping, daemon=True).start()

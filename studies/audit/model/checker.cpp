@@ -46,7 +46,9 @@ bool judgement::ends_case() const {
 
 judgement check_safety(const lock_contract& lock, const history& h) {
   judgement found;
-  apply_safety_rules({lock, h, holds_in(lock, h)}, found);
+  const evidence e{lock, h, holds_in(lock, h)};
+  apply_safety_rules(e, found);
+  if (lock.is_under_load && !lock.follows_conventions) check_early_refusals(e, found);
   return by_severity(std::move(found));
 }
 
@@ -56,6 +58,7 @@ judgement check_history(const lock_contract& lock, const history& h) {
   apply_safety_rules(e, found);
   check_crashes(e, found);
   check_timeouts(e, found);
+  check_early_refusals(e, found);
   note_overrun(e, found);
   check_order(e, found);
   check_watchdog(e, found);

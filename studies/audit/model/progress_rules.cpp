@@ -10,6 +10,8 @@ namespace lockmark::audit {
 namespace {
 
 constexpr duration longest_retry_pause = std::chrono::milliseconds{250};
+constexpr const char* stuck_waiter =
+    "after a release, neither the waiter nor a new client gets the lock";
 
 // One client's uninterrupted attempts to acquire one key.
 struct pursuit {
@@ -51,7 +53,7 @@ const call_record* last_to_touch(const evidence& e, const pursuit& p, time_point
     } else if (c.what == operation::acquire && c.succeeded()) {
       disturbed = nullptr;
     }
-    if (c.reached_library && !c.was_kept_out() && c.ended < before) last = &c;
+    if (c.reached_library && !c.was_kept_out() && c.ended <= before) last = &c;
   }
   return disturbed != nullptr ? disturbed : last;
 }
@@ -113,6 +115,17 @@ bool hangs_since_reset(const evidence& e, const call_record& c, time_point until
   });
 }
 
+// The history cannot tell whether the release or the waiter is to blame, unless a message was lost.
+bool is_stuck_since_release(const evidence& e, const pursuit& p, const call_record* last_success,
+                            time_point due) {
+  const auto is_harmless = [](const fault_record& f) {
+    return f.what == disruption::delay && f.ended < f.began + std::chrono::seconds{1};
+  };
+  return last_success != nullptr && last_success->what == operation::release &&
+         p.first->began < last_success->began && p.first->ended > due &&
+         std::ranges::all_of(e.h.faults, is_harmless);
+}
+
 const char* missed_wake_up(const evidence& e, const pursuit& p, time_point due) {
   const fault_record* const fault = fault_before_end(e.h, *p.last);
   if (fault != nullptr && fault->what == disruption::reset) {
@@ -163,6 +176,10 @@ violation explain_wait(const evidence& e, const pursuit& p, time_point free_sinc
   } else if (waiters > 1 && e.h.faults.empty()) {
     v.broken = rule::wake_up;
     v.finding = "waiters keep each other out of a lock that nobody holds";
+    v.clue = stuck_waiter;
+  } else if (is_stuck_since_release(e, p, v.witness, due)) {
+    v.finding = v.clue = stuck_waiter;
+    v.culprit = v.witness;
   } else {
     v.culprit = fault_during(e.h, *p.first) != nullptr ? p.first : touched;
     v.finding = leftover_of(e, v.culprit);
@@ -277,12 +294,17 @@ void check_timeouts(const evidence& e, judgement& found) {
                                               in_milliseconds(due - c.began)),
                                   c.client, due});
     }
+  }
+}
+
+void check_early_refusals(const evidence& e, judgement& found) {
+  for (const call_record& c : e.h.calls) {
     // Libraries round a timeout to seconds, or give up one retry interval before it.
     const duration slack = e.lock.follows_conventions
                                ? duration{}
                                : std::max<duration>(std::chrono::seconds{1}, c.wait / 4);
     const bool is_early = c.got == reply::timed_out && c.ended - c.began < c.wait - slack;
-    if (is_early && e.lock.waits && !is_disturbed) {
+    if (is_early && e.lock.waits && fault_before_end(e.h, c) == nullptr) {
       found.violations.push_back(
           {rule::early_refusal, "acquire gives up before its timeout",
            fmt::format("is refused after {} of a timeout of {}", in_milliseconds(c.ended - c.began),

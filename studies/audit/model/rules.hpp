@@ -57,6 +57,7 @@ void blame_other_key(const evidence& e, judgement& found);
 // progress_rules.cpp
 void check_waiters(const evidence& e, judgement& found);
 void check_timeouts(const evidence& e, judgement& found);
+void check_early_refusals(const evidence& e, judgement& found);
 void note_overrun(const evidence& e, judgement& found);
 void check_order(const evidence& e, judgement& found);
 

@@ -92,6 +92,23 @@ TEST(model_refusals, of_a_free_lock_count_although_it_heals) {
   EXPECT_FALSE(s.judge().ends_case());
 }
 
+TEST(model_refusals, under_load_must_wait_for_their_timeout) {
+  for (const int took : {1, 2000}) {
+    story s(lasting_lease);
+    s.lock.is_under_load = true;
+    s.acquire(0, 0, took, reply::timed_out).wait = 2s;
+    EXPECT_EQ(check_safety(s.lock, s.events).count(rule::early_refusal), took == 1 ? 1U : 0U);
+  }
+}
+
+TEST(model_waiters, that_are_stuck_after_a_release_are_not_blamed_on_a_lease) {
+  story s(with_session);
+  s.acquire(0, 0, 1);
+  s.acquire(1, 10, story::forever, reply::none);
+  s.release(0, 500, 501);
+  EXPECT_THAT(s.verdict(9000), HasSubstr("neither the waiter nor a new client"));
+}
+
 TEST(model_refusals, may_be_due_to_a_contender_or_a_clean_up) {
   story contended = one_refusal_after_a_release();
   contended.acquire(2, 99, 102, reply::busy);

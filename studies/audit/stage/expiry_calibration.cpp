@@ -129,6 +129,8 @@ task<void> verify_declared_lease(bench& on) {
     text +=
         fmt::format(", but the server shows {}; if that is the lease, correct setup.fixed_lease",
                     config::print_duration(*seen.shown));
+    // A key can outlive its lease, but not the other way round.
+    if (*seen.shown < seen.asked) on.abort(text);
   }
   on.remark(text);
 }

@@ -127,6 +127,7 @@ void stage::judge_by(const lock_contract& lock) {
 
 void stage::adopt(history made) {
   contract_ = contract_of(about(), pace::lasting);
+  contract_.is_under_load = true;
   notes_->events = std::move(made);
 }
 
