@@ -30,11 +30,11 @@ bool needs_isolation(const subject& s, const case_entry& e, bool is_only_case) {
   return e.attempts.has_failed() && e.attempts.failure().is_fault_free;
 }
 
-std::uint32_t least_plays(const case_entry& e, const attempt& last) {
-  if (e.attempts.has_failed() || last.is == verdict::fail) return 1;
-  if (e.which.id.starts_with(sequence_prefix)) return least_replays;
-  // A recorded request may be missed by chance.
-  return last.unmet_premise == premise::fault && !e.generated ? 2 : 1;
+bool may_be_chance(const case_entry& e, const attempt& last) {
+  if (e.attempts.has_failed() || last.is == verdict::fail) return false;
+  if (e.which.id.starts_with(sequence_prefix)) return e.plays < least_replays;
+  // A fault can miss a recorded request once.
+  return last.unmet_premise == premise::fault && !e.generated && e.plays < 2;
 }
 
 // `failures` keeps the attempts that break `broken`, by the sequence's id.
@@ -178,7 +178,8 @@ task<void> case_runner::run_attempt(case_entry& e) {
   done.patterns.clear();
   // A long search would otherwise keep thousands of traces that nobody reads.
   if (more_ && e.generated && done.is <= verdict::skip) done.events.clear();
-  const bool deserves_another = ++e.plays < least_plays(e, done);
+  ++e.plays;
+  const bool deserves_another = may_be_chance(e, done);
   count_attempt(e, std::move(done), monitor_.has_stalled_since(playing_since));
   --e.outstanding;
   const std::uint32_t needed = std::max(e.attempts.attempts_needed(), deserves_another ? 1U : 0U);

@@ -62,6 +62,7 @@ DEFECTS = [
     ("few_threads", "generated.threads.4", "release throws without any fault: KeyError"),
     ("refuses_once", "sequence.l.o0o1.ta-ra-sa-ta", "refused although the lock is free"),
     ("hides_close", "sequence.l.o0o1.ta-ra.g-a-1-2-1", "reports success but leaves the lock"),
+    ("deletes_if_busy", "release.late-error", "delete another client's lock"),
     ("hides_loading", "release.error-loading.1", "reports success but leaves the lock"),
     ("hashes_watchdog_never_stops", "watchdog.stops", "keeps renewing"),
 ]

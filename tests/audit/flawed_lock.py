@@ -182,6 +182,8 @@ class FlawedLock(lockmark.Adapter):
         except OSError as error:
             if self.defect == "hides_close" and "connection closed" in str(error):
                 return True
+            if self.defect == "deletes_if_busy" and "BUSY" in str(error):
+                return ask("DEL", call.name)
             if self.defect == "hides_loading" and "LOADING" in str(error):
                 return True
             if self.defect == "release_hides_errors":

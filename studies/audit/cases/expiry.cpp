@@ -21,26 +21,37 @@ sequence killed_with_long_lease(const subject& s) {
   sequence planned{.cast = apart(2), .steps = {take(A)}};
   const step third = sleep(expiry / 3);
   const step tries = s.has(feature::server_wait) ? wait(B, wait_for_takeover(s)) : probe(B);
-  append_under(planned, {fault_kind::kill}, {tries, third, third, third, take(B), release(B)});
+  if (s.has_fixed_lease()) {
+    // The holder dies late, so that a lease that is shorter than declared shows too.
+    append(planned, {third, third, probe(B)});
+    append_under(planned, {fault_kind::kill}, {tries, third, take(B), release(B)});
+  } else {
+    append_under(planned, {fault_kind::kill}, {tries, third, third, third, take(B), release(B)});
+  }
   return planned;
 }
 
 // A's call is too late and fails. Whatever A does then must spare B's hold.
-sequence late_call_fails(step late) {
-  sequence planned{.timing = pace::expiring, .cast = apart(3), .steps = {take(A), take(B)}};
-  append_under(planned, {.what = fault_kind::reset, .at = request_point{}}, {late});
-  append(planned, {finish(A), release(A), guard(C), release(B)});
+sequence late_call_fails(const subject& s, step late) {
+  sequence planned{.timing = pace::expiring, .cast = apart(3)};
+  for (const fault_kind what :
+       {fault_kind::reset, fault_kind::early_close, fault_kind::error_reply}) {
+    if (what == fault_kind::error_reply && (s.is_opaque || s.has_unknown_keys)) continue;
+    append(planned, {take(A), take(B)});
+    append_under(planned, {.what = what, .at = request_point{}}, {late});
+    append(planned, {finish(A), release(A), guard(C), release(B)});
+  }
   return planned;
 }
 
 }  // namespace
 
-sequence late_release_fails(const subject&) {
-  return late_call_fails(release(A));
+sequence late_release_fails(const subject& s) {
+  return late_call_fails(s, release(A));
 }
 
-sequence late_renewal_fails(const subject&) {
-  return late_call_fails(renew(A));
+sequence late_renewal_fails(const subject& s) {
+  return late_call_fails(s, renew(A));
 }
 
 sequence lease_expires(const subject&) {

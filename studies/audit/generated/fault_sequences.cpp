@@ -96,10 +96,15 @@ class fault_sequence_writer {
   step add_holder(situation in) {
     append(made_, {take(A)});
     if (about_.has(feature::reentrant) && pick_.one_in(2)) append(made_, {nest(A)});
+    // The call may come too late, when B has taken over.
+    const bool is_late =
+        made_.timing == pace::expiring && about_.has_fixed_lease() && pick_.one_in(2);
+    if (is_late) append(made_, {take(B), keep(B)});
     add_other_waiter();
     if (in == situation::hold) add_faulted(sleep(2ms), 0);
     if (in == situation::renew) add_faulted(renew(A), requests_.renew);
     if (in == situation::release) add_faulted(release(A), requests_.release);
+    if (is_late) append(made_, {finish(A), guard(C, 1ms)});
     return in == situation::renew ? renew(A) : release(A);
   }
 

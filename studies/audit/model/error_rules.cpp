@@ -109,8 +109,12 @@ void check_crashes(const evidence& e, judgement& found) {
            held.certain_until < held.given_up_at;
   });
   if (may_have_lost_lock) return;
+  const char* const remark =
+      fault_before_end(e.h, *crashed) != nullptr
+          ? ""
+          : "its fault was in an earlier case, so this case alone will not repeat the crash\n";
   found.violations.push_back({rule::recovery, "the client's process crashes after a fault",
-                              crashed->error, crashed->client, e.h.now});
+                              remark + crashed->error, crashed->client, e.h.now});
 }
 
 }  // namespace lockmark::audit

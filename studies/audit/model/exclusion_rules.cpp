@@ -119,6 +119,8 @@ const char* bad_renewal_of(const evidence& e, const hold& earlier, time_point at
   if (!has_renewed || at > earlier.since() + grant.lease + rounding) return nullptr;
   return at >= earlier.granted_after + grant.lease - lease_margin(e.lock)
              ? "renew reports success but does not extend the lease"
+         : at > earlier.promise().ended + rounding / 2
+             ? "renew releases the lock or shortens its lease"
              : "renew releases the lock";
 }
 

@@ -74,11 +74,18 @@ bool may_have_stopped(const lock_contract& lock, const history& h, const call_re
   });
 }
 
+bool cancels(const lock_contract& lock, const history& h, const fault_record& f,
+             const call_record& c) {
+  if (f.what != disruption::cancel || !f.hits(c.process) || f.began < c.began) return false;
+  return std::ranges::none_of(h.calls, [&](const call_record& other) {
+    return other.process == c.process && other.client != c.client && other.began < f.began &&
+           other.ended > f.began && other.ended < f.began + lock.tolerance;
+  });
+}
+
 time_point due_at(const lock_contract& lock, const history& h, const call_record& c) {
   if (c.what == operation::acquire && !lock.has_timeout) {
-    const auto is_cancel = [&c](const fault_record& f) {
-      return f.what == disruption::cancel && f.hits(c.process) && f.began > c.began;
-    };
+    const auto is_cancel = [&](const fault_record& f) { return cancels(lock, h, f, c); };
     if (std::ranges::none_of(h.faults, is_cancel)) return never;
   }
   time_point due = c.began + c.wait + lock.tolerance;

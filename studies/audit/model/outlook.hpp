@@ -29,6 +29,10 @@ duration allowance_for(const lock_contract& lock, const history& h,
 // Whether the client's session may have ended, so that it need not work any more.
 bool may_have_stopped(const lock_contract& lock, const history& h, const call_record& c);
 
+// Whether the fault is a cancellation of this call, and not one that a neighbor's call has obeyed.
+bool cancels(const lock_contract& lock, const history& h, const fault_record& f,
+             const call_record& c);
+
 // The time by which the call must have returned.
 time_point due_at(const lock_contract& lock, const history& h, const call_record& c);
 

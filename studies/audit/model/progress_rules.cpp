@@ -10,6 +10,8 @@ namespace lockmark::audit {
 namespace {
 
 constexpr duration longest_retry_pause = std::chrono::milliseconds{250};
+constexpr const char* no_lock_after_fault = "after a fault, the client cannot acquire a free lock";
+constexpr const char* instant_refusal = "acquire is refused at once";
 constexpr const char* stuck_waiter =
     "after a release, neither the waiter nor a new client gets the lock";
 
@@ -106,6 +108,13 @@ const char* leftover_of(const evidence& e, const call_record* c) {
                      : "a failed call leaves the lock held beyond its lease";
 }
 
+// A waiter that keeps asking would have got the lock if it had been free.
+bool was_polling(const evidence& e, const call_record& c, time_point at) {
+  return std::ranges::count_if(requests_of(e.h, c), [at](const request_record* r) {
+           return r->at < at && r->at > at - std::chrono::seconds{1};
+         }) > 4;
+}
+
 // Whether the client has sent no request since its connection broke during the call.
 bool hangs_since_reset(const evidence& e, const call_record& c, time_point until) {
   const fault_record* const fault = fault_during(e.h, c);
@@ -135,6 +144,11 @@ const char* missed_wake_up(const evidence& e, const pursuit& p, time_point due) 
     return c.what == operation::release && c.key == p.last->key && c.began > p.first->began &&
            c.began < due;
   });
+  const bool was_ever_held = std::ranges::any_of(e.holds, [&](const hold& held) {
+    return held.grant->key == p.last->key && held.since() < due;
+  });
+  if (!was_ever_held)
+    return fault != nullptr ? no_lock_after_fault : "a free lock cannot be acquired";
   if (!follows_release) return "a waiter does not notice that an expired lock has become free";
   return fault != nullptr ? "a waiter misses a release at this point and sleeps on a free lock"
                           : "a waiter is not woken when the lock is released";
@@ -156,7 +170,7 @@ violation explain_wait(const evidence& e, const pursuit& p, time_point free_sinc
                                                      c.ended >= due &&
                                                      c.ended - c.began < due - free_since;
                                             }) ||
-                        (last.succeeded() && p.first == p.last);
+                        (last.succeeded() && p.first == p.last && !was_polling(e, last, due));
   const auto waiters = std::ranges::count_if(e.h.calls, [&](const call_record& c) {
     return is_for_key(c) && c.began < free_since && c.ended > due;
   });
@@ -168,8 +182,8 @@ violation explain_wait(const evidence& e, const pursuit& p, time_point free_sinc
   if (fault != nullptr && fault->ended < p.first->began &&
       (last.failed() || was_free || touched == nullptr)) {
     v.broken = rule::recovery;
-    v.finding = last.failed() ? "the client does not work again after a fault"
-                              : "after a fault, the client cannot acquire a free lock";
+    v.finding =
+        last.failed() ? "the client does not work again after a fault" : no_lock_after_fault;
   } else if (was_free || hangs_since_reset(e, last, due)) {
     v.broken = rule::wake_up;
     v.finding = missed_wake_up(e, p, due);
@@ -198,6 +212,7 @@ violation explain_wait(const evidence& e, const pursuit& p, time_point free_sinc
 violation explain_refusal(const evidence& e, violation v) {
   const call_record* const touched = last_to_touch(e, {v.witness, v.witness}, v.witness->began);
   const bool was_disturbed = touched != nullptr && fault_during(e.h, *touched) != nullptr;
+  if (v.is_immediate && !was_disturbed) v.clue = instant_refusal;
   v.culprit = was_disturbed ? touched : nullptr;
   v.finding =
       was_disturbed ? leftover_of(e, touched) : "acquire is refused although the lock is free";
@@ -281,7 +296,7 @@ void check_timeouts(const evidence& e, judgement& found) {
     const bool is_acquire = c.what == operation::acquire;
     const fault_record* const fault = fault_during(e.h, c);
     time_point due = due_at(e.lock, e.h, c);
-    const bool is_cancelled = fault != nullptr && fault->what == disruption::cancel;
+    const bool is_cancelled = fault != nullptr && cancels(e.lock, e.h, *fault, c);
     if (is_cancelled && is_acquire && e.h.faults.size() == 1) due = fault->ended + e.lock.tolerance;
     if (std::min(c.ended, e.h.now) > due) {
       const char* const finding =
@@ -310,6 +325,7 @@ void check_early_refusals(const evidence& e, judgement& found) {
            fmt::format("is refused after {} of a timeout of {}", in_milliseconds(c.ended - c.began),
                        in_milliseconds(c.wait)),
            c.client, c.ended});
+      if (c.ended - c.began < longest_retry_pause) found.violations.back().clue = instant_refusal;
     }
   }
 }

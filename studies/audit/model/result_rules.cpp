@@ -94,6 +94,17 @@ bool has_released_despite_errors(const evidence& e, const call_record& c, const 
   return was_displaced(e, c, c.ended, lease_ends);
 }
 
+// The holder is often refused because another bug has already ended its hold.
+std::string clue_to_refusal(const evidence& e, const call_record& c, const hold& held) {
+  const auto intruder = std::ranges::find_if(e.h.calls, [&](const call_record& other) {
+    return other.key == c.key && other.client != c.client && other.failed() &&
+           other.ended > held.since() && other.began < c.began;
+  });
+  if (intruder != e.h.calls.end()) return "harm: " + std::string(name_of(intruder->what));
+  if (depends_on_watchdog(e.lock, held, c.began)) return std::string("exclusion: ") + idle_watchdog;
+  return late_reply_clue(e.h, c);
+}
+
 void judge_refusal(const evidence& e, const call_record& c, const hold* held, judgement& found) {
   if (held == nullptr || held->certain_until < c.began) return;
   if (!was_safe_until(e, *held, c.ended)) {
@@ -112,9 +123,7 @@ void judge_refusal(const evidence& e, const call_record& c, const hold* held, ju
                                 "is refused, although it holds the lock", c.client, c.ended});
   }
   found.violations.back().witness = &held->promise();
-  found.violations.back().clue = depends_on_watchdog(e.lock, *held, c.began)
-                                     ? std::string("exclusion: ") + idle_watchdog
-                                     : late_reply_clue(e.h, c);
+  found.violations.back().clue = clue_to_refusal(e, c, *held);
 }
 
 // A client that stalls in a transaction on the key can keep the holder's renewals waiting.

@@ -151,6 +151,17 @@ TEST(model_queues, blame_a_lost_clean_up_on_its_waiter) {
   EXPECT_THAT(s.verdict(), StartsWith("leftover: a waiter that has given up"));
 }
 
+TEST(model_cancellation, does_not_apply_to_a_neighbor) {
+  for (const int returned : {130, 9000}) {
+    story s(lasting_lease);
+    s.acquire(2, 0, 1);
+    s.acquire(0, 10, returned, reply::cancelled).wait = 15s;
+    s.acquire(1, 20, story::forever, reply::none).process = 0;
+    s.fault(0, disruption::cancel, 100, 101);
+    EXPECT_THAT(s.verdict(9000), StartsWith(returned == 130 ? "PASS" : "timeout: "));
+  }
+}
+
 TEST(model_overruns, in_an_outage_are_noted) {
   for (const int took : {1100, 8600}) {
     story s(with_session);

@@ -126,9 +126,9 @@ task<void> verify_declared_lease(bench& on) {
   if (seen.shown == duration::max()) {
     text += ", but the server shows that the lock's key has no expiry";
   } else if (seen.shown && std::chrono::abs(*seen.shown - seen.asked) > 500ms) {
-    text +=
-        fmt::format(", but the server shows {}; if that is the lease, correct setup.fixed_lease",
-                    config::print_duration(*seen.shown));
+    text += fmt::format(
+        ", but the server shows {}; if every lock lasts that long, correct setup.fixed_lease",
+        config::print_duration(*seen.shown));
     // A key can outlive its lease, but not the other way round.
     if (*seen.shown < seen.asked) on.abort(text);
   }
@@ -172,6 +172,12 @@ task<void> calibrate_expiry(bench& on) {
   if (learn_own_lifetime(on, seen)) {
     if (lock.expires_late()) co_return;
     seen = co_await watch_holders(on);
+  }
+  if (seen.brief.shown && *seen.brief.shown < seen.brief.asked / 2) {
+    on.remark(fmt::format(
+        "the server shows an expiry after {} instead of {}; if the library has a fixed lease, "
+        "declare it with setup.fixed_lease",
+        config::print_duration(*seen.brief.shown), config::print_duration(seen.brief.asked)));
   }
   if (seen.dead.replaced == takeover::none) co_await try_takeover_by_waiting(on, seen.brief);
   // If a dead holder keeps the lock too, the live one's requests were not what kept it.

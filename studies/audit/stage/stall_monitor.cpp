@@ -45,6 +45,7 @@ task<void> stall_monitor::watch(bool uses_client) {
 
 task<void> stall_monitor::probe(stage& s) {
   const party prober = co_await s.join();
+  bool has_reported = false;
   for (std::uint32_t key = 0; !is_stopped_ && !bench_.limits_reuse(); key = (key + 1) % 64) {
     cycle_began_ = s.l().now();
     co_await s.l().sleep_for(probe_interval);
@@ -54,6 +55,10 @@ task<void> stall_monitor::probe(stage& s) {
     finish_cycle();
     // A lock that cannot be released would make every later cycle wait.
     if (attempt->was_refused(refusal::deadline)) co_return;
+    for (const violation& v : s.judge().violations) {
+      if (v.broken != rule::error || !v.is_immediate || std::exchange(has_reported, true)) continue;
+      bench_.remark("in a client outside the cases, " + s.notes()->log.cleaned(v.finding));
+    }
     s.notes()->log.clear();
     s.notes()->events = {};
   }
