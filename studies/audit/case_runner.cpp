@@ -33,6 +33,9 @@ bool needs_isolation(const subject& s, const case_entry& e, bool is_only_case) {
 bool may_be_chance(const case_entry& e, const attempt& last) {
   if (e.attempts.has_failed() || last.is == verdict::fail) return false;
   if (e.which.id.starts_with(sequence_prefix)) return e.plays < least_replays;
+  // If a call hangs for a whole session timeout, the expiry may or may not remove what it has left.
+  const bool has_hung = !last.note.empty() && !e.generated && e.which.takes != length::lengthy;
+  if (has_hung) return e.plays < 3;
   // A fault can miss a recorded request once.
   return last.unmet_premise == premise::fault && !e.generated && e.plays < 2;
 }

@@ -23,8 +23,9 @@ sequence killed_with_long_lease(const subject& s) {
   const step tries = s.has(feature::server_wait) ? wait(B, wait_for_takeover(s)) : probe(B);
   if (s.has_fixed_lease()) {
     // The holder dies late, so that a lease that is shorter than declared shows too.
-    append(planned, {third, third, probe(B)});
-    append_under(planned, {fault_kind::kill}, {tries, third, take(B), release(B)});
+    const step shorter = sleep(third.span - a_moment);
+    append(planned, {shorter, shorter, shorter, probe(B)});
+    append_under(planned, {fault_kind::kill}, {tries, sleep(3 * a_moment), take(B), release(B)});
   } else {
     append_under(planned, {fault_kind::kill}, {tries, third, third, third, take(B), release(B)});
   }

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "studies/audit/model/outlook.hpp"
 #include "studies/audit/model/rules.hpp"
@@ -229,6 +230,24 @@ bool may_block_itself(const evidence& e, const call_record& c) {
          (!c.succeeded() || c.ended - c.began >= c.lease);
 }
 
+// One cancellation ends one call.
+void check_cancelled_neighbors(const evidence& e, judgement& found) {
+  if (!e.lock.waits || e.h.faults.size() != 1) return;
+  const fault_record& f = e.h.faults.front();
+  if (f.what != disruption::cancel) return;
+  const call_record* first = nullptr;
+  for (const call_record& c : e.h.calls) {
+    if (!f.hits(c.process) || c.began > f.began || c.ended < f.began) continue;
+    const bool is_early =
+        c.got == reply::timed_out && c.ended - c.began < c.wait / 2 - std::chrono::seconds{1};
+    if (!is_early && c.got != reply::cancelled) continue;
+    if (std::exchange(first, &c) == nullptr) continue;
+    found.violations.push_back(
+        {rule::early_refusal, "a cancellation also ends another thread's acquire",
+         "is the second to give up after one cancellation", c.client, c.ended});
+  }
+}
+
 void note_blocking_limit(const evidence& e, const std::vector<claim>& claims, const pursuit& p,
                          judgement& found) {
   const call_record& last = *p.last;
@@ -313,6 +332,7 @@ void check_timeouts(const evidence& e, judgement& found) {
 }
 
 void check_early_refusals(const evidence& e, judgement& found) {
+  check_cancelled_neighbors(e, found);
   for (const call_record& c : e.h.calls) {
     // Libraries round a timeout to seconds, or give up one retry interval before it.
     const duration slack = e.lock.follows_conventions

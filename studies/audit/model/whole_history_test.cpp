@@ -162,6 +162,15 @@ TEST(model_cancellation, does_not_apply_to_a_neighbor) {
   }
 }
 
+TEST(model_cancellation, must_not_end_a_second_call) {
+  story s(lasting_lease);
+  s.acquire(2, 0, 1);
+  s.acquire(0, 10, 130, reply::cancelled);
+  s.acquire(1, 20, 140, reply::cancelled).process = 0;
+  s.fault(0, disruption::cancel, 100, 101);
+  EXPECT_THAT(s.verdict(), StartsWith("early-refusal: "));
+}
+
 TEST(model_overruns, in_an_outage_are_noted) {
   for (const int took : {1100, 8600}) {
     story s(with_session);
