@@ -48,7 +48,8 @@ task<void> run_stress(stage& s, contention how, std::vector<contender> sides) {
   // Under contention, a library's reply may come too late.
   if (s.about().is_external) {
     std::erase_if(made.calls, [](const call_record& c) {
-      return c.what == operation::acquire && c.failed() && c.error.empty();
+      return c.what == operation::acquire && c.failed() &&
+             (c.error.empty() || c.ended - c.began >= c.wait * 9 / 10);
     });
   }
   s.adopt(std::move(made));

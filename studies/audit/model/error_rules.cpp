@@ -43,14 +43,20 @@ bool is_explained_by_fault(const evidence& e, const call_record& c) {
   });
 }
 
+// A timeout that ends during a request leaves the outcome unknown, so an error is the true result.
+bool is_cut_off_by_timeout(const evidence& e, const call_record& c) {
+  return c.what == operation::acquire && e.lock.has_timeout && c.ended - c.began >= c.wait * 9 / 10;
+}
+
 // A server may abort one of two contending transactions. A library whose acquire otherwise works
-// may pass that error on.
-bool is_lost_conflict(const evidence& e, const call_record& c) {
+// may pass that error on, or the one at its timeout.
+bool is_like_refusal(const evidence& e, const call_record& c) {
   if (c.what != operation::acquire || e.lock.follows_conventions) return false;
-  if (!c.error.empty()) {
-    return error_mentions(c, {"deadlock found", "deadlock detected", "could not serialize",
-                              "serialization failure", "restarting transaction"});
+  if (error_mentions(c, {"deadlock found", "deadlock detected", "could not serialize",
+                         "serialization failure", "restarting transaction"})) {
+    return true;
   }
+  if (!c.error.empty() && !is_cut_off_by_timeout(e, c)) return false;
   return std::ranges::any_of(e.h.calls, [&c](const call_record& other) {
     return other.client == c.client && other.was_kept_out();
   });
@@ -67,9 +73,6 @@ violation thrown_by(const call_record& c) {
               c.client,
               c.ended,
               &c};
-  if (c.what == operation::acquire && took >= c.wait * 3 / 4) {
-    v.detail += "; if the library reports a timeout this way, the adapter must return a refusal";
-  }
   v.is_immediate = took < std::min(prompt_failure, c.wait / 2);
   v.may_be_slowness =
       took >= prompt_failure && error_mentions(c, {"timeout", "timed out", "deadline"});
@@ -89,8 +92,11 @@ std::string kind_of_error(std::string_view text) {
 
 void judge_error(const evidence& e, const call_record& c, const hold* held, judgement& found) {
   if (found.count(rule::error) > 0 || is_explained_by_fault(e, c)) return;
-  if (is_lost_conflict(e, c) || is_misuse(e, c, held)) return;
-  if (!c.error.empty() && !e.h.former_victims.contains(c.process)) {
+  if (is_like_refusal(e, c) || is_misuse(e, c, held)) return;
+  if (!c.error.empty() && is_cut_off_by_timeout(e, c)) {
+    found.doubt = thrown_by(c).finding +
+                  "; if this reports the timeout, the adapter must return a refusal instead";
+  } else if (!c.error.empty() && !e.h.former_victims.contains(c.process)) {
     found.violations.push_back(thrown_by(c));
   } else if (found.doubt.empty()) {
     found.doubt = c.error.empty() ? std::string(name_of(c.what)) + " fails without any fault"

@@ -44,6 +44,8 @@ TEST(model_errors, of_a_waiter_count_although_its_short_waits_work) {
   s.acquire(0, 0, 1);
   s.acquire(1, 10, 310, reply::timed_out);
   s.acquire(1, 400, 1400, reply::error).error = "InterfaceError";
+  EXPECT_EQ(s.verdict(), "PASS");  // its timeout ended during a request
+  s.events.calls.back().wait = 15s;
   EXPECT_THAT(s.verdict(), StartsWith("error: acquire throws"));
   s.events.calls.back().error = "ERROR: could not serialize access";
   EXPECT_EQ(s.verdict(), "PASS");
