@@ -234,8 +234,12 @@ task<void> case_runner::shrink_new_failures(duration within) {
     if (e.generated || !e.attempts.is_confirmed()) continue;
     shown.insert({e.attempts.failure().cause, e.attempts.failure().finding});
   }
+  // The shortest sequence of each cause is the best start.
+  std::multimap<std::size_t, case_entry*> by_size;
+  for (case_entry& e : entries_) by_size.emplace(count_parts(e.generated.value_or(sequence{})), &e);
   scope shrinking{bench_.l()};
-  for (case_entry& e : entries_) {
+  for (const auto& sized : by_size) {
+    case_entry& e = *sized.second;
     const bool is_replay = e.which.id.starts_with(sequence_prefix);
     if (!e.generated || is_replay || !e.attempts.is_confirmed() || is_stopping()) continue;
     if (shrinking.size() == most_shrunk_failures) break;
