@@ -70,9 +70,22 @@ inline std::string shell_quoted(std::string_view text) {
   return quoted + "'";
 }
 
+// Groups the digits at the end of a whole number: "207328" becomes "207,328".
+inline std::string with_separators(std::string number) {
+  const std::size_t first_digit = number.find_last_not_of("0123456789") + 1;
+  for (std::size_t end = number.size(); end > first_digit + 3; end -= 3) {
+    number.insert(end - 3, 1, ',');
+  }
+  return number;
+}
+
+inline std::string with_separators(std::uint64_t count) {
+  return with_separators(std::to_string(count));
+}
+
 // "1 run" or "2 runs".
 inline std::string counted(std::uint64_t count, std::string_view noun) {
-  return std::to_string(count) + ' ' + std::string(noun) + (count == 1 ? "" : "s");
+  return with_separators(count) + ' ' + std::string(noun) + (count == 1 ? "" : "s");
 }
 
 }  // namespace lockmark

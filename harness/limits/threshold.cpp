@@ -113,6 +113,7 @@ config::parsed<threshold> parse_threshold(std::string_view text, bool required) 
     return config::expected(fmt::format("one of {} before the operator", report::figure_names()),
                             t.figure);
   }
+  t.figure = f->name;
   if (!t.operation.empty() && !report::is_kept_by_operation(*f)) {
     return config::expected(
         "success_rate, tps, samples, max or a percentile after an operation's name", t.metric());

@@ -4,11 +4,13 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <charconv>
 #include <cmath>
 #include <stdexcept>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/report/text.hpp"
 
 namespace lockmark::report {
@@ -112,7 +114,7 @@ constexpr std::array registry{
            .csv = "samples",
            .json = "/samples"},
     figure{.name = "p50",
-           .words = "p50 acquire latency",
+           .words = "p50 latency",
            .in = unit::time,
            .is = better::less,
            .path = response_quantiles,
@@ -122,7 +124,7 @@ constexpr std::array registry{
            .json = "/acquire_ns/p50",
            .gate = {"acquire_p50", 0.05, 1}},
     figure{.name = "p90",
-           .words = "p90 acquire latency",
+           .words = "p90 latency",
            .in = unit::time,
            .is = better::less,
            .path = response_quantiles,
@@ -130,13 +132,13 @@ constexpr std::array registry{
            .csv = "p90_ns",
            .json = "/acquire_ns/p90"},
     figure{.name = "p95",
-           .words = "p95 acquire latency",
+           .words = "p95 latency",
            .in = unit::time,
            .is = better::less,
            .path = response_quantiles,
            .q = 0.95},
     figure{.name = "p99",
-           .words = "p99 acquire latency",
+           .words = "p99 latency",
            .in = unit::time,
            .is = better::less,
            .path = response_quantiles,
@@ -146,7 +148,7 @@ constexpr std::array registry{
            .json = "/acquire_ns/p99",
            .gate = {"acquire_p99", 0.10, 2}},
     figure{.name = "p99.9",
-           .words = "p99.9 acquire latency",
+           .words = "p99.9 latency",
            .in = unit::time,
            .is = better::less,
            .path = response_quantiles,
@@ -155,13 +157,13 @@ constexpr std::array registry{
            .csv = "p999_ns",
            .json = "/acquire_ns/p999"},
     figure{.name = "p99.99",
-           .words = "p99.99 acquire latency",
+           .words = "p99.99 latency",
            .in = unit::time,
            .is = better::less,
            .path = response_quantiles,
            .q = 0.9999},
     figure{.name = "max",
-           .words = "maximum acquire latency",
+           .words = "maximum latency",
            .in = unit::time,
            .is = better::less,
            .path = "/quantiles/response/max_ns",
@@ -214,7 +216,7 @@ constexpr std::array registry{
            .json = "/worst_client/success_rate",
            .tile = {"Worst client", "lowest success rate of any client"}},
     figure{.name = "worst_p99",
-           .words = "highest p99 acquire latency of any client",
+           .words = "highest p99 latency of any client",
            .in = unit::time,
            .is = better::less,
            .path = "/fairness/worst_response/quantiles",
@@ -317,14 +319,44 @@ constexpr std::array registry{
            .younger = true},
 };
 
+std::string folded_name(std::string_view name) {
+  std::string folded;
+  for (const unsigned char c : name) {
+    if (c != ' ' && c != '-' && c != '_') folded += static_cast<char>(std::tolower(c));
+  }
+  return folded;
+}
+
+bool is_also_named(const figure& f, const std::string& folded) {
+  const std::string name = folded_name(f.name);
+  if (f.path.starts_with("/quantiles/response/") &&
+      (folded == name + "latency" || folded == "latency" + name || folded == "acquire" + name)) {
+    return true;
+  }
+  return folded == name || folded == folded_name(f.gate.name) ||
+         folded == folded_name(f.column.head) || folded == folded_name(f.column.narrow);
+}
+
 }  // namespace
 
 std::span<const figure> figures() {
   return registry;
 }
 
+std::string metric_label(const figure& f) {
+  if (f.name == "tps") return "TPS";
+  std::string label(f.name);
+  std::ranges::replace(label, '_', ' ');
+  if (label.starts_with("handoff")) label.insert(std::string_view("hand").size(), "-");
+  return label;
+}
+
 const figure* find_figure(std::string_view name) {
-  const auto* const at = std::ranges::find(registry, name, &figure::name);
+  const auto* at = std::ranges::find(registry, name, &figure::name);
+  if (at != registry.end()) return at;
+  const std::string folded = folded_name(name);
+  if (folded.empty()) return nullptr;
+  at = std::ranges::find_if(registry, [&](const figure& f) { return is_also_named(f, folded); });
   return at == registry.end() ? nullptr : at;
 }
 
@@ -375,7 +407,7 @@ std::string value_text(const figure& f, double value, int decimals) {
     case unit::rate: return fmt::format("{}/s", rate_text(value));
     case unit::share: return share_text(value);
     case unit::number: return fmt::format("{:.{}f}", value, decimals);
-    case unit::count: return fmt::format("{:.0f}", value);
+    case unit::count: return with_separators(fmt::format("{:.0f}", value));
   }
   return "?";
 }

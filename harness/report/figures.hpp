@@ -73,7 +73,11 @@ inline constexpr int always_shown = 100;
 
 std::span<const figure> figures();
 
-// Null for an unknown name.
+// The name that every output shows: "TPS", "success rate", "p99", "hand-off p50".
+std::string metric_label(const figure& f);
+
+// Accepts the label and every released name, such as acquire_p99 or throughput. Case, spaces,
+// hyphens and underscores do not matter. Null for an unknown name.
 const figure* find_figure(std::string_view name);
 // REQUIRES: a figure has the name.
 const figure& known_figure(std::string_view name);
@@ -91,9 +95,9 @@ struct call_counts {
 };
 call_counts calls_of(const nlohmann::ordered_json& content);
 
-// In a table: "1.2 ms", "> 1.0 s", "-". As a bound, ">= 1234" and "<= 1.2 ms".
+// In a table: "1.2 ms", "> 1.0 s", "-". As a bound, ">= 1,234" and "<= 1.2 ms".
 std::string cell_text(const figure& f, const reading& r, bool bound = false);
-// On its own: "1.2 ms", "8200/s", "52 %", "2.00".
+// On its own: "1.2 ms", "8,200/s", "52 %", "2.00".
 std::string value_text(const figure& f, double value, int decimals = 2);
 // For programs: a number, "> N", or null.
 nlohmann::ordered_json value_json(const figure& f, const reading& r);

@@ -51,7 +51,7 @@ std::string time_text(const std::optional<time_value>& t, bool bound) {
 }
 
 std::string rate_text(double per_s) {
-  if (per_s >= 99.95) return fmt::format("{:.0f}", per_s);
+  if (per_s >= 99.95) return with_separators(fmt::format("{:.0f}", per_s));
   return fmt::format("{:.{}f}", per_s, per_s >= 9.995 ? 1 : per_s >= 1 ? 2 : 3);
 }
 
@@ -61,6 +61,20 @@ std::string share_text(double share) {
   if (percent > 0 && percent < 0.01) return "<0.01 %";
   if (percent > 99.99 && percent < 100) return ">99.99 %";
   return fmt::format("{:.{}f} %", percent, percent >= 99 && percent < 100 ? 2 : 1);
+}
+
+std::string times_text(double factor) {
+  if (factor < 9.95) return fmt::format("{:.1f}", factor);
+  return with_separators(fmt::format("{:.0f}", factor));
+}
+
+std::string ratio_change_text(double ratio) {
+  if (!std::isfinite(ratio) || ratio < 0) return "-";
+  if (ratio >= 2) return times_text(ratio) + "x higher";
+  if (ratio > 0 && ratio <= 0.5) return times_text(1 / ratio) + "x lower";
+  const double percent = 100 * (ratio - 1);
+  if (std::abs(percent) < 0.05) return "0 %";
+  return fmt::format("{:+.{}f} %", percent, std::abs(percent) < 9.95 ? 1 : 0);
 }
 
 std::string headline_of(std::string_view error) {

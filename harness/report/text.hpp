@@ -25,10 +25,15 @@ struct time_value {
 std::string duration_text(std::int64_t ns);
 // "1.2 ms"; "> 1.0 s" if censored; "<= 1.2 ms" as a bound; "-" without a value.
 std::string time_text(const std::optional<time_value>& t, bool bound = false);
-// "1234", "56.7", "0.123".
+// "1,234", "56.7", "0.123".
 std::string rate_text(double per_s);
 // "99.98 %"; only exactly 0 and 1 are shown as "0 %" and "100 %".
 std::string share_text(double share);
+// The change that multiplies a value by `ratio`: "+3.1 %" or "-12 %", and from a factor of two on
+// "106x higher" or "2.5x lower".
+std::string ratio_change_text(double ratio);
+// "2.5", "106", "1,200": a factor of at least 1.
+std::string times_text(double factor);
 
 // The first two lines of an error, on one line. The others are a stack trace or compiler output.
 std::string headline_of(std::string_view error);
