@@ -4,8 +4,9 @@ lockmark_library(lm_report OPTIMIZE Og
     provenance.cpp ranking.cpp read.cpp
     record.cpp row.cpp run_brief.cpp run_text.cpp text.cpp timeline.cpp verdict_view.cpp
     wait_text.cpp wrap.cpp
-    sheet/chart.cpp sheet/sheet_html.cpp sheet/sheet_markdown.cpp sheet/sheet_terminal.cpp
-    sheet/terminal_table.cpp
+    sheet/cell_pictures.cpp sheet/chart.cpp sheet/label_layout.cpp sheet/sheet_html.cpp
+    sheet/sheet_markdown.cpp sheet/sheet_terminal.cpp sheet/terminal_table.cpp
+    sheet/timeline_picture.cpp
   USES lm_base lm_stats lm_templates lm_verdict nlohmann_json::nlohmann_json)
 lockmark_templates(lm_report lockmark::report)
 lockmark_templates(lm_report lockmark::report::sheet_page sheet)

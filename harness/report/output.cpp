@@ -7,8 +7,11 @@
 
 namespace lockmark::report {
 
-sheet filled_sheet(const output& result, medium made_for) {
-  sheet s{.made_for = made_for, .verdict = verdicts::conclude(result.obligations)};
+sheet filled_sheet(const output& result, medium made_for, const terminal& on) {
+  sheet s{.made_for = made_for,
+          .is_brief = on.is_brief,
+          .width = on.width,
+          .verdict = verdicts::conclude(result.obligations)};
   result.fill(s);
   add_verdict(s);
   return s;
@@ -24,8 +27,9 @@ std::string render(const output& result, std::string_view format, const terminal
     return result.html ? result.html(v()) : sheet_html(filled_sheet(result, medium::html));
   }
   if (format == "text") {
-    return result.text ? result.text(on, v())
-                       : sheet_terminal(filled_sheet(result, medium::terminal), on.width, on.look);
+    return result.text
+               ? result.text(on, v())
+               : sheet_terminal(filled_sheet(result, medium::terminal, on), on.width, on.look);
   }
   throw usage_error("unknown format {}; use text, md, html, json, csv or junit", format);
 }

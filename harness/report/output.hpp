@@ -18,6 +18,7 @@ enum class medium : std::uint8_t;
 struct terminal {
   std::size_t width;
   style look{};
+  bool is_brief = false;  // a person is reading, and did not ask for --verbose
 };
 
 // The functions own their data, and each is called only for the formats that need it. All of them
@@ -36,7 +37,7 @@ struct output {
   std::string command{};  // "table"; empty if no single command made the result
 };
 
-sheet filled_sheet(const output& result, medium made_for);
+sheet filled_sheet(const output& result, medium made_for, const terminal& on = {200});
 
 // Its cases, and one more for the whole command if none of them is as bad as its verdict.
 std::vector<test_case> junit_cases(const output& result);

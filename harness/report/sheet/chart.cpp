@@ -7,7 +7,9 @@
 
 #include "harness/base/lists.hpp"
 #include "harness/report/formats.hpp"
+#include "harness/report/sheet/label_layout.hpp"
 #include "harness/report/sheet/parts.hpp"
+#include "harness/report/sheet/shell.hpp"
 #include "harness/report/text.hpp"
 
 namespace lockmark::report {
@@ -41,6 +43,7 @@ class axis_scale {
     if (!axis_.categories.empty()) return axis_.categories[static_cast<std::size_t>(value)];
     if (value == 0) return "0";
     if (axis_.in == unit::time) return duration_text(std::llround(value));
+    if (value >= 1000) return rate_text(value);
     return axis_.in == unit::share ? fmt::format("{:g} %", 100 * value)
                                    : fmt::format("{:g}", value);
   }
@@ -111,13 +114,8 @@ struct drawable_chart {
     } else {
       chart.limit.reset();
     }
-    if (chart.band && can_show(chart.x, chart.band->low_x)) {
-      chart_band& band = *chart.band;
-      if (!can_show(chart.x, band.high_x) || band.high_x < band.low_x) band.high_x = band.low_x;
-      xs.insert(xs.end(), {band.low_x, band.high_x});
-    } else {
-      chart.band.reset();
-    }
+    std::erase_if(chart.marks, [this](const chart_mark& m) { return !can_show(chart.x, m.x); });
+    for (const chart_mark& mark : chart.marks) xs.push_back(mark.x);
   }
 
   sheet_chart chart;
@@ -134,6 +132,82 @@ json svg_ticks(const axis_scale& scale, bool is_vertical) {
   for (const double value : scale.ticks()) {
     const double at = is_vertical ? 100 - scale.percent(value) : scale.percent(value);
     all.push_back({{"at", svg_percent(at)}, {"label", scale.label(value)}});
+  }
+  return all;
+}
+
+json svg_zones(const sheet_chart& chart, const axis_scale& x) {
+  constexpr double percent_per_character = 0.8;
+  const auto edge = [&x](double at) { return at > 0 ? std::clamp(x.percent(at), 0.0, 100.0) : 0; };
+  json all = json::array();
+  for (const chart_zone& zone : chart.zones) {
+    const double left = edge(zone.low_x);
+    const double width = edge(zone.high_x) - left;
+    if (width <= 0) continue;
+    all.push_back(
+        {{"name", zone.name},
+         {"has_room", width > percent_per_character * static_cast<double>(zone.name.size())},
+         {"shade", box_class(zone.shade)},
+         {"x", svg_percent(left)},
+         {"middle", svg_percent(left + width / 2)},
+         {"width", svg_percent(width)}});
+  }
+  return all;
+}
+
+// Each name gets its own line, on the side of its mark that has more room.
+json svg_marks(const sheet_chart& chart, const axis_scale& x) {
+  constexpr std::size_t line_height = 16;
+  json all = json::array();
+  for (const chart_mark& mark : chart.marks) {
+    all.push_back({{"name", mark.name},
+                   {"at", svg_percent(x.percent(mark.x))},
+                   {"y", line_height * (all.size() + 1)},
+                   {"is_left", x.percent(mark.x) > 50}});
+  }
+  return all;
+}
+
+std::size_t series_color(const sheet_chart& chart, const chart_series& series) {
+  const auto key = [](const chart_series& s) { return s.family.empty() ? s.name : s.family; };
+  const auto keys = distinct(chart.series, key);
+  const auto index = static_cast<std::size_t>(std::ranges::find(keys, key(series)) - keys.begin());
+  return index % series_colors + 1;
+}
+
+json svg_series(const sheet_chart& chart, const axis_scale& x, const axis_scale& y) {
+  const auto in_plot = [&](const chart_point& p) {
+    return plot_position{label_layout::width * x.percent(p.x) / 100,
+                         label_layout::height * (100 - y.percent(p.y)) / 100};
+  };
+  label_layout labels;
+  for (const chart_series& series : chart.series) {
+    for (const chart_point& p : series.points) labels.add_point(in_plot(p));
+  }
+  json all = json::array();
+  for (const chart_series& series : chart.series) {
+    if (series.points.empty()) continue;
+    json points = json::array();
+    json segments = json::array();
+    for (const chart_point& p : series.points) {
+      json point{{"x", svg_percent(x.percent(p.x))},
+                 {"y", svg_percent(100 - y.percent(p.y))},
+                 {"label", p.label}};
+      if (chart.joins_points && !points.empty()) {
+        segments.push_back({{"from", points.back()}, {"to", point}});
+      }
+      points.push_back(std::move(point));
+    }
+    const auto offset = labels.place(in_plot(series.points.back()), display_width(series.name));
+    all.push_back({{"name", series.name},
+                   {"color", series_color(chart, series)},
+                   {"last", points.back()},
+                   {"dx", std::lround(offset.x)},
+                   {"dy", std::lround(offset.y)},
+                   {"is_left", offset.x < 0},
+                   {"has_leader", offset.y != 0},
+                   {"points", points},
+                   {"segments", std::move(segments)}});
   }
   return all;
 }
@@ -167,35 +241,11 @@ json chart_drawing(const sheet_chart& whole) {
   const axis_scale y(chart.y, drawable.ys);
   json data{{"title", chart.title},          {"x_title", chart.x.title},
             {"y_title", chart.y.title},      {"x_ticks", svg_ticks(x, false)},
-            {"y_ticks", svg_ticks(y, true)}, {"series", json::array()}};
+            {"y_ticks", svg_ticks(y, true)}, {"series", svg_series(chart, x, y)},
+            {"zones", svg_zones(chart, x)},  {"marks", svg_marks(chart, x)}};
   if (chart.limit) {
     data["limit"] = {{"name", chart.limit->name},
                      {"at", svg_percent(100 - y.percent(chart.limit->y))}};
-  }
-  if (chart.band) {
-    const double left = x.percent(chart.band->low_x);
-    data["band"] = {{"x", svg_percent(left)},
-                    {"width", svg_percent(x.percent(chart.band->high_x) - left)}};
-  }
-  for (std::size_t i = 0; i < chart.series.size(); ++i) {
-    json points = json::array();
-    json segments = json::array();
-    for (const chart_point& p : chart.series[i].points) {
-      json point{{"x", svg_percent(x.percent(p.x))},
-                 {"y", svg_percent(100 - y.percent(p.y))},
-                 {"label", p.label}};
-      if (chart.joins_points && !points.empty()) {
-        segments.push_back({{"from", points.back()}, {"to", point}});
-      }
-      points.push_back(std::move(point));
-    }
-    if (points.empty()) continue;
-    data["series"].push_back({{"name", chart.series[i].name},
-                              {"number", i + 1},
-                              {"numbered", chart.series.size() > 2},
-                              {"color", i % series_colors + 1},
-                              {"points", std::move(points)},
-                              {"segments", std::move(segments)}});
   }
   return data;
 }
@@ -220,9 +270,10 @@ std::string chart_text(const sheet_chart& whole, std::size_t width) {
     grid[cell_at(y.percent(chart.limit->y), rows)].assign(columns, '-');
     legend.push_back("- " + chart.limit->name);
   }
-  if (chart.band) {
-    for (std::string& row : grid) row[cell_at(x.percent(chart.band->low_x), columns)] = ':';
-    legend.push_back(": " + chart.band->name);
+  for (const chart_mark& mark : chart.marks) {
+    const char symbol = &mark == &chart.marks.front() ? ':' : '!';
+    for (std::string& row : grid) row[cell_at(x.percent(mark.x), columns)] = symbol;
+    legend.push_back(fmt::format("{} {}", symbol, mark.name));
   }
   // The first series is drawn on top.
   for (std::size_t i = chart.series.size(); i-- > 0;) {

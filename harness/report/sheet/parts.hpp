@@ -19,6 +19,15 @@ std::string chart_text(const sheet_chart& chart, std::size_t width);
 // The data for the SVG in sheet.mustache. Null if the chart has no points.
 nlohmann::ordered_json chart_drawing(const sheet_chart& chart);
 
+// The lanes, the axis and a legend. Empty or null if the timeline has no spans.
+std::string timeline_text(const sheet_timeline& timeline, std::size_t width,
+                          const style& look = {});
+nlohmann::ordered_json timeline_drawing(const sheet_timeline& timeline);
+
+// The data for the pictures in cells. `longest` is the value at which a bar fills its cell.
+nlohmann::ordered_json bar_drawing(const cell_bar& bar, double longest);
+nlohmann::ordered_json interval_drawing(const cell_interval& interval);
+
 inline bool has_ranges(const sheet_table& table) {
   for (const auto& row : table.rows) {
     for (const sheet_cell& cell : row) {

@@ -48,11 +48,31 @@ struct sheet_column {
   bool may_factor = false;  // a note may replace the column if all its cells are equal
 };
 
+// HTML draws it below the cell's text, from zero and on one scale for the whole column.
+struct cell_bar {
+  double value = 0;
+  double low = 0;  // the range of the runs, if `high` is above it
+  double high = 0;
+};
+
+// A change and its confidence interval, in multiples of the tolerance. 0 is no change, and 1 is as
+// much worse as is tolerated. An end may be infinite.
+struct cell_interval {
+  double estimate = 0;
+  double low = 0;
+  double high = 0;
+};
+
+// The interval as `width` characters, for the text of its cell: "  -|-o--  :    ".
+std::string interval_plot(const cell_interval& interval, std::size_t width);
+
 struct sheet_cell {
   std::string text;
   tone shade = tone::plain;
   std::string emphasis{};  // a part of `text` that is bold in Markdown
   std::string range{};     // follows `text`, unless the terminal is too narrow
+  std::optional<cell_bar> bar{};
+  std::optional<cell_interval> interval{};  // HTML draws it in place of `text`
 };
 
 struct sheet_table {
@@ -85,6 +105,7 @@ struct chart_point {
 struct chart_series {
   std::string name;
   std::vector<chart_point> points{};  // points that the axes cannot show are left out
+  std::string family{};               // if not empty, the series of one family share a color
 };
 
 struct chart_limit {
@@ -92,13 +113,22 @@ struct chart_limit {
   double y = 0;
 };
 
-struct chart_band {
-  std::string name;  // of its left edge, which is all that a terminal shows
+// A shaded range of x, which is cut to the axis. Only HTML shows it.
+struct chart_zone {
+  std::string name;
   double low_x = 0;
   double high_x = 0;
+  tone shade = tone::plain;
 };
 
-// HTML draws a chart as SVG. The other media draw it with characters.
+// A vertical line.
+struct chart_mark {
+  std::string name;
+  double x = 0;
+};
+
+// HTML draws a chart as SVG, with each series' name at its last point. The other media draw it
+// with characters.
 struct sheet_chart {
   std::string title;
   chart_axis x;
@@ -106,10 +136,31 @@ struct sheet_chart {
   std::vector<chart_series> series{};
   bool joins_points = true;
   std::optional<chart_limit> limit{};
-  std::optional<chart_band> band{};
+  std::vector<chart_zone> zones{};
+  std::vector<chart_mark> marks{};
 };
 
-using sheet_block = std::variant<sheet_text, sheet_table, sheet_chart>;
+// Later kinds are drawn over earlier ones.
+enum class span_kind : std::uint8_t { hold, fault, overlap };
+
+struct timeline_span {
+  double from_ns = 0;
+  double to_ns = 0;
+  span_kind kind = span_kind::hold;
+};
+
+struct timeline_lane {
+  std::string name;  // of a client or a fault
+  std::vector<timeline_span> spans{};
+};
+
+// Who held a lock when. The time axis starts at zero with the earliest span.
+struct sheet_timeline {
+  std::string title;
+  std::vector<timeline_lane> lanes{};
+};
+
+using sheet_block = std::variant<sheet_text, sheet_table, sheet_chart, sheet_timeline>;
 
 struct sheet_section {
   std::string title{};     // may be empty
@@ -119,6 +170,7 @@ struct sheet_section {
   void add(sheet_text text) { blocks.emplace_back(std::move(text)); }
   void add_table(sheet_table table) { blocks.emplace_back(std::move(table)); }
   void add_chart(sheet_chart chart) { blocks.emplace_back(std::move(chart)); }
+  void add_timeline(sheet_timeline timeline) { blocks.emplace_back(std::move(timeline)); }
   void add_all(const std::vector<std::string>& texts, text_role role) {
     for (const std::string& text : texts) add({text, role});
   }
@@ -126,6 +178,10 @@ struct sheet_section {
 
 struct sheet {
   medium made_for = medium::html;
+  // The sheet must fit one screen. It leaves out the method and the folded sections, and ends with
+  // the conclusion.
+  bool is_brief = false;
+  std::size_t width = 200;  // of the terminal
   language in = language::english;
   std::string title{};           // of the HTML page
   std::string markdown_title{};  // may be empty
@@ -137,7 +193,7 @@ struct sheet {
   verdicts::verdict verdict = verdicts::conclude({});
   bool has_headline = false;    // the conclusion states the verdict in its own words
   bool lists_findings = false;  // it should also name each finding, which add_verdict() completes
-  std::vector<std::string> method{};  // lines above the sections, with the provenance
+  std::vector<std::string> method{};  // with the provenance; HTML folds it, at the end
   std::vector<sheet_section> sections{};
 
   // The reference is valid until the next call.

@@ -39,24 +39,45 @@ struct index_range {
   std::size_t end = 0;
 };
 
+double longest_bar(const sheet_table& table, index_range rows, std::size_t column) {
+  double longest = 0;
+  for (std::size_t r = rows.first; r < rows.end; ++r) {
+    if (const auto& bar = table.rows[r][column].bar) {
+      longest = std::max({longest, bar->value, bar->high});
+    }
+  }
+  return longest;
+}
+
+// Adds a cell's contents to the data of its column.
+json cell_data(json data, const sheet_cell& cell, double longest) {
+  const std::string text = cell.bar ? cell.text : cell.text + cell.range;
+  data["text"] = text;
+  data["is_short"] = text.size() <= longest_unwrapped;
+  data["shade"] = cell_class(cell.shade);
+  if (cell.bar) {
+    data["bar"] = bar_drawing(*cell.bar, longest);
+    data["range"] = cell.range;
+  }
+  if (cell.interval) data["interval"] = interval_drawing(*cell.interval);
+  return data;
+}
+
 // Some rows, with the key columns and some value columns.
 json table_part(const sheet_table& table, index_range rows, index_range values) {
   json data{{"heads", json::array()}, {"rows", json(rows.end - rows.first, json::object())}};
   for (std::size_t c = 0; c < values.end; ++c) {
     if (c >= table.key_columns && c < values.first) continue;
     const sheet_column& column = table.columns[c];
-    json cell{{"group", column.group},
-              {"name", column.name},
-              {"is_number", column.is_number},
-              {"is_prose", column.is_prose},
-              {"is_key", c < table.key_columns}};
-    data["heads"].push_back(cell);
+    const json head{{"group", column.group},
+                    {"name", column.name},
+                    {"is_number", column.is_number},
+                    {"is_prose", column.is_prose},
+                    {"is_key", c < table.key_columns}};
+    data["heads"].push_back(head);
+    const double longest = longest_bar(table, rows, c);
     for (std::size_t r = rows.first; r < rows.end; ++r) {
-      const std::string text = table.rows[r][c].text + table.rows[r][c].range;
-      cell["text"] = text;
-      cell["is_short"] = text.size() <= longest_unwrapped;
-      cell["shade"] = cell_class(table.rows[r][c].shade);
-      data["rows"][r - rows.first]["cells"].push_back(cell);
+      data["rows"][r - rows.first]["cells"].push_back(cell_data(head, table.rows[r][c], longest));
     }
   }
   return data;
@@ -95,6 +116,8 @@ json blocks_data(const sheet_section& section) {
       blocks.push_back(text_block(*text));
     } else if (const auto* table = std::get_if<sheet_table>(&block)) {
       add_table_blocks(*table, blocks);
+    } else if (const auto* timeline = std::get_if<sheet_timeline>(&block)) {
+      blocks.push_back({{"timeline", timeline_drawing(*timeline)}});
     } else if (json chart = chart_drawing(std::get<sheet_chart>(block)); !chart.is_null()) {
       // Adjacent charts share a grid.
       if (blocks.empty() || !blocks.back().contains("charts")) blocks.push_back(json::object());
@@ -122,6 +145,10 @@ std::string html_document(const html_page& page) {
   return filled_markup("shell", data) + "\n";
 }
 
+std::string section_html(const sheet_section& section) {
+  return filled_markup("sheet_blocks", {{"blocks", blocks_data(section)}});
+}
+
 html_page page_of(const sheet& s) {
   json data{{"verdict", box_class(tone_of(s.verdict))}, {"conclusion", blocks_data(s.conclusion)}};
   const auto add = [&data](const sheet_section& section) {
@@ -130,14 +157,11 @@ html_page page_of(const sheet& s) {
                                 {"is_folded", section.is_folded},
                                 {"blocks", blocks_data(section)}});
   };
-  sheet_section method;
+  for (const sheet_section& section : s.sections) add(section);
+  sheet_section method{s.in == language::chinese ? "方法" : "Method", true};
   method.add_all(s.method, text_role::line);
   add(method);
-  for (const sheet_section& section : s.sections) add(section);
-  return {.in = s.in,
-          .title = s.title,
-          .style = filled_markup("sheet_style", json()),
-          .main = filled_markup("sheet", data)};
+  return {.in = s.in, .title = s.title, .main = filled_markup("sheet", data)};
 }
 
 std::string sheet_html(const sheet& s) {

@@ -8,6 +8,8 @@
 namespace lockmark::report {
 namespace {
 
+constexpr std::size_t plot_width = 80;
+
 std::string with_emphasis(std::string escaped, const std::string& emphasis) {
   if (emphasis.empty()) return escaped;
   const std::string part = markdown_text(emphasis);
@@ -38,6 +40,8 @@ class markdown_writer {
         add_text(*text);
       } else if (const auto* table = std::get_if<sheet_table>(&block)) {
         add_table(*table);
+      } else if (const auto* timeline = std::get_if<sheet_timeline>(&block)) {
+        add_plot(timeline->title, timeline_text(*timeline, plot_width));
       } else {
         add_chart(std::get<sheet_chart>(block));
       }
@@ -89,10 +93,12 @@ class markdown_writer {
   }
 
   void add_chart(const sheet_chart& chart) {
-    constexpr std::size_t plot_width = 80;
-    const std::string plot = chart_text(chart, plot_width);
+    add_plot(chart.title + " (" + chart.x.title + ")", chart_text(chart, plot_width));
+  }
+
+  void add_plot(const std::string& title, const std::string& plot) {
     if (plot.empty()) return;
-    add_heading(heading_, chart.title + " (" + chart.x.title + ")");
+    if (!title.empty()) add_heading(heading_, title);
     add_block(markdown_block(plot, "text"));
   }
 

@@ -24,6 +24,9 @@ class terminal_writer {
       if (&block != &section.blocks.front()) add_blank_line();
       if (const auto* table = std::get_if<sheet_table>(&block)) {
         text_ += terminal_table(*table, width_, in_, look_);
+      } else if (const auto* timeline = std::get_if<sheet_timeline>(&block)) {
+        if (!timeline->title.empty()) add_text({timeline->title});
+        text_ += timeline_text(*timeline, width_, look_);
       } else {
         add_chart(std::get<sheet_chart>(block));
       }
@@ -69,6 +72,13 @@ class terminal_writer {
 
 std::string sheet_terminal(const sheet& s, std::size_t width, const style& look) {
   terminal_writer out(s.in, width, look);
+  if (s.is_brief) {
+    for (const sheet_section& section : s.sections) {
+      if (!section.is_folded) out.add(section);
+    }
+    out.add(s.conclusion);
+    return out.finish();
+  }
   if (s.starts_with_conclusion) out.add(s.conclusion);
   sheet_section method;
   method.add_all(s.method, text_role::line);

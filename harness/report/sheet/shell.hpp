@@ -21,6 +21,10 @@ struct html_page {
 };
 
 struct sheet;
+struct sheet_section;
+
+// The markup of a section's blocks, for a page that has its own layout.
+std::string section_html(const sheet_section& section);
 
 // The parts of the page that sheet_html() renders.
 html_page page_of(const sheet& s);

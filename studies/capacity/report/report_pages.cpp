@@ -316,8 +316,7 @@ void add_curve(const json& study, report::sheet& to) {
   chart.series = {objective_series(study, study), median_series(study)};
   if (chart.series[0].points.empty() && chart.series[1].points.empty()) return;
   if (const json& rate = look(study, {"highest_rate_per_s"}); rate.is_object()) {
-    chart.band = report::chart_band{"confirmed rate", real_of(look(rate, {"value"})),
-                                    real_of(look(rate, {"high"}))};
+    chart.marks = {{"confirmed rate", real_of(look(rate, {"value"}))}};
   }
   report::sheet_section& section = to.add_section();
   section.add_chart(std::move(chart));
