@@ -341,7 +341,7 @@ void runner::claim_folder() {
 }
 
 series_progress& runner::use_progress_bar() {
-  return bar_ ? *bar_ : bar_.emplace(given_.output.quiet);
+  return bar_ ? *bar_ : bar_.emplace(command_, given_.output.quiet);
 }
 
 void runner::announce(const std::string& title, const std::string& activity) {
@@ -360,6 +360,10 @@ void runner::say(const std::string& line) {
   if (given_.output.quiet) return;
   clear_progress();
   print_message(line);
+}
+
+void runner::log(const std::string& line) {
+  if (!is_brief(stderr, given_.output.verbose)) say(line);
 }
 
 bool runner::is_time_to_save() const {
@@ -381,11 +385,25 @@ int runner::finish(const report::output& result, const std::string& epilogue) {
   const report::output whole = ended(result);
   const std::string format = page_format(given_.output.format);
   if (format == "junit") return finish_with(whole, junit_text(whole, given_.saved));
-  return finish_with(whole, rendered(whole, format) + (format == "text" ? epilogue : ""));
+  const std::string text = rendered(whole, format, given_.output.verbose);
+  return finish_with(whole, text + (format == "text" ? epilogue : ""));
 }
 
 int runner::finish_printed(const report::output& result) {
   return finish_with(ended(result), "");
+}
+
+void runner::name_saved_results() {
+  const std::string folder = folder_.path().string();
+  const std::filesystem::path page = folder_.path() / report_name();
+  std::error_code ignored;
+  log(fmt::format("{} and run folders: {}", command_, folder));
+  if (is_interrupted()) {
+    say(fmt::format("To continue:\n  {} {} --resume {}", own_name(context_), command_,
+                    shell_word(folder)));
+  } else if (is_brief(stderr, given_.output.verbose) && std::filesystem::exists(page, ignored)) {
+    say("Report: " + printable(page.string()));
+  }
 }
 
 int runner::finish_with(const report::output& whole, const std::string& text) {
@@ -401,12 +419,7 @@ int runner::finish_with(const report::output& whole, const std::string& text) {
   is_finished_ = true;
   if (junit_) junit_.write(junit_text(whole, given_.saved));
   print_result(text);
-  if (!command.empty())
-    say(fmt::format("{} and run folders: {}", command, folder_.path().string()));
-  if (!command.empty() && is_interrupted()) {
-    say(fmt::format("To continue:\n  {} {} --resume {}", own_name(context_), command,
-                    shell_word(folder_.path().string())));
-  }
+  if (!command.empty()) name_saved_results();
   metrics_.finish(true);
   return exit_status;
 }

@@ -87,6 +87,8 @@ class runner {
   void clear_progress();
   // Prints a line to standard error, unless --quiet was given.
   void say(const std::string& line);
+  // The same for set-up, method and single steps. A terminal shows them only with --verbose.
+  void log(const std::string& line);
 
   // Shows the results so far in the live report and in the metrics. It renders nothing on this
   // thread, so a run may be in progress. Returns them as those of an unfinished command.
@@ -103,7 +105,8 @@ class runner {
   // save() have taken ten times as long as that save.
   bool is_time_to_save() const;
   // Completes the index, writes the JUnit file, prints the result in the requested format, and
-  // waits for a last scrape. `epilogue` follows the text format. Returns the exit status.
+  // waits for a last scrape. `epilogue` follows the text format. The last line names the page.
+  // Returns the exit status.
   int finish(const report::output& result, const std::string& epilogue = "");
   // The same for a command that has printed its result.
   int finish_printed(const report::output& result);
@@ -115,6 +118,7 @@ class runner {
   void start_live_report(const std::filesystem::path& run_folder = {});
   std::string report_name() const;
   void claim_folder();
+  void name_saved_results();
   int finish_with(const report::output& whole, const std::string& text);
   void show(const planned_run& plan, run::progress now, bool is_paced);
 

@@ -15,7 +15,7 @@ void declare_audit_outputs(CLI::App& app, audit_options& g) {
   g.output = {.format = "text", .out = "runs", .junit = ""};
   declare_output(app, g,
                  "parent of the folder for audit.html, audit.json, accept.txt and adapter.log");
-  app.add_flag("--verbose", g.verbose, "print every case with its trace");
+  app.get_option("--verbose")->description("print every case with its trace");
 }
 
 }  // namespace

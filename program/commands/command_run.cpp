@@ -34,7 +34,6 @@ struct run_options : command_options {
   limit_texts limits;
   bool explain = false;
   bool history = false;
-  bool verbose = false;
 };
 
 // Own servers for the lock that is named: of the first form that it declares.
@@ -67,7 +66,7 @@ void print_run(const context& c, const run_options& g, const executed& done) {
       !limits.is_null() && is_complete && (!summary.failed() || limits.at("verdict") == "FAILED");
   report::recorded_run shown = done.written;
   if (ends_with_limits && format == "text") shown.content.erase("limits");
-  if (format != "junit") print_result(run_report(c, shown, done.folder, format, g.verbose));
+  if (format != "junit") print_result(run_report(c, shown, done.folder, format, g.output.verbose));
   print_note("run folder: " + done.folder.string());
   if (ends_with_limits) {
     print_note(printable(limits.at("verdict").get<std::string>() + ": " +
@@ -163,7 +162,6 @@ command_action run_command(CLI::App& app, const context& c) {
   app.add_flag("--history", g->history,
                "also write history.edn for Jepsen's checkers; each acquire and release takes about "
                "400 bytes on disk");
-  declare_verbose(app, g->verbose);
   app.footer(
       "Exit status:\n"
       "  0  mutual exclusion held or was not tested\n"

@@ -5,18 +5,12 @@
 
 #include "harness/report/html/page.hpp"
 #include "harness/report/run_text.hpp"
-#include "program/options/declare.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/jobs/row_labels.hpp"
 #include "runner/next_step.hpp"
 #include "studies/table/rows/table.hpp"
 
 namespace lockmark::cli {
-
-void declare_verbose(CLI::App& app, bool& verbose) {
-  app.add_flag("--verbose", verbose,
-               "print all metrics of the run on a terminal, as in a pipe or a file");
-}
 
 std::string run_report(const context& c, const report::recorded_run& run,
                        const std::filesystem::path& path, const std::string& format, bool verbose) {
@@ -25,7 +19,7 @@ std::string run_report(const context& c, const report::recorded_run& run,
   if (format == "html") return report::html::page({path});
   if (format == "csv") {
     const std::vector rows{with_backend_labels(report::row_of(run))};
-    return rendered(report::output_of_runs(rows, language::english, false), format);
+    return rendered(report::output_of_runs(rows, language::english, false), format, verbose);
   }
   const report::style look = style_of(screen_of(stdout));
   const bool has_timings = !report::lost_its_server(run) && !report::has_failed_probe(run);

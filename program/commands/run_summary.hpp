@@ -9,8 +9,6 @@
 
 namespace lockmark::cli {
 
-void declare_verbose(CLI::App& app, bool& verbose);
-
 // One run in any output format. On a terminal, text is the short summary, unless `verbose`.
 // Otherwise it is the full report, whose line labels scripts rely on. `path` is the run's folder or
 // its run.json.

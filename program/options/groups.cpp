@@ -175,6 +175,11 @@ void declare_output(CLI::App& app, command_options& to, const std::string& out_h
           "options that determine what is measured)")
       ->type_name("TEXT");
   app.add_flag("--quiet", to.output.quiet, "suppress progress messages");
+  declare_verbose(app, to.output.verbose);
+}
+
+void declare_verbose(CLI::App& app, bool& verbose) {
+  app.add_flag("--verbose", verbose, "also print the set-up, the method and all statistics");
 }
 
 void declare_table_view(CLI::App& app, std::string& language, bool& wide) {

@@ -27,6 +27,7 @@ void declare_load(CLI::App& app, command_options& to);
 void declare_set(CLI::App& app, command_options& to);
 // --format, --out, --junit and --quiet. The defaults are the values in `to`.
 void declare_output(CLI::App& app, command_options& to, const std::string& out_help);
+void declare_verbose(CLI::App& app, bool& verbose);
 // --lang and --wide.
 void declare_table_view(CLI::App& app, std::string& language, bool& wide);
 // --prometheus, --push and --metrics-linger.

@@ -62,8 +62,13 @@ bool ask_yes_or_no(std::string_view question) {
   return reply == "y" || reply == "Y" || reply == "yes" || reply == "Yes";
 }
 
-std::string rendered(const report::output& result, std::string_view format) {
-  return report::render(result, format, {width_of(stdout), style_of(screen_of(stdout))});
+bool is_brief(std::FILE* stream, bool verbose) {
+  return !verbose && isatty(fileno(stream)) == 1;
+}
+
+std::string rendered(const report::output& result, std::string_view format, bool verbose) {
+  return report::render(result, format,
+                        {width_of(stdout), style_of(screen_of(stdout)), is_brief(stdout, verbose)});
 }
 
 std::string page_format(const std::string& asked) {

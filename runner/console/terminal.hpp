@@ -34,8 +34,11 @@ void print_message(const std::string& text);
 // Asks on stderr and reads the answer from stdin. The default is no.
 bool ask_yes_or_no(std::string_view question);
 
+// Whether the stream gets only the answer. Pipes, files and --verbose get everything.
+bool is_brief(std::FILE* stream, bool verbose);
+
 // The result in this format, with the width and colors of stdout.
-std::string rendered(const report::output& result, std::string_view format);
+std::string rendered(const report::output& result, std::string_view format, bool verbose);
 
 // What was asked for, or else text on a terminal and Markdown in a file or a pipe.
 std::string page_format(const std::string& asked);

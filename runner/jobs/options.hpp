@@ -32,6 +32,7 @@ struct output_options {
   std::string out;
   std::string junit;
   bool quiet = false;
+  bool verbose = false;
 };
 
 struct command_options {

@@ -7,8 +7,8 @@
 
 namespace lockmark::cli {
 
-series_progress::series_progress(bool quiet)
-    : display_("table", quiet), is_log_(!quiet && !screen_of(stderr).in_place) {}
+series_progress::series_progress(const std::string& command, bool quiet)
+    : display_(command, quiet), is_log_(!quiet && !screen_of(stderr).in_place) {}
 
 void series_progress::count_run(bool was_measured) {
   ++runs_done_;

@@ -10,7 +10,7 @@ namespace lockmark::cli {
 
 class series_progress {
  public:
-  explicit series_progress(bool quiet);
+  series_progress(const std::string& command, bool quiet);
 
   void set_runs_in_all(std::uint64_t runs) { runs_in_all_ = runs; }
   // `was_measured` is false for a run that was resumed or skipped, and so took no time.

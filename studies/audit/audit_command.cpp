@@ -267,7 +267,7 @@ int run_audit(const context& c, const audit_options& g) {
   if (g.plan.lists_only) return list_cases(result, g.output.format);
 
   audit::apply_accepted(result, accepted);
-  const bool is_verbose = g.verbose || result.cases.size() == 1;
+  const bool is_verbose = g.output.verbose || result.cases.size() == 1;
   report::output page = ledger.ended(audit::output_of(result, is_verbose), false);
   const bool is_saved = save(folder / "audit.json", report::render(page, "json")) &&
                         save(folder / "accept.txt", audit::accepted_text(result)) &&
@@ -276,7 +276,7 @@ int run_audit(const context& c, const audit_options& g) {
   ledger.save(page.obligations);
   if (junit) junit.write(junit_text(page, g.saved));
   print_result(g.output.format == "junit" ? junit_text(page, g.saved)
-                                          : rendered(page, g.output.format));
+                                          : rendered(page, g.output.format, is_verbose));
   if (is_saved && !g.output.quiet)
     fmt::print(stderr, "report: {}\n", (folder / "audit.html").string());
   return verdicts::conclude(page.obligations).exit_status();

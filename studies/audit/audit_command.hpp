@@ -18,7 +18,6 @@ struct audit_options : command_options {
   std::string seed = std::to_string(audit::audit_plan{}.seed);
   audit::audit_plan plan{.lanes = 0};
   std::string accept;
-  bool verbose = false;
   bool fail_fast = false;
 };
 

@@ -55,10 +55,16 @@ std::vector<gate::history_record> history_in(const report_options& g) {
   return history;
 }
 
+// A file gets the whole report, without the width and the colors of the terminal.
+std::string rendered_report(const report::output& result, const report_options& g) {
+  const std::string format = g.format == "faults" ? "md" : g.format;
+  return g.out.empty() ? rendered(result, format, g.verbose) : report::render(result, format);
+}
+
 // In JUnit, the cases get the same names as from the command that saved them.
 std::string rendered_as_saved(const report::output& result, const saved_result& saved,
-                              const std::string& format) {
-  if (format != "junit") return rendered(result, format);
+                              const report_options& g) {
+  if (g.format != "junit") return rendered_report(result, g);
   auto index = read_index(saved.file.parent_path(), saved.command).value_or(result_index{});
   // An audit does not save its options, but its cases name the target.
   if (index.options.empty() && !result.cases.empty()) {
@@ -91,9 +97,8 @@ std::string report_of_results(const context& c, const report_options& g,
   if (g.format == "faults" && results.front().command != "faults") {
     throw usage_error("--format faults applies only to the runs of fault scenarios");
   }
-  const std::string format = g.format == "faults" ? "md" : g.format;
   if (results.size() == 1) {
-    return rendered_as_saved(open_result(c, results.front(), g.view), results.front(), format);
+    return rendered_as_saved(open_result(c, results.front(), g.view), results.front(), g);
   }
   if (results.size() != 2 || !std::ranges::all_of(results, is_table)) {
     throw usage_error("give one result folder, two table folders to compare, or run folders");
@@ -111,7 +116,7 @@ std::string report_of_results(const context& c, const report_options& g,
     }),
                          g.runs[i]);
   }
-  return rendered_as_saved(both, results[1], format);
+  return rendered_as_saved(both, results[1], g);
 }
 
 std::string report_of_runs(const context& c, const report_options& g,
@@ -119,14 +124,14 @@ std::string report_of_runs(const context& c, const report_options& g,
   if (g.format == "html") return report::html::page(paths);
   std::vector<report::recorded_run> runs;
   for (const std::filesystem::path& path : paths) runs.push_back(report::read_run(path));
-  if (g.format == "faults") return rendered(fault_result(runs, {}, {}), "md");
+  if (g.format == "faults") return rendered_report(fault_result(runs, {}, {}), g);
   if (g.format == "junit") return junit_of_runs(runs);
   if (runs.size() == 1) return run_report(c, runs[0], paths[0], g.format, g.verbose);
 
   std::vector<report::row> rows;
   for (const auto& r : runs) rows.push_back(with_backend_labels(report::row_of(r)));
-  return rendered(report::output_of_runs(report::ranked(std::move(rows)), g.view.in, g.view.wide),
-                  g.format);
+  return rendered_report(
+      report::output_of_runs(report::ranked(std::move(rows)), g.view.in, g.view.wide), g);
 }
 
 std::string report_text(const context& c, const report_options& g) {
@@ -136,7 +141,7 @@ std::string report_text(const context& c, const report_options& g) {
   }
   if (const auto history = history_in(g); !history.empty()) {
     if (g.format != "junit" && g.format != "faults") {
-      return rendered(gate::output_of(history), g.format);
+      return rendered_report(gate::output_of(history), g);
     }
     throw usage_error(
         "--format {} does not apply to a gate history; use text, md, csv, json or html", g.format);
