@@ -72,7 +72,7 @@ page_data group_data(const audit_result& r, const finding_group& g) {
 
 std::string audit_html(const audit_result& r, const verdicts::verdict& v) {
   page_data data{{"summary", summary_of(r)},
-                 {"doubt", r.doubt.empty() && !v.is_green() ? v.word() : doubt_of(r)},
+                 {"answer", answer_of(r, v)},
                  {"overall", report::box_class(report::tone_of(v))},
                  {"method", method_of(r)},
                  {"notes", r.notes}};

@@ -69,6 +69,33 @@ TEST(audit_report, counts_unmet_premises_and_is_not_green_with_them) {
               HasSubstr("Unmet premise: no request (1)"));
 }
 
+std::string audit_screen(const audit_result& r) {
+  return report::render(output_of(r, false), "text", {80, {}, true});
+}
+
+TEST(audit_report, fits_many_bugs_on_one_screen_and_counts_the_rest) {
+  audit_result r = sample_audit();
+  for (int n = 0; n < 29; ++n) {
+    r.cases.push_back({"bug." + std::to_string(n), "", {verdict::fail, std::to_string(n)}, 3, 3});
+  }
+  const std::string text = audit_screen(r);
+  EXPECT_LE(std::ranges::count(text, '\n'), 23);
+  EXPECT_THAT(text, HasSubstr("More in the report: FAIL (18), LIMIT (1)\n\n"
+                              "FAILED: 30 bugs found in 34 cases.\nSee the proof: lockmark audit"));
+}
+
+TEST(audit_report, says_no_bugs_only_if_the_cases_support_it) {
+  audit_result r = sample_audit();
+  r.cases.resize(2);
+  EXPECT_THAT(audit_screen(r),
+              HasSubstr("PASS with reservations: no bugs found in 2 cases. It has 1 weakness"));
+  r.doubt = "no fault struck";
+  EXPECT_THAT(audit_screen(r), testing::EndsWith("INCONCLUSIVE: no fault struck\n"));
+  r.doubt.clear();
+  r.is_complete = false;
+  EXPECT_THAT(audit_screen(r), testing::AllOf(HasSubstr("UNDECIDED"), Not(HasSubstr("no bugs"))));
+}
+
 TEST(audit_report, shows_a_whole_proof_and_keeps_the_lines_of_a_stack_trace) {
   const std::vector<trace_event> events{
       {.who = "A",

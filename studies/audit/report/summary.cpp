@@ -4,12 +4,33 @@
 #include <algorithm>
 
 #include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
 #include "harness/config/quantity.hpp"
 #include "harness/report/row.hpp"
 #include "harness/report/verdict_view.hpp"
 #include "studies/audit/report/formats.hpp"
 
 namespace lockmark::audit {
+namespace {
+
+// The sentences that keep an audit without new bugs from a plain pass.
+std::string reservations_of(const audit_result& r) {
+  std::string text;
+  if (const std::size_t limits = grouped(r, verdict::limit).size(); limits > 0) {
+    text += fmt::format(" It has {} {} of any lock of its kind (LIMIT).", limits,
+                        limits == 1 ? "weakness" : "weaknesses");
+  }
+  const auto unjudged = std::ranges::count_if(r.cases, [](const case_result& c) {
+    return c.shown.is == verdict::inconclusive ||
+           (c.shown.is == verdict::skip && !c.shown.unmet_premise.empty());
+  });
+  if (unjudged > 0)
+    text += fmt::format(" {} could not be judged.",
+                        counted(static_cast<std::uint64_t>(unjudged), "other case"));
+  return text;
+}
+
+}  // namespace
 
 report::tone tone_of(verdict v) {
   if (v == verdict::skip) return report::tone::plain;
@@ -87,6 +108,22 @@ std::string summary_of(const audit_result& r) {
   }
   return fmt::format("{} in {:.0f} s", joined(parts),
                      static_cast<double>(r.took / std::chrono::milliseconds{1}) / 1000);
+}
+
+std::string answer_of(const audit_result& r, const verdicts::verdict& v) {
+  if (v.is() == verdicts::grade::error || v.is() == verdicts::grade::undecided) return v.headline();
+  std::uint64_t judged = 0;
+  for (const case_result& c : r.cases) {
+    if (c.shown.is != verdict::skip && c.shown.is != verdict::inconclusive) ++judged;
+  }
+  std::vector<finding_group> bugs = grouped(r, verdict::fail);
+  const std::size_t accepted = std::erase_if(bugs, [](const auto& g) { return g.is_accepted; });
+  std::string text =
+      fmt::format("{}: {} found in {}", v.word(),
+                  bugs.empty() ? "no bugs" : counted(bugs.size(), "bug"), counted(judged, "case"));
+  text += accepted == 0 ? "." : fmt::format(", apart from {} that you accepted.", accepted);
+  if (bugs.empty()) return text + reservations_of(r);
+  return r.doubt.empty() ? text : fmt::format("{} {}", text, doubt_of(r));
 }
 
 std::string doubt_of(const audit_result& r) {

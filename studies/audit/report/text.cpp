@@ -16,6 +16,7 @@ namespace lockmark::audit {
 namespace {
 
 constexpr std::size_t verdict_columns = 7;
+constexpr std::ptrdiff_t brief_body_lines = 14;  // the answer and the next step need the rest
 
 // Keeps the text's own line breaks, such as those of a stack trace.
 std::vector<std::string> wrapped_lines(std::string_view text, std::size_t width) {
@@ -55,7 +56,52 @@ class text_writer {
     return text_;
   }
 
+  // The findings, worst first and as many as fit a screen, then the answer and the next step.
+  std::string write_brief(const verdicts::verdict& v) {
+    add_wrapped("Audit of " + title_of(result_), 0);
+    text_ += '\n';
+    std::vector<finding_group> bugs = grouped(result_, verdict::fail);
+    std::erase_if(bugs, [](const finding_group& g) { return g.is_accepted; });
+    add_while_there_is_room(bugs);
+    for (const std::string& note : result_.notes) {
+      if (has_room_for("note")) add_wrapped("Note: " + note, 0);
+    }
+    add_while_there_is_room(grouped(result_, verdict::limit));
+    add_while_there_is_room(grouped(result_, verdict::inconclusive));
+    add_omitted();
+    if (!text_.ends_with("\n\n")) text_ += '\n';
+    for (const std::string& line : wrapped_lines(answer_of(result_, v), width_)) {
+      text_ += look_.paint(line, report::tone_of(v)) + '\n';
+    }
+    if (bugs.empty()) return text_;
+    const std::string command = rerun_command(result_, *bugs.front().cases.front());
+    return text_ + joined(report::command_lines("See the proof:", command, width_), {}, "\n") +
+           '\n';
+  }
+
  private:
+  bool has_room_for(std::string_view kind) {
+    if (std::ranges::count(text_, '\n') < brief_body_lines) return true;
+    omitted_.push_back(kind);
+    return false;
+  }
+
+  void add_while_there_is_room(const std::vector<finding_group>& groups) {
+    for (const finding_group& g : groups) {
+      if (!has_room_for(name_of(g.is))) continue;
+      add_verdict(g.is, fmt::format("{} ({})", g.finding.substr(0, g.finding.find('\n')),
+                                    g.cases.front()->id));
+    }
+  }
+
+  void add_omitted() {
+    if (omitted_.empty()) return;
+    const auto with_count = [this](std::string_view kind) {
+      return fmt::format("{} ({})", kind, std::ranges::count(omitted_, kind));
+    };
+    add_wrapped("More in the report: " + joined(distinct(omitted_), with_count), 0);
+  }
+
   void add_wrapped(const std::string& text, std::size_t indent) {
     for (const std::string& line : wrapped_lines(text, width_ - indent)) {
       text_ += std::string(indent, ' ') + line + '\n';
@@ -129,6 +175,7 @@ class text_writer {
   std::size_t width_;
   const report::style& look_;
   std::string text_;
+  std::vector<std::string_view> omitted_;  // the kind of each entry that did not fit
 };
 
 std::string shortened(const std::string& text, std::size_t width) {
@@ -174,7 +221,8 @@ std::vector<std::string> trace_lines(const std::vector<trace_event>& events, std
 
 std::string audit_text(const audit_result& r, const verdicts::verdict& v,
                        const report::terminal& on, bool is_verbose) {
-  return text_writer(r, on.width, on.look).write(v, is_verbose);
+  text_writer writer(r, on.width, on.look);
+  return on.is_brief && !is_verbose ? writer.write_brief(v) : writer.write(v, is_verbose);
 }
 
 }  // namespace lockmark::audit
