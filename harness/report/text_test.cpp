@@ -70,7 +70,7 @@ TEST(text, shares) {
 
 // Rates keep three digits, or all before the point.
 TEST(text, rates) {
-  EXPECT_EQ(rate_text(123'456.7), "123457");
+  EXPECT_EQ(rate_text(123'456.7), "123,457");
   EXPECT_EQ(rate_text(56.78), "56.8");
   EXPECT_EQ(rate_text(1.234), "1.23");
   EXPECT_EQ(rate_text(0), "0.000");
@@ -82,6 +82,20 @@ TEST(text, wraps) {
   EXPECT_THAT(wrapped("one", 7), ElementsAre("one"));
   EXPECT_THAT(wrapped("", 7), ElementsAre(""));
   EXPECT_THAT(wrapped("incomprehensible a b", 5), ElementsAre("incomprehensible", "a b"));
+}
+
+TEST(large_numbers, have_separators) {
+  EXPECT_EQ(rate_text(999.4), "999");
+  EXPECT_EQ(rate_text(999.6), "1,000");
+  EXPECT_EQ(rate_text(1'207'328), "1,207,328");
+}
+
+TEST(large_changes, are_factors) {
+  EXPECT_EQ(ratio_change_text(1.031), "+3.1 %");
+  EXPECT_EQ(ratio_change_text(0.99999), "0 %");
+  EXPECT_EQ(ratio_change_text(105.842), "106x higher");
+  EXPECT_EQ(ratio_change_text(0.4), "2.5x lower");
+  EXPECT_EQ(ratio_change_text(0), "-100 %");
 }
 
 }  // namespace

@@ -4,8 +4,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <limits>
 #include <random>
+#include <set>
 
+#include "harness/report/sheet/label_layout.hpp"
 #include "harness/report/testing/rendered.hpp"
 
 namespace lockmark::report {
@@ -104,6 +107,53 @@ TEST(sheet, draws_every_point_inside_its_chart) {
   EXPECT_THAT(page,
               AllOf(HasSubstr("<circle cx=\"6.19%\" cy=\"9.09%\""),
                     HasSubstr("<circle cx=\"93.81%\" cy=\"9.09%\""), HasSubstr(">100</text>")));
+}
+
+TEST(sheet, ends_one_screen_with_its_conclusion_and_omits_details) {
+  sheet s{.is_brief = true, .starts_with_conclusion = true, .method = {"method"}};
+  s.conclusion.add({"answer"});
+  s.add_section().add({"evidence"});
+  s.add_section("details", true).add({"statistics"});
+  EXPECT_EQ(sheet_terminal(s, 80), "evidence\n\nanswer\n");
+}
+
+TEST(sheet, scales_the_bars_of_a_column_to_its_longest_range) {
+  sheet s;
+  s.add_section().add_table({"",
+                             {{"", "lock"}, {"", "TPS"}},
+                             1,
+                             {{{"a"}, {.text = "50", .bar = cell_bar{50, 40, 100}}},
+                              {{"b"}, {.text = "10", .bar = cell_bar{10}}}}});
+  EXPECT_THAT(sheet_html(s), AllOf(HasSubstr("width:50.0%"), HasSubstr("left:40.0%;width:60.0%"),
+                                   HasSubstr("width:10.0%")));
+}
+
+TEST(sheet, plots_an_interval_against_zero_and_the_tolerance) {
+  constexpr double endless = std::numeric_limits<double>::infinity();
+  EXPECT_EQ(interval_plot({-1, -2, 0.5}, 17), "  --o-|-:        ");
+  EXPECT_EQ(interval_plot({3, 2, endless}, 17), "      | : --o--->");
+  EXPECT_EQ(interval_plot({900, 800, 999}, 17), "      | :       >");
+}
+
+TEST(sheet, draws_a_timeline_from_zero_with_overlaps_on_top) {
+  sheet s;
+  s.add_section().add_timeline(
+      {"", {{"A", {{-1e9, 0, span_kind::overlap}, {-2e9, 0}}}, {"<", {{-1e9, 2e9}, {0, 1e300}}}}});
+  EXPECT_EQ(sheet_terminal(s, 20), "A  ====XXXXX\n<      ============\n   0          4.0 s\n");
+  EXPECT_THAT(sheet_html(s), HasSubstr("<i class=both style=\"left:25.000%;width:25.000%\""));
+}
+
+TEST(label_layout, separates_the_labels_of_one_point_and_keeps_them_inside) {
+  const plot_position corner{label_layout::width, 0};
+  label_layout labels;
+  labels.add_point(corner);
+  std::set<double> lines;
+  for (int n = 0; n < 5; ++n) {
+    const plot_position offset = labels.place(corner, 20);
+    EXPECT_LT(offset.x, 0);
+    EXPECT_GT(offset.y, 0);
+    EXPECT_TRUE(lines.insert(offset.y).second);
+  }
 }
 
 }  // namespace
