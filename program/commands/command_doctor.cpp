@@ -62,12 +62,19 @@ doctor_report diagnose_target(const catalogue& known, const resolved_target& whe
   return r;
 }
 
+// The privileges stay if a check failed, because granting them may be the fix.
+void remove_details(doctor_report& r) {
+  r.found.server.clear();
+  if (count_of(r.found.checks, doctor::check_status::failed) == 0) r.permissions.clear();
+}
+
 int examine(const context& c, const doctor_options& g) {
   interrupts();  // the checks are short, so Ctrl-C lets them finish and clean up
   const config::job job = job_template(g.job).resolve(g);
   preview_trace(job);
   const std::string target = target_for(g.required_target(), is_own_client(job.lock));
-  const doctor_report r = diagnose_target(c.known, resolve_target(target), job);
+  doctor_report r = diagnose_target(c.known, resolve_target(target), job);
+  if (g.format == "text" && is_brief(stdout, g.output.verbose)) remove_details(r);
   const std::size_t width =
       isatty(STDOUT_FILENO) != 0 ? width_of(stdout) : std::numeric_limits<int>::max();
   print_result(g.format == "json" ? doctor_json(r)
@@ -86,6 +93,8 @@ command_action doctor_command(CLI::App& app, const context& c) {
   declare_load(app, *g);
   declare_set(app, *g);
   declare_format(app, g->format, "output format", {"text", "json"});
+  app.add_flag("--verbose", g->output.verbose,
+               "also print the server's settings and the minimum privileges");
   app.footer(
       "The checks include acquiring and releasing the lock with two clients.\n\n"
       "Exit status:\n"

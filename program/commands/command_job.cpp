@@ -21,12 +21,15 @@ struct job_options : command_options {
   std::string job;
 };
 
+// A terminal does not get the fault scenarios, which have their own list.
 std::string list_of_jobs() {
+  const bool is_terminal = is_brief(stdout, false);
   std::string text;
   for (const auto& [name, yaml] : workloads::shipped_jobs()) {
-    text += fmt::format("{:<34}  {}\n", name, idea_of(std::string(yaml)));
+    if (is_terminal && name.starts_with("faults/")) continue;
+    text += fmt::format("{:<{}}  {}\n", name, is_terminal ? 17 : 34, idea_of(std::string(yaml)));
   }
-  return text;
+  return is_terminal ? text + "\nFault scenarios: lockmark faults\n" : text;
 }
 
 int tell(const job_options& g) {

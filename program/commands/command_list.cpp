@@ -1,6 +1,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <array>
 #include <nlohmann/json.hpp>
 #include <ranges>
 
@@ -9,6 +10,7 @@
 #include "harness/base/lists.hpp"
 #include "program/options/commands.hpp"
 #include "program/options/declare.hpp"
+#include "runner/console/terminal.hpp"
 #include "runner/console/wrap.hpp"
 #include "runner/servers/any_server.hpp"
 #include "runner/servers/resolved_target.hpp"
@@ -20,6 +22,7 @@ struct list_options {
   std::vector<std::string> locks;  // globs; empty: all
   std::string on;                  // a topology or a target; empty: all
   std::string format = "text";
+  bool verbose = false;
 };
 
 void check_names(const catalogue& known, const list_options& g) {
@@ -40,7 +43,8 @@ std::vector<const lock_kind*> wanted(const catalogue& known, const list_options&
   }
   if (!all.empty()) return all;
   throw usage_error(
-      "--on: no matching lock runs on \"{}\"; lockmark list shows the topologies of each lock",
+      "--on: no matching lock runs on \"{}\"; lockmark list --verbose shows the topologies of each "
+      "lock",
       g.on);
 }
 
@@ -108,26 +112,50 @@ void print_options(const lock_kind& lock, bool is_selection) {
   for (const lock_option& o : lock.options) {
     if (std::ranges::count(brief, o.name, &lock_option::name) > 0) continue;
     const std::string preset = o.preset.empty() ? "" : fmt::format("; default {}", o.preset);
-    print_columns(
-        fmt::format("{:<25}    options.{}: {} ({}{})\n", "", o.name, o.help, o.values, preset));
+    print_columns(fmt::format("  options.{}:  {} ({}{})\n", o.name, o.help, o.values, preset));
   }
   if (brief.empty()) return;
-  print_columns(fmt::format("{:<25}    library options: {} (see lockmark list {})\n", "",
+  print_columns(fmt::format("  library options:  {} (see lockmark list {})\n",
                             joined(brief, &lock_option::name), lock.name));
 }
 
 void print_text(const std::vector<const lock_kind*>& locks, bool is_selection) {
   for (const lock_kind* lock : locks) {
-    print_columns(fmt::format("{:<25}  {}\n", lock->name, lock->summary));
-    print_columns(fmt::format("{:<25}    runs on: {}; safety: {}; features: {}\n", "",
-                              lock->topologies, name_of(lock->promises), to_string(lock->has)));
+    print_columns(fmt::format("{}  {}\n", lock->name, lock->summary));
+    print_columns(fmt::format("  runs on: {}; safety: {}; features: {}\n", lock->topologies,
+                              name_of(lock->promises), to_string(lock->has)));
     if (lock->cost.commands > 0) {
-      print_columns(
-          fmt::format("{:<25}    acquire and release take {} commands in {} round trips\n", "",
-                      lock->cost.commands, lock->cost.round_trips));
+      print_columns(fmt::format("  acquire and release take {} commands in {} round trips\n",
+                                lock->cost.commands, lock->cost.round_trips));
     }
     print_options(*lock, is_selection);
   }
+}
+
+// The features that matter most in choosing a lock.
+std::string main_features(const lock_kind& lock) {
+  constexpr std::array shown{
+      std::pair{feature::lease, "lease"}, std::pair{feature::fencing_token, "token"},
+      std::pair{feature::fair, "fair"}, std::pair{feature::reentrant, "reentrant"},
+      std::pair{feature::shared, "shared"}};
+  std::string text = lock.has.has(feature::optimistic)    ? "optimistic"
+                     : lock.has.has(feature::server_wait) ? "waits"
+                                                          : "polls";
+  for (const auto& [bit, name] : shown) {
+    if (lock.has.has(bit)) text += fmt::format(" {}", name);
+  }
+  return text;
+}
+
+void print_one_line_each(const std::vector<const lock_kind*>& locks) {
+  constexpr const char* columns = "{:<25}  {:<11}  {}\n";
+  const bool is_terminal = is_brief(stdout, false);
+  if (is_terminal) fmt::print(columns, "lock", "safety", "features");
+  for (const lock_kind* lock : locks) {
+    fmt::print(columns, lock->name, name_of(lock->promises),
+               is_own_client(lock->name) ? "those of your own client" : main_features(*lock));
+  }
+  if (is_terminal) fmt::print("\nDescription and options: lockmark list {}\n", locks.front()->name);
 }
 
 }  // namespace
@@ -139,12 +167,17 @@ command_action list_command(CLI::App& app, const context& c) {
   declare(app, "--on", g->on, "TARGET",
           "list only the locks that run on this target or topology, such as redis-cluster");
   declare_format(app, g->format, "output format", {"text", "json", "md"});
+  app.add_flag("--verbose", g->verbose,
+               "describe each lock and its options, which is the default for a single lock");
+  app.footer("Examples:\n  lockmark list --on redis\n  lockmark list redis/lua");
   return [&known = c.known, g] {
     const auto locks = wanted(known, *g);
     if (g->format == "json") {
       print_json(locks);
     } else if (g->format == "md") {
       print_markdown(locks);
+    } else if (!g->verbose && locks.size() > 1) {
+      print_one_line_each(locks);
     } else {
       print_text(locks, !g->locks.empty());
       if (locks.size() < known.locks().size()) return 0;

@@ -25,7 +25,7 @@ status_label label_for(check_status status) {
     case check_status::failed: return {"failed", "failed", report::tone::bad};
     case check_status::unchecked: break;
   }
-  return {"unchecked", "could not check", report::tone::plain};
+  return {"unchecked", "not tested", report::tone::plain};
 }
 
 std::string checklist_text(const doctor::checklist& checks, std::size_t width,
