@@ -17,8 +17,8 @@ lockmark_library(lm_cli OPTIMIZE Og
     commands/command_try.cpp commands/command_up.cpp commands/doctor_report.cpp commands/explain.cpp
     commands/run_summary.cpp commands/help/command_completion.cpp commands/help/command_help.cpp
     commands/help/command_line.cpp commands/help/completion.cpp commands/help/help_page.cpp
-    commands/help/topics.cpp commands/report/command_report.cpp commands/report/saved_result.cpp
-    ${agent_commands}
+    commands/help/topics.cpp commands/help/verdict_words.cpp commands/report/command_report.cpp
+    commands/report/saved_result.cpp ${agent_commands}
   USES lm_audit lm_capacity lm_claims lm_fault_matrix lm_gate lm_table lm_doctor CLI11::CLI11)
 lockmark_templates(lm_cli lockmark::cli commands/help)
 
@@ -31,7 +31,7 @@ lockmark_test_library(lm_sample_metrics SOURCES testing/sample_results.cpp
 lockmark_test(cli_unit_test
   SOURCES metrics_contract_test.cpp commands/agreement_test.cpp commands/explain_test.cpp
     options/job_template_test.cpp commands/help/command_line_test.cpp
-    commands/report/verdict_outputs_test.cpp
+    commands/help/topics_test.cpp commands/report/verdict_outputs_test.cpp
   USES lm_cli lm_sample_metrics LABELS unit)
 lockmark_fuzz(report_fuzz SOURCES commands/report/report_fuzz.cpp
   FUZZES lm_report lm_fault_matrix lm_table LONGEST 60)

@@ -57,8 +57,8 @@ struct row {
 constexpr row commands[] = {
     {heading::getting_started, "try", "see how a common Redis lock recipe fails, and how to fix it",
      try_command},
-    {heading::getting_started, "list",
-     "list the locks, their features and their supported topologies", list_command},
+    {heading::getting_started, "list", "list the locks, or describe one with its options",
+     list_command},
     {heading::getting_started, "job", "list the built-in jobs, or show or explain a job",
      job_command},
     {heading::getting_started, "init", "write an example adapter for your own lock client",
@@ -68,8 +68,8 @@ constexpr row commands[] = {
     {heading::performance, "run", "load-test a lock with one job", run_command},
     {heading::performance, "table", "benchmark several locks and print a comparison table",
      table_command},
-    {heading::performance, "capacity",
-     "check whether a lock sustains a rate, and plan keys, servers and leases", capacity_command},
+    {heading::performance, "capacity", "check whether a lock sustains a rate, and plan for it",
+     capacity_command},
     {heading::performance, "gate", "detect regressions between two client builds, locks or servers",
      gate_command},
     {heading::performance, "report", "print a saved result again, or compare two tables",
@@ -91,10 +91,9 @@ constexpr row commands[] = {
     {heading::distributed, "invitation",
      "create credentials for a coordinator and its agents in advance", invitation_command},
     {heading::distributed, "merge", "merge partial results saved by agents", merge_command},
-    {heading::documentation, "help", "explain a command, or a concept such as hand-off",
+    {heading::documentation, "help", "explain a command, a verdict, a metric or a concept",
      help_command},
-    {heading::documentation, "man", "print the manual page (read it with: lockmark man | man -l -)",
-     man_command},
+    {heading::documentation, "man", "print the manual page", man_command},
     {heading::documentation, "completion", "print a shell completion script", completion_command},
 };
 
@@ -122,10 +121,10 @@ const row* command_of(const std::vector<std::string>& words) {
   return found == std::end(commands) ? nullptr : found;
 }
 
-// lockmark help [COMMAND], and lockmark alone, show what --help does; lockmark help TOPIC is a
+// lockmark alone means -h, and lockmark help [COMMAND] means --help. lockmark help TOPIC is a
 // command.
 std::vector<std::string> with_help_as_option(std::vector<std::string> words) {
-  if (words.size() == 1) words.emplace_back("--help");
+  if (words.size() == 1) words.emplace_back("-h");
   if (words.size() == 2 && words[1] == "help") words[1] = "--help";
   if (words[1] == "help" && command_of({words[0], words[2]}) != nullptr) {
     words.erase(words.begin() + 1);
@@ -205,9 +204,9 @@ int run(const std::vector<std::string>& given) {
   CLI::App app{"Load-test distributed locks and check that they provide mutual exclusion.",
                "lockmark"};
   app.require_subcommand(1);
-  app.set_help_flag("-h,--help", "print this help and exit");
-  app.formatter_fn([](const CLI::App* shown, const std::string&, CLI::AppFormatMode) {
-    return help_page(*shown, help_width());
+  app.set_help_flag("-h,--help", "print the short (-h) or the complete help");
+  app.formatter_fn([&words](const CLI::App* shown, const std::string&, CLI::AppFormatMode) {
+    return help_page(*shown, help_width(), std::ranges::count(words, "--help") == 0);
   });
   bool verbose = false;
   CLI::Option* const with_all = app.add_flag(
@@ -220,9 +219,11 @@ int run(const std::vector<std::string>& given) {
                       ->description("print the version and exit"));
   app.footer(
       "Run lockmark help COMMAND for a command's options and exit statuses.\n"
-      "Run lockmark help TOPIC to read about closed-loop, hand-off, bounds, safety or "
-      "exit-status.\n\n"
-      "Example (starts a temporary Redis server):\n"
+      "Run lockmark help TOPIC to read about verdicts, metrics, closed-loop, hand-off, bounds, "
+      "safety or exit-status.\n\n"
+      "Examples:\n"
+      "  lockmark try\n"
+      "  lockmark table --on local:redis\n"
       "  lockmark run contended --on local:redis");
   const context c{known, config::redacted_arguments(words), check_proxy_is_used};
   int status = 2;

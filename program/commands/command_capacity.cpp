@@ -90,7 +90,8 @@ command_action capacity_command(CLI::App& app, const context& c) {
       "  1  the lock had a safety violation or was STUCK, or --require failed\n"
       "  2  usage error, unreachable server, or no rate meets the objective\n"
       "  3  the search was inconclusive, interrupted or lost part of its load\n\n"
-      "Example:\n"
+      "Examples:\n"
+      "  lockmark capacity hot_lock --on local:redis --slo 'p99<100ms'\n"
       "  lockmark capacity many_keys --on local:redis --slo 'p99<20ms' --want 5000/s");
   return checked_action(app, *g, [c, g] { return run_capacity(c, *g); });
 }

@@ -30,10 +30,10 @@ void declare_sides(CLI::App& app, gate_options& g) {
 
 void declare_depth(CLI::App& app, gate_options& g) {
   auto* const quick = app.add_flag("--quick", g.quick,
-                                   "skip acquire_p99 and pooled_p99, so that slow jobs need "
+                                   "skip p99 and pooled_p99, so that slow jobs need "
                                    "shorter blocks, and take fewer pairs");
   app.add_flag("--full", g.full,
-               "measure each block until it has enough attempts for acquire_p99 (the default)")
+               "measure each block until it has enough attempts for p99 (the default)")
       ->excludes(quick);
   declare(app, "--block", g.block, "DURATION", "how long to measure each block, such as 20s");
   app.add_option(
@@ -43,9 +43,8 @@ void declare_depth(CLI::App& app, gate_options& g) {
              gate::known_metric_names()))
       ->type_name("METRIC")
       ->delimiter(',');
-  declare_each(
-      app, "--tolerate", g.tolerated, "METRIC=SHARE",
-      "size of the regression to tolerate in a metric, such as acquire_p99=20% (repeatable)");
+  declare_each(app, "--tolerate", g.tolerated, "METRIC=SHARE",
+               "size of the regression to tolerate in a metric, such as p99=20% (repeatable)");
   declare_limits(app, g.limits);
 }
 
@@ -87,6 +86,8 @@ command_action gate_command(CLI::App& app, const context& c) {
       "  2  usage error, or the server was unreachable\n"
       "  3  INCONCLUSIVE or INVALID\n\n"
       "Examples:\n"
+      "  lockmark gate uncontended --on local:redis \\\n"
+      "    --baseline client=old/my_lock.py --candidate client=my_lock.py\n"
       "  lockmark gate contended --baseline on=redis://old --candidate on=redis://new\n"
       "  lockmark gate uncontended --on local:redis --candidate lock=redis/redisson\n"
       "  lockmark gate contended --on local:redis --baseline with=../main/lockmark");

@@ -136,7 +136,9 @@ command_action try_command(CLI::App& app, const context& c) {
       "Exit status:\n"
       "  0  the demo completed\n"
       "  2  Redis could not be started\n"
-      "  3  interrupted, or a run was incomplete");
+      "  3  interrupted, or a run was incomplete\n\n"
+      "Example:\n"
+      "  lockmark try");
   return [c, g] {
     runner runs(c, *g, "try", g->output.out);
     return runs.conduct("try", "lockmark try", [&] { return tour(c, *g, runs); });

@@ -48,7 +48,8 @@ command_action up_command(CLI::App& app, const context&) {
                  "and ?SETTING=VALUE")
       ->type_name("SERVERS")
       ->required();
-  app.footer(known_topologies());
+  app.footer("Examples:\n  lockmark up redis\n  lockmark up zookeeper-3 --port 2181\n\n" +
+             known_topologies());
   app.add_option("--port", g->port,
                  "port of the first server; further servers use the following ports")
       ->type_name("PORT")
@@ -64,6 +65,7 @@ command_action up_command(CLI::App& app, const context&) {
 command_action down_command(CLI::App& app, const context&) {
   const auto topology = std::make_shared<std::string>();
   app.add_option("topology", *topology, "topology to stop (default: all)")->type_name("SERVERS");
+  app.footer("Examples:\n  lockmark down\n  lockmark down redis");
   return [topology] {
     const auto stopped = local::registry().down(local_name_of(*topology));
     for (const local::cluster_info& c : stopped) fmt::print("{} stopped\n", c.topology);
@@ -72,7 +74,8 @@ command_action down_command(CLI::App& app, const context&) {
   };
 }
 
-command_action status_command(CLI::App&, const context&) {
+command_action status_command(CLI::App& app, const context&) {
+  app.footer("Example:\n  lockmark status");
   return [] {
     const auto up = local::registry().status();
     for (const local::cluster_info& c : up) print(c);

@@ -148,7 +148,7 @@ TEST_F(usage, groups_the_commands_under_headings) {
     outline += fmt::format("{}{} ", it->str(1), it->str(2));
   }
   EXPECT_EQ(outline,
-            "Usage: Get started: try list job init fetch "
+            "Examples: Usage: Get started: try list job init fetch "
             "Measure performance: run table capacity gate report "
             "Test correctness: audit faults claims "
             "Manage servers: doctor clean up down status "
@@ -168,6 +168,36 @@ TEST_F(usage, help_fits_80_columns) {
                  HasSubstr("--format {text,json}    output format (default: text)\n")));
   std::istringstream lines(all);
   for (std::string line; std::getline(lines, line);) EXPECT_LE(line.size(), 80U) << line;
+}
+
+TEST_F(usage, short_help_starts_with_examples_and_fits_48_lines) {
+  const std::string help = run({"-h"}).out;
+  const std::regex command("\n  ([a-z]+)  ");
+  std::vector<std::string> pages{help};
+  for (std::sregex_iterator it(help.begin(), help.end(), command), end; it != end; ++it) {
+    pages.push_back(run({it->str(1), "-h"}).out);
+  }
+  ASSERT_GT(pages.size(), 20U);
+  for (const std::string& page : pages) {
+    EXPECT_LE(std::ranges::count(page, '\n'), 48) << page;
+    EXPECT_THAT(page, testing::ContainsRegex("^[^\n]+\n\nExamples?:\n  "));
+  }
+}
+
+TEST_F(usage, complete_help_groups_the_options) {
+  EXPECT_THAT(run({"run", "--help"}).out,
+              AllOf(HasSubstr("\nTarget:\n  --on "), HasSubstr("\nLoad:\n  --clients "),
+                    HasSubstr("\nOutput:\n  --format "), HasSubstr("\nPrometheus:\n  --metrics,")));
+}
+
+TEST_F(usage, lists_one_line_for_each_lock) {
+  const std::string text = run({"list"}).out;
+  EXPECT_EQ(std::ranges::count(text, '\n'),
+            std::ssize(nlohmann::json::parse(run({"list", "--format", "json"}).out)));
+  std::istringstream lines(text);
+  for (std::string line; std::getline(lines, line);) EXPECT_LE(line.size(), 80U) << line;
+  EXPECT_THAT(run({"list", "redis/lua"}).out, HasSubstr("options."));
+  EXPECT_THAT(run({"list", "--verbose"}).out, HasSubstr("Workloads:"));
 }
 
 // Concepts are explained, under whatever spelling; of a mistyped one the nearest is said.

@@ -13,6 +13,7 @@ command_action completion_command(CLI::App& app, const context& c) {
   app.add_option("shell", *shell, "shell to print the script for")
       ->check(CLI::IsMember({"bash", "zsh", "fish"}))
       ->required();
+  app.footer("Example:\n  source <(lockmark completion bash)");
   return [&app, &known = c.known, shell] {
     fmt::print("{}", completion_script(*shell, describe(*app.get_parent(), known)));
     return 0;
@@ -20,6 +21,7 @@ command_action completion_command(CLI::App& app, const context& c) {
 }
 
 command_action man_command(CLI::App& app, const context& c) {
+  app.footer("Example:\n  lockmark man | man -l -");
   return [&app, &known = c.known] {
     fmt::print("{}", man_page(describe(*app.get_parent(), known)));
     return 0;

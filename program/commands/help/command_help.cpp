@@ -10,27 +10,32 @@
 #include "program/commands/help/topics.hpp"
 #include "program/options/commands.hpp"
 #include "runner/console/terminal.hpp"
+#include "runner/console/wrap.hpp"
 
 namespace lockmark::cli {
 
 command_action help_command(CLI::App& app, const context&) {
   const auto words = std::make_shared<std::vector<std::string>>();
-  app.add_option("topic", *words, "name of a command or concept")->type_name("TOPIC");
+  app.add_option("topic", *words, "name of a command, verdict, metric or concept")
+      ->type_name("TOPIC");
   std::string footer = "Concepts:\n";
   for (const topic& t : topics()) footer += fmt::format("  {:<11}  {}\n", t.name, t.title);
   app.footer(footer +
              "\n"
              "Exit status:\n"
              "  0  success\n"
-             "  2  unknown topic");
+             "  2  unknown topic\n\n"
+             "Examples:\n"
+             "  lockmark help gate\n"
+             "  lockmark help verdicts\n"
+             "  lockmark help INVALID");
   return [words, &app] {
     const std::string name = fmt::format("{}", fmt::join(*words, " "));
-    if (const topic* const found = find_topic(name)) {
-      print_result(topic_text(*found, std::min<std::size_t>(width_of(stdout), 80)));
+    if (const std::string text = help_on(name); !text.empty()) {
+      print_result(wrap_columns(text, std::min<std::size_t>(width_of(stdout), 80)));
       return 0;
     }
-    std::vector<std::string> known;
-    for (const topic& t : topics()) known.emplace_back(t.name);
+    std::vector<std::string> known = topic_names();
     for (const CLI::App* sub : app.get_parent()->get_subcommands(nullptr)) {
       known.push_back(sub->get_name());
     }

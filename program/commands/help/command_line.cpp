@@ -40,7 +40,7 @@ json list_of(const word_list& all) {
 // The words known of each kind of value.
 std::map<std::string, word_list> vocabulary_of(const CLI::App& app, const catalogue& known) {
   std::map<std::string, word_list> all;
-  for (const topic& t : topics()) all["TOPIC"].emplace_back(t.name);
+  all["TOPIC"] = topic_names();
   for (const CLI::App* sub : app.get_subcommands(nullptr)) {
     all["TOPIC"].push_back(sub->get_name());
   }

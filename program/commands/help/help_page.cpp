@@ -4,8 +4,11 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cctype>
 
+#include "harness/base/strings.hpp"
+#include "harness/base/words.hpp"
 #include "program/commands/help/command_line.hpp"
 #include "runner/console/terminal.hpp"
 #include "runner/console/wrap.hpp"
@@ -15,6 +18,60 @@ namespace {
 
 constexpr std::size_t command_name_width = 10;
 constexpr std::size_t option_name_width = 22;
+
+struct named_options {
+  std::string_view name;
+  std::string_view options;
+};
+
+// The headings of --help. The first has every option that no other lists.
+constexpr auto option_headings = std::to_array<named_options>({
+    {"Options", ""},
+    {"Target", "on targets topologies lock locks client prefix password-command"},
+    {"Load",
+     "clients keys hold rate stage wait lease duration trace columns speed connections "
+     "seed set"},
+    {"Output",
+     "format out junit junit-label quiet verbose lang wide order history otava "
+     "benchmark-json bencher-json bmf-version commit"},
+    {"Prometheus", "prometheus push metrics-linger"},
+    {"Agents",
+     "agents hosts launch listen agents-within invitation identity remote-program "
+     "send-binary"},
+});
+
+// The options that -h shows, for the commands that have too many.
+constexpr auto common_options = std::to_array<named_options>({
+    {"run", "on lock client clients keys hold rate duration set require out verbose"},
+    {"table", "on locks client scenarios sweep repeats clients hold format out verbose"},
+    {"capacity", "on locks client slo want hold trace budget require out verbose"},
+    {"gate", "baseline candidate against on quick tolerate require junit out verbose"},
+    {"audit", "on lock client case list budget fail-fast accept junit verbose"},
+    {"faults", "locks client topologies repeat set format out verbose"},
+    {"claims", "list full format out verbose"},
+    {"doctor", "lock client job prefix format verbose"},
+    {"job", "lock clients keys hold rate duration set"},
+});
+
+const named_options* common_options_of(const CLI::App& app) {
+  const auto* const found = std::ranges::find(common_options, app.get_name(), &named_options::name);
+  return found == common_options.end() ? nullptr : found;
+}
+
+std::string_view heading_of(const CLI::App& app, const CLI::Option& option) {
+  if (option.get_positional()) return "Arguments";
+  const auto lists_it = [&option](const named_options& heading) {
+    return is_one_of(option.get_lnames().back(), heading.options);
+  };
+  const auto* const found = std::ranges::find_if(option_headings, lists_it);
+  const bool is_grouped = found != option_headings.end() && common_options_of(app) != nullptr;
+  return is_grouped ? found->name : option_headings.front().name;
+}
+
+// The description without its details, which follow a semicolon or stand in parentheses.
+std::string first_clause(const std::string& help) {
+  return help.substr(0, std::min({help.find(';'), help.find(" (same as"), help.find(" (default")}));
+}
 
 // A name that is too long for its column gets a separate line.
 std::string help_entry(const std::string& name, const std::string& help, std::size_t name_width) {
@@ -32,9 +89,8 @@ std::string placeholder_for(const CLI::Option& option) {
   return name;
 }
 
-std::string option_entry(const CLI::Option& option) {
+std::string option_entry(const CLI::Option& option, std::string help) {
   std::string name = option.get_name(false, true);
-  std::string help = option.get_description();
   if (option.get_expected_max() > 0) {
     const std::string value = placeholder_for(option);
     name = option.get_positional() ? value : fmt::format("{} {}", name, value);
@@ -72,26 +128,68 @@ std::string command_sections(const CLI::App& app) {
   return text;
 }
 
-std::string option_sections(const CLI::App& app) {
-  std::string arguments;
-  std::string options;
+std::string option_section(const CLI::App& app, std::string_view heading) {
+  std::string entries;
   for (const CLI::Option* option : app.get_options()) {
-    if (option->get_group().empty()) continue;  // hidden
-    (option->get_positional() ? arguments : options) += option_entry(*option);
+    const bool is_hidden = option->get_group().empty();
+    if (is_hidden || heading_of(app, *option) != heading) continue;
+    entries += option_entry(*option, option->get_description());
   }
-  return fmt::format("{}{}\nOptions:\n{}", arguments.empty() ? "" : "\nArguments:\n", arguments,
-                     options);
+  return entries.empty() ? "" : fmt::format("\n{}:\n{}", heading, entries);
+}
+
+std::string all_option_sections(const CLI::App& app) {
+  std::string text = option_section(app, "Arguments");
+  for (const named_options& heading : option_headings) text += option_section(app, heading.name);
+  return text;
+}
+
+std::string common_option_section(const CLI::App& app, const named_options& common) {
+  const auto entry = [](const CLI::Option* option) {
+    return option_entry(*option, first_clause(option->get_description()));
+  };
+  std::string text;
+  for (const CLI::Option* option : app.get_options()) {
+    if (option->get_positional()) text += entry(option);
+  }
+  text += "\nCommon options:\n";
+  for (const std::string_view name : lockmark::split(common.options, ' ')) {
+    text += entry(app.get_option(fmt::format("--{}", name)));
+  }
+  return text;
+}
+
+// Removes the paragraph of examples from a footer, and returns it with an empty line.
+std::string take_examples(std::string& footer) {
+  const std::size_t start = footer.find("Example");
+  if (start == std::string::npos) return "";
+  std::string examples = footer.substr(start, footer.find("\n\n", start) - start) + "\n\n";
+  footer.erase(start, examples.size());
+  return examples;
+}
+
+std::string short_ending(const CLI::App& app) {
+  if (app.get_parent() == nullptr) {
+    return "\nRun lockmark help COMMAND for a command's options and exit statuses.\n"
+           "Run lockmark help verdicts or lockmark help metrics to understand a result.";
+  }
+  const named_options* const common = common_options_of(app);
+  return fmt::format(
+      "{}\nRun lockmark {} --help for the complete help.",
+      common != nullptr ? common_option_section(app, *common) : all_option_sections(app),
+      app.get_name());
 }
 
 }  // namespace
 
-std::string help_page(const CLI::App& app, std::size_t width) {
-  std::string text = fmt::format("{}\n\n{}\n{}{}", app.get_description(), usage_line(app),
-                                 command_sections(app), option_sections(app));
+std::string help_page(const CLI::App& app, std::size_t width, bool is_short) {
+  std::string footer = app.get_footer();
+  std::string text = fmt::format("{}\n\n{}{}\n{}", app.get_description(), take_examples(footer),
+                                 usage_line(app), command_sections(app));
   text.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(text.front())));
-  if (!app.get_footer().empty()) text += fmt::format("\n{}", app.get_footer());
-  if (!text.ends_with('\n')) text += '\n';
-  return wrap_columns(text, width);
+  text += is_short ? short_ending(app) : fmt::format("{}\n{}", all_option_sections(app), footer);
+  text.erase(text.find_last_not_of('\n') + 1);
+  return wrap_columns(text + '\n', width);
 }
 
 std::size_t help_width() {

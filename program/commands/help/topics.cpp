@@ -6,12 +6,15 @@
 #include <array>
 #include <cctype>
 
-#include "runner/console/wrap.hpp"
+#include "harness/base/lists.hpp"
+#include "harness/base/strings.hpp"
+#include "harness/report/figures.hpp"
+#include "program/commands/help/verdict_words.hpp"
 
 namespace lockmark::cli {
 namespace {
 
-constexpr std::array all_topics{
+constexpr std::array concept_topics{
     topic{"closed-loop", "Closed and open loops: when the next attempt starts",
           R"(
 In a closed loop, each client starts its next attempt after the previous attempt ends, like a
@@ -27,7 +30,7 @@ In a partly_open loop, sessions arrive at a set rate, and each session makes loa
 Use a closed loop to measure maximum throughput. Use an open loop to measure latency at a given
 rate.
 
-Response time is measured from when an attempt was scheduled to start. Service time is measured
+Latency is measured from when an attempt was scheduled to start. Service time is measured
 from when the request was sent. In a closed loop, the two are almost equal.
 
   lockmark run contended --on local:redis
@@ -49,7 +52,7 @@ it can starve the other clients. The fairness column shows this effect.)"},
     topic{"bounds", "Results marked >= or <=: limited by the load generator",
           R"(
 If the load generator or its machine was the bottleneck, the lock's real performance is at least
-as good as the measurement. Throughput is then printed as >= 12000, and a time as <= 1.2 ms. A note
+as good as the measurement. TPS is then printed as >= 12,000, and a time as <= 1.2 ms. A note
 below the table gives the reason, such as a busy load thread, too few cores or a host stall.
 
 A lock with such a result may be faster than the locks listed above it. To get an exact result,
@@ -103,19 +106,70 @@ clean:     0 on success, 1 if a run could not be removed
 try:       0 if the demo completed)"},
 };
 
-}  // namespace
-
-std::span<const topic> topics() {
-  return all_topics;
-}
-
-const topic* find_topic(std::string name) {
+std::string topic_name(std::string_view typed) {
+  std::string name(typed);
   for (char& c : name) {
     const bool is_gap = c == ' ' || c == '_';
     c = is_gap ? '-' : static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   }
-  const auto* const found = std::ranges::find(all_topics, name, &topic::name);
-  return found == all_topics.end() ? nullptr : found;
+  return name;
+}
+
+std::string list_of_verdicts() {
+  std::string text;
+  std::string_view question;
+  for (const verdict_word& w : verdict_words()) {
+    text += w.question == question ? ", " : fmt::format("\n  {:<17}  ", w.question);
+    text += lockmark::split(w.spellings, ',').front();
+    question = w.question;
+  }
+  return text + "\n\nEach word is a help topic:\n  lockmark help not held";
+}
+
+std::string list_of_metrics() {
+  std::string text;
+  for (const report::figure& f : report::figures()) {
+    text += fmt::format("\n  {:<23}  {}", f.name, f.words);
+  }
+  return text +
+         "\n\nLatency runs from the scheduled start of an attempt to its grant. In options, case, "
+         "hyphens and underscores do not matter, and the names in the gate's JSON work too, such "
+         "as "
+         "acquire_p99 and throughput.";
+}
+
+std::string verdict_meanings(const std::string& name) {
+  std::vector<std::string> meanings;
+  for (const verdict_word& w : verdict_words()) {
+    const std::vector<std::string_view> spellings = lockmark::split(w.spellings, ',');
+    if (std::ranges::count(spellings, name, topic_name) == 0) continue;
+    meanings.push_back(fmt::format("{}: {}\n  {}\n", w.question, spellings.front(), w.meaning));
+  }
+  return joined(meanings, {}, "\n");
+}
+
+}  // namespace
+
+std::span<const topic> topics() {
+  static const std::string verdict_list = list_of_verdicts();
+  static const std::string metric_list = list_of_metrics();
+  static const std::vector<topic> all = [] {
+    std::vector<topic> made{
+        {"verdicts", "Verdicts: the answers that lockmark gives", verdict_list},
+        {"metrics", "Metrics: their names in results and options", metric_list}};
+    made.insert(made.end(), concept_topics.begin(), concept_topics.end());
+    return made;
+  }();
+  return all;
+}
+
+std::vector<std::string> topic_names() {
+  std::vector<std::string> names;
+  for (const topic& t : topics()) names.emplace_back(t.name);
+  for (const verdict_word& w : verdict_words()) {
+    names.push_back(topic_name(lockmark::split(w.spellings, ',').front()));
+  }
+  return distinct(names);
 }
 
 std::vector<std::string> paragraphs_of(const topic& t) {
@@ -137,12 +191,15 @@ std::vector<std::string> paragraphs_of(const topic& t) {
   return all;
 }
 
-std::string topic_text(const topic& t, std::size_t width) {
-  std::string text = fmt::format("{}\n\n", t.title);
-  for (const std::string& paragraph : paragraphs_of(t)) {
-    text += fmt::format("{}\n", paragraph);
+std::string help_on(std::string_view typed) {
+  const std::string name = topic_name(typed);
+  for (const topic& t : topics()) {
+    if (t.name != name && t.name != name + "s") continue;
+    return fmt::format("{}\n\n{}\n", t.title, joined(paragraphs_of(t), {}, "\n"));
   }
-  return wrap_columns(text, width);
+  if (std::string meanings = verdict_meanings(name); !meanings.empty()) return meanings;
+  const report::figure* const f = report::find_figure(name);
+  return f == nullptr ? "" : fmt::format("{}: {}. See lockmark help metrics.\n", f->name, f->words);
 }
 
 }  // namespace lockmark::cli

@@ -18,13 +18,14 @@ struct topic {
 
 std::span<const topic> topics();
 
-// Null for an unknown name. "Exit Status" and "exit_status" are "exit-status".
-const topic* find_topic(std::string name);
+// The names of the topics and of the verdicts.
+std::vector<std::string> topic_names();
 
 // Its paragraphs and lines that stay as they are, and the empty ones between them.
 std::vector<std::string> paragraphs_of(const topic& t);
 
-// For a terminal of this width.
-std::string topic_text(const topic& t, std::size_t width);
+// The explanation of a topic, a verdict or a metric, not yet wrapped. Empty for an unknown name.
+// "Exit Status" and "exit_status" are "exit-status".
+std::string help_on(std::string_view typed);
 
 }  // namespace lockmark::cli
