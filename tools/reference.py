@@ -26,6 +26,8 @@ RUN_LABELS = {"backend", "lock", "topology", "scenario"}
 ENUM_LABELS = {"bound", "cause", "direction", "kind", "outcome", "part", "percentile", "phase",
                "reason", "side", "state", "verdict"}
 UNITS = {"_seconds": "seconds", "_bytes_total": "bytes", "_per_second": "1/s", "_ratio": "ratio"}
+# The options of third-party libraries and of test locks are left to `lockmark list --verbose`.
+OPTIONS_ONLY_NAMED = re.compile(r"faulty/|exec/(?!lock$)")
 
 Json = dict[str, Any]
 Row = tuple[str, ...]
@@ -40,8 +42,13 @@ def prose(text: str) -> str:
     return re.sub(r"(`[^`]*`)|\*|<(?=[A-Za-z/])", lambda found: found[1] or "\\" + found[0], text)
 
 
-def wrap(text: str) -> str:
-    return textwrap.fill(text, 100, break_long_words=False, break_on_hyphens=False)
+def wrap(text: str, indent: str = "") -> str:
+    return textwrap.fill(text, 100, subsequent_indent=indent, break_long_words=False,
+                         break_on_hyphens=False)
+
+
+def definitions(rows: Iterable[Row]) -> str:
+    return "\n".join(wrap(f"* {term}: {' '.join(text.split())}", "  ") for term, text in rows)
 
 
 def blocks(*parts: str) -> str:
@@ -60,9 +67,12 @@ def name_table(title: str, entries: list[Json]) -> str:
     return table([title, "Description"], [(code(e["name"]), prose(e["help"])) for e in entries])
 
 
-def setting_row(setting: Json) -> Row:
-    return (code(setting["name"]), code(setting["default"]), prose(setting["values"]),
-            prose(setting["help"]))
+def job_key_row(key: Json) -> Row:
+    """Shortens the values to their range or format, which job-keys.md explains once."""
+    values = re.sub(r"^a (whole number|duration) from |^a (name|value)$", "", key["values"])
+    if "lognormal(" in values:
+        values = "a [distribution](#time-distributions)"
+    return code(key["name"]), code(key["default"]), prose(values), prose(key["help"])
 
 
 def by_owners(rows_of: dict[str, list[Row]]) -> dict[Row, list[Row]]:
@@ -93,63 +103,110 @@ def man_entries(roff: str) -> list[Row]:
     return [row for row in rows if "--help" not in row[0]]
 
 
-def commands(man: str) -> str:
-    usages, summaries, options = {}, {}, {}
+def usages(man: str) -> dict[str, str]:
+    lines = {}
     for synopsis in from_roff(man_section(man, "SYNOPSIS")).split(".PP\n")[1:]:
         command, *words = synopsis.splitlines()
         kept = [word for word in words if not word.startswith("[-")]
         rest = ["[OPTIONS]"] if kept != words else []
-        usages[command.split()[1]] = " ".join([command, *kept, *rest])
+        lines[command.split()[1]] = " ".join([command, *kept, *rest])
+    return lines
+
+
+def command_regions(man: str) -> dict[str, str]:
+    """Describes each option once: under its command, or among the shared options."""
+    summaries, options = {}, {}
     for section in man_section(man, "COMMANDS").split(".SS lockmark ")[1:]:
         name, summary = from_roff(section).splitlines()[:2]
         summaries[name] = prose(summary[0].upper() + summary[1:].rstrip(".") + ".")
-        options[name] = man_entries(section)
-    # A separate table is worth the indirection only for several options of several commands.
+        options[name] = [(term, text.partition("; the built-in jobs are")[0])
+                         for term, text in man_entries(section)]
     groups = by_owners({name: [row for row in rows if row[0].startswith("`-")]
-                        for name, rows in options.items()}).items()
-    shared = {names: rows for names, rows in groups if len(names) > 1 and len(rows) > 2}
-    head = ["Argument or option", "Description"]
-    index = [(f"[`{name}`](#lockmark-{name})", text) for name, text in summaries.items()]
-    parts = [table(["Command", "Description"], index), "## Global options",
-             table(head, man_entries(man_section(man, "OPTIONS")))]
-    for name, rows in options.items():
-        common = [row for names, group in shared.items() if name in names for row in group]
-        parts += [f"## lockmark {name}", summaries[name], f"    {usages[name]}",
-                  table(head, [row for row in rows if row not in common])]
-        if common:
-            flags = code(*(row[0].strip("`").split()[0].rstrip(",") for row in common))
-            parts.append(wrap(f"[Shared options](#shared-options): {flags}."))
-    parts.append("## Shared options")
-    for names, rows in shared.items():
-        parts += [f"For {code(*names)}:", table(head, rows)]
-    return blocks(*parts)
+                        for name, rows in options.items()})
+    shared = {names: rows for names, rows in groups.items() if len(names) > 1}
+    shared_rows = {row for rows in shared.values() for row in rows}
+
+    own = [wrap(", ".join(f"[`{name}`](#lockmark-{name})" for name in summaries)),
+           "## Global options", definitions(man_entries(man_section(man, "OPTIONS")))]
+    for name, usage in usages(man).items():
+        own += [f"## lockmark {name}", summaries[name], f"    {usage}",
+                definitions(row for row in options[name] if row not in shared_rows)]
+    common = [blocks(wrap(f"For {code(*names)}:"), definitions(shared[names]))
+              for names in sorted(shared, key=len, reverse=True)]
+    return {"commands": blocks(*own), "shared-options": blocks(*common)}
+
+
+def lock_row(lock: Json, common_features: list[str]) -> Row:
+    description = lock["algorithm" if lock["lock"].startswith("exec/") else "summary"]
+    features = ", ".join(name for name in lock["features"] if name not in common_features)
+    row = (code(lock["lock"]), prose(description.removeprefix("a reimplementation of ")),
+           lock["safety_class"], features)
+    return (*row, f"{lock['commands']} ({lock['round_trips']})") if "commands" in lock else row
+
+
+def lock_table(locks: list[Json]) -> str:
+    common = [name for name in locks[0]["features"]
+              if all(name in lock["features"] for lock in locks)]
+    rows = [lock_row(lock, common) for lock in locks]
+    head = ["Lock", "Description", "Safety", "Features", "Commands (round trips)"]
+    return blocks(table(head[:max(map(len, rows))], rows),
+                  f"All also have: {', '.join(common)}." if common else "")
+
+
+def lock_topologies(locks: list[Json]) -> str:
+    groups = by_owners({lock["lock"]: [tuple(lock["topologies"])] for lock in locks})
+    if len(groups) == 1:
+        return f"Topologies: {code(*locks[0]['topologies'])}."
+    rows = [("All others" if len(names) > len(locks) / 2 else code(*names), code(*groups[names][0]))
+            for names in sorted(groups, key=len)]
+    return blocks("Topologies:", definitions(rows))
+
+
+def lock_options(locks: list[Json]) -> str:
+    def row(option: Json) -> Row:
+        default = f"; default {code(option['default'])}" if option["default"] else ""
+        return f"{code(option['name'])} ({prose(option['values'])}{default})", prose(option["help"])
+
+    groups = by_owners({lock["lock"]: [row(o) for o in lock["options"]] for lock in locks})
+    return definitions((f"{term} for {code(*names)}", text)
+                       for names, rows in groups.items() for term, text in rows)
+
+
+def lock_option_names(locks: list[Json]) -> str:
+    groups = by_owners({lock["lock"]: [tuple(o["name"] for o in lock["options"])]
+                        for lock in locks if lock["options"]})
+    return definitions((code(*names), code(*rows[0])) for names, rows in groups.items())
 
 
 def lock_details(locks: list[Json]) -> str:
-    rows = [(code(lock["lock"]), prose(lock["summary"]), code(*lock["topologies"]))
-            for lock in locks]
-    parts = [table(["Lock", "Description", "Topologies"], rows)]
-    options = {lock["lock"]: [setting_row(o) for o in lock["options"]] for lock in locks}
-    for names, group in by_owners(options).items():
-        parts += [wrap(f"Options for {code(*names)}:"),
-                  table(["Option", "Default", "Values", "Description"], group)]
+    named = [lock for lock in locks if OPTIONS_ONLY_NAMED.match(lock["lock"])]
+    described = [lock for lock in locks if lock not in named]
+    parts = [lock_table(locks), lock_topologies(locks)]
+    if options := lock_options(described):
+        parts += ["Options:", options]
+    if names := lock_option_names(named):
+        parts += ["`lockmark list --verbose LOCK` describes these options:", names]
     return blocks(*parts)
 
 
-def opening_comment(yaml: str) -> str:
+def job_summary(yaml: str) -> str:
+    """The first sentence of the job's opening comment."""
     comment = re.split(r"^(?!#)", yaml, maxsplit=1, flags=re.M)[0]
-    return prose(" ".join(line.lstrip("# ") for line in comment.splitlines()))
+    text = " ".join(line.lstrip("# ") for line in comment.splitlines())
+    return prose(re.split(r"(?<=[.?]) ", text)[0])
 
 
 def scenarios(declared: Json) -> str:
-    parts = []
-    for name in dict.fromkeys(row["name"] for row in declared["scenarios"]):
-        rows = [row for row in declared["scenarios"] if row["name"] == name]
-        locks = code(*(lock for row in rows for lock in row["locks"].split()))
-        topologies = code(*(each for row in rows for each in row["topologies"].split()))
-        parts += [f"### {name}", wrap(opening_comment(declared["jobs"][f"faults/{name}"])),
-                  wrap(f"Locks: {locks}. Topologies: {topologies}.")]
-    return blocks(*parts)
+    """Groups the scenarios that run on the same locks and topologies."""
+    def union(name: str, field: str) -> str:
+        return code(*sorted(word for row in declared["scenarios"] if row["name"] == name
+                            for word in row[field].split()))
+
+    names = dict.fromkeys(row["name"] for row in declared["scenarios"])
+    groups = by_owners({name: [(union(name, "locks"), union(name, "topologies"))]
+                        for name in names})
+    return table(["Scenarios", "Locks", "Topologies"],
+                 [(code(*group), *rows[0]) for group, rows in groups.items()])
 
 
 def metric_row(metric: Json) -> Row:
@@ -164,39 +221,12 @@ def metric_row(metric: Json) -> Row:
     return code(metric["name"]), metric["type"], unit, "; ".join(labels), prose(metric["help"])
 
 
-def schema_type(node: Json) -> str:
-    if "$ref" in node:
-        name = node["$ref"].split("/")[-1]
-        return f"[{name}](#{name})"
-    if "anyOf" in node:
-        return " or ".join(schema_type(choice) for choice in node["anyOf"])
-    if "enum" in node:
-        return code(*node["enum"])
-    names = [node["type"]] if isinstance(node["type"], str) else node["type"]
-    return " or ".join(f"array of {schema_type(node['items'])}" if name == "array" else name
-                       for name in names)
-
-
-def schema_rows(node: Json, prefix: str = "") -> Iterator[Row]:
-    for name, field in node.get("items", node).get("properties", {}).items():
+def check_descriptions(fields: Json, prefix: str = "") -> None:
+    """The schema is the reference for run.json, so it must describe every field."""
+    for name, field in fields.items():
         if "description" not in field:
             raise ValueError(f"{prefix}{name} has no description in run.schema.json")
-        yield code(prefix + name), schema_type(field), prose(field["description"])
-        yield from schema_rows(field, prefix + name + ("[]." if "items" in field else "."))
-
-
-def schema_fields(schema: Json) -> str:
-    head = ["Field", "Type", "Description"]
-
-    def sections(nodes: Json) -> Iterator[str]:
-        for name, node in nodes.items():
-            yield blocks(f"### {name}", wrap(prose(node["description"])),
-                         table(head, schema_rows(node)) or f"Type: {schema_type(node)}.")
-
-    nested = {name: node for name, node in schema["properties"].items() if any(schema_rows(node))}
-    scalars = {name: node for name, node in schema["properties"].items() if name not in nested}
-    return blocks(table(head, schema_rows({"properties": scalars})), *sections(nested),
-                  "## Shared types", *sections(schema["$defs"]))
+        check_descriptions(field.get("items", field).get("properties", {}), f"{prefix}{name}.")
 
 
 def regions(programs: Path) -> dict[str, str | None]:
@@ -210,30 +240,30 @@ def regions(programs: Path) -> dict[str, str | None]:
 
     declared = json.loads(output("reference_dump"))
     schema = json.loads((ROOT / "results/schema/run.schema.json").read_text(encoding="utf-8"))
+    check_descriptions(schema["properties"])
+    check_descriptions(schema["$defs"])
     backends = defaultdict(list)
     for lock in json.loads(output("lockmark", "list", "--format", "json")):
         backends[lock["lock"].split("/")[0]].append(lock)
-    jobs = [(code(name), opening_comment(yaml))
+    jobs = [(f"[`{name}`](../../workloads/jobs/{name}.yaml)", job_summary(yaml))
             for name, yaml in declared["jobs"].items() if not name.startswith("faults/")]
     readers = [(code(write), code(read)) for write, read in declared["readers"].items() if read]
+    commands = command_regions(output("lockmark", "man"))
     return {
-        "commands": commands(output("lockmark", "man")) if declared["agents"] else None,
+        **{name: text if declared["agents"] else None for name, text in commands.items()},
         "exit-statuses": f"```\n{output('lockmark', 'help', 'exit-status')}\n```",
         "job-keys": table(["Key", "Default", "Values", "Description"],
-                          map(setting_row, declared["keys"])),
-        "jobs": table(["Job", "Description"], jobs),
+                          map(job_key_row, declared["keys"])),
+        "jobs": table(["Job", "Question"], jobs),
         "workloads": name_table("Workload", declared["workloads"]),
         "read-locks": table(["Write lock", "Read lock"], readers),
         "topologies": name_table("Topology", declared["topologies"]),
         "scenarios": scenarios(declared),
-        "locks": output("lockmark", "list", "--format", "md"),
         **{f"locks-{name}": lock_details(locks) for name, locks in backends.items()},
         "metrics": table(["Metric", "Type", "Unit", "Additional labels", "Description"],
                          map(metric_row, declared["metrics"])),
         "result-metrics": table(["Metric", "Type", "Unit", "Additional labels", "Description"],
                                 map(metric_row, declared["result_metrics"])),
-        "results": name_table("Name", declared["results"]),
-        "run-json": schema_fields(schema),
     }
 
 

@@ -6,7 +6,6 @@
 #include "deploy/local/topology.hpp"
 #include "harness/config/job.hpp"
 #include "harness/metrics/families.hpp"
-#include "harness/report/figures.hpp"
 #include "harness/result/testing/sample_result.hpp"
 #include "program/testing/sample_results.hpp"
 #include "runner/jobs/catalogue.hpp"
@@ -62,9 +61,6 @@ json declarations() {
   for (const auto& scenario : workloads::fault_catalogue()) {
     all["scenarios"].push_back(
         {{"name", scenario.name}, {"locks", scenario.locks}, {"topologies", scenario.topologies}});
-  }
-  for (const auto& figure : report::figures()) {
-    all["results"].push_back({{"name", figure.name}, {"help", figure.words}});
   }
   const cli::catalogue known;
   for (const auto& workload : known.workloads()) {

@@ -13,6 +13,7 @@
 #include "harness/config/target.hpp"
 #include "harness/faults/kind.hpp"
 #include "harness/features.hpp"
+#include "harness/report/figures.hpp"
 #include "runner/jobs/catalogue.hpp"
 #include "tests/support/test_program.hpp"
 
@@ -163,6 +164,17 @@ TEST(reference, lists_every_feature_and_safety_class) {
   name_set classes;
   for (const lock_kind& lock : known.locks()) classes.emplace(name_of(lock.promises));
   EXPECT_EQ(listed("locks.md", "Safety classes"), classes);
+}
+
+TEST(reference, lists_every_metric_name) {
+  const std::string page = read_text(pages() / "glossary.md");
+  const auto start = page.find("## Metric names");
+  const std::string section = page.substr(start, page.find("\n## ", start) - start);
+  for (const report::figure& metric : report::figures()) {
+    EXPECT_THAT(section, HasSubstr(fmt::format("`{}`", metric.name)));
+    if (metric.gate.name.empty()) continue;
+    EXPECT_THAT(section, HasSubstr(fmt::format("`{}`", metric.gate.name)));
+  }
 }
 
 TEST(reference, adapter_messages_match_the_protocol) {
