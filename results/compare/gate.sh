@@ -5,7 +5,7 @@
 # experiments run beside two busy loops that start and stop at random: equal clients, an added round
 # trip, and a 20 ms delay in one of every 20 calls. The others run without them: an identical
 # built-in lock, a client that is 20% slower, a lock with a longer tail, and an extra command.
-# Takes about half an hour. See docs/gate-a-pipeline.md for the published results.
+# Takes about half an hour. See results/gate.md for the published results.
 #
 # Environment variables:
 #   NOISY         trials of each experiment beside the busy loops (default: 3)
