@@ -6,5 +6,5 @@ const typescript = require('typescript-eslint');
 module.exports = [
   js.configs.recommended,
   { languageOptions: { globals: { ...globals.node, ...globals.browser } } },
-  ...typescript.configs.recommended.map((config) => ({ ...config, files: ['**/*.ts'] })),
+  ...typescript.configs.recommended.map((config) => ({ ...config, files: ['**/*.{ts,jsx}'] })),
 ];

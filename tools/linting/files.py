@@ -20,6 +20,7 @@ LANGUAGE_BY_SUFFIX = {
     ".js": "javascript",
     ".cjs": "javascript",
     ".mjs": "javascript",
+    ".jsx": "jsx",
     ".ts": "javascript",
 }
 LANGUAGE_BY_INTERPRETER = {b"sh": "shell", b"bash": "shell", b"python3": "python"}

@@ -124,6 +124,8 @@ LINTERS = [
     Linter("mypy", "python", _mypy, checks_tests=False),
     Linter("go vet", "go", _go_vet),
     Linter("eslint", "javascript", _eslint),
+    # tsc would need the types of the several hundred packages that the dashboard preview uses.
+    Linter("eslint for JSX", "jsx", _eslint),
     Linter("tsc", "javascript", _tsc, checks_tests=False),
     Linter("clang-tidy", "c++", clang_tidy),
 ]
